@@ -1,3 +1,4 @@
+import type { LabelScope } from './access/label-scope.ts';
 import { AppError } from './errors.ts';
 import type { Identity } from './identity.ts';
 
@@ -14,6 +15,18 @@ export interface HttpRequest {
   readonly text?: () => string;
   /** Missing for requests that did not arrive through a server. */
   readonly identity?: Identity;
+  /** The alerts for which the caller has the right of the route. Undefined means all alerts. */
+  readonly scope?: LabelScope;
+  /** Describes a change for the audit trail. A handler calls it once for each object that it has changed. */
+  readonly audit?: (change: AuditedChange) => void;
+}
+
+export interface AuditedChange {
+  /** The id or name of what was changed. */
+  readonly object: string;
+  /** JSON values without secrets. */
+  readonly before?: unknown;
+  readonly after?: unknown;
 }
 
 export interface HttpResponse {

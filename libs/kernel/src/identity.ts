@@ -21,3 +21,16 @@ export type RequiredRight = Right | 'any' | 'public';
 export const unnamed = (method: Identity['method']): Identity => ({ name: '', method, groups: [] });
 
 export const isSignedIn = ({ method }: Identity): boolean => method !== 'loopback' && method !== 'anonymous';
+
+export interface Author {
+  readonly createdBy: string;
+  /** The name that the client sent, if it differs from that of the caller. */
+  readonly onBehalfOf?: string;
+}
+
+/** The author of a change is the caller. `claimed`, the name in the request, counts only if the caller has no name. */
+export function authorOf(identity: Identity | undefined, claimed: string): Author {
+  const name = identity?.name ?? '';
+  if (name === '' || name === claimed) return { createdBy: claimed };
+  return claimed === '' ? { createdBy: name } : { createdBy: name, onBehalfOf: claimed };
+}

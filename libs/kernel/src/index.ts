@@ -5,6 +5,8 @@ export * from './tracing.ts';
 export * from './rpc.ts';
 export * from './http.ts';
 export * from './identity.ts';
+export * from './access/label-scope.ts';
+export type * from './access/me.ts';
 export * from './router.ts';
 export * from './callers.ts';
 export * from './mail.ts';

@@ -14,6 +14,13 @@ export interface Route {
   readonly path: string;
   /** What the caller needs. */
   readonly right: RequiredRight;
+  /**
+   * `checked`: the handler shows and changes only what is in `request.scope`. `unrelated`: it reveals and changes
+   * nothing about alerts. If this is missing, callers who are limited by labels are refused.
+   */
+  readonly scope?: 'checked' | 'unrelated';
+  /** Names the route in the audit trail, like `silence.expire`. Routes that change something have one. */
+  readonly action?: string;
 }
 
 export interface RouteMatch<R> {

@@ -25,7 +25,7 @@ export const eventStream = (body: AsyncIterable<string>): HttpResponse => ({
 });
 export const empty = (status: number): HttpResponse => ({ status, headers: always, body: '' });
 /** The error format of handlers: a JSON string. */
-export const refused = (status: 400 | 404 | 500 | 503, text: string): HttpResponse => ({
+export const refused = (status: 400 | 401 | 403 | 404 | 500 | 503, text: string): HttpResponse => ({
   status,
   headers: json,
   body: `${JSON.stringify(text)}\n`,
@@ -95,8 +95,10 @@ export function refusalOf(error: AppError): HttpResponse {
     case 'conflict':
     case 'limit':
     case 'precondition':
-    case 'unauthenticated':
-    case 'permission':
       return refused(400, error.message);
+    case 'unauthenticated':
+      return refused(401, error.message);
+    case 'permission':
+      return refused(403, error.message);
   }
 }

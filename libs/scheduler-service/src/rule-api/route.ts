@@ -5,7 +5,7 @@
  * Errors contain the fields of both Prometheus and Grafana.
  */
 import { AppError, messageOf } from '@tocsin/kernel';
-import type { ErrorCode, HttpRequest, HttpResponse, Random, RequiredRight } from '@tocsin/kernel';
+import type { ErrorCode, HttpRequest, HttpResponse, Random, Route } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
 import type { DocNode, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
@@ -32,11 +32,10 @@ export interface RuleApiDeps extends SourceDeps {
   readonly alertmanagers: AlertmanagerDirectory;
 }
 
-export interface ApiRoute {
+export interface ApiRoute extends Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** A name in braces matches one path segment. `{group}` at the end matches the rest of the path. */
   readonly path: string;
-  readonly right: RequiredRight;
   /** Unique. */
   readonly id: string;
   readonly summary: string;

@@ -1,0 +1,36 @@
+/** Decides what the console offers. The server checks every request again. */
+import type { Me, PlainMatcher, Right } from '@tocsin/kernel';
+
+type Labels = Readonly<Record<string, string>>;
+
+export interface Rights {
+  /** Tells whether the user has a right for alerts with these labels, or without labels for any alert. */
+  readonly may: (right: Right, labels?: Labels) => boolean;
+  /** Tells whether the user has a right without a limit by labels. */
+  readonly mayAll: (right: Right) => boolean;
+  /** The matchers that the user's silence for these labels must contain. Empty without a limit. */
+  readonly requiredMatchers: (labels?: Labels) => readonly PlainMatcher[];
+}
+
+/** A label that is not given may still match: the labels of a problem are only those that its alerts share. */
+function mayMatch({ name, type, value }: PlainMatcher, labels: Labels): boolean {
+  const given = labels[name];
+  if (given === undefined) return true;
+  if (type === '=' || type === '!=') return (given === value) === (type === '=');
+  try {
+    return new RegExp(`^(?:${value})$`, 's').test(given) === (type === '=~');
+  } catch {
+    // Browsers do not know all of RE2's syntax.
+    return true;
+  }
+}
+
+export function rightsOf({ rights }: Pick<Me, 'rights'>): Rights {
+  const grantFor = (right: Right, labels: Labels = {}): readonly PlainMatcher[] | undefined =>
+    rights[right]?.find((list) => list.every((matcher) => mayMatch(matcher, labels)));
+  return {
+    may: (right, labels) => grantFor(right, labels) !== undefined,
+    mayAll: (right) => rights[right]?.some((list) => list.length === 0) === true,
+    requiredMatchers: (labels) => grantFor('respond', labels) ?? grantFor('respond') ?? [],
+  };
+}
