@@ -7,9 +7,9 @@
 import '@fontsource-variable/inter/wght.css';
 import { createElement } from 'react';
 import { createRoot } from 'react-dom/client';
-import { App } from './app.tsx';
-import { newAddress } from './old-links.ts';
-import { root } from './server.ts';
+import { App } from './frame/app.tsx';
+import { newAddress } from './frame/old-links.ts';
+import { root } from './shared/server.ts';
 import './style.css';
 
 const followOldLink = (): boolean => {

@@ -3,8 +3,8 @@
  * received what, also from before a restart. The explanation knows why, and what happens next.
  */
 import type { Explanation, NotificationPage } from '@tocsin/alertmanager-http';
-import { shortError } from './problem.ts';
-import { listed } from './words.ts';
+import { shortError } from '../shared/problem.ts';
+import { listed } from '../shared/words.ts';
 
 type Notification = NotificationPage['notifications'][number];
 type Integration = Explanation['groups'][number]['integrations'][number];

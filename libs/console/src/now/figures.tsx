@@ -1,6 +1,6 @@
 import type { ProblemPage } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
-import { formatCount, formatTime } from './words.ts';
+import { formatCount, formatTime } from '../shared/words.ts';
 
 const HEIGHT = 34;
 

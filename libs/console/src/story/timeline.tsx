@@ -1,7 +1,7 @@
 import type { ReactElement } from 'react';
 import type { TimelineItem } from './story-facts.ts';
-import { Time } from './time.tsx';
-import { withLocalTimes } from './words.ts';
+import { Time } from '../shared/time.tsx';
+import { withLocalTimes } from '../shared/words.ts';
 
 export const Timeline = ({
   at: now,

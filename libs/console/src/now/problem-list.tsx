@@ -1,14 +1,14 @@
 import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
-import { Actions, silenceAddress } from './actions.tsx';
-import { AlertList } from './alert-list.tsx';
-import { NotifiedList } from './notified-list.tsx';
-import { nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from './problem.ts';
+import { Actions, silenceAddress } from '../shared/actions.tsx';
+import { AlertList } from '../shared/alert-list.tsx';
+import { NotifiedList } from '../shared/notified-list.tsx';
+import { nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
 import { useHeld } from './use-held.ts';
-import { useKeys } from './keys.ts';
-import { toggled, type View } from './view.ts';
-import { counted, formatAge, formatCount } from './words.ts';
+import { useKeys } from '../shared/keys.ts';
+import { toggled, type View } from '../shared/view.ts';
+import { counted, formatAge, formatCount } from '../shared/words.ts';
 
 /** Keeps the page small; nobody reads more at once. */
 const ROWS_SHOWN = 50;

@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query';
 import type { Explanation, ReceiversHealth } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
-import { read } from './server.ts';
-import { withLocalTimes } from './words.ts';
+import { read } from '../shared/server.ts';
+import { withLocalTimes } from '../shared/words.ts';
 
 /** Answers why any receiver was not notified, also one that the alert does not reach. */
 export function WhyNot({

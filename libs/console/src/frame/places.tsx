@@ -1,6 +1,6 @@
 /** The pages that the navigation lists. Add a page here, and its path to `PAGES` in `alertmanager-http/console`. */
 import type { ReactElement } from 'react';
-import { Now } from './now.tsx';
+import { Now } from '../now/now.tsx';
 
 export interface Place {
   readonly path: string;

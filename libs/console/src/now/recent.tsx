@@ -1,11 +1,11 @@
 import { useQuery } from '@tanstack/react-query';
 import type { NotificationPage } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
-import { whereOf } from './problem.ts';
-import { VERDICT_SIGNS } from './notified-list.tsx';
-import { read } from './server.ts';
-import { Time } from './time.tsx';
-import { UpdateErrors } from './update-errors.tsx';
+import { whereOf } from '../shared/problem.ts';
+import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
+import { read } from '../shared/server.ts';
+import { Time } from '../shared/time.tsx';
+import { UpdateErrors } from '../shared/update-errors.tsx';
 
 const SHOWN_MAX = 15;
 const SIGNS = { delivered: 'notified', retrying: 'retrying', failed: 'failed' } as const;

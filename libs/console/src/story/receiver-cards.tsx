@@ -1,11 +1,11 @@
 import { useQuery } from '@tanstack/react-query';
 import type { NotificationDetails } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
-import { VERDICT_SIGNS } from './notified-list.tsx';
-import { read } from './server.ts';
+import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
+import { read } from '../shared/server.ts';
 import { isUnnotified, type ReceiverCard } from './story-facts.ts';
-import { Time } from './time.tsx';
-import { counted, listed, withLocalTimes } from './words.ts';
+import { Time } from '../shared/time.tsx';
+import { counted, listed, withLocalTimes } from '../shared/words.ts';
 
 const WORDS: Readonly<Record<ReceiverCard['verdict'], string>> = {
   notified: 'notified',

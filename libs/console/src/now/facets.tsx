@@ -1,7 +1,7 @@
 import type { ProblemPage } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
-import { matcher, receiverPattern, toggled, type View } from './view.ts';
-import { formatCount } from './words.ts';
+import { matcher, receiverPattern, toggled, type View } from '../shared/view.ts';
+import { formatCount } from '../shared/words.ts';
 
 const SECTIONS_MAX = 3;
 const VALUES_SHOWN = 7;

@@ -1,15 +1,15 @@
 import { QueryClient, QueryClientProvider, useQuery } from '@tanstack/react-query';
 import { Suspense, useEffect, useRef, type ReactElement, type ReactNode } from 'react';
 import { Link, Route, Router, Switch, useLocation } from 'wouter';
-import { useKeys, useKeysAfterG } from './keys.ts';
-import { POLL_MS, STALE_MS, useChanges, useNow } from './live.ts';
-import { Now } from './now.tsx';
+import { useKeys, useKeysAfterG } from '../shared/keys.ts';
+import { POLL_MS, STALE_MS, useChanges, useNow } from '../shared/live.ts';
+import { Now } from '../now/now.tsx';
 import { PLACES } from './places.tsx';
-import { replicasQuery } from './replicas.ts';
+import { replicasQuery } from '../shared/replicas.ts';
 import { Search } from './search.tsx';
-import { forgetFirstData, root } from './server.ts';
-import { Story } from './story.tsx';
-import { formatTime } from './words.ts';
+import { forgetFirstData, root } from '../shared/server.ts';
+import { Story } from '../story/story.tsx';
+import { formatTime } from '../shared/words.ts';
 
 const client = new QueryClient({
   defaultOptions: { queries: { refetchInterval: POLL_MS, retry: false, refetchOnWindowFocus: 'always' } },

@@ -5,16 +5,16 @@ import { useEffect, useMemo, type ReactElement } from 'react';
 import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
-import { criticalOf, isHeartbeat, shownProblems } from './problem.ts';
-import { PROBLEMS } from './live.ts';
+import { criticalOf, isHeartbeat, shownProblems } from '../shared/problem.ts';
+import { PROBLEMS } from '../shared/live.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
-import { replicasQuery } from './replicas.ts';
-import { firstData, read } from './server.ts';
+import { replicasQuery } from '../shared/replicas.ts';
+import { firstData, read } from '../shared/server.ts';
 import { Trouble } from './trouble.tsx';
-import { UpdateErrors } from './update-errors.tsx';
-import { useView } from './use-view.ts';
-import type { View } from './view.ts';
+import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useView } from '../shared/use-view.ts';
+import type { View } from '../shared/view.ts';
 
 /** Changes are reported, so that regular requests only have to catch what was missed. */
 const PROBLEMS_EVERY_MS = 15_000;

@@ -1,6 +1,6 @@
 import type { ShownProblem } from '@tocsin/alertmanager-http';
 import { useEffect, useState, type FocusEvent } from 'react';
-import { held, type Held } from './problem.ts';
+import { held, type Held } from '../shared/problem.ts';
 
 /** A pointer that rests this long was left there by somebody who went away. */
 const IDLE_MS = 20_000;

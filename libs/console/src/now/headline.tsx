@@ -1,11 +1,11 @@
 import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/alertmanager-http';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
-import { Actions } from './actions.tsx';
-import { criticalOf, isHeartbeat, nameOf, whereOf } from './problem.ts';
-import { read } from './server.ts';
-import { Time } from './time.tsx';
-import { counted, formatAge, formatCount, listed } from './words.ts';
+import { Actions } from '../shared/actions.tsx';
+import { criticalOf, isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
+import { read } from '../shared/server.ts';
+import { Time } from '../shared/time.tsx';
+import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
 
 interface Props {
   readonly page: ProblemPage;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { newAddress } from './old-links.ts';
+import { newAddress } from '../frame/old-links.ts';
 import {
   isMatcher,
   matcher,

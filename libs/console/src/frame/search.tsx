@@ -1,7 +1,7 @@
 import { useEffect, useRef, type KeyboardEvent, type ReactElement } from 'react';
-import { useKeys } from './keys.ts';
-import { useView } from './use-view.ts';
-import { isMatcher, matchersOf, searchText } from './view.ts';
+import { useKeys } from '../shared/keys.ts';
+import { useView } from '../shared/use-view.ts';
+import { isMatcher, matchersOf, searchText } from '../shared/view.ts';
 
 /** Words filter while they are typed. Matchers apply with Enter, because half of one means something else. */
 export function Search(): ReactElement {

@@ -1,8 +1,8 @@
 import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
-import { shortError } from './problem.ts';
-import { Time } from './time.tsx';
-import { counted, listed } from './words.ts';
+import { shortError } from '../shared/problem.ts';
+import { Time } from '../shared/time.tsx';
+import { counted, listed } from '../shared/words.ts';
 
 const SHOWN_MAX = 3;
 
