@@ -10,6 +10,7 @@ export * from './notification/notification-id.ts';
 export * from './notification/notification.ts';
 export * from './notification/circuit-breaker.ts';
 export * from './channel-entry.ts';
+export * from './record-codec.ts';
 export * from './nflog-entry.ts';
 export * from './nflog.ts';
 export * from './nflog-codec.ts';

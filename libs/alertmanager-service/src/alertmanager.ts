@@ -312,7 +312,7 @@ function maintenance(parts: AlertmanagerParts, tenants: Tenants): () => Promise<
     count('Maintenance');
     try {
       await tenants.collectGarbage();
-      for (const kind of ['nflog', 'silence', 'alert', 'group', 'replica', 'dead-letter'] as const)
+      for (const kind of ['nflog', 'silence', 'alert', 'group', 'replica', 'dead-letter', 'record'] as const)
         await store.collectGarbage(kind, clock.wall());
     } catch (error) {
       count('MaintenanceErrors');

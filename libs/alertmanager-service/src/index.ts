@@ -34,3 +34,4 @@ export type { Ledger } from './ledger/ledger.ts';
 export { ledgerMetrics } from './ledger/ledger-metrics.ts';
 export * from './ledger/sent-notifications.ts';
 export { inSpan } from './in-span.ts';
+export type { RecordTable } from './replicated-records.ts';

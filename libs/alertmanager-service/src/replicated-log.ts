@@ -37,8 +37,8 @@ export const nflogChannel = (tenant: Tenant): string => (tenant === '' ? 'nfl' :
 const silencesChannel = (tenant: Tenant): string => (tenant === '' ? 'sil' : `silences:${tenant}`);
 /** Returns the tenant of a channel, or undefined for an unknown one. */
 export function tenantOfChannel(channel: string): Tenant | undefined {
-  if (channel === 'nfl' || channel === 'sil') return '';
-  return /^(?:notificationlog|silences):(.+)$/.exec(channel)?.[1];
+  if (channel === 'nfl' || channel === 'sil' || channel === 'records') return '';
+  return /^(?:notificationlog|silences|records):(.+)$/.exec(channel)?.[1];
 }
 
 /**

@@ -58,6 +58,7 @@ import { IntakeFigures } from './intake-figures.ts';
 import { RefusedAlerts } from './refused-alerts.ts';
 import type { Ledger } from './ledger/ledger.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
+import { ReplicatedRecords } from './replicated-records.ts';
 import { startCanaries } from './receiver-checks/canaries.ts';
 import { startWatchdogs } from './receiver-checks/watchdogs.ts';
 import { RouteLabels } from './route-labels.ts';
@@ -114,6 +115,7 @@ interface Running {
 export class TenantAlertmanager {
   readonly tenant: Tenant;
   readonly log: ReplicatedLog;
+  readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
   readonly deadLetters: DeadLetters;
   readonly refusedAlerts: RefusedAlerts;
@@ -142,6 +144,7 @@ export class TenantAlertmanager {
     this.limits = deps.limits;
     this.tenant = deps.tenant;
     this.log = deps.log;
+    this.records = new ReplicatedRecords({ ...deps.parts, ...deps });
     this.#intake = new IntakeFigures(deps.parts);
     this.#settings = new SettingsReader(deps.parts);
     this.deadLetters = new DeadLetters({ ...deps.parts, ...deps });
@@ -259,6 +262,7 @@ export class TenantAlertmanager {
     const alertRows = this.#own(await store.load('alert', now));
     const groupRows = this.#own(await store.load('group', now));
     this.deadLetters.restore(this.#own(await store.load('dead-letter', now)));
+    this.records.restore(this.#own(await store.load('record', now)));
     this.log.restore(nflog, silences);
     this.#restored = new FormerGroups(restoredGroupStates(groupRows, settings.replica));
     this.#running = this.#start(configuration);
@@ -282,7 +286,7 @@ export class TenantAlertmanager {
     void ownStore.whenComplete?.()?.then(() => this.#restoreLate(ownStore));
   }
 
-  /** Adds silences and log entries from a database that was unreachable at the start. */
+  /** Adds silences, records and log entries from a database that was unreachable at the start. */
   async #restoreLate(store: StateStore): Promise<void> {
     const { clock, logger } = this.#deps.parts;
     try {
@@ -290,6 +294,7 @@ export class TenantAlertmanager {
         (['nflog', 'silence'] as const).map((kind) => store.load(kind, clock.wall())),
       );
       this.log.restoreLate(this.#own(nflog ?? []), this.#own(silences ?? []));
+      this.records.restore(this.#own(await store.load('record', clock.wall())));
     } catch (error) {
       logger.error('Cannot read state from the database; restart this replica to try again', {
         err: messageOf(error),
@@ -590,6 +595,7 @@ export class TenantAlertmanager {
   /** Removes ended alerts, silences and log entries from memory and store. */
   async collectGarbage(store: StateStore): Promise<void> {
     this.log.collectGarbage();
+    this.records.collectGarbage();
     const now = this.#deps.parts.clock.wall();
     this.inhibitor.gc(now);
     // If a group still has to notify of an alert, the alert must survive a restart, too.

@@ -19,6 +19,11 @@ import type { Leases } from './lease/leases.ts';
  */
 export type ChannelName = string;
 
+/** The channel with the records of a tenant, which only Tocsin replicas read. */
+export const recordsChannel = (tenant: string): ChannelName =>
+  tenant === '' ? 'records' : `records:${tenant}`;
+export const isRecordsChannel = (channel: ChannelName): boolean => /^records(?::|$)/.test(channel);
+
 /**
  * One entry of a replicated channel. The cluster does not interpret its content. Of two entries with the same
  * key, the one with the greater (seconds, nanos) is kept. If these are equal, the first one is kept.

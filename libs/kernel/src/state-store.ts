@@ -11,7 +11,8 @@ export type StateKind =
   | 'replica'
   | 'rule-history'
   | 'unsent-resolve'
-  | 'dead-letter';
+  | 'dead-letter'
+  | 'record';
 
 export interface StateRow {
   readonly tenant: string;

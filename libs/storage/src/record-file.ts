@@ -58,6 +58,7 @@ const kindCodes: Readonly<Record<StateKind, number>> = {
   'rule-history': 7,
   'unsent-resolve': 8,
   'dead-letter': 9,
+  record: 10,
 };
 const kindOfCode = new Map(Object.entries(kindCodes).map(([kind, code]) => [code, kind as StateKind]));
 const codeOf = (kind: StoredKind): number =>

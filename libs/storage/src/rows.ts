@@ -14,6 +14,7 @@ export const stateKinds: readonly StateKind[] = [
   'rule-history',
   'unsent-resolve',
   'dead-letter',
+  'record',
 ];
 
 /**

@@ -39,6 +39,7 @@ export const kinds: readonly StateKind[] = [
   'rule-history',
   'unsent-resolve',
   'dead-letter',
+  'record',
 ];
 
 export function stateStoreContract(name: string, create: () => Promise<StateStoreHarness>): void {

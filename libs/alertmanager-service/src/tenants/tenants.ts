@@ -151,6 +151,7 @@ export class Tenants {
     const name = tenantOfChannel(channel);
     const tenant = name === '' ? this.#default : this.#known.get(name ?? '')?.running;
     if (tenant?.log.onEntries(channel, entries, from) === true) return;
+    if (tenant?.records.onEntries(channel, entries) === true) return;
     this.#deps.parts.logger.debug('Got entries of an unknown tenant', { channel });
   };
 

@@ -7,13 +7,19 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { decodeUtf8, isUtf8, ProtoReader, ProtoWriter, varintLength } from '@tocsin/wire';
+import { isRecordsChannel } from '../port.ts';
 
 export interface Part {
   readonly key: string;
   readonly data: Uint8Array;
 }
 
-/** Two channels for each tenant, and some reserve. */
+/**
+ * Records have their own field in a full state. Alertmanager, Grafana and older replicas skip an unknown field
+ * silently, but log a warning for each part with an unknown key.
+ */
+const RECORDS_FIELD = 17;
+/** Three channels for each tenant, and some reserve. */
 const MAX_PARTS = 65_536;
 const MAX_KEY_BYTES = 512;
 const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -55,7 +61,9 @@ function keyOf(bytes: Uint8Array): string {
 export function encodeFullState(parts: readonly Part[]): Uint8Array {
   const writer = new ProtoWriter();
   for (const part of parts) {
-    const start = writer.open(1);
+    const isRecords = isRecordsChannel(part.key);
+    if (isRecords && part.data.length === 0) continue;
+    const start = writer.open(isRecords ? RECORDS_FIELD : 1);
     writePart(writer, part);
     writer.close(start);
   }
@@ -66,7 +74,7 @@ export function decodeFullState(bytes: Uint8Array): readonly Part[] {
   const parts: Part[] = [];
   const fields = new ProtoReader('full state', bytes);
   while (fields.next()) {
-    if (fields.field === 1) parts.push(fields.message(readPart));
+    if (fields.field === 1 || fields.field === RECORDS_FIELD) parts.push(fields.message(readPart));
     else fields.skip();
     if (parts.length > MAX_PARTS) throw AppError.invalid(`full state: more than ${MAX_PARTS} parts`);
   }

@@ -542,6 +542,44 @@ export const tocsinDescriptor: object = {
                       "id": 2
                     }
                   }
+                },
+                "Record": {
+                  "fields": {
+                    "kind": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "key": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "json": {
+                      "type": "string",
+                      "id": 3
+                    },
+                    "updatedAt": {
+                      "type": "Time",
+                      "id": 4
+                    },
+                    "expiresAt": {
+                      "type": "Time",
+                      "id": 5
+                    }
+                  },
+                  "nested": {
+                    "Time": {
+                      "fields": {
+                        "seconds": {
+                          "type": "int64",
+                          "id": 1
+                        },
+                        "nanos": {
+                          "type": "int32",
+                          "id": 2
+                        }
+                      }
+                    }
+                  }
                 }
               }
             }

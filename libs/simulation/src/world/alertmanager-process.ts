@@ -2,11 +2,12 @@
  * Runs a real alertmanager: `startAlertmanagerWithHttp` in the main thread and the real gossip core in the
  * worker.
  */
-import { splitNflog, splitSilences } from '@tocsin/alerting';
+import { splitNflog, splitRecords, splitSilences } from '@tocsin/alerting';
 import { startAlertmanagerWithHttp, type AlertmanagerWithHttp } from '@tocsin/alertmanager-http';
 import {
   alertmanagerMetrics,
   type AlertmanagerSettings,
+  type TenantAlertmanager,
   type TenantSource,
 } from '@tocsin/alertmanager-service';
 import {
@@ -49,6 +50,7 @@ import type { Universe } from './universe.ts';
 
 const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
   ['nfl', { split: splitNflog }],
+  ['records', { split: splitRecords }],
   ['sil', { split: splitSilences }],
 ]);
 
@@ -96,6 +98,12 @@ export class AlertmanagerProcess extends Process {
 
   get isReady(): boolean {
     return this.state === 'up' && this.#running?.isReady === true;
+  }
+
+  /** Throws while the process is down. */
+  get tenant(): TenantAlertmanager {
+    if (this.#running === undefined) throw new Error(`${this.name} is not running`);
+    return this.#running.tenantOf('');
   }
 
   /** Pauses a single thread, like a busy main loop or a worker without CPU time. */

@@ -5,7 +5,7 @@
  * the entry file, so that tests can run it in their own thread.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { splitNflog, splitSilences } from '@tocsin/alerting';
+import { splitNflog, splitRecords, splitSilences } from '@tocsin/alerting';
 import {
   startBusCore,
   portLogger,
@@ -63,6 +63,7 @@ interface GossipThreadDeps {
 const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
   ['nfl', { split: splitNflog }],
   ['notificationlog', { split: splitNflog }],
+  ['records', { split: splitRecords }],
   ['sil', { split: splitSilences }],
   ['silences', { split: splitSilences }],
 ]);
