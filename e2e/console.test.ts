@@ -1,13 +1,12 @@
 /** The console in Debian's Chromium, during an incident in a cluster of three replicas. */
 import { describe, expect, it } from 'vitest';
-import { accessibilityProblems, openTab, overflow, startBrowser } from './support/browser.ts';
+import { openTab, screenProblems, startBrowser } from './support/browser.ts';
 import { replicaAt } from './support/cluster.ts';
 import { beginIncident, startShop } from './support/incident.ts';
 import { HOST, freePort, has, stageOfTest, until } from './support/processes.ts';
 
 const SCRIPT_BYTES_MAX = 180_000;
 const DOCUMENT_BYTES_MAX = 40_000;
-const ELEMENTS_MAX = 1_500;
 
 describe.skipIf(!has('chromium'))('the console', () => {
   it('answers the questions of an on-call engineer, also when a replica is missing', async (context) => {
@@ -96,40 +95,28 @@ describe.skipIf(!has('chromium'))('the console', () => {
       return page.includes('"verdict":"notified"') && page.includes('"verdict":"failed"') ? true : undefined;
     });
     const browser = await startBrowser(stage);
-    const found: string[] = [];
     const key = /"key":"(\w+)"/.exec(await (await fetch(`${url}/api/v2/tocsin/problems`)).text())?.[1];
-    const paths = ['/', '/?filter=team%3D"search"', `/problems/${key}`];
-    for (const colorScheme of ['light', 'dark'] as const) {
-      const { page, pageErrors } = await openTab(browser, { colorScheme, reducedMotion: 'reduce' });
-      let scriptBytes = 0;
-      page.on('response', (response) => {
-        if (response.url().endsWith('.js')) scriptBytes += Number(response.headers()['content-length']);
-        if (response.url() === `${url}/`)
-          expect(Number(response.headers()['content-length'])).toBeLessThan(DOCUMENT_BYTES_MAX);
-      });
-      for (const path of paths) {
-        await page.goto(url + path);
-        await page.waitForSelector('main h1');
-        if (path === '/') {
-          expect(scriptBytes).toBeGreaterThan(0);
-          expect(scriptBytes).toBeLessThan(SCRIPT_BYTES_MAX);
-          await page.click('.row');
-        }
-        expect(await page.locator('*').count()).toBeLessThan(ELEMENTS_MAX);
-        found.push(...(await accessibilityProblems(page)));
-      }
-      expect(pageErrors).toEqual([]);
-    }
-    const phone = { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true };
-    const { page } = await openTab(browser, phone);
-    for (const path of paths) {
+    const { page, pageErrors } = await openTab(browser);
+    let scriptBytes = 0;
+    page.on('response', (response) => {
+      if (response.url().endsWith('.js')) scriptBytes += Number(response.headers()['content-length']);
+    });
+    const document = await page.goto(url);
+    await page.waitForSelector('main h1');
+    expect(Number(document?.headers()['content-length'])).toBeLessThan(DOCUMENT_BYTES_MAX);
+    expect(scriptBytes).toBeGreaterThan(0);
+    expect(scriptBytes).toBeLessThan(SCRIPT_BYTES_MAX);
+    await page.click('.row');
+    expect(await screenProblems(page, 'now')).toEqual([]);
+    for (const [name, path] of Object.entries({
+      filtered: '/?filter=team%3D"search"',
+      story: `/problems/${key}`,
+    })) {
       await page.goto(url + path);
       await page.waitForSelector('main h1');
-      const wider = await overflow(page);
-      if (wider > 0) found.push(`${path} is ${wider} px too wide for a phone`);
-      found.push(...(await accessibilityProblems(page)));
+      expect(await screenProblems(page, name)).toEqual([]);
     }
-    expect(found).toEqual([]);
+    expect(pageErrors).toEqual([]);
   });
 
   it.for(['', '/some/prefix'])(

@@ -39,11 +39,54 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
 }
 
 /** Returns the serious and critical accessibility problems that axe finds, one per line. */
-export async function accessibilityProblems(page: Page): Promise<readonly string[]> {
-  const { violations } = await new AxeBuilder({ page }).analyze();
+export async function accessibilityProblems(
+  page: Page,
+  rules?: readonly string[],
+): Promise<readonly string[]> {
+  // The legacy mode does not open a second tab, which is only needed for frames.
+  const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
+  const { violations } = await (rules === undefined ? axe : axe.withRules([...rules])).analyze();
   return violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .flatMap(({ id, nodes }) => nodes.map(({ target }) => `${page.url()} ${id}: ${target.join(' ')}`));
+}
+
+const ELEMENTS_MAX = 1_500;
+const DESKTOP = { width: 1440, height: 900 };
+/** After the first look, axe checks only the rules that colours or size can break. */
+const LOOKS = [
+  { look: 'light', colorScheme: 'light', size: DESKTOP, rules: undefined },
+  { look: 'dark', colorScheme: 'dark', size: DESKTOP, rules: ['color-contrast'] },
+  {
+    look: 'phone',
+    colorScheme: 'light',
+    size: { width: 360, height: 740 },
+    rules: ['button-name', 'link-name', 'label', 'scrollable-region-focusable'],
+  },
+] as const;
+
+/**
+ * Checks the open page in light, dark and phone size without loading it again: accessibility, width and the number of
+ * elements. Returns one line per problem. If `SCREENSHOTS` names a folder, it saves `NAME-light.png` and so on there.
+ */
+export async function screenProblems(page: Page, name: string): Promise<readonly string[]> {
+  const before = page.viewportSize() ?? DESKTOP;
+  const folder = process.env['SCREENSHOTS'];
+  const elements = await page.locator('*').count();
+  const found = elements > ELEMENTS_MAX ? [`${name} has ${elements} elements`] : [];
+  for (const { colorScheme, look, rules, size } of LOOKS) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize(size);
+    if (folder !== undefined)
+      await page.screenshot({ path: `${folder}/${name}-${look}.png`, caret: 'initial' });
+    found.push(
+      ...(await accessibilityProblems(page, rules)).map((problem) => `${name}, ${look}: ${problem}`),
+    );
+    const wider = await overflow(page);
+    if (wider > 0) found.push(`${name}, ${look}: ${wider} px too wide`);
+  }
+  await page.setViewportSize(before);
+  return found;
 }
 
 // Browser expressions are strings, because Node.js does not have the globals of the browser.

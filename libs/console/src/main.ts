@@ -11,6 +11,7 @@ import { App } from './frame/app.tsx';
 import { newAddress } from './frame/old-links.ts';
 import { root } from './shared/server.ts';
 import './style.css';
+import './shared/parts.css';
 
 const followOldLink = (): boolean => {
   const address = newAddress(location.hash);

@@ -11,6 +11,7 @@ import type { Answer } from '../api/http-api.ts';
 import { NEVER_KEPT } from '../page/layout.ts';
 import { queryOf, rootFrom, type Pair } from '../page/links.ts';
 import type { ProblemPage } from '../api/problems-api.ts';
+import { PAGES, type ConsolePage } from './pages.ts';
 
 /** The files that Vite has built, by path. Compressed ones also exist with `.br` and `.gz`. Empty if it was not built. */
 export type ConsoleFiles = ReadonlyMap<string, Uint8Array>;
@@ -27,8 +28,6 @@ const PLAIN = '/plain';
 /** Addresses that the plain pages had before, and that are in messages and bookmarks. */
 const MOVED = /^\/(?:silences(?:\/.*)?|status)$/;
 const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;
-/** Further pages of the console. They request their data themselves, because people rarely open them first. */
-const PAGES: ReadonlySet<string> = new Set([]);
 /** The problems that the first view contains. The browser requests all others right after. */
 const FIRST_PROBLEMS = 25;
 /** Labels that people look for first. Those without values are not shown. */
@@ -57,12 +56,14 @@ export function consoleHandler(deps: Deps): (request: HttpRequest) => Answer | u
   return (request) => {
     const { path, query } = request;
     if (path.startsWith(`${PLAIN}/`)) return deps.plainPage({ ...request, path: path.slice(PLAIN.length) });
+    const isReading = request.method === 'GET' || request.method === 'HEAD';
+    const page = isReading ? PAGES.find((each) => each.path.test(path)) : undefined;
+    if (page !== undefined && template !== undefined) return documentOf(deps, template, request, page);
     if (path === PLAIN || MOVED.test(path))
       return moved(`${rootFrom(path)}plain${path === PLAIN ? '/' : path}${queryOf(query)}`);
     if (path === '/alerts')
       return moved(`./${template === undefined ? 'plain/alerts' : ''}${queryOf(query)}`);
-    const isReading = request.method === 'GET' || request.method === 'HEAD';
-    if (isReading && (VIEW.test(path) || PAGES.has(path))) {
+    if (isReading && (VIEW.test(path) || page !== undefined)) {
       if (template === undefined)
         return moved(`${rootFrom(path)}plain/${path.startsWith('/alerts/') ? path.slice(1) : ''}`);
       return documentOf(deps, template, request);
@@ -101,9 +102,14 @@ function fileOf(files: ConsoleFiles, { headers, path }: HttpRequest): HttpRespon
   };
 }
 
-async function documentOf(deps: Deps, template: string, request: HttpRequest): Promise<HttpResponse> {
+async function documentOf(
+  deps: Deps,
+  template: string,
+  request: HttpRequest,
+  page?: ConsolePage,
+): Promise<HttpResponse> {
   const root = rootFrom(request.path);
-  const data = PAGES.has(request.path) ? '' : await firstData(deps, request);
+  const data = await (page === undefined ? firstData(deps, request) : dataOfPage(deps, request, page));
   const text = template
     .replaceAll('="./', `="${root}`)
     .replace('data-root=""', `data-root="${root}"`)
@@ -162,3 +168,31 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
     .map(([name, json]) => `"${name}":${json}`)
     .join(',')}}`;
 }
+
+/** The answers that a page asks for, and the cluster for the frame. `null` for those that failed or took too long. */
+async function dataOfPage({ api, timers }: Deps, request: HttpRequest, page: ConsolePage): Promise<string> {
+  const tooLate = delay(timers, PEERS_MS).then(() => undefined);
+  const read = async (target: string): Promise<string> => {
+    const [path = '', search = ''] = (target.startsWith('/') ? target : `/api/v2/tocsin/${target}`).split(
+      '?',
+    );
+    const answer = await Promise.race([
+      api({ ...request, method: 'GET', path, query: pairsOf(search) }),
+      tooLate,
+    ]);
+    return answer?.status === 200 && typeof answer.body === 'string' ? answer.body : 'null';
+  };
+  const [cluster, ...answers] = await Promise.all([
+    read('cluster'),
+    ...(page.answers?.(request) ?? []).map(
+      async (target) => `${JSON.stringify(target)}:${await read(target)}`,
+    ),
+  ]);
+  return `{"cluster":${cluster},"answers":{${answers.join(',')}}}`;
+}
+
+const pairsOf = (search: string): readonly Pair[] =>
+  [...search.matchAll(/([^&=]+)=([^&]*)/g)].map(([, name = '', value = '']) => [
+    name,
+    decodeURIComponent(value.replaceAll('+', ' ')),
+  ]);

@@ -1,48 +1,59 @@
-import { QueryClient, QueryClientProvider, useQuery } from '@tanstack/react-query';
-import { Suspense, useEffect, useRef, type ReactElement, type ReactNode } from 'react';
+import { QueryClientProvider, useQuery } from '@tanstack/react-query';
+import { useEffect, useRef, type ReactElement, type ReactNode } from 'react';
 import { Link, Route, Router, Switch, useLocation } from 'wouter';
 import { useKeys, useKeysAfterG } from '../shared/keys.ts';
-import { POLL_MS, STALE_MS, useChanges, useNow } from '../shared/live.ts';
+import { STALE_MS, useChanges, useNow } from '../shared/live.ts';
 import { Now } from '../now/now.tsx';
-import { PLACES } from './places.tsx';
+import { Navigation } from './navigation.tsx';
+import { PageBoundary } from './page-boundary.tsx';
+import { placeAt, PLACES, type Place } from './places.tsx';
+import { client } from '../shared/queries.ts';
+import { Toasts } from '../shared/toast.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
 import { Search } from './search.tsx';
 import { forgetFirstData, root } from '../shared/server.ts';
 import { Story } from '../story/story.tsx';
 import { formatTime } from '../shared/words.ts';
 
-const client = new QueryClient({
-  defaultOptions: { queries: { refetchInterval: POLL_MS, retry: false, refetchOnWindowFocus: 'always' } },
-});
-
 export const App = (): ReactElement => (
   <QueryClientProvider client={client}>
     <Router base={root.replace(/\/$/, '')}>
-      <Frame>
-        <Suspense fallback={<p className="message">Loading…</p>}>
-          <Switch>
-            <Route path="/problems/:key">{({ key }) => <Story id={key} kind="problem" />}</Route>
-            <Route path="/alerts/:fingerprint">
-              {({ fingerprint }) => <Story id={fingerprint} kind="alert" />}
-            </Route>
-            {PLACES.map(({ Page, path }) => (
-              <Route key={path} path={path} component={Page} />
-            ))}
-            <Route>
-              <Now />
-            </Route>
-          </Switch>
-        </Suspense>
-      </Frame>
+      <Pages />
+      <Toasts />
     </Router>
   </QueryClientProvider>
 );
 
-function Frame({ children }: { readonly children: ReactNode }): ReactElement {
+function Pages(): ReactElement {
   useChanges();
   useEffect(forgetFirstData, []);
   const [location, navigate] = useLocation();
   useKeysAfterG(Object.fromEntries(PLACES.map(({ key, path }) => [key, () => navigate(path)])));
+  const place = placeAt(location);
+  const Page = place?.Page ?? Now;
+  const page = (
+    <PageBoundary key={place?.path ?? location}>
+      <Switch>
+        <Route path="/problems/:key">{({ key }) => <Story id={key} kind="problem" />}</Route>
+        <Route path="/alerts/:fingerprint">
+          {({ fingerprint }) => <Story id={fingerprint} kind="alert" />}
+        </Route>
+        <Route>
+          <Page />
+        </Route>
+      </Switch>
+    </PageBoundary>
+  );
+  return place?.isFrameless ? <main>{page}</main> : <Frame place={place}>{page}</Frame>;
+}
+
+function Frame({
+  children,
+  place,
+}: {
+  readonly children: ReactNode;
+  readonly place: Place | undefined;
+}): ReactElement {
   return (
     <>
       <a className="skip" href="#main">
@@ -52,15 +63,7 @@ function Frame({ children }: { readonly children: ReactNode }): ReactElement {
         <Link className="brand" href="/">
           Tocsin
         </Link>
-        <nav className="places" aria-label="Pages">
-          {PLACES.map(({ name, path }) => (
-            <Link key={path} href={path} {...(location === path ? { 'aria-current': 'page' } : {})}>
-              {name}
-            </Link>
-          ))}
-          <a href={`${root}plain/silences`}>Silences</a>
-          <a href={`${root}plain/status`}>Status</a>
-        </nav>
+        <Navigation current={place} />
         <Search />
         <Replicas />
         <Keys />

@@ -1,15 +1,23 @@
-/** The pages that the navigation lists. Add a page here, and its path to `PAGES` in `alertmanager-http/console`. */
-import type { ReactElement } from 'react';
+/** The pages that the navigation lists. Add a page here, and to `pages.ts` in `alertmanager-http/console`. */
+import type { ComponentType } from 'react';
 import { Now } from '../now/now.tsx';
 
 export interface Place {
+  /** The page also gets all paths below this one, which it reads with `useRoute`. */
   readonly path: string;
   readonly name: string;
   /** The key that opens it after `g`. */
   readonly key: string;
-  /** Use `lazy` for pages that are rarely the first one, so that the first page loads quickly. */
-  readonly Page: () => ReactElement;
+  /** Use `lazyPage`, so that the first page loads quickly. */
+  readonly Page: ComponentType;
+  /** Follows the name in the navigation, for example with the number of things that fail. */
+  readonly Badge?: ComponentType;
+  /** The page fills the window, without the navigation. */
+  readonly isFrameless?: boolean;
 }
 
 /** In the order of the navigation. Phones show the first three, and the others below "More". */
 export const PLACES: readonly Place[] = [{ path: '/', name: 'Now', key: 'n', Page: Now }];
+
+export const placeAt = (location: string): Place | undefined =>
+  PLACES.find(({ path }) => location === path || location.startsWith(`${path}/`));

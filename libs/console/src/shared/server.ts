@@ -13,6 +13,8 @@ interface FirstData {
   /** Only in the story of an alert or a problem. */
   readonly explanation?: Explanation | null;
   readonly notifications?: NotificationPage | null;
+  /** Answers for the other pages, by the path that they read. */
+  readonly answers?: Readonly<Record<string, unknown>>;
 }
 
 function readFirstData(): FirstData {
@@ -29,13 +31,45 @@ export function forgetFirstData(): void {
 
 /** After this time an answer counts as lost. */
 const TIMEOUT_MS = 8_000;
+/** A change may wait for other replicas or for a receiver. */
+const WRITE_TIMEOUT_MS = 40_000;
 
-/** `path` is below `/api/v2/tocsin/`. */
-export async function read<T>(path: string): Promise<T> {
-  const response = await fetch(`${root}api/v2/tocsin/${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-  if (!response.ok) throw new Error(messageOf(await response.text()));
-  return (await response.json()) as T;
+/** The server has answered with an error. */
+export class RequestError extends Error {
+  readonly status: number;
+  readonly body: string;
+
+  constructor(status: number, body: string) {
+    super(messageOf(body) || `HTTP status ${status}`);
+    this.status = status;
+    this.body = body;
+  }
 }
+
+async function request<T>(path: string, init: RequestInit): Promise<T> {
+  const response = await fetch(root + (path.startsWith('/') ? path.slice(1) : `api/v2/tocsin/${path}`), init);
+  const text = await response.text();
+  if (!response.ok) throw new RequestError(response.status, text);
+  return (text === '' ? undefined : JSON.parse(text)) as T;
+}
+
+/** `path` is below `/api/v2/tocsin/`, unless it begins with a slash, like `/api/v2/silences`. */
+export const read = <T>(path: string): Promise<T> =>
+  request(path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+
+/** Sends `body` as JSON. `path` is as for `read`. */
+export const write = <T = unknown>(
+  method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
+  path: string,
+  body?: unknown,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<T> =>
+  request(path, {
+    method,
+    headers: { 'Content-Type': 'application/json', ...headers },
+    body: body === undefined ? null : JSON.stringify(body),
+    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+  });
 
 /** Errors are JSON: a text, or an object with a `message`. */
 function messageOf(body: string): string {

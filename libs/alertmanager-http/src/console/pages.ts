@@ -1,0 +1,13 @@
+/** The pages of the console besides Now and Story. `places.tsx` in `libs/console` lists them for the browser. */
+import type { HttpRequest } from '@tocsin/kernel';
+
+export interface ConsolePage {
+  readonly path: RegExp;
+  /**
+   * The requests whose answers the document contains, written exactly as the page passes them to `useAnswer`. The
+   * browser requests those that fail or take long itself.
+   */
+  readonly answers?: (request: HttpRequest) => readonly string[];
+}
+
+export const PAGES: readonly ConsolePage[] = [];

@@ -1,0 +1,35 @@
+import { Component, type ReactNode } from 'react';
+import { root } from '../shared/server.ts';
+
+interface State {
+  readonly error?: Error;
+}
+
+/** Keeps the navigation usable when a page fails. The usual cause is an update, which replaces the files of all pages. */
+export class PageBoundary extends Component<{ readonly children: ReactNode }, State> {
+  override state: State = {};
+
+  static getDerivedStateFromError(error: Error): State {
+    return { error };
+  }
+
+  override render(): ReactNode {
+    if (this.state.error === undefined) return this.props.children;
+    return (
+      <div className="page">
+        <div className="blank" role="alert">
+          <h1>Cannot show this page</h1>
+          <p>Tocsin may have been updated, or the connection is lost. {this.state.error.message}</p>
+          <p className="actions">
+            <button type="button" className="button main" onClick={() => location.reload()}>
+              Reload
+            </button>
+            <a className="button" href={`${root}plain/`}>
+              Open the plain pages
+            </a>
+          </p>
+        </div>
+      </div>
+    );
+  }
+}
