@@ -151,7 +151,7 @@ async function main(): Promise<void> {
       receivers: links,
       serviceLinks: security,
       events,
-      ...recorderPorts(values.enableFeature, { environment, life, meter }),
+      ...(await recorderPorts(values.enableFeature, { environment, life, meter })),
       ...configurationFiles(values, files),
       readDocument: readYaml,
       environment,

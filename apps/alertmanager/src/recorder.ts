@@ -4,10 +4,10 @@ import type { RecorderPorts } from '@tocsin/alertmanager-service';
 import { AppError, messageOf, type Lifecycle, type Meter } from '@tocsin/kernel';
 import { httpPoster } from '@tocsin/receivers-service';
 import { appendFile, appendStdout, nodeClock, readTextFile, readYaml, sha256Hex } from '@tocsin/runtime';
-import { jetStreamPublisher, outboundHttp } from '@tocsin/transport';
+import { outboundHttp } from '@tocsin/transport';
 
 /** Undefined without `--enable-feature=event-recorder`. The section is then ignored. */
-export function recorderPorts(
+export async function recorderPorts(
   features: readonly string[],
   {
     environment,
@@ -18,8 +18,9 @@ export function recorderPorts(
     readonly life: Lifecycle;
     readonly meter: Meter;
   },
-): { readonly recorder?: RecorderPorts } {
+): Promise<{ readonly recorder?: RecorderPorts }> {
   if (!features.includes('event-recorder')) return {};
+  const { jetStreamPublisher } = await import('./lazy/jetstream.ts');
   const http = outboundHttp({ meter });
   life.onStop("close the event recorder's connections", 2_000, () => http.close());
   const parts = {

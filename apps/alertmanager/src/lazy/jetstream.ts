@@ -1,0 +1,2 @@
+/** Only the event recorder needs the client of NATS JetStream. */
+export { jetStreamPublisher } from '@tocsin/transport';
