@@ -28,7 +28,7 @@ import type { Delivery, Integration, ReadDeps, SendContext } from './integration
 import { JsonSettings } from './json-settings.ts';
 import { notificationOf, type Notification } from './notification.ts';
 import { Rendering } from './rendering.ts';
-import { secretsIn, SentMessage } from './sent-message.ts';
+import { secretsIn, SentMessage, spellings } from './sent-message.ts';
 import { compileSettings, type ValuesOf } from './settings-values.ts';
 import { readTemplates } from './template-text.ts';
 
@@ -102,6 +102,8 @@ function read<S extends SettingRows>(
   const send = sendHttpFor(schema, settings, deps);
   const credentialCache = new CredentialCache();
   const settingSecrets = secretsIn(settings);
+  const maskedAlways = settingSecrets.flatMap(spellings);
+  const secretsOf = secretReader(schema.settings);
   const maxAlerts = Number(settings.get('max_alerts') ?? settings.get('maxAlerts') ?? 0);
   return {
     notify: async (request, context) => {
@@ -126,12 +128,13 @@ function read<S extends SettingRows>(
           send: async (outgoing) => {
             if (outgoing.method !== 'GET') sent?.add(outgoing.body ?? '');
             const { status, headers, body, secrets } = await send(outgoing, limited);
-            const all = () => [...secrets(), ...secretsOf(schema.settings, rendered)];
+            const all = () => [...secrets(), ...secretsOf(rendered)];
             return { status, headers, body, secrets: all };
           },
         }).catch(failureOfStep);
         const templateFailures = [...rendering.failures.values(), ...rendering.corrections];
-        const message = sent?.text([...settingSecrets, ...secretsOf(schema.settings, rendered)]);
+        const renderedSecrets = secretsOf(rendered).filter((secret) => !settingSecrets.includes(secret));
+        const message = sent?.text([...maskedAlways, ...renderedSecrets.flatMap(spellings)]);
         return {
           ...(templateFailures.length === 0 ? {} : { templateFailures }),
           ...(message === undefined ? {} : { message }),
@@ -151,11 +154,10 @@ function refuseFiles(settings: SettingMap): void {
   );
 }
 
-const secretsOf = (rows: SettingRows, values: Readonly<Record<string, unknown>>): readonly string[] =>
-  Object.entries(rows).flatMap(([name, row]) => {
-    const value = values[name];
-    return isTextRow(row) && row.isSecret === true && typeof value === 'string' ? [value] : [];
-  });
+function secretReader(rows: SettingRows): (values: Readonly<Record<string, unknown>>) => readonly string[] {
+  const secretRows = Object.entries(rows).filter(([, row]) => isTextRow(row) && row.isSecret === true);
+  return (values) => secretRows.map(([name]) => values[name]).filter((value) => typeof value === 'string');
+}
 
 function failureOfStep(thrown: unknown): Delivery {
   if (thrown instanceof FailedStep) return thrown.failure;

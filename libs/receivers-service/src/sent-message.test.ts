@@ -1,7 +1,7 @@
 import { integrationType, isTextRow } from '@tocsin/alerting';
 import { describe, expect, it } from 'vitest';
 import { integrations } from './integrations.ts';
-import { SentMessage } from './sent-message.ts';
+import { SentMessage, spellings } from './sent-message.ts';
 import { FakeMail, notifyBy, requestWith } from './testing/fixtures.ts';
 
 const request = requestWith({
@@ -53,7 +53,7 @@ describe('the message for the ledger', () => {
     sent.add('short');
     sent.add(`a+bc ${'x'.repeat(20_000)}`);
     sent.add('{}');
-    const text = sent.text(['a+bc']);
+    const text = sent.text(spellings('a+bc'));
     expect(text.slice(0, 14)).toBe('<redacted> xxx');
     expect(text).toHaveLength(16 * 1024);
   });

@@ -36,11 +36,11 @@ export class SentMessage {
     };
   }
 
-  /** The beginning of the message, without secrets. */
+  /** The beginning of the message, without secrets. Pass all `spellings` of each secret. */
   text(secrets: readonly string[]): string {
     if (this.#text === '') return '';
     // Masks before cutting, because a secret that is cut in half would not be found.
-    return masked(this.#text, secrets.flatMap(spellings)).slice(0, MESSAGE_CHARS_MAX);
+    return masked(this.#text, secrets).slice(0, MESSAGE_CHARS_MAX);
   }
 }
 
@@ -54,7 +54,7 @@ export function secretsIn(setting: Setting): readonly string[] {
 }
 
 /** A secret may be part of JSON or of a form. */
-const spellings = (secret: string): readonly string[] => [
+export const spellings = (secret: string): readonly string[] => [
   ...new Set([
     secret,
     JSON.stringify(secret).slice(1, -1),
