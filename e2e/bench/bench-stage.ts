@@ -118,6 +118,9 @@ export async function cpuOf(server: Server, run: () => Promise<void>): Promise<n
   return cpuSeconds(server.process.pid) - before;
 }
 
+/** The time in this log line is exact, whereas polling would add up to 50 ms. */
+const LISTENING = /^(?:time|ts)=(\S+) .*msg="Listening on"/m;
+
 export async function startServers(stage: Stage, config: string): Promise<readonly Server[]> {
   const servers: Server[] = [];
   for (const name of ['real', 'tocsin'] as const) {
@@ -129,12 +132,13 @@ export async function startServers(stage: Stage, config: string): Promise<readon
       `--web.listen-address=${HOST}:${port}`,
       '--cluster.listen-address=',
     ];
-    const begunAt = performance.now();
+    const begunAt = Date.now();
     const process =
       name === 'real'
-        ? await stage.run(name, programs.alertmanager, args, () => send(`${url}/-/ready`, 'GET'))
+        ? await stage.run(name, programs.alertmanager, args, LISTENING)
         : await stage.app(name, 'alertmanager', args);
-    servers.push({ name, url, process, startedInMs: performance.now() - begunAt });
+    const [, listeningAt = ''] = LISTENING.exec(process.log()) ?? [];
+    servers.push({ name, url, process, startedInMs: Date.parse(listeningAt) - begunAt });
   }
   return servers;
 }

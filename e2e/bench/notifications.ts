@@ -1,7 +1,12 @@
 import { HOST, freePort, until, type Stage } from '../support/processes.ts';
 import { batches, configuration, cpuOf, post, startServers, type RowOf } from './bench-stage.ts';
 
-const GROUPS = 10_000;
+/** Node.js compiles code while it runs, so the first notifications cost more than later ones. */
+const PHASES = [
+  { what: 'the first 1000 after a start', from: 0, to: 1_000, goal: 0.5 },
+  { what: 'the next 9000', from: 1_000, to: 10_000, goal: undefined },
+  { what: 'the next 10000', from: 10_000, to: 20_000, goal: 1.2 },
+] as const;
 
 export async function benchNotifications(stage: Stage, row: RowOf): Promise<void> {
   const port = await freePort();
@@ -12,25 +17,27 @@ export async function benchNotifications(stage: Stage, row: RowOf): Promise<void
   );
   let seen = 0;
   for (const server of await startServers(stage, config)) {
-    const bodies = batches(0, GROUPS, 1000, () => 'Notified');
-    const fresh = bodies.map((body) => body.replaceAll('"startsAt":"2026-11-22T00:00:00.000Z",', ''));
-    const cpu = await cpuOf(server, async () => {
-      await post(server.url, fresh);
-      await until(
-        'all notifications arrive',
-        async () => {
-          const text = await (await fetch(`http://${HOST}:${port}/metrics`)).text();
-          const total = Number(/^tocsin_sink_notifications_total (\d+)/m.exec(text)?.[1] ?? 0);
-          return total - seen >= GROUPS ? true : undefined;
-        },
-        180_000,
+    for (const { what, from, to, goal } of PHASES) {
+      const bodies = batches(from, to, 1000, () => 'Notified');
+      const fresh = bodies.map((body) => body.replaceAll('"startsAt":"2026-11-22T00:00:00.000Z",', ''));
+      const cpu = await cpuOf(server, async () => {
+        await post(server.url, fresh);
+        await until(
+          'all notifications arrive',
+          async () => {
+            const text = await (await fetch(`http://${HOST}:${port}/metrics`)).text();
+            const total = Number(/^tocsin_sink_notifications_total (\d+)/m.exec(text)?.[1] ?? 0);
+            return total - seen >= to - from ? true : undefined;
+          },
+          180_000,
+        );
+      });
+      seen += to - from;
+      row(`intake and notification by webhook, ${what}`, 'ms of CPU each', false, goal).values.set(
+        server.name,
+        (cpu / (to - from)) * 1000,
       );
-    });
-    seen += GROUPS;
-    row(`intake and notification of ${GROUPS} groups, webhook`, 'ms of CPU each', false).values.set(
-      server.name,
-      (cpu / GROUPS) * 1000,
-    );
+    }
     await server.process.stop();
   }
 }

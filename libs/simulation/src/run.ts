@@ -71,6 +71,7 @@ interface RunOptions {
 const LENGTH_MS = 8 * 60_000;
 /** Time without faults at the end, for two push/pulls and all notifications that are still due. */
 const QUIET_MS = 150_000;
+export const SIMULATED_MS: number = LENGTH_MS + QUIET_MS;
 
 const checkers: readonly Checker[] = [
   atLeastOnce,
@@ -106,14 +107,14 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
   for (const silence of silences) universe.world.at(silence.at, () => post(universe, silence));
   if (sabotage === 'real-chance') universe.trace.add('', `planted: ${unseeded++}`);
   universe.start();
-  await universe.world.run(LENGTH_MS + QUIET_MS);
+  await universe.world.run(SIMULATED_MS);
   const evidence: Evidence = {
     universe,
     troubles,
     faults: plan.faults,
     silences,
     slackMs: plan.slackMs ?? 0,
-    lengthMs: LENGTH_MS + QUIET_MS,
+    lengthMs: SIMULATED_MS,
   };
   const violations: Violation[] = [];
   for (const check of checkers) violations.push(...(await check(evidence)));

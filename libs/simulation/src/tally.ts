@@ -1,4 +1,5 @@
 /** Counts the runs of each scenario, and lists the failed ones. */
+import { SIMULATED_MS } from './run.ts';
 
 export interface RunResult {
   readonly scenario: string;
@@ -34,7 +35,8 @@ export function addTo(tally: Tally, result: RunResult): void {
 export function textOf(tally: Tally): string {
   const lines = [...tally].map(([name, { seeds, notifications, excused, tookMs, red }]) => {
     const seconds = (tookMs / 1000).toFixed(1);
-    const counts = `${seeds} seeds, ${red.length} red, ${notifications} notifications, ${excused} acceptable duplicates, ${seconds} s`;
+    const speed = Math.round((seeds * SIMULATED_MS) / tookMs);
+    const counts = `${seeds} seeds, ${red.length} red, ${notifications} notifications, ${excused} acceptable duplicates, ${seconds} s (${speed} times real time)`;
     return `${name.padEnd(16)} ${counts}${red.length === 0 ? '' : `; red: ${red.join(' ')}`}\n`;
   });
   return lines.join('');
