@@ -62,7 +62,7 @@ export function nflogEntryFor(notified: Notified): NflogEntry {
     receiverData,
     expiresAt: laterOf(ownEnd, notified.replaces?.expiresAt),
   };
-  return { ...entry, bytes: encodeNflogEntry(entry) };
+  return { bytes: encodeNflogEntry(entry), ...entry };
 }
 
 /**

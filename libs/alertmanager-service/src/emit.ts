@@ -15,15 +15,16 @@ export function emitter(deps: {
 }): Emit {
   // A random number for this run and a counter make each ID unique.
   const run = uuidV4(deps.random);
+  const { replica } = deps;
   let count = 0;
   return (tenant, decision, traceparent = '') => {
-    const head = {
-      id: `${run}-${++count}`,
-      at: deps.clock.wall(),
-      tenant,
-      replica: deps.replica,
-      traceId: traceIdOf(traceparent),
-    };
-    deps.sink.emit(typeof decision === 'function' ? new LazyEvent(head, decision) : { ...head, decision });
+    const id = `${run}-${++count}`;
+    const at = deps.clock.wall();
+    const traceId = traceIdOf(traceparent);
+    deps.sink.emit(
+      typeof decision === 'function'
+        ? new LazyEvent({ id, at, tenant, replica, traceId }, decision)
+        : { id, at, tenant, replica, traceId, decision },
+    );
   };
 }

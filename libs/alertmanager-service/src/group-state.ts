@@ -42,7 +42,7 @@ export class FormerGroups<State extends GroupState> {
 }
 
 interface Stored {
-  readonly lastFlushAt?: number;
+  readonly lastFlushAt: number | undefined;
   readonly nextFlushAt: number;
   readonly flushes: number;
 }
@@ -58,7 +58,7 @@ export function groupStateRow(at: {
 }): StateRow {
   const { seconds, nanos } = instantOf(at.now);
   const stored: Stored = {
-    ...(at.state.lastFlushAt === undefined ? {} : { lastFlushAt: at.state.lastFlushAt }),
+    lastFlushAt: at.state.lastFlushAt,
     nextFlushAt: at.state.nextFlushAt,
     flushes: at.state.flushes,
   };

@@ -47,7 +47,7 @@ export interface Notification {
    * Set when a notification is done and people know everything that was true at this moment. If it is missing,
    * the next flush tries again.
    */
-  readonly coveredUntil?: MonoMs;
+  readonly coveredUntil: MonoMs | undefined;
 }
 
 /** The event that each state waits for. */
@@ -118,6 +118,7 @@ export const startNotification = (flushedAt: MonoMs): Notification => ({
   attempts: 0,
   claims: 0,
   backOffMs: BACK_OFF_FIRST_MS,
+  coveredUntil: undefined,
 });
 
 type Transitions = {
@@ -187,7 +188,7 @@ const claim = (from: Notification, ...effects: readonly Effect[]): Step =>
   go({ ...from, claims: from.claims + 1 }, 'claiming', ...effects);
 
 const done = (from: Notification, coveredUntil: MonoMs | undefined, ...effects: readonly Effect[]): Step => ({
-  notification: { ...from, state: 'done', ...(coveredUntil === undefined ? {} : { coveredUntil }) },
+  notification: { ...from, state: 'done', coveredUntil },
   effects,
 });
 

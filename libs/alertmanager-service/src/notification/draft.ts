@@ -224,7 +224,7 @@ export const aboutNotification = ({
   id,
   pending: { context, receiver },
 }: Draft): { groupKey: string; routeId: string; receiver: ReceiverRef; notificationId: string } => ({
-  ...about(context.group),
   receiver,
   notificationId: id,
+  ...about(context.group),
 });

@@ -139,21 +139,21 @@ export class ReceiversClient {
     return true;
   }
 
-  #send(replica: Replica, waiting: Waiting): void {
-    const id = attemptId(waiting.request);
-    const timeoutMs = waiting.request.timeoutMs + ANSWER_GRACE_MS;
+  #send(replica: Replica, { request, settings, settle }: Waiting): void {
+    const id = attemptId(request);
+    const timeoutMs = request.timeoutMs + ANSWER_GRACE_MS;
     const cancelTimer = this.#deps.timers.after(timeoutMs, () =>
       this.#settle(
         replica,
         id,
-        failure(waiting.request, 'contextDeadlineExceeded', `no outcome from ${replica.link.target} in time`),
+        failure(request, 'contextDeadlineExceeded', `no outcome from ${replica.link.target} in time`),
       ),
     );
-    replica.inFlight.set(id, { ...waiting, cancelTimer, isReconfigured: false });
+    replica.inFlight.set(id, { request, settings, settle, cancelTimer, isReconfigured: false });
     try {
       const stream = (replica.stream ??= this.#open(replica));
       // The number of requests is limited already, so this does not wait for the transport.
-      stream.send(waiting.request);
+      stream.send(request);
     } catch (error) {
       this.#lost(replica, AppError.invalid(messageOf(error)));
     }
