@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ensureCondaPrograms } from './conda-programs.mjs';
 
 const onPath = (name) => (process.env.PATH ?? '').split(':').some((folder) => existsSync(join(folder, name)));
 const hasPostgres = () =>
@@ -49,6 +50,11 @@ const programs = [
 
 /** False when CI lacks one. */
 export function ensurePrograms() {
+  const results = [ensureDebianPrograms(), ensureCondaPrograms()];
+  return results.every(Boolean) || process.env.CI !== 'true';
+}
+
+function ensureDebianPrograms() {
   const missing = () => programs.filter(({ isThere }) => !isThere());
   if (missing().length === 0) return true;
   if (process.getuid?.() === 0 && onPath('apt-get')) install(missing().map((program) => program.package));
@@ -57,7 +63,7 @@ export function ensurePrograms() {
       `${program.package} is not installed: ${program.skipped} will be skipped (apt-get install ${program.package}, or put it on the PATH)`,
     );
   }
-  return missing().length === 0 || process.env.CI !== 'true';
+  return missing().length === 0;
 }
 
 function install(packages) {
