@@ -1,5 +1,5 @@
 /** Checks that involve several settings, and the features of `--enable-feature`. */
-import type { MetricFeature } from '@tocsin/alertmanager-service';
+import { parseReceiversName, type MetricFeature } from '@tocsin/alertmanager-service';
 import type { SettingSource, SettingValues } from '@tocsin/settings';
 import { busMistakes } from './bus.ts';
 import type { settings } from './settings.ts';
@@ -33,6 +33,9 @@ export function checkSettings(values: Values): readonly string[] {
       `--web.external-url=${values.webExternalUrl}: expected a URL like http://host:9093/path (http or https)`,
     );
   }
+  for (const address of values.receiversAddress)
+    if (address.startsWith('dns:/') && parseReceiversName(address) === undefined)
+      mistakes.push(`--receivers.address=${address}: expected dns:///name:port, like dns:///receivers:9098`);
   return [...mistakes, ...busMistakes(values)];
 }
 

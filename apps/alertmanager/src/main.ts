@@ -2,7 +2,12 @@ import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
 import { startAlertmanagerWithHttp } from '@tocsin/alertmanager-http';
-import { countSnapshot, type VersionInfo } from '@tocsin/alertmanager-service';
+import {
+  countSnapshot,
+  parseReceiversName,
+  type AlertmanagerParts,
+  type VersionInfo,
+} from '@tocsin/alertmanager-service';
 import { disabledCluster, gossipConfig, type ClusterPort } from '@tocsin/cluster';
 import {
   Lifecycle,
@@ -44,6 +49,7 @@ import {
   memberlistCluster,
   openOutbound,
   serveHttp,
+  systemResolver,
   gossipTransportOf,
   type GossipTransport,
 } from '@tocsin/transport';
@@ -148,7 +154,7 @@ async function main(): Promise<void> {
             },
           }),
       cluster,
-      receivers: links,
+      ...links,
       serviceLinks: security,
       events,
       ...(await recorderPorts(values.enableFeature, { environment, life, meter })),
@@ -331,11 +337,16 @@ async function receiversLinks(
     readonly tracer: Parameters<typeof startReceivers>[0]['tracer'];
     readonly life: Lifecycle;
   },
-): Promise<readonly RpcLink[]> {
+): Promise<Pick<AlertmanagerParts, 'receivers' | 'receiversDns'>> {
   if (values.receiversAddress.length > 0) {
     const { dialGrpc } = await loadGrpc();
     const service = { security: deps.security, role: 'receivers' } as const;
-    return values.receiversAddress.map((address) => dialGrpc(address, { service }));
+    const dial = (address: string): RpcLink => dialGrpc(address, { service });
+    const names = values.receiversAddress.flatMap((address) => parseReceiversName(address) ?? []);
+    return {
+      receivers: values.receiversAddress.filter((each) => parseReceiversName(each) === undefined).map(dial),
+      ...(names.length > 0 && { receiversDns: { names, dial, ...systemResolver() } }),
+    };
   }
   const out = openOutbound({
     meter: deps.meter,
@@ -357,7 +368,7 @@ async function receiversLinks(
     await receivers.stop();
     await out.close();
   });
-  return [loopback(receivers.handlers)];
+  return { receivers: [loopback(receivers.handlers)] };
 }
 
 const environment = (name: string): string | undefined => process.env[name];

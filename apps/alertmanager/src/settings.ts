@@ -237,7 +237,7 @@ const own = {
     of: 'string',
     flag: 'receivers.address',
     default: [],
-    doc: 'gRPC address of a receivers replica, host:port. Repeatable. Without any, the alertmanager sends notifications itself.',
+    doc: 'gRPC address of a receivers replica, host:port, or dns:///name:port for every address of a name, which is resolved again every 15 seconds. Repeatable. Without any, the alertmanager sends notifications itself.',
   },
   clusterListenAddress: {
     type: 'address',

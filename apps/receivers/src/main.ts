@@ -65,7 +65,6 @@ async function main(): Promise<void> {
     environment: (name) => process.env[name],
     version: build.version,
   });
-  life.onStop('finish notifications in flight', 15_000, () => service.stop());
   const grpc = await serveGrpc({
     address: values.grpcListenAddress,
     handlers: service.handlers,
@@ -80,7 +79,9 @@ async function main(): Promise<void> {
     logger,
     meter,
   });
-  life.onStop('stop gRPC', 16_000, () => grpc.stop(15_000));
+  life.onStop('stop gRPC', 3_000, () => grpc.stop(2_000));
+  // Steps run in reverse order. The connections must stay open until the alertmanagers have the last outcomes.
+  life.onStop('finish notifications in flight', 30_000, () => service.stop());
   const server = await serveHttp({
     addresses: [values.httpListenAddress],
     handler: withMetrics(health, meter),

@@ -32,6 +32,7 @@ import { MeasuredSilences } from './measured-silences.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import { destinationMetrics } from './notification/destination-metrics.ts';
 import { ReceiversClient } from './notification/receivers-client.ts';
+import { ReceiversDiscovery } from './notification/receivers-discovery.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { EventRecorder } from './recorder/event-recorder.ts';
 import { Observer, noObserver } from './recorder/observer.ts';
@@ -131,6 +132,8 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   });
   life.onStop('write the last sent notifications', 5_000, () => ledger.stop(4_000));
   const receivers = new ReceiversClient(parts.receivers, { clock, timers, logger, meter });
+  const discovery = parts.receiversDns && new ReceiversDiscovery(parts.receiversDns, receivers, parts);
+  await discovery?.start();
   const gate = newReadinessGate();
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
@@ -210,6 +213,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   life.onStop('leave the cluster', 12_000, () => cluster.leave());
   life.onStop('stop exchanging alerts', 1_000, () => Promise.resolve(exchange.stop()));
   life.onStop('close the links to the receivers', 1_000, () => Promise.resolve(receivers.close()));
+  life.onStop('stop looking for receivers', 1_000, () => Promise.resolve(discovery?.stop()));
   life.onStop('finish notifications in flight', 15_000, () => tenants.stopDispatch());
 
   const tenantOf = (name: Tenant): TenantAlertmanager => {

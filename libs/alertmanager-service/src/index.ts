@@ -8,6 +8,7 @@ export type { ClusterCheck } from './cluster-check/cluster-check.ts';
 export type { ContactPoints } from './contact-points/contact-points.ts';
 export { alertmanagerMetrics } from './metrics.ts';
 export { destinationMetrics } from './notification/destination-metrics.ts';
+export { parseReceiversName } from './notification/receivers-discovery.ts';
 export type { Group } from './dispatcher.ts';
 export { exchangeMetrics } from './exchange/exchange-metrics.ts';
 export * from './checked-configuration.ts';

@@ -4,6 +4,7 @@ import type { EventLog } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
 import type { ContactPointStorage } from './contact-points/contact-points.ts';
 import type { WrittenConfiguration } from './checked-configuration.ts';
+import type { ReceiversDns } from './notification/receivers-discovery.ts';
 import type { RecorderPorts } from './recorder/event-recorder.ts';
 import type { AlertmanagerSettings } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
@@ -30,6 +31,8 @@ export interface AlertmanagerParts extends Seams {
   readonly cluster: ClusterPort;
   /** One link for each receivers replica, or one to the receivers in this process if none is configured. */
   readonly receivers: readonly RpcLink[];
+  /** Names that stand for further receivers replicas. Absent if there are none. */
+  readonly receiversDns?: ReceiversDns;
   /** State of the connections to schedulers and receivers, for `tocsin doctor`. Absent if it is unknown. */
   readonly serviceLinks?: ServiceLinks;
   /** Stores all decisions, and answers `/api/v2/tocsin/events`. */

@@ -158,6 +158,7 @@ const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   attempt: int32,
   askedAtMs: int64,
   message: text,
+  isStopping: fc.boolean(),
 });
 const configureRequest: fc.Arbitrary<ConfigureRequest> = fc.record({
   tenant: text,

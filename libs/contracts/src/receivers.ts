@@ -94,6 +94,8 @@ export interface NotifyOutcome {
   readonly askedAtMs?: number | undefined;
   /** With `wantsMessage`: the first 16 KiB of the message as it was sent, without secrets. */
   readonly message?: string | undefined;
+  /** With `retry`: the replica is shutting down and has sent nothing, so another one can be asked at once. */
+  readonly isStopping?: boolean | undefined;
 }
 
 export interface OutcomeRequest {

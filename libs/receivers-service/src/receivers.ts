@@ -231,7 +231,6 @@ class Service {
   async #notify(request: NotifyRequest, role: string | undefined): Promise<NotifyOutcome> {
     const { notificationId: id, receiver, configurationHash, tenant } = request;
     const key = outcomeKey(role, tenant, id);
-    if (this.#isStopping) return refusal(request, 'retry', 'this receivers replica is stopping');
     if (receiver === undefined)
       return refusal(request, 'failed', 'receiver is missing: expected group_name, integration and index');
     if (id.length > ID_CHARS_MAX)
@@ -245,6 +244,8 @@ class Service {
       if (outcome.status === 'outdated') return this.#notify(request, role);
       return this.#answerRepeated(request, 'joined', outcome);
     }
+    if (this.#isStopping)
+      return { ...refusal(request, 'retry', 'this receivers replica is stopping'), isStopping: true };
     const integration = this.configurations.get(configurationHash);
     if (integration === undefined) return { ...refusal(request, 'configuration-unknown', ''), reason: '' };
     const sending = this.#send(request, receiver.integration, integration);
@@ -362,7 +363,8 @@ class Service {
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    await Promise.allSettled(this.#running);
+    // Further requests may join those in progress meanwhile, and they need their answers, too.
+    while (this.#running.size > 0) await Promise.allSettled(this.#running);
     for (const stream of this.#streams) this.#close(stream);
   }
 }

@@ -18,6 +18,7 @@ export { jetStreamPublisher } from './bus/jetstream.ts';
 export type { BusSettings } from './bus/bus-settings.ts';
 export { busTlsMistakes, type BusTls } from './bus/bus-tls.ts';
 export { memberlistCluster } from './gossip/memberlist-cluster.ts';
+export { systemResolver } from './gossip/resolver.ts';
 export { isGossipProtected, type GossipTransport } from './gossip/wire.ts';
 export { openOutsider, type OutsiderPorts } from './gossip/outsider-ports.ts';
 export { runGossipThread, type GossipThreadData } from './gossip/gossip-thread.ts';

@@ -11,7 +11,11 @@
  * If a replica is lost during an attempt, it may have delivered the notification. So all replicas are asked
  * for the outcome before the attempt counts as failed.
  *
- * This client never retries. notify.ts decides about that.
+ * Replicas come and go (receivers-discovery.ts). One that has disappeared from DNS is retired: it finishes its
+ * requests and is still asked for outcomes, but gets new requests only if no other replica is reachable. One
+ * that is shutting down refuses requests without sending them, and they go to another replica at once.
+ *
+ * This client never repeats a request that may have been sent. notify.ts decides about that.
  */
 import { ReceiversMethods, type NotifyOutcome, type NotifyRequest } from '@tocsin/contracts';
 import {
@@ -22,6 +26,7 @@ import {
   type Clock,
   type Logger,
   type Meter,
+  type MonoMs,
   type RpcLink,
   type RpcStream,
   type Timers,
@@ -41,6 +46,8 @@ const BACK_DEADLINE_MS = 1_000;
 const CONFIGURE_DEADLINE_MS = 5_000;
 /** If a request is not answered this long after its own deadline, the replica is considered hung. */
 const ANSWER_GRACE_MS = 2_000;
+/** A retired replica that still answers is kept this long, because it knows what it has delivered. */
+const RETIRED_KEPT_MS = 60_000;
 
 export interface IntegrationSettings {
   readonly integration: string;
@@ -65,6 +72,10 @@ interface Replica {
   stream: RpcStream<NotifyRequest> | undefined;
   readonly inFlight: Map<string, InFlight>;
   isUnreachable: boolean;
+  /** Whether it was found in DNS. Replicas with a configured address are never removed. */
+  readonly isDiscovered: boolean;
+  /** When it disappeared from DNS. */
+  retiredAt: MonoMs | undefined;
 }
 
 export interface ClientOutcome extends NotifyOutcome {
@@ -83,18 +94,70 @@ interface Deps {
 
 export class ReceiversClient {
   readonly #deps: Deps;
-  readonly #replicas: readonly Replica[];
+  #replicas: readonly Replica[];
   readonly #queue: Waiting[] = [];
   #isClosed = false;
 
   constructor(links: readonly RpcLink[], deps: Deps) {
     this.#deps = deps;
-    this.#replicas = links.map((link) => ({
-      link,
-      stream: undefined,
-      inFlight: new Map(),
-      isUnreachable: false,
-    }));
+    this.#replicas = links.map((link) => newReplica(link, false));
+  }
+
+  /** Whether no replica is known, or one of them is unreachable. */
+  get isMissingReplicas(): boolean {
+    return this.#replicas.length === 0 || this.#replicas.some(({ isUnreachable }) => isUnreachable);
+  }
+
+  /** To be called after every lookup, with all addresses that are in DNS. */
+  setDiscovered(addresses: ReadonlySet<string>, dial: (address: string) => RpcLink): void {
+    const now = this.#deps.clock.mono();
+    const usable = this.#usable();
+    for (const replica of this.#replicas) {
+      if (!replica.isDiscovered) continue;
+      replica.retiredAt = addresses.has(replica.link.target) ? undefined : (replica.retiredAt ?? now);
+      if (replica.retiredAt === undefined || replica.inFlight.size > 0) continue;
+      const isObsolete = now - replica.retiredAt >= RETIRED_KEPT_MS && !usable.includes(replica);
+      if (replica.isUnreachable || isObsolete) this.#remove(replica);
+    }
+    for (const address of addresses)
+      if (!this.#replicas.some(({ link }) => link.target === address))
+        this.#add(dial(address), usable.length > 0);
+  }
+
+  /** A container is in DNS before its program listens. So it has to answer first, unless it is needed at once. */
+  #add(link: RpcLink, mustAnswerFirst: boolean): void {
+    const replica = newReplica(link, true);
+    this.#replicas = [...this.#replicas, replica];
+    this.#deps.logger.info('Found a receivers replica', { receivers: link.target });
+    if (mustAnswerFirst) this.#askUntilBack(replica, ASK_MS_MIN);
+    else this.#watch(replica);
+  }
+
+  #remove(replica: Replica): void {
+    this.#replicas = this.#replicas.filter((each) => each !== replica);
+    replica.stream?.cancel();
+    replica.link.close();
+    this.#deps.logger.info('Removed a receivers replica that is no longer in DNS', {
+      receivers: replica.link.target,
+    });
+  }
+
+  /**
+   * Opens the stream before it is needed, so that we notice when the replica stops. The address of a deleted pod
+   * does not refuse connections, and a notification would wait for it in vain.
+   */
+  #watch(replica: Replica): void {
+    if (replica.isDiscovered && this.#isInUse(replica)) replica.stream ??= this.#open(replica);
+  }
+
+  #isInUse(replica: Replica): boolean {
+    return !this.#isClosed && this.#replicas.includes(replica);
+  }
+
+  /** Returns the replicas that get new requests. */
+  #usable(): readonly Replica[] {
+    const current = this.#replicas.filter((each) => !each.isUnreachable && each.retiredAt === undefined);
+    return current.length > 0 ? current : this.#replicas.filter(({ isUnreachable }) => !isUnreachable);
   }
 
   /** How many more requests can be sent immediately. */
@@ -125,10 +188,11 @@ export class ReceiversClient {
       return false;
     };
     if (this.#isClosed) return refuse('contextCanceled', 'the alertmanager is stopping');
-    const present = this.#replicas.filter(({ isUnreachable }) => !isUnreachable);
+    const present = this.#usable();
     if (present.length === 0) {
       this.#deps.meter.add(metrics.receiversUnavailable, 1, {});
-      const targets = this.#replicas.map((replica) => replica.link.target).join(', ');
+      const targets =
+        this.#replicas.map((replica) => replica.link.target).join(', ') || 'none was found in DNS';
       return refuse('other', `no receivers replica is reachable (${targets})`);
     }
     const free = present.filter((replica) => replica.inFlight.size < notifyWindow);
@@ -162,11 +226,7 @@ export class ReceiversClient {
   #open(replica: Replica): RpcStream<NotifyRequest> {
     return replica.link.openStream(ReceiversMethods.notifyStream, {
       onMessage: (outcome) => this.#answered(replica, outcome),
-      onEnd: (error) =>
-        this.#lost(
-          replica,
-          error ?? new AppError('unavailable', 'the stream was ended by the receivers replica'),
-        ),
+      onEnd: (error) => this.#lost(replica, error),
     });
   }
 
@@ -174,6 +234,7 @@ export class ReceiversClient {
     const id = `${outcome.notificationId}#${outcome.attempt}`;
     const inFlight = replica.inFlight.get(id);
     if (inFlight === undefined) return;
+    if (outcome.isStopping === true) return this.#reassign(replica, id, inFlight);
     const { askedAtMs = 0 } = outcome;
     if (outcome.status === 'delivered' && askedAtMs !== 0 && askedAtMs !== inFlight.request.askedAtMs)
       return this.#settle(replica, id, { ...outcome, isRepeat: true });
@@ -191,6 +252,13 @@ export class ReceiversClient {
     }
     inFlight.isReconfigured = true;
     void this.#configure(replica, id, inFlight);
+  }
+
+  #reassign(stopping: Replica, id: string, { request, settings, settle, cancelTimer }: InFlight): void {
+    if (!stopping.isUnreachable) this.#askUntilBack(stopping, ASK_MS_MIN);
+    stopping.inFlight.delete(id);
+    cancelTimer();
+    if (!this.#assign({ request, settings, settle })) this.#assignNext();
   }
 
   async #configure(replica: Replica, id: string, inFlight: InFlight): Promise<void> {
@@ -220,16 +288,24 @@ export class ReceiversClient {
     replica.inFlight.delete(id);
     inFlight.cancelTimer();
     inFlight.settle(outcome);
+    this.#assignNext();
+  }
+
+  #assignNext(): void {
     // Continues with the next request if one is refused.
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift())
       if (this.#assign(next)) return;
   }
 
-  #lost(replica: Replica, error: AppError): void {
+  /** There is no `cause` if the replica has ended the stream because it is shutting down. */
+  #lost(replica: Replica, cause: AppError | undefined): void {
     replica.stream = undefined;
     if (this.#isClosed && replica.inFlight.size === 0) return;
     if (!replica.isUnreachable) this.#askUntilBack(replica, ASK_MS_MIN);
     const ids = [...replica.inFlight.keys()];
+    if (cause === undefined && ids.length === 0)
+      return this.#deps.logger.info('A receivers replica has shut down', { receivers: replica.link.target });
+    const error = cause ?? new AppError('unavailable', 'the stream was ended by the receivers replica');
     this.#deps.logger.warn('Lost the connection to a receivers replica; using another one', {
       receivers: replica.link.target,
       in_flight: ids.length,
@@ -241,11 +317,12 @@ export class ReceiversClient {
   #askUntilBack(replica: Replica, pauseMs: number): void {
     replica.isUnreachable = true;
     const ask = async (): Promise<void> => {
-      if (this.#isClosed) return;
+      if (!this.#isInUse(replica)) return;
       try {
         const options = { deadlineMs: BACK_DEADLINE_MS };
         await replica.link.call(ReceiversMethods.outcome, { notificationIds: [], tenant: '' }, options);
         replica.isUnreachable = false;
+        this.#watch(replica);
       } catch {
         this.#askUntilBack(replica, Math.min(2 * pauseMs, ASK_MS_MAX));
       }
@@ -304,6 +381,15 @@ export class ReceiversClient {
     return delivered;
   }
 }
+
+const newReplica = (link: RpcLink, isDiscovered: boolean): Replica => ({
+  link,
+  stream: undefined,
+  inFlight: new Map(),
+  isUnreachable: false,
+  isDiscovered,
+  retiredAt: undefined,
+});
 
 /** Returns the replica with the highest weight for this notification. */
 function heaviest(notificationId: string, replicas: readonly Replica[]): Replica | undefined {

@@ -819,6 +819,10 @@ export const tocsinDescriptor: object = {
                     "message": {
                       "type": "string",
                       "id": 10
+                    },
+                    "isStopping": {
+                      "type": "bool",
+                      "id": 11
                     }
                   },
                   "nested": {

@@ -388,6 +388,7 @@ function writeReceiversNotifyOutcome(writer: ProtoWriter, message: any): void {
   if (message.attempt) writer.int(8, message.attempt);
   if (message.askedAtMs) writer.int(9, message.askedAtMs);
   if (message.message) writer.text(10, message.message);
+  if (message.isStopping) writer.bool(11, message.isStopping);
 }
 function readReceiversNotifyOutcome(reader: ProtoReader): any {
   const message = {
@@ -401,6 +402,7 @@ function readReceiversNotifyOutcome(reader: ProtoReader): any {
     attempt: 0,
     askedAtMs: 0,
     message: '',
+    isStopping: false,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -433,6 +435,9 @@ function readReceiversNotifyOutcome(reader: ProtoReader): any {
         break;
       case 10:
         message.message = reader.text();
+        break;
+      case 11:
+        message.isStopping = reader.bool();
         break;
       default:
         reader.skip();

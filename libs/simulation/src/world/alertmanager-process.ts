@@ -6,6 +6,7 @@ import { splitNflog, splitRecords, splitSilences } from '@tocsin/alerting';
 import { startAlertmanagerWithHttp, type AlertmanagerWithHttp } from '@tocsin/alertmanager-http';
 import {
   alertmanagerMetrics,
+  type AlertmanagerParts,
   type AlertmanagerSettings,
   type TenantAlertmanager,
   type TenantSource,
@@ -68,6 +69,8 @@ interface AlertmanagerProcessOptions {
 export interface SetUp {
   readonly cluster?: Partial<GossipConfig>;
   readonly resolver?: Resolver;
+  /** If set, receivers replicas are found through this function instead of a fixed list. */
+  readonly resolveReceivers?: () => Promise<readonly string[]>;
   readonly sealing?: LinkSealing;
   readonly configuration?: string;
   readonly retentionMs?: number;
@@ -131,7 +134,7 @@ export class AlertmanagerProcess extends Process {
       store: this.#store(),
       isStoreShared: this.#hasDatabase,
       cluster: sabotagedCluster(this.#cluster(), universe.sabotage),
-      receivers: this.#receivers(),
+      ...this.#receivers(),
       events: { ...this.sink(), query: () => ({ events: [], lastId: '', isGap: false }) },
       readTemplates: () => Promise.resolve([]),
       readSecret: (path) => this.#readSecret(path),
@@ -161,13 +164,17 @@ export class AlertmanagerProcess extends Process {
   }
 
   /** Like in the app, the receivers run in this process if there is no address of a receivers service. */
-  #receivers(): readonly RpcLink[] {
+  #receivers(): Pick<AlertmanagerParts, 'receivers' | 'receiversDns'> {
     const { universe, main, address } = this;
+    const dial = (target: HostPort): RpcLink => universe.rpc.link({ address, thread: main }, target);
+    const resolve = this.setUp.resolveReceivers;
+    if (resolve !== undefined)
+      return { receivers: [], receiversDns: { names: [{ host: 'receivers', port: 9098 }], resolve, dial } };
     const links =
       universe.receivers.length === 0
         ? [loopback(startReceivers(receiversParts(this.universe, main, this)).handlers)]
-        : universe.receivers.map((each) => universe.rpc.link({ address, thread: main }, each.address));
-    return links.map((link) => sabotagedReceivers(link, universe.sabotage));
+        : universe.receivers.map((each) => dial(each.address));
+    return { receivers: links.map((link) => sabotagedReceivers(link, universe.sabotage)) };
   }
 
   /** Reloads with another configuration. */

@@ -1,9 +1,12 @@
-import { noMeter, noTracer, type HostPort } from '@tocsin/kernel';
+import { delay, noMeter, noTracer, type HostPort } from '@tocsin/kernel';
 import { contentHash } from '@tocsin/alerting';
 import { startReceivers, type Receivers, type ReceiversParts } from '@tocsin/receivers-service';
 import type { VirtualThread } from '@tocsin/cluster/testing';
 import { Process } from './process.ts';
 import type { Universe } from './universe.ts';
+
+/** A gRPC server that stops sends its last messages before it closes the connections. */
+const LAST_MESSAGES_MS = 50;
 
 /** The ports of a receivers service that runs in `thread`. */
 export const receiversParts = (
@@ -35,6 +38,7 @@ export class ReceiversProcess extends Process {
 
   protected override async finish(): Promise<void> {
     await this.#running?.stop();
+    await delay(this.timers, LAST_MESSAGES_MS);
   }
 
   protected override release(): void {
