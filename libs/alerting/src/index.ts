@@ -35,3 +35,4 @@ export * from './grafana/edited-contact-points.ts';
 export * from './grafana/export.ts';
 export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
+export * from './episodes.ts';

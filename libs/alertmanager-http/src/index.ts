@@ -7,3 +7,4 @@ export type { ReceiverHealth, ReceiversHealth } from './api/receivers-health.ts'
 export type { TestedReceiver } from './api/receiver-tests-api.ts';
 export type * from './explain/explanation.ts';
 export type { Preview } from './explain/preview.ts';
+export type { EpisodePage, ShownEpisode } from './episodes/episodes-api.ts';

@@ -46,6 +46,7 @@ import type { Routing } from './dispatcher.ts';
 import type { Emit } from './emit.ts';
 import type { AlertCopy, HeldCopy } from './exchange/alert-copy.ts';
 import { markOf } from './exchange/checksums.ts';
+import type { TenantHistory } from './ledger/ledger.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { Observer } from './recorder/observer.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
@@ -118,6 +119,7 @@ interface Unconfirmed {
 interface Deps extends Seams {
   readonly tenant: Tenant;
   readonly emit: Emit;
+  readonly history?: TenantHistory | undefined;
   readonly observer: Observer;
   readonly limit: AlertnameLimit;
   /** Limit for all alerts of the tenant. */
@@ -347,6 +349,7 @@ export class AlertStore {
 
   /** Returns false if the alert was only sent again. */
   #explainChange(before: Alert, after: Alert, now: WallMs): boolean {
+    this.#deps.history?.episodes.replaced(before, after, now);
     const isResolved = isResolvedAt(after, now);
     if (isResolvedAt(before, now) !== isResolved) this.#explain(after, isResolved ? 'resolved' : 'refired');
     else if (before.annotations.equals(after.annotations)) return false;
@@ -430,6 +433,7 @@ export class AlertStore {
   }
 
   #explain(alert: Alert, change: 'new' | 'resolved' | 'refired' | 'changed'): void {
+    this.#deps.history?.decisions.received(alert, change);
     this.#deps.emit(
       this.#deps.tenant,
       () => ({

@@ -16,7 +16,7 @@ import {
   type RpcHandler,
   type Timers,
 } from '@tocsin/kernel';
-import type { Alert, Tenant } from '@tocsin/model';
+import type { Alert, EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alert-relabelling.ts';
 import { ClusterCheck } from './cluster-check/cluster-check.ts';
 import { ConfigurationLoader, type ConfigurationStatus } from './configuration-loader.ts';
@@ -100,7 +100,19 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   meter.declare(destinationMetrics);
   const figures = new FeatureMeter(meter, settings.metricFeatures);
   const life = new Lifecycle({ clock, timers, logger });
-  const emit = emitter({ clock, random, sink: parts.events, replica: settings.replica });
+  const ledger = new Ledger({
+    ...parts,
+    store: parts.ledger,
+    replica: settings.replica,
+    hasMessages: settings.isStoringMessages !== false,
+  });
+  const sink: EventSink = {
+    emit: (event) => {
+      parts.events.emit(event);
+      ledger.decided(event);
+    },
+  };
+  const emit = emitter({ clock, random, sink, replica: settings.replica });
   const recorder = parts.recorder && new EventRecorder({ ...parts, ports: parts.recorder });
   const observer =
     recorder === undefined ? noObserver : new Observer(recorder, () => uuidV4(random), recorder.sha256Hex);
@@ -124,12 +136,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const committer = groupCommitter(store, { timers, random, logger, meter });
   life.onStop('write the last state', 10_000, () => committer.close(9_000));
 
-  const ledger = new Ledger({
-    ...parts,
-    store: parts.ledger,
-    replica: settings.replica,
-    hasMessages: settings.isStoringMessages !== false,
-  });
+  ledger.start();
   life.onStop('write the last sent notifications', 5_000, () => ledger.stop(4_000));
   const receivers = new ReceiversClient(parts.receivers, { clock, timers, logger, meter });
   const discovery = parts.receiversDns && new ReceiversDiscovery(parts.receiversDns, receivers, parts);

@@ -33,6 +33,7 @@ import { compareUtf8 } from '@tocsin/wire';
 import type { Emit } from './emit.ts';
 import { about, type CoveredUntil } from './notification/flush-context.ts';
 import type { GroupState } from './group-state.ts';
+import type { TenantHistory } from './ledger/ledger.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { Observer } from './recorder/observer.ts';
 
@@ -95,6 +96,7 @@ interface ScheduledGroup {
 interface Deps extends Seams {
   readonly tenant: Tenant;
   readonly emit: Emit;
+  readonly history?: TenantHistory | undefined;
   readonly observer: Observer;
   /** Limit for the number of groups. */
   readonly groupsMax: () => number;
@@ -146,6 +148,8 @@ export interface Routing {
 const ROUTINGS_MAX = 10_000;
 /** Limit for remembered sets of groups that start with the same group. */
 const MEMBERSHIPS_SHARED_MAX = 8;
+
+const NO_GROUPS: readonly ScheduledGroup[] = [];
 
 export class Dispatcher {
   /** Identifies routings of this dispatcher. */
@@ -221,9 +225,9 @@ export class Dispatcher {
     // Senders repeat the end of an alert for minutes. If nobody waits for it, nothing needs to be recorded.
     if (runners.length === 0 && isResolvedAt(alert, this.#deps.clock.wall())) return;
     const [first] = runners;
-    if (first !== undefined)
-      this.#memberships.set(fingerprint, sharedMembership(first, runners, runners.length === routes.length));
-    if (!this.#isAsBefore(fingerprint, runners)) this.#explain(alert, runners);
+    const membership = first && sharedMembership(first, runners, runners.length === routes.length);
+    if (membership !== undefined) this.#memberships.set(fingerprint, membership);
+    if (!this.#isAsBefore(fingerprint, runners)) this.#explain(alert, membership?.runners ?? NO_GROUPS);
   }
 
   /**
@@ -242,7 +246,8 @@ export class Dispatcher {
     );
   }
 
-  #explain({ labels, traceparent }: Alert, runners: readonly ScheduledGroup[]): void {
+  #explain(alert: Alert, runners: readonly ScheduledGroup[]): void {
+    const { labels, traceparent } = alert;
     const root = this.#root;
     // Events outlive groups, so they keep only the names.
     const routes = runners.map(({ group: { key, route } }) => ({
@@ -250,6 +255,7 @@ export class Dispatcher {
       receiver: route.receiver,
       groupKey: key,
     }));
+    this.#deps.history?.decisions.routed(alert, runners, routes);
     this.#deps.emit(
       this.#deps.tenant,
       () => ({

@@ -56,7 +56,7 @@ import type { Observer } from './recorder/observer.ts';
 import type { ReceiversClient } from './notification/receivers-client.ts';
 import { IntakeFigures } from './intake-figures.ts';
 import { RefusedAlerts } from './refused-alerts.ts';
-import type { Ledger } from './ledger/ledger.ts';
+import type { Ledger, TenantHistory } from './ledger/ledger.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import { ReplicatedRecords } from './replicated-records.ts';
 import { startCanaries } from './receiver-checks/canaries.ts';
@@ -118,6 +118,8 @@ export class TenantAlertmanager {
   readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
   readonly deadLetters: DeadLetters;
+  /** Undefined if there is no store for the ledger. */
+  readonly history: TenantHistory | undefined;
   readonly refusedAlerts: RefusedAlerts;
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
@@ -144,6 +146,7 @@ export class TenantAlertmanager {
     this.limits = deps.limits;
     this.tenant = deps.tenant;
     this.log = deps.log;
+    this.history = deps.ledger.historyOf(deps.tenant);
     this.records = new ReplicatedRecords({ ...deps.parts, ...deps });
     this.#intake = new IntakeFigures(deps.parts);
     this.#settings = new SettingsReader(deps.parts);
@@ -166,6 +169,7 @@ export class TenantAlertmanager {
       meter,
       emit: deps.emit,
       observer: deps.observer,
+      history: this.history,
       limit: new AlertnameLimit({
         ...deps,
         logger,
@@ -427,6 +431,7 @@ export class TenantAlertmanager {
       meter,
       emit: this.#deps.emit,
       observer: this.#deps.observer,
+      history: this.history,
       groupsMax: () => this.limits.groups || groupsMax,
       onFull: () => this.countLimit('groups'),
       startAt: this.#deps.startAt,
@@ -601,6 +606,7 @@ export class TenantAlertmanager {
     // If a group still has to notify of an alert, the alert must survive a restart, too.
     const { dispatcher } = this.#now();
     const gone = this.alerts.collectGarbage((fingerprint) => dispatcher.groupsOf(fingerprint).length > 0);
+    this.history?.episodes.deleted(gone, now);
     for (const alert of gone) this.log.silences.forget(alert.labels.fingerprint);
     await store.remove(
       'alert',

@@ -3,7 +3,7 @@
  * records are collected for the next. If the store is unreachable, they wait, up to a limit.
  */
 import { AppError, messageOf } from './errors.ts';
-import type { Logger, Timers } from './seams.ts';
+import type { Cancel, Logger, Timers } from './seams.ts';
 import { withTimeout } from './within.ts';
 
 export interface BackgroundWriterOptions<T> {
@@ -15,6 +15,11 @@ export interface BackgroundWriterOptions<T> {
   readonly waitingMax: number;
   /** Maximum number of records in a batch. Creating them blocks everything else. */
   readonly batchMax: number;
+  /**
+   * The pause after a write, in which the next batch is collected. A write costs much more than a record. The pause
+   * ends early when the batch is full or somebody calls `settled`. By default there is none.
+   */
+  readonly collectMs?: number;
   readonly onLost: (records: number) => void;
 }
 
@@ -30,6 +35,9 @@ export class BackgroundWriter<T> {
   #isFull = false;
   #isFailing = false;
   #retryNow: () => void = () => undefined;
+  /** Set during the pause after a write. */
+  #cancelCollecting: Cancel | undefined;
+  #readers = 0;
 
   constructor({ logger, timers }: { timers: Timers; logger: Logger }, options: BackgroundWriterOptions<T>) {
     this.#options = options;
@@ -44,15 +52,18 @@ export class BackgroundWriter<T> {
   add(record: T): void {
     if (this.#isStopped || this.#waiting.length >= this.#options.waitingMax) return this.#lose();
     this.#waiting.push(record);
-    this.#writing ??= this.#write();
+    if (this.#cancelCollecting === undefined || this.#isDue) this.#writeNow();
   }
 
   /** Resolves when everything that was added is stored, or after `limitMs`. */
   async settled(limitMs: number): Promise<void> {
     const { target } = this.#options;
+    this.#readers++;
+    this.#writeNow();
     await withTimeout(this.#timers, limitMs, target, this.#writing ?? Promise.resolve()).catch(
       () => undefined,
     );
+    this.#readers--;
   }
 
   /** Writes what is waiting for at most `budgetMs`. Never rejects. */
@@ -65,6 +76,17 @@ export class BackgroundWriter<T> {
       this.#logger.warn(`Could not write the last records to ${this.#options.target}`, { records: length });
   }
 
+  get #isDue(): boolean {
+    const { batchMax, collectMs } = this.#options;
+    return collectMs === undefined || this.#readers > 0 || this.#waiting.length >= batchMax;
+  }
+
+  #writeNow(): void {
+    this.#cancelCollecting?.();
+    this.#cancelCollecting = undefined;
+    if (this.#waiting.length > 0) this.#writing ??= this.#write();
+  }
+
   async #write(): Promise<void> {
     // Waits for one microtask, so that records of the same moment share a batch.
     await Promise.resolve();
@@ -73,9 +95,13 @@ export class BackgroundWriter<T> {
       if (await this.#append(batch)) this.#waiting.splice(0, batch.length);
       else if (this.#isStopped) break;
       else await this.#pause();
+      if (!this.#isDue) break;
     }
     this.#isFull = false;
     this.#writing = undefined;
+    const { collectMs } = this.#options;
+    if (collectMs !== undefined && !this.#isStopped)
+      this.#cancelCollecting = this.#timers.after(collectMs, () => this.#writeNow());
   }
 
   /** Returns false if the batch has to be written again. */

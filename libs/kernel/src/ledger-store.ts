@@ -57,6 +57,25 @@ export interface LedgerQuery {
   readonly fingerprint?: string | undefined;
 }
 
+/** Besides attempts, the ledger stores lines of text about these topics. They are written often and read seldom. */
+export type LedgerTopic = 'decisions' | 'episodes' | 'receivers';
+
+export interface LedgerLines {
+  readonly topic: LedgerTopic;
+  /** When the lines were handed to the store. */
+  readonly at: WallMs;
+  /** JSON without line breaks, oldest first. */
+  readonly lines: readonly string[];
+}
+
+export interface LineSearch {
+  readonly topic: LedgerTopic;
+  /** Lines that were stored earlier may be left out. */
+  readonly from: WallMs;
+  /** A line must contain one of these texts. Every line contains the empty text. */
+  readonly texts: readonly string[];
+}
+
 /**
  * Remembers every attempt to notify people. It is separate from `StateStore`, which loads everything at a start.
  * All methods reject with AppError: `unavailable` while the store is unreachable, `limit` if it is full.
@@ -70,5 +89,13 @@ export interface LedgerStore {
   messages(tenant: string, notificationId: string): Promise<readonly LedgerMessage[]>;
   /** Deletes attempts and messages of all tenants before these times. */
   dropBefore(attempts: WallMs, messages: WallMs): Promise<void>;
+  appendLines(tenant: string, lines: LedgerLines): Promise<void>;
+  /**
+   * Returns matching lines in portions of a few megabytes at most, newest first. After a failed write, a line may be
+   * incomplete or appear twice.
+   */
+  searchLines(tenant: string, search: LineSearch): AsyncIterable<readonly string[]>;
+  /** Deletes lines of all tenants before this time. A store also deletes the oldest lines when it has too many. */
+  dropLinesBefore(topic: LedgerTopic, at: WallMs): Promise<void>;
   close(): Promise<void>;
 }

@@ -6,6 +6,7 @@
  * much larger. The name of a file is the time of its first line, so a query only reads the files of its period.
  *
  * The folder never becomes larger than its limit: the oldest messages are deleted first, then the oldest attempts.
+ * Each topic has files of its own and a share of the limit, so that a flood of decisions cannot displace the attempts.
  * Nothing is written while less than a tenth of the disk is free, because the notification log needs that space.
  */
 import { join } from 'node:path';
@@ -15,10 +16,14 @@ import {
   type LedgerMessage,
   type LedgerQuery,
   type LedgerStore,
+  type LedgerLines,
+  type LedgerTopic,
+  type LineSearch,
   type WallMs,
 } from '@tocsin/kernel';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { encodeUtf8 } from '@tocsin/wire';
 import { diskError, nodeDisk, type Disk, type DiskFile } from './disk.ts';
+import { bytesOfLines, linesContaining } from './lines.ts';
 
 interface LedgerLimits {
   readonly fileBytesMax: number;
@@ -32,7 +37,13 @@ const ledgerLimits: LedgerLimits = {
   freeShareMin: 0.1,
 };
 
-type Content = 'attempts' | 'messages';
+type Content = 'attempts' | 'messages' | LedgerTopic;
+
+const TOPIC_SHARES: Readonly<Record<LedgerTopic, number>> = {
+  decisions: 1 / 4,
+  episodes: 1 / 4,
+  receivers: 1 / 32,
+};
 
 interface LedgerFile {
   readonly name: string;
@@ -49,7 +60,7 @@ interface Line {
   readonly text?: string;
 }
 
-const NAME = /^(\d{1,15})\.(attempts|messages)$/;
+const NAME = /^(\d{1,15})\.(attempts|messages|decisions|episodes|receivers)$/;
 const MESSAGES_MAX = 100;
 const DAY_MS = 24 * 3_600_000;
 
@@ -78,25 +89,39 @@ class FileLedger implements LedgerStore {
   async append(tenant: string, messages: readonly LedgerMessage[]): Promise<void> {
     const [first] = messages;
     if (first === undefined) return;
-    await this.#ready();
-    if (
-      (await this.#try('checking the free space', this.#disk.freeShare(this.#folder))) <
-      this.#limits.freeShareMin
-    )
-      throw new AppError('limit', `less than ${this.#limits.freeShareMin * 100} % of the disk is free`);
-    const { at } = first.attempt;
+    await this.#checkFreeSpace();
+    const head = `{"tenant":${JSON.stringify(tenant)},"attempt":`;
+    const attemptLines: string[] = [];
+    const messageLines: string[] = [];
+    for (const { attempt, text } of messages) {
+      const start = head + JSON.stringify(attempt);
+      attemptLines.push(`${start}}`);
+      if (text !== '') messageLines.push(`${start},"text":${JSON.stringify(text)}}`);
+    }
     // Messages first: an attempt whose message is missing looks complete, a message without its attempt is harmless.
-    await this.#write(
-      'messages',
-      at,
-      messages.flatMap(({ attempt, text }) => (text === '' ? [] : [{ tenant, attempt, text }])),
-    );
-    await this.#write(
-      'attempts',
-      at,
-      messages.map(({ attempt }) => ({ tenant, attempt })),
-    );
+    await this.#write('messages', first.attempt.at, messageLines);
+    await this.#write('attempts', first.attempt.at, attemptLines);
     await this.#shrink();
+  }
+
+  async appendLines(tenant: string, { at, lines, topic }: LedgerLines): Promise<void> {
+    await this.#checkFreeSpace();
+    const prefix = JSON.stringify(tenant);
+    await this.#write(
+      topic,
+      at,
+      lines.map((line) => prefix + line),
+    );
+    await this.#shrink(topic);
+    await this.#shrink();
+  }
+
+  async *searchLines(tenant: string, { from, texts, topic }: LineSearch): AsyncIterable<readonly string[]> {
+    const prefix = JSON.stringify(tenant);
+    for await (const bytes of this.#read(topic, { from, to: Infinity }))
+      yield linesContaining(bytes, texts)
+        .filter((line) => line.startsWith(prefix))
+        .map((line) => line.slice(prefix.length));
   }
 
   async query(tenant: string, query: LedgerQuery): Promise<readonly LedgerAttempt[]> {
@@ -127,17 +152,27 @@ class FileLedger implements LedgerStore {
     return [...found.values()];
   }
 
-  /** Deletes whole files, so lines remain for up to a day longer. */
   async dropBefore(attempts: WallMs, messages: WallMs): Promise<void> {
+    await this.dropLinesBefore('attempts', attempts);
+    await this.dropLinesBefore('messages', messages);
+  }
+
+  /** Deletes whole files, so lines remain for up to a day longer. */
+  async dropLinesBefore(content: Content, at: WallMs): Promise<void> {
     await this.#ready();
-    const before = { attempts, messages };
     for (const file of this.#files)
-      if (file.startsAt + DAY_MS <= before[file.content]) await this.#remove(file);
+      if (file.content === content && file.startsAt + DAY_MS <= at) await this.#remove(file);
   }
 
   async close(): Promise<void> {
-    await this.#close('attempts');
-    await this.#close('messages');
+    for (const content of this.#written.keys()) await this.#close(content);
+  }
+
+  async #checkFreeSpace(): Promise<void> {
+    await this.#ready();
+    const { freeShareMin } = this.#limits;
+    if ((await this.#try('checking the free space', this.#disk.freeShare(this.#folder))) < freeShareMin)
+      throw new AppError('limit', `less than ${freeShareMin * 100} % of the disk is free`);
   }
 
   #ready(): Promise<void> {
@@ -164,27 +199,32 @@ class FileLedger implements LedgerStore {
     content: Content,
     tenant: string,
     needle: string,
-    { from, to }: Pick<LedgerQuery, 'from' | 'to'>,
+    period: Pick<LedgerQuery, 'from' | 'to'>,
   ): AsyncGenerator<Line> {
+    for await (const bytes of this.#read(content, period)) {
+      for (const text of linesContaining(bytes, [needle])) {
+        const line = parsed(text);
+        if (line?.tenant === tenant) yield line;
+      }
+    }
+  }
+
+  /** Reads the files of a period, newest first. */
+  async *#read(content: Content, { from, to }: Pick<LedgerQuery, 'from' | 'to'>): AsyncGenerator<Buffer> {
     await this.#ready();
     for (const file of this.#files.toReversed()) {
       if (file.content !== content || file.startsAt > to) continue;
       const path = join(this.#folder, file.name);
       const bytes = await this.#try(`reading ${path}`, this.#disk.read(path));
       // The file may have been deleted meanwhile.
-      const lines = bytes === undefined ? [] : decodeUtf8(bytes).split('\n');
-      for (const text of lines.toReversed()) {
-        if (!text.includes(needle)) continue;
-        const line = parsed(text);
-        if (line?.tenant === tenant) yield line;
-      }
-      if (file.startsAt <= from) return;
+      if (bytes !== undefined) yield bytes;
+      if (file.startsAt < from) return;
     }
   }
 
-  async #write(content: Content, at: WallMs, lines: readonly Line[]): Promise<void> {
+  async #write(content: Content, at: WallMs, lines: readonly string[]): Promise<void> {
     if (lines.length === 0) return;
-    const bytes = encodeUtf8(`${lines.map((line) => JSON.stringify(line)).join('\n')}\n`);
+    const bytes = bytesOfLines(lines);
     const { file, handle } = await this.#fileFor(content, at);
     try {
       await handle.append(bytes);
@@ -229,13 +269,14 @@ class FileLedger implements LedgerStore {
     await handle?.close();
   }
 
-  async #shrink(): Promise<void> {
-    const size = (): number => this.#files.reduce((sum, { bytes }) => sum + bytes, 0);
-    while (size() > this.#limits.folderBytesMax) {
-      const isClosed = (file: LedgerFile): boolean => this.#written.get(file.content)?.file !== file;
-      const oldest =
-        this.#files.find((file) => file.content === 'messages' && isClosed(file)) ??
-        this.#files.find(isClosed);
+  /** Deletes old files until a topic, or the whole folder, is within its limit. */
+  async #shrink(topic?: LedgerTopic): Promise<void> {
+    const bytesMax = this.#limits.folderBytesMax * (topic === undefined ? 1 : TOPIC_SHARES[topic]);
+    for (;;) {
+      const files = this.#files.filter(({ content }) => topic === undefined || content === topic);
+      if (files.reduce((sum, { bytes }) => sum + bytes, 0) <= bytesMax) return;
+      const closed = files.filter((file) => this.#written.get(file.content)?.file !== file);
+      const oldest = closed.find(({ content }) => content === 'messages') ?? closed[0];
       if (oldest === undefined) return;
       await this.#remove(oldest);
     }

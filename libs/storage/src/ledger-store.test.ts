@@ -46,6 +46,13 @@ const minutesOf = async (
 ): Promise<readonly number[]> =>
   (await store.query(tenant, { from: 0, to: 1e13, limit: 100, ...query })).map(({ at }) => at / MINUTE);
 
+async function linesOf(store: LedgerStore, texts = [''], tenant = ''): Promise<readonly string[]> {
+  const found: string[] = [];
+  for await (const lines of store.searchLines(tenant, { topic: 'decisions', from: 0, texts }))
+    found.push(...lines);
+  return found;
+}
+
 const opened: LedgerStore[] = [];
 afterEach(async () => {
   for (const store of opened.splice(0)) await store.close();
@@ -105,6 +112,31 @@ function ledgerStoreContract(name: string, newStore: () => Promise<LedgerStore>)
       expect(await store.messages('', 'n2')).toEqual([]);
     });
 
+    it('finds the lines of a topic and tenant that contain a text, newest first', async () => {
+      const store = await open();
+      await store.appendLines('', { topic: 'decisions', at: 1, lines: ['["a"]', '["b","ü"]'] });
+      await store.appendLines('', { topic: 'decisions', at: 1, lines: ['["c"]', '["a","ü"]'] });
+      await store.appendLines('', { topic: 'episodes', at: 2, lines: ['["a",1]'] });
+      await store.appendLines('shop', { topic: 'decisions', at: 2, lines: ['["a",2]'] });
+      expect(await linesOf(store, ['"a"', 'ü'])).toEqual(['["a","ü"]', '["b","ü"]', '["a"]']);
+      expect(await linesOf(store)).toHaveLength(4);
+      expect(await linesOf(store, [''], 'shop')).toEqual(['["a",2]']);
+    });
+
+    it('finds a line behind megabytes of others, until it is too old', async () => {
+      const store = await open();
+      for (const day of [0, 2, 4])
+        await store.appendLines('', {
+          topic: 'decisions',
+          at: day * DAY,
+          lines: [`"day ${day}"`, '1'.repeat(2_200_000)],
+        });
+      await store.dropLinesBefore('episodes', 9 * DAY);
+      expect(await linesOf(store, ['day'])).toEqual(['"day 4"', '"day 2"', '"day 0"']);
+      await store.dropLinesBefore('decisions', 1.5 * DAY);
+      expect(await linesOf(store, ['day'])).toEqual(['"day 4"', '"day 2"']);
+    });
+
     it('deletes old messages earlier than old attempts', async () => {
       const store = await open();
       const days = [0, 2, 4, 6].map((day) => attemptAt((day * DAY) / MINUTE));
@@ -149,6 +181,17 @@ describe('files', () => {
     expect(files.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(25_000);
     expect((await minutesOf(store)).length).toBeGreaterThan(30);
     expect(await store.messages('', 'n0')).toEqual([]);
+  });
+
+  it('keep the attempts during a flood of decisions', async () => {
+    const store = closedLater(
+      fileLedgerStore(await newFolder(), { fileBytesMax: 1_000, folderBytesMax: 20_000 }),
+    );
+    for (let minute = 0; minute < 5; minute++) await store.append('', [withText(attemptAt(minute))]);
+    for (let at = 0; at < 30; at++)
+      await store.appendLines('', { topic: 'decisions', at, lines: ['1'.repeat(1_000)] });
+    expect(await minutesOf(store)).toHaveLength(5);
+    expect(await linesOf(store)).toHaveLength(4);
   });
 
   it('refuse to take the last tenth of the disk', async () => {

@@ -130,4 +130,19 @@ export const migrations: readonly Migration[] = [
     name: 'schedulers in the state history',
     sql: `ALTER TABLE tocsin_rule_history ADD COLUMN schedulers text[] NOT NULL DEFAULT '{}'`,
   },
+  {
+    version: 6,
+    name: 'decisions and episodes',
+    sql: `
+      CREATE TABLE tocsin_ledger_lines (
+        topic  text COLLATE "C" NOT NULL,
+        tenant text COLLATE "C" NOT NULL,
+        at_ms  int8 NOT NULL,
+        id     int8 GENERATED ALWAYS AS IDENTITY,
+        lines  text COLLATE "C" NOT NULL,
+        PRIMARY KEY (topic, tenant, at_ms, id)
+      );
+      COMMENT ON TABLE tocsin_ledger_lines IS 'Decisions, episodes of alerts and states of receivers, as lines of JSON.';
+    `,
+  },
 ];

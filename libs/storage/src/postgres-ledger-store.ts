@@ -1,6 +1,7 @@
 /** Stores the attempts to notify people in PostgreSQL. All replicas write to the same tables. */
 import type { LedgerAttempt, LedgerMessage, LedgerQuery, LedgerStore } from '@tocsin/kernel';
 import { storable, type PostgresDatabase, type SqlValue, type Statement } from './postgres-database.ts';
+import { appendLines, dropLinesBefore, searchLines } from './postgres-ledger-lines.ts';
 
 const GARBAGE_CHUNK_ROWS = 5_000;
 
@@ -14,6 +15,9 @@ export function postgresLedgerStoreOn(database: PostgresDatabase): LedgerStore {
       await dropBefore(database, 'tocsin_notifications', attempts);
       await dropBefore(database, 'tocsin_notification_messages', messages);
     },
+    appendLines: (tenant, lines) => appendLines(database, tenant, lines),
+    searchLines: (tenant, search) => searchLines(database, tenant, search),
+    dropLinesBefore: (topic, at) => dropLinesBefore(database, topic, at),
     close: () => Promise.resolve(),
   };
 }

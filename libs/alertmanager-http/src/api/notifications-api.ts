@@ -174,7 +174,8 @@ function limitOf(request: HttpRequest): number {
   );
 }
 
-function timeOf(request: HttpRequest, name: string): WallMs | undefined {
+/** Reads a parameter in RFC 3339. Throws AppError `invalid`. */
+export function timeOf(request: HttpRequest, name: string): WallMs | undefined {
   const written = parameter(request, name) ?? '';
   if (written === '') return undefined;
   const instant = parseInstant(written);

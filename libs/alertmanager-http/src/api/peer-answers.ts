@@ -5,8 +5,13 @@ import type { Tenant } from '@tocsin/model';
 import type { NotificationPage } from './notifications-api.ts';
 
 /** What other replicas may ask for, below `/api/v2/tocsin/`. */
-type Shared = 'explain' | 'notifications' | 'receivers/health';
-const SHARED: ReadonlySet<string> = new Set<Shared>(['explain', 'notifications', 'receivers/health']);
+type Shared = 'episodes' | 'explain' | 'notifications' | 'receivers/health';
+const SHARED: ReadonlySet<string> = new Set<Shared>([
+  'episodes',
+  'explain',
+  'notifications',
+  'receivers/health',
+]);
 
 export interface OtherReplicas<T> {
   /** Without replicas that do not have what was asked for. */

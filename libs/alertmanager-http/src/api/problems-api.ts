@@ -12,7 +12,7 @@ import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type Receive
 import { compareUtf8 } from '@tocsin/wire';
 import { queryAlerts } from './alert-query.ts';
 import { ok } from './answer.ts';
-import { all, flag, last } from './query.ts';
+import { all, flag, last, wholeNumber } from './query.ts';
 import { inSlices } from './slices.ts';
 import { rankOf, urgencyName, type Urgency } from './urgency.ts';
 
@@ -299,15 +299,6 @@ function facetsOf(request: HttpRequest): readonly string[] {
   );
   if (names.length <= FACETS_MAX) return names;
   throw AppError.invalid(`facets: expected at most ${FACETS_MAX} label names, found ${names.length}`);
-}
-
-function wholeNumber(request: HttpRequest, name: string, byDefault: number, max: number): number {
-  const text = last(request, name) ?? '';
-  const number = text === '' ? byDefault : Number(text);
-  if (Number.isInteger(number) && number >= 0 && number <= max) return number;
-  throw AppError.invalid(
-    `${name}: expected a whole number up to ${max}, found ${JSON.stringify(text.slice(0, 64))}`,
-  );
 }
 
 const iso = (at: WallMs): string => formatMillis(instantOf(at));

@@ -34,6 +34,30 @@ export function last(request: HttpRequest, name: string): string | undefined {
 export const all = (request: HttpRequest, name: string): string[] =>
   request.query.filter(([key]) => key === name).map(([, value]) => value);
 
+/** Throws AppError `invalid` for anything but a number from 0 to `max`. */
+export function wholeNumber(request: HttpRequest, name: string, byDefault: number, max: number): number {
+  const text = last(request, name) ?? '';
+  const number = text === '' ? byDefault : Number(text);
+  if (Number.isInteger(number) && number >= 0 && number <= max) return number;
+  throw AppError.invalid(
+    `${name}: expected a whole number up to ${max}, found ${JSON.stringify(text.slice(0, 64))}`,
+  );
+}
+
+/** Returns undefined if the parameter is missing. Throws AppError `invalid` for an unknown word. */
+export function oneOf<T extends string>(
+  request: HttpRequest,
+  name: string,
+  words: readonly T[],
+): T | undefined {
+  const written = last(request, name);
+  const word = words.find((each) => each === written);
+  if (written === undefined || word !== undefined) return word;
+  throw AppError.invalid(
+    `${name}: expected one of ${words.join(', ')}, found ${JSON.stringify(written.slice(0, 64))}`,
+  );
+}
+
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */
 export const filters = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
   withinWork(all(request, 'filter').map((text) => parseMatcher(text, mode).matcher));

@@ -47,6 +47,35 @@ describe('the health of receivers', () => {
     });
   });
 
+  it('remembers a refusal after a crash, until the settings of the receiver change', async () => {
+    const alertmanager = new TestAlertmanager({
+      turn: () => new Promise((resolve) => setImmediate(resolve)),
+      configuration: configurationOf({ route: { group_interval: '1h' } }),
+    });
+    await alertmanager.start();
+    const healthOf = async (): Promise<unknown> =>
+      ((await alertmanager.request('GET', '/api/v2/tocsin/receivers/health')).body as ReceiversHealth)
+        .receivers[0];
+    alertmanager.only.answer = () => ({
+      status: 'failed',
+      reason: 'clientError',
+      error: 'no',
+      statusCode: 404,
+    });
+    await alertmanager.post({ labels: { alertname: 'Down' } });
+    await alertmanager.run(MINUTE);
+    const before = await healthOf();
+    expect(before).toMatchObject({ state: 'refused' });
+    await alertmanager.crash(MINUTE);
+    expect(await healthOf()).toEqual(before);
+    alertmanager.configuration = JSON.stringify(alertmanager.configuration).replace(
+      'sink.test',
+      'fixed.test',
+    );
+    await alertmanager.restart(MINUTE);
+    expect(await healthOf()).toMatchObject({ state: 'unused' });
+  });
+
   it('is good again as soon as another replica has delivered', async () => {
     const cluster = new FakeCluster();
     const alertmanager = new TestAlertmanager({

@@ -3,7 +3,7 @@
  * of them are asked, and the latest attempt counts.
  */
 import type { PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import type { Clock, HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { withTimeout, type HttpRequest, type HttpResponse, type Seams, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf } from '@tocsin/model';
 import { ok } from './answer.ts';
 import { askOthers } from './peer-answers.ts';
@@ -37,7 +37,10 @@ export interface ReceiverHealth {
 }
 
 export async function getReceiversHealth(
-  { clock, peerRequests }: { readonly clock: Clock; readonly peerRequests: PeerRequests },
+  {
+    parts: { clock, timers },
+    peerRequests,
+  }: { readonly parts: Pick<Seams, 'clock' | 'timers'>; readonly peerRequests: PeerRequests },
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
@@ -47,8 +50,9 @@ export async function getReceiversHealth(
     'receivers/health',
     request,
   );
+  const integrations = await withStoredHealth(tenant, timers);
   const health: ReceiversHealth = {
-    receivers: ownHealth(tenant, clock.wall()).map((own) =>
+    receivers: ownHealth(tenant, integrations, clock.wall()).map((own) =>
       answers
         .flatMap(({ receivers }) => receivers.find((each) => isSame(each, own)) ?? [])
         .reduce(combined, own),
@@ -61,9 +65,40 @@ export async function getReceiversHealth(
 const isSame = (left: ReceiverHealth, right: ReceiverHealth): boolean =>
   left.receiver === right.receiver && left.integration === right.integration && left.index === right.index;
 
-function ownHealth(tenant: TenantAlertmanager, now: WallMs): readonly ReceiverHealth[] {
+type Integrations = ReturnType<TenantAlertmanager['integrationHealth']>;
+
+/** The first view of the console contains this answer, so it does not wait long for the store. */
+const STORE_MS = 400;
+
+/** Adds what happened before the last restart to integrations that have delivered nothing since. */
+async function withStoredHealth(tenant: TenantAlertmanager, timers: Seams['timers']): Promise<Integrations> {
+  const reading = tenant.history?.receivers.read();
+  const storedOf =
+    reading && (await withTimeout(timers, STORE_MS, 'reading the ledger', reading).catch(() => undefined));
+  const configs = new Map(
+    tenant.configuration.receivers.map(({ name, integrations }) => [name, integrations]),
+  );
+  return tenant.integrationHealth().map((each) => {
+    const config = configs
+      .get(each.receiver)
+      ?.find(({ index, integration }) => index === each.index && integration === each.integration);
+    const stored = config && storedOf?.(each.receiver, config);
+    if (stored === undefined || each.lastDeliveryAt > 0) return each;
+    const failure =
+      stored.failure === undefined
+        ? each.failure
+        : { ...(each.failure ?? stored.failure), since: stored.failure.since };
+    return { ...each, lastDeliveryAt: stored.lastDeliveryAt, failure };
+  });
+}
+
+function ownHealth(
+  tenant: TenantAlertmanager,
+  integrations: Integrations,
+  now: WallMs,
+): readonly ReceiverHealth[] {
   const notifiedAt = lastNotifications(tenant);
-  return tenant.integrationHealth().map((each): ReceiverHealth => {
+  return integrations.map((each): ReceiverHealth => {
     const { index, integration, isUnreachable, pausedForMs, receiver, waiting } = each;
     const deliveredAt = Math.max(each.lastDeliveryAt, notifiedAt.get(keyOf(each)) ?? 0);
     // Another replica may have delivered since.

@@ -26,6 +26,7 @@ import { formatMillis, instantOf, type Decision } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { explainWithPeers } from '../explain/explain-with-peers.ts';
 import { preview } from '../explain/preview.ts';
+import { getEpisodes } from '../episodes/episodes-api.ts';
 import { getAlertCounts } from './alert-counts.ts';
 import { getAlertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
@@ -202,6 +203,13 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
     },
     {
       method: 'GET',
+      path: '/api/v2/tocsin/episodes',
+      right: 'view',
+      scope: 'checked',
+      answer: (request, tenant) => getEpisodes(deps, tenant, request),
+    },
+    {
+      method: 'GET',
       path: '/api/v2/tocsin/problems',
       right: 'view',
       answer: (request, tenant) => problems.page(tenant, request),
@@ -210,8 +218,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/receivers/health',
       right: 'view',
-      answer: (request, tenant) =>
-        getReceiversHealth({ clock, peerRequests: deps.peerRequests }, tenant, request),
+      answer: (request, tenant) => getReceiversHealth(deps, tenant, request),
     },
     {
       method: 'GET',

@@ -12,10 +12,19 @@ export async function explainWithPeers(
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<Explanation> {
-  const own = explain(parts, tenant, request);
+  const own = await explain(parts, tenant, request);
   if (last(request, 'replicas') !== 'all') return own;
   const { answers, missing } = await askOthers<Explanation>(peerRequests, tenant.tenant, 'explain', request);
-  const story = [own, ...answers].flatMap((each) => each.story);
+  // With a shared store, a replica may also have the decisions of another one.
+  const all = [own, ...answers];
+  const story = all.flatMap((each, index) => {
+    const isShownByOther = (name: string): boolean =>
+      all.some(
+        (other, at) =>
+          other.replica === name || (at < index && other.story.some(({ replica }) => replica === name)),
+      );
+    return each.story.filter(({ replica }) => replica === each.replica || !isShownByOther(replica));
+  });
   return {
     ...own,
     story: story.sort((left, right) => compareUtf8(left.at, right.at)),

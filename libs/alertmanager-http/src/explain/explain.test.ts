@@ -531,11 +531,12 @@ describe('explanation after changes', () => {
     );
   });
 
-  it('says that older events were deleted', async () => {
+  it('says that older events are unknown while the store is unreachable', async () => {
     const alertmanager = await started();
     await posted(alertmanager);
     await alertmanager.run(30 * SECOND);
     alertmanager.events.splice(0, alertmanager.events.length);
+    alertmanager.ledger.isUnreachable = true;
     await alertmanager.run(2 * MINUTE);
     const about = await explained(alertmanager);
     expect(about.isIncomplete).toBe(true);

@@ -15,31 +15,33 @@ import { answerThen } from './answer-then.ts';
 import type { ExplainContext } from './context.ts';
 import type { AlertFacts, ClusterFacts, Explanation, RouteFacts } from './explanation.ts';
 import { groupsNow } from './group-facts.ts';
-import { historyOf, isEvent, latest, ofIntegration, historyItems } from './history.ts';
+import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf } from './history.ts';
 import { receiverFacts } from './receiver-facts.ts';
 import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-facts.ts';
+import { withStoredDecisions } from './stored-history.ts';
 import { summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 import { iso, isoOrNull, plain } from './words.ts';
 
-export function explain(
+export async function explain(
   parts: AlertmanagerParts,
   tenant: TenantAlertmanager,
   request: HttpRequest,
-): Explanation {
+): Promise<Explanation> {
   const now = parts.clock.wall();
   const at = instantOfRequest(request, now);
-  const target = targetOf(tenant, parts.events, request, parts.settings.matcherMode, now);
+  const target = await targetOf(tenant, parts.events, request, parts.settings.matcherMode, now);
   const receiver = last(request, 'receiver');
   if (receiver !== undefined) checkReceiver(tenant, receiver);
   const silences = silencesOf(tenant, target.labels, at);
-  const history = historyOf(
+  const recent = historyOf(
     tenant,
     parts.events,
     target.labels,
     silences.map(({ id }) => id),
     at,
   );
+  const history = await withStoredDecisions(parts, tenant, recent, at);
   const routing = explainRoutes(tenant.configuration.route, target.labels);
   const context: ExplainContext = {
     tenant,
@@ -132,6 +134,12 @@ function alertFacts({ target, isPast, history, at }: ExplainContext): AlertFacts
     };
   }
   const received = latest(history.events, ['alert-received']);
+  if (target.episode !== undefined && !isPast) {
+    // The episode also knows the end of an alert that timed out.
+    const times = { startsAt: iso(target.episode.startsAt), endsAt: iso(target.episode.endsAt) };
+    const isTimeout = received?.decision.isTimeout ?? null;
+    return { ...head, state: 'resolved', ...times, isTimeout, updatedAt: isoOrNull(received?.at) };
+  }
   if (received === undefined)
     return { ...head, state: 'unknown', startsAt: null, endsAt: null, isTimeout: null, updatedAt: null };
   const { startsAt, endsAt, change, isTimeout } = received.decision;
@@ -179,7 +187,7 @@ function routeFacts({
 function answersThen(context: ExplainContext): readonly IntegrationAnswer[] {
   const { tenant, history, receiver, target } = context;
   const routed = latest(history.events, ['alert-routed']);
-  return (routed?.decision.routes ?? [])
+  return (routed?.decision.routes ?? routesInEvents(context))
     .filter((route) => receiver === undefined || route.receiver === receiver)
     .flatMap((route) =>
       integrationsThen(tenant, history.events, route).map((ref): IntegrationAnswer => {
@@ -188,6 +196,15 @@ function answersThen(context: ExplainContext): readonly IntegrationAnswer[] {
         return { receiver: ref, verdict, answer: text };
       }),
     );
+}
+
+/** The routing of an alert that has fired for weeks is no longer stored, but later decisions name its groups. */
+function routesInEvents({ history, routing }: ExplainContext): EventOf<'alert-routed'>['decision']['routes'] {
+  const types = ['delivered', 'deduplicated', 'gave-up', 'silenced', 'inhibited'] as const;
+  return routing.matched.flatMap(({ id, receiver }) => {
+    const event = latest(history.events, types, ({ decision }) => decision.routeId === id);
+    return event === undefined ? [] : [{ routeId: id, receiver, groupKey: event.decision.groupKey }];
+  });
 }
 
 /** The integrations in the current configuration, and those in the events. */

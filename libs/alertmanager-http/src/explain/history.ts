@@ -9,6 +9,7 @@ import {
   type EventLog,
   type LabelSet,
   type ReceiverRef,
+  type StoryFilter,
 } from '@tocsin/model';
 import type { StoryItem } from './explanation.ts';
 import {
@@ -29,8 +30,13 @@ export type EventOf<T extends Decision['type']> = DecisionEvent & {
   readonly decision: Extract<Decision, { type: T }>;
 };
 
+/** A stored event may stand for several equal ones. */
+export type CountedEvent = DecisionEvent & { readonly times?: number; readonly lastAt?: WallMs };
+
 export interface History {
-  readonly events: readonly DecisionEvent[];
+  /** The filter that has selected the events. */
+  readonly story: StoryFilter;
+  readonly events: readonly CountedEvent[];
   /** Time of the oldest event in the log. */
   readonly since: WallMs | undefined;
   /** True if there were more than `EVENTS_MAX`. */
@@ -62,11 +68,9 @@ export function historyOf(
     ...silences,
     ...own.flatMap((event) => (isEvent(event, 'silenced') ? event.decision.by : [])),
   ]);
-  const answer = log.query({
-    ...about,
-    story: { fingerprint, hash, groupKeys, silences: silencers },
-  });
-  return { events: answer.events, since: answer.oldestAt, isCut: answer.events.length >= EVENTS_MAX };
+  const story = { fingerprint, hash, groupKeys, silences: silencers };
+  const answer = log.query({ ...about, story });
+  return { story, events: answer.events, since: answer.oldestAt, isCut: answer.events.length >= EVENTS_MAX };
 }
 
 /** The newest event of these types that `is` accepts. */
@@ -101,7 +105,7 @@ const STORY_MAX = 500;
 
 export function historyItems(
   tenant: TenantAlertmanager,
-  events: readonly DecisionEvent[],
+  events: readonly CountedEvent[],
   extra: readonly StoryItem[],
 ): readonly StoryItem[] {
   const recorded = events
@@ -109,8 +113,8 @@ export function historyItems(
     .map((event): StoryItem => {
       const at = iso(event.at);
       const text = wordsOf(tenant, event);
-      const { replica, traceId } = event;
-      return { at, replica, type: event.decision.type, text, times: 1, lastAt: at, traceId };
+      const { lastAt = event.at, replica, times = 1, traceId } = event;
+      return { at, replica, type: event.decision.type, text, times, lastAt: iso(lastAt), traceId };
     });
   const inOrder = [...recorded, ...extra].sort((left, right) => Date.parse(left.at) - Date.parse(right.at));
   const items: StoryItem[] = [];
@@ -121,7 +125,7 @@ export function historyItems(
     const known = byText.get(id);
     const before = known === undefined ? undefined : items[known];
     if (known !== undefined && before !== undefined) {
-      items[known] = { ...before, times: before.times + 1, lastAt: item.at };
+      items[known] = { ...before, times: before.times + item.times, lastAt: item.lastAt };
       continue;
     }
     if (!isRepeating(item.type)) byText.clear();

@@ -106,6 +106,11 @@ function answerWithoutIntegrations(context: ExplainContext, facts: Facts): Direc
     };
   }
   if (isHere) return answerOfEnded(context, received !== undefined);
+  if (target.episode !== undefined && !isPast) {
+    const { endsAt, startsAt } = target.episode;
+    const text = `The alert fired from ${iso(startsAt)} to ${iso(endsAt)}. The decisions about it are no longer stored.`;
+    return { verdict: 'unknown', sentences: [text] };
+  }
   return {
     verdict: isPast && facts.isIncomplete ? 'unknown' : 'not-received',
     sentences: [

@@ -1,5 +1,5 @@
 /** Finds the alert that a request is about. */
-import { matchesAll } from '@tocsin/alerting';
+import { matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { AppError, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import {
@@ -23,24 +23,28 @@ import { isEvent } from './history.ts';
 const LABELS_MAX = 256;
 /** Maximum number of alerts that an error message lists. */
 const NAMED_MAX = 10;
+/** Maximum number of past episodes among which a filter looks for its alert. */
+const EPISODES_MAX = 1_000;
 
 export interface Target {
   readonly labels: LabelSet;
   /** Undefined if the alert is not here, or no longer. */
   readonly alert: Alert | undefined;
+  /** When it fired last, if it was found among the stored episodes. */
+  readonly episode?: Episode;
 }
 
 /**
  * Requests name the alert by `labels` (all of them; the alert does not have to exist), by `fingerprint`, or
  * by `filter` (matchers that match only this alert). Throws AppError `invalid` or `not-found`.
  */
-export function targetOf(
+export async function targetOf(
   tenant: TenantAlertmanager,
   log: EventLog,
   request: HttpRequest,
   mode: MatcherMode,
   now: WallMs,
-): Target {
+): Promise<Target> {
   const fingerprint = last(request, 'fingerprint');
   if (fingerprint !== undefined) return byFingerprint(tenant, log, fingerprint);
   const written = all(request, 'labels');
@@ -83,7 +87,11 @@ export function labelsOf(written: readonly string[], mode: MatcherMode): LabelSe
   return labels;
 }
 
-function byFingerprint(tenant: TenantAlertmanager, log: EventLog, fingerprint: string): Target {
+async function byFingerprint(
+  tenant: TenantAlertmanager,
+  log: EventLog,
+  fingerprint: string,
+): Promise<Target> {
   if (!/^[0-9a-f]{16}$/.test(fingerprint))
     throw AppError.invalid(
       `fingerprint: expected 16 lower-case hex digits, found ${JSON.stringify(fingerprint.slice(0, 64))}`,
@@ -92,10 +100,24 @@ function byFingerprint(tenant: TenantAlertmanager, log: EventLog, fingerprint: s
   if (alert !== undefined) return { labels: alert.labels, alert };
   const labels = receivedLabels(tenant, log).get(fingerprint);
   if (labels !== undefined) return { labels, alert: undefined };
+  const [ended] = await endedAlerts(tenant, fingerprint, []);
+  if (ended !== undefined) return ended;
   throw new AppError(
     'not-found',
     `fingerprint ${fingerprint}: this replica has no such alert, and no events about it; use labels instead`,
   );
+}
+
+/** Finds alerts that ended in the last 30 days. Rejects with AppError `unavailable`. */
+async function endedAlerts(
+  { history }: TenantAlertmanager,
+  fingerprint: string | undefined,
+  matchers: readonly Matcher[],
+): Promise<readonly Target[]> {
+  const limit = fingerprint === undefined ? EPISODES_MAX : 1;
+  const episodes = await history?.episodes.search({ from: 0, to: Infinity, fingerprint, matchers, limit });
+  const newest = new Map(episodes?.toReversed().map((episode) => [episode.fingerprint, episode]));
+  return [...newest.values()].map((episode) => ({ labels: episode.labels, alert: undefined, episode }));
 }
 
 /** Labels of the alerts in the event log, by fingerprint. */
@@ -109,21 +131,25 @@ function receivedLabels(tenant: TenantAlertmanager, log: EventLog): ReadonlyMap<
   return found;
 }
 
-function byFilter(
+async function byFilter(
   tenant: TenantAlertmanager,
   log: EventLog,
   matchers: readonly Matcher[],
   now: WallMs,
-): Target {
+): Promise<Target> {
   const found = [...tenant.alerts.alerts()].filter(({ labels }) => matchesAll(matchers, labels));
   const firing = found.filter((alert) => !isResolvedAt(alert, now));
   const [only] = firing.length === 1 ? firing : found;
   if (only !== undefined && (firing.length === 1 || found.length === 1))
     return { labels: only.labels, alert: only };
   if (found.length > 1) throw ambiguous((firing.length > 0 ? firing : found).map(({ labels }) => labels));
-  const gone = [...receivedLabels(tenant, log).values()].filter((labels) => matchesAll(matchers, labels));
-  if (gone.length > 1) throw ambiguous(gone);
-  if (gone[0] !== undefined) return { labels: gone[0], alert: undefined };
+  const recent = [...receivedLabels(tenant, log).values()].filter((labels) => matchesAll(matchers, labels));
+  const gone =
+    recent.length > 0
+      ? recent.map((labels) => held(tenant, labels))
+      : await endedAlerts(tenant, undefined, matchers);
+  if (gone.length > 1) throw ambiguous(gone.map(({ labels }) => labels));
+  if (gone[0] !== undefined) return gone[0];
   if (!matchers.every(({ type, value }) => type === '=' && value !== ''))
     throw new AppError('not-found', `no alert here matches ${matchers.map(String).join(', ')}`);
   // Matchers that all use `=` describe an alert completely, even if it was never received.

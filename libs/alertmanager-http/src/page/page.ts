@@ -195,7 +195,7 @@ const namesOf = (tenant: TenantAlertmanager): Names => ({
   },
 });
 
-function alertPage({ parts }: PageDeps, visit: Visit, fingerprint: string): HttpResponse {
+async function alertPage({ parts }: PageDeps, visit: Visit, fingerprint: string): Promise<HttpResponse> {
   const { request, tenant, now, root, show } = visit;
   const alert = tenant.alerts.get(fingerprint);
   if (alert === undefined) {
@@ -205,7 +205,7 @@ function alertPage({ parts }: PageDeps, visit: Visit, fingerprint: string): Http
   const groups = tenant.groups.filter((group) => group.alerts.has(fingerprint));
   const isMuted = groups.length > 0 && groups.every(({ mutedBy }) => mutedBy.length > 0);
   const mutedBy = isMuted ? [...new Set(groups.flatMap((group) => group.mutedBy))] : [];
-  const explanation = explain(parts, tenant, { ...request, query: [['fingerprint', fingerprint]] });
+  const explanation = await explain(parts, tenant, { ...request, query: [['fingerprint', fingerprint]] });
   const status = statusOf(tenant, alert, mutedBy, now);
   const main = alertMain({ alert, status, groups, explanation, names: namesOf(tenant), now });
   return show({ title: alert.labels.get('alertname') ?? 'Alert', place: 'alerts', root, main });

@@ -3,7 +3,10 @@ import {
   type LedgerAttempt,
   type LedgerMessage,
   type LedgerQuery,
+  type LedgerLines,
   type LedgerStore,
+  type LedgerTopic,
+  type LineSearch,
 } from '@tocsin/kernel';
 
 /** A ledger in memory that survives restarts of the alertmanager. */
@@ -11,6 +14,8 @@ export class MemoryLedger implements LedgerStore {
   /** Oldest first. */
   readonly #held: (LedgerMessage & { readonly tenant: string })[] = [];
 
+  /** Oldest first. */
+  batches: readonly (LedgerLines & { readonly tenant: string })[] = [];
   isUnreachable = false;
 
   append(tenant: string, attempts: readonly LedgerMessage[]): Promise<void> {
@@ -43,6 +48,25 @@ export class MemoryLedger implements LedgerStore {
   }
 
   dropBefore(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  appendLines(tenant: string, lines: LedgerLines): Promise<void> {
+    if (this.isUnreachable) return Promise.reject(new AppError('unavailable', 'the store is unreachable'));
+    this.batches = [...this.batches, { tenant, ...lines }];
+    return Promise.resolve();
+  }
+
+  async *searchLines(tenant: string, { from, texts, topic }: LineSearch): AsyncIterable<readonly string[]> {
+    if (this.isUnreachable) throw new AppError('unavailable', 'the store is unreachable');
+    yield this.batches
+      .filter((batch) => batch.tenant === tenant && batch.topic === topic && batch.at >= from)
+      .flatMap(({ lines }) => lines.filter((line) => texts.some((text) => line.includes(text))))
+      .toReversed();
+  }
+
+  dropLinesBefore(topic: LedgerTopic, at: number): Promise<void> {
+    this.batches = this.batches.filter((batch) => batch.topic !== topic || batch.at >= at);
     return Promise.resolve();
   }
 

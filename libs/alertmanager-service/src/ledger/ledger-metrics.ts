@@ -5,4 +5,10 @@ export const ledgerMetrics = {
     type: 'counter',
     labels: [],
   },
+  historyLost: {
+    name: 'tocsin_ledger_history_batches_lost_total',
+    help: 'Batches of decisions or episodes that are missing in the history of alerts, because they could not be stored.',
+    type: 'counter',
+    labels: [],
+  },
 } as const;

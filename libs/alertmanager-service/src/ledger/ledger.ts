@@ -2,9 +2,10 @@
  * @module alertmanager-service/ledger
  *
  * Remembers every attempt to notify people, so that they can look up later what was sent, when and by which replica.
+ * It also holds the history of each tenant: decisions, episodes of alerts, and which receivers fail.
  * Notifications never wait for it. Each replica records only its own attempts.
  */
-import type { LabelSet, Tenant } from '@tocsin/model';
+import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
 import {
   BackgroundWriter,
   messageOf,
@@ -15,14 +16,20 @@ import {
   type LedgerStore,
   type Seams,
   type Span,
+  type WallMs,
 } from '@tocsin/kernel';
 import type { Draft } from '../notification/draft.ts';
 import type { ClientOutcome } from '../notification/receivers-client.ts';
+import { DecisionHistory } from './decision-history.ts';
+import { EpisodeHistory } from './episode-history.ts';
 import { ledgerMetrics as metrics } from './ledger-metrics.ts';
+import { ReceiverHistory } from './receiver-history.ts';
+import type { TenantLines } from './topic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const ATTEMPTS_KEPT_MS = 30 * DAY_MS;
 const MESSAGES_KEPT_MS = 7 * DAY_MS;
+const DECISIONS_KEPT_MS = 7 * DAY_MS;
 const CLEAN_UP_MS = 3_600_000;
 const FINGERPRINTS_MAX = 1_000;
 /**
@@ -47,9 +54,17 @@ interface Recorded extends LedgerMessage {
   readonly tenant: Tenant;
 }
 
+export interface TenantHistory {
+  readonly decisions: DecisionHistory;
+  readonly episodes: EpisodeHistory;
+  readonly receivers: ReceiverHistory;
+}
+
 export class Ledger {
   readonly #deps: Deps;
   readonly #writer: BackgroundWriter<Recorded>;
+  readonly #lineWriter: BackgroundWriter<TenantLines>;
+  readonly #histories = new Map<Tenant, TenantHistory>();
   #cancelCleanUp: Cancel = () => undefined;
 
   constructor(deps: Deps) {
@@ -59,15 +74,50 @@ export class Ledger {
       target: 'the list of sent notifications',
       append: (batch) => this.#append(batch),
       waitingMax: 10_000,
-      batchMax: 200,
+      batchMax: 500,
+      collectMs: 500,
       onLost: (attempts) => deps.meter.add(metrics.lost, attempts, {}),
     });
-    if (deps.store !== undefined) this.#scheduleCleanUp(deps.store);
+    this.#lineWriter = new BackgroundWriter(deps, {
+      target: 'the history of alerts',
+      append: async (batches) => {
+        for (const batch of batches) await deps.store?.appendLines(batch.tenant, batch);
+      },
+      // A batch has up to 256 KiB.
+      waitingMax: 256,
+      batchMax: 1,
+      onLost: (batches) => deps.meter.add(metrics.historyLost, batches, {}),
+    });
+  }
+
+  /** Starts to delete old entries regularly. */
+  start(): void {
+    if (this.#deps.store !== undefined) this.#scheduleCleanUp(this.#deps.store);
   }
 
   /** Whether receivers must return the messages that they send. */
   get wantsMessages(): boolean {
     return this.#deps.store !== undefined && this.#deps.hasMessages;
+  }
+
+  /** Returns undefined if there is no store. */
+  historyOf(tenant: Tenant): TenantHistory | undefined {
+    const { clock, replica, store, timers } = this.#deps;
+    const known = this.#histories.get(tenant);
+    if (known !== undefined || store === undefined) return known;
+    const deps = { clock, replica, store, tenant, timers, writer: this.#lineWriter };
+    const history = {
+      decisions: new DecisionHistory(deps),
+      episodes: new EpisodeHistory(deps),
+      receivers: new ReceiverHistory(deps),
+    };
+    this.#histories.set(tenant, history);
+    return history;
+  }
+
+  /** Lazy events are too costly to read. The code that emits them calls the `DecisionHistory` itself. */
+  decided(event: DecisionEvent): void {
+    if (!(event instanceof LazyEvent)) this.historyOf(event.tenant)?.decisions.decided(event);
   }
 
   /** `digestOf` is the number of notifications that the message covers. */
@@ -106,6 +156,7 @@ export class Ledger {
       ...(digestOf === undefined ? {} : { digestOf }),
       ...(outcome.isRepeat === true ? { isRepeat: true } : {}),
     };
+    this.historyOf(tenant)?.receivers.attempted(draft.pending.integration, recorded);
     const { message = '' } = outcome;
     const chars =
       this.#writer.waiting >= MESSAGES_WAITING_MAX ? 0 : digestOf === undefined ? Infinity : DIGEST_CHARS_MAX;
@@ -124,7 +175,12 @@ export class Ledger {
 
   async stop(budgetMs: number): Promise<void> {
     this.#cancelCleanUp();
-    await this.#writer.stop(budgetMs);
+    for (const { decisions, episodes, receivers } of this.#histories.values()) {
+      receivers.write();
+      episodes.write();
+      decisions.write(Infinity);
+    }
+    await Promise.all([this.#writer.stop(budgetMs), this.#lineWriter.stop(budgetMs)]);
     await this.#deps.store?.close();
   }
 
@@ -132,7 +188,7 @@ export class Ledger {
     for (const tenant of new Set(batch.map((each) => each.tenant)))
       await this.#deps.store?.append(
         tenant,
-        batch.filter((each) => each.tenant === tenant).map(({ attempt, text }) => ({ attempt, text })),
+        batch.filter((each) => each.tenant === tenant),
       );
   }
 
@@ -140,16 +196,20 @@ export class Ledger {
     const { clock, logger, timers } = this.#deps;
     this.#cancelCleanUp = timers.after(CLEAN_UP_MS, () => {
       this.#scheduleCleanUp(store);
-      const now = clock.wall();
-      store.dropBefore(now - ATTEMPTS_KEPT_MS, now - MESSAGES_KEPT_MS).catch((cause: unknown) =>
-        logger.warn(
-          'Cannot delete old entries from the list of sent notifications; trying again in an hour',
-          {
-            err: messageOf(cause),
-          },
-        ),
+      this.#cleanUp(store, clock.wall()).catch((cause: unknown) =>
+        logger.warn('Cannot delete old entries from the ledger; trying again in an hour', {
+          err: messageOf(cause),
+        }),
       );
     });
+  }
+
+  async #cleanUp(store: LedgerStore, now: WallMs): Promise<void> {
+    for (const { decisions } of this.#histories.values()) decisions.write(now);
+    await store.dropBefore(now - ATTEMPTS_KEPT_MS, now - MESSAGES_KEPT_MS);
+    await store.dropLinesBefore('decisions', now - DECISIONS_KEPT_MS);
+    await store.dropLinesBefore('episodes', now - ATTEMPTS_KEPT_MS);
+    await store.dropLinesBefore('receivers', now - ATTEMPTS_KEPT_MS);
   }
 }
 

@@ -278,7 +278,10 @@ describe('the OpenAPI document', () => {
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);
     await ask('GET', 'tocsin/notifications?id=unknown');
+    await ask('GET', 'tocsin/episodes');
+    await ask('GET', 'tocsin/episodes?state=x');
     alertmanager.ledger.isUnreachable = true;
+    await ask('GET', 'tocsin/episodes');
     await ask('GET', 'tocsin/notifications');
     alertmanager.ledger.isUnreachable = false;
     const watching = await Promise.all(

@@ -411,6 +411,29 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       responses: { 200: good('The state of each integration.', ref('ReceiversHealth')), 406: notAcceptable },
     },
   },
+  'tocsin/episodes': {
+    GET: {
+      operationId: 'getEpisodes',
+      tags: ['tocsin'],
+      summary: 'When alerts started and ended firing in the last 30 days, and which of them flap',
+      parameters: [
+        filter,
+        one('fingerprint', 'Only episodes of this alert.'),
+        one('from', 'Only episodes that had not ended at this time. The default is a day before `to`.'),
+        one('to', 'Only episodes that had started at this time. The default is now.'),
+        one('state', '`firing` or `ended`. The default is both.'),
+        one('sort', '`newest` or `longest`.', 'newest'),
+        one('limit', 'Maximum number of episodes, up to 500.', '100'),
+        one('replicas', '`own`: only what this replica knows. By default, all replicas are asked.'),
+      ],
+      responses: {
+        200: good('The episodes, and counts for each name.', ref('Episodes')),
+        400: refused,
+        406: notAcceptable,
+        503: good('The store is unreachable.', ref('Refusal')),
+      },
+    },
+  },
   'tocsin/notifications': {
     GET: {
       operationId: 'getNotifications',

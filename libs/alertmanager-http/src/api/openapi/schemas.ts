@@ -333,6 +333,23 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ),
     missingReplicas: { ...listOf(text), description: 'Replicas that did not answer in time.' },
   }),
+  Episodes: object({
+    episodes: listOf(
+      object({
+        fingerprint: text,
+        labels: texts,
+        startsAt: time,
+        endsAt: orNull(time, 'Null while the alert fires.'),
+        flaps: count,
+      }),
+    ),
+    total: count,
+    names: listOf(
+      object({ alertname: text, episodes: count, alerts: count, flaps: count, longestMs: count }),
+    ),
+    isCut: flag,
+    missingReplicas: listOf(text),
+  }),
   SentNotifications: object({
     notifications: listOf(ref('SentNotification')),
     next: orNull(time, 'Pass this as `to` to get older ones. Null if there are none.'),

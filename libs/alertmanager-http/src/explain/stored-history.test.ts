@@ -1,0 +1,131 @@
+import { LabelSet } from '@tocsin/model';
+import { describe, expect, it } from 'vitest';
+import { configurationOf, HOUR, MINUTE, SECOND, TestAlertmanager } from '../testing/index.ts';
+import type { Explanation } from './explanation.ts';
+
+const slow = (instance: number): Record<string, string> => ({
+  alertname: 'Slow',
+  instance: `web-${instance}`,
+});
+const ONE = `fingerprint=${LabelSet.fromObject(slow(7)).fingerprint}`;
+
+async function started(replica = 'alertmanager-1'): Promise<TestAlertmanager> {
+  const alertmanager = new TestAlertmanager({
+    turn: () => new Promise((resolve) => setImmediate(resolve)),
+    settings: { replica },
+    configuration: configurationOf({
+      more: {
+        inhibit_rules: [{ source_matchers: ['alertname="Down"'], target_matchers: ['alertname="Slow"'] }],
+      },
+    }),
+  });
+  await alertmanager.start();
+  return alertmanager;
+}
+
+/** 50 alerts fire for 40 minutes. In the first 20 minutes, they are inhibited. */
+async function incident(): Promise<TestAlertmanager> {
+  const alertmanager = await started();
+  const startsAt = alertmanager.time();
+  await alertmanager.post(
+    { labels: { alertname: 'Down' }, startsAt, endsAt: alertmanager.time(20 * MINUTE) },
+    ...Array.from({ length: 50 }, (_, index) => ({
+      labels: slow(index),
+      startsAt,
+      endsAt: alertmanager.time(40 * MINUTE),
+    })),
+  );
+  return alertmanager;
+}
+
+const why = async (alertmanager: TestAlertmanager, query = ONE): Promise<Explanation> =>
+  (await alertmanager.request('GET', `/api/v2/tocsin/explain?${query}`)).body as Explanation;
+const stepsOf = ({ story }: Explanation): readonly string[] =>
+  story
+    .filter(({ type }) => !/^(configuration|gate|group|attempted)/.test(type))
+    .map(({ times, type }) => `${times} ${type}`);
+const storedLines = ({ ledger }: TestAlertmanager): readonly string[] =>
+  ledger.batches.filter(({ topic }) => topic === 'decisions').flatMap(({ lines }) => lines);
+
+describe('stored decisions', () => {
+  it('explain an alert days after its end and a crash, by fingerprint and by filter', async () => {
+    const alertmanager = await incident();
+    const whileInhibited = alertmanager.time(10 * MINUTE);
+    await alertmanager.run(2 * HOUR);
+    const before = await why(alertmanager);
+    alertmanager.events.length = 0;
+    await alertmanager.crash(72 * HOUR);
+    const after = await why(alertmanager);
+    expect(stepsOf(after)).toEqual([
+      '1 alert-received',
+      '1 alert-routed',
+      '20 inhibited',
+      '1 delivered',
+      '19 deduplicated',
+      '1 delivered',
+    ]);
+    expect(after).toMatchObject({
+      summary: before.summary,
+      alert: { labels: slow(7), state: 'resolved' },
+      isIncomplete: false,
+    });
+    expect((await why(alertmanager, 'filter=instance="web-7"')).summary).toEqual(before.summary);
+    expect((await why(alertmanager, `${ONE}&at=${whileInhibited}`)).verdict).toBe('suppressed');
+  });
+
+  it('need no line for each alert, and none for a flush that decides the same again', async () => {
+    const alertmanager = await incident();
+    await alertmanager.run(2 * MINUTE);
+    const lines = storedLines(alertmanager);
+    expect(lines.length).toBeLessThan(12);
+    await alertmanager.run(15 * MINUTE);
+    expect(storedLines(alertmanager)).toEqual(lines);
+  });
+
+  it.each([0.05, 0.5, 0.97])('show each step once when a share of %d has left the memory', async (share) => {
+    const alertmanager = await incident();
+    await alertmanager.run(30 * MINUTE);
+    const whole = stepsOf(await why(alertmanager));
+    alertmanager.events.splice(0, alertmanager.events.length * share);
+    expect(stepsOf(await why(alertmanager))).toEqual(whole);
+  });
+
+  it('keep their counts at a restart, and wait for a store that is unreachable', async () => {
+    const alertmanager = await incident();
+    alertmanager.ledger.isUnreachable = true;
+    await alertmanager.run(5 * MINUTE);
+    alertmanager.ledger.isUnreachable = false;
+    alertmanager.events.length = 0;
+    await alertmanager.restart(SECOND);
+    expect(stepsOf(await why(alertmanager))).toContain('5 inhibited');
+  });
+
+  it('are found in a shared store by a replica with a new name', async () => {
+    const replaced = await incident();
+    await replaced.run(2 * HOUR);
+    const successor = await started('alertmanager-9');
+    successor.skewMs = 3 * HOUR;
+    successor.ledger.batches = replaced.ledger.batches;
+    expect((await why(successor)).verdict).toBe('notified');
+  });
+
+  it('explain an alert whose arrival is no longer stored', async () => {
+    const alertmanager = await incident();
+    await alertmanager.run(HOUR + MINUTE);
+    alertmanager.events.length = 0;
+    await alertmanager.ledger.dropLinesBefore('decisions', Date.parse(alertmanager.time(-HOUR)));
+    expect((await why(alertmanager)).verdict).toBe('notified');
+  });
+
+  it('are deleted after 7 days', async () => {
+    const alertmanager = await incident();
+    await alertmanager.run(2 * HOUR);
+    alertmanager.events.length = 0;
+    await alertmanager.restart(7 * 24 * HOUR);
+    await alertmanager.run(HOUR + MINUTE);
+    expect(await why(alertmanager)).toMatchObject({
+      verdict: 'unknown',
+      summary: expect.arrayContaining([expect.stringContaining('no longer stored')]),
+    });
+  });
+});
