@@ -62,6 +62,7 @@ import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';
 import { recorderPorts } from './recorder.ts';
 import { settings } from './settings.ts';
+import { ticketLinks } from './ticket-links.ts';
 import { versionInfo, versionText } from './version.ts';
 
 const program = {
@@ -185,6 +186,8 @@ async function main(): Promise<void> {
         peerTimeoutMs: values.clusterPeerTimeout,
         silencesMax: values.maxSilences,
         silenceBytesMax: values.maxSilenceSizeBytes,
+        silencePolicy: { maxDurationMs: values.maxSilenceDuration, minMatchers: values.minSilenceMatchers },
+        ticketLinks: ticketLinks(values),
         isLoggingSilences: values.logSilences,
         externalUrl: externalUrlOf(values),
         isNotifyingOnce: values.notifyOnce,

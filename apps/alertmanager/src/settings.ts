@@ -95,6 +95,32 @@ const own = {
     unit: 'bytes',
     doc: 'Maximum silence size in bytes. 0: no limit.',
   },
+  maxSilenceDuration: {
+    type: 'duration',
+    flag: 'silences.max-duration',
+    default: '0s',
+    min: '0s',
+    doc: 'Longest time for which a silence can be created or extended at once. "Until resolved" also ends after this time. 0s: no limit.',
+  },
+  minSilenceMatchers: {
+    type: 'int',
+    flag: 'silences.min-matchers',
+    default: 0,
+    min: 0,
+    doc: 'Number of labels whose values a silence must name. Matchers that accept nearly any value do not count.',
+  },
+  ticketUrl: {
+    type: 'string',
+    flag: 'silences.ticket-url',
+    default: '',
+    doc: 'Address that tickets in comments of silences link to, such as `https://jira.example.com/browse/{id}`.',
+  },
+  ticketPattern: {
+    type: 'string',
+    flag: 'silences.ticket-pattern',
+    default: '\\b[A-Z][A-Z0-9]+-[0-9]+\\b',
+    doc: 'Regular expression that finds tickets in comments. Its first group, or else the whole match, replaces `{id}` in --silences.ticket-url.',
+  },
   logSilences: {
     type: 'bool',
     flag: 'log.silences',

@@ -33,6 +33,7 @@ import {
   type SilenceMatcher,
 } from './silence.ts';
 import { encodeSilence } from './silence-codec.ts';
+import { checkSilencePolicy, NO_SILENCE_POLICY, type SilencePolicy } from './silence-policy.ts';
 
 /** Compiles a matcher. Throws an error that says what is wrong with its regular expression. */
 export type CompileMatcher = (matcher: SilenceMatcher) => Pick<Matcher, 'matches' | 'regex'>;
@@ -61,6 +62,7 @@ export interface SilenceSettings {
   readonly maxSilenceSizeBytes: number;
   readonly mode: MatcherMode;
   readonly compile: CompileMatcher;
+  readonly policy?: SilencePolicy;
 }
 
 /** The part of the store that is needed here. */
@@ -93,8 +95,12 @@ export function setSilence(
   const known = request.id === undefined || request.id === '' ? undefined : state.get(request.id);
   if (known === undefined && request.id !== undefined && request.id !== '')
     throw new AppError('not-found', 'silence not found');
-  if (known !== undefined && isUpdateInPlace(known, wanted, now)) {
-    const updated = version({ ...known, ...contentOf(wanted) }, stampAfter(known, now), settings);
+  const isInPlace = known !== undefined && isUpdateInPlace(known, wanted, now);
+  // A silence that is older than the policy can still be shortened, or get another comment.
+  if (!isInPlace || isLonger(wanted, known))
+    checkSilencePolicy(wanted, settings.policy ?? NO_SILENCE_POLICY, now);
+  if (isInPlace) {
+    const updated = silenceVersion({ ...known, ...contentOf(wanted) }, stampAfter(known, now), settings);
     checkSize(updated, settings);
     return { id: updated.id, changed: [updated] };
   }
@@ -111,7 +117,7 @@ export function expireSilence(
   if (state === 'expired') return undefined;
   const endsAt = instantOf(now);
   const startsAt = state === 'pending' ? endsAt : silence.startsAt;
-  return version({ ...silence, startsAt, endsAt }, stampAfter(silence, now), settings);
+  return silenceVersion({ ...silence, startsAt, endsAt }, stampAfter(silence, now), settings);
 }
 
 interface TimedRequest extends SilenceRequest {
@@ -195,6 +201,9 @@ function isUpdateInPlace(known: Silence, wanted: TimedRequest, now: WallMs): boo
   return state === 'pending' && compareInstants(wanted.startsAt, instantOf(now)) >= 0;
 }
 
+const isLonger = (wanted: TimedRequest, known: Silence): boolean =>
+  wanted.startsAt.seconds < known.startsAt.seconds || wanted.endsAt.seconds > known.endsAt.seconds;
+
 function replace(
   state: SilenceLookup,
   known: Silence | undefined,
@@ -211,7 +220,7 @@ function replace(
   const instant = instantOf(now);
   const startsAt = compareInstants(wanted.startsAt, instant) < 0 ? instant : wanted.startsAt;
   const id = newId();
-  const created = version(
+  const created = silenceVersion(
     { id, ...contentOf({ ...wanted, startsAt }), receiverMatcherSets: [], unknownFields: new Uint8Array(0) },
     instant,
     settings,
@@ -225,7 +234,7 @@ function replace(
  * Creates a version of a silence. One that was ended or shortened still expires no earlier than before;
  * `newestVersion` explains why.
  */
-function version(
+export function silenceVersion(
   content: Omit<Silence, 'updatedAt' | 'expiresAt' | 'bytes'> & Partial<Pick<Silence, 'expiresAt'>>,
   updatedAt: Instant,
   { retentionMs }: Pick<SilenceSettings, 'retentionMs'>,

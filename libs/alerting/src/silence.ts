@@ -15,7 +15,7 @@ export type MatcherSet = readonly SilenceMatcher[];
 
 /** Immutable. Every change creates a new version with a later `updatedAt`. */
 export interface Silence {
-  /** UUID v4, lower case. */
+  /** A UUID in lower case. */
   readonly id: string;
   /** An alert is silenced when any of the sets matches it. */
   readonly matcherSets: readonly MatcherSet[];

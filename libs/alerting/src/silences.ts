@@ -95,6 +95,7 @@ export class Silences {
   readonly #byId = new Map<string, Stored>();
   /** None of these silences is in `#byId`. */
   readonly #ended = new EndedSilences();
+  readonly #lastHidAt = new Map<string, WallMs>();
   readonly #retentionMs: number;
   readonly #index = new MatcherIndex<Stored>();
   /** The last `FEW_VERSIONS` silences that were added to the index, oldest first. */
@@ -157,6 +158,21 @@ export class Silences {
 
   get(id: string): Silence | undefined {
     return this.#byId.get(id)?.silence;
+  }
+
+  /** Unlike `get`, this includes ended silences that are no longer listed. */
+  isKnown(id: string): boolean {
+    return this.#byId.has(id) || this.#ended.get(id) !== undefined;
+  }
+
+  /** Records that these silences have kept an alert out of a notification. */
+  noteHiding(ids: readonly string[], now: WallMs): void {
+    for (const id of ids) this.#lastHidAt.set(id, now);
+  }
+
+  /** Returns undefined if the silence has hidden nothing since this process started. */
+  lastHidAt(id: string): WallMs | undefined {
+    return this.#lastHidAt.get(id);
   }
 
   /** Returns why a stored silence does not apply: its patterns need too much work. Undefined when it applies. */
@@ -305,6 +321,7 @@ export class Silences {
 
   #remove(stored: Stored): void {
     this.#byId.delete(stored.silence.id);
+    this.#lastHidAt.delete(stored.silence.id);
     this.#drop(stored);
   }
 

@@ -8,3 +8,7 @@ export type { TestedReceiver } from './api/receiver-tests-api.ts';
 export type * from './explain/explanation.ts';
 export type { Preview } from './explain/preview.ts';
 export type { EpisodePage, ShownEpisode } from './episodes/episodes-api.ts';
+export type { SilenceImpact } from './api/silences/impact.ts';
+export type { ShownRecurringSilence } from './api/silences/recurring.ts';
+export type { ChangedSilences } from './api/silences/save.ts';
+export type { ShownMatcher, ShownSilence, SilencePage, Ticket } from './api/silences/shown.ts';

@@ -28,6 +28,7 @@ import type { PeerRequests } from './peer-requests.ts';
 import { AlertExchange } from './exchange/alert-exchange.ts';
 import { FeatureMeter } from './feature-meter.ts';
 import { ingestHandlers } from './ingest.ts';
+import { MAINTAIN_SILENCES_MS } from './managed-silences/managed-silences.ts';
 import { MeasuredSilences } from './measured-silences.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import { destinationMetrics } from './notification/destination-metrics.ts';
@@ -234,6 +235,10 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     for (const each of tenants.all()) each.remindOfSilences();
   });
   life.onStop('stop reminding of silences', 1_000, () => Promise.resolve(endReminders()));
+  const endManaging = every(timers, MAINTAIN_SILENCES_MS, () => {
+    if (gate.isOpen) for (const each of tenants.all()) void each.managedSilences.maintain();
+  });
+  life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
   const clusterCheck = new ClusterCheck({
     parts,
     alerts: () => alertsOf(tenants),

@@ -100,6 +100,7 @@ export class Muting {
       const { fingerprint } = labels;
       const by = log.silences.mutedBy(labels, fingerprint, now);
       if (by.length === 0) return true;
+      log.silences.noteHiding(by, now);
       onSuppressed(fingerprint, true);
       const isNews = this.#report('silence', [fingerprint], {
         type: 'silenced',

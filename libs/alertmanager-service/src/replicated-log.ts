@@ -79,6 +79,7 @@ export class ReplicatedLog {
   /** Unconfirmed changes of silences by ID, kept for a second. */
   readonly #awaited = new Map<string, Awaited>();
   #onNotified: (entry: NflogEntry) => void = () => undefined;
+  #onPeerSilence: (id: string) => void = () => undefined;
 
   constructor(nflog: Nflog, silences: Silences, deps: Deps) {
     this.nflog = nflog;
@@ -135,6 +136,7 @@ export class ReplicatedLog {
       emit(tenant, { type: 'silence-changed', silence: silence.id, change: 'merged' });
     }
     this.#warnOfUnapplied(merged, now);
+    for (const { id } of merged) this.#onPeerSilence(id);
     return true;
   }
 
@@ -161,6 +163,11 @@ export class ReplicatedLog {
   /** Calls `listener` for each log entry that a peer has written. */
   onPeerNotified(listener: (entry: NflogEntry) => void): void {
     this.#onNotified = listener;
+  }
+
+  /** Calls `listener` for each silence that a peer has changed. */
+  onPeerSilence(listener: (id: string) => void): void {
+    this.#onPeerSilence = listener;
   }
 
   /** A peer has merged entries of this replica, so they survive the end of this process. */

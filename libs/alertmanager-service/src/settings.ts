@@ -1,3 +1,4 @@
+import type { SilencePolicy } from '@tocsin/alerting';
 import type { AdminApiPolicy } from '@tocsin/kernel';
 import type { MetricFeature } from './feature-meter.ts';
 
@@ -25,6 +26,9 @@ export interface AlertmanagerSettings {
   readonly silencesMax: number;
   /** `--silences.max-silence-size-bytes`; 0 means no limit. */
   readonly silenceBytesMax: number;
+  readonly silencePolicy?: SilencePolicy;
+  /** The pattern finds tickets in comments of silences, and has the flag `g`. The URL contains `{id}`. */
+  readonly ticketLinks?: { readonly pattern: RegExp; readonly url: string } | undefined;
   /** `--log.silences` */
   readonly isLoggingSilences: boolean;
   /** `--web.external-url` without a trailing slash, used in notifications. */

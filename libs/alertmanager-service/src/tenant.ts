@@ -49,6 +49,7 @@ import type { AlertExchange } from './exchange/alert-exchange.ts';
 import type { AlertCounts, FeatureMeter } from './feature-meter.ts';
 import type { CoveredUntil } from './notification/flush-context.ts';
 import { FormerGroups, groupStateRow, restoredGroupStates } from './group-state.ts';
+import { ManagedSilences } from './managed-silences/managed-silences.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './pipeline.ts';
@@ -117,6 +118,7 @@ export class TenantAlertmanager {
   readonly log: ReplicatedLog;
   readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
+  readonly managedSilences: ManagedSilences;
   readonly deadLetters: DeadLetters;
   /** Undefined if there is no store for the ledger. */
   readonly history: TenantHistory | undefined;
@@ -185,6 +187,7 @@ export class TenantAlertmanager {
       onChange: (alert) => deps.exchange.announce(deps.tenant, alert),
       onAlert: (alert) => this.#onAlert(alert),
     });
+    this.managedSilences = new ManagedSilences(deps.parts, this);
     deps.log.onPeerNotified((entry) => this.alerts.onPeerResolved(entry.resolved, entry.at));
   }
 
@@ -594,7 +597,7 @@ export class TenantAlertmanager {
     const { clock, settings } = this.#deps.parts;
     const { receivers } = this.configuration;
     const options = { now: clock.wall(), externalUrl: settings.externalUrl };
-    this.alerts.put(silenceReminders(receivers, this.log.silences.entries(), options));
+    this.alerts.put(silenceReminders(receivers, this.managedSilences.withPlannedEnd(), options));
   }
 
   /** Removes ended alerts, silences and log entries from memory and store. */

@@ -115,6 +115,12 @@ function localTime(location: string, nowMs: number): LocalTime {
   return zone.local;
 }
 
+/** Returns how far the clock of the time zone is ahead of UTC at that moment, in milliseconds. */
+export function zoneOffsetMs(location: string, nowMs: number): number {
+  const { year, month, day, minuteOfDay } = localTime(location, nowMs);
+  return Date.UTC(year, month - 1, day, 0, minuteOfDay) - Math.floor(nowMs / 60_000) * 60_000;
+}
+
 function zoneFormat(location: string): Intl.DateTimeFormat {
   return new Intl.DateTimeFormat('en-US', {
     ...(location === 'Local' ? {} : { timeZone: location === '' ? 'UTC' : location }),

@@ -1,37 +1,24 @@
 /** `/api/v2/silences` and `/api/v2/silence/{id}`. */
-import {
-  compileMatcher,
-  expireSilence,
-  setSilence,
-  silenceState,
-  type Silence,
-  type SilenceRequest,
-  type SilenceSettings,
-  type SilenceState,
-} from '@tocsin/alerting';
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
-import { LabelSet, formatMillis, type MatchType } from '@tocsin/model';
+import { silenceState, type Silence, type SilenceState } from '@tocsin/alerting';
+import { areMatchersInScope, delay, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
+import { LabelSet, formatMillis, instantOf, type MatchType } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
+import { hiddenBySilence } from '../page/hits.ts';
 import { empty, malformed, ok, okJson } from './answer.ts';
 import { PageCollector, instantKey, readPageRequest } from './paging.ts';
 import { readSilence, type PostedMatcher } from './post-body.ts';
-import { filters, flag } from './query.ts';
+import { filters, flag, last } from './query.ts';
+import { endSilences, storeSilence, type SilenceCall } from './silences/changes.ts';
+import { detailsOf, shownMatcher, type SilenceDetails } from './silences/shown.ts';
 import { inSlices, jsonList } from './slices.ts';
 
 // Upstream also accepts ids without dashes, although no silence has one.
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const STATES: readonly SilenceState[] = ['active', 'pending', 'expired'];
 
-export function getSilences(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-  timers: Timers,
-): HttpResponse {
-  const found = querySilences(tenant, request, settings, now);
-  return okJson(jsonList(found, timers, (silence) => silenceJson(silence, now)));
+export function getSilences(call: SilenceCall, timers: Timers): HttpResponse {
+  const found = querySilences(call);
+  return okJson(jsonList(found, timers, (silence) => silenceJson(silence, call.now)));
 }
 
 const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
@@ -44,12 +31,11 @@ const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
 
 /** `/api/v2/tocsin/silences` returns the same silences, sorted and in pages, with their total number. */
 export async function getSilencePage(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  settings: AlertmanagerSettings,
-  now: WallMs,
+  call: SilenceCall,
   timers: Timers,
+  startedAt: WallMs,
 ): Promise<HttpResponse> {
+  const { tenant, request, now } = call;
   const wanted = readPageRequest(request, {
     isField: (field) => SORT_KEYS.has(field),
     fields: [...SORT_KEYS.keys()].join(', '),
@@ -57,37 +43,29 @@ export async function getSilencePage(
   });
   const key = SORT_KEYS.get(wanted.field) ?? (({ id }: Silence): string => id);
   const collector = new PageCollector<Silence>(wanted);
-  await inSlices(querySilences(tenant, request, settings, now), timers, (silence) =>
-    collector.add(silence, key(silence), silence.id),
-  );
+  const onlyId = last(request, 'id')?.toLowerCase();
+  const found = querySilences(call).filter(({ id }) => onlyId === undefined || id === onlyId);
+  await inSlices(found, timers, (silence) => collector.add(silence, key(silence), silence.id));
   const { items, next, total } = collector.page();
   const more = next === undefined ? '' : `"next":${JSON.stringify(next)},`;
-  const { silences } = tenant.log;
-  const shown = items
-    .map((silence) => silenceJson(silence, now, silences.unappliedReason(silence.id)))
-    .join(',');
-  return okJson(`{${more}"silences":[${shown}],"total":${total}}\n`);
+  const hidden = flag(request, 'usage', false)
+    ? await hiddenBySilence(tenant, now, () => delay(timers, 0))
+    : undefined;
+  const since = hidden === undefined ? '' : `,"usageSince":"${formatMillis(instantOf(startedAt))}"`;
+  const shown = items.map((silence) => silenceJson(silence, now, detailsOf(call, silence, hidden))).join(',');
+  return okJson(`{${more}"silences":[${shown}],"total":${total}${since}}\n`);
 }
 
-function querySilences(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-): readonly Silence[] {
+function querySilences({ tenant, request, settings, now }: SilenceCall): readonly Silence[] {
   const filter = filters(request, settings.matcherMode);
   const states = new Set(STATES.filter((state) => flag(request, state, true)));
-  return tenant.log.silences.query({ filter, states }, now);
+  return tenant.log.silences
+    .query({ filter, states }, now)
+    .filter(({ matcherSets }) => areMatchersInScope(request.scope, matcherSets));
 }
 
-export async function postSilence(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-  newId: () => string,
-): Promise<HttpResponse> {
-  const posted = readSilence(bodyText(request));
+export async function postSilence(call: SilenceCall): Promise<HttpResponse> {
+  const posted = readSilence(bodyText(call.request));
   const wish = {
     id: posted.id,
     matcherSets: [
@@ -99,96 +77,32 @@ export async function postSilence(
     comment: posted.comment,
     annotations: LabelSet.of(posted.annotations),
   };
-  return ok({ silenceID: await storeSilence(tenant, wish, settings, now, newId) });
+  return ok({ silenceID: await storeSilence(call, wish) });
 }
 
-/** Checks and stores a silence and sends it to the peers. Returns its id, which is new unless an existing silence could be updated. */
-export async function storeSilence(
-  tenant: TenantAlertmanager,
-  wish: SilenceRequest,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-  newId: () => string,
-): Promise<string> {
-  const { id, changed } = withinLimits(tenant, () =>
-    setSilence(tenant.log.silences, wish, now, newId, silenceSettings(settings, tenant)),
-  );
-  const excess = tenant.log.silences.unappliedReasonFor(wish.matcherSets);
-  if (excess !== undefined) throw AppError.invalid(`invalid silence: ${excess}`);
-  await tenant.log.changeSilences(changed, id === wish.id ? 'updated' : 'created');
-  return id;
-}
-
-/** Has no effect on a silence that has ended. */
-export async function endSilence(
-  tenant: TenantAlertmanager,
-  silence: Silence,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-): Promise<void> {
-  const expired = expireSilence(silence, now, silenceSettings(settings, tenant));
-  if (expired !== undefined) await tenant.log.changeSilences([expired], 'expired');
-}
-
-export async function withSilence(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  id: string,
-  settings: AlertmanagerSettings,
-  now: WallMs,
-): Promise<HttpResponse> {
+export async function withSilence(call: SilenceCall, id: string): Promise<HttpResponse> {
+  const { tenant, request, now } = call;
   if (!UUID.test(id))
     return malformed(422, 601, `silenceID in path must be of type uuid: ${JSON.stringify(id)}`);
   const silence = tenant.log.silences.get(id.toLowerCase());
   if (silence === undefined) return empty(404);
-  if (request.method === 'GET') return okJson(`${silenceJson(silence, now)}\n`);
-  await endSilence(tenant, silence, settings, now);
+  if (request.method === 'GET')
+    return areMatchersInScope(request.scope, silence.matcherSets)
+      ? okJson(`${silenceJson(silence, now)}\n`)
+      : empty(404);
+  await endSilences(call, [silence]);
   return empty(200);
 }
-
-function withinLimits<T>(tenant: TenantAlertmanager, change: () => T): T {
-  try {
-    return change();
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'limit') tenant.countLimit('silences');
-    throw error;
-  }
-}
-
-export const silenceSettings = (
-  settings: AlertmanagerSettings,
-  { limits }: TenantAlertmanager,
-): SilenceSettings => ({
-  retentionMs: settings.retentionMs,
-  maxSilences: limits.silences,
-  maxSilenceSizeBytes: limits.silenceBytes,
-  mode: settings.matcherMode,
-  compile: compileMatcher,
-});
 
 const typeOf = ({ isRegex, isEqual }: PostedMatcher): MatchType =>
   isRegex ? (isEqual ? '=~' : '!~') : isEqual ? '=' : '!=';
 
-interface ShownMatcher {
-  readonly isEqual: boolean;
-  readonly isRegex: boolean;
-  readonly name: string;
-  readonly value: string;
-}
-
 /**
- * Prints a silence in upstream's field order. Tocsin adds `notApplied`, the reason why a silence has no effect, and
- * `matcherSets`, if there are several; `matchers` holds the first of them.
+ * Prints a silence in upstream's field order. Tocsin adds the details, and `matcherSets` if there are several;
+ * `matchers` holds the first of them.
  */
-export function silenceJson(silence: Silence, now: WallMs, notApplied?: string): string {
-  const sets = silence.matcherSets.map((set) =>
-    set.map(({ name, type, value }): ShownMatcher => ({
-      isEqual: type === '=' || type === '=~',
-      isRegex: type === '=~' || type === '!~',
-      name,
-      value,
-    })),
-  );
+export function silenceJson(silence: Silence, now: WallMs, details?: SilenceDetails): string {
+  const sets = silence.matcherSets.map((set) => set.map(shownMatcher));
   return JSON.stringify({
     id: silence.id,
     status: { state: silenceState(silence, now) },
@@ -200,6 +114,6 @@ export function silenceJson(silence: Silence, now: WallMs, notApplied?: string):
     matchers: sets[0] ?? [],
     ...(sets.length > 1 ? { matcherSets: sets } : {}),
     startsAt: formatMillis(silence.startsAt),
-    ...(notApplied === undefined ? {} : { notApplied }),
+    ...details,
   });
 }

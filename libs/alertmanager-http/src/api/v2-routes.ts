@@ -43,7 +43,7 @@ import { ProblemViews } from './problems-api.ts';
 import { flag, last, receiverMatchers } from './query.ts';
 import { testReceivers } from './receiver-tests-api.ts';
 import { getReceiversHealth } from './receivers-health.ts';
-import { getSilencePage, getSilences, postSilence, withSilence } from './silences-api.ts';
+import { silenceRoutes } from './silences/routes.ts';
 import { renderTemplate } from './template-preview.ts';
 import { WatchView } from './watch-view.ts';
 import type { WatchHub } from './watch.ts';
@@ -53,8 +53,10 @@ const JSON_TYPE = 'application/json';
 /** Maximum number of events per request. */
 const EVENTS_MAX = 1_000;
 
-interface V2Route extends Route {
+export interface V2Route extends Route {
   readonly method: string;
+  /** If false, a route of Tocsin that changes something is as open as those of upstream. */
+  readonly isAdminApi?: boolean;
   readonly answer: (request: HttpRequest, tenant: TenantAlertmanager, silenceId: string) => Answer;
 }
 
@@ -93,30 +95,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       right: 'view',
       answer: (request, tenant) => getGroups(tenant, request, mode, clock.wall()),
     },
-    {
-      method: 'GET',
-      path: '/api/v2/silences',
-      right: 'view',
-      answer: (request, tenant) => getSilences(tenant, request, settings, clock.wall(), timers),
-    },
-    {
-      method: 'POST',
-      path: '/api/v2/silences',
-      right: 'respond',
-      answer: (request, tenant) => postSilence(tenant, request, settings, clock.wall(), newId),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/silence/{silenceID}',
-      right: 'view',
-      answer: (request, tenant, id) => withSilence(tenant, request, id, settings, clock.wall()),
-    },
-    {
-      method: 'DELETE',
-      path: '/api/v2/silence/{silenceID}',
-      right: 'respond',
-      answer: (request, tenant, id) => withSilence(tenant, request, id, settings, clock.wall()),
-    },
+    ...silenceRoutes(deps),
     {
       method: 'POST',
       path: '/api/v2/config/validate',
@@ -140,12 +119,6 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       path: '/api/v2/tocsin/alerts/counts',
       right: 'view',
       answer: (request, tenant) => getAlertCounts(tenant, request, mode, clock.wall(), { timers, meter }),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/silences',
-      right: 'view',
-      answer: (request, tenant) => getSilencePage(tenant, request, settings, clock.wall(), timers),
     },
     {
       method: 'GET',
@@ -281,7 +254,7 @@ function endpointOf(route: V2Route): Endpoint {
     consumes: Object.keys(operation.requestBody?.content ?? { [JSON_TYPE]: {} }),
     produces,
     spanName: isUpstream ? `api.${operation.operationId}Handler` : undefined,
-    isAdminApi: method !== 'GET' && !isUpstream,
+    isAdminApi: route.isAdminApi ?? (method !== 'GET' && !isUpstream),
   };
 }
 

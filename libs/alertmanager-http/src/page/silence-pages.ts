@@ -1,6 +1,5 @@
 /** The pages that list, show, create and change silences. */
 import {
-  setSilence,
   silenceState,
   type Silence,
   type SilenceMatcher,
@@ -10,7 +9,7 @@ import {
 import { AppError, type HttpResponse } from '@tocsin/kernel';
 import { createMatcher, parseMatchers, type LabelSet, type Matcher, type MatcherMode } from '@tocsin/model';
 import { last } from '../api/query.ts';
-import { endSilence, silenceSettings, storeSilence } from '../api/silences-api.ts';
+import { checkSilence, endSilences, storeSilence, type SilenceCall } from '../api/silences/changes.ts';
 import { pageOf } from './alert-query.ts';
 import { hiddenBySilence, hitsOf } from './hits.ts';
 import { messagePage, seeOther } from './layout.ts';
@@ -49,7 +48,6 @@ export function silencePages(
   deps: PageDeps,
 ): Readonly<Record<'list' | 'one' | 'blank' | 'create' | 'edit' | 'change' | 'extend' | 'expire', Visitor>> {
   const form = new FormPages(deps);
-  const { settings } = deps.parts;
   return {
     list: (visit) => listPage(deps, visit),
     one: (visit, id) =>
@@ -61,7 +59,7 @@ export function silencePages(
     extend: (visit, id) => withSilence(visit, id, (silence) => extend(deps, visit, silence)),
     expire: (visit, id) =>
       withSilence(visit, id, async (silence) => {
-        await endSilence(visit.tenant, silence, settings, visit.now);
+        await endSilences(callOf(deps, visit), [silence]);
         return seeOther(`../${silence.id}?done=expired`);
       }),
   };
@@ -153,15 +151,23 @@ function compiled({ matcherSets }: Silence): readonly (readonly Matcher[])[] {
   });
 }
 
-async function extend({ parts, newId }: PageDeps, visit: Visit, silence: Silence): Promise<HttpResponse> {
-  const { tenant, fields, now } = visit;
+const callOf = ({ parts: { settings }, newId }: PageDeps, { tenant, request, now }: Visit): SilenceCall => ({
+  tenant,
+  request,
+  settings,
+  now,
+  newId,
+});
+
+async function extend(deps: PageDeps, visit: Visit, silence: Silence): Promise<HttpResponse> {
+  const { fields, now } = visit;
   const until = fieldOf(fields, 'until');
   const by = fieldOf(fields, 'by');
   try {
     if (silenceState(silence, now) === 'expired')
       throw AppError.invalid('it has ended already: recreate it instead');
     const endsAt = extendedEnd(silence, by, by === '' ? until : '');
-    const id = await storeSilence(tenant, { ...silence, endsAt }, parts.settings, now, newId);
+    const id = await storeSilence(callOf(deps, visit), { ...silence, endsAt });
     return seeOther(`../${id}?done=extended`);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
@@ -213,9 +219,9 @@ class FormPages {
   }
 
   async posted(visit: Visit, known: Silence | undefined): Promise<HttpResponse> {
-    const { tenant, fields, now } = visit;
+    const { fields, now } = visit;
     if (known !== undefined && !isEditable(known, now)) return notEditable(visit);
-    const { parts, newId } = this.#deps;
+    const { parts } = this.#deps;
     const form = formOf(fields);
     const { matchers, wish, mistakes } = readSilenceForm(form, {
       mode: parts.settings.matcherMode,
@@ -229,7 +235,7 @@ class FormPages {
     if (refusal !== undefined) return this.#show(visit, form, refusal, known, 400);
     if (isPreview(visit)) return this.#show(visit, form, NO_MISTAKES, known);
     if (!isSeen) return this.#show(visit, form, NO_MISTAKES, known, 200, LOOK_FIRST);
-    const id = await storeSilence(tenant, wish, parts.settings, now, newId);
+    const id = await storeSilence(callOf(this.#deps, visit), wish);
     const done = known === undefined ? 'created' : known.id === id ? 'updated' : 'replaced';
     return known === undefined
       ? seeOther(`${id}?done=${done}`, authorCookie(form.author))
@@ -242,10 +248,9 @@ class FormPages {
   }
 
   /** Finds the mistakes that storing the silence would report, without storing it. */
-  #refusalOf({ tenant, now }: Visit, wish: SilenceRequest): Mistakes | undefined {
-    const { parts, newId } = this.#deps;
+  #refusalOf(visit: Visit, wish: SilenceRequest): Mistakes | undefined {
     try {
-      setSilence(tenant.log.silences, wish, now, newId, silenceSettings(parts.settings, tenant));
+      checkSilence(callOf(this.#deps, visit), wish);
       return undefined;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

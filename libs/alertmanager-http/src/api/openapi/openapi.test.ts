@@ -135,6 +135,30 @@ async function requestDeadLetters(): Promise<void> {
   alertmanager.store.isUnreachable = false;
 }
 
+async function requestOwnSilences(): Promise<void> {
+  const path = 'tocsin/silences';
+  const post = async (below: string, body: object, unknown: object): Promise<Json> => {
+    for (const wrong of [{}, { ...body, ...unknown }])
+      await ask('POST', path + below, { body: JSON.stringify(wrong) });
+    return JSON.parse((await ask('POST', path + below, { body: JSON.stringify(body) })).text) as Json;
+  };
+  const usual = { matchers: 'a=nobody', comment: 'c' };
+  const { silenceIDs: ids } = await post('', { ...usual, untilResolved: true }, { id: NOBODY });
+  const schedule = { from: '22:00', to: '06:00', timeZone: 'UTC' };
+  const { id } = await post('/recurring', { ...usual, schedule }, { id: NOBODY });
+  for (const below of [
+    '?usage=true',
+    '?id=x',
+    '/recurring',
+    '/impact?matchers=a%3D1&fingerprint=x',
+    '/impact?matchers=x',
+  ])
+    await ask('GET', path + below);
+  await post('/extend', { ids, by: '1h' }, { ids: [NOBODY] });
+  await post('/expire', { ids }, { ids: [NOBODY] });
+  for (const each of [NOBODY, id as string]) await ask('DELETE', `${path}/recurring?id=${each}`);
+}
+
 const silence = (more: object = {}): string =>
   JSON.stringify({
     matchers: [{ name: 'a', value: 'b', isRegex: false }],
@@ -198,6 +222,7 @@ describe('the OpenAPI document', () => {
       await ask(method, `silence/${NOBODY}`);
       await ask(method, 'silence/x');
     }
+    await requestOwnSilences();
     const states =
       'active=true&silenced=true&inhibited=true&filter=a%3D~".*"&receiver=team&receiver_matchers=name%3Dteam';
     const lists: Readonly<Record<string, string>> = {

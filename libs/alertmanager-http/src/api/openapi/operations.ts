@@ -19,23 +19,21 @@ import {
   silenceSelection,
   unprocessed,
 } from './parameters.ts';
-import { listOf, ref } from './schemas.ts';
-import type { Content, Operation, ResponseDoc, Schema } from './types.ts';
-
-const json = (schema: Schema): Content => ({ 'application/json': { schema } });
-const good = (description: string, schema: Schema): ResponseDoc => ({ description, content: json(schema) });
-const nothing = (description: string): ResponseDoc => ({ description });
-
-const refused: ResponseDoc = good('Refused; the text says which field and why.', ref('Refusal'));
-const malformed: ResponseDoc = good('The body does not fit the schema.', ref('Malformed'));
-const tooMany: ResponseDoc = good('A limit is reached; try again later.', ref('Refusal'));
-/** The error is an object if the body cannot be parsed, and a string if it was refused. */
-const badBody: ResponseDoc = {
-  description: 'An object if the body cannot be parsed, a string if it was refused.',
-  content: json({ $ref: '#/components/schemas/RefusalOrMalformed' }),
-};
-const badType: ResponseDoc = good('The body is of another media type.', ref('Malformed'));
-const notAcceptable: ResponseDoc = good('Accept allows none of the types offered.', ref('Malformed'));
+import {
+  badBody,
+  badType,
+  good,
+  json,
+  listOf,
+  malformed,
+  notAcceptable,
+  nothing,
+  ref,
+  refused,
+  tooMany,
+} from './building-blocks.ts';
+import { silenceOperations } from './silence-operations.ts';
+import type { Operation } from './types.ts';
 
 /** By path below `/api/v2/`, then by method. */
 export const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
@@ -204,18 +202,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       responses: { 200: good('The numbers.', ref('AlertCounts')), 400: refused, 406: notAcceptable },
     },
   },
-  'tocsin/silences': {
-    GET: {
-      operationId: 'getSilencePage',
-      tags: ['tocsin'],
-      summary: 'Silences in pages, sorted, with the number of all',
-      parameters: [
-        ...paging('id, startsAt, endsAt, updatedAt or createdBy', '-startsAt'),
-        ...silenceSelection,
-      ],
-      responses: { 200: good('A page.', ref('SilencePage')), 400: refused, 406: notAcceptable },
-    },
-  },
+  ...silenceOperations,
   'tocsin/watch': {
     GET: {
       operationId: 'watch',

@@ -1,7 +1,7 @@
 /** Query parameters that several operations share. */
 import { countBucketsMax } from '../alert-counts.ts';
 import { pageLimitDefault, pageLimitMax } from '../paging.ts';
-import { listOf } from './schemas.ts';
+import { listOf } from './building-blocks.ts';
 import type { Parameter } from './types.ts';
 
 const flag = (name: string, description: string): Parameter => ({

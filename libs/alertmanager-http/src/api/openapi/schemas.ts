@@ -1,35 +1,20 @@
 /** Schemas of API v2 (docs/spec/alertmanager.md 7.1) and of Tocsin's additions. */
 import { checkNames } from '@tocsin/cluster';
 import { watchKinds } from '../watch-view.ts';
+import { count, flag, listOf, object, orNull, ref, text, texts, time } from './building-blocks.ts';
 import type { Schema } from './types.ts';
 
-export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${name}` });
-export const listOf = (items: Schema): Schema => ({ type: 'array', items });
-
-const text: Schema = { type: 'string' };
-const time: Schema = { type: 'string', format: 'date-time' };
-const flag: Schema = { type: 'boolean' };
-const count: Schema = { type: 'integer', minimum: 0 };
-const texts: Schema = { type: 'object', additionalProperties: text };
-
-const orNull = (schema: Schema, description: string): Schema => ({
-  anyOf: [schema, { type: 'null' }],
-  description,
-});
-
-/** All properties are required unless they are listed as optional. */
-function object(
-  properties: Readonly<Record<string, Schema>>,
-  optional: readonly string[] = [],
-  description?: string,
-): Schema {
-  return {
-    type: 'object',
-    ...(description === undefined ? {} : { description }),
-    properties,
-    required: Object.keys(properties).filter((name) => !optional.includes(name)),
-  };
-}
+/** Only pages of silences have these fields. */
+const silenceDetails = {
+  notApplied: text,
+  untilResolved: flag,
+  latestEndsAt: time,
+  endAfterQuiet: text,
+  recurringID: text,
+  tickets: listOf(ref('Ticket')),
+  hides: count,
+  lastHidAt: time,
+};
 
 const silenceFields = {
   matchers: { type: 'array', items: ref('Matcher'), minItems: 1 },
@@ -103,9 +88,9 @@ export const schemas: Readonly<Record<string, Schema>> = {
       updatedAt: time,
       ...silenceFields,
       matcherSets: listOf(listOf(ref('Matcher'))),
-      notApplied: text,
+      ...silenceDetails,
     },
-    ['annotations', 'matcherSets', 'notApplied'],
+    ['annotations', 'matcherSets', ...Object.keys(silenceDetails)],
     'Of a silence with several matcher sets `matchers` is the first and `matcherSets` is all of them; any set silences. `notApplied`, in pages of silences only, says why a silence hides no alert.',
   ),
   Status: object({
@@ -133,7 +118,11 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ['next'],
     '`next` is the cursor of the next page; absent on the last. `total` counts all pages.',
   ),
-  SilencePage: object({ silences: listOf(ref('Silence')), next: text, total: count }, ['next']),
+  SilencePage: object({ silences: listOf(ref('Silence')), next: text, total: count, usageSince: time }, [
+    'next',
+    'usageSince',
+  ]),
+  Ticket: object({ id: text, url: text }),
   AlertCounts: object(
     {
       by: listOf(text),
