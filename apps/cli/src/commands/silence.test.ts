@@ -196,3 +196,28 @@ describe('tocsin silence import', () => {
     },
   );
 });
+
+describe('silences that only Tocsin has', () => {
+  it.each([
+    ['add a=b -c x --until-resolved', { matchers: '{a="b"}', untilResolved: true }],
+    [
+      'add a=b -c x -d 1d --end-after-quiet=1.5h',
+      { endsAt: '2026-11-23T00:00:00.000Z', endAfterQuiet: '1h30m' },
+    ],
+    ['extend --by=2h one two', { ids: ['one', 'two'], by: '2h' }],
+    [
+      'recurring add a=b -c x --from=22:00 --to=06:00 --time-zone=UTC --weekdays=monday:friday,sunday',
+      { schedule: { from: '22:00', weekdays: ['monday:friday', 'sunday'], daysOfMonth: [] } },
+    ],
+  ])('sends tocsin silence %s', async (line, body) => {
+    expect((await ran(['silence', ...line.split(' ')])).posted).toMatchObject([body]);
+  });
+
+  it.each([
+    'add a=b -c x --until-resolved -d 2h',
+    'extend one',
+    'recurring add a=b -c x --from=22:00 --to=06:00',
+  ])('refuses tocsin silence %s', async (line) => {
+    expect(await ran(['silence', ...line.split(' ')])).toMatchObject({ code: 2, posted: [] });
+  });
+});

@@ -1,4 +1,5 @@
 /** `tocsin silence …`, as amtool has it. */
+import type { ChangedSilences } from '@tocsin/alertmanager-http';
 import { AppError } from '@tocsin/kernel';
 import {
   addMs,
@@ -11,10 +12,10 @@ import {
   type Instant,
   type Matcher,
 } from '@tocsin/model';
-import { parseGoDurationMs, parsePrometheusDurationMs } from '@tocsin/settings';
+import { formatDuration, parseGoDurationMs, parsePrometheusDurationMs } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { listOf } from '../alertmanager-client.ts';
-import type { Arguments, FlagSpec } from '../arguments.ts';
+import type { Arguments, FlagSpec, FlagSpecs } from '../arguments.ts';
 import {
   CommandFailure,
   matcherModeOf,
@@ -50,6 +51,8 @@ interface ShownSilence extends PostableSilence {
   readonly status: { readonly state: string };
 }
 
+const DEFAULT_DURATION_MS = 3_600_000;
+
 const quiet: FlagSpec = { type: 'boolean', short: 'q', doc: 'print only IDs' };
 const end: FlagSpec = {
   type: 'string',
@@ -57,46 +60,88 @@ const end: FlagSpec = {
   doc: 'end time, RFC 3339; takes precedence over --duration',
 };
 
+export const descriptionFlags: FlagSpecs = {
+  author: { type: 'string', short: 'a', doc: 'author of the silence; default: your user name' },
+  comment: { type: 'string', short: 'c', default: '', doc: 'reason for the silence' },
+  annotation: { type: 'string', isList: true, doc: 'name=value' },
+  'require-comment': {
+    type: 'boolean',
+    default: 'true',
+    isHidden: true,
+    doc: 'whether --comment is required',
+  },
+};
+
 export const silenceAdd: Command = {
   words: '[ALERTNAME] MATCHER...',
   summary: 'creates a silence and prints its ID',
   flags: {
-    author: { type: 'string', short: 'a', doc: 'author of the silence; default: your user name' },
-    comment: { type: 'string', short: 'c', default: '', doc: 'reason for the silence' },
-    duration: { type: 'string', short: 'd', default: '1h', doc: 'duration, such as 90m, 2h or 1d' },
+    ...descriptionFlags,
+    duration: {
+      type: 'string',
+      short: 'd',
+      default: '',
+      doc: 'duration, such as 90m, 2h or 1d; default: 1h',
+    },
     start: { type: 'string', default: '', doc: 'start time, RFC 3339; default: now' },
     end,
-    annotation: { type: 'string', isList: true, doc: 'name=value' },
-    'require-comment': {
+    'until-resolved': {
       type: 'boolean',
-      default: 'true',
-      isHidden: true,
-      doc: 'whether --comment is required',
+      doc: 'last until no alert has matched for 5 minutes, instead of a duration',
+    },
+    'end-after-quiet': {
+      type: 'string',
+      default: '',
+      doc: 'end early when no alert has matched for this long, at least 5m',
     },
   },
   run: async (args, deps) => {
-    if (args.words.length === 0) {
-      throw AppError.invalid('expected at least one MATCHER; to silence everything, use alertname=~".+"');
-    }
-    const mode = matcherModeOf(args);
-    const matchers = matcherWords(args.words, mode).map(shownMatcher);
+    const matchers = requiredMatchers(args);
     const startsAt = args.text('start') === '' ? instantOf(deps.wall()) : dateOf('start', args.text('start'));
-    const endsAt = endOf(args, startsAt);
-    if (endsAt === undefined) throw AppError.invalid('--duration or --end is needed');
-    if (args.is('require-comment') && args.text('comment') === '')
-      throw AppError.invalid('--comment is required');
-    const annotations = labelWords(args.all('annotation'), mode, 'annotations');
-    const answer = await deps.client(args.text('url')).post('silences', {
-      matchers,
-      startsAt: formatMillis(startsAt),
-      endsAt: formatMillis(endsAt),
-      createdBy: args.flags.get('author') ?? deps.user,
-      comment: args.text('comment'),
-      ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
+    const endsAt = formatMillis(endOf(args, startsAt) ?? addMs(startsAt, DEFAULT_DURATION_MS));
+    const common = { startsAt: formatMillis(startsAt), ...descriptionOf(args, deps) };
+    const client = deps.client(args.text('url'));
+    const [isUntilResolved, quietTime] = [args.is('until-resolved'), args.text('end-after-quiet')];
+    // An ordinary silence uses API v2, so that the command also works with Prometheus Alertmanager.
+    if (!isUntilResolved && quietTime === '')
+      return deps.print(
+        idOf(await client.post('silences', { matchers: matchers.map(shownMatcher), endsAt, ...common })),
+      );
+    if (isUntilResolved && endOf(args, startsAt) !== undefined)
+      throw AppError.invalid(
+        '--until-resolved has no fixed end; to combine both, use --end-after-quiet=5m instead',
+      );
+    const answer = await client.post('tocsin/silences', {
+      matchers: formatMatchers(matchers),
+      ...(isUntilResolved ? { untilResolved: true } : { endsAt }),
+      ...(quietTime !== '' && { endAfterQuiet: formatDuration(durationOf('end-after-quiet', quietTime)) }),
+      ...common,
     });
-    deps.print(idOf(answer));
+    printIds(answer, deps);
   },
 };
+
+export function requiredMatchers(args: Arguments): readonly Matcher[] {
+  if (args.words.length === 0)
+    throw AppError.invalid('expected at least one MATCHER; to silence everything, use alertname=~".+"');
+  return matcherWords(args.words, matcherModeOf(args));
+}
+
+/** Reads `descriptionFlags` into the fields of a request. */
+export function descriptionOf(args: Arguments, deps: CommandDeps): object {
+  if (args.is('require-comment') && args.text('comment') === '')
+    throw AppError.invalid('--comment is required');
+  const annotations = labelWords(args.all('annotation'), matcherModeOf(args), 'annotations');
+  return {
+    createdBy: args.flags.get('author') ?? deps.user,
+    comment: args.text('comment'),
+    ...(annotations.length === 0 ? {} : { annotations: Object.fromEntries(annotations) }),
+  };
+}
+
+function printIds(answer: unknown, deps: CommandDeps): void {
+  for (const id of (answer as Partial<ChangedSilences>).silenceIDs ?? []) deps.print(id);
+}
 
 const shownMatcher = ({ name, value, type }: Matcher): ShownMatcher => ({
   name,
@@ -209,7 +254,7 @@ function compareEnds(a: ShownSilence, b: ShownSilence): number {
   return left === undefined || right === undefined ? 0 : compareInstants(left, right);
 }
 
-const matcherOf = ({ name, value, isRegex, isEqual }: ShownMatcher): Matcher =>
+export const matcherOf = ({ name, value, isRegex, isEqual }: ShownMatcher): Matcher =>
   createMatcher(name, isEqual === false ? (isRegex ? '!~' : '!=') : isRegex ? '=~' : '=', value);
 
 export const silenceUpdate: Command = {
@@ -267,6 +312,33 @@ function postable(silence: PostableSilence): PostableSilence {
     ...(annotations === undefined ? {} : { annotations }),
   };
 }
+
+export const silenceExtend: Command = {
+  words: 'ID...',
+  summary: 'extends silences, all or none, and prints the IDs of those that changed',
+  details: ['Example: tocsin silence extend --by=2h $(tocsin silence query -q team=db)'],
+  flags: {
+    by: { type: 'string', default: '', doc: 'time to add to the end of each silence, such as 90m, 2h or 1d' },
+    until: {
+      type: 'string',
+      default: '',
+      doc: 'new end time, RFC 3339; silences that end later stay as they are',
+    },
+  },
+  run: async (args, deps) => {
+    if (args.words.length === 0) throw AppError.invalid('at least one ID is needed');
+    const [by, until] = [args.text('by'), args.text('until')];
+    if ((by === '') === (until === '')) throw AppError.invalid('expected either --by or --until');
+    const change =
+      by === ''
+        ? { until: formatMillis(dateOf('until', until)) }
+        : { by: formatDuration(durationOf('by', by)) };
+    printIds(
+      await deps.client(args.text('url')).post('tocsin/silences/extend', { ids: args.words, ...change }),
+      deps,
+    );
+  },
+};
 
 export const silenceExpire: Command = {
   words: 'ID...',

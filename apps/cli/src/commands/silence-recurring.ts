@@ -1,0 +1,86 @@
+/** `tocsin silence recurring …`. */
+import type { ShownRecurringSilence } from '@tocsin/alertmanager-http';
+import { AppError } from '@tocsin/kernel';
+import { formatMatchers } from '@tocsin/model';
+import { listOf } from '../alertmanager-client.ts';
+import { outputOf, printJson, type Command } from '../command.ts';
+import { showDate, table } from '../output/table.ts';
+import { descriptionFlags, descriptionOf, matcherOf, requiredMatchers } from './silence.ts';
+
+const PATH = 'tocsin/silences/recurring';
+
+export const recurringAdd: Command = {
+  words: '[ALERTNAME] MATCHER...',
+  summary: 'creates a silence that repeats, and prints its ID',
+  details: [
+    'Example: tocsin silence recurring add HighLoad --from=22:00 --to=06:00 --time-zone=Europe/Berlin -c backup',
+  ],
+  flags: {
+    ...descriptionFlags,
+    from: { type: 'string', default: '', doc: 'local start time, such as 22:00' },
+    to: { type: 'string', default: '', doc: 'local end time, such as 06:00' },
+    'time-zone': { type: 'string', default: '', doc: 'such as Europe/Berlin or UTC' },
+    weekdays: { type: 'string', default: '', doc: 'such as monday:friday,sunday; default: all' },
+    'days-of-month': { type: 'string', default: '', doc: 'such as 1,8:14,-1; default: all' },
+  },
+  run: async (args, deps) => {
+    const missing = ['from', 'to', 'time-zone'].find((flag) => args.text(flag) === '');
+    if (missing !== undefined) throw AppError.invalid(`--${missing} is required`);
+    const days = (flag: string): string[] =>
+      args
+        .text(flag)
+        .split(/\s*,\s*/)
+        .filter(Boolean);
+    const answer = await deps.client(args.text('url')).post(PATH, {
+      matchers: formatMatchers(requiredMatchers(args)),
+      schedule: {
+        from: args.text('from'),
+        to: args.text('to'),
+        timeZone: args.text('time-zone'),
+        weekdays: days('weekdays'),
+        daysOfMonth: days('days-of-month'),
+      },
+      ...descriptionOf(args, deps),
+    });
+    deps.print((answer as ShownRecurringSilence).id);
+  },
+};
+
+export const recurringList: Command = {
+  words: '',
+  summary: 'lists recurring silences',
+  flags: {},
+  run: async (args, deps) => {
+    const all = listOf<ShownRecurringSilence>(
+      await deps.client(args.text('url')).get(PATH),
+      'recurring silences',
+    );
+    if (outputOf(args) === 'json') return printJson(deps, all);
+    const rows = all.map(({ id, matchers, schedule, upcoming: [next], createdBy, comment }) => [
+      id,
+      matchers.map(matcherOf).map(String).join(' '),
+      [...schedule.weekdays, ...schedule.daysOfMonth].join(',') || 'daily',
+      `${schedule.from}-${schedule.to} ${schedule.timeZone}`,
+      next === undefined ? '' : showDate(next.startsAt, args.text('date.format')),
+      createdBy,
+      comment,
+    ]);
+    for (const line of table([
+      ['ID', 'Matchers', 'Days', 'Time', 'Starts At', 'Created By', 'Comment'],
+      ...rows,
+    ]))
+      deps.print(line);
+  },
+};
+
+export const recurringDelete: Command = {
+  words: 'ID',
+  summary: 'deletes a recurring silence and expires its occurrences',
+  flags: {},
+  run: async (args, deps) => {
+    const [id, ...more] = args.words;
+    if (id === undefined || more.length > 0)
+      throw AppError.invalid(`expected one ID, found ${args.words.length}`);
+    await deps.client(args.text('url')).delete(`${PATH}?id=${encodeURIComponent(id)}`);
+  },
+};
