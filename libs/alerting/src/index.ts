@@ -40,3 +40,4 @@ export * from './grafana/export.ts';
 export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
 export * from './episodes.ts';
+export * from './alert-tally.ts';

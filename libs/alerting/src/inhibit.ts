@@ -93,6 +93,11 @@ export class Inhibitor {
     this.#cache.clear();
   }
 
+  /** Changes when an alert that was not inhibited may now be. */
+  get version(): number {
+    return this.#version;
+  }
+
   /** Number of alerts held as sources. An alert counts once for each source selector that it matches. */
   get size(): number {
     let size = 0;

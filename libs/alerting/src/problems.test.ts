@@ -1,6 +1,6 @@
 import { instantOf, LabelSet, type Alert } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
-import { likelyCause, ProblemCollector, type AlertState, type Problem } from './problems.ts';
+import { likelyCause, commonPartsOf, ProblemIndex, type Problem } from './problems.ts';
 
 const MINUTE = 60_000;
 const rank = (severity: string): number => ['critical', 'warning'].indexOf(severity) >>> 0;
@@ -18,20 +18,27 @@ const groupOf = (labels: Readonly<Record<string, string>>): { readonly labels: L
   labels: LabelSet.fromObject(labels),
 });
 
-type Added = readonly [alert: Alert, state: AlertState, inhibitedBy?: Alert];
+type Added = readonly [alert: Alert, state: 'firing' | 'inhibited' | 'silenced', inhibitedBy?: Alert];
 function problemsOf(added: readonly Added[], groupBy: readonly string[]): readonly Problem[] {
-  const groups = (alert: Alert): readonly { readonly labels: LabelSet }[] => [
-    groupOf({ alertname: alert.labels.get('alertname') ?? '' }),
-    { labels: alert.labels.filter((name) => groupBy.includes(name)) },
+  const groups = (alert: Alert): readonly { readonly group: { readonly labels: LabelSet } }[] => [
+    { group: groupOf({ alertname: alert.labels.get('alertname') ?? '' }) },
+    { group: { labels: alert.labels.filter((name) => groupBy.includes(name)) } },
   ];
-  const byFingerprint = new Map(added.map(([alert]) => [alert.labels.fingerprint, alert]));
-  const collector = new ProblemCollector(rank);
+  const byFingerprint = new Map(added.map(([alert]) => [alert.labels.fingerprint, groups(alert)]));
+  const index = new ProblemIndex(rank);
   for (const [alert, state, source] of added)
-    collector.add(alert, state, groups(alert), source?.labels.fingerprint);
-  return collector.finish((source) => {
-    const alert = byFingerprint.get(source);
-    return alert === undefined ? [] : groups(alert);
-  });
+    index.count(
+      {
+        alert,
+        groups: groups(alert),
+        inhibitedBy: source?.labels.fingerprint,
+        isSilenced: state === 'silenced',
+      },
+      1,
+    );
+  return index
+    .problems((source) => byFingerprint.get(source) ?? [])
+    .map((problem) => ({ ...problem, ...commonPartsOf(problem) }));
 }
 
 describe('problems', () => {

@@ -4,16 +4,27 @@
  * Turns thousands of alerts into the few problems that people think in. A problem is a set of alerts with the same
  * group labels. Where routes group differently, the group with the most labels counts, since it says most about where
  * the trouble is.
+ *
+ * Alerts are added and removed one by one, and only the problems that have changed are summarised again.
  */
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type LabelPair, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 
-export type AlertState = 'firing' | 'inhibited' | 'silenced';
-
 /** The part of a group that identifies a problem. */
 interface ProblemGroup {
   readonly labels: LabelSet;
+}
+
+/** All groups of an alert. Alerts in the same groups should share the array. */
+type Groups<G> = readonly { readonly group: G }[];
+
+export interface ProblemMember<G extends ProblemGroup = ProblemGroup> {
+  /** May be replaced by an alert with the same start and annotations. */
+  alert: Alert;
+  readonly groups: Groups<G>;
+  readonly inhibitedBy: Fingerprint | undefined;
+  readonly isSilenced: boolean;
 }
 
 export interface Problem<G extends ProblemGroup = ProblemGroup> {
@@ -22,6 +33,8 @@ export interface Problem<G extends ProblemGroup = ProblemGroup> {
   readonly labels: LabelSet;
   /** The most urgent value of the label `severity`. */
   readonly severity: string;
+  /** The rank of this severity. Lower is more urgent. */
+  readonly rank: number;
   readonly firing: number;
   readonly inhibited: number;
   readonly silenced: number;
@@ -29,145 +42,159 @@ export interface Problem<G extends ProblemGroup = ProblemGroup> {
   readonly inhibits: number;
   /** When the first of its alerts began, including silenced and inhibited ones. */
   readonly since: WallMs;
-  /** What all alerts have in common. */
-  readonly commonLabels: readonly LabelPair[];
-  readonly commonAnnotations: readonly LabelPair[];
-  /** Names of the labels that differ between the alerts. */
-  readonly differing: readonly string[];
   /** All groups that notify about its alerts. */
   readonly groups: readonly G[];
-  /** One of its firing alerts, or any if none fires. */
+  /** One of its firing alerts, or any if none fires. All replicas choose the same one. */
   readonly example: Alert;
+  readonly members: ReadonlySet<ProblemMember<G>>;
 }
 
-interface Draft<G extends ProblemGroup> {
-  readonly labels: LabelSet;
-  severity: string;
-  readonly counts: Record<AlertState, number>;
-  inhibits: number;
-  since: WallMs;
-  readonly labelsInCommon: Common;
-  readonly annotationsInCommon: Common;
-  readonly groups: Set<G>;
-  example: Alert;
-  isExampleFiring: boolean;
-}
-
-/** Lower is more urgent. */
 type Rank = (severity: string) => number;
+type Summary<G extends ProblemGroup> = Problem<G> & { inhibits: number };
 
-export class ProblemCollector<G extends ProblemGroup> {
+interface Entry<G extends ProblemGroup> {
+  readonly labels: LabelSet;
+  readonly members: Set<ProblemMember<G>>;
+  /** Undefined after a change. */
+  summary: Summary<G> | undefined;
+}
+
+export class ProblemIndex<G extends ProblemGroup> {
   readonly #rank: Rank;
-  readonly #problems = new Map<string, Draft<G>>();
+  readonly #entries = new Map<string, Entry<G>>();
+  readonly #changed = new Set<Entry<G>>();
   /** Number of alerts that each source inhibits. */
   readonly #inhibitedBy = new Map<Fingerprint, number>();
+  #sorted: readonly Summary<G>[] = [];
 
   constructor(rank: Rank) {
     this.#rank = rank;
   }
 
-  /** `groups` are all groups of the alert. Alerts without a group belong to no problem. */
-  add(alert: Alert, state: AlertState, groups: readonly G[], inhibitedBy?: Fingerprint): void {
-    const main = mainGroup(groups);
-    if (main === undefined) return;
-    if (inhibitedBy !== undefined)
-      this.#inhibitedBy.set(inhibitedBy, (this.#inhibitedBy.get(inhibitedBy) ?? 0) + 1);
-    const key = main.labels.fingerprint;
-    let draft = this.#problems.get(key);
-    if (draft === undefined) {
-      draft = {
-        labels: main.labels,
-        severity: alert.labels.get('severity') ?? '',
-        counts: { firing: 0, inhibited: 0, silenced: 0 },
-        inhibits: 0,
-        since: Infinity,
-        labelsInCommon: new Common(),
-        annotationsInCommon: new Common(),
-        groups: new Set(),
-        example: alert,
-        isExampleFiring: state === 'firing',
-      };
-      this.#problems.set(key, draft);
-    }
-    draft.counts[state]++;
-    draft.labelsInCommon.add(alert.labels);
-    draft.annotationsInCommon.add(alert.annotations);
-    draft.since = Math.min(draft.since, msOf(alert.startsAt));
-    for (const group of groups) draft.groups.add(group);
-    const severity = alert.labels.get('severity') ?? '';
-    if (severity !== draft.severity && this.#rank(severity) < this.#rank(draft.severity))
-      draft.severity = severity;
-    if (state === 'firing' && !draft.isExampleFiring) {
-      draft.example = alert;
-      draft.isExampleFiring = true;
-    }
+  /** Adds a member with 1, and removes it with -1. Alerts without a group belong to no problem. */
+  count(member: ProblemMember<G>, change: 1 | -1): void {
+    const labels = problemLabels(member.groups);
+    if (labels === undefined) return;
+    if (member.inhibitedBy !== undefined) addCount(this.#inhibitedBy, member.inhibitedBy, change);
+    const entry = this.#entries.get(labels.fingerprint) ?? { labels, members: new Set(), summary: undefined };
+    if (change === 1) entry.members.add(member);
+    else entry.members.delete(member);
+    if (entry.members.size === 0) this.#entries.delete(labels.fingerprint);
+    else this.#entries.set(labels.fingerprint, entry);
+    entry.summary = undefined;
+    this.#changed.add(entry);
   }
 
   /**
-   * Returns the problems, most urgent and oldest first. `groupsOf` returns the groups of an alert that inhibits others;
-   * it may have ended or be filtered out.
+   * Returns the problems, most urgent and oldest first; the same array if nothing has changed. `groupsOf` returns the
+   * groups of an alert that inhibits others, which may be filtered out.
    */
-  finish(groupsOf: (source: Fingerprint) => readonly G[]): readonly Problem<G>[] {
+  problems(groupsOf: (source: Fingerprint) => Groups<G>): readonly Problem<G>[] {
+    if (this.#changed.size === 0) return this.#sorted;
+    // The unchanged problems are in order already, which makes sorting quick.
+    const problems = this.#sorted.filter((problem) => this.#entries.get(problem.key)?.summary === problem);
+    for (const entry of this.#changed) {
+      entry.summary = summaryOf(entry, this.#rank);
+      if (entry.summary !== undefined) problems.push(entry.summary);
+    }
+    this.#changed.clear();
+    for (const problem of problems) problem.inhibits = 0;
     for (const [source, count] of this.#inhibitedBy) {
-      const draft = this.#problems.get(mainGroup(groupsOf(source))?.labels.fingerprint ?? '');
-      if (draft !== undefined) draft.inhibits += count;
+      const problem = this.#entries.get(problemLabels(groupsOf(source))?.fingerprint ?? '')?.summary;
+      if (problem !== undefined) problem.inhibits += count;
     }
-    const problems = [...this.#problems].map(([key, draft]): Problem<G> => ({
-      key,
-      labels: draft.labels,
-      severity: draft.severity,
-      ...draft.counts,
-      inhibits: draft.inhibits,
-      since: draft.since,
-      commonLabels: draft.labelsInCommon.pairs,
-      commonAnnotations: draft.annotationsInCommon.pairs,
-      differing: draft.labelsInCommon.differing,
-      groups: [...draft.groups],
-      example: draft.example,
-    }));
-    return problems.sort(
-      (left, right) =>
-        this.#rank(left.severity) - this.#rank(right.severity) ||
-        left.since - right.since ||
-        compareUtf8(left.key, right.key),
-    );
+    return (this.#sorted = problems.sort(
+      (left, right) => left.rank - right.rank || left.since - right.since || compareUtf8(left.key, right.key),
+    ));
   }
 }
 
-/** The group with the most labels. Of equal ones, the first in the order of the routes. */
-function mainGroup<G extends ProblemGroup>(groups: readonly G[]): G | undefined {
-  let main = groups[0];
-  for (const group of groups) if (main !== undefined && group.labels.size > main.labels.size) main = group;
-  return main;
+/** Removes a key whose count becomes 0. */
+export function addCount<K>(counts: Map<K, number>, key: K, change: number): void {
+  const count = (counts.get(key) ?? 0) + change;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
 }
 
-/** Finds the pairs that many label sets have in common. */
-class Common {
-  readonly #pairs = new Map<string, string>();
-  readonly #differing = new Set<string>();
-  #count = 0;
+export const isUnsuppressed = ({ inhibitedBy, isSilenced }: ProblemMember): boolean =>
+  inhibitedBy === undefined && !isSilenced;
 
-  add(labels: LabelSet): void {
-    if (this.#count++ === 0) {
-      for (const [name, value] of labels.pairs) this.#pairs.set(name, value);
-      return;
-    }
-    for (const [name, value] of this.#pairs) {
-      if (labels.get(name) === value) continue;
-      this.#pairs.delete(name);
-      this.#differing.add(name);
-    }
-    if (labels.size === this.#pairs.size) return;
-    for (const name of labels.names) if (!this.#pairs.has(name)) this.#differing.add(name);
-  }
+/** Returns the labels of the group that has most. Of equal ones, the first in the order of the routes counts. */
+export function problemLabels(groups: Groups<ProblemGroup>): LabelSet | undefined {
+  let most: LabelSet | undefined;
+  for (const { group } of groups)
+    if (most === undefined || group.labels.size > most.size) most = group.labels;
+  return most;
+}
 
-  get pairs(): readonly LabelPair[] {
-    return [...this.#pairs];
+function summaryOf<G extends ProblemGroup>(
+  { labels, members }: Entry<G>,
+  rank: Rank,
+): Summary<G> | undefined {
+  let [example] = members;
+  if (example === undefined) return undefined;
+  const counts = { firing: 0, inhibited: 0, silenced: 0 };
+  const severities = new Set<string>();
+  const groups = new Set<Groups<G>>();
+  let since = Infinity;
+  for (const member of members) {
+    if (member.inhibitedBy !== undefined) counts.inhibited++;
+    else if (member.isSilenced) counts.silenced++;
+    else counts.firing++;
+    since = Math.min(since, msOf(member.alert.startsAt));
+    severities.add(member.alert.labels.get('severity') ?? '');
+    groups.add(member.groups);
+    if (isBetterExample(member, example)) example = member;
   }
+  const [severity = ''] = [...severities].sort(
+    (left, right) => rank(left) - rank(right) || compareUtf8(left, right),
+  );
+  return {
+    key: labels.fingerprint,
+    labels,
+    severity,
+    rank: rank(severity),
+    inhibits: 0,
+    since,
+    groups: [...new Set([example.groups, ...groups].flat().map(({ group }) => group))],
+    example: example.alert,
+    members,
+    ...counts,
+  };
+}
 
-  get differing(): readonly string[] {
-    return [...this.#differing].sort(compareUtf8);
-  }
+const isBetterExample = (member: ProblemMember, known: ProblemMember): boolean =>
+  isUnsuppressed(member) === isUnsuppressed(known)
+    ? member.alert.labels.fingerprint < known.alert.labels.fingerprint
+    : isUnsuppressed(member);
+
+interface CommonParts {
+  readonly commonLabels: readonly LabelPair[];
+  readonly commonAnnotations: readonly LabelPair[];
+  /** Names of the labels that differ between the alerts. */
+  readonly differing: readonly string[];
+}
+
+const knownParts = new WeakMap<Problem, CommonParts>();
+
+/** Returns what all alerts of a problem have in common. This costs more than the rest, and few problems are shown. */
+export function commonPartsOf(problem: Problem): CommonParts {
+  const known = knownParts.get(problem);
+  if (known !== undefined) return known;
+  const alerts = [...problem.members].map(({ alert }) => alert);
+  const commonLabels = problem.example.labels.pairs.filter(([name, value]) =>
+    alerts.every(({ labels }) => labels.get(name) === value),
+  );
+  const commonAnnotations = problem.example.annotations.pairs.filter((pair) => {
+    // Annotations are held as JSON, and reading one of them would parse all.
+    const text = pair.map((each) => JSON.stringify(each)).join(':');
+    return alerts.every(({ annotations }) => annotations.json.includes(text));
+  });
+  const differing = new Set([...new Set(alerts.map(({ labels }) => labels.names))].flat());
+  for (const [name] of commonLabels) differing.delete(name);
+  const parts = { commonLabels, commonAnnotations, differing: [...differing].sort(compareUtf8) };
+  knownParts.set(problem, parts);
+  return parts;
 }
 
 /** A problem that probably caused the others, and why it is thought so. */
@@ -191,8 +218,10 @@ export function likelyCause<P extends Pick<Problem, 'firing' | 'inhibits' | 'sin
   isCritical: (problem: P) => boolean,
 ): LikelyCause<P> | undefined {
   const firing = problems.filter((problem) => problem.firing > 0);
-  const [most] = firing.toSorted((left, right) => right.inhibits - left.inhibits);
-  if (most !== undefined && most.inhibits > 0) return { problem: most, why: 'inhibits-others' };
+  const [most] = firing
+    .filter(({ inhibits }) => inhibits > 0)
+    .sort((left, right) => right.inhibits - left.inhibits);
+  if (most !== undefined) return { problem: most, why: 'inhibits-others' };
   const [first, ...others] = firing.filter(isCritical).toSorted((left, right) => left.since - right.since);
   const [next] = others;
   if (first === undefined || next === undefined) return undefined;

@@ -12,3 +12,4 @@ export type { SilenceImpact } from './api/silences/impact.ts';
 export type { ShownRecurringSilence } from './api/silences/recurring.ts';
 export type { ChangedSilences } from './api/silences/save.ts';
 export type { ShownMatcher, ShownSilence, SilencePage, Ticket } from './api/silences/shown.ts';
+export type { ProblemEvent } from './problems/problem-feed.ts';

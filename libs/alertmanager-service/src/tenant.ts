@@ -123,6 +123,8 @@ export class TenantAlertmanager {
   /** Undefined if there is no store for the ledger. */
   readonly history: TenantHistory | undefined;
   readonly refusedAlerts: RefusedAlerts;
+  /** Each of these sets gets the fingerprints of the alerts that are received, also of those that are only sent again. */
+  readonly receivedSets: Set<Set<Fingerprint>> = new Set();
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
   readonly #deps: Deps;
@@ -500,6 +502,7 @@ export class TenantAlertmanager {
     const { inhibitor, dispatcher } = this.#now();
     this.#toInhibitor(inhibitor, alert);
     this.#toDispatcher(dispatcher, alert);
+    if (this.receivedSets.size > 0) for (const set of this.receivedSets) set.add(alert.labels.fingerprint);
   }
 
   #toInhibitor(inhibitor: Inhibitor, alert: Alert): void {

@@ -2,6 +2,7 @@
  * `/api/v2/tocsin/alerts/counts`: how many alerts there are, by label values and by state. A page that
  * shows 100,000 alerts needs these numbers, not the alerts.
  */
+import { mostFrequent, noCounts, type AlertTally, type StateCounts as Counts } from '@tocsin/alerting';
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import {
   AppError,
@@ -13,6 +14,7 @@ import {
 } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
+import { facetsOf, type LiveViews } from '../problems/live-views.ts';
 import { labelNameLengthMax } from './alert-pages.ts';
 import { queryAlerts } from './alert-query.ts';
 import { ok } from './answer.ts';
@@ -29,28 +31,23 @@ const COUNT_BUCKETS_DEFAULT = 100;
 /** Combinations of values that are counted separately. Alerts with further combinations are summed as others. */
 const COMBINATIONS_MAX = 100_000;
 
-interface Counts {
-  count: number;
-  active: number;
-  suppressed: number;
-  silenced: number;
-  inhibited: number;
-}
 interface Bucket extends Counts {
   readonly values: readonly string[];
 }
-
-const noCounts = (): Counts => ({ count: 0, active: 0, suppressed: 0, silenced: 0, inhibited: 0 });
 
 export async function getAlertCounts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
-  deps: { readonly timers: Timers; readonly meter: Meter },
+  deps: { readonly timers: Timers; readonly meter: Meter; readonly views: LiveViews },
 ): Promise<HttpResponse> {
   const labels = labelsOf(request);
   const limit = limitOf(request);
+  if (last(request, 'facets') !== undefined) {
+    if (labels.length > 0) throw AppError.invalid('facets: expected either by or facets, found both');
+    return ok(facetCounts(facetsOf(request), (await deps.views.of(tenant, request)).tally, limit));
+  }
   const query = queryAlerts(tenant, request, mode, now);
   const total = noCounts();
   const uncounted = noCounts();
@@ -89,6 +86,18 @@ export async function getAlertCounts(
       : {}),
   });
 }
+
+/** Unlike `by`, `facets` counts each label on its own, so the counts can be kept up to date between requests. */
+const facetCounts = (labels: readonly string[], tally: AlertTally, limit: number): object => ({
+  by: [],
+  total: tally.total,
+  buckets: [],
+  facets: labels.map((label) => {
+    const { more, values } = mostFrequent(tally.valuesOf(label), ({ count }) => count, limit);
+    return { label, values: values.map(([value, counts]) => ({ value, ...counts })), more };
+  }),
+  labelNames: tally.labelNames.slice(0, countBucketsMax),
+});
 
 function add(counts: Counts, status: Status): void {
   counts.count++;

@@ -5,12 +5,14 @@ import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
 import { receiverNamed, receiversByName, stateFilter } from './alerts-api.ts';
-import { liveAlerts, statusOf, type Status } from './live-alerts.ts';
+import { liveAlerts, liveTest, statusOf, type Status } from './live-alerts.ts';
 import { filters, flag, receiverFilter } from './query.ts';
 
-interface AlertQuery {
+export interface AlertQuery {
   /** Sorted by fingerprint, before `isSelected` has filtered them. */
   readonly alerts: readonly Alert[];
+  /** Whether `alerts` would contain this one. */
+  isCandidate(alert: Alert): boolean;
   /** Filters by receiver and state. */
   isSelected(alert: Alert): boolean;
   statusOf(alert: Alert): Status;
@@ -34,8 +36,12 @@ export function queryAlerts(
   const receiversOf = (alert: Alert): readonly string[] =>
     matchRoutes(route, alert.labels).map((node) => node.receiver);
   const status = (alert: Alert): Status => statusOf(tenant, alert, [], now);
+  let alerts: readonly Alert[] | undefined;
   return {
-    alerts: liveAlerts(tenant, matchers, now),
+    get alerts() {
+      return (alerts ??= liveAlerts(tenant, matchers, now));
+    },
+    isCandidate: liveTest(matchers, now),
     isSelected: (alert) =>
       (!receivers.isGiven ||
         receiversOf(alert).some((name) => receivers.passes(receiverNamed(byName, name)))) &&

@@ -1,37 +1,26 @@
 /**
  * @module alertmanager-http/api/problems-api
  *
- * `GET /api/v2/tocsin/problems`: what is broken, what probably caused it, and who was notified. Everything that the
- * first view of the console shows comes from one pass over the alerts. Its result is shared by all who look at the same
- * time.
+ * `GET /api/v2/tocsin/problems`: what is broken, what probably caused it, and who was notified.
  */
-import { likelyCause, ProblemCollector, timeMute, type Problem } from '@tocsin/alerting';
-import { type AlertmanagerParts, type Group, type TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { commonPartsOf, mostFrequent, silenceState, timeMute, type Problem } from '@tocsin/alerting';
+import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
+import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
-import { compareUtf8 } from '@tocsin/wire';
-import { queryAlerts } from './alert-query.ts';
-import { ok } from './answer.ts';
-import { all, flag, last, wholeNumber } from './query.ts';
-import { inSlices } from './slices.ts';
+import { folded, type FoldedProblems } from '../problems/fold.ts';
+import type { LiveView } from '../problems/live-view.ts';
+import { facetsOf, type LiveViews } from '../problems/live-views.ts';
+import { flag, last, oneOf, wholeNumber } from './query.ts';
 import { rankOf, urgencyName, type Urgency } from './urgency.ts';
 
-const MINUTE_MS = 60_000;
-/** Length of the histogram of new alerts, in minutes. */
-const HISTOGRAM_MINUTES = 60;
 const LIMIT_MAX = 500;
-const FACETS_MAX = 10;
 const FACET_VALUES_MAX = 50;
-/** A result is used again for at least a second, and long enough that it costs at most a tenth of the time. */
-const SHARED_MS = 1_000;
-const SHARED_FACTOR = 10;
-const SHARED_VIEWS_MAX = 16;
-/** Parameters that do not select alerts, so that requests with other values share a result. */
-const VIEW_ONLY: ReadonlySet<string> = new Set(['facets', 'key', 'limit', 'offset', 'suppressed']);
 
 /** Clients depend on these names. */
 export interface ProblemPage {
   readonly at: string;
+  /** The replica is starting, and may not have all alerts yet. */
+  readonly isStarting: boolean;
   readonly counts: {
     readonly firing: number;
     readonly inhibited: number;
@@ -39,6 +28,8 @@ export interface ProblemPage {
     /** Active silences. */
     readonly silences: number;
     readonly problems: number;
+    /** How many of the problems are critical. */
+    readonly critical: number;
   };
   /** The likely cause of everything that fires, also if the list is filtered. */
   readonly cause: {
@@ -79,6 +70,10 @@ export interface ShownProblem {
   readonly example: string;
   /** What this alert says about itself. */
   readonly summary: string;
+  /** When this alert was last received. */
+  readonly receivedAt: string;
+  /** The problems with the same name and urgency that `fold` has left out. */
+  readonly folded?: FoldedProblems;
   readonly receivers: readonly NotifiedReceiver[];
 }
 
@@ -93,150 +88,83 @@ export interface NotifiedReceiver {
   readonly error: string;
 }
 
-interface View {
-  readonly at: WallMs;
-  readonly problems: readonly Problem<Group>[];
-  readonly started: readonly { critical: number; others: number }[];
-  readonly facets: ProblemPage['facets'];
-  readonly receivers: ProblemPage['receivers'];
+export async function problemPage(
+  views: LiveViews,
+  tenant: TenantAlertmanager,
+  request: HttpRequest,
+): Promise<ProblemPage> {
+  const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
+  const offset = wholeNumber(request, 'offset', 0, Number.MAX_SAFE_INTEGER);
+  const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
+  const facets = facetsOf(request);
+  const [view, { cause }] = await Promise.all([
+    views.of(tenant, request),
+    views.of(tenant, { ...request, query: [] }),
+  ]);
+  const wanted = wantedProblems(view, request);
+  const { kept = wanted, leftOut = undefined } =
+    fold > 0 && wanted.length > limit ? folded(wanted, fold) : {};
+  const { active, inhibited, suppressed } = view.tally.total;
+  return {
+    at: iso(view.at),
+    isStarting: !tenant.isGateOpen,
+    counts: {
+      firing: active,
+      inhibited,
+      silenced: suppressed - inhibited,
+      silences: activeSilences(tenant, request, view.at),
+      problems: wanted.length,
+      critical: wanted.findLastIndex(({ rank }) => rank === 0) + 1,
+    },
+    cause:
+      cause === undefined
+        ? null
+        : { key: cause.problem.key, why: cause.why, problem: shown(tenant, cause.problem, view.at) },
+    started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
+    facets: facets.map((label) => ({
+      label,
+      ...mostFirst(view.tally.valuesOf(label), (counts) => counts.active),
+    })),
+    receivers: mostFirst(view.receivers, (count) => count).values,
+    problems: kept.slice(offset, offset + limit).map((problem) => {
+      const row = shown(tenant, problem, view.at);
+      const others = leftOut?.get(problem.key);
+      return others === undefined ? row : { ...row, folded: others };
+    }),
+    next: offset + limit < kept.length ? offset + limit : null,
+  };
 }
 
-export class ProblemViews {
-  readonly #parts: Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings'>;
-  readonly #shared = new WeakMap<
-    TenantAlertmanager,
-    Map<string, { readonly view: Promise<View>; until: WallMs }>
-  >();
-
-  constructor(parts: Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings'>) {
-    this.#parts = parts;
-  }
-
-  async page(tenant: TenantAlertmanager, request: HttpRequest): Promise<HttpResponse> {
-    const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
-    const offset = wholeNumber(request, 'offset', 0, Number.MAX_SAFE_INTEGER);
-    const view = await this.#view(tenant, request);
-    const isAnyState = flag(request, 'suppressed', false);
-    const key = last(request, 'key');
-    const wanted = view.problems.filter(
-      (problem) => (isAnyState || problem.firing > 0) && (key === undefined || problem.key === key),
-    );
-    const isSelection = request.query.some(([name]) => !VIEW_ONLY.has(name));
-    const everything = isSelection
-      ? await this.#view(tenant, { ...request, query: request.query.filter(([name]) => VIEW_ONLY.has(name)) })
-      : view;
-    const cause = likelyCause(everything.problems, ({ severity }) => rankOf(severity) === 0);
-    const sum = (state: 'firing' | 'inhibited' | 'silenced'): number =>
-      view.problems.reduce((total, problem) => total + problem[state], 0);
-    const page: ProblemPage = {
-      at: iso(view.at),
-      counts: {
-        firing: sum('firing'),
-        inhibited: sum('inhibited'),
-        silenced: sum('silenced'),
-        silences: tenant.log.silences.counts(view.at).active,
-        problems: wanted.length,
-      },
-      cause:
-        cause === undefined
-          ? null
-          : { key: cause.problem.key, why: cause.why, problem: shown(tenant, cause.problem, view.at) },
-      started: view.started,
-      facets: view.facets,
-      receivers: view.receivers,
-      problems: wanted.slice(offset, offset + limit).map((problem) => shown(tenant, problem, view.at)),
-      next: offset + limit < wanted.length ? offset + limit : null,
-    };
-    return ok(page);
-  }
-
-  #view(tenant: TenantAlertmanager, request: HttpRequest): Promise<View> {
-    const facets = facetsOf(request);
-    const key = JSON.stringify([facets, ...request.query.filter(([name]) => !VIEW_ONLY.has(name))]);
-    const { clock } = this.#parts;
-    let views = this.#shared.get(tenant);
-    if (views === undefined) this.#shared.set(tenant, (views = new Map()));
-    const known = views.get(key);
-    const startedAt = clock.wall();
-    if (known !== undefined && startedAt < known.until) return known.view;
-    const entry = { view: this.#newView(tenant, request, facets, startedAt), until: Infinity };
-    views.delete(key);
-    views.set(key, entry);
-    const [oldest] = views.keys();
-    if (views.size > SHARED_VIEWS_MAX && oldest !== undefined) views.delete(oldest);
-    const share = (): void => {
-      const tookMs = clock.wall() - startedAt;
-      entry.until = startedAt + Math.max(SHARED_MS, tookMs * SHARED_FACTOR);
-    };
-    entry.view.then(share, () => views.delete(key));
-    return entry.view;
-  }
-
-  async #newView(
-    tenant: TenantAlertmanager,
-    request: HttpRequest,
-    facetLabels: readonly string[],
-    now: WallMs,
-  ): Promise<View> {
-    const query = queryAlerts(tenant, request, this.#parts.settings.matcherMode, now);
-    const collector = new ProblemCollector<Group>(rankOf);
-    const started = Array.from({ length: HISTOGRAM_MINUTES }, () => ({ critical: 0, others: 0 }));
-    const counted = facetLabels.map((label) => ({ label, values: new Map<string, number>() }));
-    const receivers = new Map<string, number>();
-    await inSlices(query.alerts, this.#parts.timers, (alert) => {
-      if (!query.isSelected(alert)) return;
-      const { inhibitedBy, silencedBy } = query.statusOf(alert);
-      const state = inhibitedBy.length > 0 ? 'inhibited' : silencedBy.length > 0 ? 'silenced' : 'firing';
-      const groups = tenant.groupsOf(alert.labels.fingerprint);
-      collector.add(alert, state, groups, inhibitedBy[0]);
-      countStart(started, alert, now);
-      if (state !== 'firing') return;
-      for (const { label, values } of counted) {
-        const value = alert.labels.get(label);
-        if (value !== undefined) countOne(values, value);
-      }
-      for (const name of new Set(groups.map(({ route }) => route.receiver))) countOne(receivers, name);
-    });
-    return {
-      at: now,
-      problems: collector.finish((source) => tenant.groupsOf(source)),
-      started,
-      facets: counted.map(({ label, values }) => ({
-        label,
-        values: mostFirst(values),
-        more: Math.max(0, values.size - FACET_VALUES_MAX),
-      })),
-      receivers: mostFirst(receivers),
-    };
-  }
+function wantedProblems({ problems }: LiveView, request: HttpRequest): readonly Problem<Group>[] {
+  const isAnyState = flag(request, 'suppressed', false);
+  const key = last(request, 'key');
+  const wanted = problems.filter(
+    (problem) => (isAnyState || problem.firing > 0) && (key === undefined || problem.key === key),
+  );
+  return oneOf(request, 'sort', ['oldest', 'newest']) === 'newest'
+    ? wanted.toReversed().sort((left, right) => left.rank - right.rank)
+    : wanted;
 }
 
-const countOne = (counts: Map<string, number>, value: string): void =>
-  void counts.set(value, (counts.get(value) ?? 0) + 1);
+const activeSilences = ({ log }: TenantAlertmanager, { scope }: HttpRequest, now: WallMs): number =>
+  [...log.silences.entries()].filter(
+    (silence) => silenceState(silence, now) === 'active' && areMatchersInScope(scope, silence.matcherSets),
+  ).length;
 
-const mostFirst = (counts: ReadonlyMap<string, number>): ProblemPage['receivers'] =>
-  [...counts]
-    .sort(([a, left], [b, right]) => right - left || compareUtf8(a, b))
-    .slice(0, FACET_VALUES_MAX)
-    .map(([value, firing]) => ({ value, firing }));
-
-function countStart(
-  started: readonly { critical: number; others: number }[],
-  alert: Alert,
-  now: WallMs,
-): void {
-  const minutesAgo = Math.floor((now - msOf(alert.startsAt)) / MINUTE_MS);
-  const minute = started[HISTOGRAM_MINUTES - 1 - minutesAgo];
-  if (minute !== undefined)
-    minute[rankOf(alert.labels.get('severity') ?? '') === 0 ? 'critical' : 'others']++;
+function mostFirst<T>(
+  counts: ReadonlyMap<string, T>,
+  firingOf: (counts: T) => number,
+): Omit<ProblemPage['facets'][number], 'label'> {
+  const { more, values } = mostFrequent(counts, firingOf, FACET_VALUES_MAX);
+  return { values: values.map(([value, each]) => ({ value, firing: firingOf(each) })), more };
 }
 
 /** Annotations that describe an alert, the shortest first. */
 const SUMMARIES = ['summary', 'title', 'message', 'description'] as const;
 
 function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs): ShownProblem {
-  const { commonAnnotations, commonLabels, differing, example, groups, key, labels, since, ...counts } =
-    problem;
+  const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
+  const { example, groups, key, labels, since, ...counts } = problem;
   return {
     key,
     labels: Object.fromEntries(labels.pairs),
@@ -247,12 +175,13 @@ function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs)
     silenced: counts.silenced,
     inhibits: counts.inhibits,
     // An alert that was posted with an end but without a start begins at its end, as in Alertmanager.
-    since: iso(Math.min(since, now)),
+    since: iso(since > now ? Math.min(now, msOf(example.updatedAt)) : since),
     commonLabels: Object.fromEntries(commonLabels),
     commonAnnotations: Object.fromEntries(commonAnnotations),
     differing,
     example: example.labels.fingerprint,
     summary: SUMMARIES.map((name) => example.annotations.get(name)).find(Boolean) ?? '',
+    receivedAt: iso(msOf((tenant.alerts.get(example.labels.fingerprint) ?? example).updatedAt)),
     receivers: groups.flatMap((group) => receiversOf(tenant, group, example, now)),
   };
 }
@@ -290,15 +219,6 @@ function receiversOf(
       error: isNotified ? '' : (letter?.error ?? ''),
     };
   });
-}
-
-/** Reads `facets=a,b` and `facets=a&facets=b`. */
-function facetsOf(request: HttpRequest): readonly string[] {
-  const names = [...new Set(all(request, 'facets').flatMap((text) => text.split(',')))].filter(
-    (name) => name !== '',
-  );
-  if (names.length <= FACETS_MAX) return names;
-  throw AppError.invalid(`facets: expected at most ${FACETS_MAX} label names, found ${names.length}`);
 }
 
 const iso = (at: WallMs): string => formatMillis(instantOf(at));

@@ -45,7 +45,14 @@ describe('the list of problems', () => {
 
   it('names the likely cause, and who was notified of each problem', async () => {
     const page = await pageOf(await incident(), '?facets=severity,service');
-    expect(page.counts).toEqual({ firing: 3, inhibited: 3, silenced: 0, silences: 0, problems: 2 });
+    expect(page.counts).toMatchObject({
+      critical: 1,
+      firing: 3,
+      inhibited: 3,
+      silenced: 0,
+      silences: 0,
+      problems: 2,
+    });
     expect(page.cause).toEqual({
       key: page.problems[0]?.key,
       why: 'inhibits-others',

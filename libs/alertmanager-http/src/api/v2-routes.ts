@@ -27,6 +27,8 @@ import { compareUtf8 } from '@tocsin/wire';
 import { explainWithPeers } from '../explain/explain-with-peers.ts';
 import { preview } from '../explain/preview.ts';
 import { getEpisodes } from '../episodes/episodes-api.ts';
+import { LiveViews } from '../problems/live-views.ts';
+import { ProblemFeed } from '../problems/problem-feed.ts';
 import { getAlertCounts } from './alert-counts.ts';
 import { getAlertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
@@ -39,7 +41,7 @@ import { accepts, hasBody, mediaTypeOf } from './negotiation.ts';
 import { openApiDocument } from './openapi/document.ts';
 import { operations } from './openapi/operations.ts';
 import { getNotifications } from './notifications-api.ts';
-import { ProblemViews } from './problems-api.ts';
+import { problemPage } from './problems-api.ts';
 import { flag, last, receiverMatchers } from './query.ts';
 import { testReceivers } from './receiver-tests-api.ts';
 import { getReceiversHealth } from './receivers-health.ts';
@@ -67,7 +69,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
   const mode = settings.matcherMode;
   const reader = new AlertReader(mode);
   const turns = new ValidationTurns({ clock, timers, meter });
-  const problems = new ProblemViews(parts);
+  const views = new LiveViews(parts);
   let document: string | undefined;
   return [
     { method: 'GET', path: '/api/v2/status', right: 'view', answer: (_, tenant) => ok(status(deps, tenant)) },
@@ -118,13 +120,14 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/alerts/counts',
       right: 'view',
-      answer: (request, tenant) => getAlertCounts(tenant, request, mode, clock.wall(), { timers, meter }),
+      answer: (request, tenant) =>
+        getAlertCounts(tenant, request, mode, clock.wall(), { timers, meter, views }),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/watch',
       right: 'view',
-      answer: (request, tenant) => watch(watches, tenant, request, parts),
+      answer: (request, tenant) => watch(watches, views, tenant, request, parts),
     },
     {
       method: 'GET',
@@ -185,7 +188,8 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/problems',
       right: 'view',
-      answer: (request, tenant) => problems.page(tenant, request),
+      scope: 'checked',
+      answer: async (request, tenant) => ok(await problemPage(views, tenant, request)),
     },
     {
       method: 'GET',
@@ -346,6 +350,7 @@ const EVENT_ID_LENGTH_MAX = 256;
 
 function watch(
   watches: WatchHub,
+  views: LiveViews,
   tenant: TenantAlertmanager,
   request: HttpRequest,
   { clock, settings }: AlertmanagerParts,
@@ -353,7 +358,8 @@ function watch(
   const view = new WatchView(request, { clock, settings });
   const seen = request.headers['last-event-id'] ?? last(request, 'lastEventId') ?? '';
   const after = seen === '' ? undefined : seen.slice(0, EVENT_ID_LENGTH_MAX);
-  return eventStream(watches.open(tenant, view, after));
+  const problems = view.wantsProblems ? new ProblemFeed(views, tenant, request) : undefined;
+  return eventStream(watches.open(tenant, view, after, problems));
 }
 
 function status({ parts, startedAt }: HttpApiDeps, tenant: TenantAlertmanager): unknown {

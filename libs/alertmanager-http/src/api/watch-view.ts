@@ -22,16 +22,6 @@ export const watchKinds = ['alert', 'silence', 'notification', 'configuration'] 
 /** Clients get this kind only if they ask for it. */
 const ON_REQUEST = 'problem';
 type WatchKind = (typeof watchKinds)[number] | typeof ON_REQUEST;
-/** After a `problem` event, the next one follows at least this much later. */
-const PROBLEM_EVERY_MS = 1_000;
-/** Decisions that can change the answer of `/api/v2/tocsin/problems`. */
-const CHANGES_PROBLEMS: ReadonlySet<Decision['type']> = new Set([
-  'alert-received',
-  'silence-changed',
-  'delivered',
-  'gave-up',
-  'configuration-loaded',
-]);
 
 /** A change that happens only because time passes. */
 export type Change =
@@ -66,7 +56,6 @@ export class WatchView {
   readonly #matchers: readonly Matcher[];
   readonly #clock: Clock;
   readonly #replica: string;
-  #problemAt: WallMs = 0;
 
   /** Reads `kind` and `filter`; throws AppError `invalid`. */
   constructor(
@@ -82,6 +71,15 @@ export class WatchView {
     this.#replica = deps.settings.replica;
   }
 
+  get wantsProblems(): boolean {
+    return this.#kinds.has(ON_REQUEST);
+  }
+
+  /** Problems are the only kind that does not come from the log of events. */
+  get wantsEvents(): boolean {
+    return this.#kinds.size > 1 || !this.wantsProblems;
+  }
+
   hello(id: string): string {
     return sse('hello', { replica: this.#replica, kinds: [...this.#kinds] }, id);
   }
@@ -91,12 +89,7 @@ export class WatchView {
   }
 
   /** Returns '' if the watcher does not want this event. */
-  ofEvent(tenant: TenantAlertmanager, event: DecisionEvent): string {
-    const isProblem = CHANGES_PROBLEMS.has(event.decision.type);
-    return this.#ofEvent(tenant, event) + (isProblem ? this.#ofProblems(event.id) : '');
-  }
-
-  #ofEvent(tenant: TenantAlertmanager, { id, at, decision }: DecisionEvent): string {
+  ofEvent(tenant: TenantAlertmanager, { id, at, decision }: DecisionEvent): string {
     const time = formatMillis(instantOf(at));
     switch (decision.type) {
       case 'alert-received':
@@ -117,18 +110,6 @@ export class WatchView {
 
   /** This event has no id, because it is not in the log. A client that reconnects does not get it again. */
   ofChange(tenant: TenantAlertmanager, change: Change): string {
-    return this.#ofChange(tenant, change) + this.#ofProblems();
-  }
-
-  /** Says that problems have changed. The client then requests them, at most once a second. */
-  #ofProblems(id?: string): string {
-    const now = this.#clock.wall();
-    if (!this.#kinds.has(ON_REQUEST) || now - this.#problemAt < PROBLEM_EVERY_MS) return '';
-    this.#problemAt = now;
-    return sse(ON_REQUEST, { at: formatMillis(instantOf(now)) }, id);
-  }
-
-  #ofChange(tenant: TenantAlertmanager, change: Change): string {
     if (change.kind === 'alert') {
       const { fingerprint } = change.alert.labels;
       return this.#ofAlert(tenant, fingerprint, 'ended', formatMillis(change.alert.endsAt));

@@ -227,6 +227,7 @@ describe('a watcher', () => {
       await alertmanager.post(down(alertmanager, instance));
       await alertmanager.run(100);
     }
+    await alertmanager.run(SECOND);
     expect(client.received.map(({ event }) => event)).toEqual(['hello', 'problem']);
     await alertmanager.run(MINUTE);
     expect(client.of('problem')).toHaveLength(2);

@@ -16,6 +16,7 @@
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { AppError, type Cancel, type MonoMs, type WallMs } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
+import type { ProblemFeed, Snapshots } from '../problems/problem-feed.ts';
 import { apiMetrics, type ApiLimit } from './api-metrics.ts';
 import { changesByTime, type Change, type WatchView } from './watch-view.ts';
 
@@ -26,6 +27,8 @@ export const heartbeatMs = 15_000;
 export const slowWatcherMs = 60_000;
 /** Changes within this time are sent together. */
 const GATHER_MS = 50;
+/** The time between two comparisons of the problems. */
+const PROBLEMS_MS = 1_000;
 /** Events that are read from the log at once. */
 const EVENTS_READ = 500;
 /** Maximum number of changes by time that wait for a slow client. */
@@ -42,6 +45,7 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   #cancelWake: Cancel | undefined;
   #cancelBeat: Cancel | undefined;
+  #isComparing = false;
   #sweptAt: WallMs = 0;
   #isClosed = false;
 
@@ -61,10 +65,15 @@ export class WatchHub {
   }
 
   /** `afterId` is the last event that the client has seen. Throws AppError `unavailable` when too many streams are open. */
-  open(tenant: TenantAlertmanager, view: WatchView, afterId: string | undefined): Watcher {
+  open(
+    tenant: TenantAlertmanager,
+    view: WatchView,
+    afterId: string | undefined,
+    problems?: ProblemFeed,
+  ): Watcher {
     this.check();
     const position = afterId ?? this.newestId();
-    const watcher = new Watcher(this, this.#parts, tenant, view, position);
+    const watcher = new Watcher(this, this.#parts, tenant, view, position, problems);
     if (afterId === undefined) watcher.greet();
     return watcher;
   }
@@ -87,6 +96,7 @@ export class WatchHub {
     this.#measure();
     if (this.#watchers.size === 1) this.#sweptAt = this.#parts.clock.wall();
     this.#cancelBeat ??= this.#parts.timers.after(heartbeatMs, () => this.#beat());
+    if (!this.#isComparing) this.#compareSoon();
     return true;
   }
 
@@ -126,6 +136,16 @@ export class WatchHub {
     });
   }
 
+  #compareSoon(): void {
+    this.#isComparing = [...this.#watchers].some(({ problems }) => problems !== undefined);
+    if (!this.#isComparing) return;
+    this.#parts.timers.after(PROBLEMS_MS, () => {
+      const snapshots: Snapshots = new Map();
+      const compared = [...this.#watchers].map((watcher) => watcher.compareProblems(snapshots));
+      void Promise.all(compared).then(() => this.#compareSoon());
+    });
+  }
+
   #beat(): void {
     const { clock, timers } = this.#parts;
     this.#cancelBeat = timers.after(heartbeatMs, () => this.#beat());
@@ -133,9 +153,9 @@ export class WatchHub {
     const byTenant = new Map<TenantAlertmanager, readonly Change[]>();
     for (const watcher of this.#watchers) {
       const { tenant } = watcher;
-      const changes = byTenant.get(tenant) ?? changesByTime(tenant, this.#sweptAt, now);
-      byTenant.set(tenant, changes);
-      watcher.beat(changes, clock.mono());
+      if (watcher.wantsEvents && !byTenant.has(tenant))
+        byTenant.set(tenant, changesByTime(tenant, this.#sweptAt, now));
+      watcher.beat(byTenant.get(tenant) ?? [], clock.mono());
     }
     this.#sweptAt = now;
   }
@@ -146,24 +166,45 @@ const DONE: Result = { done: true, value: undefined };
 
 class Watcher implements AsyncIterableIterator<string, undefined> {
   readonly tenant: TenantAlertmanager;
+  readonly problems: ProblemFeed | undefined;
   readonly #hub: WatchHub;
   readonly #parts: Parts;
   readonly #view: WatchView;
   #position: string;
-  /** Text that is sent before the first event. */
+  /** Text that is sent before the next event of the log. */
   #ahead = `retry: ${RETRY_MS}\n\n`;
   #changes: Change[] = [];
   #waiting: ((result: Result) => void) | undefined;
   #readAt: MonoMs;
   #state: 'new' | 'open' | 'ended' = 'new';
 
-  constructor(hub: WatchHub, parts: Parts, tenant: TenantAlertmanager, view: WatchView, position: string) {
+  constructor(
+    hub: WatchHub,
+    parts: Parts,
+    tenant: TenantAlertmanager,
+    view: WatchView,
+    position: string,
+    problems: ProblemFeed | undefined,
+  ) {
+    this.problems = problems;
     this.#hub = hub;
     this.#parts = parts;
     this.tenant = tenant;
     this.#view = view;
     this.#position = position;
     this.#readAt = parts.clock.mono();
+  }
+
+  get wantsEvents(): boolean {
+    return this.#view.wantsEvents;
+  }
+
+  /** Skips a client that has not read the last event yet. Never rejects. */
+  async compareProblems(snapshots: Snapshots): Promise<void> {
+    if (this.problems === undefined || this.#ahead !== '') return;
+    // After a gap the client requests the list, and then gets the error itself.
+    this.#ahead = await this.problems.next(snapshots).catch(() => this.#view.gap(''));
+    this.wake();
   }
 
   /** Sends an id, so that a client can resume even if nothing has happened yet. */
@@ -203,7 +244,7 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   }
 
   beat(changes: readonly Change[], now: MonoMs): void {
-    this.#changes.push(...changes.slice(0, CHANGES_WAITING_MAX + 1));
+    if (this.wantsEvents) this.#changes.push(...changes.slice(0, CHANGES_WAITING_MAX + 1));
     if (this.#waiting === undefined) {
       if (now - this.#readAt < slowWatcherMs) return;
       this.#hub.count('watch_slow');
@@ -222,6 +263,7 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   #read(): string {
     let text = this.#ahead;
     this.#ahead = '';
+    if (!this.wantsEvents) return text;
     for (;;) {
       const { events, lastId, isGap } = this.#parts.events.query({
         limit: EVENTS_READ,

@@ -6,7 +6,16 @@
  * Every replica has all alerts, except for the time in which it was down. Replicas with a database share their episodes.
  * Others can only send each other one page. These pages are merged, and of each count the highest is shown.
  */
-import { episodeOf, joinedEpisodes, matchesAll, type Episode } from '@tocsin/alerting';
+import {
+  episodeOf,
+  groupLabels,
+  joinedEpisodes,
+  matchesAll,
+  matchRoutes,
+  problemLabels,
+  type RouteNode,
+  type Episode,
+} from '@tocsin/alerting';
 import {
   ANSWER_CHARS_MAX,
   type AlertmanagerParts,
@@ -107,7 +116,7 @@ export async function getEpisodes(
 
 async function ownEpisodes(
   { settings, timers }: Deps['parts'],
-  { alerts, history }: TenantAlertmanager,
+  { alerts, configuration, history }: TenantAlertmanager,
   request: HttpRequest,
   now: WallMs,
 ): Promise<{ readonly episodes: readonly Episode[]; readonly isCut: boolean }> {
@@ -116,6 +125,10 @@ async function ownEpisodes(
   if (from > to) throw AppError.invalid(`from: expected a time before ${iso(to)}, found ${iso(from)}`);
   const matchers = filters(request, settings.matcherMode);
   const fingerprint = last(request, 'fingerprint');
+  const problem = last(request, 'problem');
+  const isWanted = (labels: LabelSet): boolean =>
+    isInScope(request.scope, labels) &&
+    (problem === undefined || problemKey(configuration.route, labels) === problem);
   // Memory comes first, so that an alert that is deleted meanwhile is found in the store.
   const held: Episode[] = [];
   const candidates =
@@ -123,11 +136,16 @@ async function ownEpisodes(
   await inSlices(candidates, timers, ({ alert }) => {
     if (alert === undefined || !matchesAll(matchers, alert.labels)) return;
     const episode = episodeOf(alert, now);
-    if (episode.endsAt >= from && episode.startsAt <= to) held.push(episode);
+    if (episode.endsAt >= from && episode.startsAt <= to && isWanted(alert.labels)) held.push(episode);
   });
-  const stored = (await history?.episodes.search({ from, to, fingerprint, matchers, limit: READ_MAX })) ?? [];
+  const stored =
+    (await history?.episodes.search({ from, to, fingerprint, matchers, isWanted, limit: READ_MAX })) ?? [];
   return { episodes: [...held, ...stored], isCut: stored.length === READ_MAX };
 }
+
+const problemKey = (root: RouteNode, labels: LabelSet): string | undefined =>
+  problemLabels(matchRoutes(root, labels).map((route) => ({ group: { labels: groupLabels(route, labels) } })))
+    ?.fingerprint;
 
 async function joinedByAlert(
   { timers }: Deps['parts'],

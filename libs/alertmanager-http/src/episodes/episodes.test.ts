@@ -56,6 +56,7 @@ describe('episodes', () => {
     ]);
     for (const query of [
       `from=${from}`,
+      `problem=${page.episodes[0]?.fingerprint}`,
       'filter=alertname="Flaps"',
       `fingerprint=${page.episodes[0]?.fingerprint}`,
     ])

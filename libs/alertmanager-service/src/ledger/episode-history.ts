@@ -27,6 +27,7 @@ interface EpisodeSearch {
   readonly to: WallMs;
   readonly fingerprint: Fingerprint | undefined;
   readonly matchers: readonly Matcher[];
+  readonly isWanted?: (labels: LabelSet) => boolean;
   readonly limit: number;
 }
 
@@ -57,6 +58,7 @@ export class EpisodeHistory {
   async search({
     fingerprint: wanted,
     from,
+    isWanted,
     limit,
     matchers,
     to,
@@ -68,7 +70,7 @@ export class EpisodeHistory {
     await this.#topic.search(from, [text], ([fingerprint, startsAt, endsAt, stored]) => {
       if (endsAt < from || startsAt > to || (wanted ?? fingerprint) !== fingerprint) return true;
       const labels = labelSets.get(fingerprint) ?? LabelSet.fromObject(stored);
-      if (!matchesAll(matchers, labels)) return true;
+      if (!matchesAll(matchers, labels) || isWanted?.(labels) === false) return true;
       labelSets.set(fingerprint, labels);
       return found.push({ fingerprint, labels, startsAt, endsAt }) < limit;
     });

@@ -27,6 +27,7 @@ const problem = (key: string, change: Partial<ShownProblem> = {}): ShownProblem 
   commonAnnotations: {},
   differing: [],
   example: '',
+  receivedAt: '',
   summary: '',
   receivers: [],
   ...change,

@@ -198,7 +198,15 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       operationId: 'getAlertCounts',
       tags: ['tocsin'],
       summary: 'How many alerts there are, by label values and by state',
-      parameters: [by, buckets, ...alertSelection],
+      parameters: [
+        by,
+        one(
+          'facets',
+          'Instead of `by`: up to 10 labels that are counted independently, separated by commas.',
+        ),
+        buckets,
+        ...alertSelection,
+      ],
       responses: { 200: good('The numbers.', ref('AlertCounts')), 400: refused, 406: notAcceptable },
     },
   },
@@ -223,6 +231,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
           ...filter,
           description: 'One matcher: alerts that it matches, and notifications of groups that hold one.',
         },
+        one('fold', 'For `problem` events, as in `tocsin/problems`.'),
         one('lastEventId', 'As the header Last-Event-ID, for clients that cannot set it.'),
         {
           name: 'Last-Event-ID',
@@ -377,6 +386,11 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       description:
         'A problem is a set of alerts with the same group labels. The most urgent and oldest problems come first.',
       parameters: [
+        one('sort', 'The order within an urgency: `oldest` or `newest` first.', 'oldest'),
+        one(
+          'fold',
+          'If not all problems fit, list only this many of each name and urgency, and sum up the others.',
+        ),
         ...alertSelection,
         one('key', 'Only the problem with this key.'),
         one('facets', 'Labels by whose values firing alerts are counted, separated by commas.'),
@@ -406,6 +420,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       parameters: [
         filter,
         one('fingerprint', 'Only episodes of this alert.'),
+        one('problem', 'Only alerts that the current routes assign to the problem with this key.'),
         one('from', 'Only episodes that had not ended at this time. The default is a day before `to`.'),
         one('to', 'Only episodes that had started at this time. The default is now.'),
         one('state', '`firing` or `ended`. The default is both.'),

@@ -133,8 +133,12 @@ export const schemas: Readonly<Record<string, Schema>> = {
         [],
         'Sum of what `buckets` leaves out. `buckets` says how many combinations these are; with `isMore` there are more.',
       ),
+      facets: listOf(
+        object({ label: text, values: listOf(object({ value: text, ...counts })), more: count }),
+      ),
+      labelNames: listOf(text),
     },
-    ['others'],
+    ['others', 'facets', 'labelNames'],
   ),
   ValidationRequest: object({ config: text, templates: listOf(object({ name: text, text })) }, ['templates']),
   Validation: object(
@@ -275,6 +279,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
     counts: object({ alerts: count, groups: count, silences: count }),
   }),
   Problems: object({
+    isStarting: flag,
     at: time,
     counts: { type: 'object', additionalProperties: count },
     cause: orNull(
@@ -287,23 +292,28 @@ export const schemas: Readonly<Record<string, Schema>> = {
     problems: listOf(ref('Problem')),
     next: orNull(count, 'Pass this as `offset` to get more. Null if there are no more.'),
   }),
-  Problem: object({
-    key: text,
-    labels: texts,
-    severity: text,
-    urgency: { type: 'string', enum: ['critical', 'warning', 'info'] },
-    firing: count,
-    inhibited: count,
-    silenced: count,
-    inhibits: { ...count, description: 'Number of alerts that its alerts inhibit.' },
-    since: time,
-    commonLabels: texts,
-    commonAnnotations: texts,
-    differing: { ...listOf(text), description: 'Names of the labels that differ between its alerts.' },
-    example: { ...text, description: 'Fingerprint of one of its alerts.' },
-    summary: { ...text, description: 'What this alert says about itself.' },
-    receivers: listOf({ type: 'object' }),
-  }),
+  Problem: object(
+    {
+      key: text,
+      labels: texts,
+      severity: text,
+      urgency: { type: 'string', enum: ['critical', 'warning', 'info'] },
+      firing: count,
+      inhibited: count,
+      silenced: count,
+      inhibits: { ...count, description: 'Number of alerts that its alerts inhibit.' },
+      since: time,
+      commonLabels: texts,
+      commonAnnotations: texts,
+      differing: { ...listOf(text), description: 'Names of the labels that differ between its alerts.' },
+      example: { ...text, description: 'Fingerprint of one of its alerts.' },
+      summary: { ...text, description: 'What this alert says about itself.' },
+      receivedAt: time,
+      folded: object({ problems: count, alerts: count, inhibits: count }),
+      receivers: listOf({ type: 'object' }),
+    },
+    ['folded'],
+  ),
   ReceiversHealth: object({
     receivers: listOf(
       object({
