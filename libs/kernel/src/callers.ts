@@ -20,7 +20,7 @@ function isCrossSiteRequest(
   const page = origin === undefined ? host.toLowerCase() : (hostOf(origin) ?? origin);
   if (page === hostOf(externalUrl)) return false;
   if (page !== host.toLowerCase()) return true;
-  return (identity === undefined || !isSignedIn(identity)) && !UNOWNED_HOST.test(host);
+  return (identity === undefined || !isSignedIn(identity)) && !isUnownedHost(host);
 }
 
 const hostOf = (url: string): string | undefined => /^https?:\/\/([^/?#]+)/i.exec(url)?.[1]?.toLowerCase();
@@ -30,6 +30,9 @@ const hostOf = (url: string): string | undefined => /^https?:\/\/([^/?#]+)/i.exe
  * without a port.
  */
 const UNOWNED_HOST = /^(?:[\d.]+|\[[\da-f:.]+\]|[^.:]*|(?:[^:]+\.)?localhost)(?::\d+)?$/i;
+
+/** Tells whether a `Host` header has a name that no attacker can own. */
+export const isUnownedHost = (host: string): boolean => UNOWNED_HOST.test(host);
 
 export interface AdminApiPolicy {
   /** True if the operator allows these APIs without a login. */
@@ -48,6 +51,8 @@ export function adminApiRefusal(
   request: Pick<HttpRequest, 'headers' | 'identity'>,
   { externalUrl, flag, isEnabled }: AdminApiPolicy,
 ): string | undefined {
+  // With a security file, roles decide, and requests from other sites were refused already.
+  if (request.identity?.grants !== undefined) return undefined;
   if (request.identity?.method === 'anonymous' && !isEnabled)
     return `this API requires a login, because the server listens on a network address; configure users with --web.config.file, or allow everybody with ${flag}`;
   if (isCrossSiteRequest(request, externalUrl))

@@ -106,6 +106,11 @@ export class EditedTexts<B extends Book> {
     }
   }
 
+  /** Returns the current text, or undefined if there is none. */
+  textOf(key: string): string | undefined {
+    return this.#texts.get(key);
+  }
+
   /** Returns the versions of a text, newest first. */
   versions(key: string, limit: number): Promise<readonly StoredRule[]> {
     return this.#deps.store.versions(this.#deps.tenant, key, limit);

@@ -1,3 +1,4 @@
+import type { AuditTrail } from './access/audit-trail.ts';
 import type { LabelScope } from './access/label-scope.ts';
 import { AppError } from './errors.ts';
 import type { Identity } from './identity.ts';
@@ -15,6 +16,10 @@ export interface HttpRequest {
   readonly text?: () => string;
   /** Missing for requests that did not arrive through a server. */
   readonly identity?: Identity;
+  /** The IP address of the client, also behind a trusted proxy. */
+  readonly address?: string;
+  /** The audit trail of the server that has received the request. */
+  readonly trail?: AuditTrail | undefined;
   /** The alerts for which the caller has the right of the route. Undefined means all alerts. */
   readonly scope?: LabelScope;
   /** Describes a change for the audit trail. A handler calls it once for each object that it has changed. */

@@ -1,4 +1,5 @@
 /** Who sent a request, and what a route requires of its callers. */
+import type { ScopeMatcher } from './access/label-scope.ts';
 
 export interface Identity {
   /** Empty if nobody is signed in. */
@@ -9,6 +10,22 @@ export interface Identity {
    */
   readonly method: 'loopback' | 'anonymous' | 'password' | 'token' | 'proxy' | 'oidc' | 'certificate';
   readonly groups: readonly string[];
+  /** What the caller may do. Without a security file there are no grants, and no roles are checked. */
+  readonly grants?: readonly Grant[] | undefined;
+  /** The server that the caller has reached has an OpenID provider. */
+  readonly canSignIn?: boolean;
+}
+
+export type Role = 'sender' | 'viewer' | 'responder' | 'editor' | 'admin';
+
+export interface Grant {
+  readonly role: Role;
+  /** The default tenant has an empty name. */
+  readonly tenants: readonly string[] | 'all';
+  /** The role applies to alerts that match all of these. */
+  readonly matchers: readonly ScopeMatcher[];
+  /** Anonymous callers have this grant, too. */
+  readonly isForEveryone?: true;
 }
 
 /** What a role allows. Each role allows one of these, and most roles also allow some of the others. */

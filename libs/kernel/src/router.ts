@@ -8,10 +8,14 @@ import type { RequiredRight } from './identity.ts';
  * matched is passed on as a parameter. A path without parameters wins over one with parameters, and among those
  * the first row wins.
  */
-export interface Route {
+export interface Route extends RouteAccess {
   /** May be a list if several methods have the same handler. */
   readonly method: string | readonly string[];
   readonly path: string;
+}
+
+/** Says who may use a route. `guarded` enforces it. */
+export interface RouteAccess {
   /** What the caller needs. */
   readonly right: RequiredRight;
   /**
@@ -21,6 +25,8 @@ export interface Route {
   readonly scope?: 'checked' | 'unrelated';
   /** Names the route in the audit trail, like `silence.expire`. Routes that change something have one. */
   readonly action?: string;
+  /** The handler only runs after the audit trail has stored a record. Never set this for anything urgent. */
+  readonly isAuditedFirst?: boolean;
 }
 
 export interface RouteMatch<R> {

@@ -4,6 +4,7 @@ export type { PostgresOptions } from './postgres-database.ts';
 export { sqlReader } from './sql-reader.ts';
 export type { OutboundSqlClient } from './sql-answer.ts';
 export * from './postgres-state-store.ts';
+export { postgresAuditStoreOn } from './postgres-audit-store.ts';
 export { postgresHistoryStoreOn } from './postgres-history-store.ts';
 export { postgresLedgerStoreOn } from './postgres-ledger-store.ts';
 export { fileLedgerStore } from './file-ledger-store.ts';

@@ -145,4 +145,29 @@ export const migrations: readonly Migration[] = [
       COMMENT ON TABLE tocsin_ledger_lines IS 'Decisions, episodes of alerts and states of receivers, as lines of JSON.';
     `,
   },
+  {
+    version: 7,
+    name: 'audit trail',
+    // The clock of the database decides what is old, so that a replica with a wrong clock cannot erase the trail.
+    sql: `
+      CREATE TABLE tocsin_audit (
+        id     text COLLATE "C" PRIMARY KEY,
+        at     timestamptz NOT NULL,
+        tenant text COLLATE "C" NOT NULL,
+        caller text NOT NULL,
+        action text NOT NULL,
+        object text NOT NULL,
+        result text NOT NULL,
+        record text NOT NULL
+      );
+      CREATE INDEX tocsin_audit_time ON tocsin_audit (at);
+      CREATE OR REPLACE FUNCTION tocsin_audit_refuse() RETURNS trigger LANGUAGE plpgsql AS
+        $$ BEGIN RAISE EXCEPTION 'tocsin_audit is append-only; records can be deleted after 400 days'; END $$;
+      CREATE TRIGGER tocsin_audit_unchanged BEFORE UPDATE OR TRUNCATE ON tocsin_audit
+        EXECUTE FUNCTION tocsin_audit_refuse();
+      CREATE TRIGGER tocsin_audit_kept BEFORE DELETE ON tocsin_audit
+        FOR EACH ROW WHEN (OLD.at >= now() - interval '400 days') EXECUTE FUNCTION tocsin_audit_refuse();
+      COMMENT ON TABLE tocsin_audit IS 'Who changed what, who was refused, and who signed in, as JSON.';
+    `,
+  },
 ];

@@ -14,3 +14,6 @@ export interface Me extends Pick<Identity, 'name' | 'method' | 'groups'> {
   /** The rights in this tenant, each with one list of matchers per grant. `[[]]` means all alerts. */
   readonly rights: Readonly<Partial<Record<Right, readonly (readonly PlainMatcher[])[]>>>;
 }
+
+/** After a failed sign-in, the browser is sent to the first page with one of these as `sign-in-error`. */
+export type SignInError = 'not-https' | 'unreachable' | 'expired' | 'refused';
