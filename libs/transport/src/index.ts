@@ -1,4 +1,8 @@
 export { httpStatusOf } from './errors.ts';
+export { openAccess } from './access/access.ts';
+export { IDENTITY_HEADER } from './access/forwarded-identity.ts';
+export { accessSettings } from './access/settings.ts';
+export { hashOfToken, newToken } from './access/tokens.ts';
 export { parseListenAddress } from './listen-address.ts';
 export { dialGrpc } from './grpc/client.ts';
 export { grpcLinkCache } from './grpc/kept-links.ts';

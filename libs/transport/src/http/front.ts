@@ -20,6 +20,9 @@ import {
   type Logger,
   type Meter,
 } from '@tocsin/kernel';
+import type { Access, Admission, Arrival } from '../access/access.ts';
+import type { Caller } from '../access/forwarded-identity.ts';
+import { recheck } from '../access/recheck.ts';
 import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
 import { HttpObserver } from './http-metrics.ts';
@@ -33,6 +36,10 @@ import type { RawHeaders, Wire } from './wire.ts';
 export const EVENT_STREAMS_MAX = 512;
 /** All request bodies together may be this many times larger than the limit of one. */
 export const BODIES_AT_ONCE = 4;
+/** Callers without a role must not use up the memory for bodies, which alerts need. */
+const STRANGER_BODY_BYTES_MAX = 8 * 1024;
+/** Callers who were refused often wait this long for the next refusal. Allowed requests never wait. */
+const SLOWED_MS = 1_000;
 
 export interface FrontOptions {
   readonly handler: HttpHandler;
@@ -45,6 +52,8 @@ export interface FrontOptions {
   readonly getConcurrency?: number;
   /** Authenticates requests. If missing, all requests are allowed. */
   readonly security?: WebSecurity;
+  /** Adds the logins and roles of `--security.file`, identities from the console, and the audit trail. */
+  readonly access?: Access;
   /** Metrics are optional. */
   readonly meter?: Meter;
   readonly logger: Logger;
@@ -53,6 +62,11 @@ export interface FrontOptions {
 const isHealthCheck = (target: Target | RouteResponse): boolean =>
   'path' in target && HEALTH_PATHS.has(target.path);
 
+/** A caller who was let in, with what is needed to check that again. */
+interface Admitted extends Caller {
+  readonly arrival?: Arrival;
+}
+
 /** A request that is being processed. */
 interface Exchange {
   readonly wire: Wire;
@@ -60,6 +74,7 @@ interface Exchange {
   /** Configured headers, which every response gets. */
   readonly extra: Verdict['headers'];
   readonly request: HttpRequest;
+  readonly caller: Admitted;
   /** Stops counting the request as a running GET. */
   readonly release: () => void;
 }
@@ -97,17 +112,22 @@ export class Front {
   request(wire: Wire): void {
     const { security } = this.#options;
     const target = readTarget(wire.url, this.#prefix, wire.method);
-    if (security === undefined || isHealthCheck(target))
-      return this.#accept(wire, target, security?.headers ?? NO_HEADERS, this.#stranger);
-    const verdict = security.admit(wire.headers['authorization']);
+    if (isHealthCheck(target))
+      return this.#accept(wire, target, security?.headers ?? NO_HEADERS, {
+        identity: this.#stranger,
+        address: '',
+      });
+    const verdict = security?.admit(wire.headers['authorization']) ?? NO_LOGIN;
     if (!(verdict instanceof Promise)) return this.#onVerdict(wire, target, verdict);
     verdict.then(
       (each) => this.#onVerdict(wire, target, each),
-      (thrown: unknown) => {
-        this.#report(wire, thrown);
-        this.#refuse(wire, NO_HEADERS, plain(500, 'internal error\n'));
-      },
+      (thrown: unknown) => this.#loginFailed(wire, thrown),
     );
+  }
+
+  #loginFailed(wire: Wire, thrown: unknown): void {
+    this.#report(wire, thrown);
+    this.#refuse(wire, NO_HEADERS, plain(500, 'internal error\n'));
   }
 
   /** The identity of a request without a login. */
@@ -117,12 +137,41 @@ export class Front {
 
   #onVerdict(wire: Wire, target: Target | RouteResponse, verdict: Verdict): void {
     const { headers, identity = this.#stranger, refusal } = verdict;
-    if (refusal === undefined) return this.#accept(wire, target, headers, identity);
+    const { access } = this.#options;
+    const { address, method } = wire;
+    const lacksPassword = refusal === 'unauthorized';
+    const isUndecided = lacksPassword || (refusal === undefined && access?.isNeeded(wire.headers) === true);
+    if (access !== undefined && isUndecided) {
+      if ('status' in target) return this.#refuse(wire, headers, target);
+      const arrival = { address, identity, lacksPassword, method, headers: wire.headers, ...target };
+      return void access.admit(arrival).then(
+        (admission) => this.#onAdmission(wire, arrival, headers, admission),
+        (thrown: unknown) => this.#loginFailed(wire, thrown),
+      );
+    }
+    if (refusal === undefined) return this.#accept(wire, target, headers, { identity, address });
     this.#observer?.refused(refusal);
     this.#refuse(wire, headers, REFUSALS[refusal]);
   }
 
-  #accept(wire: Wire, target: Target | RouteResponse, extra: Verdict['headers'], identity: Identity): void {
+  #onAdmission(wire: Wire, arrival: Arrival, extra: Verdict['headers'], admission: Admission): void {
+    if (!('refusal' in admission))
+      return this.#accept(wire, arrival, extra, {
+        identity: admission.identity,
+        address: admission.address,
+        arrival,
+      });
+    const { isSlowed, refusal } = admission;
+    const answer = refusal === 'password' ? REFUSALS.unauthorized : answerOf(refusal);
+    this.#observer?.refused('unauthorized');
+    if (isSlowed) setTimeout(() => this.#refuse(wire, extra, answer), SLOWED_MS);
+    else this.#refuse(wire, extra, answer);
+  }
+
+  #accept(wire: Wire, target: Target | RouteResponse, extra: Verdict['headers'], caller: Admitted): void {
+    // The client may have left while its login was checked. Its GET would then be counted forever.
+    if (wire.isGone) return;
+    const { address, identity } = caller;
     const startedAt = performance.now();
     const { method } = wire;
     if ('status' in target) return this.#refuse(wire, extra, target);
@@ -139,11 +188,16 @@ export class Front {
     const ask = (body: Uint8Array): void => {
       const text = (): string => Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8');
       const { path, query } = target;
-      const request = { method, path, query, headers: wire.headers, body, text, identity };
-      this.#handle({ wire, startedAt, extra, request, release });
+      const trail = this.#options.access?.trail;
+      const request = { method, path, query, headers: wire.headers, body, text, identity, address, trail };
+      this.#handle({ wire, startedAt, extra, request, caller, release });
     };
-    if (wire.hasBody) this.#readBody(wire, extra, ask);
-    else ask(NO_BYTES);
+    if (!wire.hasBody) return ask(NO_BYTES);
+    if (identity.grants?.length !== 0 || Number(wire.headers['content-length']) <= STRANGER_BODY_BYTES_MAX)
+      return this.#readBody(wire, extra, ask);
+    // The route still runs, so that the refusal is explained and recorded like any other.
+    wire.dropBody();
+    ask(NO_BYTES);
   }
 
   #countGet(wire: Wire): () => void {
@@ -213,7 +267,7 @@ export class Front {
   #handle(exchange: Exchange): void {
     let answer: Promise<HttpResponse> | HttpResponse;
     try {
-      answer = this.#options.handler(exchange.request);
+      answer = this.#options.access?.answer(exchange.request) ?? this.#options.handler(exchange.request);
     } catch (thrown) {
       return this.#failed(exchange, thrown);
     }
@@ -253,7 +307,7 @@ export class Front {
   }
 
   async #stream(
-    { wire, extra, request, startedAt, release }: Exchange,
+    { wire, extra, request, caller, startedAt, release }: Exchange,
     { status, headers }: HttpResponse,
     slices: AsyncIterable<string>,
   ): Promise<void> {
@@ -272,6 +326,7 @@ export class Front {
         release();
         this.#eventStreams.set(wire, iterator);
         wire.onGone(() => this.#eventStreams.delete(wire));
+        this.#endWithRights(wire, caller);
         wire.flushHead();
         this.#observe(request, status, startedAt, 0);
       }
@@ -293,17 +348,35 @@ export class Front {
     }
   }
 
+  #endWithRights(wire: Wire, { arrival, identity }: Admitted): void {
+    const { access } = this.#options;
+    if (access !== undefined && arrival !== undefined && identity.grants !== undefined)
+      wire.onGone(recheck(access, arrival, identity, () => wire.cut()));
+  }
+
   #failed(exchange: Exchange, thrown: unknown): void {
     const isBug = !(thrown instanceof AppError);
     if (isBug) this.#report(exchange.wire, thrown);
     if (exchange.wire.isHeadSent) return;
-    const answer = isBug
-      ? plain(500, 'internal error\n')
-      : plain(httpStatusOf(thrown.code), `${thrown.message}\n`);
+    const answer = isBug ? plain(500, 'internal error\n') : answerOf(thrown);
     this.#send(exchange, answer.status, answer.headers, answer.body);
   }
 
   #send(
+    exchange: Exchange,
+    status: number,
+    headers: HttpResponse['headers'],
+    body: string | Uint8Array,
+  ): void {
+    const { release, request } = exchange;
+    if ((status !== 401 && status !== 403) || request.trail?.isRefusedOften(request) !== true)
+      return this.#sendNow(exchange, status, headers, body);
+    // A waiting refusal must not take the place of an allowed request.
+    release();
+    setTimeout(() => this.#sendNow(exchange, status, headers, body), SLOWED_MS);
+  }
+
+  #sendNow(
     { wire, extra, request, startedAt }: Exchange,
     status: number,
     headers: HttpResponse['headers'],
@@ -333,6 +406,7 @@ const ANONYMOUS = unnamed('anonymous');
 
 const NO_BYTES = new Uint8Array(0);
 const NO_HEADERS: Verdict['headers'] = [];
+const NO_LOGIN: Verdict = { headers: NO_HEADERS };
 const nothing = (): void => undefined;
 
 const isEventStream = (headers: HttpResponse['headers']): boolean =>
@@ -343,6 +417,13 @@ const plain = (status: number, body: string, more: HttpResponse['headers'] = {})
   headers: { ...more, 'Content-Type': 'text/plain; charset=utf-8', 'X-Content-Type-Options': 'nosniff' },
   body,
 });
+
+const answerOf = ({ code, message }: AppError): RouteResponse =>
+  plain(
+    httpStatusOf(code),
+    `${message}\n`,
+    code === 'unauthenticated' ? { 'WWW-Authenticate': 'Bearer' } : {},
+  );
 
 const REFUSALS: Readonly<Record<Refusal, RouteResponse>> = {
   config: plain(500, 'the web configuration file is invalid; see the log of the server\n'),

@@ -42,6 +42,8 @@ export interface ServeHttpOptions extends FrontOptions {
 export interface HttpServing {
   /** Contains the actual ports. A Unix socket is represented by its path. */
   readonly addresses: readonly HostPort[];
+  /** Only this machine can reach the server. */
+  readonly isLocal: boolean;
   readonly getsInFlight: () => number;
   /**
    * Stops accepting connections, waits up to `graceMs` for running requests, and closes the remaining
@@ -77,6 +79,7 @@ export async function serveHttp(options: ServeHttpOptions): Promise<HttpServing>
   );
   return {
     addresses,
+    isLocal: front.isLocal,
     getsInFlight: () => front.getsInFlight,
     async stop(graceMs) {
       front.stop();

@@ -26,6 +26,8 @@ export interface Wire {
   readonly url: string;
   /** The names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The IP address of the other side, or an empty text for a Unix socket. */
+  readonly address: string;
   readonly hasBody: boolean;
   readonly isHeadSent: boolean;
   /** The client has disconnected, or the response is complete. */
@@ -72,6 +74,9 @@ export class Http1Wire implements Wire {
   get headers(): Readonly<Record<string, string>> {
     // Node.js joins repeated headers. Only set-cookie is a list, and clients do not send it.
     return this.#request.headers as Readonly<Record<string, string>>;
+  }
+  get address(): string {
+    return plainAddress(this.#request.socket.remoteAddress);
   }
   get hasBody(): boolean {
     const { headers } = this.#request;
@@ -170,6 +175,9 @@ export class Http2Wire implements Wire {
     stream.on('error', ignore);
   }
 
+  get address(): string {
+    return plainAddress(this.#stream.session?.socket.remoteAddress);
+  }
   get hasBody(): boolean {
     return !this.#stream.endAfterHeaders;
   }
@@ -267,6 +275,9 @@ function plainHeaders(headers: IncomingHttpHeaders): Readonly<Record<string, str
   if (authority !== undefined) plain['host'] ??= authority;
   return plain;
 }
+
+/** A port that also accepts IPv6 shows IPv4 addresses like `::ffff:10.0.0.5`. */
+const plainAddress = (address = ''): string => (address.startsWith('::ffff:') ? address.slice(7) : address);
 
 const ignore = (): void => undefined;
 

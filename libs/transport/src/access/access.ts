@@ -1,0 +1,234 @@
+/**
+ * @module transport/access
+ *
+ * Finds out who sent a request, and attaches their grants. Whether these are enough is decided later, when the route
+ * is known (`guarded` in the kernel).
+ *
+ * The first of these names the caller: the console's signed header, a password of `--web.config.file`, a token of the
+ * security file, the headers of a trusted proxy, a token of the OpenID provider, and a session. A wrong token is
+ * refused instead of ignored, so that its owner notices. Everybody else is anonymous, even on loopback, where a proxy
+ * may be the one that connects.
+ *
+ * The grants come from the security file of this service. Only if it has none, those that the console sent are used.
+ *
+ * Why: docs/adr/0078-roles-and-label-scopes.md
+ */
+import { isIP } from 'node:net';
+import {
+  AppError,
+  isSignedIn,
+  unnamed,
+  type AuditTrail,
+  type Clock,
+  type HttpHandler,
+  type HttpRequest,
+  type Identity,
+} from '@tocsin/kernel';
+import type { FreshFiles } from '../fresh-files.ts';
+import { openSecrets } from '../secret/cluster-secret.ts';
+import { IDENTITY_HEADER, signCaller, verifyCaller, type Call, type Caller } from './forwarded-identity.ts';
+import {
+  grantsOf,
+  openPolicy,
+  requireKnownHost,
+  requireOwnOrigin,
+  type Policy,
+  type PolicyDeps,
+} from './policy.ts';
+import { SignIn } from './sign-in.ts';
+import { Signer } from './signed-value.ts';
+import { hashOfToken } from './tokens.ts';
+
+interface AccessOptions extends PolicyDeps {
+  /** An empty path means that there is no such file. */
+  readonly settings: { readonly securityFile: string; readonly clusterSecretFile: string };
+  /** The address that people open, without a slash at the end. */
+  readonly externalUrl: string;
+  readonly trail: AuditTrail;
+  readonly clock: Clock;
+}
+
+/** A request before its body is read. Its identity is the one that the connection or `--web.config.file` gives. */
+export interface Arrival extends Caller, Pick<HttpRequest, 'method' | 'path' | 'query' | 'headers'> {
+  /** `--web.config.file` has users, and the request has no valid password. */
+  readonly lacksPassword: boolean;
+}
+
+/** `password` means that the client should be asked for one. */
+export type Admission = Caller | { readonly refusal: AppError | 'password'; readonly isSlowed: boolean };
+
+/** Rejects with AppError `invalid`, which names the file and its mistakes. */
+export async function openAccess(options: AccessOptions): Promise<Access> {
+  const { clusterSecretFile: path, securityFile } = options.settings;
+  return new Access(
+    options,
+    securityFile === '' ? undefined : await openPolicy(securityFile, options),
+    path === ''
+      ? undefined
+      : await openSecrets({ ...options, path, derive: (secrets) => new Signer(secrets) }),
+  );
+}
+
+const ANONYMOUS = unnamed('anonymous');
+
+export class Access {
+  readonly trail: AuditTrail;
+  readonly #options: AccessOptions;
+  readonly #policy: FreshFiles<Policy> | undefined;
+  readonly #signer: FreshFiles<Signer> | undefined;
+  #lastSignIn: SignIn | undefined;
+
+  constructor(options: AccessOptions, policy?: FreshFiles<Policy>, signer?: FreshFiles<Signer>) {
+    this.trail = options.trail;
+    this.#options = options;
+    this.#policy = policy;
+    this.#signer = signer;
+  }
+
+  /** Tells whether `admit` has anything to do for a request that `--web.config.file` says nothing about. */
+  isNeeded(headers: HttpRequest['headers']): boolean {
+    return this.#policy !== undefined || headers[IDENTITY_HEADER] !== undefined;
+  }
+
+  /** Identifies the caller, or refuses the request and records that. */
+  async admit(given: Arrival): Promise<Admission> {
+    const [policy, signer] = await Promise.all([this.#policy?.latest(), this.#signer?.latest()]);
+    let arrival = given;
+    try {
+      const header = given.headers[IDENTITY_HEADER];
+      const forwarded =
+        header === undefined ? undefined : verifyCaller(signer, header, given, this.#options.clock.wall());
+      if (forwarded !== undefined) arrival = behindConsole(given, forwarded);
+      if (policy === undefined) return arrival.lacksPassword ? this.#askForPassword(arrival) : arrival;
+      const isFromProxy = isTrustedProxy(policy, forwarded?.address ?? given.address);
+      if (isFromProxy) arrival = behindProxy(arrival);
+      const identity = await this.#identify(policy, arrival, isFromProxy);
+      return needsPassword(arrival, identity)
+        ? this.#askForPassword(arrival)
+        : { address: arrival.address, identity };
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      return { refusal: error, isSlowed: this.#recordRefusal(arrival, error.message) };
+    }
+  }
+
+  /** Answers the routes below `/auth/`. Returns undefined for all others, and without an OpenID provider. */
+  answer(request: HttpRequest): ReturnType<HttpHandler> | undefined {
+    return this.#signIn?.answer(request);
+  }
+
+  /** Returns the value of `IDENTITY_HEADER` for a call to a backend on behalf of the sender of a request. */
+  sign(
+    { address = '', identity = ANONYMOUS }: Pick<HttpRequest, 'address' | 'identity'>,
+    call: Call,
+  ): string {
+    // Requests without a login do not pass `admit`, which would look for a new secret.
+    void this.#signer?.latest();
+    return signCaller(this.#signer?.value, { address, identity }, call, this.#options.clock.wall());
+  }
+
+  get #signIn(): SignIn | undefined {
+    const policy = this.#policy?.value;
+    if (policy?.oidc === undefined) return undefined;
+    if (this.#lastSignIn?.policy === policy) return this.#lastSignIn;
+    // Replicas without a cluster secret still share the client secret.
+    const fallback = new Signer([Buffer.from(policy.clientSecret)]);
+    const signer = (): Signer => this.#signer?.value ?? fallback;
+    return (this.#lastSignIn = new SignIn(policy, policy.oidc, { ...this.#options, signer }));
+  }
+
+  async #identify(policy: Policy, arrival: Arrival, isFromProxy: boolean): Promise<Identity> {
+    const { headers, identity: known, method } = arrival;
+    const found = known.name === '' ? await this.#authenticate(policy, headers, isFromProxy) : known;
+    // A console that sends grants has made these checks, with the name by which people know it.
+    if (known.grants === undefined) {
+      const { externalUrl } = this.#options;
+      // A page of an attacker has no credentials. Prometheus has, and must not lose alerts over a missing name.
+      const hasCredentials = found.name !== '' && found.method !== 'proxy' && 'authorization' in headers;
+      if (!hasCredentials) requireKnownHost(policy, headers, externalUrl);
+      if (method !== 'GET' && method !== 'HEAD') requireOwnOrigin(headers, externalUrl);
+    }
+    const canSignIn = policy.oidc !== undefined || known.canSignIn === true;
+    return {
+      name: found.name,
+      method: found.method,
+      groups: found.groups,
+      grants: grantsOf(policy, found),
+      canSignIn,
+    };
+  }
+
+  async #authenticate(policy: Policy, headers: Arrival['headers'], isFromProxy: boolean): Promise<Identity> {
+    const [, token] = /^bearer +(.*)$/i.exec(headers['authorization'] ?? '') ?? [];
+    const name = token === undefined ? undefined : policy.tokenNames.get(hashOfToken(token));
+    if (name !== undefined) return { name, method: 'token', groups: [] };
+    const proxied = isFromProxy ? userOfProxy(policy, headers) : undefined;
+    if (proxied !== undefined) return proxied;
+    const signIn = this.#signIn;
+    if (token === undefined) return signIn?.sessionOf(headers) ?? ANONYMOUS;
+    if (signIn !== undefined && token.split('.').length === 3) return (await signIn.provider()).verify(token);
+    throw new AppError('unauthenticated', 'the token is unknown or was revoked');
+  }
+
+  /** Browsers first try without a password, which is no failure. */
+  #askForPassword(arrival: Arrival): Admission {
+    const isWrong = 'authorization' in arrival.headers;
+    return {
+      refusal: 'password',
+      isSlowed: isWrong && this.#recordRefusal(arrival, 'wrong user or password'),
+    };
+  }
+
+  /** Returns whether the answer should be slowed down. */
+  #recordRefusal({ address, headers, method, path }: Arrival, reason: string): boolean {
+    const source = { address, headers };
+    this.trail.record(source, {
+      tenant: '',
+      action: 'authenticate',
+      object: `${method} ${path}`,
+      result: 'refused',
+      reason,
+    });
+    return this.trail.isRefusedOften(source);
+  }
+}
+
+/** A password that the console has only passed on still counts. The console's own certificate or address does not. */
+function behindConsole(arrival: Arrival, { address, identity }: Caller): Arrival {
+  const isNamedHere =
+    arrival.identity.method === 'password' && !isSignedIn(identity) && identity.grants === undefined;
+  return {
+    ...arrival,
+    address: address === '' ? arrival.address : address,
+    identity: isNamedHere ? arrival.identity : identity,
+    lacksPassword: arrival.lacksPassword && identity.name === '',
+  };
+}
+
+const isTrustedProxy = ({ proxy }: Policy, address: string): boolean =>
+  proxy !== undefined &&
+  isIP(address) !== 0 &&
+  proxy.from.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6');
+
+/** Only the last entry was written by the proxy. The client may have invented the others. */
+function behindProxy(arrival: Arrival): Arrival {
+  const address = arrival.headers['x-forwarded-for']?.split(',').at(-1)?.trim() ?? '';
+  return isIP(address) === 0 ? arrival : { ...arrival, address };
+}
+
+function userOfProxy({ proxy }: Policy, headers: Arrival['headers']): Identity | undefined {
+  // Proxies send UTF-8, but Node.js reads headers as Latin-1.
+  const read = (header = ''): string => Buffer.from(headers[header] ?? '', 'latin1').toString();
+  const name = read(proxy?.userHeader);
+  const groups = read(proxy?.groupsHeader)
+    .split(',')
+    .map((group) => group.trim());
+  return name === '' ? undefined : { name, method: 'proxy', groups: groups.filter((group) => group !== '') };
+}
+
+/** Where there are other ways in, a browser is only asked for a password at `/?password`. */
+function needsPassword({ headers, lacksPassword, query }: Arrival, identity: Identity): boolean {
+  if (!lacksPassword || isSignedIn(identity)) return false;
+  if ('authorization' in headers || query.some(([name]) => name === 'password')) return true;
+  return identity.canSignIn !== true && identity.grants?.length === 0;
+}

@@ -1,0 +1,92 @@
+/** Loads the security file with the files that it names, and applies it to callers. */
+import { dirname, resolve } from 'node:path';
+import { AppError, isUnownedHost, messageOf, type Grant, type Identity, type Logger } from '@tocsin/kernel';
+import type { ReadDocument } from '@tocsin/settings';
+import { FreshFiles } from '../fresh-files.ts';
+import { readSecurityFile, type SecurityFile } from './security-file.ts';
+import { readHashes } from './tokens.ts';
+
+export interface Policy extends SecurityFile {
+  /** The names of the tokens, by their hashes. */
+  readonly tokenNames: ReadonlyMap<string, string>;
+  readonly clientSecret: string;
+}
+
+export interface PolicyDeps {
+  readonly readFile: (path: string) => Promise<string>;
+  readonly readDocument: ReadDocument;
+  readonly logger: Logger;
+}
+
+/** Rejects with AppError `invalid`, which names the file and its mistakes. */
+export function openPolicy(path: string, deps: PolicyDeps): Promise<FreshFiles<Policy>> {
+  const read = (): ReturnType<typeof load> =>
+    load(path, deps).catch((cause: unknown) => {
+      throw AppError.invalid(`--security.file: ${path}: ${messageOf(cause)}`);
+    });
+  return FreshFiles.open({ what: 'security file', read, logger: deps.logger, checkIntervalMs: 500 });
+}
+
+async function load(path: string, deps: PolicyDeps): Promise<{ value: Policy; files: readonly string[] }> {
+  const file = readSecurityFile(deps.readDocument(await deps.readFile(path)));
+  const files = [path];
+  const read = (name: string): Promise<string> => {
+    const full = resolve(dirname(path), name);
+    files.push(full);
+    return deps.readFile(full);
+  };
+  const clientSecret = file.oidc === undefined ? '' : (await read(file.oidc.clientSecretFile)).trim();
+  if (file.oidc !== undefined && clientSecret === '')
+    throw AppError.invalid(`oidc.client_secret_file: ${file.oidc.clientSecretFile} is empty`);
+  const tokenNames = new Map<string, string>();
+  for (const { hashFile, name } of file.tokens) {
+    try {
+      for (const hash of readHashes(await read(hashFile))) tokenNames.set(hash, name);
+    } catch (cause) {
+      if (!(cause instanceof AppError) || cause.code !== 'not-found')
+        throw AppError.invalid(`hash_file ${hashFile}: ${messageOf(cause)}`);
+      // Whoever deletes the file wants to revoke the token. The last valid version would still accept it.
+      deps.logger.warn('A token is refused, because its hash_file does not exist', { name, file: hashFile });
+    }
+  }
+  return { value: { ...file, tokenNames, clientSecret }, files };
+}
+
+const ADMIN: Grant = { role: 'admin', tenants: 'all', matchers: [] };
+
+export function grantsOf(policy: Policy, { groups, method, name }: Identity): readonly Grant[] {
+  if (method === 'password') return [ADMIN];
+  if (method === 'token')
+    return policy.tokens.filter((token) => token.name === name).map(({ grant }) => grant);
+  if (name === '') return policy.anonymous;
+  const own = policy.grants.filter(
+    (each) => each.users.includes(name) || each.groups.some((group) => groups.includes(group)),
+  );
+  return [...own.map(({ grant }) => grant), ...policy.anonymous];
+}
+
+type Headers = Readonly<Record<string, string>>;
+
+const urlOf = (text: string): URL | undefined => (URL.canParse(text) ? new URL(text) : undefined);
+
+/** Throws AppError `permission` for a name that an attacker may have pointed to this server (DNS rebinding). */
+export function requireKnownHost({ hosts }: Policy, { host = '' }: Headers, externalUrl: string): void {
+  const name = host.toLowerCase().replace(/:\d+$/, '');
+  if (isUnownedHost(host) || name === urlOf(externalUrl)?.hostname) return;
+  if (hosts.some((each) => (each.startsWith('*.') ? name.endsWith(each.slice(1)) : name === each))) return;
+  throw new AppError(
+    'permission',
+    `Host: ${JSON.stringify(name.slice(0, 253))} is unknown; expected the host of --web.external-url, or one of "hosts" in the security file`,
+  );
+}
+
+/** Throws AppError `permission` if a page of another origin made a browser send the request (CSRF). */
+export function requireOwnOrigin(
+  { host, origin, 'sec-fetch-site': site }: Headers,
+  externalUrl: string,
+): void {
+  if (site === 'same-origin' || site === 'none' || (site ?? origin) === undefined) return;
+  const page = site === undefined ? urlOf(origin ?? '')?.host : undefined;
+  if (page !== undefined && (page === host || page === urlOf(externalUrl)?.host)) return;
+  throw new AppError('permission', 'web pages of other sites may not change anything here');
+}
