@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { AppError, Lifecycle, messageOf, type HttpHandler } from '@tocsin/kernel';
+import { AppError, AuditTrail, guarded, Lifecycle, messageOf, type HttpHandler } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
   build,
@@ -26,13 +26,14 @@ import {
   databaseWithFiles,
   fileRuleStore,
   fileStateStore,
+  postgresAuditStoreOn,
   PostgresDatabase,
   postgresHistoryStoreOn,
-  sqlReader,
   postgresRuleStoreOn,
   postgresStateStoreOn,
+  sqlReader,
 } from '@tocsin/storage';
-import { GrpcSecurity, outboundHttp, serveHttp } from '@tocsin/transport';
+import { GrpcSecurity, openAccess, outboundHttp, serveHttp } from '@tocsin/transport';
 import { alertmanagerDirectory } from './alertmanager-directory.ts';
 import { configurationFiles } from './rule-files.ts';
 import { settings } from './settings.ts';
@@ -104,6 +105,26 @@ async function main(): Promise<void> {
     await store.close();
   });
 
+  const externalUrl = values.externalUrl.replace(/\/+$/, '');
+  const trail = new AuditTrail({
+    replica,
+    store: database && postgresAuditStoreOn(database),
+    clock,
+    timers,
+    random,
+    logger,
+  });
+  life.onStop('write the last audit records', 2_000, () => trail.stop());
+  const access = await openAccess({
+    settings: values,
+    externalUrl,
+    trail,
+    readFile: readTextFile,
+    readDocument: readYaml,
+    clock,
+    logger,
+  });
+
   const http = outboundHttp();
   const sql = sqlReader();
   life.onStop('close connections to data sources', 2_000, async () => {
@@ -142,7 +163,7 @@ async function main(): Promise<void> {
       tenant: values.tenant,
       replica,
       externalLabels: externalLabelsOf(values.externalLabels),
-      externalUrl: values.externalUrl.replace(/\/+$/, ''),
+      externalUrl,
       orgId: values.rulesOrgId,
       isStrict: values.rulesStrict,
       groupRulesMax: values.rulesPerGroup,
@@ -192,18 +213,20 @@ async function main(): Promise<void> {
   const stopWatching = files.watch({ everyMs: values.configAutoReloadInterval, reload, timers, logger });
   life.onStop('stop looking for changed files', 1_000, () => Promise.resolve(stopWatching()));
 
+  const listEvents: HttpHandler = () => ({
+    status: 200,
+    headers: { 'Content-Type': 'application/json' },
+    body: `${JSON.stringify(events.query({}))}\n`,
+  });
   const handler: HttpHandler = (request) =>
     request.path === '/api/v1/tocsin/events' && request.method === 'GET'
-      ? {
-          status: 200,
-          headers: { 'Content-Type': 'application/json' },
-          body: `${JSON.stringify(events.query({}))}\n`,
-        }
+      ? guarded({ right: 'view' }, request, listEvents, values.tenant)
       : service.http(request);
   const front = await webSecurity(values.webConfigFile, logger);
   life.onStop('stop checking passwords', 1_000, () => front.security?.stop() ?? Promise.resolve());
   const server = await serveHttp({
     ...front,
+    access,
     addresses: [values.httpListenAddress],
     handler: withMetrics(handler, meter),
     maxBodyBytes: BODY_BYTES_MAX,

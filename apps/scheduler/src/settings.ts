@@ -1,4 +1,5 @@
 import { logSettings } from '@tocsin/runtime';
+import { accessSettings } from '@tocsin/transport';
 import { sharingRows } from './sharing-rows.ts';
 
 const own = {
@@ -280,8 +281,9 @@ const own = {
 } as const;
 
 /** All settings of the scheduler. */
-export const settings: typeof own & typeof logSettings & typeof sharingRows = {
+export const settings: typeof own & typeof logSettings & typeof sharingRows & typeof accessSettings = {
   ...own,
   ...logSettings,
   ...sharingRows,
+  ...accessSettings,
 };

@@ -1,4 +1,4 @@
-import type { HttpHandler, HttpResponse } from '@tocsin/kernel';
+import { guarded, type HttpHandler, type HttpResponse } from '@tocsin/kernel';
 import { build, buildMetrics } from './build.ts';
 import { OPENMETRICS_TYPE, openMetricsOf, prefersOpenMetrics } from './openmetrics.ts';
 import type { PrometheusMeter } from './prometheus-meter.ts';
@@ -42,7 +42,8 @@ export function withMetrics(handler: HttpHandler, meter: PrometheusMeter): HttpH
   };
   return (request) => {
     if (request.path !== '/metrics') return handler(request);
-    if (request.method === 'GET') return page(request.headers['accept']);
+    if (request.method === 'GET')
+      return guarded({ right: 'any' }, request, ({ headers }) => page(headers['accept']));
     return request.method === 'OPTIONS'
       ? { status: 200, headers: { Allow: 'GET,OPTIONS' }, body: '' }
       : NOT_ALLOWED;

@@ -4,25 +4,21 @@
  * The HTTP API. It answers questions about rules and alerts like Prometheus, so that existing tools and
  * Grafana's list of rules work with a scheduler. It also has the usual three paths below `/-/`.
  */
-import { adminApiRefusal, AppError, messageOf, Router } from '@tocsin/kernel';
-import type {
-  AdminApiPolicy,
-  HttpHandler,
-  HttpRequest,
-  HttpResponse,
-  Route,
-  RouteMatch,
-} from '@tocsin/kernel';
+import { adminApiRefusal, AppError, guarded, messageOf, Router } from '@tocsin/kernel';
+import type { HttpHandler, HttpRequest, HttpResponse, Route, RouteMatch } from '@tocsin/kernel';
+import { labelTestOf, visibleGroups } from './access/visible-rules.ts';
 import {
   alertingStatusJson,
   alertmanagersJson,
   externalAlertmanagersJson,
 } from './alertmanagers/alertmanagers-json.ts';
 import type { ShownAlertmanagers } from './alertmanagers/alertmanagers-json.ts';
+import { refusalOf } from './rule-api/route.ts';
 import type { ShownGroup } from './rules/group-runner.ts';
 import type { ShownRule } from './rules/rule-runner.ts';
 import { alertsJson, rulesJson } from './rules-json.ts';
 import { parseRulesQuery, selectRules } from './rules-query.ts';
+import { ruleApiPolicy, type SchedulerSettings } from './settings.ts';
 
 interface HttpSource {
   readonly isReady: boolean;
@@ -32,8 +28,7 @@ interface HttpSource {
   readonly alertmanagers: ShownAlertmanagers;
   /** Returns undefined for unknown paths. */
   ruleApi(request: HttpRequest): Promise<HttpResponse | undefined>;
-  /** Determines who may change and reload rules. */
-  readonly ruleApiPolicy: AdminApiPolicy;
+  readonly settings: SchedulerSettings;
   /** Rejects with AppError, which lists all mistakes. */
   reload(): Promise<void>;
 }
@@ -48,36 +43,41 @@ interface HttpRoute extends Route {
 
 const GET = ['GET', 'HEAD'] as const;
 
-const router = new Router<HttpRoute>([
-  { method: GET, path: '/api/v1/rules', right: 'view', answer: rules },
+export const httpRoutes: readonly HttpRoute[] = [
+  { method: GET, path: '/api/v1/rules', right: 'view', scope: 'checked', answer: rules },
   {
     method: GET,
     path: '/api/v1/alerts',
     right: 'view',
-    answer: (_, { groups }) => json(200, alertsJson(groups)),
+    scope: 'checked',
+    answer: (request, source) => json(200, alertsJson(groupsFor(request, source))),
   },
   {
     method: GET,
     path: '/api/v1/alertmanagers',
     right: 'view',
+    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, alertmanagersJson(alertmanagers)),
   },
   {
     method: GET,
     path: '/api/v1/ngalert',
     right: 'view',
+    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, alertingStatusJson(alertmanagers)),
   },
   {
     method: GET,
     path: '/api/v1/ngalert/alertmanagers',
     right: 'view',
+    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, externalAlertmanagersJson(alertmanagers)),
   },
   {
     method: GET,
     path: '/api/v1/tocsin/ownership',
     right: 'view',
+    scope: 'unrelated',
     answer: (_, source) => json(200, source.ownership()),
   },
   {
@@ -87,14 +87,22 @@ const router = new Router<HttpRoute>([
     answer: () => text(200, 'Tocsin scheduler is healthy.\n'),
   },
   { method: GET, path: '/-/ready', right: 'public', answer: ready },
-  { method: ['POST', 'PUT'], path: '/-/reload', right: 'administer', answer: reload },
-  { method: GET, path: '/alerting/grafana/{uid:[\\w-]+}/view', right: 'view', answer: ruleHistory },
-]);
+  { method: ['POST', 'PUT'], path: '/-/reload', right: 'administer', action: 'reload', answer: reload },
+  {
+    method: GET,
+    path: '/alerting/grafana/{uid:[\\w-]+}/view',
+    right: 'view',
+    scope: 'unrelated',
+    answer: ruleHistory,
+  },
+];
+
+const router = new Router(httpRoutes);
 
 export function schedulerHttp(source: HttpSource): HttpHandler {
   return async (request) => {
     const match = router.find(request);
-    if (match !== undefined) return match.route.answer(request, source, match.parameters);
+    if (match !== undefined) return answered(match, request, source).catch(refusalOf);
     const methods = router.methodsOf(request.path);
     if (methods.length === 0) return (await source.ruleApi(request)) ?? text(404, '404 page not found\n');
     return {
@@ -103,6 +111,16 @@ export function schedulerHttp(source: HttpSource): HttpHandler {
     };
   };
 }
+
+const answered = async (
+  { parameters, route }: RouteMatch<HttpRoute>,
+  request: HttpRequest,
+  source: HttpSource,
+): Promise<HttpResponse> =>
+  guarded(route, request, (allowed) => route.answer(allowed, source, parameters), source.settings.tenant);
+
+const groupsFor = ({ scope }: HttpRequest, { groups, settings }: HttpSource): readonly ShownGroup[] =>
+  visibleGroups(groups, labelTestOf(scope, settings.externalLabels));
 
 /** Alerts of Grafana rules contain this URL, like in Grafana. Here it leads to the history of the rule. */
 function ruleHistory(
@@ -114,11 +132,11 @@ function ruleHistory(
   return { ...text(302, ''), headers: { location: `../../../api/v1/rules/history?ruleUID=${uid}` } };
 }
 
-function rules(request: HttpRequest, { groups }: HttpSource): HttpResponse {
+function rules(request: HttpRequest, source: HttpSource): HttpResponse {
   try {
     const query = parseRulesQuery(request);
     const view = { alertsOf: query.isWithoutAlerts ? undefined : (rule: ShownRule) => rule.alerts() };
-    return json(200, rulesJson(selectRules(groups, query), view));
+    return json(200, rulesJson(selectRules(groupsFor(request, source), query), view));
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== 'invalid') throw cause;
     return json(400, JSON.stringify({ status: 'error', errorType: 'bad_data', error: cause.message }));
@@ -132,7 +150,7 @@ function ready(_: HttpRequest, { isReady }: HttpSource): HttpResponse {
 
 /** The answer lists all mistakes. */
 async function reload(request: HttpRequest, source: HttpSource): Promise<HttpResponse> {
-  const refusal = adminApiRefusal(request, source.ruleApiPolicy);
+  const refusal = adminApiRefusal(request, ruleApiPolicy(source.settings));
   if (refusal !== undefined) return text(403, `${refusal}\n`);
   try {
     await source.reload();

@@ -8,7 +8,6 @@
 import { startDelayOf } from '@tocsin/evaluation';
 import { AppError, delay, EditedTexts, messageOf, withTimeout } from '@tocsin/kernel';
 import type {
-  AdminApiPolicy,
   HistoryStore,
   HttpHandler,
   HttpRequest,
@@ -53,7 +52,6 @@ import type {
   RuleSet,
 } from './rules/rule-set.ts';
 import { schedulerHttp } from './scheduler-http.ts';
-import { ruleApiPolicy } from './settings.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards } from './sources/source-guard.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
@@ -219,8 +217,8 @@ class RunningScheduler {
     return [...this.#runners.values()].map((group) => this.#ownership?.shown(group) ?? group);
   }
 
-  get ruleApiPolicy(): AdminApiPolicy {
-    return ruleApiPolicy(this.#parts.settings);
+  get settings(): SchedulerSettings {
+    return this.#parts.settings;
   }
 
   get rpc(): readonly RpcHandler[] {
@@ -232,7 +230,8 @@ class RunningScheduler {
   }
 
   readonly http: HttpHandler = async (request) => {
-    if (request.path.startsWith('/api/')) await this.#ownership?.loadAllCopies();
+    const hasRole = request.identity?.grants?.length !== 0;
+    if (hasRole && request.path.startsWith('/api/')) await this.#ownership?.loadAllCopies();
     return this.#answer(request);
   };
 

@@ -6,6 +6,7 @@ import { AppError } from '@tocsin/kernel';
 import type { HistoryQuery, HistoryRecord, HistoryStore, HttpRequest, WallMs } from '@tocsin/kernel';
 import { formatNanos, instantOf } from '@tocsin/model';
 import type { Fingerprint, LabelSet, Tenant } from '@tocsin/model';
+import type { LabelTest } from '../access/visible-rules.ts';
 import { publicLabels, valuesJson } from './history-record.ts';
 import type { RecentEvaluations } from './recent-evaluations.ts';
 import type { Transition } from './state-history.ts';
@@ -21,9 +22,16 @@ export async function historyJson(
   store: HistoryStore,
   tenant: Tenant,
   now: WallMs,
+  isVisible?: LabelTest,
 ): Promise<string> {
-  return frame(await store.query(tenant, parseHistoryQuery(query, now)));
+  const asked = parseHistoryQuery(query, now);
+  if (isVisible === undefined) return frame(await store.query(tenant, asked));
+  const records = await store.query(tenant, { ...asked, limit: ENTRIES_MAX });
+  return frame(records.filter((record) => isVisible(labelsOf(record))).slice(0, asked.limit));
 }
+
+const labelsOf = ({ line }: HistoryRecord): ReadonlyMap<string, string> =>
+  new Map(Object.entries((JSON.parse(line) as { readonly labels: Record<string, string> }).labels));
 
 /** Throws AppError `invalid`, which names the parameter. */
 function parseHistoryQuery(query: HttpRequest['query'], now: WallMs): HistoryQuery {
@@ -76,7 +84,11 @@ interface SeenInstance {
 }
 
 /** Returns the last evaluations of each instance, newest first. */
-export function evaluationsJson(query: HttpRequest['query'], recent: RecentEvaluations): string {
+export function evaluationsJson(
+  query: HttpRequest['query'],
+  recent: RecentEvaluations,
+  isVisible?: LabelTest,
+): string {
   const ruleUid = parametersOf(query).get('ruleuid');
   const labels = labelsAskedFor(query);
   const instances: unknown[] = [];
@@ -86,6 +98,7 @@ export function evaluationsJson(query: HttpRequest['query'], recent: RecentEvalu
     for (const { at, transitions } of evaluations.toReversed()) {
       for (const transition of transitions) {
         if (!labels.every(([name, value]) => transition.labels.get(name) === value)) continue;
+        if (isVisible?.(transition.labels) === false) continue;
         const { fingerprint } = transition.labels;
         let instance = seen.get(fingerprint);
         if (instance === undefined) {

@@ -1,6 +1,7 @@
 /** The state history of one scheduler: records what rule runners report, and answers queries. */
 import { AppError } from '@tocsin/kernel';
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import type { LabelTest } from '../access/visible-rules.ts';
 import type { SchedulerSettings } from '../settings.ts';
 import { evaluationsJson, historyJson } from './history-http.ts';
 import { HistoryWriter } from './history-writer.ts';
@@ -30,15 +31,15 @@ export class History implements StateHistory {
   }
 
   /** Rejects with AppError. `invalid` names the parameter. */
-  async recorded(query: HttpRequest['query']): Promise<string> {
+  async recorded(query: HttpRequest['query'], isVisible?: LabelTest): Promise<string> {
     const { clock, historyStore } = this.#deps;
     if (this.#writer === undefined)
       throw new AppError('not-found', 'the state history is switched off: --history.retention is 0');
-    return historyJson(query, historyStore, this.#settings.tenant, clock.wall());
+    return historyJson(query, historyStore, this.#settings.tenant, clock.wall(), isVisible);
   }
 
   /** Throws like `recorded`. */
-  evaluations(query: HttpRequest['query']): string {
-    return evaluationsJson(query, this.#recent);
+  evaluations(query: HttpRequest['query'], isVisible?: LabelTest): string {
+    return evaluationsJson(query, this.#recent, isVisible);
   }
 }

@@ -13,6 +13,7 @@ export const historyRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: '/api/v1/rules/history',
     right: 'view',
+    scope: 'checked',
     id: 'getRuleHistory',
     summary: "Changes of alert states, the newest first, as Grafana's data frame",
     query: {
@@ -26,18 +27,19 @@ export const historyRoutes: readonly ApiRoute[] = [
       limit: 'Default 1000, at most 5000.',
     },
     status: 200,
-    answer: async ({ parameters }, { history }) =>
-      new TextAnswer('application/json', await history.recorded(parameters)),
+    answer: async ({ parameters }, { history, isVisible }) =>
+      new TextAnswer('application/json', await history.recorded(parameters, isVisible)),
   },
   {
     method: 'GET',
     path: '/api/v1/tocsin/evaluations',
     right: 'view',
+    scope: 'checked',
     id: 'getEvaluations',
     summary: 'The last evaluations of each alert instance, with values, state and error',
     query: selection,
     status: 200,
-    answer: ({ parameters }, { history }) =>
-      new TextAnswer('application/json', history.evaluations(parameters)),
+    answer: ({ parameters }, { history, isVisible }) =>
+      new TextAnswer('application/json', history.evaluations(parameters, isVisible)),
   },
 ];

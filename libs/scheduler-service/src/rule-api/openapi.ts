@@ -1,10 +1,15 @@
 /** Generates the OpenAPI document of the rule APIs from their routes. */
+import { describeAccess, SECURITY_SCHEMES } from '@tocsin/kernel';
 import { errorStatuses } from './route.ts';
 import type { ApiRoute } from './route.ts';
 
 export function openApiDocument(routes: readonly ApiRoute[]): object {
   const paths: Record<string, Record<string, object>> = {};
-  for (const route of routes) (paths[route.path] ??= {})[route.method.toLowerCase()] = operationOf(route);
+  for (const route of routes)
+    (paths[route.path] ??= {})[route.method.toLowerCase()] = {
+      ...operationOf(route),
+      ...describeAccess(route),
+    };
   return {
     openapi: '3.1.0',
     info: {
@@ -16,6 +21,7 @@ export function openApiDocument(routes: readonly ApiRoute[]): object {
     servers: [{ url: '../..' }],
     paths,
     components: {
+      securitySchemes: SECURITY_SCHEMES,
       schemas: {
         Refusal: {
           type: 'object',

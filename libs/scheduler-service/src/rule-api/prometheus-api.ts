@@ -24,7 +24,7 @@ import { decodeEditedGroup } from '../rules/rule-set.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { folderOf } from './grafana-rules-body.ts';
-import { TextAnswer } from './route.ts';
+import { changing, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 
 /** One of the two variants of the API. */
@@ -175,6 +175,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
       method: 'GET',
       path: `${root}/{namespace}/{group}`,
       right: 'view',
+      scope: 'unrelated',
       id: `get${id}Group`,
       summary: 'One group, as it was written',
       status: 200,
@@ -187,6 +188,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
       method: 'GET',
       path: `${root}/{namespace}`,
       right: 'view',
+      scope: 'unrelated',
       id: `get${id}Namespace`,
       summary: 'The groups of a namespace',
       status: 200,
@@ -196,6 +198,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
       method: 'GET',
       path: root,
       right: 'view',
+      scope: 'unrelated',
       id: `get${id}Rules`,
       summary: 'All groups by namespace',
       status: 200,
@@ -204,7 +207,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     {
       method: 'POST',
       path: `${root}/{namespace}`,
-      right: 'edit',
+      ...changing('rule.save'),
       id: `post${id}Group`,
       summary: 'Creates or replaces a group',
       headers,
@@ -215,7 +218,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     {
       method: 'POST',
       path: root,
-      right: 'edit',
+      ...changing('rule.save'),
       id: `post${id}Rules`,
       summary: 'Creates or replaces several groups, either all or none',
       headers,
@@ -226,7 +229,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     {
       method: 'DELETE',
       path: `${root}/{namespace}/{group}`,
-      right: 'edit',
+      ...changing('rule.delete'),
       id: `delete${id}Group`,
       summary: 'Deletes a group',
       status: 202,
@@ -235,7 +238,7 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     {
       method: 'DELETE',
       path: `${root}/{namespace}`,
-      right: 'edit',
+      ...changing('rule.delete'),
       id: `delete${id}Namespace`,
       summary: 'Deletes a namespace with its groups',
       status: 202,

@@ -11,7 +11,7 @@ import { checkNotProvisioned, grafanaGroups, ruleJson, shownRule, shownRules } f
 import { checkRouting } from './check-routing.ts';
 import { folderOf, readGroup, readRule } from './grafana-rules-body.ts';
 import type { RuleBody } from './grafana-rules-body.ts';
-import { TextAnswer } from './route.ts';
+import { changing, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/v1/provisioning';
@@ -30,6 +30,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/alert-rules`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getAlertRules',
     summary: 'All rules',
     status: 200,
@@ -39,6 +40,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/alert-rules/export`,
     right: 'view',
+    scope: 'unrelated',
     id: 'exportAlertRules',
     summary: 'Rules as a provisioning file',
     query: {
@@ -62,7 +64,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
   {
     method: 'POST',
     path: `${ROOT}/alert-rules`,
-    right: 'edit',
+    ...changing('rule.save'),
     id: 'postAlertRule',
     summary: 'Creates a rule',
     headers: PROVENANCE,
@@ -79,6 +81,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/alert-rules/{uid}/export`,
     right: 'view',
+    scope: 'unrelated',
     id: 'exportAlertRule',
     summary: 'One rule as a provisioning file',
     query: EXPORT,
@@ -89,6 +92,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/alert-rules/{uid}`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getAlertRule',
     summary: 'One rule',
     status: 200,
@@ -97,7 +101,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
   {
     method: 'PUT',
     path: `${ROOT}/alert-rules/{uid}`,
-    right: 'edit',
+    ...changing('rule.save'),
     id: 'putAlertRule',
     summary: 'Changes a rule',
     headers: PROVENANCE,
@@ -112,7 +116,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
   {
     method: 'DELETE',
     path: `${ROOT}/alert-rules/{uid}`,
-    right: 'edit',
+    ...changing('rule.delete'),
     id: 'deleteAlertRule',
     summary: 'Deletes a rule, if there is one',
     status: 204,
@@ -130,6 +134,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${GROUP}/export`,
     right: 'view',
+    scope: 'unrelated',
     id: 'exportRuleGroup',
     summary: 'A group as a provisioning file',
     query: EXPORT,
@@ -140,6 +145,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: GROUP,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRuleGroup',
     summary: 'A group with its rules',
     status: 200,
@@ -148,7 +154,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
   {
     method: 'PUT',
     path: GROUP,
-    right: 'edit',
+    ...changing('rule.save'),
     id: 'putRuleGroup',
     summary: 'Replaces all rules of a group',
     headers: PROVENANCE,
@@ -172,7 +178,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
   {
     method: 'DELETE',
     path: GROUP,
-    right: 'edit',
+    ...changing('rule.delete'),
     id: 'deleteRuleGroup',
     summary: 'Deletes a group',
     status: 204,

@@ -5,12 +5,13 @@
  * Errors contain the fields of both Prometheus and Grafana.
  */
 import { AppError, messageOf } from '@tocsin/kernel';
-import type { ErrorCode, HttpRequest, HttpResponse, Random, Route } from '@tocsin/kernel';
+import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
 import type { DocNode, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
+import type { RuleEditor } from '../access/checked-edits.ts';
+import type { LabelTest } from '../access/visible-rules.ts';
 import type { AlertmanagerDirectory } from '../alertmanagers/alertmanager-link.ts';
-import type { EditedRules } from '../edited-rules/rule-book.ts';
 import type { ShownGroup } from '../rules/group-runner.ts';
 import type { History } from '../history/history.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
@@ -18,7 +19,9 @@ import type { SchedulerSettings } from '../settings.ts';
 import type { SourceDeps } from '../sources/source-type.ts';
 
 export interface RuleApiDeps extends SourceDeps {
-  readonly edited: EditedRules;
+  readonly edited: RuleEditor;
+  /** Tells which alerts the caller may see. `edited` and `groups` are limited to the caller's scope already. */
+  readonly isVisible?: LabelTest | undefined;
   readonly history: History;
   /** The rules that are currently evaluated. */
   readonly ruleSet: () => RuleSet;
@@ -47,6 +50,14 @@ export interface ApiRoute extends Route {
   readonly answer: (call: ApiCall, deps: RuleApiDeps) => Promise<Answer> | Answer;
 }
 
+/** Routes that change rules do it through `edited`, which checks the scope and describes the change. */
+export const changing = (action: string): RouteAccess => ({
+  right: 'edit',
+  scope: 'checked',
+  action,
+  isAuditedFirst: true,
+});
+
 /** Objects are answered as JSON, and undefined as an empty body. */
 export type Answer = object | TextAnswer | undefined;
 
@@ -67,12 +78,12 @@ export class TextAnswer {
 }
 
 export class ApiCall {
-  readonly #request: HttpRequest;
+  readonly request: HttpRequest;
   readonly #names: Readonly<Record<string, string>>;
   readonly #readDocument: ReadDocument;
 
   constructor(request: HttpRequest, names: Readonly<Record<string, string>>, readDocument: ReadDocument) {
-    this.#request = request;
+    this.request = request;
     this.#names = names;
     this.#readDocument = readDocument;
   }
@@ -89,21 +100,21 @@ export class ApiCall {
 
   /** All query parameters. */
   get parameters(): HttpRequest['query'] {
-    return this.#request.query;
+    return this.request.query;
   }
 
   queries(name: string): readonly string[] {
-    return this.#request.query.filter(([key]) => key === name).map(([, value]) => value);
+    return this.request.query.filter(([key]) => key === name).map(([, value]) => value);
   }
 
   /** '' if missing. */
   header(name: string): string {
-    return this.#request.headers[name.toLowerCase()] ?? '';
+    return this.request.headers[name.toLowerCase()] ?? '';
   }
 
   /** Parses the body as JSON or YAML. Throws AppError `invalid`. */
   body(): DocNode {
-    const text = bodyText(this.#request);
+    const text = bodyText(this.request);
     if (!this.header('content-type').includes('json')) return this.#readDocument(text);
     try {
       return documentOf(JSON.parse(text));
@@ -114,13 +125,14 @@ export class ApiCall {
 
   /** The user who has logged in; '' if no login is required. */
   get user(): string {
-    return userOf(this.#request);
+    return userOf(this.request);
   }
 }
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, readonly [status: number, errorType: string]>>> = {
   invalid: [400, 'bad_data'],
   limit: [403, 'bad_data'],
+  unauthenticated: [401, 'unauthorized'],
   permission: [403, 'forbidden'],
   'not-found': [404, 'not_found'],
   conflict: [409, 'conflict'],

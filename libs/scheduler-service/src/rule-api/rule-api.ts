@@ -4,8 +4,10 @@
  * The APIs for reading, writing, exporting and restoring rules. All their routes are described in an OpenAPI
  * document, which is served, too.
  */
-import { adminApiRefusal, AppError, Router } from '@tocsin/kernel';
+import { adminApiRefusal, AppError, guarded, Router } from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
+import { checkedEdits } from '../access/checked-edits.ts';
+import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
 import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
@@ -56,12 +58,28 @@ export async function answerRuleApi(
     return { status: 405, headers: { allow: methods.join(', ') }, body: 'Method Not Allowed\n' };
   }
   const { parameters, route } = match;
-  try {
+  const answer = async (allowed: HttpRequest): Promise<HttpResponse> => {
     const refusal =
       route.method === 'GET' ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
     if (refusal !== undefined) throw new AppError('permission', refusal);
-    return responseOf(route, await route.answer(new ApiCall(request, parameters, deps.readDocument), deps));
+    return responseOf(
+      route,
+      await route.answer(new ApiCall(allowed, parameters, deps.readDocument), depsFor(allowed, deps)),
+    );
+  };
+  try {
+    return await guarded(route, request, answer, deps.settings.tenant);
   } catch (cause) {
     return refusalOf(cause);
   }
+}
+
+function depsFor(request: HttpRequest, deps: RuleApiDeps): RuleApiDeps {
+  const isVisible = labelTestOf(request.scope, deps.settings.externalLabels);
+  return {
+    ...deps,
+    isVisible,
+    edited: checkedEdits(deps.edited, request),
+    groups: visibleGroups(deps.groups, isVisible),
+  };
 }

@@ -23,6 +23,7 @@ export const listRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rules`,
     right: 'view',
+    scope: 'checked',
     id: 'getGrafanaRules',
     summary: "Rules of Grafana's model with their states and alerts",
     query: {
@@ -47,6 +48,7 @@ export const listRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/alerts`,
     right: 'view',
+    scope: 'checked',
     id: 'getGrafanaAlerts',
     summary: "Alerts of rules of Grafana's model",
     status: 200,

@@ -9,7 +9,7 @@ import type { ShownDefinition } from './catalogue.ts';
 import { checkRouting } from './check-routing.ts';
 import { readGroup } from './grafana-rules-body.ts';
 import { exported, exportOf } from './provisioning-api.ts';
-import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
+import { changing, type Answer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/ruler/grafana/api/v1';
 /** Maximum number of versions in an answer. */
@@ -20,6 +20,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rules`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRulerRules',
     summary: 'All groups, by folder',
     query: {
@@ -44,6 +45,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/export/rules`,
     right: 'view',
+    scope: 'unrelated',
     id: 'exportRulerRules',
     summary: 'All rules as a provisioning file',
     query: { format: 'yaml (the default) or json.', download: 'true: as a file.' },
@@ -53,7 +55,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
   {
     method: 'POST',
     path: `${ROOT}/rules/{folderUID}/export`,
-    right: 'edit',
+    ...changing('rule.save'),
     id: 'exportUnsavedGroup',
     summary: 'Exports an unsaved group as a provisioning file',
     query: { format: 'yaml (the default) or json.', download: 'true: as a file.' },
@@ -66,6 +68,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rule/{uid}/versions`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRulerRuleVersions',
     summary: 'All versions of a rule, the newest first',
     status: 200,
@@ -85,6 +88,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rule/{uid}`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRulerRule',
     summary: 'One rule',
     status: 200,
@@ -94,6 +98,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rules/{folderUID}/{group}`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRulerGroup',
     summary: 'One group',
     status: 202,
@@ -108,6 +113,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rules/{folderUID}`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRulerFolder',
     summary: 'The groups of a folder',
     status: 202,
@@ -116,7 +122,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
   {
     method: 'POST',
     path: `${ROOT}/rules/{folderUID}`,
-    right: 'edit',
+    ...changing('rule.save'),
     id: 'postRulerGroup',
     summary: 'Replaces all rules of a group',
     body: 'The group: name, interval, rules. Fields that are missing in an existing rule keep their values. If a rule contains its version, newer versions are not overwritten.',
@@ -137,7 +143,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
   ...['', '/{group}'].map((rest): ApiRoute => ({
     method: 'DELETE',
     path: `${ROOT}/rules/{folderUID}${rest}`,
-    right: 'edit',
+    ...changing('rule.delete'),
     id: rest === '' ? 'deleteRulerFolder' : 'deleteRulerGroup',
     summary: rest === '' ? 'Deletes all groups of a folder' : 'Deletes a group',
     status: 202,

@@ -9,6 +9,7 @@ import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, formatNanos, instantOf } from '@tocsin/model';
 import { Field, Mistakes } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
+import { requireTestableSources } from '../access/testable-sources.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import { Replay } from '../replay/replay.ts';
 import { queriedSources } from '../rules/rule-set.ts';
@@ -23,26 +24,31 @@ export const trialRoutes: readonly ApiRoute[] = [
     method: 'POST',
     path: '/api/v1/rule/test/grafana',
     right: 'edit',
+    scope: 'checked',
+    action: 'rule.test',
     id: 'testGrafanaRule',
     summary: 'Returns the alerts that a rule would send now, without its pending period',
     body: 'rule as in the ruler API, folderUid, folderTitle.',
     status: 200,
-    answer: (call, deps) => trial(grafanaTrial(call.body(), deps), deps),
+    answer: (call, deps) => trial(call, grafanaTrial(call.body(), deps), deps),
   },
   {
     method: 'POST',
     path: '/api/v1/rule/test/prometheus',
     right: 'edit',
+    scope: 'checked',
+    action: 'rule.test',
     id: 'testPrometheusRule',
     summary: 'The same for a rule as in a rule file',
     body: 'The rule. It uses the default data source.',
     status: 200,
-    answer: (call, deps) => trial(prometheusTrial(call.body(), deps), deps),
+    answer: (call, deps) => trial(call, prometheusTrial(call.body(), deps), deps),
   },
   {
     method: 'POST',
     path: '/api/v1/tocsin/evaluate',
     right: 'edit',
+    action: 'rule.evaluate',
     id: 'evaluateGroup',
     summary: 'Evaluates a group in addition to its schedule, and returns the state of its rules',
     query: { file: 'File or folder of the group. Required.', group: 'Name of the group. Required.' },
@@ -51,7 +57,8 @@ export const trialRoutes: readonly ApiRoute[] = [
   },
 ];
 
-async function trial(loaded: LoadedGroup, deps: RuleApiDeps): Promise<Answer> {
+async function trial(call: ApiCall, loaded: LoadedGroup, deps: RuleApiDeps): Promise<Answer> {
+  requireTestableSources(loaded, call.request, deps.settings.tenant);
   const attempts = { ...deps.settings.attempts, max: 1 };
   const replay = new Replay([isolated(loaded, deps)], { ...deps, settings: { ...deps.settings, attempts } });
   await replay.evaluate(deps.clock.wall());

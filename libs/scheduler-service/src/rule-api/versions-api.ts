@@ -10,7 +10,7 @@ import { definitionOf, grafanaKey } from '../edited-rules/definition.ts';
 import type { EditedRule } from '../edited-rules/definition.ts';
 import { replaceGroup } from '../edited-rules/rule-edits.ts';
 import { checkNotProvisioned, ruleJson, shownRule } from './catalogue.ts';
-import type { ApiRoute, RuleApiDeps } from './route.ts';
+import { changing, type ApiRoute, type RuleApiDeps } from './route.ts';
 import { VERSIONS_MAX } from './ruler-api.ts';
 
 const ROOT = '/api/v1/tocsin';
@@ -20,6 +20,7 @@ export const versionRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rule-files`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRuleFiles',
     summary: 'Rule files with their mistakes. If a file is invalid, its last valid version is evaluated',
     status: 200,
@@ -43,6 +44,7 @@ export const versionRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: `${ROOT}/rules/{uid}/versions`,
     right: 'view',
+    scope: 'unrelated',
     id: 'getRuleVersions',
     summary: 'Who changed what in a rule, the newest first',
     status: 200,
@@ -60,7 +62,7 @@ export const versionRoutes: readonly ApiRoute[] = [
   {
     method: 'POST',
     path: `${ROOT}/rules/{uid}/restore`,
-    right: 'edit',
+    ...changing('rule.restore'),
     id: 'restoreRule',
     summary: 'Restores an earlier version of a rule, or a deleted rule',
     query: { version: 'Default: the latest one.' },
