@@ -10,9 +10,11 @@ import {
 } from '@tocsin/alertmanager-service';
 import { disabledCluster, gossipConfig, type ClusterPort } from '@tocsin/cluster';
 import {
+  AuditTrail,
   Lifecycle,
   loopback,
   messageOf,
+  type AuditStore,
   type LedgerStore,
   type Logger,
   type Meter,
@@ -44,13 +46,14 @@ import {
 } from '@tocsin/runtime';
 import { databaseWithFiles, fileLedgerStore, fileStateStore, type PostgresOptions } from '@tocsin/storage';
 import {
+  gossipTransportOf,
   GrpcSecurity,
   isGossipProtected,
   memberlistCluster,
+  openAccess,
   openOutbound,
   serveHttp,
   systemResolver,
-  gossipTransportOf,
   type GossipTransport,
 } from '@tocsin/transport';
 import type * as grpc from './lazy/grpc.ts';
@@ -106,6 +109,17 @@ async function main(): Promise<void> {
     values.databaseUrl === ''
       ? undefined
       : await openDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
+  const trail = new AuditTrail({ replica, store: database?.audit, clock, timers, random, logger });
+  const access = await openAccess({
+    settings: values,
+    externalUrl: externalUrlOf(values),
+    trail,
+    readFile: readTextFile,
+    readDocument: readYaml,
+    clock,
+    logger,
+  });
+  const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
   const store = openStore(values, database?.state, { logger, timers, meter });
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
@@ -114,7 +128,7 @@ async function main(): Promise<void> {
     timers,
     name: peerName === '' ? ulidMaker(clock, random)() : peerName,
     // Without a login, anyone can read and send alerts anyway.
-    alertExchange: front.security?.hasLogin === true ? 'if-private' : 'always',
+    alertExchange: hasLogin ? 'if-private' : 'always',
   });
   const security = await GrpcSecurity.open({
     role: 'alertmanager',
@@ -219,10 +233,15 @@ async function main(): Promise<void> {
     life.onStop('stop gRPC', 3_000, () => grpc.stop(2_000));
     logger.info('Listening on', { address: grpc.address, protocol: 'grpc' });
   }
-  const http = await serveHttp({ ...front, handler: withMetrics(service.http, meter), meter });
+  life.onStop('write the last audit records', 2_000, () => trail.stop());
+  const http = await serveHttp({ ...front, access, handler: withMetrics(service.http, meter), meter });
   life.onStop('stop HTTP', 6_000, () => http.stop(5_000));
   life.onStop('end the streams of watchers', 1_000, () => Promise.resolve(service.endWatches()));
   for (const address of http.addresses) logger.info('Listening on', { address });
+  if (!hasLogin && !http.isLocal)
+    logger.warn(
+      'Anyone who can reach the web port can read and silence alerts. Require a login with --security.file or --web.config.file',
+    );
   superviseProcess({ lifecycle: life, logger, onReload: reload });
 }
 
@@ -231,15 +250,24 @@ type Values = ReturnType<typeof loadSettings<typeof settings>>['values'];
 // Reading the code of gRPC and PostgreSQL takes a third of the start, and many replicas need neither.
 const loadGrpc = (): Promise<typeof grpc> => import('./lazy/grpc.ts');
 
-async function openDatabase(
-  options: PostgresOptions,
-): Promise<{ readonly state: StateStore; readonly rules: RuleStore; readonly ledger: LedgerStore }> {
-  const { PostgresDatabase, postgresLedgerStoreOn, postgresRuleStoreOn, postgresStateStoreOn } =
-    await import('./lazy/postgres.ts');
+async function openDatabase(options: PostgresOptions): Promise<{
+  readonly state: StateStore;
+  readonly rules: RuleStore;
+  readonly ledger: LedgerStore;
+  readonly audit: AuditStore;
+}> {
+  const {
+    PostgresDatabase,
+    postgresAuditStoreOn,
+    postgresLedgerStoreOn,
+    postgresRuleStoreOn,
+    postgresStateStoreOn,
+  } = await import('./lazy/postgres.ts');
   const database = new PostgresDatabase(options);
   return {
     state: postgresStateStoreOn(database),
     rules: postgresRuleStoreOn(database, options.random),
+    audit: postgresAuditStoreOn(database),
     ledger: postgresLedgerStoreOn(database),
   };
 }

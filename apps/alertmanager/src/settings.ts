@@ -1,6 +1,6 @@
 import { outboundSettings } from '@tocsin/receivers-service';
 import { logSettings } from '@tocsin/runtime';
-import { gossipSettings } from '@tocsin/transport';
+import { accessSettings, gossipSettings } from '@tocsin/transport';
 import { busRows } from './bus-rows.ts';
 
 const own = {
@@ -398,11 +398,13 @@ const own = {
 export const settings: typeof own &
   typeof logSettings &
   typeof gossipSettings &
+  typeof accessSettings &
   typeof busRows &
   typeof outboundSettings = {
   ...own,
   ...logSettings,
   ...gossipSettings,
+  ...accessSettings,
   ...busRows,
   ...outboundSettings,
 };

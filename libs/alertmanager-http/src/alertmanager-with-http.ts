@@ -10,7 +10,7 @@ import {
   type Alertmanager,
   type AlertmanagerParts,
 } from '@tocsin/alertmanager-service';
-import { uuidV4, type HttpHandler } from '@tocsin/kernel';
+import { uuidV4, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import { httpApi } from './api/http-api.ts';
 import { peerAnswers } from './api/peer-answers.ts';
 import { WatchHub } from './api/watch.ts';
@@ -37,10 +37,14 @@ export async function startAlertmanagerWithHttp(
   });
   const { parts, hasTenants, contactPoints } = alertmanager;
   const newId = (): string => uuidV4(parts.random);
+  // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.
+  const tenantNameOf = (request: HttpRequest): string => (hasTenants ? tenantOfRequest(request) : '');
   const http = httpApi({
     parts,
-    // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.
-    tenantOf: (request) => alertmanager.tenantOf(hasTenants ? tenantOfRequest(request) : ''),
+    tenantNameOf,
+    tenantNames: alertmanager.tenantNames,
+    tenantOf: (request) => alertmanager.tenantOf(tenantNameOf(request)),
+    defaultTenant: () => alertmanager.tenantOf(''),
     reload: () => alertmanager.reload(),
     isReady: () => alertmanager.isReady,
     configurationStatus: alertmanager.configurationStatus,

@@ -69,6 +69,8 @@ export interface Alertmanager {
   readonly isReady: boolean;
   /** Whether there can be other tenants than the default one. */
   readonly hasTenants: boolean;
+  /** The names of all configured tenants, the default one first. */
+  readonly tenantNames: () => readonly Tenant[];
   /**
    * Throws AppError: `not-found` for a tenant without a configuration, `unavailable` if it cannot run at the
    * moment.
@@ -276,6 +278,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       return gate.isOpen;
     },
     hasTenants: tenants.areMany,
+    tenantNames: () => tenants.names,
     tenantOf,
     configurationStatus: ({ tenant: name }) => tenants.statusOf(name) ?? loader.status,
     judgeConfiguration: (text, seams) => loader.judge(text, seams),

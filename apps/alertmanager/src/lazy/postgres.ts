@@ -1,5 +1,6 @@
 export {
   PostgresDatabase,
+  postgresAuditStoreOn,
   postgresLedgerStoreOn,
   postgresRuleStoreOn,
   postgresStateStoreOn,

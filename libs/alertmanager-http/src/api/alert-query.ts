@@ -1,7 +1,7 @@
 /** The parameters that select alerts are the same for lists, pages and counts. */
 import { matchRoutes } from '@tocsin/alerting';
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
 import { receiverNamed, receiversByName, stateFilter } from './alerts-api.ts';
@@ -13,7 +13,7 @@ export interface AlertQuery {
   readonly alerts: readonly Alert[];
   /** Whether `alerts` would contain this one. */
   isCandidate(alert: Alert): boolean;
-  /** Filters by receiver and state. */
+  /** Filters by the caller's scope, receiver and state. */
   isSelected(alert: Alert): boolean;
   statusOf(alert: Alert): Status;
   /** Prints one element of the answer to `GET /api/v2/alerts`. */
@@ -43,6 +43,7 @@ export function queryAlerts(
     },
     isCandidate: liveTest(matchers, now),
     isSelected: (alert) =>
+      isInScope(request.scope, alert.labels) &&
       (!receivers.isGiven ||
         receiversOf(alert).some((name) => receivers.passes(receiverNamed(byName, name)))) &&
       (isAnyState || passes(status(alert))),

@@ -6,7 +6,7 @@ import type {
   PostedAlert,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { isInScope, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
 import { alertJson, receiverJson } from './alert-json.ts';
@@ -68,7 +68,7 @@ export function getAlerts(
   return okJson(
     jsonList(candidates, (held) => {
       const { alert } = held;
-      if (!isLive(alert)) return undefined;
+      if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return undefined;
       if (held.routing?.key !== dispatcher.routingKey) held.routing = dispatcher.routingOf(alert);
       const names = held.routing.receivers;
       if (receivers.isGiven && !names.some(isReceiver)) return undefined;
@@ -105,7 +105,8 @@ export function getGroups(
       items: membersOf.inOrder(group),
       print: (fingerprint) => {
         const alert = group.alerts.get(fingerprint);
-        if (alert === undefined || !isLive(alert)) return undefined;
+        if (alert === undefined || !isLive(alert) || !isInScope(request.scope, alert.labels))
+          return undefined;
         const status = statusOf(tenant, alert, group.mutedBy, now);
         return passes(status) ? alertJson(alert, status, receiversOf(alert, group)) : undefined;
       },

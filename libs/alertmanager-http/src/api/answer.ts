@@ -97,7 +97,7 @@ export function refusalOf(error: AppError): HttpResponse {
     case 'precondition':
       return refused(400, error.message);
     case 'unauthenticated':
-      return refused(401, error.message);
+      return { ...refused(401, error.message), headers: { ...json, 'WWW-Authenticate': 'Bearer' } };
     case 'permission':
       return refused(403, error.message);
   }

@@ -10,12 +10,14 @@ import {
 } from '@tocsin/alerting';
 import type { ContactPoints } from '@tocsin/alertmanager-service';
 import {
-  AppError,
   adminApiRefusal,
+  AppError,
   type AdminApiPolicy,
+  type AuditedChange,
   type ErrorCode,
   type HttpRequest,
   type HttpResponse,
+  type RouteAccess,
 } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import type { HttpApiDeps } from './http-api.ts';
@@ -51,7 +53,7 @@ export function contactPointRoutes({ contactPoints, tenantOf }: HttpApiDeps): re
   ): OtherRoute => ({
     method,
     path,
-    right: method === 'GET' ? 'view' : 'edit',
+    ...accessOf(method),
     answer: async (request, { uid = '' }) => {
       const points = tenantOf(request).tenant === '' ? contactPoints.points : undefined;
       try {
@@ -78,8 +80,9 @@ export function contactPointRoutes({ contactPoints, tenantOf }: HttpApiDeps): re
     route('GET', `${PATH}/{uid}`, ({ all }, _, uid) => json(200, shown(found(all, uid)))),
     route('PUT', `${PATH}/{uid}`, async (points, request, uid) => {
       const point = readPoint(request, uid);
-      await points.edit(
-        userOf(request),
+      await edit(
+        points,
+        request,
         (all) => {
           const settings = withKeptSecrets(point, found(all, uid));
           return { uid, point: accepted(points, { ...point, settings }) };
@@ -89,10 +92,37 @@ export function contactPointRoutes({ contactPoints, tenantOf }: HttpApiDeps): re
       return json(202, { message: 'contactpoint updated' });
     }),
     route('DELETE', `${PATH}/{uid}`, async (points, request, uid) => {
-      await points.edit(userOf(request), (all) => ({ uid: found(all, uid).uid, point: undefined }), check);
+      await edit(points, request, (all) => ({ uid: found(all, uid).uid, point: undefined }), check);
       return json(202, { message: 'contactpoint deleted' });
     }),
   ];
+}
+
+const accessOf = (method: string): RouteAccess =>
+  method === 'GET'
+    ? { right: 'view', scope: 'unrelated' }
+    : {
+        right: 'edit',
+        action: `contact-point.${method === 'DELETE' ? 'delete' : 'save'}`,
+        isAuditedFirst: true,
+      };
+
+/** Makes a change, and describes it with masked secrets for the audit trail. */
+async function edit(
+  points: ContactPoints,
+  request: HttpRequest,
+  plan: Parameters<ContactPoints['edit']>[1],
+  check: ContactPointsApiDeps['check'],
+): Promise<void> {
+  let change: AuditedChange | undefined;
+  const described: typeof plan = (all) => {
+    const { point, uid } = plan(all);
+    const before = all.find((each) => each.uid === uid);
+    change = { object: uid, before: before && shown(before), after: point && shown(point) };
+    return { point, uid };
+  };
+  await points.edit(userOf(request), described, check);
+  if (change !== undefined) request.audit?.(change);
 }
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
@@ -128,8 +158,9 @@ async function create(
   const point = { ...given, uid: given.uid === '' ? newId() : given.uid };
   if (!UID.test(point.uid))
     throw AppError.invalid(`uid: expected up to 40 letters, digits, - and _, found ${goQuote(point.uid)}`);
-  await points.edit(
-    userOf(request),
+  await edit(
+    points,
+    request,
     (all) => {
       if (all.some((each) => each.uid === point.uid))
         throw new AppError('conflict', `there is a contact point ${point.uid} already`);

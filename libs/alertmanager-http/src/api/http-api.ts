@@ -30,6 +30,10 @@ export interface HttpApiDeps {
   readonly parts: AlertmanagerParts;
   /** Throws AppError `invalid` for an invalid name, `not-found` or `unavailable`. */
   readonly tenantOf: (request: HttpRequest) => TenantAlertmanager;
+  /** Does not check that the tenant exists, which only its own people may learn. */
+  readonly tenantNameOf: (request: HttpRequest) => string;
+  readonly tenantNames: () => readonly string[];
+  readonly defaultTenant: () => TenantAlertmanager;
   readonly reload: () => Promise<void>;
   readonly isReady: () => boolean;
   readonly configurationStatus: (tenant: TenantAlertmanager) => ConfigurationStatus;
@@ -77,6 +81,8 @@ export function httpApi(deps: HttpApiDeps): HttpHandler {
   const respond = (request: HttpRequest): Answer => {
     const path = cleanPath(request.path);
     if (path.startsWith('/api/v2/') || path === '/api/v2') {
+      // With a security file, pages of other origins may read nothing.
+      if (request.identity?.grants !== undefined) return safely(request, () => v2(request, path));
       const preflight = preflightOf(request);
       if (preflight !== undefined) return preflight;
       const answer = safely(request, () => v2(request, path));

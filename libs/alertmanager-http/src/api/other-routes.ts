@@ -4,6 +4,7 @@
  * Routes outside of API v2: health checks, reload, and the parts of Grafana's API that Tocsin supports.
  */
 import {
+  guarded,
   messageOf,
   Router,
   type HttpRequest,
@@ -42,11 +43,18 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
           ? text(503, 'settling: notifications have not started yet\n')
           : healthy(request),
     },
-    { method: 'POST', path: '/-/reload', right: 'administer', answer: () => reloaded(deps) },
+    {
+      method: 'POST',
+      path: '/-/reload',
+      right: 'administer',
+      action: 'reload',
+      answer: () => reloaded(deps),
+    },
     {
       method: 'POST',
       path: '/api/alertmanager/grafana/config/api/v1/receivers/test',
       right: 'edit',
+      action: 'receiver.test',
       answer: (request) => {
         const refusal = refusedCaller(deps, request);
         if (refusal !== undefined) return refusal;
@@ -59,6 +67,7 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
       method: 'GET',
       path: EXPORT_PATH,
       right: 'view',
+      scope: 'unrelated',
       answer: (request, { section = '' }) =>
         exportConfiguration(section, request, deps.tenantOf(request), deps.parts.readDocument),
     },
@@ -95,7 +104,11 @@ export function otherApi(deps: HttpApiDeps): (request: HttpRequest, path: string
   return (request, path) => {
     const { method } = request;
     const match = router.find({ method, path });
-    if (match !== undefined) return match.route.answer(request, match.parameters);
+    if (match !== undefined) {
+      const { parameters, route } = match;
+      const tenant = route.right === 'public' ? undefined : deps.tenantNameOf(request);
+      return guarded(route, request, (allowed) => route.answer(allowed, parameters), tenant);
+    }
     const methods = router.methodsOf(path);
     return methods.length === 0 ? undefined : otherMethod(method, methods);
   };

@@ -104,7 +104,7 @@ async function givenReceivers(
 ): Promise<readonly ReceiverConfig[]> {
   if (parts.settings.isTestingGivenReceivers !== true) {
     throw new AppError(
-      'permission',
+      'precondition',
       'only receivers of the configuration are tested; --web.test-given-receivers allows others',
     );
   }

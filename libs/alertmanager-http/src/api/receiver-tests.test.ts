@@ -42,7 +42,7 @@ describe('a test of a receiver', () => {
   it('accepts settings in the request only if that is allowed', async () => {
     const refused = await (await started()).request('POST', PATH, given({ url: 'http://x/' }));
     expect(refused).toMatchObject({
-      status: 403,
+      status: 400,
       body: expect.stringContaining('--web.test-given-receivers') as string,
     });
     const allowed = await (await started(true)).request('POST', PATH, given({ url: 'http://x/' }));

@@ -17,6 +17,7 @@ import {
   Router,
   adminApiRefusal,
   assert,
+  guarded,
   type HttpRequest,
   type HttpResponse,
   type Route,
@@ -24,6 +25,8 @@ import {
 } from '@tocsin/kernel';
 import { formatMillis, instantOf, type Decision } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
+import { auditPage } from '../access/audit-api.ts';
+import { meOf } from '../access/me-api.ts';
 import { explainWithPeers } from '../explain/explain-with-peers.ts';
 import { preview } from '../explain/preview.ts';
 import { getEpisodes } from '../episodes/episodes-api.ts';
@@ -71,18 +74,26 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
   const turns = new ValidationTurns({ clock, timers, meter });
   const views = new LiveViews(parts);
   let document: string | undefined;
-  return [
-    { method: 'GET', path: '/api/v2/status', right: 'view', answer: (_, tenant) => ok(status(deps, tenant)) },
+  const routes: readonly V2Route[] = [
+    {
+      method: 'GET',
+      path: '/api/v2/status',
+      right: 'view',
+      scope: 'unrelated',
+      answer: (_, tenant) => ok(status(deps, tenant)),
+    },
     {
       method: 'GET',
       path: '/api/v2/receivers',
       right: 'view',
+      scope: 'unrelated',
       answer: (request, tenant) => getReceivers(tenant, request, mode),
     },
     {
       method: 'GET',
       path: '/api/v2/alerts',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => getAlerts(tenant, request, mode, clock.wall()),
     },
     {
@@ -95,6 +106,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/alerts/groups',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => getGroups(tenant, request, mode, clock.wall()),
     },
     ...silenceRoutes(deps),
@@ -108,18 +120,34 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/openapi.json',
       right: 'any',
-      answer: () => okJson((document ??= `${JSON.stringify(openApiDocument(settings.version.version))}\n`)),
+      answer: () =>
+        okJson((document ??= `${JSON.stringify(openApiDocument(settings.version.version, routes))}\n`)),
+    },
+    {
+      method: 'GET',
+      path: '/api/v2/tocsin/me',
+      right: 'public',
+      answer: (request) => ok(meOf(deps, request)),
+    },
+    {
+      method: 'GET',
+      path: '/api/v2/tocsin/audit',
+      right: 'administer',
+      isAdminApi: true,
+      answer: async (request, { tenant }) => ok(await auditPage(request, tenant, clock.wall())),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/alerts',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => getAlertPage(tenant, request, mode, clock.wall(), timers),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/alerts/counts',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) =>
         getAlertCounts(tenant, request, mode, clock.wall(), { timers, meter, views }),
     },
@@ -157,18 +185,21 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/integrations',
       right: 'view',
+      scope: 'unrelated',
       answer: () => ok(describeIntegrations()),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/status',
       right: 'view',
+      scope: 'unrelated',
       answer: (_, tenant) => ok(ownStatus(deps, tenant)),
     },
     {
       method: 'POST',
       path: '/api/v2/tocsin/receivers/test',
       right: 'edit',
+      action: 'receiver.test',
       answer: (request, tenant) => testReceivers(deps, tenant, request),
     },
     {
@@ -195,6 +226,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/receivers/health',
       right: 'view',
+      scope: 'unrelated',
       answer: (request, tenant) => getReceiversHealth(deps, tenant, request),
     },
     {
@@ -222,6 +254,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       answer: (request, tenant) => replayDeadLetter(parts, tenant, request, newId),
     },
   ];
+  return routes;
 }
 
 /** A route with what its description says. */
@@ -274,10 +307,14 @@ export function v2Api(deps: HttpApiDeps): (request: HttpRequest, path: string) =
     const { method } = request;
     const match = router.find({ method, path });
     if (match !== undefined)
-      return (
-        (match.route.isAdminApi ? refusedCaller(deps, request) : undefined) ??
-        mediaTypeMistake(match.route, request) ??
-        answered(deps, match, request)
+      return guarded(
+        match.route,
+        request,
+        (allowed) =>
+          (match.route.isAdminApi ? refusedCaller(deps, allowed) : undefined) ??
+          mediaTypeMistake(match.route, allowed) ??
+          answered(deps, match, allowed),
+        deps.tenantNameOf(request),
       );
     const allowed = [...router.methodsOf(path)].sort(compareUtf8).join(',');
     if (allowed === '') return malformed(404, 404, `path ${request.path} was not found`);
@@ -296,6 +333,9 @@ function answered(
   request: HttpRequest,
 ): Answer {
   const { tracer } = deps.parts;
+  // These routes are open to people of other tenants, who must not learn whether this one exists.
+  if (route.right === 'public' || route.right === 'any')
+    return route.answer(request, deps.defaultTenant(), '');
   const silenceId = parameters['silenceID'] ?? '';
   if (!tracer.isOn || route.spanName === undefined)
     return route.answer(request, deps.tenantOf(request), silenceId);

@@ -11,6 +11,7 @@ import type { Answer } from '../api/http-api.ts';
 import { NEVER_KEPT } from '../page/layout.ts';
 import { queryOf, rootFrom, type Pair } from '../page/links.ts';
 import type { ProblemPage } from '../api/problems-api.ts';
+import { withCaller } from './first-caller.ts';
 import { PAGES, type ConsolePage } from './pages.ts';
 
 /** The files that Vite has built, by path. Compressed ones also exist with `.br` and `.gz`. Empty if it was not built. */
@@ -109,7 +110,9 @@ async function documentOf(
   page?: ConsolePage,
 ): Promise<HttpResponse> {
   const root = rootFrom(request.path);
-  const data = await (page === undefined ? firstData(deps, request) : dataOfPage(deps, request, page));
+  const data = await withCaller(deps.api, request, (api) =>
+    page === undefined ? firstData({ ...deps, api }, request) : dataOfPage({ ...deps, api }, request, page),
+  );
   const text = template
     .replaceAll('="./', `="${root}`)
     .replace('data-root=""', `data-root="${root}"`)

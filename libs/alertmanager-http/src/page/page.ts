@@ -8,11 +8,14 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import {
   AppError,
   delay,
-  Router,
+  guarded,
   messageOf,
+  Router,
+  type HttpHandler,
   type HttpRequest,
   type HttpResponse,
   type Route,
+  type RouteAccess,
 } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { otherMethod, refusalOf } from '../api/answer.ts';
@@ -25,7 +28,7 @@ import { alertsMain, nameOf } from './alerts-view.ts';
 import { assets } from './assets.ts';
 import { grafanaLinks } from './grafana-links.ts';
 import { answerPage, messagePage, seeOther, type Notices, type Page } from './layout.ts';
-import { readForm, rootFrom, type Pair } from './links.ts';
+import { encode, queryOf, readForm, rootFrom, type Pair } from './links.ts';
 import type { Names } from './parts-of-pages.ts';
 import { isFromOwnPage } from './same-origin.ts';
 import { silencePages } from './silence-pages.ts';
@@ -59,32 +62,39 @@ function pageRoutes(deps: PageDeps): readonly PageRoute[] {
   const route = (
     method: PageRoute['method'],
     path: string,
-    right: PageRoute['right'],
+    access: RouteAccess,
     visitor: Visitor,
   ): PageRoute => ({
     method,
     path,
-    right,
-    answer: (request, id) => visited(deps, visitor, request, id),
+    ...access,
+    answer: (request, id) =>
+      admitted(deps, access, request, (allowed) => visited(deps, visitor, allowed, id)),
   });
-  const get = (path: string, visitor: Visitor): PageRoute => route(['GET', 'HEAD'], path, 'view', visitor);
-  const post = (path: string, visitor: Visitor): PageRoute => route('POST', path, 'respond', visitor);
+  const get = (path: string, visitor: Visitor): PageRoute =>
+    route(['GET', 'HEAD'], path, { right: 'view' }, visitor);
+  const post = (path: string, action: string, visitor: Visitor): PageRoute =>
+    route('POST', path, { right: 'respond', action }, visitor);
   return [
     get('/', (visit) => alertsPage(deps, visit)),
     get('/alerts', (visit) => alertsPage(deps, visit)),
     get('/alerts/{id:[0-9a-f]{16}}', (visit, fingerprint) => alertPage(deps, visit, fingerprint)),
     get('/silences', silences.list),
     get('/silences/new', silences.blank),
-    post('/silences/new', silences.create),
+    post('/silences/new', 'silence.save', silences.create),
     get(SILENCE, silences.one),
     get(`${SILENCE}/edit`, silences.edit),
-    post(`${SILENCE}/edit`, silences.change),
-    post(`${SILENCE}/extend`, silences.extend),
-    post(`${SILENCE}/expire`, silences.expire),
+    post(`${SILENCE}/edit`, 'silence.save', silences.change),
+    post(`${SILENCE}/extend`, 'silence.extend', silences.extend),
+    post(`${SILENCE}/expire`, 'silence.expire', silences.expire),
     get('/status', (visit) => statusPage(deps, visit)),
-    ...grafanaLinks.map(([path, target]) =>
-      get(path, ({ request, root }, argument) => seeOther(root + target(request, argument))),
-    ),
+    // These only redirect. People follow them from messages, and sign in where they arrive.
+    ...grafanaLinks.map(([path, target]): PageRoute => ({
+      method: ['GET', 'HEAD'],
+      path,
+      right: 'public',
+      answer: (request, id) => seeOther(rootFrom(request.path) + target(request, id)),
+    })),
     ...assets.map(({ path, answer }) => ({
       method: ['GET', 'HEAD'],
       path,
@@ -92,6 +102,31 @@ function pageRoutes(deps: PageDeps): readonly PageRoute[] {
       answer,
     })),
   ];
+}
+
+/** Shows a refusal as a page, and sends people who are not signed in to the OpenID provider. */
+async function admitted(
+  deps: PageDeps,
+  access: RouteAccess,
+  given: HttpRequest,
+  answer: HttpHandler,
+): Promise<HttpResponse> {
+  // Links and forms of these pages would lose the parameter, and then change another tenant than they show.
+  const request = { ...given, query: given.query.filter(([name]) => name !== 'tenant') };
+  try {
+    return await guarded(access, request, answer, deps.tenantNameOf(request));
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    const { identity, method, path, query } = request;
+    const root = rootFrom(path);
+    if (error.code === 'unauthenticated' && identity?.canSignIn === true && method === 'GET')
+      return seeOther(`${root}../auth/sign-in?next=${encode(`plain${path}${queryOf(query)}`)}`);
+    return answerPage(
+      messagePage(root, 'Request refused', error.message),
+      noticesOf(deps, undefined),
+      refusalOf(error).status,
+    );
+  }
 }
 
 async function visited(

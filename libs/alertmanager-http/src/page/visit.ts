@@ -11,6 +11,7 @@ import type { Pair } from './links.ts';
 export interface PageDeps {
   readonly parts: AlertmanagerParts;
   readonly tenantOf: (request: HttpRequest) => TenantAlertmanager;
+  readonly tenantNameOf: (request: HttpRequest) => string;
   readonly isReady: () => boolean;
   readonly startedAt: number;
   readonly configurationStatus: (tenant: TenantAlertmanager) => ConfigurationStatus;

@@ -73,6 +73,10 @@ export class Tenants {
     return this.#deps.parts.tenants !== undefined;
   }
 
+  get names(): readonly Tenant[] {
+    return ['', ...this.#known.keys()];
+  }
+
   /**
    * Throws AppError: `not-found` for a tenant that is not configured, `unavailable` for one that cannot run.
    */

@@ -298,6 +298,11 @@ describe('the OpenAPI document', () => {
     await ask('POST', render, { body: 'x', headers: { 'content-type': 'text/plain' } });
     const held = await ask('POST', render, { body: JSON.stringify({ template, filter: ['a=1'] }) });
     expect(JSON.parse(held.text)).toEqual({ text: 'firing 1', alerts: 1 });
+    for (const path of ['tocsin/me', 'tocsin/audit?caller=a&action=b&object=c&from=&to=&before=z&limit=1']) {
+      await ask('GET', path);
+      await ask('GET', path, { headers: { accept: 'text/html' } });
+    }
+    await ask('GET', 'tocsin/audit?result=x');
     await requestDeadLetters();
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;

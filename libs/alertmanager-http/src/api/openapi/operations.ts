@@ -4,6 +4,7 @@
  * Every operation of the API, as the OpenAPI document describes it. The routes (`v2-routes.ts`) read from here
  * which media types they accept and produce.
  */
+import { accessOperations } from '../../access/operations.ts';
 import {
   alertLabels,
   alertSelection,
@@ -45,6 +46,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       responses: { 200: good('The state.', ref('Status')), 406: notAcceptable },
     },
   },
+  ...accessOperations,
   receivers: {
     GET: {
       operationId: 'getReceivers',

@@ -1,0 +1,39 @@
+/** `GET /api/v2/tocsin/me` says who the caller is and what they may do. It needs no login. */
+import {
+  grantsWith,
+  RIGHTS_OF,
+  scopeOf,
+  unnamed,
+  type Grant,
+  type HttpRequest,
+  type Me,
+} from '@tocsin/kernel';
+import type { HttpApiDeps } from '../api/http-api.ts';
+import { namedTenant } from '../tenant-of-request.ts';
+
+export function meOf({ parts, tenantNameOf, tenantNames }: HttpApiDeps, request: HttpRequest): Me {
+  const { canSignIn = false, grants: given, groups, method, name } = request.identity ?? unnamed('loopback');
+  const isOpen = method === 'anonymous' && given === undefined;
+  const role = isOpen && parts.settings.isAdminApiEnabled !== true ? 'responder' : 'admin';
+  const grants =
+    given ?? (['sender', role] as const).map((each): Grant => ({ role: each, tenants: 'all', matchers: [] }));
+  const asked = tenantNameOf(request);
+  const isNamed = tenantNames().length > 1 && namedTenant(request) !== undefined;
+  // Without a security file, a gateway may keep tenants apart with a header. They must not learn of each other.
+  const tenants =
+    given === undefined
+      ? [asked]
+      : tenantNames().filter((each) => grantsWith(grants, 'view', each).length > 0);
+  const tenant = isNamed || tenants.includes(asked) ? asked : (tenants[0] ?? asked);
+  return { name, method, groups, isOpen, canSignIn, tenant, tenants, rights: rightsIn(tenant, grants) };
+}
+
+function rightsIn(tenant: string, grants: readonly Grant[]): Me['rights'] {
+  return Object.fromEntries(
+    RIGHTS_OF.admin.flatMap((right) => {
+      const lists = scopeOf(grantsWith(grants, right, tenant)) ?? [[]];
+      const plain = lists.map((list) => list.map(({ name, type, value }) => ({ name, type, value })));
+      return plain.length === 0 ? [] : [[right, plain] as const];
+    }),
+  );
+}
