@@ -56,6 +56,7 @@ class Client {
   readonly #parts: ClientParts;
   readonly #deadline: number;
   #sender: Promise<HttpSender> | undefined;
+  #token: Promise<string> | undefined;
   #versionCheck: Promise<void> | undefined;
 
   constructor(url: string, connection: Connection, parts: ClientParts) {
@@ -79,9 +80,14 @@ class Client {
     const { status, text } = await this.#send(method, path, body, place);
     if (status < 200 || status >= 300) {
       const code = status === 404 ? 'not-found' : status >= 500 ? 'unavailable' : 'invalid';
-      throw new AppError(code, `${place}: ${status} ${printable(said(text).slice(0, SAID_MAX))}`.trim(), {
-        facts: { isAnswer: true },
-      });
+      const hint = status === 401 ? ' (see --token-file and --http.config.file)' : '';
+      throw new AppError(
+        code,
+        `${place}: ${status} ${printable(said(text).slice(0, SAID_MAX))}${hint}`.trim(),
+        {
+          facts: { isAnswer: true },
+        },
+      );
     }
     if (text === '' || method === 'DELETE') return undefined;
     try {
@@ -100,6 +106,7 @@ class Client {
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { http, clock, readText } = this.#parts;
     const sender = await (this.#sender ??= this.#openSender());
+    const token = await (this.#token ??= this.#readToken());
     try {
       const answer = await sender.send(
         {
@@ -108,6 +115,7 @@ class Client {
           headers: {
             Accept: 'application/json',
             'User-Agent': `tocsin/${build.version}`,
+            ...(token === '' ? {} : { Authorization: `Bearer ${token}` }),
             ...(body === undefined ? {} : { 'Content-Type': 'application/json' }),
             ...(this.#connection.tenant === '' ? {} : { 'X-Scope-OrgID': this.#connection.tenant }),
           },
@@ -123,6 +131,12 @@ class Client {
       const shown = error.code === 'deadline' ? `no answer within ${this.#connection.timeoutMs} ms` : why;
       throw new AppError(error.code, `${place}: ${shown}`, { facts: { isAnswer: true }, cause: error });
     }
+  }
+
+  async #readToken(): Promise<string> {
+    const { readText, environment } = this.#parts;
+    const { tokenFile } = this.#connection;
+    return (tokenFile === undefined ? (environment('TOCSIN_TOKEN') ?? '') : await readText(tokenFile)).trim();
   }
 
   async #openSender(): Promise<HttpSender> {

@@ -14,6 +14,8 @@ export interface Connection {
   readonly timeoutMs: number;
   /** `--http.config.file`, '' for none. */
   readonly httpConfigFile: string;
+  /** Without it, the variable TOCSIN_TOKEN may contain a token. */
+  readonly tokenFile?: string | undefined;
   /** '' for the default one. */
   readonly tenant: string;
   readonly isCheckingVersion: boolean;
@@ -102,6 +104,11 @@ export const sharedFlags: FlagSpecs = {
     type: 'string',
     default: '',
     doc: 'YAML file with http_config: credentials, TLS, proxy and headers',
+  },
+  'token-file': {
+    type: 'string',
+    default: '',
+    doc: 'file with your token; without it, the variable TOCSIN_TOKEN is used',
   },
   tenant: {
     type: 'string',

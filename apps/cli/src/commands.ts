@@ -51,6 +51,8 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   'deadletter replay': async () => (await import('./commands/deadletter.ts')).deadLetterReplay,
   'deadletter drop': async () => (await import('./commands/deadletter.ts')).deadLetterDrop,
   'secret create': async () => (await import('./commands/secret.ts')).secretCreate,
+  'token create': async () => (await import('./commands/token.ts')).tokenCreate,
+  audit: async () => (await import('./commands/audit.ts')).audit,
   doctor: async () => (await import('./commands/doctor.ts')).doctor,
   why: async () => (await import('./commands/why.ts')).why,
   preview: async () => (await import('./commands/preview.ts')).preview,
@@ -221,6 +223,7 @@ function connectionOf(args: Arguments): Connection {
   return {
     timeoutMs,
     httpConfigFile: args.text('http.config.file'),
+    tokenFile: args.text('token-file') || undefined,
     tenant: args.text('tenant'),
     isCheckingVersion: args.is('version-check'),
   };

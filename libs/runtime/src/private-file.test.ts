@@ -17,7 +17,7 @@ it('creates a file that only its owner can read, and never overwrites one', asyn
 });
 
 it('names the file that cannot be created', async () => {
-  await expect(createPrivateFile(join(dir, 'none/secret'), 'a')).rejects.toThrow(
-    `${join(dir, 'none/secret')}: cannot be created`,
+  await expect(createPrivateFile(join(dir, 'secret/below/a'), 'a')).rejects.toThrow(
+    `${join(dir, 'secret/below/a')}: cannot be created`,
   );
 });

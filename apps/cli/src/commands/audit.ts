@@ -1,0 +1,46 @@
+/** `tocsin audit`: who changed what, who was refused, and who signed in. */
+import { AppError, AUDIT_RESULTS, type AuditPage, type AuditRecord } from '@tocsin/kernel';
+import { formatMillis, instantOf } from '@tocsin/model';
+import { parsePrometheusDurationMs } from '@tocsin/settings';
+import { outputOf, printJson, type Command } from '../command.ts';
+import { showDate, table } from '../output/table.ts';
+
+const FILTERS = ['caller', 'action', 'object', 'result', 'before', 'limit'] as const;
+
+export const audit: Command = {
+  words: '',
+  summary: 'shows who changed what, who was refused, and who signed in, newest first',
+  details: ['It needs the role admin. -o json also shows each object before and after its change.'],
+  flags: {
+    since: { type: 'string', default: '7d', doc: 'how far back, such as 2h; records are kept for 400d' },
+    caller: { type: 'string', doc: 'only records of this person or token' },
+    action: { type: 'string', doc: 'only this action, such as silence.expire' },
+    object: { type: 'string', doc: 'only records about this object, such as the ID of a silence' },
+    result: { type: 'string', values: AUDIT_RESULTS, doc: 'only this result' },
+    before: { type: 'string', doc: 'continues a list that was cut' },
+    limit: { type: 'string', default: '50', doc: 'number of records, up to 1000' },
+  },
+  run: async (args, deps) => {
+    const since = parsePrometheusDurationMs(args.text('since'));
+    if (since === undefined)
+      throw AppError.invalid(`--since: expected a duration such as 2h, found ${args.text('since')}`);
+    const query = new URLSearchParams({ from: formatMillis(instantOf(deps.wall() - since)) });
+    for (const name of FILTERS) if (args.flags.has(name)) query.set(name, args.text(name));
+    const page = (await deps.client(args.text('url')).get(`tocsin/audit?${query.toString()}`)) as AuditPage;
+    if (!page.isComplete)
+      deps.printError(
+        'Without a reachable database, these are only the latest records of one replica. The logs have all of them: search for audit=true.',
+      );
+    if (outputOf(args) === 'json') return printJson(deps, page);
+    const head = ['Time', 'Caller', 'Address', 'Tenant', 'Action', 'Object', 'Result'];
+    const rows = page.records.map((record) => rowOf(record, args.text('date.format')));
+    for (const line of table([head, ...rows])) deps.print(line.trimEnd());
+    if (page.next !== null) deps.print(`There are more. Continue with --before=${page.next}`);
+  },
+};
+
+function rowOf(record: AuditRecord, layout: string): string[] {
+  const { action, address, at, caller, count = 1, method, object, reason, result, tenant } = record;
+  const outcome = `${result}${count > 1 ? ` ${count} times` : ''}${reason === undefined ? '' : `: ${reason}`}`;
+  return [showDate(at, layout), `${caller} (${method})`.trim(), address, tenant, action, object, outcome];
+}
