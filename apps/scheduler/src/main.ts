@@ -1,5 +1,13 @@
 import { hostname } from 'node:os';
-import { AppError, AuditTrail, guarded, Lifecycle, messageOf, type HttpHandler } from '@tocsin/kernel';
+import {
+  AppError,
+  AuditTrail,
+  guarded,
+  Lifecycle,
+  messageOf,
+  withReplicaReport,
+  type HttpHandler,
+} from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
   build,
@@ -228,7 +236,10 @@ async function main(): Promise<void> {
     ...front,
     access,
     addresses: [values.httpListenAddress],
-    handler: withMetrics(handler, meter),
+    handler: withMetrics(
+      withReplicaReport(handler, { name: replica, version: build.version, edits: service.edits }),
+      meter,
+    ),
     maxBodyBytes: BODY_BYTES_MAX,
     logger,
   });

@@ -10,7 +10,7 @@ import {
   type Alertmanager,
   type AlertmanagerParts,
 } from '@tocsin/alertmanager-service';
-import { uuidV4, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
+import { uuidV4, withReplicaReport, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import { httpApi } from './api/http-api.ts';
 import { peerAnswers } from './api/peer-answers.ts';
 import { WatchHub } from './api/watch.ts';
@@ -69,7 +69,12 @@ export async function startAlertmanagerWithHttp(
     get isReady(): boolean {
       return alertmanager.isReady;
     },
-    http: tracedHttp(http, parts.tracer),
+    http: withReplicaReport(tracedHttp(http, parts.tracer), {
+      name: parts.cluster.name || parts.settings.replica,
+      version: parts.settings.version.version,
+      edits: contactPoints?.edits,
+      confirmed: (change) => alertmanager.confirmedChanges.run(change),
+    }),
     endWatches: () => watches.close(),
     stop: async () => {
       watches.close();

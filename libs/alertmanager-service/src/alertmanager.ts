@@ -20,6 +20,7 @@ import type { Alert, EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alert-relabelling.ts';
 import { ClusterCheck } from './cluster-check/cluster-check.ts';
 import { ConfigurationLoader, type ConfigurationStatus } from './configuration-loader.ts';
+import { ConfirmedChanges } from './confirmed-changes.ts';
 import { ContactPoints } from './contact-points/contact-points.ts';
 import { deadLetterMetrics } from './dead-letters/dead-letter-metrics.ts';
 import { emitter } from './emit.ts';
@@ -87,6 +88,7 @@ export interface Alertmanager {
   /** Requests to the other replicas. */
   readonly peerRequests: PeerRequests;
   readonly clusterCheck: ClusterCheck;
+  readonly confirmedChanges: ConfirmedChanges;
   /** Finishes notifications in progress, leaves the cluster, and writes the last state. */
   stop(): Promise<void>;
 }
@@ -145,6 +147,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const discovery = parts.receiversDns && new ReceiversDiscovery(parts.receiversDns, receivers, parts);
   await discovery?.start();
   const gate = newReadinessGate();
+  const confirmedChanges = new ConfirmedChanges(parts);
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
     ...parts,
@@ -155,6 +158,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const create = (name: Tenant, limits: TenantLimits): TenantAlertmanager => {
     const own = {
       ...parts,
+      onBroadcast: confirmedChanges.onBroadcast,
       meter: meters.of(name),
       logger: name === '' ? logger : logger.with({ tenant: name }),
     };
@@ -215,7 +219,10 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   await cluster.start({
     onEntries: tenants.onEntries,
     onView,
-    onAcknowledged: (_, entries) => tenants.onAcknowledged(entries),
+    onAcknowledged: (peer, entries) => {
+      tenants.onAcknowledged(entries);
+      confirmedChanges.onAcknowledged(peer, entries);
+    },
     onAlerts: (peer, message) => exchange.onMessage(peer, message),
   });
   exchange.start();
@@ -285,6 +292,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     contactPoints,
     checkContactPoints: (points) => loader.checkContactPoints(points),
     clusterCheck,
+    confirmedChanges,
     ledger,
     peerRequests: exchange.requests,
     stop: async () => {

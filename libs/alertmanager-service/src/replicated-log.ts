@@ -51,6 +51,8 @@ interface Deps extends Seams {
   readonly emit: Emit;
   readonly observer: Observer;
   readonly cluster: ClusterPort;
+  /** Called for each changed silence that is sent to the cluster. */
+  readonly onBroadcast?: (channel: string, entry: ChannelEntry) => void;
   readonly committer: GroupCommitter;
   readonly isLoggingSilences: boolean;
 }
@@ -258,6 +260,7 @@ export class ReplicatedLog {
       // If there are several, the last one is new, and those before it are replaced.
       const recorded = index === changed.length - 1 ? change : 'expired';
       cluster.broadcast(silencesChannel(tenant), row);
+      this.#deps.onBroadcast?.(silencesChannel(tenant), row);
       emit(tenant, { type: 'silence-changed', silence: silence.id, change: recorded });
       observer.silenceChanged(silence, known.has(silence) ? 'updated' : 'created');
       if (isLoggingSilences) logger.info('Silence changed', { change: recorded, ...silenceFacts(silence) });

@@ -55,6 +55,8 @@ interface Deps extends Pick<Seams, 'clock' | 'timers' | 'logger'> {
   readonly random: Random;
   readonly cluster: Pick<ClusterPort, 'seed' | 'broadcast'>;
   readonly committer: GroupCommitter;
+  /** Called for each change that is sent to the cluster. */
+  readonly onBroadcast?: (channel: string, entry: ChannelEntry) => void;
 }
 
 interface Version extends Pick<ReplicatedRecord, 'updatedAt' | 'expiresAt'> {
@@ -146,6 +148,7 @@ export class ReplicatedRecords {
         `${kind}: ${entry.bytes.length} bytes, at most ${RECORD_BYTES_MAX} are allowed`,
       );
     cluster.broadcast(this.#channel, entry);
+    this.#deps.onBroadcast?.(this.#channel, entry);
     const stored = this.#store(entry);
     this.#merge(entry);
     return withTimeout(timers, STORE_WAIT_MS, 'the store', stored).catch(() => undefined);

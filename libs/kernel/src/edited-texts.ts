@@ -46,6 +46,8 @@ export class EditedTexts<B extends Book> {
   #isUnreachable = false;
   #hasRead = false;
   #forgottenAt: number;
+  #appliedRevision = 0;
+  #catchingUp: Promise<void> | undefined;
   #refreshing: Promise<boolean> | undefined;
   /** The stored texts by key, without deleted ones. */
   readonly #texts = new Map<string, string>();
@@ -61,12 +63,25 @@ export class EditedTexts<B extends Book> {
     return this.#hasRead;
   }
 
+  /** The revision that is in effect. */
+  get appliedRevision(): number {
+    return this.#appliedRevision;
+  }
+
+  /** Loads and applies changes without waiting for the next check. Calls at the same time share one read. */
+  catchUp(): Promise<void> {
+    return (this.#catchingUp ??= this.#update()
+      .catch((cause: unknown) => this.#noteOutage(cause))
+      .finally(() => (this.#catchingUp = undefined)));
+  }
+
   /** Loads all texts. If the store is unreachable, this resolves anyway, and the texts are loaded later. */
   async start(): Promise<void> {
     const { timers, what } = this.#deps;
     await withTimeout(timers, START_BUDGET_MS, `store of the ${what}`, this.#refresh()).catch(
       (cause: unknown) => this.#noteOutage(cause),
     );
+    this.#appliedRevision = this.book.revision;
     this.#arm();
   }
 
@@ -96,7 +111,7 @@ export class EditedTexts<B extends Book> {
           changes: edit.changes,
         });
         await this.#refresh();
-        await this.onChange();
+        await this.#apply();
         return edit;
       } catch (cause) {
         const isOvertaken = cause instanceof AppError && cause.code === 'conflict';
@@ -122,13 +137,23 @@ export class EditedTexts<B extends Book> {
 
   async #check(): Promise<void> {
     try {
-      if (await this.#refresh()) await this.onChange();
+      await this.#update();
       await this.#forget();
       this.#isUnreachable = false;
     } catch (cause) {
       this.#noteOutage(cause);
     }
     this.#arm();
+  }
+
+  async #update(): Promise<void> {
+    if ((await this.#refresh()) || this.#appliedRevision !== this.book.revision) await this.#apply();
+  }
+
+  async #apply(): Promise<void> {
+    const { revision } = this.book;
+    await this.onChange();
+    this.#appliedRevision = revision;
   }
 
   /** Loads changes from the store. Returns true if there were any, and always the first time. */

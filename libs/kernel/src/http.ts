@@ -8,6 +8,8 @@ export interface HttpRequest {
   readonly method: string;
   /** The decoded path, without query and route prefix. */
   readonly path: string;
+  /** Path and query as the client sent them. It is missing for requests that did not arrive through a server. */
+  readonly rawUrl?: string;
   readonly query: readonly (readonly [name: string, value: string])[];
   /** The names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;

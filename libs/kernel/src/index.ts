@@ -14,6 +14,8 @@ export * from './access/label-scope.ts';
 export type * from './access/me.ts';
 export * from './router.ts';
 export * from './callers.ts';
+export * from './forwarding.ts';
+export * from './replica-report.ts';
 export * from './mail.ts';
 export * from './mqtt.ts';
 export * from './sql.ts';

@@ -18,6 +18,7 @@ import type {
   RpcHandler,
   RuleStore,
   Seams,
+  SharedEdits,
   StateStore,
   Tracer,
 } from '@tocsin/kernel';
@@ -81,6 +82,7 @@ export interface SchedulerParts extends Seams {
 
 export interface Scheduler {
   readonly http: HttpHandler;
+  readonly edits: SharedEdits;
   /** Methods for other schedulers. */
   readonly rpc: readonly RpcHandler[];
   /** Resolves when the instances were restored and the groups have started. Never rejects. */
@@ -132,6 +134,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
   const running = new RunningScheduler(parts, edited, files, ruleSet);
   return {
     http: running.http,
+    edits: edited,
     rpc: running.rpc,
     ready: running.start(),
     reload: () => running.reload(),

@@ -10,7 +10,14 @@
  *  - A contact point is saved only after it was checked as part of the whole configuration.
  */
 import { loadConfiguration, routedReceivers, withContactPoints, type ContactPoint } from '@tocsin/alerting';
-import { AppError, EditedTexts, type RuleChange, type RuleStore, type SecretBox } from '@tocsin/kernel';
+import {
+  AppError,
+  EditedTexts,
+  type SharedEdits,
+  type RuleChange,
+  type RuleStore,
+  type SecretBox,
+} from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { documentOf, type Mistake } from '@tocsin/settings';
 import { writtenText, type WrittenConfiguration } from '../checked-configuration.ts';
@@ -43,6 +50,10 @@ export class ContactPoints {
     this.#parts = parts;
     const book = new ContactPointBook(box);
     this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store });
+  }
+
+  get edits(): SharedEdits {
+    return this.#edited;
   }
 
   get all(): readonly ContactPoint[] {

@@ -1,0 +1,60 @@
+/**
+ * @module kernel/replica-report
+ *
+ * What a scheduler or an alertmanager reports to the console service: its name, its version, and which changes are in
+ * effect. The report consists of response headers, and only requests that ask for it get one. A Prometheus
+ * Alertmanager or an older release ignores the question, which is how the console service recognises it.
+ *
+ * Why: docs/adr/0084-writes-through-the-console-service.md
+ */
+import type { HttpHandler, HttpRequest, HttpResponse } from './http.ts';
+
+/** The request header that asks for a report. Its value is the revision that the replica should have, or 0. */
+export const REPORT_REQUEST = 'tocsin-report';
+
+/** The response headers. Names of replicas are percent-encoded. */
+export const REPORT = {
+  replica: 'Tocsin-Replica',
+  version: 'Tocsin-Version',
+  /** The revision of the edited rules or contact points that is in effect. */
+  revision: 'Tocsin-Revision',
+  /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
+  applied: 'Tocsin-Applied',
+} as const;
+
+/** Rules or contact points that replicas share through a store. */
+export interface SharedEdits {
+  readonly appliedRevision: number;
+  /** Reads the store now, and resolves when its changes are in effect. Never rejects. */
+  catchUp(): Promise<void>;
+}
+
+interface ReportingReplica {
+  readonly name: string;
+  readonly version: string;
+  readonly edits: SharedEdits | undefined;
+  /** Runs a change and waits for the cluster. `peers` have applied it; it is undefined if nothing was replicated. */
+  readonly confirmed?: (
+    change: () => ReturnType<HttpHandler>,
+  ) => Promise<{ readonly result: HttpResponse; readonly peers: readonly string[] | undefined }>;
+}
+
+export function withReplicaReport(handler: HttpHandler, replica: ReportingReplica): HttpHandler {
+  const { confirmed, edits, name, version } = replica;
+  const report = async (request: HttpRequest): Promise<HttpResponse> => {
+    if (Number(request.headers[REPORT_REQUEST]) > (edits?.appliedRevision ?? 0)) await edits?.catchUp();
+    const { peers, result } =
+      confirmed === undefined || request.method === 'GET'
+        ? { result: await handler(request), peers: undefined }
+        : await confirmed(() => handler(request));
+    const headers = {
+      [REPORT.replica]: encodeURIComponent(name),
+      [REPORT.version]: version,
+      [REPORT.revision]: String(edits?.appliedRevision ?? 0),
+      ...(peers && { [REPORT.applied]: [name, ...peers].map(encodeURIComponent).join(',') }),
+      ...result.headers,
+    };
+    return { ...result, headers };
+  };
+  return (request) => (request.headers[REPORT_REQUEST] === undefined ? handler(request) : report(request));
+}
