@@ -189,7 +189,8 @@ export class Front {
       const text = (): string => Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8');
       const { path, query } = target;
       const trail = this.#options.access?.trail;
-      const request = { method, path, query, headers: wire.headers, body, text, identity, address, trail };
+      const { headers, url: rawUrl } = wire;
+      const request = { method, path, rawUrl, query, headers, body, text, identity, address, trail };
       this.#handle({ wire, startedAt, extra, request, caller, release });
     };
     if (!wire.hasBody) return ask(NO_BYTES);
