@@ -8,7 +8,7 @@ const below = {
   contract: ['layer:kernel', 'layer:contract'],
   domain: ['layer:kernel', 'layer:domain'],
   service: ['layer:kernel', 'layer:contract', 'layer:domain'],
-  api: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:service'],
+  api: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:service', 'layer:api'],
   // Code for the browser imports only types from the others.
   browser: ['layer:kernel', 'layer:domain', 'layer:api', 'layer:browser'],
   adapter: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:service', 'layer:adapter'],

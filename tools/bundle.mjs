@@ -72,8 +72,8 @@ await build({
   },
 });
 
-// Every alertmanager serves the console.
-if (app === 'alertmanager') {
+// Every alertmanager serves the console, and so does the console service.
+if (app === 'alertmanager' || app === 'console') {
   const { buildConsole } = await import('./console.mjs');
   await buildConsole(join(outdir, 'console'));
 }

@@ -1,6 +1,6 @@
 // Builds libs/console for browsers. As a program, it updates the console in dist without the rest of the
 // alertmanager: node tools/console.mjs
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
@@ -36,5 +36,9 @@ export async function buildConsole(outDir) {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  await buildConsole(join(root, 'dist/apps/alertmanager/console'));
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const [built, copy] = ['alertmanager', 'console'].map((app) => join(root, 'dist/apps', app, 'console'));
+  await buildConsole(built);
+  rmSync(copy, { recursive: true, force: true });
+  cpSync(built, copy, { recursive: true });
+}

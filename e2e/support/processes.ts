@@ -196,7 +196,7 @@ export class Stage {
   /** Starts one of our apps. */
   app(
     name: string,
-    app: 'alertmanager' | 'scheduler' | 'receivers' | 'cli',
+    app: 'alertmanager' | 'scheduler' | 'receivers' | 'console' | 'cli',
     args: readonly string[],
     env: NodeJS.ProcessEnv = {},
   ): Promise<Running> {

@@ -29,7 +29,7 @@ export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
   contract: ['kernel', 'contract'],
   domain: ['kernel', 'domain'],
   service: ['kernel', 'contract', 'domain'],
-  api: ['kernel', 'contract', 'domain', 'service'],
+  api: ['kernel', 'contract', 'domain', 'service', 'api'],
   browser: ['kernel', 'domain', 'api', 'browser'],
   adapter: ['kernel', 'contract', 'domain', 'service', 'adapter'],
   app: ['kernel', 'contract', 'domain', 'service', 'api', 'adapter'],

@@ -11,6 +11,7 @@ import type { Finding, House } from './house.ts';
 const plainCode: readonly string[] = [
   'apps/alertmanager/',
   'apps/cli/',
+  'apps/console/',
   'apps/receivers/',
   'apps/scheduler/',
   'e2e/',
@@ -29,6 +30,7 @@ const plainCode: readonly string[] = [
   'libs/alertmanager-service/',
   'libs/cluster/',
   'libs/console/',
+  'libs/console-service/',
   'libs/receivers-service/',
   'libs/scheduler-service/',
   'libs/simulation/',

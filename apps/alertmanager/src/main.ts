@@ -33,6 +33,7 @@ import {
   nodeClock,
   nodeTimers,
   prometheusMeter,
+  readConsoleFiles,
   readTemplateFiles,
   readTextFile,
   readYaml,
@@ -59,7 +60,6 @@ import {
 import type * as grpc from './lazy/grpc.ts';
 import { busOf, busWarnings } from './bus.ts';
 import { configurationFiles } from './configuration-files.ts';
-import { readConsoleFiles } from './console-files.ts';
 import { checkSettings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
 import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';

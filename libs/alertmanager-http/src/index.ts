@@ -1,4 +1,8 @@
 export * from './alertmanager-with-http.ts';
+export { cleanPath } from './api/clean-path.ts';
+export { consoleHandler, type ConsoleFiles } from './console/console.ts';
+export { tenantOfRequest } from './tenant-of-request.ts';
+export { tracedHttp } from './traced-http.ts';
 export { apiMetrics } from './api/api-metrics.ts';
 export type { DeadLetterSummary, DeadLetterDetails } from './api/dead-letters-api.ts';
 export type { NotificationDetails, NotificationPage } from './api/notifications-api.ts';

@@ -19,3 +19,4 @@ export * from './heap.ts';
 export * from './watched-files.ts';
 export * from './provisioning-folder.ts';
 export * from './secret-box.ts';
+export { readConsoleFiles } from './console-files.ts';

@@ -77,6 +77,7 @@ export function httpApi(deps: HttpApiDeps): HttpHandler {
     api: (request) => safely(request, () => v2(request, request.path)),
     plainPage: pageHandler(deps),
     timers: deps.parts.timers,
+    random: deps.parts.random,
   });
   const respond = (request: HttpRequest): Answer => {
     const path = cleanPath(request.path);

@@ -5,7 +5,15 @@
  * data of its first view is already in the document, so that nobody waits for a second request. Pages that work without
  * scripts are below `/plain/`.
  */
-import { delay, type HttpHandler, type HttpRequest, type HttpResponse, type Timers } from '@tocsin/kernel';
+import {
+  delay,
+  uuidV4,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  type Random,
+  type Timers,
+} from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
 import type { Answer } from '../api/http-api.ts';
 import { NEVER_KEPT } from '../page/layout.ts';
@@ -23,6 +31,9 @@ interface Deps {
   /** Returns undefined if there is no page with this path. */
   readonly plainPage: (request: HttpRequest) => Answer | undefined;
   readonly timers: Timers;
+  readonly random: Random;
+  /** The console service sets this, so that each document contains the list of its backends. */
+  readonly hasBackends?: boolean;
 }
 
 const PLAIN = '/plain';
@@ -38,12 +49,12 @@ const PEERS_MS = 200;
 
 const EMPTY_DATA = '<script id="data" type="application/json"></script>';
 
-const SECURITY = {
-  'Content-Security-Policy':
-    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; img-src 'self' data:; form-action 'self'; frame-ancestors 'none'; base-uri 'none'",
+/** The editor of expressions inserts its styles with the nonce. */
+const securityHeaders = (nonce: string): HttpResponse['headers'] => ({
+  'Content-Security-Policy': `default-src 'none'; script-src 'self'; style-src 'self' 'nonce-${nonce}'; font-src 'self'; connect-src 'self'; img-src 'self' data:; form-action 'self'; frame-ancestors 'none'; base-uri 'none'`,
   'X-Content-Type-Options': 'nosniff',
   'Referrer-Policy': 'same-origin',
-};
+});
 const TYPES: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
@@ -113,18 +124,34 @@ async function documentOf(
   const data = await withCaller(deps.api, request, (api) =>
     page === undefined ? firstData({ ...deps, api }, request) : dataOfPage({ ...deps, api }, request, page),
   );
+  const backends = deps.hasBackends === true ? await backendsField(deps, request) : '';
+  const nonce = uuidV4(deps.random);
   const text = template
+    .replace('nonce=""', `nonce="${nonce}"`)
     .replaceAll('="./', `="${root}`)
     .replace('data-root=""', `data-root="${root}"`)
     // A function, because `$` has a meaning in a replacement text.
     .replace(EMPTY_DATA, () =>
-      EMPTY_DATA.replace('><', () => `>${data.replaceAll('<', String.raw`\u003c`)}<`),
+      EMPTY_DATA.replace(
+        '><',
+        () => `>${`{${backends}${data.slice(1)}`.replaceAll('<', String.raw`\u003c`)}<`,
+      ),
     );
   return {
     status: 200,
-    headers: { 'Content-Type': 'text/html; charset=utf-8', ...NEVER_KEPT, ...SECURITY },
+    headers: { 'Content-Type': 'text/html; charset=utf-8', ...NEVER_KEPT, ...securityHeaders(nonce) },
     body: text,
   };
+}
+
+async function backendsField({ api }: Deps, request: HttpRequest): Promise<string> {
+  const { body, status } = await api({
+    ...request,
+    method: 'GET',
+    path: '/api/v2/tocsin/backends',
+    query: [],
+  });
+  return `"backends":${status === 200 && typeof body === 'string' ? body : 'null'},`;
 }
 
 /** The answers that the browser would request first. `null` for those that failed: the browser tries them again. */

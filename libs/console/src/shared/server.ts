@@ -1,6 +1,7 @@
 /** Requests to the alertmanager that served this page. */
 import type { Explanation, NotificationPage, ProblemPage, ReceiversHealth } from '@tocsin/alertmanager-http';
 import type { ClusterReport } from '@tocsin/cluster';
+import type { BackendList } from '@tocsin/console-service';
 
 /** Address of the first page, relative to the current one. Proxies may add a prefix that the server does not know. */
 const relativeRoot = document.documentElement.dataset['root'] ?? './';
@@ -10,6 +11,8 @@ interface FirstData {
   readonly problems?: ProblemPage | null;
   readonly receivers?: ReceiversHealth | null;
   readonly cluster?: ClusterReport | null;
+  /** Only the console service has backends. */
+  readonly backends?: BackendList | null;
   /** Only in the story of an alert or a problem. */
   readonly explanation?: Explanation | null;
   readonly notifications?: NotificationPage | null;
@@ -24,6 +27,8 @@ function readFirstData(): FirstData {
 
 /** What the document already contains. It is only valid for the view that was opened, and soon out of date. */
 export let firstData: FirstData = readFirstData();
+/** It is false if an alertmanager has served this page, which knows no schedulers. */
+export const isBehindConsoleService: boolean = firstData.backends !== undefined;
 /** Call this after the first view was rendered. */
 export function forgetFirstData(): void {
   firstData = {};

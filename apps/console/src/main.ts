@@ -1,0 +1,112 @@
+import { hostname } from 'node:os';
+import { startConsoleService } from '@tocsin/console-service';
+import { AppError, AuditTrail, Lifecycle, messageOf } from '@tocsin/kernel';
+import {
+  build,
+  loadSettings,
+  logger as openLogger,
+  nodeClock,
+  nodeTimers,
+  prometheusMeter,
+  readConsoleFiles,
+  readTextFile,
+  readYaml,
+  startTracing,
+  superviseProcess,
+  systemRandom,
+  versionTextOf,
+  withMetrics,
+} from '@tocsin/runtime';
+import {
+  forwardingClient,
+  IDENTITY_HEADER,
+  openAccess,
+  openWebSecurity,
+  parseListenAddress,
+  serveHttp,
+  systemResolver,
+} from '@tocsin/transport';
+import { settings } from './settings.ts';
+
+const program = {
+  program: 'console',
+  summary:
+    'Tocsin console service: the console and all APIs at one address, in front of all alertmanagers and schedulers. Stateless; run as many replicas as you like.',
+  versionText: versionTextOf('console'),
+};
+
+async function main(): Promise<void> {
+  const { values, warnings } = loadSettings(settings, program);
+  if (values.securityFile !== '' && values.clusterSecretFile === '')
+    throw AppError.invalid('--security.file needs --cluster.secret-file, to sign the identity of callers; create it with: tocsin secret create FILE');
+  const logger = openLogger({ level: values.logLevel, format: values.logFormat });
+  const seams = {
+    clock: nodeClock(),
+    timers: nodeTimers(),
+    random: systemRandom(),
+    meter: prometheusMeter(),
+    logger,
+  };
+  const life = new Lifecycle(seams);
+  const { revision, version } = build;
+  logger.info('Starting Tocsin console', { version, revision });
+  for (const warning of warnings) logger.warn(warning);
+
+  const replica = `${hostname()}:${parseListenAddress(values.webListenAddress).port}`;
+  const tracing = await startTracing({
+    service: 'tocsin-console',
+    version,
+    instance: replica,
+    env: process.env,
+    logger,
+  });
+  life.onStop('send the last spans', 4_000, () => tracing.shutdown());
+
+  const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
+  const reading = { readFile: readTextFile, readDocument: readYaml, ...seams };
+  const trail = new AuditTrail({ replica, ...seams });
+  life.onStop('write the last audit records', 1_000, () => trail.stop());
+  const access = await openAccess({ settings: values, externalUrl, trail, ...reading });
+  const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
+  const security =
+    values.webConfigFile === ''
+      ? undefined
+      : await openWebSecurity({ path: values.webConfigFile, passwordWorkerUrl, ...reading });
+  life.onStop('stop checking passwords', 1_000, () => security?.stop() ?? Promise.resolve());
+
+  const client = forwardingClient(
+    values.backendCaFile === '' ? undefined : await readTextFile(values.backendCaFile),
+  );
+  life.onStop('close connections to the backends', 1_000, () => Promise.resolve(client.close()));
+  const resolver = systemResolver();
+  const service = await startConsoleService({
+    alertmanagerUrls: values.alertmanagerUrl,
+    schedulerUrls: values.schedulerUrl,
+    version,
+    files: readConsoleFiles(new URL('./console/', import.meta.url)),
+    tracer: tracing.tracer,
+    forward: client.forward,
+    resolve: (host) => resolver.resolve(host),
+    identityHeaders: (request) => ({ [IDENTITY_HEADER]: access.sign(request, request) }),
+    ...seams,
+  });
+  life.onStop('post the last alerts to slow alertmanagers', 4_000, () => service.stop());
+
+  const server = await serveHttp({
+    addresses: [values.webListenAddress],
+    routePrefix: (values.webRoutePrefix || new URL(externalUrl).pathname).replace(/^\/*/, '/'),
+    handler: withMetrics(service.http, seams.meter),
+    maxBodyBytes: values.webMaxBodyBytes,
+    access,
+    logger,
+    ...(security && { security }),
+  });
+  life.onStop('stop HTTP', 7_000, () => server.stop(6_000));
+  for (const address of server.addresses) logger.info('Listening on', { address });
+  superviseProcess({ lifecycle: life, logger });
+}
+
+main().catch((error: unknown) => {
+  process.stderr.write(`console: error: ${messageOf(error)}\n`);
+  process.exit(1);
+});

@@ -1,0 +1,180 @@
+/** One alertmanager or scheduler: its health, what it reports about itself, and requests to it. */
+import {
+  AppError,
+  messageOf,
+  NotSentError,
+  REPORT,
+  REPORT_REQUEST,
+  type Cancel,
+  type ForwardedRequest,
+  type Forwarding,
+  type HttpRequest,
+  type HttpResponse,
+  type WallMs,
+} from '@tocsin/kernel';
+import { failure, isSuccess, summaryOf } from '../answers.ts';
+import { consoleMetrics } from '../metrics.ts';
+import type { ConsoleParts } from '../parts.ts';
+import { guardedForPlain } from '../plain/plain-guard.ts';
+import { addressOf, type BackendUrl } from './backend-url.ts';
+import { forwardedHeaders, targetOf } from './forwarded-request.ts';
+
+const CHECK_EVERY_MS = 1_000;
+const CHECK_TIMEOUT_MS = 2_000;
+
+/** A backend that is `not-ready` answers, but may not have the state of its peers yet. */
+type Health = 'healthy' | 'not-ready' | 'unreachable';
+
+export class Backend {
+  readonly url: BackendUrl;
+  readonly address: string;
+  health: Health = 'unreachable';
+  /** When the health last changed. */
+  since: WallMs;
+  error: string | undefined;
+  /** The name that it reports, or else its address. */
+  name: string;
+  /** It is undefined for a backend that sends no report, such as a Prometheus Alertmanager. */
+  version: string | undefined;
+  /** The revision of the edited rules or contact points that it uses. */
+  revision = 0;
+  readonly #parts: ConsoleParts;
+  readonly #listeners = new Set<() => void>();
+  #cancelCheck: Cancel | undefined;
+  #isStopped = false;
+
+  constructor(url: BackendUrl, parts: ConsoleParts) {
+    this.url = url;
+    this.#parts = parts;
+    this.name = this.address = addressOf(url);
+    this.since = parts.clock.wall();
+  }
+
+  get isTocsin(): boolean {
+    return this.version !== undefined;
+  }
+
+  get isReachable(): boolean {
+    return this.health !== 'unreachable';
+  }
+
+  /** Checks the health regularly. Resolves after the first check. */
+  async start(): Promise<void> {
+    await this.check();
+    if (!this.#isStopped)
+      this.#cancelCheck = this.#parts.timers.after(CHECK_EVERY_MS, () => void this.start());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelCheck?.();
+    this.#parts.meter.remove(consoleMetrics.up, this.#labels);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Calls `listener` after each check that gets no answer, and when the backend is removed. */
+  onUnreachable(listener: () => void): Cancel {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Updates the health. A backend that does not have `revision` reads its store first. Never rejects. */
+  async check(revision = 0, timeoutMs: number = CHECK_TIMEOUT_MS): Promise<void> {
+    const headers = { [REPORT_REQUEST]: String(revision) };
+    const probe = {
+      method: 'GET',
+      target: '/-/ready?state=1',
+      headers,
+      body: new Uint8Array(),
+      isRepeatable: true,
+    };
+    try {
+      const response = await this.#forward(probe, timeoutMs).response;
+      this.readReport(response);
+      // A Prometheus Alertmanager with passwords also wants one for health checks.
+      if (isSuccess(response) || response.status === 401) this.#setHealth('healthy', undefined);
+      else this.#setHealth('not-ready', summaryOf(response));
+    } catch (error) {
+      // The backend may only be waiting for its store.
+      if (revision > 0) return;
+      this.#setHealth('unreachable', messageOf(error));
+      for (const listener of this.#listeners) listener();
+    }
+  }
+
+  readReport({ headers }: HttpResponse): void {
+    const name = headers[REPORT.replica];
+    this.name = name === undefined ? this.address : decodeURIComponent(name);
+    this.version = headers[REPORT.version];
+    this.revision = Number(headers[REPORT.revision] ?? 0);
+  }
+
+  /** Passes a caller's request on. A `write` is sent at most once, and asks for a report. */
+  send(request: HttpRequest, mode: 'repeatable' | 'write', timeoutMs: number): Forwarding {
+    if (this.isTocsin) return this.#send(request, mode, timeoutMs);
+    let sent: Forwarding | undefined;
+    const send = (): Promise<HttpResponse> => (sent = this.#send(request, mode, timeoutMs)).response;
+    const response = guardedForPlain(request, send).catch((error: unknown) => {
+      if (sent !== undefined || !(error instanceof AppError)) throw error;
+      // A backend that never answered may well be able to check the rights itself.
+      if (!this.isReachable) throw new NotSentError(this.error ?? 'not checked yet');
+      return failure(error.code === 'unauthenticated' ? 401 : 403, error.message);
+    });
+    return { response, cancel: () => sent?.cancel() };
+  }
+
+  #send(request: HttpRequest, mode: 'repeatable' | 'write', timeoutMs: number): Forwarding {
+    const { clock, identityHeaders, meter, tracer } = this.#parts;
+    const { body, method } = request;
+    const { cluster, kind } = this.url;
+    const span = tracer.start(`${method} ${kind}`, {
+      parent: request.headers['traceparent'] ?? '',
+      kind: 'client',
+      attributes: { 'server.address': this.address },
+    });
+    const headers = Object.assign(forwardedHeaders(request, this.isTocsin), identityHeaders(request));
+    if (span.traceparent !== '') headers['traceparent'] = span.traceparent;
+    if (mode === 'write') headers[REPORT_REQUEST] = '0';
+    const startedAt = clock.mono();
+    const record = (code: string, error?: string): void => {
+      meter.observe(consoleMetrics.duration, (clock.mono() - startedAt) / 1000, { cluster, kind, code });
+      span.end(error);
+    };
+    const isRepeatable = mode === 'repeatable';
+    const sent = this.#forward({ method, target: targetOf(request), headers, body, isRepeatable }, timeoutMs);
+    sent.response.then(
+      ({ status }) => record(String(status), status >= 500 ? `status ${status}` : undefined),
+      (error: unknown) => record('error', messageOf(error)),
+    );
+    return sent;
+  }
+
+  #forward(request: Omit<ForwardedRequest, 'server'>, timeoutMs: number): Forwarding {
+    const { forward, timers } = this.#parts;
+    const { cancel, response } = forward({
+      server: this.url,
+      ...request,
+      target: this.url.prefix + request.target,
+    });
+    return { cancel, response: response.finally(timers.after(timeoutMs, cancel)) };
+  }
+
+  #setHealth(health: Health, error: string | undefined): void {
+    if (this.#isStopped) return;
+    const { clock, logger, meter } = this.#parts;
+    const isFirstFailure = error !== undefined && this.error === undefined;
+    if (health !== this.health || isFirstFailure) {
+      this.since = clock.wall();
+      if (health === 'healthy') logger.info('Backend is healthy', this.#labels);
+      else if (health === 'not-ready') logger.info('Backend is not ready', { ...this.#labels, err: error });
+      else logger.warn('Backend is unreachable; check that it runs', { ...this.#labels, err: error });
+    }
+    this.health = health;
+    this.error = error;
+    meter.set(consoleMetrics.up, health === 'healthy' ? 1 : 0, this.#labels);
+  }
+
+  get #labels(): Readonly<Record<'cluster' | 'kind' | 'backend', string>> {
+    return { cluster: this.url.cluster, kind: this.url.kind, backend: this.address };
+  }
+}

@@ -1,0 +1,86 @@
+/** The alertmanagers or the schedulers of one cluster, and the order in which requests try them. */
+import { messageOf, withTimeout, type Cancel } from '@tocsin/kernel';
+import type { ConsoleParts } from '../parts.ts';
+import { addressOf, type BackendUrl } from './backend-url.ts';
+import { Backend } from './backend.ts';
+
+const RESOLVE_EVERY_MS = 5_000;
+const RESOLVE_TIMEOUT_MS = 5_000;
+const RANKS = { healthy: 0, 'not-ready': 1, unreachable: 2 } as const;
+
+/** Puts the backend first that is healthier, or knows more, or has newer edits. */
+const byFitness = (left: Backend, right: Backend): number =>
+  RANKS[left.health] - RANKS[right.health] ||
+  Number(right.isTocsin) - Number(left.isTocsin) ||
+  right.revision - left.revision;
+
+export class Pool {
+  backends: readonly Backend[] = [];
+  readonly #parts: ConsoleParts;
+  /** The hosts behind each URL. A name stands for itself until it is resolved, so that it is listed with its error. */
+  readonly #hosts: Map<BackendUrl, readonly string[]>;
+  readonly #unresolved = new Set<BackendUrl>();
+  #turn = 0;
+  #cancel: Cancel | undefined;
+  #isStopped = false;
+
+  constructor(urls: readonly BackendUrl[], parts: ConsoleParts) {
+    this.#parts = parts;
+    this.#hosts = new Map(urls.map((url) => [url, [url.host]]));
+  }
+
+  /** Follows the DNS names. Resolves when each backend was checked once. */
+  async start(): Promise<void> {
+    const names = [...this.#hosts.keys()].filter(({ isDiscovered }) => isDiscovered);
+    await Promise.all(names.map((url) => this.#resolve(url)));
+    if (this.#isStopped) return;
+    if (names.length > 0) this.#cancel = this.#parts.timers.after(RESOLVE_EVERY_MS, () => void this.start());
+    await this.#updateBackends();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel?.();
+    for (const backend of this.backends) backend.stop();
+  }
+
+  /** Returns the best backend first. Unreachable ones come last, because the last check may be outdated. */
+  ranked(): readonly Backend[] {
+    return this.backends.toSorted(byFitness);
+  }
+
+  /** Works like `ranked`, but equally good backends take turns. */
+  balanced(): readonly Backend[] {
+    const ranked = this.ranked();
+    const best = ranked.filter((each) => byFitness(each, ranked[0] ?? each) === 0);
+    const first = this.#turn++ % best.length;
+    return [...best.slice(first), ...best.slice(0, first), ...ranked.slice(best.length)];
+  }
+
+  async #resolve(url: BackendUrl): Promise<void> {
+    const { logger, resolve, timers } = this.#parts;
+    try {
+      const hosts = await withTimeout(timers, RESOLVE_TIMEOUT_MS, 'DNS', resolve(url.host));
+      if (hosts.length > 0) this.#hosts.set(url, hosts.toSorted());
+      this.#unresolved.delete(url);
+    } catch (error) {
+      if (!this.#unresolved.has(url))
+        logger.warn('Cannot resolve the name of backends; keeping the last known addresses', {
+          name: url.host,
+          err: messageOf(error),
+        });
+      this.#unresolved.add(url);
+    }
+  }
+
+  async #updateBackends(): Promise<void> {
+    const before = new Map(this.backends.map((backend) => [backend.address, backend]));
+    const urls = [...this.#hosts].flatMap(([url, hosts]) => hosts.map((host) => ({ ...url, host })));
+    const wanted = new Map(urls.map((url) => [addressOf(url), url]));
+    this.backends = [...wanted].map(([address, url]) => before.get(address) ?? new Backend(url, this.#parts));
+    for (const [address, backend] of before) if (!wanted.has(address)) backend.stop();
+    await Promise.all(
+      this.backends.filter(({ address }) => !before.has(address)).map((added) => added.start()),
+    );
+  }
+}

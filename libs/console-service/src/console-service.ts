@@ -1,0 +1,66 @@
+/**
+ * @module console-service
+ *
+ * One address in front of all alertmanagers and schedulers. The service keeps no state besides the health of its
+ * backends, so any number of replicas can run. The first cluster is served at the root, and every cluster below
+ * `/clusters/NAME/`. The route prefix, the login and `/metrics` are added by the app.
+ */
+import { tracedHttp } from '@tocsin/alertmanager-http';
+import type { HttpHandler, HttpResponse } from '@tocsin/kernel';
+import { failure } from './answers.ts';
+import { backendsOf, clustersOf, type Cluster } from './backends/cluster.ts';
+import { clusterHttp } from './cluster-http.ts';
+import { consoleMetrics } from './metrics.ts';
+import type { ConsoleParts } from './parts.ts';
+import { ClusterProxy } from './proxy/cluster-proxy.ts';
+
+export interface ConsoleService {
+  readonly http: HttpHandler;
+  /** Finishes posting the alerts that were accepted, which takes 10 seconds at most, and ends the health checks. */
+  stop(): Promise<void>;
+}
+
+const IN_CLUSTER = /^\/clusters\/([^/]+)(.*)$/s;
+
+/** Resolves when each backend was checked once, healthy or not. Rejects with AppError `invalid` for an invalid URL. */
+export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleService> {
+  parts.meter.declare(consoleMetrics);
+  const clusters = clustersOf(parts);
+  const pools = clusters.flatMap(({ alertmanager, scheduler }) => [alertmanager, scheduler]);
+  await Promise.all(pools.map((pool) => pool.start()));
+  const proxies = clusters.map((cluster) => new ClusterProxy(cluster, parts));
+  const handlers = new Map(
+    proxies.map((proxy) => [
+      proxy.cluster.name,
+      tracedHttp(clusterHttp(proxy, clusters, parts), parts.tracer),
+    ]),
+  );
+  return {
+    http(request) {
+      if (request.path === '/-/healthy') return text(200, 'OK');
+      if (request.path === '/-/ready') return readiness(clusters);
+      const [, name = clusters[0]?.name ?? '', path = request.path] = IN_CLUSTER.exec(request.path) ?? [];
+      const handler = handlers.get(name);
+      if (handler === undefined)
+        return failure(404, `there is no cluster ${JSON.stringify(name.slice(0, 64))}`);
+      return path === ''
+        ? { status: 307, headers: { Location: `${name}/` }, body: '' }
+        : handler({ ...request, path });
+    },
+    async stop() {
+      await Promise.all(proxies.map(({ alerts }) => alerts.drain()));
+      for (const pool of pools) pool.stop();
+    },
+  };
+}
+
+const readiness = (clusters: readonly Cluster[]): HttpResponse =>
+  clusters.flatMap(backendsOf).some(({ isReachable }) => isReachable)
+    ? text(200, 'OK')
+    : text(503, 'no alertmanager and no scheduler is reachable\n');
+
+const text = (status: number, body: string): HttpResponse => ({
+  status,
+  headers: { 'Content-Type': 'text/plain; charset=utf-8' },
+  body,
+});

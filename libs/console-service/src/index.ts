@@ -1,0 +1,2 @@
+export type { BackendList } from './backends/cluster.ts';
+export { startConsoleService } from './console-service.ts';

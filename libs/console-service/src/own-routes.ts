@@ -1,0 +1,55 @@
+/** The routes that the console service answers itself, and their OpenAPI document. */
+import type { HttpHandler, HttpRequest, Route } from '@tocsin/kernel';
+import { json } from './answers.ts';
+import { backendList, type Cluster } from './backends/cluster.ts';
+import type { ConsoleParts } from './parts.ts';
+import type { ClusterProxy } from './proxy/cluster-proxy.ts';
+
+interface RouteContext {
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly proxy: ClusterProxy;
+  readonly clusters: readonly Cluster[];
+  readonly parts: ConsoleParts;
+}
+
+interface OwnRoute extends Route {
+  readonly method: 'GET';
+  readonly summary: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly answer: (request: HttpRequest, context: RouteContext) => ReturnType<HttpHandler>;
+}
+
+export const ownRoutes: readonly OwnRoute[] = [
+  {
+    method: 'GET',
+    path: '/api/v2/tocsin/backends',
+    right: 'view',
+    scope: 'unrelated',
+    summary: 'The alertmanagers and schedulers of this cluster, with their health and version',
+    answer: (_, { clusters, parts, proxy }) => json(backendList(proxy.cluster, clusters, parts.version)),
+  },
+  {
+    method: 'GET',
+    path: '/api/v2/tocsin/console/openapi.json',
+    right: 'any',
+    summary: 'This document',
+    answer: (_, { parts }) =>
+      json({
+        openapi: '3.1.0',
+        info: { title: 'Tocsin console service', version: parts.version },
+        paths: Object.fromEntries(ownRoutes.map((route) => [route.path, { get: operationOf(route) }])),
+      }),
+  },
+];
+
+function operationOf({ path, query = {}, summary }: OwnRoute): object {
+  const schema = { type: 'string' };
+  return {
+    summary,
+    parameters: [
+      ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({ name, in: 'path', required: true, schema })),
+      ...Object.entries(query).map(([name, description]) => ({ name, in: 'query', description, schema })),
+    ],
+    responses: { 200: { description: summary, content: { 'application/json': {} } } },
+  };
+}

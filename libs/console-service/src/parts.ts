@@ -1,0 +1,19 @@
+import type { ConsoleFiles } from '@tocsin/alertmanager-http';
+import type { Forward, HttpRequest, Random, Seams, Tracer } from '@tocsin/kernel';
+
+/** What the console service needs from its process. */
+export interface ConsoleParts extends Seams {
+  /** The values of `--alertmanager.url`. */
+  readonly alertmanagerUrls: readonly string[];
+  /** The values of `--scheduler.url`. */
+  readonly schedulerUrls: readonly string[];
+  readonly version: string;
+  readonly files: ConsoleFiles;
+  readonly random: Random;
+  readonly tracer: Tracer;
+  readonly forward: Forward;
+  /** Returns all IP addresses of a name. */
+  readonly resolve: (host: string) => Promise<readonly string[]>;
+  /** Returns the headers that prove to a backend who has sent this request. */
+  readonly identityHeaders: (request: HttpRequest) => Readonly<Record<string, string>>;
+}

@@ -1,0 +1,42 @@
+/** The reverse proxy for one cluster. It decides whether a request goes to any, to one or to all replicas. */
+import { cleanPath } from '@tocsin/alertmanager-http';
+import type { HttpRequest, HttpResponse, Seams } from '@tocsin/kernel';
+import { failure } from '../answers.ts';
+import { backendsOf, type Cluster } from '../backends/cluster.ts';
+import { AlertFanOut } from './alert-fan-out.ts';
+import { isAboutReplica, isReading, kindOf } from './paths.ts';
+import { readFromAny } from './read.ts';
+import { stickyFirst } from './sticky-cookie.ts';
+import { writeToAll, writeToOne } from './write.ts';
+
+export const NO_SCHEDULERS: HttpResponse = failure(
+  501,
+  'this cluster has no schedulers; name them with --scheduler.url of the console service',
+);
+
+export class ClusterProxy {
+  readonly cluster: Cluster;
+  readonly alerts: AlertFanOut;
+  readonly #seams: Seams;
+
+  constructor(cluster: Cluster, seams: Seams) {
+    this.cluster = cluster;
+    this.alerts = new AlertFanOut(cluster, seams);
+    this.#seams = seams;
+  }
+
+  async forward(request: HttpRequest): Promise<HttpResponse> {
+    // Such a path could leave the route prefix of a backend.
+    if (/\/\.\.(?:\/|$)/.test(request.path)) return failure(400, 'expected a path without ".."');
+    const path = cleanPath(request.path);
+    if (request.method === 'POST' && path === '/api/v2/alerts') return this.alerts.post({ ...request, path });
+    if (request.method === 'POST' && path === '/-/reload')
+      return writeToAll(backendsOf(this.cluster), request);
+    const pool = this.cluster[kindOf(path)];
+    if (pool.backends.length === 0) return NO_SCHEDULERS;
+    const backends = stickyFirst(isAboutReplica(path) ? pool.ranked() : pool.balanced(), request);
+    return isReading(request)
+      ? readFromAny(backends, request, this.#seams.meter)
+      : writeToOne(backends, request, this.#seams);
+  }
+}

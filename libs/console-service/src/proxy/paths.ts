@@ -1,0 +1,20 @@
+/** Decides from its path which service a request is for. */
+import type { HttpRequest } from '@tocsin/kernel';
+import type { BackendKind } from '../backends/backend-url.ts';
+
+const SCHEDULER_PATHS: readonly RegExp[] = [
+  /^\/api\/v1\/(?:rules?|alerts|alertmanagers|ngalert|tocsin|openapi\.json)(?:\/|$)/,
+  /^\/api\/v1\/provisioning\/(?:alert-rules|folder)(?:\/|$)/,
+  /^\/api\/(?:ruler|prometheus|convert)\//,
+  /^\/prometheus\//,
+];
+
+export const kindOf = (path: string): BackendKind =>
+  SCHEDULER_PATHS.some((pattern) => pattern.test(path)) ? 'scheduler' : 'alertmanager';
+
+/** Tells whether the answer describes one replica, so that consecutive requests should reach the same one. */
+export const isAboutReplica = (path: string): boolean =>
+  /^\/api\/v[12]\/tocsin\/(?:events|cluster|status|deadletters|audit)(?:\/|$)/.test(path);
+
+export const isReading = ({ method }: HttpRequest): boolean =>
+  method === 'GET' || method === 'HEAD' || method === 'OPTIONS';

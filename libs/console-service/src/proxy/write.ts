@@ -1,0 +1,123 @@
+/**
+ * @module console-service/proxy/write
+ *
+ * Sends a change to exactly one replica, and answers when the others have it, too. Otherwise the caller's next read
+ * could reach a replica that does not show the change yet.
+ *
+ * A write that may have arrived is never sent again, because a second silence would outlive the one that its author
+ * ends. To make that case rare, the replica must answer a health check right before.
+ *
+ * Silences and acknowledgements travel through the cluster, and the alertmanager reports which peers have merged
+ * them. Rules and contact points travel through the database, and each replica is asked to read it at once.
+ *
+ * Why: docs/adr/0084-writes-through-the-console-service.md
+ */
+import {
+  messageOf,
+  NotSentError,
+  REPORT,
+  type HttpRequest,
+  type HttpResponse,
+  type MonoMs,
+  type Seams,
+} from '@tocsin/kernel';
+import { failure, isSuccess, summaryOf } from '../answers.ts';
+import type { Backend } from '../backends/backend.ts';
+import { consoleMetrics } from '../metrics.ts';
+import { stickyCookie } from './sticky-cookie.ts';
+
+/** Names the replicas that have not confirmed a write. */
+const NOT_APPLIED = 'Tocsin-Not-Applied';
+const CONFIRM_MS = 5_000;
+/** Tests of receivers and rules wait for other systems. */
+const WRITE_TIMEOUT_MS = 120_000;
+
+/** The first of the replicas that is reachable gets the write. */
+export async function writeToOne(
+  replicas: readonly Backend[],
+  request: HttpRequest,
+  seams: Seams,
+): Promise<HttpResponse> {
+  const errors: string[] = [];
+  for (const backend of replicas) {
+    await backend.check();
+    try {
+      if (backend.isReachable) return await writeTo(backend, replicas, request, seams);
+      errors.push(`${backend.name}: ${backend.error ?? ''}`);
+    } catch (error) {
+      if (!(error instanceof NotSentError))
+        return failure(
+          504,
+          `${backend.name} did not answer (${messageOf(error)}), so it is unknown whether the change was made; check before you repeat it`,
+        );
+      errors.push(`${backend.name}: ${error.message}`);
+    }
+  }
+  return failure(503, `nothing was changed, because no replica is reachable (${errors.join('; ')})`);
+}
+
+async function writeTo(
+  backend: Backend,
+  replicas: readonly Backend[],
+  request: HttpRequest,
+  { clock, meter }: Seams,
+): Promise<HttpResponse> {
+  const deadline = clock.mono() + CONFIRM_MS;
+  const revisionBefore = backend.revision;
+  const response = await backend.send(request, 'write', WRITE_TIMEOUT_MS).response;
+  if (response.status >= 400) return response;
+  if (REPORT.version in response.headers) backend.readReport(response);
+  const { isTocsin, revision, url } = backend;
+  const isEdit = revision > revisionBefore;
+  const others = replicas.filter((each) => each !== backend);
+  if (isEdit) await Promise.all(others.map((each) => catchUp(each, revision, deadline, clock)));
+  const applied = isTocsin ? response.headers[REPORT.applied]?.split(',').map(decodeURIComponent) : [];
+  const behind = others.filter(
+    (each) => applied?.includes(each.name) === false || (isEdit && each.revision < revision),
+  );
+  if (behind.length === 0) return response;
+  meter.add(consoleMetrics.unconfirmed, 1, { cluster: url.cluster, kind: url.kind });
+  return {
+    ...response,
+    headers: { 'Set-Cookie': stickyCookie(backend), ...notApplied(behind), ...response.headers },
+  };
+}
+
+/** Asks twice, because the first request may join a read of the store that began before the write. */
+async function catchUp(
+  backend: Backend,
+  revision: number,
+  deadline: MonoMs,
+  clock: Seams['clock'],
+): Promise<void> {
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const leftMs = deadline - clock.mono();
+    if (backend.isReachable && backend.revision < revision && leftMs > 0)
+      await backend.check(revision, leftMs);
+  }
+}
+
+const notApplied = (backends: readonly Backend[]): HttpResponse['headers'] =>
+  backends.length === 0 ? {} : { [NOT_APPLIED]: backends.map(({ name }) => encodeURI(name)).join(', ') };
+
+/** Sends a request that each replica must get itself, such as a reload. It fails if a reachable replica fails. */
+export async function writeToAll(backends: readonly Backend[], request: HttpRequest): Promise<HttpResponse> {
+  const reachable = backends.filter(({ isReachable }) => isReachable);
+  if (reachable.length === 0) return failure(503, 'nothing was changed, because no replica is reachable');
+  const failed = new Map<Backend, HttpResponse>();
+  await Promise.all(
+    reachable.map(async (backend) => {
+      const response = await backend
+        .send(request, 'repeatable', WRITE_TIMEOUT_MS)
+        .response.catch((error: unknown) => ({ status: 504, headers: {}, body: messageOf(error) }));
+      if (!isSuccess(response)) failed.set(backend, response);
+    }),
+  );
+  const [first] = failed.values();
+  const behind = backends.filter((backend) => failed.has(backend) || !reachable.includes(backend));
+  return {
+    status: first?.status ?? 200,
+    headers: { ...first?.headers, 'Content-Type': 'text/plain; charset=utf-8', ...notApplied(behind) },
+    body: [...failed].map(([{ name }, response]) => `${name}: ${summaryOf(response)}\n`).join(''),
+  };
+}
