@@ -6,7 +6,7 @@ import { HOST, sleep, stageOfTest, until, type Running, type Stage } from './sup
 import type { Seen } from './support/sink.ts';
 
 /** Between the ports of two replicas is a hundred, so that offsets from each other by tens do not meet. */
-const OFFSETS = [3_000, 3_050] as const;
+const OFFSETS = [3_020, 3_050] as const;
 const SINK_PORT = 9_080;
 
 const startDemo = (stage: Stage, offset: number, folder: string): Promise<Running> =>
@@ -42,10 +42,16 @@ it.concurrent(
     expect(await notified('ClusterMembersMissing')).toHaveLength(1);
     expect(await notified('AlwaysFiring')).toHaveLength(1);
     expect((await sink()).filter(({ isDuplicate }) => isDuplicate)).toEqual([]);
+    const [address] = /http:\S+/.exec(demo.log()) ?? [];
+    expect(address).toBe(`http://${HOST}:${3_000 + offset}`);
+    for (const path of ['/', '/api/v1/rules'])
+      expect(await (await fetch(`${address}${path}`)).text()).toContain('AlwaysFiring');
 
     demo.signal('SIGINT');
     expect(await demo.exited).toBe(0);
-    expect(demo.log()).toContain('Stopping in order: schedulers, alertmanagers, receivers, sink, database');
+    expect(demo.log()).toContain(
+      'Stopping in order: console, schedulers, alertmanagers, receivers, sink, database',
+    );
 
     const again = await startDemo(stage, offset, 'demo');
     // The sink begins anew; the group of AlwaysFiring is flushed every 15 s.

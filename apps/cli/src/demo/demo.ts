@@ -43,7 +43,7 @@ export async function runDemo(
   logger: Logger,
 ): Promise<void> {
   const replicas = whole('replicas', input.replicas, 1, replicasMax);
-  const portOffset = whole('port-offset', input.portOffset, -9_000, 50_000);
+  const portOffset = whole('port-offset', input.portOffset, -2_000, 50_000);
   const folder = resolve(input.folder);
   mkdirSync(folder, { recursive: true });
   const options = {
@@ -55,7 +55,9 @@ export async function runDemo(
     rules: input.rules === '' ? [] : input.rules.split(','),
     configuration: await configurationOf(input.configFile),
   };
-  await assertFree(demoPlan({ ...options, databaseUrl: '' }).processes.flatMap(({ ports }) => ports));
+  const draft = demoPlan({ ...options, databaseUrl: '' });
+  await assertFree(draft.processes.flatMap(({ ports }) => ports));
+  process.stdout.write(`Tocsin starts at ${draft.consoleUrl}\n`);
   process.stdout.write('Starting the database ...\n');
   const database = await startLocalPostgres({ dataDir: databaseFolder(folder), logger });
   if (database === undefined)
@@ -84,7 +86,9 @@ export async function runDemo(
     if (!isTerminal) process.stdout.write(`${hints(plan, processes).join('\n')}\n`);
     await view.run(stopped, isTerminal);
   } finally {
-    process.stdout.write(`\nStopping in order: schedulers, alertmanagers, receivers, sink, database\n`);
+    process.stdout.write(
+      `\nStopping in order: console, schedulers, alertmanagers, receivers, sink, database\n`,
+    );
     await processes.stop();
     await database?.stop();
   }
@@ -111,17 +115,15 @@ function signalled(): Promise<void> {
 }
 
 function hints(plan: DemoPlan, processes: DemoProcesses): readonly string[] {
-  const first = plan.alertmanagers[0];
-  // The other suggestions ask the first one.
   const last = plan.alertmanagers.at(-1);
   const pid = processes.states.find((state) => state.plan.name === last?.name)?.pid;
   return [
-    `Open ${first?.url ?? ''} to see what is broken and who was notified.`,
+    `Open ${plan.consoleUrl} to see what is broken and who was notified.`,
     'Try, in another terminal:',
     `  kill -9 ${pid ?? 'PID'}    sends one notification, ClusterMembersMissing, and one when the replica is back`,
-    `  amtool --alertmanager.url=${first?.url ?? ''} silence add alertname=Flapping -c demo -a you -d 10m`,
-    `  node dist/apps/cli/main.js silence list --url=${plan.alertmanagers[1]?.url ?? first?.url ?? ''}    on every replica`,
-    `  node dist/apps/cli/main.js why AlwaysFiring --url=${first?.url ?? ''}    who was notified, and why only once`,
+    `  amtool --alertmanager.url=${plan.consoleUrl} silence add alertname=Flapping -c demo -a you -d 10m`,
+    `  node dist/apps/cli/main.js silence list --url=${plan.consoleUrl}    answered by any replica`,
+    `  node dist/apps/cli/main.js why AlwaysFiring --url=${plan.consoleUrl}    who was notified, and why only once`,
     '  Ctrl-C, then npm start again: nothing is repeated, nothing forgotten',
   ];
 }
@@ -185,6 +187,7 @@ class View {
     );
     const text = screenText(
       {
+        consoleUrl: this.#plan.consoleUrl,
         sinceStartS: (now - this.#startedAt) / 1000,
         members,
         others: states

@@ -29,7 +29,7 @@ export interface PlannedPort {
   readonly isUdpToo: boolean;
 }
 
-export type Role = 'sink' | 'receivers' | 'alertmanager' | 'scheduler';
+export type Role = 'sink' | 'receivers' | 'alertmanager' | 'scheduler' | 'console';
 
 export interface PlannedProcess {
   readonly name: string;
@@ -47,6 +47,8 @@ export interface DemoPlan {
   readonly processes: readonly PlannedProcess[];
   readonly files: readonly { readonly name: string; readonly text: string }[];
   readonly sinkUrl: string;
+  /** The one address that people open. */
+  readonly consoleUrl: string;
   readonly alertmanagers: readonly PlannedProcess[];
 }
 
@@ -56,6 +58,7 @@ export const replicasMax = 9;
 const HOST = '127.0.0.1';
 const DATABASE_URL_FILE = 'database-url';
 const RECEIVERS = 2;
+const CONSOLE_PORT = 3000;
 /** Between the ports of two replicas. */
 const STEP = 100;
 
@@ -83,14 +86,40 @@ export function demoPlan(options: DemoOptions): DemoPlan {
   const alertmanagers = numbers.map((index) => alertmanagerProcess(options, index, port, numbers.length));
   const schedulers = numbers.map((index) => schedulerProcess(options, index, port, numbers.length));
   return {
-    processes: [sink, ...receivers, ...alertmanagers, ...schedulers],
+    processes: [
+      sink,
+      ...receivers,
+      ...alertmanagers,
+      ...schedulers,
+      consoleProcess(options, [...alertmanagers, ...schedulers]),
+    ],
     files: files(options, alertmanagers, sinkUrl),
     sinkUrl,
+    consoleUrl: consoleUrlOf(options),
     alertmanagers,
   };
 }
 
 const withSecret = ({ folder }: DemoOptions): string => `--cluster.secret-file=${folder}/${SECRET_FILE}`;
+
+const consoleUrlOf = ({ portOffset }: DemoOptions): string => `http://${HOST}:${CONSOLE_PORT + portOffset}`;
+
+function consoleProcess(options: DemoOptions, backends: readonly PlannedProcess[]): PlannedProcess {
+  const port = CONSOLE_PORT + options.portOffset;
+  return {
+    name: 'console',
+    role: 'console',
+    script: `${options.apps}/console/main.js`,
+    args: [
+      withSecret(options),
+      `--web.listen-address=${HOST}:${port}`,
+      ...backends.map(({ role, url }) => `--${role}.url=${url}`),
+    ],
+    env: {},
+    ports: [{ port, what: 'console', isUdpToo: false }],
+    url: consoleUrlOf(options),
+  };
+}
 
 type PortOf = (base: number, index: number) => number;
 
@@ -135,6 +164,7 @@ function alertmanagerProcess(
       `--config.file=${options.folder}/alertmanager.yml`,
       `--storage.path=${options.folder}/${name}`,
       `--web.listen-address=${HOST}:${http}`,
+      `--web.external-url=${consoleUrlOf(options)}`,
       `--grpc.listen-address=${HOST}:${grpc}`,
       `--cluster.listen-address=${HOST}:${cluster}`,
       `--cluster.peer-name=${name}`,
@@ -165,6 +195,7 @@ function schedulerProcess(options: DemoOptions, index: number, port: PortOf, cou
       withSecret(options),
       `--http.listen-address=${HOST}:${http}`,
       `--replica=${name}`,
+      `--web.external-url=${consoleUrlOf(options)}`,
       `--datasource.file=${options.folder}/datasources.yml`,
       `--storage.path=${options.folder}/${name}`,
       '--rules.alert.resend-delay=15s',

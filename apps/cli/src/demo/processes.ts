@@ -12,15 +12,16 @@ import type { PlannedProcess, Role } from './plan.ts';
 
 /** Long enough to see the cluster without the replica, and the alert about it. */
 const RESTART_AFTER_MS = 40_000;
-const STOP_ORDER: readonly Role[] = ['scheduler', 'alertmanager', 'receivers', 'sink'];
+const STOP_ORDER: readonly Role[] = ['console', 'scheduler', 'alertmanager', 'receivers', 'sink'];
 /** For all processes of a role together, so that everything stops within 10 seconds. */
 const STOP_MS: Readonly<Record<Role, number>> = {
+  console: 1_000,
   scheduler: 2_500,
   alertmanager: 4_000,
   receivers: 1_500,
   sink: 500,
 };
-/** Nine processes that start at the same time take long on a busy machine. A process that ends is noticed immediately. */
+/** Ten processes that start at the same time take long on a busy machine. A process that ends is noticed immediately. */
 const START_MS = 60_000;
 
 interface ProcessState {

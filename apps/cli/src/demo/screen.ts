@@ -14,6 +14,7 @@ export interface ScreenMember {
 }
 
 interface ScreenState {
+  readonly consoleUrl: string;
   readonly sinceStartS: number;
   readonly members: readonly ScreenMember[];
   readonly others: readonly { readonly name: string; readonly pid: number | undefined }[];
@@ -34,7 +35,7 @@ const RESET = '\u001b[0m';
 
 export function screenText(state: ScreenState, hints: readonly string[]): string {
   const head = [
-    `${BOLD}Tocsin${RESET}  ${Math.floor(state.sinceStartS)} s  ${DIM}Ctrl-C stops everything${RESET}`,
+    `${BOLD}Tocsin  ${state.consoleUrl}${RESET}  ${Math.floor(state.sinceStartS)} s  ${DIM}Ctrl-C stops everything${RESET}`,
     '',
     `${DIM}REPLICA          PID      STATUS    POSITION  MEMBERS  ACTIVE  SUPPRESSED  UNPROCESSED${RESET}`,
     ...state.members.map(memberLine),
