@@ -117,6 +117,13 @@ const cases: Readonly<Record<string, Case>> = {
     expected: undefined,
     setUps: all({ cluster: { peers: ['am:9094'], label: 'prod' }, resolver: names({ am: ips }) }),
   },
+  'a healthy cluster whose peers are SRV records': {
+    expected: undefined,
+    setUps: all({
+      cluster: { peers: ['_cluster._tcp.am'] },
+      resolver: { ...names({}), resolveService: () => Promise.resolve(allAddresses) },
+    }),
+  },
   'a healthy cluster with one database': {
     expected: undefined,
     isStoreShared: true,

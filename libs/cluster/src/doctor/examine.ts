@@ -7,12 +7,13 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { ByteStream, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
-import { formatHostPort, hostPortOf, normalHostPort, parseHostPort, parseIp } from '../memberlist/address.ts';
+import { hostPortOf } from '../memberlist/address.ts';
 import { sendRequest } from '../memberlist/exchange.ts';
 import { PACKET_BYTES } from '../memberlist/limits.ts';
 import { messageType } from '../memberlist/messages.ts';
 import { encodeStreamMessage } from '../memberlist/stream-message.ts';
 import type { PushPull, StreamMessage } from '../memberlist/stream-message.ts';
+import { resolvePeer } from '../peer/resolve-peer.ts';
 import type { Resolver } from '../worker/seams.ts';
 import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './report.ts';
 
@@ -67,12 +68,8 @@ export async function examine(deps: ExamineDeps, subject: ExamineSubject): Promi
 }
 
 async function lookUp(resolver: Resolver, peer: string): Promise<PeerLookup> {
-  const { host, port } = parseHostPort(peer, 'cluster peer');
-  if (parseIp(host) !== undefined) return { peer, addresses: [normalHostPort(peer, 'cluster peer')] };
   try {
-    const ips = await resolver.resolve(host);
-    const addresses = ips.map((ip) => normalHostPort(formatHostPort(ip, port), 'resolved cluster peer'));
-    return { peer, addresses };
+    return { peer, addresses: await resolvePeer(resolver, peer) };
   } catch (thrown) {
     return { peer, addresses: [], error: thrown instanceof Error ? thrown.message : String(thrown) };
   }

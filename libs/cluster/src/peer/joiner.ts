@@ -11,19 +11,14 @@
 import { AppError, delay } from '@tocsin/kernel';
 import type { Cancel, Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
 import type { GossipConfig } from '../config.ts';
-import {
-  formatHostPort,
-  isServiceName,
-  normalHostPort,
-  parseHostPort,
-  parseIp,
-} from '../memberlist/address.ts';
+import { isServiceName, normalHostPort, parseHostPort, parseIp } from '../memberlist/address.ts';
 import { startLoop } from '../memberlist/loop.ts';
 import type { Resolver } from '../worker/seams.ts';
 import { FailedPeers } from './failed-peers.ts';
 import { afterAttempt, judgeFirstJoin } from './readiness-gate.ts';
 import type { FirstJoin, JoinOutcome, PeerAttempts } from './readiness-gate.ts';
 import { NamedAddresses } from './named-addresses.ts';
+import { resolvePeer } from './resolve-peer.ts';
 
 interface JoinerDeps {
   readonly clock: Clock;
@@ -240,23 +235,12 @@ export class Joiner {
 
   /** Returns the literal addresses of a configured peer, or undefined if the lookup failed. */
   async #lookUp(peer: string): Promise<readonly HostPort[] | undefined> {
-    const { resolver } = this.#deps;
     try {
-      if (!isServiceName(peer)) return await this.#addressesOf(peer);
-      const targets = (await resolver.resolveService?.(peer)) ?? [];
-      const lists = await Promise.all(targets.map((target) => this.#addressesOf(target)));
-      return [...new Set(lists.flat())];
+      return await resolvePeer(this.#deps.resolver, peer);
     } catch (thrown) {
       this.#deps.logger.debug('Cannot look up peer name', { peer, err: String(thrown) });
       return undefined;
     }
-  }
-
-  async #addressesOf(target: HostPort): Promise<readonly HostPort[]> {
-    const { host, port } = parseHostPort(target, 'cluster peer');
-    if (parseIp(host) !== undefined) return [normalHostPort(target, 'cluster peer')];
-    const ips = await this.#deps.resolver.resolve(host);
-    return ips.map((ip) => normalHostPort(formatHostPort(ip, port), 'resolved cluster peer'));
   }
 
   #others(addresses: readonly HostPort[]): HostPort[] {
