@@ -321,12 +321,12 @@ function openCluster(
   },
 ): ClusterPort {
   const bus = busOf(values);
-  if (bus === undefined && values.clusterListenAddress === '') return disabledCluster();
+  if (bus === undefined && values.clusterListenAddress.length === 0) return disabledCluster();
   for (const warning of busWarnings(values)) deps.logger.warn(warning);
   const config = gossipConfig({
     name: bus === undefined || values.clusterRedisPeerName === '' ? deps.name : values.clusterRedisPeerName,
     label: values.clusterLabel,
-    bindAddress: values.clusterListenAddress,
+    bindAddresses: values.clusterListenAddress,
     advertiseAddress: values.clusterAdvertiseAddress,
     peers: values.clusterPeer,
     gossipIntervalMs: values.clusterGossipInterval,
@@ -340,8 +340,8 @@ function openCluster(
     peersResolveTimeoutMs: values.clusterPeersResolveTimeout,
   });
   const transport = gossipTransportOf(values);
-  const address = values.clusterListenAddress;
-  if (bus === undefined && !isGossipProtected(transport, address))
+  const address = values.clusterListenAddress.find((each) => !isGossipProtected(transport, each));
+  if (bus === undefined && address !== undefined)
     deps.logger.warn(
       `Anyone who can reach the cluster port can silence alerts. ${protectionHint(transport)}`,
       {

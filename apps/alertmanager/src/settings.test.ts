@@ -87,7 +87,7 @@ describe('the command line', () => {
     expect(values.configFile).toBe('alertmanager.yml');
     expect(values.storagePath).toBe('data/');
     expect(values.retention).toBe(120 * 3_600_000);
-    expect(values.clusterListenAddress).toBe('0.0.0.0:9094');
+    expect(values.clusterListenAddress).toEqual(['0.0.0.0:9094']);
     expect(values.clusterPeerTimeout).toBe(15_000);
     expect(values.webListenAddress).toEqual([':9093']);
     expect(values.grpcListenAddress).toBe('');

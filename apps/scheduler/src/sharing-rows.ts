@@ -38,7 +38,7 @@ const own = {
     type: 'string',
     flag: 'cluster.advertise-address',
     default: '',
-    doc: 'Address at which the other schedulers can reach this one, host:port. Default: the listen address, or a private address of this machine.',
+    doc: 'Address at which the other schedulers can reach this one, host:port. Default: the listen address, or the address from which this machine reaches --cluster.peer, or a private address of this machine.',
   },
   clusterLabel: {
     type: 'string',

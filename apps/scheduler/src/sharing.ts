@@ -74,7 +74,7 @@ export function openSharing(
       const config = gossipConfig({
         name: memberName(replica, parseListenAddress(server.address).port),
         label: values.tenant === '' ? values.clusterLabel : `${values.clusterLabel}/${values.tenant}`,
-        bindAddress: values.clusterListenAddress,
+        bindAddresses: [values.clusterListenAddress],
         advertiseAddress: values.clusterAdvertiseAddress,
         peers: values.clusterPeer,
         channels: [],

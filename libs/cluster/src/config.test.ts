@@ -18,7 +18,7 @@ describe('gossipConfig', () => {
 
   it('uses the intervals of Alertmanager by default', () => {
     expect(gossipConfig({ name: 'a', gossipIntervalMs: 50 })).toMatchObject({
-      bindAddress: '0.0.0.0:9094',
+      bindAddresses: ['0.0.0.0:9094'],
       gossipIntervalMs: 50,
       probeIntervalMs: 1000,
       probeTimeoutMs: 500,

@@ -18,8 +18,8 @@ export interface GossipConfig {
    * `GossipCoreDeps.packets`.
    */
   readonly label: string;
-  /** `--cluster.listen-address`: UDP and TCP use the same port. Port 0 means any free port. */
-  readonly bindAddress: HostPort;
+  /** `--cluster.listen-address`, at least one. UDP and TCP use the same port. Port 0 means any free port. */
+  readonly bindAddresses: readonly HostPort[];
   /**
    * Literal `ip:port` at which peers reach this replica. '' if the operator set none: then the transport
    * chooses one (docs/spec/gossip.md 3.2) and fills it in, with the real port, before the core starts.
@@ -56,7 +56,7 @@ export interface GossipConfig {
 /** Defaults of everything that does not depend on other settings. */
 const gossipDefaults: Omit<GossipConfig, 'name' | 'gossipNodes'> = {
   label: '',
-  bindAddress: '0.0.0.0:9094',
+  bindAddresses: ['0.0.0.0:9094'],
   advertiseAddress: '',
   advertiseName: '',
   peers: [],

@@ -6,6 +6,7 @@ export { startBusCore } from './bus/bus-core.ts';
 export { gossipConfig } from './config.ts';
 export type { GossipConfig } from './config.ts';
 export { formatHostPort, formatIp, parseHostPort, parseIp } from './memberlist/address.ts';
+export { resolvePeer } from './peer/resolve-peer.ts';
 export { clusterClient } from './client.ts';
 export { ALERT_RANGES, MAX_ALERT_RECORDS } from './channel/alert-messages.ts';
 export type { AlertMessage, AlertMessageBody, AlertRecord, TenantRecords } from './channel/alert-messages.ts';

@@ -13,10 +13,11 @@ const at = (name: string, address: string, prefixBits = 24, isInternal = false):
   prefixBits,
   isInternal,
 });
-const choose = (more: Partial<AdvertiseInput>): string =>
+const choose = (more: Partial<AdvertiseInput>): string | undefined =>
   chooseAdvertiseAddress({
     explicit: '',
-    bound: '0.0.0.0:9094',
+    bound: ['0.0.0.0:9094'],
+    sources: [],
     allowsPublic: false,
     interfaces: [],
     defaultInterface: '',
@@ -60,14 +61,18 @@ describe('the advertised address', () => {
   });
 
   it('is the listen address if that is a single address', () => {
-    expect(choose({ bound: '127.0.0.1:9094' })).toBe('127.0.0.1:9094');
+    expect(choose({ bound: ['127.0.0.1:9094'] })).toBe('127.0.0.1:9094');
   });
 
   it.each(['0.0.0.0:9094', '[::]:9094', ':9094'])(
     'is a private address of this machine when it listens on all addresses (%s)',
     (bound) => {
-      const interfaces = [at('lo', '127.0.0.1', 8, true), at('eth0', '203.0.113.5'), at('eth1', '10.1.2.3')];
-      expect(choose({ bound, interfaces })).toBe('10.1.2.3:9094');
+      const interfaces = [
+        at('lo', '127.0.0.1', 8, true),
+        at('eth0', '93.184.216.34'),
+        at('eth1', '10.1.2.3'),
+      ];
+      expect(choose({ bound: [bound], interfaces })).toBe('10.1.2.3:9094');
     },
   );
 
@@ -83,14 +88,20 @@ describe('the advertised address', () => {
     ['100.127.0.1', true],
     ['100.128.0.1', false],
     ['169.254.1.1', false],
-    ['203.0.113.5', false],
+    ['93.184.216.34', false],
     ['fd00::1', true],
     ['fe80::1', false],
-    ['2001:db8::1', false],
+    ['198.17.255.1', false],
+    ['198.18.0.1', true],
+    ['198.19.255.1', true],
+    ['198.20.0.1', false],
+    ['192.0.0.2', true],
+    ['203.0.113.5', true],
+    ['240.10.0.1', true],
+    ['2001:db8::1', true],
+    ['2a01:4f8::1', false],
   ])('treats %s as private: %s', (address, isPrivate) => {
-    const chosen = (): string => choose({ interfaces: [at('eth0', address)] });
-    if (isPrivate) expect(chosen()).toContain(address);
-    else expect(chosen).toThrow('set --cluster.advertise-address=IP:PORT');
+    expect(choose({ interfaces: [at('eth0', address)] }) !== undefined).toBe(isPrivate);
   });
 
   it('prefers the interface of the default route, then IPv4, then the smaller network', () => {
@@ -99,10 +110,25 @@ describe('the advertised address', () => {
     expect(choose({ interfaces, defaultInterface: 'c' })).toBe('[fd00::1]:9094');
   });
 
+  it('is the source address towards the peers, unless that is a loopback address', () => {
+    const machine = {
+      interfaces: [at('eth0', '10.0.1.5'), at('eth1', '172.18.0.3')],
+      defaultInterface: 'eth1',
+    };
+    expect(choose({ ...machine, sources: ['127.0.0.1', '10.0.1.5'] })).toBe('10.0.1.5:9094');
+    expect(choose({ ...machine, sources: ['127.0.0.1'] })).toBe('172.18.0.3:9094');
+  });
+
+  it('is the one of several listen addresses that faces the peers, or the first that others can reach', () => {
+    const bound = ['127.0.0.1:1', '10.0.0.1:2', '[fd00::1]:3'];
+    expect(choose({ bound, sources: ['fd00::1'] })).toBe('[fd00::1]:3');
+    expect(choose({ bound })).toBe('10.0.0.1:2');
+  });
+
   it('is only a public address if that is allowed', () => {
-    const interfaces = [at('eth0', '203.0.113.5')];
-    expect(choose({ interfaces, allowsPublic: true })).toBe('203.0.113.5:9094');
-    expect(() => choose({ interfaces })).toThrow('no private IP address found');
+    const interfaces = [at('eth0', '93.184.216.34')];
+    expect(choose({ interfaces, allowsPublic: true })).toBe('93.184.216.34:9094');
+    expect(choose({ interfaces, sources: ['93.184.216.34'] })).toBeUndefined();
   });
 
   it('is reported as unreachable if it is a loopback address and peers are on other machines', () => {

@@ -2,13 +2,27 @@
  * @module transport/gossip/advertise
  *
  * Chooses the address that is advertised to peers (docs/spec/gossip.md 3.2): the configured one, otherwise
- * the listen address, otherwise the best private address of this machine.
+ * the listen address, otherwise an address of this machine.
+ *
+ * A machine often has several addresses, and the default route says little about where the peers are. In
+ * Docker Swarm it leads to a bridge that other nodes cannot reach. So we prefer the source address of the route
+ * to the peers, and rank the interfaces as Alertmanager does only if no peer is known.
  */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { isIP } from 'node:net';
+import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { formatHostPort, formatIp, parseHostPort, parseIp, type Resolver } from '@tocsin/cluster';
-import { AppError, messageOf, type HostPort } from '@tocsin/kernel';
+import {
+  formatHostPort,
+  formatIp,
+  parseHostPort,
+  parseIp,
+  resolvePeer,
+  type Resolver,
+} from '@tocsin/cluster';
+import { AppError, messageOf, withTimeout, type HostPort, type Timers } from '@tocsin/kernel';
+import { isLoopbackHost } from '../listen-address.ts';
 
 export interface InterfaceAddress {
   readonly name: string;
@@ -21,8 +35,10 @@ export interface InterfaceAddress {
 export interface AdvertiseInput {
   /** `--cluster.advertise-address` with a resolved host name, or empty. */
   readonly explicit: string;
-  /** The listen address with the actual port. */
-  readonly bound: HostPort;
+  /** The listen addresses with their actual ports. */
+  readonly bound: readonly HostPort[];
+  /** The result of `sourcesTowards`. */
+  readonly sources: readonly string[];
   readonly allowsPublic: boolean;
   readonly interfaces: readonly InterfaceAddress[];
   /** The interface of the default route, or empty if it is unknown. */
@@ -60,9 +76,56 @@ export async function resolveAdvertised(
 
 const CHECK_INTERVAL_MS = 1_000;
 
-/** Throws AppError `invalid`, which recommends a flag. */
-export function chooseAdvertiseAddress(input: AdvertiseInput): HostPort {
-  const bound = parseHostPort(input.bound, 'cluster listen address');
+/** The start waits this long for the addresses of a peer. */
+const LOOKUP_MS = 2_000;
+
+/**
+ * Returns the IP addresses from which this machine reaches the peers, the best one first. Sends nothing to the
+ * peers and never rejects.
+ */
+export async function sourcesTowards(
+  peers: readonly string[],
+  resolver: Resolver,
+  timers: Timers,
+): Promise<readonly string[]> {
+  const lookups = peers.map((peer) =>
+    withTimeout(timers, LOOKUP_MS, peer, resolvePeer(resolver, peer)).catch(() => []),
+  );
+  const hosts = new Set((await Promise.all(lookups)).flat().map(hostOf));
+  const sources = new Set((await Promise.all([...hosts].map(sourceTowards))).flat());
+  // If this machine is in the list of peers, the others already use that address.
+  return [...sources].sort((a, b) => Number(hosts.has(b)) - Number(hosts.has(a)) || isIP(a) - isIP(b));
+}
+
+/** Connecting a UDP socket only selects a route. The result is empty if there is none. */
+async function sourceTowards(host: string): Promise<readonly string[]> {
+  const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
+  try {
+    socket.connect(DISCARD_PORT, host);
+    await once(socket, 'connect');
+    return [socket.address().address];
+  } catch {
+    return [];
+  } finally {
+    socket.close();
+  }
+}
+
+const DISCARD_PORT = 9;
+
+/**
+ * Returns undefined if this machine has no address that may be advertised. Throws AppError `invalid` for an
+ * invalid configured address.
+ */
+export function chooseAdvertiseAddress(input: AdvertiseInput): HostPort | undefined {
+  // Debian resolves the machine's own name to a loopback address, so such a route says nothing about the others.
+  const sources = input.sources.filter((each) => !isUnroutable(each) && !isLinkLocal(each));
+  const [best = ''] = [
+    ...sources.flatMap((source) => input.bound.filter((each) => hostOf(each) === source)),
+    ...input.bound.filter((each) => !isLoopbackHost(hostOf(each))),
+    ...input.bound,
+  ];
+  const bound = parseHostPort(best, 'cluster listen address');
   if (input.explicit !== '') {
     const { host, port } = parseHostPort(input.explicit, '--cluster.advertise-address');
     const bytes = parseIp(host);
@@ -78,13 +141,9 @@ export function chooseAdvertiseAddress(input: AdvertiseInput): HostPort {
     input.defaultInterface,
   );
   const chosen =
-    ranked.find((each) => isPrivate(each.address)) ?? (input.allowsPublic ? ranked[0] : undefined);
-  if (chosen === undefined) {
-    throw AppError.invalid(
-      'no private IP address found that can be advertised to peers: set --cluster.advertise-address=IP:PORT, or --cluster.listen-address to an address of this machine, or --cluster.listen-address= to run without a cluster',
-    );
-  }
-  return formatHostPort(chosen.address, bound.port);
+    sources.find((each) => input.allowsPublic || isPrivate(each)) ??
+    (ranked.find((each) => isPrivate(each.address)) ?? (input.allowsPublic ? ranked[0] : undefined))?.address;
+  return chosen === undefined ? undefined : formatHostPort(chosen, bound.port);
 }
 
 export const isAnyAddress = (host: string): boolean => host === '' || host === '0.0.0.0' || host === '::';
@@ -95,16 +154,39 @@ export function isUnreachableForPeers(advertised: HostPort, peers: readonly Host
   return isUnroutable(hostOf(advertised)) && peers.some((peer) => !isLocal(peer));
 }
 
-const hostOf = (address: HostPort): string => address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+export const hostOf = (address: HostPort): string => address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
 
 /** Peers on other machines cannot reach loopback and unspecified addresses. */
 const isUnroutable = (address: string): boolean => /^127\.|^::1$|^0\.0\.0\.0$|^::$/.test(address);
 
 const isLinkLocal = (address: string): boolean => /^169\.254\.|^fe[89ab]/i.test(address);
-const isPrivate = (address: string): boolean =>
-  isIP(address) === 4
-    ? /^10\.|^192\.168\.|^172\.(1[6-9]|2\d|3[01])\.|^100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\./.test(address)
-    : /^f[cd]/i.test(address);
+
+/** The ranges of RFC 6890 that an interface can have and that are not reachable from the internet. */
+const PRIVATE_RANGES = [
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '172.16.0.0/12',
+  '192.0.0.0/24',
+  '192.0.2.0/24',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+  '198.51.100.0/24',
+  '203.0.113.0/24',
+  '240.0.0.0/4',
+  '100::/64',
+  '2001:2::/48',
+  '2001:10::/28',
+  '2001:db8::/32',
+  'fc00::/7',
+];
+
+function isPrivate(address: string): boolean {
+  const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIP(ip) === 4 ? 'ipv4' : 'ipv6');
+  const ranges = new BlockList();
+  for (const [network = '', bits] of PRIVATE_RANGES.map((range) => range.split('/')))
+    ranges.addSubnet(network, Number(bits), familyOf(network));
+  return ranges.check(address, familyOf(address));
+}
 
 // Prefer the interface of the default route, then IPv4, then the smaller network.
 const rank = (all: readonly InterfaceAddress[], defaultInterface: string): InterfaceAddress[] =>

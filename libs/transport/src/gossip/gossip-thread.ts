@@ -7,6 +7,8 @@
 import type { MessagePort } from 'node:worker_threads';
 import { splitNflog, splitRecords, splitSilences } from '@tocsin/alerting';
 import {
+  formatHostPort,
+  parseHostPort,
   startBusCore,
   portLogger,
   startGossipCore,
@@ -17,9 +19,10 @@ import {
   type GossipConfig,
   type GossipCore,
   type GossipPort,
+  type Resolver,
   type ToWorker,
 } from '@tocsin/cluster';
-import { AppError, messageOf, type MonoMs, type Random, type Timers } from '@tocsin/kernel';
+import { AppError, messageOf, type HostPort, type MonoMs, type Random, type Timers } from '@tocsin/kernel';
 import type { ReadDocument } from '@tocsin/settings';
 import { hasBusLogin, makeBus, type BusSettings } from '../bus/bus-settings.ts';
 import {
@@ -28,10 +31,12 @@ import {
   isUnreachableForPeers,
   machineInterfaces,
   resolveAdvertised,
+  sourcesTowards,
 } from './advertise.ts';
 import { systemResolver } from './resolver.ts';
+import { closeSockets } from './several-sockets.ts';
 import { Stamps, sharedClock } from './stamps.ts';
-import { openTransport, type GossipTransport } from './wire.ts';
+import { openTransport, type GossipTransport, type OpenTransport, type TransportDeps } from './wire.ts';
 
 /**
  * When replicas exchange alerts. With `if-private`, only when nobody else can read or send gossip messages.
@@ -105,13 +110,11 @@ export async function runGossipThread(
       resolver,
       data.config.peersResolveTimeoutMs,
     );
-    const { local, isPrivate, ...links } = await openTransport(data, { ...deps, meter, logger });
-    const advertiseAddress = chooseAdvertiseAddress({
-      explicit,
-      bound: local,
-      allowsPublic: data.allowsPublicAdvertise,
-      interfaces: machineInterfaces(),
-      defaultInterface: defaultRouteInterface(),
+    const { advertiseAddress, isPrivate, ...links } = await openAdvertised(data, explicit, {
+      ...deps,
+      resolver,
+      meter,
+      logger,
     });
     if (isUnreachableForPeers(advertiseAddress, data.config.peers)) {
       logger.warn(
@@ -132,6 +135,38 @@ export async function runGossipThread(
     });
     return undefined;
   }
+}
+
+/** Opens the sockets and chooses the advertised address. Rejects with an AppError that names the setting. */
+async function openAdvertised(
+  { config, transport, allowsPublicAdvertise }: GossipThreadData,
+  explicit: string,
+  deps: TransportDeps & { readonly resolver: Resolver; readonly timers: Timers },
+): Promise<OpenTransport & { readonly advertiseAddress: HostPort }> {
+  const sources = explicit === '' ? await sourcesTowards(config.peers, deps.resolver, deps.timers) : [];
+  const open = await openTransport({ config, transport }, deps);
+  const advertiseAddress = chooseAdvertiseAddress({
+    explicit,
+    sources,
+    bound: open.bound,
+    allowsPublic: allowsPublicAdvertise || open.isPrivate,
+    interfaces: machineInterfaces(),
+    defaultInterface: defaultRouteInterface(),
+  });
+  if (advertiseAddress !== undefined) return { ...open, advertiseAddress };
+  await closeSockets(open);
+  if (config.peers.length > 0)
+    throw AppError.invalid(
+      'no private IP address found that can be advertised to peers: set --cluster.secret-file to use a public address safely, or set --cluster.advertise-address=IP:PORT',
+    );
+  // An open port would let anyone on the internet silence alerts.
+  const address = formatHostPort('127.0.0.1', parseHostPort(open.bound[0] ?? '', 'listen address').port);
+  deps.logger.warn(
+    'No private IP address and no peers; the cluster port listens on loopback only. To let other replicas join, set --cluster.secret-file or --cluster.advertise-address',
+    { address },
+  );
+  const loopback = await openTransport({ config: { ...config, bindAddresses: [address] }, transport }, deps);
+  return { ...loopback, advertiseAddress: address };
 }
 
 const isExchanging = ({ alertExchange }: GossipThreadData, isPrivate: boolean): boolean =>

@@ -71,7 +71,7 @@ function make(
 ): Running & { start(): Promise<void> } {
   const entries = new Map<string, ChannelEntry>();
   const cluster = memberlistCluster({
-    config: gossipConfig({ name, bindAddress, peers }),
+    config: gossipConfig({ name, bindAddresses: [bindAddress], peers }),
     workerUrl: pathToFileURL(workerFile),
     allowsPublicAdvertise: false,
     transport,

@@ -76,7 +76,7 @@ async function joinAs(
 ): Promise<Joined> {
   const { port1, port2 } = new MessageChannel();
   const stamps = new Stamps();
-  const config = gossipConfig({ name, bindAddress: '127.0.0.1:0', ...more });
+  const config = gossipConfig({ name, bindAddresses: ['127.0.0.1:0'], ...more });
   const core = runGossipThread(
     { config, allowsPublicAdvertise: false, transport, stamps: stamps.memory, port: port2 },
     {

@@ -10,6 +10,7 @@ import { makeCertificate } from '../testing/certificate.ts';
 import { readJson } from '../testing/document.ts';
 import { sharedClock } from './stamps.ts';
 import { bindFramedSockets } from './framed-sockets.ts';
+import { bindAll, closeSockets } from './several-sockets.ts';
 import { bindGossipSockets, type GossipSockets } from './sockets.ts';
 import { openGossipTls, type GossipTls } from './tls-config.ts';
 
@@ -302,4 +303,36 @@ it('tells whether the examined peer or the examining side does not use TLS', asy
   const [fromPlain, fromSecure] = await Promise.all([look(plain, secure.local), look(secure, plain.local)]);
   expect(fromPlain).toEqual([{ address: secure.local, tcp: 'tls' }]);
   expect(fromSecure).toEqual([{ address: plain.local, tcp: 'no-tls' }]);
+});
+
+describe('several listen addresses', () => {
+  it('accept connections and answer packets, each in its own address family', async () => {
+    const both = await bindAll(['127.0.0.1:0', '[::1]:0'], bindGossipSockets);
+    ends.push(() => closeSockets(both));
+    both.packets.onPacket((packet, from) => both.packets.send(from, packet));
+    for (const address of both.bound) {
+      const peer = await bound(address.replace(/\d+$/, '0'));
+      const answered = new Promise((resolve) => peer.packets.onPacket((_, from) => resolve(from)));
+      peer.packets.send(address, Uint8Array.of(1));
+      expect(await answered).toBe(address);
+      const accepted = new Promise((resolve) => both.streams.onStream(resolve));
+      await peer.streams.dial(address, 10_000);
+      await accepted;
+    }
+  });
+
+  it('may be the wildcards of IPv4 and IPv6 with the same port', async () => {
+    const port = await freePort();
+    const both = await bindAll([`0.0.0.0:${port}`, `[::]:${port}`], bindGossipSockets);
+    ends.push(() => closeSockets(both));
+    expect(both.bound).toEqual([`0.0.0.0:${port}`]);
+  });
+
+  it('are all released if one is in use', async () => {
+    const [free, taken] = [`127.0.0.1:${await freePort()}`, (await bound()).local];
+    await expect(bindAll([free, taken], bindGossipSockets)).rejects.toThrow(
+      `${taken} (TCP): is already in use`,
+    );
+    expect((await bound(free)).local).toBe(free);
+  });
 });

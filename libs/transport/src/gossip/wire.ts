@@ -11,7 +11,8 @@ import { deriveKey, openSecrets } from '../secret/cluster-secret.ts';
 import { isLoopbackHost, parseListenAddress } from '../listen-address.ts';
 import { openKeyring, type Keys } from './keyring.ts';
 import { linkSealing } from './sealing.ts';
-import { bindGossipSockets, type GossipSockets } from './sockets.ts';
+import { bindAll, type SeveralSockets } from './several-sockets.ts';
+import { bindGossipSockets } from './sockets.ts';
 import { openGossipTls } from './tls-config.ts';
 
 export interface GossipTransport {
@@ -30,14 +31,14 @@ export interface GossipTransport {
   readonly isTcpOnly: boolean;
 }
 
-interface TransportDeps {
+export interface TransportDeps {
   readonly readFile: (path: string) => Promise<string>;
   readonly readDocument: ReadDocument;
   readonly meter: WorkerMeter;
   readonly logger: Logger;
 }
 
-interface OpenTransport extends GossipSockets {
+export interface OpenTransport extends SeveralSockets {
   readonly sealing?: LinkSealing;
   /** True if only members can read and send messages. */
   readonly isPrivate: boolean;
@@ -51,16 +52,22 @@ export async function openTransport(
   const keyring = await openKeys(transport, deps);
   const sealing = keyring && { sealing: sealingWith(keyring, config.label, transport) };
   const isEncrypted = keyring !== undefined && transport.encryption === 'on';
-  const address = config.bindAddress;
   if (transport.tlsConfigFile === '' && !transport.isTcpOnly)
-    return { ...(await bindGossipSockets(address)), ...sealing, isPrivate: isEncrypted };
+    return {
+      ...(await bindAll(config.bindAddresses, bindGossipSockets)),
+      ...sealing,
+      isPrivate: isEncrypted,
+    };
   const tls =
     transport.tlsConfigFile === ''
       ? undefined
       : await openGossipTls({ path: transport.tlsConfigFile, ...deps });
   const { isRequired = false, isVerified = false } = tls?.value.server.rules.clientAuth ?? {};
   const isPrivate = isEncrypted || (isRequired && isVerified);
-  return { ...(await bindFramedSockets({ address, tls, ...deps })), ...sealing, isPrivate };
+  const sockets = await bindAll(config.bindAddresses, (address) =>
+    bindFramedSockets({ address, tls, ...deps }),
+  );
+  return { ...sockets, ...sealing, isPrivate };
 }
 
 /** Tells whether only members can take part in gossip. A loopback address counts as protected. */
