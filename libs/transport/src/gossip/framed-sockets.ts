@@ -152,7 +152,7 @@ class FramedSockets {
         socket.destroy();
         const why = `TLS: ${messageOf(cause)}`;
         this.#warnings.warn(
-          'Cannot connect to a member by TLS; check --cluster.tls-config on both sides, and that the certificates contain the address',
+          'Cannot connect to a member by TLS; check --cluster.tls-config on both sides, and that the certificates contain a name from --cluster.peer or the address',
           { to, err: why },
         );
         reject(new AppError('unavailable', `${to}: ${why}`, { cause, facts: { noTls: true } }));

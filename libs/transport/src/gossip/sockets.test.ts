@@ -110,9 +110,10 @@ const mutual = {
   tls_server_config: { ...pair, client_ca: certificate, client_auth_type: 'RequireAndVerifyClientCert' },
   tls_client_config: { ...pair, ca: certificate },
 };
-const tlsOf = (config: unknown): Promise<FreshFiles<GossipTls>> =>
+const tlsOf = (config: unknown, peers: readonly string[] = []): Promise<FreshFiles<GossipTls>> =>
   openGossipTls({
     path: 'tls.yml',
+    peers,
     readFile: () => Promise.resolve(JSON.stringify(config)),
     readDocument: readJson,
     logger: quiet,
@@ -334,5 +335,33 @@ describe('several listen addresses', () => {
       `${taken} (TCP): is already in use`,
     );
     expect((await bound(free)).local).toBe(free);
+  });
+});
+
+describe('a member whose certificate has a name but no address', () => {
+  const named = makeCertificate('am.example');
+  const dialWith = async (peers: readonly string[], client: object = {}): Promise<ByteStream> => {
+    const config = {
+      tls_server_config: { cert: named.certificate, key: named.key },
+      tls_client_config: { ca: named.certificate, ...client },
+    };
+    const tls = await tlsOf(config, peers);
+    return (await framed(tls)).streams.dial((await framed(tls)).local, 10_000);
+  };
+
+  it.each(['am.example:9094', 'am.example.:9094', '_cluster._tcp.am.example'])(
+    'is accepted with the peer %s',
+    async (peer) => {
+      await expect(dialWith(['other.example:9094', peer])).resolves.toBeDefined();
+    },
+  );
+
+  it('is refused if no peer has that name, or if server_name demands another one', async () => {
+    await expect(dialWith(['other.example:9094', 'example:9094'])).rejects.toThrow('does not match');
+    await expect(dialWith(['am.example:9094'], { server_name: 'other' })).rejects.toThrow('does not match');
+  });
+
+  it('is refused if another authority has issued the certificate', async () => {
+    await expect(dialWith(['am.example:9094'], { ca: certificate })).rejects.toThrow('self-signed');
   });
 });

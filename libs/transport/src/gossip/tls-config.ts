@@ -6,13 +6,15 @@
  * section those of `tls_config` in Prometheus. Both are required, because each member opens and accepts
  * connections.
  */
-import type { ConnectionOptions } from 'node:tls';
+import { isIP } from 'node:net';
+import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 import { AppError, messageOf, type Logger } from '@tocsin/kernel';
 import { Field, Mistakes, type DocNode, type ReadDocument } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
 import { tlsVersions } from '../web/tls-names.ts';
 import { named, pem, readServerTls, type WebTls } from '../web/web-config.ts';
 import { fileOf, readPems, readTls, tlsFiles, type PemFields, type ReadTls } from '../web/web-tls.ts';
+import { hostOf } from './advertise.ts';
 
 export interface GossipTls {
   readonly server: ReadTls;
@@ -21,6 +23,8 @@ export interface GossipTls {
 
 interface GossipTlsOptions {
   readonly path: string;
+  /** `--cluster.peer`. Members may have certificates for these names instead of their addresses. */
+  readonly peers: readonly string[];
   readonly readFile: (path: string) => Promise<string>;
   readonly readDocument: ReadDocument;
   readonly logger: Logger;
@@ -31,7 +35,8 @@ export function openGossipTls(options: GossipTlsOptions): Promise<FreshFiles<Gos
   const { path, readFile, logger } = options;
   const read = async (): Promise<{ value: GossipTls; files: readonly string[] }> => {
     const { server, client } = readTlsConfig(options.readDocument(await readFile(path)));
-    const from = { configPath: path, readFile, more: client.options };
+    const identity = client.options.servername === undefined ? acceptingNamesOf(options.peers) : {};
+    const from = { configPath: path, readFile, more: { ...client.options, ...identity } };
     const value = {
       server: await readTls(server, path, readFile),
       client: await readPems(client.pems, from),
@@ -43,6 +48,23 @@ export function openGossipTls(options: GossipTlsOptions): Promise<FreshFiles<Gos
     read: () => read().catch(naming(path)),
     logger,
   });
+}
+
+/**
+ * Gossip only carries IP addresses, and a new member is often known before DNS lists it. So a certificate for
+ * any configured name is accepted from any member. The domain of an SRV name counts, but its targets do not,
+ * because anyone who can forge DNS answers could choose them.
+ */
+function acceptingNamesOf(peers: readonly string[]): ConnectionOptions {
+  const names = peers
+    .map((peer) => hostOf(peer).replace(/^_[^.]+\._[^.]+\./, ''))
+    .filter((host) => isIP(host) === 0);
+  return {
+    checkServerIdentity: (address, certificate) =>
+      names.some((name) => checkServerIdentity(name, certificate) === undefined)
+        ? undefined
+        : checkServerIdentity(address, certificate),
+  };
 }
 
 const naming =

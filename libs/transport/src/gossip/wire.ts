@@ -61,7 +61,7 @@ export async function openTransport(
   const tls =
     transport.tlsConfigFile === ''
       ? undefined
-      : await openGossipTls({ path: transport.tlsConfigFile, ...deps });
+      : await openGossipTls({ path: transport.tlsConfigFile, peers: config.peers, ...deps });
   const { isRequired = false, isVerified = false } = tls?.value.server.rules.clientAuth ?? {};
   const isPrivate = isEncrypted || (isRequired && isVerified);
   const sockets = await bindAll(config.bindAddresses, (address) =>

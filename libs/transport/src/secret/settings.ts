@@ -28,7 +28,7 @@ const ofGossip = {
     type: 'path',
     flag: 'cluster.tls-config',
     default: '',
-    doc: 'YAML file that enables mutual TLS for gossip, as in Alertmanager, with the sections tls_server_config and tls_client_config. All members need it. Gossip then uses TCP only, and certificates must contain the IP addresses of their members. Changed certificates are used for the next connection.',
+    doc: 'YAML file that enables mutual TLS for gossip, as in Alertmanager, with the sections tls_server_config and tls_client_config. All members need it. Gossip then uses TCP only, and each certificate must contain a name from --cluster.peer or the IP address of its member, or server_name if that is set. Changed certificates are used for the next connection.',
   },
   clusterEncryptKeyFile: {
     type: 'path',
