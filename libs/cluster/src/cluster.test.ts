@@ -327,6 +327,38 @@ describe('failure detection', () => {
   });
 });
 
+describe('phantom members', () => {
+  it('end as soon as a crashing foreign peer returns with a new name', async () => {
+    const at = testCluster('phantoms');
+    const replicas = await trio(at);
+    for (const name of ['x3', 'x1', 'x4', 'x2']) {
+      const { memberlist, thread } = at.foreign(name);
+      void memberlist.join(addressOf('a'));
+      await at.world.run(1000);
+      for (const { cluster } of replicas) expect(names(cluster)).toEqual(['a', 'b', 'c', name]);
+      thread.kill();
+      at.network.reset(thread);
+    }
+  });
+
+  it('do not replace the living member when their name arrives later', async () => {
+    const at = testCluster('late phantom');
+    const [old, outdated] = [at.foreign('x1'), at.foreign('y')];
+    void old.memberlist.join(addressOf('y'));
+    await at.world.run(500);
+    old.thread.kill();
+    at.network.reset(old.thread);
+    at.foreign('x2');
+    const { cluster, views } = at.start('a', { peers: [addressOf('x')] });
+    await at.world.run(100);
+    views.length = 0;
+    void outdated.memberlist.join(addressOf('a'));
+    await at.world.run(500);
+    expect(names(cluster)).toEqual(['a', 'x2', 'y']);
+    expect(views.every(({ members }) => members.some(({ name }) => name === 'x2'))).toBe(true);
+  });
+});
+
 describe('entries', () => {
   it('reach all replicas within a few milliseconds and are acknowledged by their main threads', async () => {
     const at = testCluster(40);

@@ -24,6 +24,7 @@ import type { Ping, PushNode } from './messages.ts';
 import type { NodeRecord } from './node-table.ts';
 import { OldSelf } from './old-self.ts';
 import { PacketSide } from './packet-side.ts';
+import { removePhantoms } from './phantoms.ts';
 import { Prober } from './prober.ts';
 import type { RefusalReason } from './refusals.ts';
 import { Roster } from './roster.ts';
@@ -113,6 +114,8 @@ export class Memberlist {
       events: delegate,
       onRefuted: () => this.#prober.adjustHealth(1),
       onDuplicateName: (address) => this.#oldSelf.onGossip(address),
+      onNewName: (node) =>
+        removePhantoms(this.#roster, node, (each) => this.#pingByStream(each, 0, options.probeIntervalMs)),
       onQueued: () => this.wakeGossip(),
     });
     this.#packets = this.#newPacketSide();

@@ -40,6 +40,8 @@ interface RosterDeps {
   onRefuted(): void;
   /** According to gossip, a member with our name has another address. */
   onDuplicateName(address: HostPort): void;
+  /** A member with an unknown name has joined. */
+  onNewName(node: NodeRecord): void;
   /** A new message waits to be gossiped. */
   onQueued(): void;
 }
@@ -194,6 +196,7 @@ export class Roster {
     node.change('alive', now);
     if (!wasMember) this.#deps.events.onJoin(node);
     else if (isUpdate) this.#deps.events.onUpdate(node);
+    if (known === undefined) this.#deps.onNewName(node);
   }
 
   #newNode(alive: Alive): NodeRecord | undefined {

@@ -209,8 +209,13 @@ class GossipMembership implements Membership {
   #onLeave(node: NodeRecord): void {
     this.#context.logger.debug('NotifyLeave', { node: node.name, addr: node.hostPort });
     this.#memberCount = this.#memberlist.members().length;
-    if (node.name !== this.#config.name) this.#joiner.onLeave(node.hostPort);
+    if (node.name !== this.#config.name && !this.#isMember(node.hostPort))
+      this.#joiner.onLeave(node.hostPort);
     this.#context.onLeave(peerOf(node), node.state);
+  }
+
+  #isMember(address: HostPort): boolean {
+    return this.#memberlist.members().some((node) => node.hostPort === address);
   }
 
   #newOversizeSender(): OversizeSender<NodeRecord> {
@@ -247,7 +252,7 @@ class GossipMembership implements Membership {
       ...this.#context,
       resolver,
       join: (address: HostPort) => this.#memberlist.join(address),
-      isMember: (address: HostPort) => this.#memberlist.members().some((node) => node.hostPort === address),
+      isMember: (address: HostPort) => this.#isMember(address),
       onFirstJoin,
       onRefreshJoin: (isJoined: boolean) =>
         meter.add(isJoined ? clusterMetrics.refreshJoins : clusterMetrics.refreshJoinsFailed, 1, {}),
