@@ -73,6 +73,8 @@ export function openSharing(
       logger.info('Listening on', { address: server.address, protocol: 'grpc' });
       const config = gossipConfig({
         name: memberName(replica, parseListenAddress(server.address).port),
+        // The name contains the gRPC port and determines which groups this scheduler evaluates.
+        mayRename: false,
         label: values.tenant === '' ? values.clusterLabel : `${values.clusterLabel}/${values.tenant}`,
         bindAddresses: [values.clusterListenAddress],
         advertiseAddress: values.clusterAdvertiseAddress,

@@ -57,7 +57,7 @@ export function clusterClient(deps: ClusterClientDeps): ClusterPort {
 type Phase = 'new' | 'starting' | 'running' | 'ended';
 
 class ClusterClient implements ClusterPort {
-  readonly name: string;
+  name: string;
   readonly leases: LeaseBoard;
   readonly #deps: ClusterClientDeps;
   #facts: readonly PeerFacts[] = [];
@@ -239,6 +239,7 @@ class ClusterClient implements ClusterPort {
         return;
       case 'view':
         this.#view = message.view;
+        this.name = message.view.members.find(({ isSelf }) => isSelf)?.name ?? this.name;
         this.leases.onView(message.view);
         this.#handlers?.onView(message.view);
         return;

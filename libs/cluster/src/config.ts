@@ -13,6 +13,8 @@ import type { ChannelName } from './port.ts';
 export interface GossipConfig {
   /** Own name in the cluster: `--cluster.peer-name`, or a new ULID made by the caller. */
   readonly name: string;
+  /** Whether the name gets a suffix if another running process uses it. */
+  readonly mayRename: boolean;
   /**
    * `--cluster.label`, at most 255 bytes; '' for none. The core adds it to packets, see
    * `GossipCoreDeps.packets`.
@@ -55,6 +57,7 @@ export interface GossipConfig {
 
 /** Defaults of everything that does not depend on other settings. */
 const gossipDefaults: Omit<GossipConfig, 'name' | 'gossipNodes'> = {
+  mayRename: true,
   label: '',
   bindAddresses: ['0.0.0.0:9094'],
   advertiseAddress: '',

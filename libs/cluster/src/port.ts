@@ -105,7 +105,7 @@ export interface PeerFacts {
 }
 
 export interface ClusterPort {
-  /** Own name in the cluster; '' when disabled. */
+  /** Own name in the cluster; '' when disabled. It gets a suffix if another running replica has it. */
   readonly name: string;
   /** Which replica is sending which notification. */
   readonly leases: Leases;

@@ -182,9 +182,9 @@ const cases: Readonly<Record<string, Case>> = {
     asked: [0, 1],
     seen: /am-0: 10.0.0.3:9094 closes connections without an answer/,
   },
-  'two replicas with the same name': {
+  'two replicas that keep the same name, as Prometheus Alertmanagers do': {
     expected: 'duplicate-name',
-    setUps: only(2, { cluster: { name: 'am-0' } }),
+    setUps: ['am-0', 'am-1', 'am-0'].map((name) => ({ cluster: { name, mayRename: false } })),
     seen: /10.0.0.1:9094 and 10.0.0.3:9094 use the same name: am-0/,
   },
   'a replica that advertises 127.0.0.1': {

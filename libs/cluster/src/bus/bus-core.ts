@@ -14,7 +14,7 @@
  *
  * Why: docs/adr/0028-redis-or-nats-instead-of-gossip.md
  */
-import { AppError, delay } from '@tocsin/kernel';
+import { AppError, delay, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
@@ -41,6 +41,8 @@ const CHANGE = `${OWN_CHANNEL}:members`;
 const ownChannelOf = (name: string): string => `${OWN_CHANNEL}/${name}`;
 /** States that this replica requested arrive here if the bus can address answers. */
 const answersOf = (name: string): string => `${OWN_CHANNEL}:state/${name}`;
+/** Processes publish their ID here, and so notice if two of them use this name. */
+const usersOf = (name: string): string => `${OWN_CHANNEL}:name/${name}`;
 
 const ECHO_INTERVAL_MS = 500;
 /** An echo may take this long. It is less than the time after which silent replicas count as absent. */
@@ -80,6 +82,9 @@ class BusMembership implements Membership {
   readonly #bus: Bus;
   readonly #config: BusConfig;
   readonly #context: MembershipContext;
+  /** Begins with the start time, so that the older of two processes has the smaller ID. */
+  readonly #processId: string;
+  #name: string;
   readonly #presence: Presence;
   readonly #loops: Cancel[] = [];
   readonly #followed = new Set<string>();
@@ -111,18 +116,18 @@ class BusMembership implements Membership {
     this.#bus = bus;
     this.#config = config;
     this.#context = context;
+    this.#processId = `${Math.floor(context.clock.wall())}-${uuidV4(context.random.fork('process'))}`;
+    this.#name = config.name;
     this.#presence = new Presence(config.name);
     this.#members = new Set();
   }
 
   start(): void {
-    const { name, channels } = this.#config;
     const now = this.#context.clock.mono();
     this.#startedAt = now;
     this.#tickedAt = now;
     this.#applyMembers();
-    for (const channel of [STATE, REQUEST, CHANGE, answersOf(name), ownChannelOf(name), ...channels])
-      this.follow(channel);
+    this.#followChannels();
     this.#bus.open({
       onMessage: (channel, payload, answerTo) => this.#receive(channel, payload, answerTo),
       onOpen: () => this.#onOpen(),
@@ -132,6 +137,11 @@ class BusMembership implements Membership {
           why,
         }),
     });
+  }
+
+  #followChannels(): void {
+    const own = [answersOf, usersOf, ownChannelOf].map((channelOf) => channelOf(this.#name));
+    for (const channel of [STATE, REQUEST, CHANGE, ...own, ...this.#config.channels]) this.follow(channel);
   }
 
   join(): void {
@@ -239,8 +249,8 @@ class BusMembership implements Membership {
   async #sayGoodbye(): Promise<void> {
     try {
       await this.#publishState(STATE);
-      await this.#bus.forget(this.#config.name);
-      await this.#bus.publish(CHANGE, encodeUtf8(this.#config.name));
+      await this.#bus.forget(this.#name);
+      await this.#bus.publish(CHANGE, encodeUtf8(this.#name));
     } catch (thrown) {
       ignoreFailure(thrown);
     }
@@ -250,7 +260,7 @@ class BusMembership implements Membership {
 
   #receive(channel: string, payload: Uint8Array, answerTo: string | undefined): void {
     if (this.#isStopped) return;
-    const { name } = this.#config;
+    const name = this.#name;
     switch (channel) {
       case STATE:
       case answersOf(name):
@@ -266,9 +276,29 @@ class BusMembership implements Membership {
         if (payload.length === 0) this.#onEcho();
         else this.#context.onMessage(payload);
         return;
+      case usersOf(name):
+        return this.#onUserOfName(decodeUtf8(payload));
       default:
-        this.#context.onMessage(payload);
+        // After a change of name, messages for the owner of the old name still arrive.
+        if (!channel.startsWith(OWN_CHANNEL)) this.#context.onMessage(payload);
     }
+  }
+
+  /** The older process keeps the name. The heartbeat of a dead one is no reason for a suffix. */
+  #onUserOfName(processId: string): void {
+    if (processId === this.#processId || this.#isLeaving) return;
+    if (processId > this.#processId) return this.#announceName();
+    const before = this.#name;
+    this.#name = this.#context.rename();
+    this.#presence.rename(this.#name);
+    this.#members = new Set([...this.#members, this.#name]);
+    this.#context.onJoin(peerOf(before));
+    this.#followChannels();
+    this.#onOpen();
+  }
+
+  #announceName(): void {
+    this.#bus.publish(usersOf(this.#name), encodeUtf8(this.#processId)).catch(ignoreFailure);
   }
 
   #onState(message: Uint8Array): void {
@@ -280,7 +310,7 @@ class BusMembership implements Membership {
       // This call logs and counts what is wrong with the message.
       return this.#context.onState(message);
     }
-    if (trailer.from === this.#config.name) return;
+    if (trailer.from === this.#name) return;
     this.#context.onState(message);
     if (!this.#isWhole(trailer)) return;
     for (const onAnswer of this.#waiting) onAnswer();
@@ -309,6 +339,7 @@ class BusMembership implements Membership {
     if (!this.#mustCatchUp) return;
     this.#mustCatchUp = false;
     this.#presence.onServerReturned(now);
+    this.#announceName();
     void this.#beatAndRead(true).then(() => this.#requestState());
   }
 
@@ -341,7 +372,7 @@ class BusMembership implements Membership {
   }
 
   #echo(): void {
-    this.#bus.publish(ownChannelOf(this.#config.name), NO_BYTES).catch(ignoreFailure);
+    this.#bus.publish(ownChannelOf(this.#name), NO_BYTES).catch(ignoreFailure);
   }
 
   // ---- members --------------------------------------------------------------------------------------
@@ -351,7 +382,7 @@ class BusMembership implements Membership {
     const { clock, meter } = this.#context;
     const startedAt = clock.mono();
     try {
-      await this.#bus.beat(this.#config.name, Math.floor(clock.wall() / 1000));
+      await this.#bus.beat(this.#name, Math.floor(clock.wall() / 1000));
       meter.observe(clusterMetrics.pings, (clock.mono() - startedAt) / 1000, {
         peer: `${this.#bus.kind}-server`,
       });
@@ -410,7 +441,7 @@ class BusMembership implements Membership {
   async #requestState(): Promise<void> {
     this.#requests++;
     try {
-      await this.#bus.publish(REQUEST, encodeUtf8(this.#config.name), answersOf(this.#config.name));
+      await this.#bus.publish(REQUEST, encodeUtf8(this.#name), answersOf(this.#name));
     } catch (thrown) {
       ignoreFailure(thrown);
     }
@@ -437,7 +468,7 @@ class BusMembership implements Membership {
   async #publishState(channel: string): Promise<number> {
     if (channel === STATE) this.#mustPublishState = false;
     const state = this.#context.localState();
-    for (const message of stateMessages(state, this.#config.name))
+    for (const message of stateMessages(state, this.#name))
       if (!(await this.#publish('full_state', channel, message))) break;
     return state.length;
   }

@@ -21,7 +21,7 @@ const KEEP_ALL_MS = 3 * BEAT_INTERVAL_MS;
 const MAX_MEMBERS = 1024;
 
 export class Presence {
-  readonly #self: string;
+  #self: string;
   #names: readonly string[];
   #readAt: MonoMs | undefined;
   #hasStoredHeartbeat = false;
@@ -65,6 +65,12 @@ export class Presence {
     this.#healthScore = Math.max(0, found - alive.length);
     const known = now < this.#keepAllUntil ? this.#names : [this.#self];
     this.#names = [...new Set([this.#self, ...known, ...alive])].slice(0, MAX_MEMBERS);
+  }
+
+  /** The old name stays a member, because another process uses it. */
+  rename(self: string): void {
+    this.#self = self;
+    this.#names = [...this.#names, self];
   }
 
   onGoodbye(name: string): void {

@@ -80,7 +80,7 @@ interface OwnChannelDeps {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly complaints: ThrottledWarnings;
-  readonly name: string;
+  name(): string;
   /** Sequence numbers start here; any number below 2^50. */
   readonly firstSeq: number;
   readonly exchangesAlerts: boolean;
@@ -363,7 +363,7 @@ export class OwnChannel {
   /** `data` is the content of a message with the key `OWN_CHANNEL`. Throws AppError `invalid`. */
   receive(data: Uint8Array): void {
     const envelope = decodeEnvelope(data);
-    if (envelope === undefined || envelope.from === this.#deps.name) return;
+    if (envelope === undefined || envelope.from === this.#deps.name()) return;
     const peer = this.#peers.get(envelope.from);
     // If the sender is not a member yet, gossip introduces it soon. It then sends its Hello and entries
     // again.
@@ -563,7 +563,7 @@ export class OwnChannel {
   }
 
   #wrap(seq: number, body: EnvelopeBody): Uint8Array {
-    return encodePart({ key: OWN_CHANNEL, data: encodeEnvelope({ from: this.#deps.name, seq, body }) });
+    return encodePart({ key: OWN_CHANNEL, data: encodeEnvelope({ from: this.#deps.name(), seq, body }) });
   }
 
   #sendDue(peer: Peer): void {

@@ -102,9 +102,11 @@ export class LeaseBoard implements Leases {
   readonly #deliveries = new Deliveries();
   /** When replicas became absent, by name. */
   readonly #absentSince = new Map<string, MonoMs>();
+  #name: string;
 
   constructor(deps: LeaseBoardDeps) {
     this.#deps = deps;
+    this.#name = deps.name;
   }
 
   // ---- what notify.ts and turns.ts ask ---------------------------------------------------------------------
@@ -191,6 +193,7 @@ export class LeaseBoard implements Leases {
     const names = new Set<string>();
     for (const { name, isSelf, isTocsin, isAbsent } of members) {
       names.add(name);
+      if (isSelf) this.#name = name;
       if (isTocsin && !isAbsent && !isSelf) present.add(name);
     }
     this.#first = members[0]?.name ?? '';
@@ -223,7 +226,7 @@ export class LeaseBoard implements Leases {
     const isHeld =
       own?.state === 'sending' ||
       own?.state === 'awaiting-acks' ||
-      (own?.state === 'claiming' && !this.#isVoid(own.claim) && compareUtf8(this.#deps.name, peer) < 0);
+      (own?.state === 'claiming' && !this.#isVoid(own.claim) && compareUtf8(this.#name, peer) < 0);
     this.#deps.post({ type: 'claim-answer', peer, id, isHeld });
     if (isHeld) return;
     this.#recordHolder(peer, seq, key);

@@ -66,12 +66,12 @@ export interface MemberlistDelegate extends RosterEvents {
   takeBroadcasts(overhead: number, limit: number): readonly Uint8Array[];
   /** Returns how many user messages are waiting. */
   queuedBroadcasts(): number;
+  /** Another running process uses the name of this member. Returns a new name. If absent, the name stays. */
+  rename?(): string;
   onRoundTrip(name: string, rttMs: number): void;
   onBadPacket(reason: RefusalReason): void;
   onDroppedStream(reason: RefusalReason): void;
 }
-
-const MAX_FORMER_ADDRESSES = 64;
 
 type Pinged = Pick<NodeRecord, 'name' | 'hostPort'>;
 
@@ -91,8 +91,6 @@ export class Memberlist {
   readonly #packets: PacketSide;
   readonly #prober: Prober;
   readonly #oldSelf: OldSelf;
-  /** Previous addresses of this member. If a member with our name answers there, it may be this one. */
-  readonly #formerAddresses = new Set<HostPort>();
   readonly #loops: Cancel[] = [];
   #hurries = 0;
   #cancelGossip: Cancel = () => undefined;
@@ -153,6 +151,10 @@ export class Memberlist {
     return this.#roster.get(name);
   }
 
+  get name(): string {
+    return this.#roster.self.name;
+  }
+
   /** The address that other members know. */
   get address(): HostPort {
     return this.#roster.self.hostPort;
@@ -160,8 +162,6 @@ export class Memberlist {
 
   /** Changes the address at which this member can be reached. It must be a literal one. */
   moveTo(address: HostPort): void {
-    if (this.#formerAddresses.size >= MAX_FORMER_ADDRESSES) this.#formerAddresses.clear();
-    this.#formerAddresses.add(this.address);
     this.#roster.moveTo(address);
   }
 
@@ -181,8 +181,8 @@ export class Memberlist {
     if (this.#isStopped) throw new AppError('cancelled', `peer ${address}: the cluster was left meanwhile`);
     if (!this.#merge(answer))
       throw AppError.invalid(`peer ${address}: speaks a protocol version that does not fit`);
-    const isOther = ({ name, state }: PushNode): boolean =>
-      name !== this.#options.name && (state === 'alive' || state === 'suspect');
+    const isOther = ({ name, addr, port, state }: PushNode): boolean =>
+      !this.#isSelf(name, addr, port) && (state === 'alive' || state === 'suspect');
     return answer.nodes.filter(isOther).length;
   }
 
@@ -306,25 +306,38 @@ export class Memberlist {
           address,
         }),
       onFailed: ({ name, incarnation }) =>
-        this.#roster.onSuspect({ type: 'suspect', node: name, incarnation, from: this.#options.name }),
+        this.#roster.onSuspect({ type: 'suspect', node: name, incarnation, from: this.name }),
     });
   }
 
   #newOldSelf(): OldSelf {
-    const { name, probeIntervalMs } = this.#options;
+    const { probeIntervalMs } = this.#options;
     return new OldSelf({
+      clock: this.#deps.clock,
       timers: this.#deps.timers,
-      isAlive: (address) =>
-        this.#formerAddresses.has(address)
-          ? Promise.resolve(false)
-          : this.#pingByStream({ name, hostPort: address }, 0, probeIntervalMs),
+      isAlive: (address) => this.#pingByStream({ name: this.name, hostPort: address }, 0, probeIntervalMs),
       takeOver: (incarnation) => {
         this.#deps.logger.info('Other members know an old address of this one; sending them the new one');
         this.#roster.takeOver(incarnation);
       },
-      onDuplicateName: (address) => this.#roster.onConflict(this.#roster.self, address),
+      onDuplicateName: (address) => this.#onDuplicateName(address),
       exchangeAgain: () => this.#pushPullTick(),
     });
+  }
+
+  #onDuplicateName(address: HostPort): void {
+    const { self } = this.#roster;
+    if (!self.isMember || this.#isStopped) return;
+    const name = this.#delegate.rename?.();
+    if (name === undefined) return this.#roster.onConflict(self, address);
+    this.#delegate.onConflict(self);
+    this.#roster.rename(name);
+    // Everything about the other process was ignored while it had our name.
+    this.join(address).catch(() => this.#pushPullTick());
+  }
+
+  #isSelf(name: string, addr: Uint8Array, port: number): boolean {
+    return name === this.name && hostPortOf(addr, port) === this.address;
   }
 
   #startLoops(): void {
@@ -407,7 +420,9 @@ export class Memberlist {
         this.#delegate.onUserMessage(message.payload, from);
         return undefined;
       case 'ping':
-        if (message.node !== '' && message.node !== this.#options.name) return undefined;
+        if (message.node !== '' && message.node !== this.name) return undefined;
+        // A previous address may still lead to this process, which must not look like a second one with our name.
+        if (this.#isSelf(message.sourceNode, message.sourceAddr, message.sourcePort)) return undefined;
         return { type: 'ack', seqNo: message.seqNo, payload: undefined };
       case 'ack':
       case 'err':

@@ -18,7 +18,7 @@ interface Suspicion {
 }
 
 export class NodeRecord implements KnownNode {
-  readonly name: string;
+  name: string;
   addr: Uint8Array;
   port: number;
   meta: Uint8Array = new Uint8Array(0);
@@ -93,6 +93,12 @@ export class NodeTable {
 
   all(): readonly NodeRecord[] {
     return this.#probeOrder;
+  }
+
+  rename(node: NodeRecord, name: string): void {
+    this.#byName.delete(node.name);
+    node.name = name;
+    this.#byName.set(name, node);
   }
 
   add(node: NodeRecord): void {

@@ -45,7 +45,7 @@ describe('a member with a known name and a new address', () => {
     }
   });
 
-  it('is refused while the other one is alive', async () => {
+  it('does not replace the other one while that is alive', async () => {
     const { world, others, moving, start } = await threeMembers(7);
     start('moving', 9);
     for (let second = 0; second < 90; second++) {

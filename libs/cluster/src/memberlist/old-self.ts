@@ -4,10 +4,15 @@
  * Handles peers that know an old address of this member, for example because its pod was restarted with a new
  * IP address. Memberlist refuses the new address until the old member has said goodbye or has been dead for
  * half a minute. So if no member with our name answers at the old address, we say goodbye on its behalf.
+ *
+ * If one does answer, two processes have the same name, and one of them has to change it. That should be the one
+ * that has just started, because the other one may be sending notifications. So a member that has run for a
+ * while asks a second time later, when the new one has usually given way.
  */
-import type { Cancel, HostPort, Timers } from '@tocsin/kernel';
+import type { Cancel, Clock, HostPort, MonoMs, Timers } from '@tocsin/kernel';
 
 interface OldSelfDeps {
+  readonly clock: Clock;
   readonly timers: Timers;
   /** Whether a member with our name answers at the address. Never rejects. */
   isAlive(address: HostPort): Promise<boolean>;
@@ -21,14 +26,18 @@ interface OldSelfDeps {
 
 /** Old gossip about the previous address continues for a while. */
 const QUIET_MS = 5000;
+/** A member counts as new for this long after its start. */
+const NEW_MS = 5000;
 
 export class OldSelf {
   readonly #deps: OldSelfDeps;
+  readonly #startedAt: MonoMs;
   #isBusy = false;
   #cancel: Cancel = () => undefined;
 
   constructor(deps: OldSelfDeps) {
     this.#deps = deps;
+    this.#startedAt = deps.clock.mono();
   }
 
   /** A push/pull showed that a peer knows us at `address`, as alive, suspect or dead. */
@@ -38,7 +47,7 @@ export class OldSelf {
     this.#ask(address, () => this.#deps.takeOver(incarnation));
   }
 
-  /** Gossip mentioned the address. It may be outdated, so this leads to a warning at most. */
+  /** Gossip mentioned the address. It may be outdated, so we never say goodbye because of it. */
   onGossip(address: HostPort): void {
     if (!this.#isBusy) this.#ask(address, () => undefined);
   }
@@ -48,9 +57,12 @@ export class OldSelf {
     this.#cancel();
   }
 
-  #ask(address: HostPort, whenGone: () => void): void {
+  #ask(address: HostPort, whenGone: () => void, isSecondTime = false): void {
     this.#isBusy = true;
     void this.#deps.isAlive(address).then((isAlive) => {
+      const isNew = this.#deps.clock.mono() - this.#startedAt < NEW_MS;
+      if (isAlive && !isNew && !isSecondTime)
+        return this.#wait(() => this.#ask(address, () => undefined, true));
       if (isAlive) this.#deps.onDuplicateName(address);
       else whenGone();
       this.#wait(() => undefined);

@@ -319,6 +319,13 @@ export class Roster {
     this.#broadcast(name, { type: 'alive', node: name, addr, port, incarnation, meta, vsn });
   }
 
+  /** Continues under another name. There is no goodbye, because the old name belongs to a running member. */
+  rename(name: string): void {
+    this.#table.rename(this.self, name);
+    this.#me.name = name;
+    this.#introduce(this.self.incarnation);
+  }
+
   /** Throws AppError `invalid` if `address` is not a literal one. */
   moveTo(address: HostPort): void {
     const { addr, port } = literal(address);

@@ -145,6 +145,7 @@ class GossipMembership implements Membership {
     const deps = { ...this.#deps, streams, plainStreams: this.#deps.streams, ping: this.#memberlist.ping };
     return examine(deps, {
       ...this.#config,
+      name: this.#memberlist.name,
       address: this.address,
       isEncrypted: this.#deps.sealing !== undefined && this.#deps.sealing.isOptional !== true,
       members: this.members().map(({ address }) => address),
@@ -176,6 +177,7 @@ class GossipMembership implements Membership {
     const context = this.#context;
     const { meter } = context;
     return {
+      ...(this.#config.mayRename && { rename: () => context.rename() }),
       localState: () => context.localState(),
       mergeState: (state) => context.onState(state),
       onUserMessage: (payload) => context.onMessage(payload),
@@ -202,14 +204,14 @@ class GossipMembership implements Membership {
     // Alertmanager and Grafana log this exact word, and people search for it to see who joined.
     this.#context.logger.info('NotifyJoin', { node: node.name, addr: node.hostPort });
     this.#memberCount = this.#memberlist.members().length;
-    if (node.name !== this.#config.name) this.#joiner.onJoin(node.hostPort);
+    if (node.name !== this.#memberlist.name) this.#joiner.onJoin(node.hostPort);
     this.#context.onJoin(peerOf(node));
   }
 
   #onLeave(node: NodeRecord): void {
     this.#context.logger.debug('NotifyLeave', { node: node.name, addr: node.hostPort });
     this.#memberCount = this.#memberlist.members().length;
-    if (node.name !== this.#config.name && !this.#isMember(node.hostPort))
+    if (node.name !== this.#memberlist.name && !this.#isMember(node.hostPort))
       this.#joiner.onLeave(node.hostPort);
     this.#context.onLeave(peerOf(node), node.state);
   }
@@ -222,7 +224,7 @@ class GossipMembership implements Membership {
     const { clock, meter } = this.#context;
     return new OversizeSender<NodeRecord>({
       clock,
-      targets: () => this.#memberlist.members().filter((node) => node.name !== this.#config.name),
+      targets: () => this.#memberlist.members().filter((node) => node.name !== this.#memberlist.name),
       send: (node, payload) => this.#memberlist.sendReliably(node, payload),
       onSent: (key, tookMs) => {
         meter.add(clusterMetrics.oversizedSent, 1, { key });

@@ -84,6 +84,8 @@ export interface MembershipContext {
   onLeave(peer: Peer, state: string): void;
   /** The address of this replica has changed. */
   onMove(): void;
+  /** Another running process uses the name of this replica. Returns the name to use from now on. */
+  rename(): string;
   onFirstJoin(outcome: FirstJoin): void;
   /** A member has answered a probe. */
   onRoundTrip(peer: string, rttMs: number): void;

@@ -9,7 +9,7 @@
  *  - Entries are posted to the main thread before any view, receipt or answer that depends on them.
  *  - An envelope of entries is acknowledged only after the main thread has merged it.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, HostPort, Logger } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
@@ -39,6 +39,7 @@ const DRAIN_CHECK_MS = 20;
 const LEAVE_MS = 10_000;
 const LEAVE_WHEN_DEAD_MS = 3000;
 const CATCH_UP_ATTEMPTS = 3;
+const SUFFIX_CHARS = 6;
 
 type CoreConfig = Pick<GossipConfig, 'name' | 'channels' | 'settleTimeoutMs' | 'exchangesAlerts'>;
 
@@ -66,6 +67,7 @@ class WorkerCore implements GossipCore {
   readonly #channel: OwnChannel;
   readonly #stalls: StallWatch;
   readonly #loops: Cancel[] = [];
+  #name: string;
   #ticks = 0;
   #phase: Phase = 'new';
   #memberCount = 1;
@@ -83,6 +85,7 @@ class WorkerCore implements GossipCore {
     const now = deps.clock.mono();
     this.#deps = deps;
     this.#config = config;
+    this.#name = config.name;
     this.#port = port;
     this.#logger = portLogger(port);
     this.#meter = deps.meter ?? new WorkerMeter();
@@ -122,6 +125,7 @@ class WorkerCore implements GossipCore {
       onJoin: (peer) => this.#onJoin(peer),
       onLeave: (peer, state) => this.#onLeave(peer, state),
       onMove: () => this.#touchView(),
+      rename: () => this.#rename(),
       onFirstJoin: (outcome) => this.#onFirstJoin(outcome),
       onRoundTrip: (peer, rttMs) => this.#channel.onRoundTrip(peer, rttMs),
     };
@@ -148,7 +152,7 @@ class WorkerCore implements GossipCore {
       timers,
       logger: this.#logger,
       complaints: this.#complaints,
-      name: this.#config.name,
+      name: () => this.#name,
       firstSeq: random.below(2 ** 31) * 2 ** 16,
       exchangesAlerts: this.#config.exchangesAlerts,
       send: (peer, payload) => this.#membership.send(peer, payload),
@@ -221,7 +225,7 @@ class WorkerCore implements GossipCore {
     this.#membership.start();
     this.#startLoops();
     this.#membership.join();
-    this.#meter.set(clusterMetrics.peerInfo, 1, { peer: this.#config.name });
+    this.#meter.set(clusterMetrics.peerInfo, 1, { peer: this.#name });
     this.#touchView();
     this.#armReadinessGate();
   }
@@ -301,7 +305,7 @@ class WorkerCore implements GossipCore {
 
   #onJoin({ name, address }: Peer): void {
     this.#onCountChange();
-    if (name === this.#config.name) return;
+    if (name === this.#name) return;
     this.#meter.add(clusterMetrics.peersJoined, 1, {});
     this.#logger.info('Member joined', { peer: name, address });
     this.#channel.onJoin(name);
@@ -309,10 +313,22 @@ class WorkerCore implements GossipCore {
 
   #onLeave({ name, address }: Peer, state: string): void {
     this.#onCountChange();
-    if (name === this.#config.name) return;
+    if (name === this.#name) return;
     this.#meter.add(clusterMetrics.peersLeft, 1, {});
     this.#logger.info('Member left or died', { peer: name, address, state });
     this.#channel.onLeave(name);
+  }
+
+  #rename(): string {
+    this.#meter.set(clusterMetrics.peerInfo, 0, { peer: this.#name });
+    this.#name = `${this.#config.name}-${uuidV4(this.#deps.random).slice(0, SUFFIX_CHARS)}`;
+    this.#meter.set(clusterMetrics.peerInfo, 1, { peer: this.#name });
+    this.#logger.warn(
+      'Another running replica has the same name; continuing with a suffix. Give each replica its own peer name, or none',
+      { configured: this.#config.name, name: this.#name },
+    );
+    this.#onCountChange();
+    return this.#name;
   }
 
   #onCountChange(): void {
@@ -357,11 +373,11 @@ class WorkerCore implements GossipCore {
     const members: Member[] = this.#membership.members().map(({ name, address }) => ({
       name,
       address,
-      isSelf: name === this.#config.name,
-      isTocsin: name === this.#config.name || this.#channel.isTocsin(name),
+      isSelf: name === this.#name,
+      isTocsin: name === this.#name || this.#channel.isTocsin(name),
       isAbsent: this.#channel.isAbsent(name),
       exchangesAlerts:
-        name === this.#config.name ? this.#config.exchangesAlerts : this.#channel.exchangesAlertsWith(name),
+        name === this.#name ? this.#config.exchangesAlerts : this.#channel.exchangesAlertsWith(name),
     }));
     members.sort((left, right) => compareUtf8(left.name, right.name));
     const position = Math.max(

@@ -1,4 +1,5 @@
 /** Three simulated alertmanagers for tests that cause each fault themselves. */
+import type { ClusterReport } from '@tocsin/cluster';
 import type { HttpResponse, WallMs } from '@tocsin/kernel';
 import type { AlertmanagerProcess } from './alertmanager-process.ts';
 import { withoutRealWorld } from './real-world.ts';
@@ -44,6 +45,23 @@ export class TestCluster {
 
   heal(): void {
     this.universe.network.heal();
+  }
+
+  /** Returns what each alertmanager reports about the cluster. */
+  async reports(): Promise<readonly ClusterReport[]> {
+    const reports: ClusterReport[] = [];
+    for (const replica of this.universe.alertmanagers)
+      reports.push((await this.answer(replica.get('/api/v2/tocsin/cluster'))) as ClusterReport);
+    return reports;
+  }
+
+  /** Posts an alert to all alertmanagers, and counts its notifications when each has had its turn. */
+  async notificationsOfNewAlert(): Promise<number> {
+    const alertname = `New${this.now}`;
+    for (const replica of this.universe.alertmanagers)
+      void replica.post('/api/v2/alerts', [{ labels: { alertname } }]);
+    await this.run(30_000);
+    return this.universe.sink.arrivals.filter(({ groupKey }) => groupKey.includes(alertname)).length;
   }
 
   /** Lets time pass until the request is answered. Returns the JSON body, or null if there is none. */

@@ -73,7 +73,9 @@ export function memberlistCluster(options: MemberlistClusterOptions): ClusterPor
     await worker.terminate();
   };
   return {
-    name: client.name,
+    get name(): string {
+      return client.name;
+    },
     leases: client.leases,
     seed: (channel, entries) => client.seed(channel, entries),
     start: async (handlers) => {
