@@ -293,7 +293,7 @@ const own = {
     flag: 'cluster.peer',
     grafana: 'unified_alerting.ha_peers',
     default: [],
-    doc: 'Initial peers (may be repeated), host:port. Host names are resolved every 15 seconds to find new members and forget removed ones. A name like _cluster._tcp.example.com uses the hosts and ports of its SRV records.',
+    doc: 'Initial peers (may be repeated), host:port. Host names are resolved every 15 seconds to find new members and forget removed ones. A name like _cluster._tcp.example.com uses the hosts and ports of its SRV records. Without any, replicas that use the same --database.url find each other there.',
   },
   clusterPeerTimeout: {
     type: 'duration',

@@ -216,6 +216,14 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
         emit('', { type: 'gate-opened' });
       });
   };
+  const clusterCheck = new ClusterCheck({
+    parts,
+    alerts: () => alertsOf(tenants),
+    unappliedSilences: () => [...tenants.all()].flatMap(({ log }) => log.unappliedSilences()),
+    receivers: () => [...tenants.all()].flatMap((each) => each.configuration.receivers),
+    configurationHash: () => loader.status.hash,
+  });
+  await clusterCheck.findDatabasePeers();
   await cluster.start({
     onEntries: tenants.onEntries,
     onView,
@@ -248,13 +256,6 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     if (gate.isOpen) for (const each of tenants.all()) void each.managedSilences.maintain();
   });
   life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
-  const clusterCheck = new ClusterCheck({
-    parts,
-    alerts: () => alertsOf(tenants),
-    unappliedSilences: () => [...tenants.all()].flatMap(({ log }) => log.unappliedSilences()),
-    receivers: () => [...tenants.all()].flatMap((each) => each.configuration.receivers),
-    configurationHash: () => loader.status.hash,
-  });
   const stopChecking = clusterCheck.start();
   life.onStop('stop checking the cluster', 1_000, () => Promise.resolve(stopChecking()));
 

@@ -13,7 +13,7 @@
  *  - After a stall, timers fire late. Each of them first checks whether there was one.
  */
 import { AppError } from '@tocsin/kernel';
-import type { Cancel, MetricSpec, MonoMs, Seams } from '@tocsin/kernel';
+import type { Cancel, HostPort, MetricSpec, MonoMs, Seams } from '@tocsin/kernel';
 import { decodeAlertMessage, encodeAlertMessage } from './channel/alert-messages.ts';
 import type { AlertMessage } from './channel/alert-messages.ts';
 import type { ReplicaStatus } from './channel/envelope.ts';
@@ -105,6 +105,10 @@ class ClusterClient implements ClusterPort {
   broadcast(channel: ChannelName, entry: ChannelEntry): void {
     if (this.#phase === 'ended') return;
     this.#deps.port.post({ type: 'broadcast', channel, entry: withOwnBuffer(entry) });
+  }
+
+  setDatabasePeers(addresses: readonly HostPort[]): void {
+    if (this.#phase !== 'ended') this.#deps.port.post({ type: 'database-peers', addresses });
   }
 
   view(): ClusterView {
@@ -224,6 +228,10 @@ class ClusterClient implements ClusterPort {
     switch (message.type) {
       case 'started':
         this.#phase = 'running';
+        this.#view = {
+          ...this.#view,
+          members: this.#view.members.map((self) => ({ ...self, address: message.address })),
+        };
         this.#startedAt = this.#deps.clock.mono();
         this.#deps.meter.set(clusterMetrics.enabled, 1, {});
         this.#onStarted?.();

@@ -120,6 +120,11 @@ export interface ClusterPort {
    * address cannot be bound (AppError `unavailable`, naming it) or cannot be advertised (`invalid`).
    */
   start(handlers: ClusterHandlers): Promise<void>;
+  /**
+   * Sets the literal addresses of the replicas that use the same database. They are joined if no peers are
+   * configured. The readiness gate waits for those that are set before `start`.
+   */
+  setDatabasePeers?(addresses: readonly HostPort[]): void;
   /** Distributes a local change: by gossip, and directly to Tocsin replicas until they acknowledge it. */
   broadcast(channel: ChannelName, entry: ChannelEntry): void;
   view(): ClusterView;

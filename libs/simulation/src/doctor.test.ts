@@ -238,10 +238,11 @@ const cases: Readonly<Record<string, Case>> = {
     disturb: ({ alertmanagers }) => void alertmanagers[0]?.post('/api/v2/alerts', [alert]),
     seen: /am-0: 1 alerts .*\nam-1, am-2: 0 alerts/,
   },
-  'two replicas that share a database and do not know each other': {
+  'two replicas that share a database and cannot reach each other': {
     expected: 'unseen-replica',
     isStoreShared: true,
     setUps: all({ cluster: { peers: [] } }),
+    prepare: ({ network }) => network.partition([address(0)], [address(1), address(2)]),
     asked: [0],
     seen: /am-0 does not see am-1 \(10.0.0.2:9094\), which uses the same database/,
   },

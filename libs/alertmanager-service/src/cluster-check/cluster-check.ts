@@ -64,11 +64,18 @@ export class ClusterCheck {
 
   constructor(deps: ClusterCheckDeps) {
     this.#deps = deps;
-    const { store, settings, isStoreShared } = deps.parts;
-    this.#signs = isStoreShared === true ? new SignsOfLife(store, settings.replica) : undefined;
+    const { cluster, store, settings, isStoreShared } = deps.parts;
+    this.#signs = isStoreShared === true ? new SignsOfLife(store, settings.replica, cluster) : undefined;
+  }
+
+  /** To be called before the cluster starts, so that it waits for the replicas that use the same database. */
+  findDatabasePeers(): Promise<void> {
+    return this.#withSigns((signs) => signs.findPeers(this.#deps.parts.clock.wall()));
   }
 
   start(): Cancel {
+    // Two replicas may start at the same time. In the second round, at least one reads the row of the other.
+    void this.#exchangeSigns().then(() => this.#exchangeSigns());
     for (const check of checkNames) this.#deps.parts.meter.set(metrics.clusterFindings, 0, { check });
     this.announceStatus();
     this.#after(FIRST_CHECK_MS);
@@ -118,10 +125,16 @@ export class ClusterCheck {
     if (value !== undefined) this.#examined = { at: clock.mono(), value };
   }
 
-  async #exchangeSigns(): Promise<void> {
-    const { cluster, clock, logger } = this.#deps.parts;
+  #exchangeSigns(): Promise<void> {
+    return this.#withSigns(async (signs) => {
+      this.#database = await signs.exchange(this.#name, this.#deps.parts.clock.wall());
+    });
+  }
+
+  async #withSigns(use: (signs: SignsOfLife) => Promise<void>): Promise<void> {
+    const { logger } = this.#deps.parts;
     try {
-      this.#database = await this.#signs?.exchange(this.#name, cluster.view(), clock.wall());
+      if (this.#signs !== undefined) await use(this.#signs);
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
       logger.debug('Cannot exchange signs of life with the database', { err: thrown.message });

@@ -1,4 +1,4 @@
-import type { ClusterView, DatabaseReplica } from '@tocsin/cluster';
+import { disabledCluster, type ClusterView, type DatabaseReplica } from '@tocsin/cluster';
 import { memoryStateStore } from '@tocsin/storage';
 import { expect, it } from 'vitest';
 import { SignsOfLife } from './signs-of-life.ts';
@@ -20,23 +20,27 @@ const unseen = (others: readonly DatabaseReplica[]): readonly string[] =>
 
 it('notices a running replica that uses the same database but is not a member, whatever its clock', async () => {
   const store = memoryStateStore();
-  const [a, b] = [new SignsOfLife(store, 'id-a'), new SignsOfLife(store, 'id-b')];
+  const a = new SignsOfLife(store, 'id-a', { ...disabledCluster(), view: () => seeing('a') });
+  const b = new SignsOfLife(store, 'id-b', disabledCluster());
   const sent: (readonly string[])[] = [];
   for (let round = 0; round < 4; round++) {
     const now = START + round * 15_000;
-    await b.exchange('b', seeing('b'), now - 240_000);
-    sent.push(unseen(await a.exchange('a', seeing('a'), now)));
+    await b.exchange('b', now - 240_000);
+    sent.push(unseen(await a.exchange('a', now)));
   }
   expect(sent).toEqual([[], [], ['b'], ['b']]);
 });
 
 it('does not report members, or replicas that were killed', async () => {
   const store = memoryStateStore();
-  const [a, b] = [new SignsOfLife(store, 'id-a'), new SignsOfLife(store, 'id-b')];
+  let isAlive = true;
+  const view = (): ClusterView => (isAlive ? seeing('a', 'b') : seeing('a'));
+  const a = new SignsOfLife(store, 'id-a', { ...disabledCluster(), view });
+  const b = new SignsOfLife(store, 'id-b', disabledCluster());
   for (let round = 0; round < 8; round++) {
     const now = START + round * 15_000;
-    const isAlive = round < 4;
-    if (isAlive) await b.exchange('b', seeing('b', 'a'), now);
-    expect(unseen(await a.exchange('a', isAlive ? seeing('a', 'b') : seeing('a'), now + 1))).toEqual([]);
+    isAlive = round < 4;
+    if (isAlive) await b.exchange('b', now);
+    expect(unseen(await a.exchange('a', now + 1))).toEqual([]);
   }
 });

@@ -297,7 +297,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'unseen-replica': {
     severity: 'error',
     isSymptom: true,
-    fix: 'List the replicas in --cluster.peer of each other. They share a database but not a cluster, so people are notified twice.',
+    fix: 'Open the cluster port between the replicas, and list all or none of them in --cluster.peer. They share a database but not a cluster, so people are notified twice.',
     detect: ({ replicas }) =>
       replicas.flatMap(({ name, database = [] }) =>
         database

@@ -3,7 +3,8 @@
  *
  * Finds the other members and reconnects to lost ones (docs/spec/gossip.md 3.3). There are three kinds of
  * attempts: the first join, new addresses of a configured name, and peers that became unreachable. An address
- * that a name no longer resolves to is dropped at once, since its pod was replaced.
+ * that a name no longer resolves to is dropped at once, since its pod was replaced. Without configured peers,
+ * the database takes the place of a name.
  *
  * The first join differs from Alertmanager on purpose, because the readiness gate waits for it: it contacts
  * all addresses at the same time, and again every two seconds until one has answered.
@@ -55,6 +56,8 @@ export class Joiner {
   /** Addresses that turned out to be those of this member. */
   readonly #own: Set<HostPort>;
   #resolving: Promise<readonly HostPort[]> | undefined;
+  #databasePeers: readonly HostPort[] = [];
+  #isStarted = false;
   #isStopped = false;
 
   constructor(deps: JoinerDeps, config: GossipConfig) {
@@ -64,7 +67,7 @@ export class Joiner {
   }
 
   get #hasNames(): boolean {
-    return this.#config.peers.some((peer) => isServiceName(peer) || !isLiteral(peer));
+    return this.#config.peers.some((peer) => !isLiteral(peer));
   }
 
   get failedPeers(): number {
@@ -73,6 +76,7 @@ export class Joiner {
 
   start(): void {
     const { refreshIntervalMs, reconnectIntervalMs, reconnectTimeoutMs } = this.#config;
+    this.#isStarted = true;
     void this.#joinFirst();
     const loop = (intervalMs: number, run: () => void): void => {
       if (intervalMs > 0) this.#loops.push(startLoop(this.#deps, () => intervalMs, run));
@@ -85,6 +89,15 @@ export class Joiner {
   stop(): void {
     this.#isStopped = true;
     for (const cancel of this.#loops) cancel();
+  }
+
+  /** Ignores texts that are not literal addresses. Replicas without a cluster port have an empty one. */
+  setDatabasePeers(addresses: readonly HostPort[]): void {
+    if (this.#config.peers.length > 0) return;
+    const before = new Set(this.#databasePeers);
+    this.#databasePeers = addresses.filter(isLiteral);
+    this.#names.update('database', [...this.#own, ...this.#databasePeers]);
+    if (this.#isStarted && this.#databasePeers.some((address) => !before.has(address))) void this.#refresh();
   }
 
   onJoin(address: HostPort): void {
@@ -205,7 +218,7 @@ export class Joiner {
   /** Returns all addresses except that of this member. A name is returned as it is if its lookup fails. */
   async #resolveAll(waitWhileEmpty: boolean): Promise<readonly HostPort[]> {
     const lists = await Promise.all(this.#config.peers.map((peer) => this.#resolve(peer, waitWhileEmpty)));
-    const all = new Set(lists.flat().filter((address) => !this.#own.has(address)));
+    const all = new Set(this.#others([...lists.flat(), ...this.#databasePeers]));
     for (const address of this.#failed.addresses())
       if (this.#names.isGivenUp(address)) this.#failed.remove(address);
     return [...all].slice(0, MAX_ADDRESSES);
@@ -252,8 +265,13 @@ export class Joiner {
   }
 }
 
-const isLiteral = (address: HostPort): boolean =>
-  parseIp(parseHostPort(address, 'cluster peer').host) !== undefined;
+function isLiteral(address: string): boolean {
+  try {
+    return parseIp(parseHostPort(address, 'cluster peer').host) !== undefined;
+  } catch {
+    return false;
+  }
+}
 
 function outcomeOf(error: AppError): JoinOutcome {
   if (error.code === 'deadline') return 'silent';

@@ -91,6 +91,10 @@ class GossipMembership implements Membership {
     this.#joiner.start();
   }
 
+  setDatabasePeers(addresses: readonly HostPort[]): void {
+    this.#joiner.setDatabasePeers(addresses);
+  }
+
   async stop(): Promise<void> {
     for (const cancel of this.#loops) cancel();
     this.#joiner.stop();

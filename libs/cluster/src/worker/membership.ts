@@ -25,6 +25,8 @@ export interface Membership {
   start(): void;
   /** Starts to look for other members. `onFirstJoin` reports how the first search ended. */
   join(): void;
+  /** See `ClusterPort`. Absent if members have no addresses. */
+  setDatabasePeers?(addresses: readonly HostPort[]): void;
   /** Includes this replica; in no particular order. */
   members(): readonly Peer[];
   /** The message may be lost. It has at most `MAX_PACKET_PART_BYTES`. */

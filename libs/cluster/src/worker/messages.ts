@@ -15,6 +15,7 @@ export type ToWorker =
   /** Entries restored from the store: before `start`, or for a channel that is added later. */
   | { readonly type: 'seed'; readonly channel: ChannelName; readonly entries: readonly ChannelEntry[] }
   | { readonly type: 'start' }
+  | { readonly type: 'database-peers'; readonly addresses: readonly HostPort[] }
   | { readonly type: 'broadcast'; readonly channel: ChannelName; readonly entry: ChannelEntry }
   /** Sent every 500 ms while the main thread runs, and forwarded to all Tocsin replicas. */
   | { readonly type: 'heartbeat'; readonly activity: Activity }

@@ -186,6 +186,8 @@ class WorkerCore implements GossipCore {
         return this.#entries.seed(message.channel, message.entries);
       case 'start':
         return this.#start();
+      case 'database-peers':
+        return this.#membership.setDatabasePeers?.(message.addresses);
       case 'broadcast':
         return this.#entries.broadcast(message.channel, message.entry);
       case 'heartbeat':

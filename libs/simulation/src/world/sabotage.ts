@@ -50,6 +50,7 @@ export function sabotagedCluster(cluster: ClusterPort, sabotage: Sabotage | unde
     broadcast: (channel, entry) => {
       if (sabotage !== 'mute-gossip') cluster.broadcast(channel, entry);
     },
+    setDatabasePeers: (addresses) => cluster.setDatabasePeers?.(addresses),
     view: () => cluster.view(),
     announceStatus: (status) => cluster.announceStatus(status),
     sendAlerts: (peer, message) => cluster.sendAlerts?.(peer, message),

@@ -87,6 +87,7 @@ export function memberlistCluster(options: MemberlistClusterOptions): ClusterPor
       }
     },
     broadcast: (channel, entry) => client.broadcast(channel, entry),
+    setDatabasePeers: (addresses) => client.setDatabasePeers?.(addresses),
     view: () => client.view(),
     announceStatus: (status) => client.announceStatus(status),
     sendAlerts: (peer, message) => client.sendAlerts?.(peer, message),
