@@ -24,6 +24,7 @@ const patient = [
 ].map((name) => `${name}.test.ts`);
 /** Those that look at answers, not at who notifies when. */
 const calm = [
+  'addresses',
   'amtool',
   'api-parity',
   'bad-input',

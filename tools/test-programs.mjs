@@ -27,6 +27,7 @@ const programs = [
     isThere: () => onPath('kubectl'),
     skipped: 'tests of the Kubernetes manifests',
   },
+  { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests of scaling and of addresses' },
   { package: 'chromium', isThere: () => onPath('chromium'), skipped: 'the page in a browser' },
   { package: 'redis-server', isThere: () => onPath('redis-server'), skipped: 'clusters over Redis' },
   {

@@ -16,6 +16,8 @@ export { freePort } from '@tocsin/runtime/testing';
 export const HOST = '127.0.0.1';
 const dist = fileURLToPath(new URL('../../dist/apps/', import.meta.url));
 const LOG_LINES_SHOWN = 15;
+/** The HTTP port is the last one to open, after that for gRPC. */
+export const APP_IS_LISTENING: RegExp = /msg="Listening on" address=\S+(?! protocol=grpc)\s/;
 export const programs = {
   alertmanager: process.env['REAL_ALERTMANAGER'] ?? '/usr/bin/prometheus-alertmanager',
   prometheus: '/usr/bin/prometheus',
@@ -201,9 +203,7 @@ export class Stage {
     env: NodeJS.ProcessEnv = {},
   ): Promise<Running> {
     const script = join(this.releases.get(name) ?? dist, app, 'main.js');
-    // The HTTP port is the last one to open, after that for gRPC.
-    const ready = /msg="Listening on" address=\S+(?! protocol=grpc)\s/;
-    return this.run(name, process.execPath, [script, ...args], ready, env);
+    return this.run(name, process.execPath, [script, ...args], APP_IS_LISTENING, env);
   }
 
   #watch(name: string, child: ChildProcess): Running {

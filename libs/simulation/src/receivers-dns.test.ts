@@ -12,7 +12,7 @@ const ipOf = (index: number): string => `10.0.1.${index + 1}`;
 class Scaled extends Universe {
   /** The indexes of the receivers replicas in DNS. */
   listed: readonly number[] | Error;
-  #posted = 0;
+  posted = 0;
 
   constructor(listed: readonly number[] | Error) {
     const topology = {
@@ -33,18 +33,12 @@ class Scaled extends Universe {
   async load(seconds: number): Promise<readonly number[]> {
     const before = this.sink.arrivals.length;
     for (let step = 0; step < 4 * seconds; step++) {
-      const alert = { labels: { alertname: `Problem${this.#posted++}` } };
+      const alert = { labels: { alertname: `Problem${this.posted++}` } };
       for (const replica of this.alertmanagers) void replica.post('/api/v2/alerts', [alert]);
       await this.world.run(250);
     }
     const used = new Set(this.sink.arrivals.slice(before).map(({ via }) => via));
     return this.receivers.flatMap(({ address }, index) => (used.has(address) ? [index] : []));
-  }
-
-  async expectOneNotificationEach(): Promise<void> {
-    await this.world.run(70_000);
-    expect(new Set(this.sink.arrivals.map(({ groupKey }) => groupKey)).size).toBe(this.#posted);
-    expect(this.sink.arrivals).toHaveLength(this.#posted);
   }
 
   /** Returns the matching log lines of the first alertmanager. */
@@ -55,13 +49,19 @@ class Scaled extends Universe {
   }
 }
 
+async function expectOneNotificationEach({ world, sink, posted }: Scaled): Promise<void> {
+  await world.run(70_000);
+  expect(new Set(sink.arrivals.map(({ groupKey }) => groupKey)).size).toBe(posted);
+  expect(sink.arrivals).toHaveLength(posted);
+}
+
 const withListed = (listed: Scaled['listed'], test: (scaled: Scaled) => Promise<void>): Promise<void> =>
   withoutRealWorld(async () => {
     const scaled = new Scaled(listed);
     scaled.start();
     await scaled.world.run(5_000);
     await test(scaled);
-    await scaled.expectOneNotificationEach();
+    await expectOneNotificationEach(scaled);
   });
 
 it('uses added replicas, and lets removed ones finish their requests', () =>
@@ -94,7 +94,7 @@ it('sends nothing to a new address until a replica answers there', () =>
     scaled.named('rcv-1').pause();
     scaled.listed = [0, 1];
     await scaled.load(20);
-    await scaled.expectOneNotificationEach();
+    await expectOneNotificationEach(scaled);
     expect(scaled.logged(/^WARN/)).toEqual([]);
   }));
 
