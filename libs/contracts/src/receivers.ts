@@ -51,6 +51,8 @@ export interface NotifyRequest {
   readonly mustBeCurrent?: boolean | undefined;
   /** The outcome must contain the message as it was sent. */
   readonly wantsMessage?: boolean | undefined;
+  /** Templates get this signed link as `.AckURL`. */
+  readonly ackUrl?: string | undefined;
 }
 
 /** The values of the `reason` label in Alertmanager's metric of failed notifications. */

@@ -26,6 +26,7 @@ export interface Notification {
   readonly commonAnnotations: LabelSet;
   readonly routeLabels: LabelSet;
   readonly externalURL: string;
+  readonly ackURL?: string | undefined;
   readonly groupKey: string;
   /** Number of alerts that were left out because of a limit. */
   readonly truncatedAlerts: number;
@@ -54,6 +55,7 @@ export function notificationOf(request: NotifyRequest, given: readonly NotifiedA
     commonAnnotations: common(alerts.map((alert) => alert.annotations)),
     routeLabels: labelSetOf(request.routeLabels),
     externalURL: request.externalUrl,
+    ackURL: request.ackUrl,
     groupKey: request.groupKey,
     truncatedAlerts: request.alerts.length - given.length,
     notice: request.notice ?? '',
@@ -99,4 +101,5 @@ export const templateDataOf = (notification: Notification): NotificationData => 
   commonAnnotations: notification.commonAnnotations.pairs,
   routeLabels: notification.routeLabels.pairs,
   externalURL: notification.externalURL,
+  ackURL: notification.ackURL,
 });

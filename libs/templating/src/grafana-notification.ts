@@ -8,6 +8,8 @@ import {
   alertsType,
   alertFields,
   kvOf,
+  NOTIFICATION_METHODS,
+  NotificationStruct,
   type Labels,
   type NotificationAlert,
   type NotificationData,
@@ -79,6 +81,7 @@ export function grafanaNotificationOf(
     commonLabels: shown(data.commonLabels),
     commonAnnotations: shown(data.commonAnnotations),
     externalURL: data.externalURL,
+    ackURL: data.ackURL,
     appVersion: GRAFANA_VERSION,
     ...extras,
   };
@@ -194,6 +197,7 @@ const ALERTS = alertsType('templates.ExtendedAlerts', ALERT);
 
 const DATA: GoType = {
   name: '*templates.ExtendedData',
+  methods: NOTIFICATION_METHODS,
   kind: 'struct',
   jsonNames: new Map([
     ['Receiver', 'receiver'],
@@ -234,8 +238,9 @@ function alertValue(alert: GrafanaAlert): GoStruct {
 
 /** The value of the dot in notification templates of Grafana. */
 export function grafanaNotificationValue(data: GrafanaNotificationData): GoStruct {
-  return new GoStruct(
+  return new NotificationStruct(
     DATA,
+    data.ackURL,
     new Map<string, Value>([
       ['Receiver', data.receiver],
       ['Status', data.status],

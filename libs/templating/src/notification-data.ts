@@ -50,6 +50,8 @@ export interface NotificationData {
   /** If absent, templates do not have the field, as in Alertmanager before 0.34. */
   readonly routeLabels?: Labels;
   readonly externalURL: string;
+  /** Tocsin only: people acknowledge the message with this link. */
+  readonly ackURL?: string | undefined;
 }
 
 /** Escapes all characters in the name of a receiver that have a meaning in regular expressions. */
@@ -187,8 +189,23 @@ export function alertsType(name: string, alert: GoType): GoType {
 
 const ALERTS: GoType = alertsType('template.Alerts', ALERT);
 
+/** The dot of a notification. `.AckURL` is a method, so that `{{ . }}` and `toJson` print what Alertmanager prints. */
+export class NotificationStruct extends GoStruct {
+  readonly ackURL: string;
+
+  constructor(type: GoType, ackURL: string | undefined, fields: ReadonlyMap<string, Value>) {
+    super(type, fields);
+    this.ackURL = ackURL ?? '';
+  }
+}
+
+export const NOTIFICATION_METHODS: ReadonlyMap<string, Method> = new Map([
+  ['AckURL', plain((self) => (self instanceof NotificationStruct ? self.ackURL : ''))],
+]);
+
 const DATA: GoType = {
   name: 'template.Data',
+  methods: NOTIFICATION_METHODS,
   kind: 'struct',
   jsonNames: new Map([
     ['Receiver', 'receiver'],
@@ -218,8 +235,9 @@ const alertValue = (alert: NotificationAlert): GoStruct => new GoStruct(ALERT, n
 
 /** The value of the dot in notification templates. */
 export function notificationValue(data: NotificationData): GoStruct {
-  return new GoStruct(
+  return new NotificationStruct(
     DATA,
+    data.ackURL,
     new Map<string, Value>([
       ['Receiver', data.receiver],
       ['Status', data.status],

@@ -774,6 +774,10 @@ export const tocsinDescriptor: object = {
                     "wantsMessage": {
                       "type": "bool",
                       "id": 19
+                    },
+                    "ackUrl": {
+                      "type": "string",
+                      "id": 20
                     }
                   }
                 },

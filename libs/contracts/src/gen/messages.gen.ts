@@ -485,6 +485,7 @@ function writeReceiversNotifyRequest(writer: ProtoWriter, message: any): void {
   if (message.askedAtMs) writer.int(17, message.askedAtMs);
   if (message.mustBeCurrent) writer.bool(18, message.mustBeCurrent);
   if (message.wantsMessage) writer.bool(19, message.wantsMessage);
+  if (message.ackUrl) writer.text(20, message.ackUrl);
 }
 function readReceiversNotifyRequest(reader: ProtoReader): any {
   const message = {
@@ -507,6 +508,7 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
     askedAtMs: 0,
     mustBeCurrent: false,
     wantsMessage: false,
+    ackUrl: '',
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -566,6 +568,9 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
         break;
       case 19:
         message.wantsMessage = reader.bool();
+        break;
+      case 20:
+        message.ackUrl = reader.text();
         break;
       default:
         reader.skip();
