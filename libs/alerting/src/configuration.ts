@@ -83,6 +83,8 @@ export interface ReceiverConfig {
   readonly integrations: readonly IntegrationConfig[];
   /** Tocsin only: the receiver that is notified when this one cannot be reached. */
   readonly fallback?: string;
+  /** Tocsin only: the fallback is also notified if nobody acknowledges a notification within this time. */
+  readonly escalateAfterMs?: number;
   /** Tocsin only: how often a test message shows that this receiver can be reached. Absent: never. */
   readonly canaryMs?: number;
 }

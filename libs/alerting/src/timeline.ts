@@ -60,6 +60,8 @@ export interface TimelineQuestion<S extends TimelineSuppression> {
   readonly suppressedAt: (at: WallMs) => S | undefined;
   /** With `notify_after_mute`: returns when a time interval stops muting the route, if that is before `before`. */
   readonly muteEnd?: (at: WallMs, before: WallMs) => WallMs | undefined;
+  /** All alerts of the group are acknowledged until this time. */
+  readonly acknowledgedUntil?: WallMs | undefined;
   /** Later flushes are not simulated. */
   readonly until: WallMs;
   readonly retentionMs: number;
@@ -128,13 +130,25 @@ export function timeline<S extends TimelineSuppression>(question: TimelineQuesti
     const batch = batchOf(question, by, isResolved, areOthersEnded);
     for (const each of states) {
       const own = by === undefined ? batch : withHeldBack(question, each, batch, isResolved);
-      const item = flushOne(question, each, own, at, remindSince);
-      if (item !== undefined) items.push({ kind: 'notification', at, isResolved, ...item });
+      const sentAt = isResolved ? at : (releasedAt(question, each, at) ?? at);
+      const item = flushOne(question, each, own, sentAt, remindSince);
+      if (item !== undefined) items.push({ kind: 'notification', at: sentAt, isResolved, ...item });
     }
     areOthersEnded = false;
     remindSince = question.muteEnd?.(at, at + route.groupIntervalMs);
     if (isResolved) return { items: items.slice(0, itemsMax), end: 'resolved', reachedAt: at };
   }
+}
+
+/** Returns the end of the acknowledgement if it sends an overdue repeat between the previous flush and this one. */
+function releasedAt<S extends TimelineSuppression>(
+  { acknowledgedUntil: end, route }: TimelineQuestion<S>,
+  { entry }: IntegrationState,
+  at: WallMs,
+): WallMs | undefined {
+  if (end === undefined || entry === undefined || end > at || end <= at - route.groupIntervalMs)
+    return undefined;
+  return isAtOrBefore(entry.at, end - route.repeatIntervalMs - 1) ? end : undefined;
 }
 
 interface Batch {
@@ -179,7 +193,7 @@ function withHeldBack<S extends TimelineSuppression>(
 
 /** Simulates one flush for one integration. Returns the message if it is about the alert. */
 function flushOne<S extends TimelineSuppression>(
-  { route, retentionMs, collectedAfterMs, others }: TimelineQuestion<S>,
+  { route, retentionMs, collectedAfterMs, others, acknowledgedUntil = -Infinity }: TimelineQuestion<S>,
   state: IntegrationState,
   { firing, resolved }: Batch,
   at: WallMs,
@@ -189,7 +203,9 @@ function flushOne<S extends TimelineSuppression>(
   | undefined {
   if (firing.size + resolved.size === 0) return undefined;
   const { receiver, sendResolved } = state.integration;
-  if (state.entry !== undefined && isAtOrBefore(state.entry.expiresAt, at - collectedAfterMs))
+  // The log entry is renewed while the acknowledgement lasts.
+  const isKept = at < acknowledgedUntil + route.groupIntervalMs;
+  if (!isKept && state.entry !== undefined && isAtOrBefore(state.entry.expiresAt, at - collectedAfterMs))
     state.entry = undefined;
   const { send, reason } = decide({
     entry: state.entry,
@@ -198,6 +214,7 @@ function flushOne<S extends TimelineSuppression>(
     sendResolved,
     repeatIntervalMs: route.repeatIntervalMs,
     remindSince,
+    isAcknowledged: at < acknowledgedUntil,
     nowMs: at,
   });
   if (!send) return undefined;

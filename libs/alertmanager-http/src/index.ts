@@ -17,3 +17,5 @@ export type { ShownRecurringSilence } from './api/silences/recurring.ts';
 export type { ChangedSilences } from './api/silences/save.ts';
 export type { ShownMatcher, ShownSilence, SilencePage, Ticket } from './api/silences/shown.ts';
 export type { ProblemEvent } from './problems/problem-feed.ts';
+export type { AckList, AckSummary, ShownAck } from './acks/acks-api.ts';
+export type { Tile } from './problems/tiles.ts';

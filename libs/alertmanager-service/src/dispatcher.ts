@@ -386,6 +386,14 @@ export class Dispatcher {
     return runner;
   }
 
+  /** Flushes a group in addition to its schedule. If a flush is running, another one follows it. */
+  flushNow({ id }: Group): void {
+    const runner = this.#runners.get(id);
+    if (runner === undefined || this.#isStopped) return;
+    if (runner.currentFlush === undefined) this.#begin(runner);
+    else runner.tickAt = Infinity;
+  }
+
   #tick(runner: ScheduledGroup): void {
     const { group } = runner;
     const now = this.#deps.clock.wall();

@@ -213,6 +213,24 @@ export const alertmanagerMetrics = {
     type: 'counter',
     labels: [],
   },
+  acknowledgements: {
+    name: 'tocsin_acknowledgements_total',
+    help: 'Acknowledgements that were made on this replica, through the API or with the link in a message.',
+    type: 'counter',
+    labels: ['via'],
+  },
+  repeatsHeld: {
+    name: 'tocsin_repeats_held_total',
+    help: 'Flushes in which an integration got no repeat, because all alerts were acknowledged.',
+    type: 'counter',
+    labels: [],
+  },
+  escalations: {
+    name: 'tocsin_escalations_total',
+    help: 'Escalations that this replica delivered, because nobody acknowledged within escalate_after.',
+    type: 'counter',
+    labels: [],
+  },
   digests: {
     name: 'tocsin_digests_total',
     help: 'Digests: messages that replaced many notifications after their destination had been unreachable.',

@@ -8,6 +8,7 @@
 import {
   flushDeadlineMs,
   flushSnapshot,
+  isEpisodeOver,
   turnDelayMs,
   type Batch,
   type Configuration,
@@ -19,17 +20,18 @@ import {
 import type { ClusterPort } from '@tocsin/cluster';
 import { AppError, type Cancel, messageOf, type Seams, type Tracer, type WallMs } from '@tocsin/kernel';
 import type { Fingerprint, NamedTimeInterval, Tenant } from '@tocsin/model';
+import { withEscalations, type EscalateDeps } from './acks/escalate.ts';
+import { keepHeldEntries } from './acks/held-entries.ts';
 import { CancelSignal } from './cancel.ts';
 import type { Group } from './dispatcher.ts';
 import { about, coveredByAll, type FlushContext, type CoveredUntil } from './notification/flush-context.ts';
 import type { Emit } from './emit.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
-import type { NotifyDeps } from './notification/notify.ts';
 import { Muting } from './muting.ts';
 import { isSuppressedEndDue } from './notification/suppressed.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
-export interface PipelineDeps extends NotifyDeps, Seams {
+export interface PipelineDeps extends EscalateDeps, Seams {
   readonly tenant: Tenant;
   readonly tracer: Tracer;
   readonly emit: Emit;
@@ -92,10 +94,16 @@ export async function runPipeline(
         return batchOf(current, muting.left(current));
       },
     };
-    const receiver = receiverOf(configuration, group.route.receiver);
-    const hasNews =
-      isSuppressedEndDue(deps, configuration, context, receiver, atStart) || atStart.unsuppressed.length > 0;
-    const coveredUntil = hasNews ? await fanOut(deps, configuration, context, receiver) : context.flushedAt;
+    if (deps.ackLinks !== undefined && isEpisodeOver(atStart)) deps.ackLinks.endEpisode(group);
+    const notify = (): Promise<CoveredUntil> => fanOut(deps, configuration, context, atStart);
+    const hasEscalations = deps.escalations.stepsOf(group).length > 0;
+    const coveredUntil = await (hasEscalations
+      ? withEscalations(deps, configuration, context, notify)
+      : notify());
+    if (!deps.acks.isEmpty) {
+      keepHeldEntries(deps, context);
+      deps.acks.endWith(alerts);
+    }
     span.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);
     return coveredUntil;
   } catch (error) {
@@ -148,8 +156,12 @@ async function fanOut(
   deps: PipelineDeps,
   configuration: Configuration,
   context: FlushContext,
-  receiver: ReceiverConfig,
+  atStart: Batch,
 ): Promise<CoveredUntil> {
+  const receiver = receiverOf(configuration, context.group.route.receiver);
+  const hasNews =
+    isSuppressedEndDue(deps, configuration, context, receiver, atStart) || atStart.unsuppressed.length > 0;
+  if (!hasNews) return context.flushedAt;
   const parts = await Promise.all(
     receiver.integrations.map((integration) =>
       notifyOrFallBack(deps, configuration, context, receiver, integration),

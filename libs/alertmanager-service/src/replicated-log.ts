@@ -8,6 +8,7 @@
 import {
   decodeNflogEntry,
   decodeSilence,
+  isRenewalOf,
   formatMatcherSets,
   replicatedNflogEntry,
   replicatedSilence,
@@ -120,10 +121,13 @@ export class ReplicatedLog {
     const { tenant, clock, emit } = this.#deps;
     const now = clock.wall();
     if (channel === nflogChannel(tenant)) {
-      const changed = this.nflog.merge(this.#readable('nflog', entries, decodeNflogEntry), now);
+      const read = this.#readable('nflog', entries, decodeNflogEntry);
+      const renewals = new Set(read.filter((entry) => this.#inheritOrigin(entry)));
+      const changed = this.nflog.merge(read, now);
       for (const entry of changed) {
-        this.#origins.set(entry, { isRestored: false, by: from });
         void this.#persist('nflog', replicatedNflogEntry(entry));
+        if (renewals.has(entry)) continue;
+        this.#origins.set(entry, { isRestored: false, by: from });
         this.#onNotified(entry);
         if (changed.length <= NEWS_MAX) this.#explainElsewhere(entry, from);
       }
@@ -195,6 +199,15 @@ export class ReplicatedLog {
     void this.#persist('silence', row);
   }
 
+  /** A renewed entry is no new notification, so it keeps the origin. Returns whether the entry is one. */
+  #inheritOrigin(entry: NflogEntry): boolean {
+    const before = this.nflog.get(entry.groupKey, entry.receiver);
+    if (before === undefined || !isRenewalOf(entry, before)) return false;
+    const origin = this.#origins.get(before);
+    if (origin !== undefined) this.#origins.set(entry, origin);
+    return true;
+  }
+
   #explainElsewhere(entry: NflogEntry, from: string): void {
     const { groupKey, receiver, firing, resolved } = entry;
     this.#deps.emit(this.#deps.tenant, {
@@ -245,6 +258,12 @@ export class ReplicatedLog {
     const row = replicatedNflogEntry(entry);
     this.#deps.cluster.broadcast(nflogChannel(this.#deps.tenant), row);
     void this.#persist('nflog', row);
+  }
+
+  /** Records an entry that only has a later expiry than the current one. */
+  renew(entry: NflogEntry): void {
+    this.#inheritOrigin(entry);
+    this.record(entry);
   }
 
   /** Applies local changes of silences. Resolves when the API call may be answered. */

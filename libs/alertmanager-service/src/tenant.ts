@@ -34,6 +34,10 @@ import {
   type NamedTimeInterval,
   type Tenant,
 } from '@tocsin/model';
+import { AckLinks, usesAckLinks } from './acks/ack-links.ts';
+import { Acks } from './acks/acks.ts';
+import { Escalations } from './acks/escalations.ts';
+import { ExtraFlushes } from './acks/extra-flushes.ts';
 import { alertOfRow, versionWhenOver, type RestoredAlert } from './alert-state.ts';
 import type { AlertRelabelling } from './alert-relabelling.ts';
 import { AlertStore, alertsMax } from './alert-store.ts';
@@ -107,6 +111,8 @@ interface Running {
   readonly configuration: CheckedConfiguration;
   readonly inhibitor: Inhibitor;
   readonly dispatcher: Dispatcher;
+  readonly escalations: Escalations;
+  readonly extraFlushes: ExtraFlushes;
   readonly stop: CancelSignal;
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
@@ -119,6 +125,8 @@ export class TenantAlertmanager {
   readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
   readonly managedSilences: ManagedSilences;
+  readonly acks: Acks;
+  readonly ackLinks: AckLinks;
   readonly deadLetters: DeadLetters;
   /** Undefined if there is no store for the ledger. */
   readonly history: TenantHistory | undefined;
@@ -153,6 +161,10 @@ export class TenantAlertmanager {
     this.history = deps.ledger.historyOf(deps.tenant);
     this.records = new ReplicatedRecords({ ...deps.parts, ...deps });
     this.#intake = new IntakeFigures(deps.parts);
+    const ackDeps = { ...deps.parts, ...deps, records: this.records };
+    this.ackLinks = new AckLinks(ackDeps);
+    this.acks = new Acks({ ...ackDeps, alertOf: (fingerprint) => this.alerts.get(fingerprint) });
+    this.acks.onChange((ack) => this.#running?.extraFlushes.onAckChanged(ack));
     this.#settings = new SettingsReader(deps.parts);
     this.deadLetters = new DeadLetters({ ...deps.parts, ...deps });
     const { clock, timers, logger, meter, settings } = deps.parts;
@@ -218,6 +230,10 @@ export class TenantAlertmanager {
 
   get groupCount(): number {
     return this.#running?.dispatcher.groupCount ?? 0;
+  }
+
+  get escalations(): Escalations {
+    return this.#now().escalations;
   }
 
   get inhibitor(): Inhibitor {
@@ -427,7 +443,9 @@ export class TenantAlertmanager {
       this.#deps.parts.settings.isNotifyingOnce === true
         ? new EarlierRoutes(configuration, this.#intervalsOf(configuration))
         : undefined;
-    const pipeline = this.#pipelineDeps({ stop, routeLabels, earlierRoutes });
+    const escalations = new Escalations(configuration, this.records, this.log.nflog);
+    const ackLinks = usesAckLinks(configuration) ? this.ackLinks : undefined;
+    const pipeline = this.#pipelineDeps({ stop, routeLabels, earlierRoutes, escalations, ackLinks });
     const dispatcher: Dispatcher = new Dispatcher(configuration.route, {
       tenant: this.tenant,
       clock,
@@ -458,6 +476,7 @@ export class TenantAlertmanager {
       muteEnd: (route, now, before) => muteEnd(route, this.#intervalsOf(configuration), now, before),
       onFlushed: (group) => {
         this.#saveGroup(group);
+        extraFlushes.plan(group);
         this.deadLetters.settle(group);
       },
       onGone: (group) => {
@@ -465,8 +484,11 @@ export class TenantAlertmanager {
         this.deadLetters.settle(group);
       },
     });
+    const extraFlushes = new ExtraFlushes({ clock, timers, acks: this.acks, escalations, dispatcher });
+    stop.onRaise(() => extraFlushes.stop());
     void orCancelled(this.#deps.gate, stop).then(
       () => {
+        extraFlushes.planAll();
         startCanaries(pipeline, configuration);
         startWatchdogs({ clock, timers, alerts: this.alerts, stop }, configuration.watchdogs ?? []);
       },
@@ -480,15 +502,26 @@ export class TenantAlertmanager {
     const integrations = inUse.flatMap((receiver) => receiver.integrations);
     meter.set(metrics.integrations, integrations.length, {});
     meter.set(metrics.inhibitionRules, configuration.inhibitRules.length, {});
-    return { configuration, inhibitor, dispatcher, stop, routeLabels, earlierRoutes };
+    return {
+      configuration,
+      inhibitor,
+      dispatcher,
+      escalations,
+      extraFlushes,
+      stop,
+      routeLabels,
+      earlierRoutes,
+    };
   }
 
   // Before the readiness gate opens, peers may know notifications that are not in our log yet.
   #isEndUntold(configuration: Configuration, route: RouteNode, key: string, alert: Alert): boolean {
     if (!this.#deps.isGateOpen()) return true;
-    return this.#entriesOf(configuration, route, key).some(({ firing }) =>
-      firing.includes(alert.labels.hash),
-    );
+    const entries = [
+      ...this.#entriesOf(configuration, route, key),
+      ...this.escalations.entriesOf({ key, route }),
+    ];
+    return entries.some(({ firing }) => firing.includes(alert.labels.hash));
   }
 
   // The inhibitor gets all alerts before the dispatcher gets any. Otherwise an inhibited alert could be
@@ -516,7 +549,9 @@ export class TenantAlertmanager {
     this.#intake.toDispatcher(startedAt);
   }
 
-  #pipelineDeps(own: Pick<Running, 'stop' | 'routeLabels' | 'earlierRoutes'>): PipelineDeps {
+  #pipelineDeps(
+    own: Pick<PipelineDeps, 'stop' | 'routeLabels' | 'earlierRoutes' | 'escalations' | 'ackLinks'>,
+  ): PipelineDeps {
     const { parts } = this.#deps;
     return {
       tenant: this.tenant,
@@ -534,6 +569,7 @@ export class TenantAlertmanager {
       log: this.log,
       receivers: this.#deps.receivers,
       ledger: this.#deps.ledger,
+      acks: this.acks,
       deadLetters: this.deadLetters,
       peerTimeoutMs: parts.settings.peerTimeoutMs,
       retentionMs: parts.settings.retentionMs,
@@ -607,6 +643,7 @@ export class TenantAlertmanager {
   async collectGarbage(store: StateStore): Promise<void> {
     this.log.collectGarbage();
     this.records.collectGarbage();
+    this.acks.collectGarbage();
     const now = this.#deps.parts.clock.wall();
     this.inhibitor.gc(now);
     // If a group still has to notify of an alert, the alert must survive a restart, too.

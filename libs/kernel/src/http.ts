@@ -34,6 +34,8 @@ export interface AuditedChange {
   /** JSON values without secrets. */
   readonly before?: unknown;
   readonly after?: unknown;
+  /** A public route names the tenant itself, since it does not follow from the caller. */
+  readonly tenant?: string;
 }
 
 export interface HttpResponse {

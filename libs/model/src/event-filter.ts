@@ -18,7 +18,7 @@ export function eventMatches(event: DecisionEvent, filter: EventFilter): boolean
 }
 
 function isAboutAlert(decision: Decision, fingerprint: Fingerprint): boolean {
-  if (decision.type === 'flush-due') return decision.alerts.includes(fingerprint);
+  if ('alerts' in decision) return decision.alerts.includes(fingerprint);
   return 'fingerprint' in decision && decision.fingerprint === fingerprint;
 }
 

@@ -41,6 +41,8 @@ export type NotificationReason =
   | 'repeat interval elapsed'
   /** Tocsin only: with `notify_after_mute`. */
   | 'mute interval ended'
+  /** Tocsin only: with `escalate_after`. */
+  | 'escalation'
   | 'none'
   | 'unknown';
 
@@ -160,6 +162,8 @@ export type Decision =
   | ({
       readonly type: 'deduplicated';
       readonly reason: string;
+      /** A repeat was due, but this acknowledgement held it back. */
+      readonly heldBy?: { readonly id: string; readonly createdBy: string; readonly until: WallMs };
       /** The log entry on which the decision was based, if there is one. */
       readonly entry?: {
         readonly at: WallMs;
@@ -228,6 +232,15 @@ export type Decision =
       readonly type: 'silence-changed';
       readonly silence: string;
       readonly change: 'created' | 'updated' | 'expired' | 'merged';
+    }
+  | {
+      readonly type: 'acknowledgement-changed';
+      readonly change: 'created' | 'withdrawn';
+      readonly id: string;
+      readonly createdBy: string;
+      readonly note: string;
+      readonly until: WallMs;
+      readonly alerts: readonly Fingerprint[];
     }
   | {
       readonly type: 'dropped-at-limit';

@@ -8,6 +8,7 @@
  * Why: docs/adr/0057-integrations-are-tables-of-settings.md
  */
 import {
+  maskAckTokens,
   contentHash,
   filesIn,
   isTextRow,
@@ -137,7 +138,7 @@ function read<S extends SettingRows>(
         const message = sent?.text([...maskedAlways, ...renderedSecrets.flatMap(spellings)]);
         return {
           ...(templateFailures.length === 0 ? {} : { templateFailures }),
-          ...(message === undefined ? {} : { message }),
+          ...(message === undefined ? {} : { message: request.ackUrl ? maskAckTokens(message) : message }),
           ...delivery,
         };
       });

@@ -58,6 +58,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       'name',
       'labels',
       'fallback',
+      'escalate_after',
       'canary',
       'silence_reminder',
       'rate_limit',
@@ -101,6 +102,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
   }
   const sendsSuppressedEnds = readBoolean(fields.send_resolved_when_suppressed);
   const fallback = readText(fields.fallback);
+  const escalateAfterMs = readEscalateAfter(fields.escalate_after, fallback);
   const canaryMs = readDuration(fields.canary) || undefined;
   if (canaryMs !== undefined && canaryMs < CANARY_MIN_MS)
     fields.canary?.fail(`expected at least 1m, found ${formatDuration(canaryMs)}`);
@@ -116,6 +118,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
           : each,
       ),
       ...(fallback === undefined ? {} : { fallback }),
+      ...(escalateAfterMs === undefined ? {} : { escalateAfterMs }),
       ...(canaryMs === undefined ? {} : { canaryMs }),
       ...(silenceReminderMs === undefined ? {} : { silenceReminderMs }),
       ...(rateLimit === undefined ? {} : { rateLimit }),
@@ -125,6 +128,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       ['name', name],
       ['labels', labels.size === 0 ? undefined : labels],
       ['fallback', fallback],
+      ['escalate_after', escalateAfterMs && formatDuration(escalateAfterMs)],
       ['canary', canaryMs === undefined ? undefined : formatDuration(canaryMs)],
       ['silence_reminder', silenceReminderMs === undefined ? undefined : formatDuration(silenceReminderMs)],
       ['rate_limit', rateLimit && `${rateLimit.count}/${formatDuration(rateLimit.perMs)}`],
@@ -133,6 +137,14 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       ...lists,
     ]),
   };
+}
+
+function readEscalateAfter(field: Field | undefined, fallback: string | undefined): number | undefined {
+  const afterMs = readDuration(field);
+  if (afterMs === 0) field?.fail('expected a duration such as 15m, found 0s');
+  if (afterMs !== undefined && fallback === undefined)
+    field?.fail('needs fallback, the name of the receiver to escalate to');
+  return afterMs;
 }
 
 /** Every fallback receiver must exist, and fallbacks must not form a loop. */

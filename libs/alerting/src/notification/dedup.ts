@@ -12,7 +12,7 @@
  *   5  F empty, E.firing not empty             all alerts resolved
  *   6  F empty, E.firing empty                 -
  *   7  sendResolved, R not within E.resolved   some alerts resolved
- *   8  E older than the repeat interval        repeat interval elapsed
+ *   8  E older than the repeat interval        repeat interval elapsed, unless all of F is acknowledged
  *   9  E older than `remindSince`              mute interval ended
  *  10  otherwise                               -
  *
@@ -41,6 +41,8 @@ export interface DedupQuestion {
   readonly repeatIntervalMs: number;
   /** What still fires is sent again if the last notification is older than this. */
   readonly remindSince?: WallMs | undefined;
+  /** Somebody has acknowledged every firing alert. */
+  readonly isAcknowledged?: boolean;
   /** When the flush timer fired, not when the wait for the turn ended. */
   readonly nowMs: WallMs;
 }
@@ -49,6 +51,8 @@ export interface DedupAnswer {
   readonly send: boolean;
   /** Shown by templates and webhooks. `none` when nothing is sent. */
   readonly reason: NotificationReason;
+  /** A repeat is due, but an acknowledgement holds it back. */
+  readonly isHeld?: true;
 }
 
 export function decide(question: DedupQuestion): DedupAnswer {
@@ -70,9 +74,10 @@ export function decide(question: DedupQuestion): DedupAnswer {
   if (question.sendResolved && !isSubset(resolved, entry.resolved)) return send('some alerts resolved'); // 7
   const { nowMs, remindSince, repeatIntervalMs } = question;
   // An entry that is exactly one interval old is not repeated yet.
-  if (isOlder(entry, nowMs - repeatIntervalMs)) return send('repeat interval elapsed'); // 8
+  const isRepeatDue = isOlder(entry, nowMs - repeatIntervalMs);
+  if (isRepeatDue && question.isAcknowledged !== true) return send('repeat interval elapsed'); // 8
   if (remindSince !== undefined && isOlder(entry, remindSince)) return send('mute interval ended'); // 9
-  return stayQuiet; // 10
+  return isRepeatDue ? holdRepeat : stayQuiet; // 10
 }
 
 /** Returns the resolved alerts of a batch that no earlier notification has covered. */
@@ -92,6 +97,7 @@ export function newlyResolved(
 
 const send = (reason: NotificationReason): DedupAnswer => ({ send: true, reason });
 const stayQuiet: DedupAnswer = { send: false, reason: 'none' };
+const holdRepeat: DedupAnswer = { send: false, reason: 'none', isHeld: true };
 
 const isOlder = ({ at }: Pick<NflogEntry, 'at'>, than: WallMs): boolean =>
   compareInstants(at, instantOf(than)) < 0;

@@ -8,7 +8,14 @@ import { operations } from './openapi/operations.ts';
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Requests that the real Alertmanager accepts from anybody, too. */
-const UPSTREAM = ['POST /api/v2/alerts', 'POST /api/v2/silences', 'DELETE /api/v2/silence/{silenceID}'];
+const UPSTREAM = [
+  'POST /api/v2/alerts',
+  'POST /api/v2/silences',
+  'DELETE /api/v2/silence/{silenceID}',
+  // An acknowledgement does less than a silence.
+  'POST /api/v2/tocsin/acks',
+  'DELETE /api/v2/tocsin/acks/{id}',
+];
 const documented = Object.entries(operations).flatMap(([path, methods]) =>
   Object.keys(methods).map((method) => `${method} /api/v2/${path}`),
 );

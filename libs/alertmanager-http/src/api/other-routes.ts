@@ -12,6 +12,7 @@ import {
   type Route,
   type RouteMatch,
 } from '@tocsin/kernel';
+import { ackLinkRoutes } from '../acks/link-routes.ts';
 import { malformed, otherMethod, text } from './answer.ts';
 import { contactPointRoutes } from './contact-points-api.ts';
 import type { Answer, HttpApiDeps } from './http-api.ts';
@@ -72,6 +73,7 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
         exportConfiguration(section, request, deps.tenantOf(request), deps.parts.readDocument),
     },
     ...contactPointRoutes(deps),
+    ...ackLinkRoutes(deps),
     {
       method: ANY,
       path: '/api/v1/{path:status|receivers|alerts|silences|silence/[^/]+}',

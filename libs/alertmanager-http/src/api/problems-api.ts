@@ -7,6 +7,8 @@ import { commonPartsOf, mostFrequent, silenceState, timeMute, type Problem } fro
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import { ackOfProblem, isUnacknowledged, type ProblemAck } from '../acks/problem-acks.ts';
+import { tilesOf, type Tile } from '../problems/tiles.ts';
 import { folded, type FoldedProblems } from '../problems/fold.ts';
 import type { LiveView } from '../problems/live-view.ts';
 import { facetsOf, type LiveViews } from '../problems/live-views.ts';
@@ -30,6 +32,8 @@ export interface ProblemPage {
     readonly problems: number;
     /** How many of the problems are critical. */
     readonly critical: number;
+    /** This many critical problems have firing alerts that nobody has acknowledged. */
+    readonly unacknowledgedCritical: number;
   };
   /** The likely cause of everything that fires, also if the list is filtered. */
   readonly cause: {
@@ -49,6 +53,8 @@ export interface ProblemPage {
   readonly receivers: readonly { readonly value: string; readonly firing: number }[];
   /** The most urgent and oldest first. */
   readonly problems: readonly ShownProblem[];
+  /** With `tiles=LABEL`, there is one for each value of the label. */
+  readonly tiles?: readonly Tile[];
   /** Pass this as `offset` to get more problems. */
   readonly next: number | null;
 }
@@ -74,6 +80,7 @@ export interface ShownProblem {
   readonly receivedAt: string;
   /** The problems with the same name and urgency that `fold` has left out. */
   readonly folded?: FoldedProblems;
+  readonly acknowledgement: ProblemAck | null;
   readonly receivers: readonly NotifiedReceiver[];
 }
 
@@ -97,6 +104,7 @@ export async function problemPage(
   const offset = wholeNumber(request, 'offset', 0, Number.MAX_SAFE_INTEGER);
   const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
   const facets = facetsOf(request);
+  const tiles = last(request, 'tiles');
   const [view, { cause }] = await Promise.all([
     views.of(tenant, request),
     views.of(tenant, { ...request, query: [] }),
@@ -115,6 +123,9 @@ export async function problemPage(
       silences: activeSilences(tenant, request, view.at),
       problems: wanted.length,
       critical: wanted.findLastIndex(({ rank }) => rank === 0) + 1,
+      unacknowledgedCritical: wanted.filter(
+        (each) => each.rank === 0 && isUnacknowledged(tenant, each, view.at),
+      ).length,
     },
     cause:
       cause === undefined
@@ -131,6 +142,7 @@ export async function problemPage(
       const others = leftOut?.get(problem.key);
       return others === undefined ? row : { ...row, folded: others };
     }),
+    ...(tiles === undefined ? {} : { tiles: tilesOf(tenant, view.problems, tiles, view.at) }),
     next: offset + limit < kept.length ? offset + limit : null,
   };
 }
@@ -182,6 +194,7 @@ function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs)
     example: example.labels.fingerprint,
     summary: SUMMARIES.map((name) => example.annotations.get(name)).find(Boolean) ?? '',
     receivedAt: iso(msOf((tenant.alerts.get(example.labels.fingerprint) ?? example).updatedAt)),
+    acknowledgement: ackOfProblem(tenant, problem, now),
     receivers: groups.flatMap((group) => receiversOf(tenant, group, example, now)),
   };
 }

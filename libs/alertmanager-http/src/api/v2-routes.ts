@@ -27,6 +27,7 @@ import { formatMillis, instantOf, type Decision } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { auditPage } from '../access/audit-api.ts';
 import { meOf } from '../access/me-api.ts';
+import { ackRoutes } from '../acks/acks-api.ts';
 import { explainWithPeers } from '../explain/explain-with-peers.ts';
 import { preview } from '../explain/preview.ts';
 import { getEpisodes } from '../episodes/episodes-api.ts';
@@ -110,6 +111,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       answer: (request, tenant) => getGroups(tenant, request, mode, clock.wall()),
     },
     ...silenceRoutes(deps),
+    ...ackRoutes(parts),
     {
       method: 'POST',
       path: '/api/v2/config/validate',
@@ -336,7 +338,7 @@ function answered(
   // These routes are open to people of other tenants, who must not learn whether this one exists.
   if (route.right === 'public' || route.right === 'any')
     return route.answer(request, deps.defaultTenant(), '');
-  const silenceId = parameters['silenceID'] ?? '';
+  const silenceId = parameters['silenceID'] ?? parameters['id'] ?? '';
   if (!tracer.isOn || route.spanName === undefined)
     return route.answer(request, deps.tenantOf(request), silenceId);
   const parent = request.headers['traceparent'] ?? '';

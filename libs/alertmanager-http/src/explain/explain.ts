@@ -9,6 +9,7 @@ import { explainRoutes, turnDelayMs, type RouteExplanation, type Silence } from 
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { AppError, type HttpRequest } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import { ackFacts } from '../acks/ack-facts.ts';
 import { last } from '../api/query.ts';
 import { urgencyName } from '../api/urgency.ts';
 import { answerThen } from './answer-then.ts';
@@ -81,7 +82,9 @@ function explanationOf(context: ExplainContext, silences: readonly Silence[]): E
     inhibition: isPast ? null : inhibitionOf(tenant, labels, at),
     silences: silences.map((silence) => silenceFacts(silence, at)),
   };
+  const acks = ackFacts(context);
   const { summary, verdict } = summaryOf(context, {
+    ...acks,
     groups,
     answers,
     receiver: shown,
@@ -101,6 +104,7 @@ function explanationOf(context: ExplainContext, silences: readonly Silence[]): E
     routing: isPast ? [] : routing.tried.map((tried) => routeFacts(tried)),
     ...(shown === undefined ? {} : { receiver: shown }),
     groups,
+    ...acks,
     inhibition: facts.inhibition,
     silences: facts.silences,
     story: historyItems(tenant, history.events, silenceItems(silences, context)),

@@ -6,6 +6,7 @@
  * them to local time.
  */
 import type { NotificationReason, ReceiverRef } from '@tocsin/model';
+import type { AckFacts } from '../acks/ack-facts.ts';
 import type { Urgency } from '../api/urgency.ts';
 
 /**
@@ -32,7 +33,7 @@ export type Verdict =
   | 'not-reached'
   | 'unknown';
 
-export interface Explanation {
+export interface Explanation extends AckFacts {
   /** Sentences for people. The first is the direct answer. */
   readonly summary: readonly string[];
   readonly verdict: Verdict;

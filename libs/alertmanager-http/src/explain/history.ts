@@ -13,6 +13,7 @@ import {
 } from '@tocsin/model';
 import type { StoryItem } from './explanation.ts';
 import {
+  ackWords,
   deliveredWords,
   duration,
   failureWords,
@@ -114,7 +115,7 @@ export function historyItems(
       const at = iso(event.at);
       const text = wordsOf(tenant, event);
       const { lastAt = event.at, replica, times = 1, traceId } = event;
-      return { at, replica, type: event.decision.type, text, times, lastAt: iso(lastAt), traceId };
+      return { at, replica, type: itemTypeOf(event), text, times, lastAt: iso(lastAt), traceId };
     });
   const inOrder = [...recorded, ...extra].sort((left, right) => Date.parse(left.at) - Date.parse(right.at));
   const items: StoryItem[] = [];
@@ -135,10 +136,14 @@ export function historyItems(
   return items.slice(-STORY_MAX);
 }
 
+const itemTypeOf = ({ decision }: DecisionEvent): string =>
+  'heldBy' in decision ? 'repeat-held' : decision.type;
+
 const isRepeating = (type: string): boolean =>
   [
     'flush-due',
     'deduplicated',
+    'repeat-held',
     'silenced',
     'inhibited',
     'muted',
@@ -187,7 +192,13 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
       return `waited ${duration(decision.waitMs)} for its turn (position ${decision.position}${turnWords[decision.reason]})`;
     case 'waits-for-destination':
       return `${named(decision.receiver)}: waits because ${destinationWords[decision.reason]}`;
+    case 'acknowledgement-changed':
+      return decision.change === 'created'
+        ? `acknowledged ${ackWords(decision)}`
+        : `the acknowledgement by ${decision.createdBy} was withdrawn`;
     case 'deduplicated':
+      if (decision.heldBy !== undefined)
+        return `repeat to ${named(decision.receiver)} held back: acknowledged ${ackWords(decision.heldBy)}`;
       return `${named(decision.receiver)}: nothing to send${entryWords(decision.entry, replica)}`;
     case 'attempted':
       return `${named(decision.receiver)}: attempt ${decision.attempt} (${decision.reason}) ${attemptWords(decision)}, ${Math.round(decision.latencyMs)} ms`;

@@ -66,11 +66,24 @@ export function outlook(
       ? { muteEnd: (at, before) => muteEnd(route, tenant.intervals, at, before) }
       : {}),
     suppressedAt: (at) => suppressionAt(tenant, route, labels, now, at),
+    acknowledgedUntil: acknowledgedUntil(tenant, question),
     until: question.until,
     retentionMs: settings.retentionMs,
     collectedAfterMs: Math.min(settings.maintenanceIntervalMs, settings.alertsGcIntervalMs),
     itemsMax: question.itemsMax,
   });
+}
+
+function acknowledgedUntil(
+  tenant: TenantAlertmanager,
+  { group, labels, now }: OutlookQuestion,
+): WallMs | undefined {
+  const own = group?.alerts.get(labels.fingerprint);
+  if (group === undefined || own === undefined || tenant.acks.of(own) === undefined) return undefined;
+  const alerts = [...group.alerts.values()].filter(
+    (alert) => alert === own || !isSuppressed(tenant, alert, now),
+  );
+  return tenant.acks.holding(alerts.map((alert) => ({ alert, isResolved: isResolvedAt(alert, now) })))?.until;
 }
 
 /** The first flush of a group if an alert that starts to fire now created it. */

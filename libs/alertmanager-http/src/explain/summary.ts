@@ -1,6 +1,7 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
 import type { Silence } from '@tocsin/alerting';
 import { msOf } from '@tocsin/model';
+import type { AckFacts } from '../acks/ack-facts.ts';
 import type { Explanation, GroupFacts, IntegrationFacts, ReceiverFacts, Verdict } from './explanation.ts';
 import type { ExplainContext } from './context.ts';
 import { deadLetterWords, isEvent, latest } from './history.ts';
@@ -10,7 +11,7 @@ import { iso, list, named, silenceWords } from './words.ts';
 
 export type IntegrationAnswer = Pick<IntegrationFacts, 'receiver' | 'verdict' | 'answer'>;
 
-interface Facts {
+interface Facts extends AckFacts {
   readonly groups: readonly GroupFacts[];
   readonly answers: readonly IntegrationAnswer[];
   readonly receiver: ReceiverFacts | undefined;
@@ -21,6 +22,8 @@ interface Facts {
 export function summaryOf(context: ExplainContext, facts: Facts): Pick<Explanation, 'summary' | 'verdict'> {
   const answer = directAnswer(context, facts);
   const notes = [
+    facts.acknowledgement?.text ?? '',
+    ...(facts.escalations ?? []).map(({ text }) => text),
     ...earlierWords(context, facts),
     ...undeliveredWords(context),
     ...pendingWords(context, facts),
@@ -41,6 +44,12 @@ interface DirectAnswer {
 function directAnswer(context: ExplainContext, facts: Facts): DirectAnswer {
   const { receiver, answers } = facts;
   if (receiver !== undefined && !receiver.isReached && answers.length === 0) {
+    const escalation = facts.escalations?.find(({ to }) => to === receiver.name);
+    if (escalation !== undefined)
+      return {
+        verdict: escalation.state === 'escalated' ? 'notified' : 'waiting',
+        sentences: [escalation.text],
+      };
     const [first = '', ...others] = receiver.reasons.map((reason) => `${reason}.`);
     return {
       verdict: 'not-reached',

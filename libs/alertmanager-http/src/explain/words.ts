@@ -1,5 +1,5 @@
 /** Phrases that several explanations use. */
-import type { Silence } from '@tocsin/alerting';
+import type { Ack, Silence } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, type LabelSet, type ReceiverRef } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
@@ -49,3 +49,11 @@ export const deliveredWords = ({ attempts, digestOf, problem }: Delivered): stri
 /** Empty if everything was delivered as configured. */
 export const problemWords = (problem: string | undefined): string =>
   problem === undefined ? '' : `, but with a problem: ${problem}`;
+
+/** Returns a phrase like `by nina until … (rolling back)`. */
+export const ackWords = ({
+  createdBy,
+  until,
+  note = '',
+}: Pick<Ack, 'createdBy' | 'until'> & { readonly note?: string }): string =>
+  `by ${createdBy} until ${iso(until)}${note === '' ? '' : ` (${note})`}`;

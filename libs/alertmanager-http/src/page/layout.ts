@@ -36,10 +36,14 @@ export const NEVER_KEPT = {
 };
 
 export function answerPage(page: Page, news: Notices, status: number = 200): HttpResponse {
+  return answerHtml(status, documentOf(page, news));
+}
+
+export function answerHtml(status: number, html: Markup): HttpResponse {
   return {
     status,
     headers: { 'Content-Type': 'text/html; charset=utf-8', ...NEVER_KEPT, ...SECURITY },
-    body: documentOf(page, news).text,
+    body: html.text,
   };
 }
 

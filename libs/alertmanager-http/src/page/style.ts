@@ -68,6 +68,12 @@ fieldset { border: 0; min-width: 0; }
 .mistake { color: var(--active); font-weight: 600; white-space: pre-wrap; overflow-wrap: anywhere; }
 .mistake .icon { vertical-align: -.2em; }
 
+.ack { max-width: 30rem; }
+.ack form { display: grid; gap: .8rem; }
+.ack input, .ack .button { min-height: 3rem; font-size: 1.1rem; justify-content: center; }
+.ack input { font-weight: 400; }
+.ack summary { padding-block: .75rem; cursor: pointer; }
+
 .filter { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: .8rem 1rem; display: flex; flex-wrap: wrap; gap: .7rem 1rem; align-items: flex-start; }
 .filter > .field:has(> .button) { align-self: flex-start; padding-top: 1.45rem; }
 .filter select { max-width: 16rem; }

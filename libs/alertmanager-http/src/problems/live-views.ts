@@ -21,6 +21,7 @@ const VIEW_ONLY: ReadonlySet<string> = new Set([
   'offset',
   'sort',
   'suppressed',
+  'tiles',
   'tenant',
 ]);
 

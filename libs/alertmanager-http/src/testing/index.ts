@@ -5,3 +5,4 @@ export { configurationOf } from './configuration.ts';
 export { FakeCluster } from './fake-cluster.ts';
 export { RecorderWorld } from './recorder-world.ts';
 export { outcomeOf, RecordingReceivers } from './recording-receivers.ts';
+export * from './on-call.ts';

@@ -29,6 +29,8 @@ export interface Letter {
   readonly groupKey: string;
   readonly routeId: string;
   readonly receiver: ReceiverRef;
+  /** An escalation has this other name in the notification log. */
+  readonly loggedAs?: ReceiverRef;
   readonly sendResolved: boolean;
   /** When it was first given up, and when last. */
   readonly since: WallMs;

@@ -50,6 +50,7 @@ interface GivenUp {
     readonly context: { readonly group: Group };
     readonly integration: IntegrationConfig;
     readonly receiver: ReceiverRef;
+    readonly loggedAs: ReceiverRef;
   };
 }
 
@@ -85,7 +86,7 @@ export class DeadLetters {
   gaveUp(draft: GivenUp, request: NotifyRequest, outcome: NotifyOutcome): void {
     const { clock, meter } = this.#deps;
     const { id, entry, firing, resolved, pending } = draft;
-    const { receiver } = pending;
+    const { receiver, loggedAs } = pending;
     const { group } = pending.context;
     const news = newsOf(draft, entry);
     // If a reminder fails, nobody misses anything new.
@@ -101,6 +102,7 @@ export class DeadLetters {
       groupKey: group.key,
       routeId: group.route.id,
       receiver,
+      ...(loggedAs === receiver ? {} : { loggedAs }),
       sendResolved,
       since: same?.letter.since ?? now,
       lastAt: now,
@@ -121,7 +123,7 @@ export class DeadLetters {
     const said = new Set(sendResolved ? [...firing, ...resolved] : firing);
     const isReplaced = ({ letter: earlier }: Kept): boolean =>
       earlier.id !== id &&
-      isSameReceiver(earlier.receiver, receiver) &&
+      isSameReceiver(earlier.loggedAs ?? earlier.receiver, loggedAs) &&
       earlier.news.every((alert) => said.has(alert));
     for (const earlier of before.filter(isReplaced)) this.#write(earlier, true);
     const left = before.filter((each) => each !== same && !isReplaced(each));
@@ -148,7 +150,11 @@ export class DeadLetters {
 
   #isOpen(kept: Kept, isHeld: (alert: AlertHash) => boolean): boolean {
     const { letter } = kept;
-    const fate = fateOf(letter, this.#deps.log.nflog.get(letter.groupKey, letter.receiver), isHeld);
+    const fate = fateOf(
+      letter,
+      this.#deps.log.nflog.get(letter.groupKey, letter.loggedAs ?? letter.receiver),
+      isHeld,
+    );
     if (fate === 'delivered') this.#write(kept, true);
     if (fate === 'ended' && letter.state === 'waiting') {
       const ended: Letter = { ...letter, state: 'ended' };

@@ -48,7 +48,7 @@ export function repeatKey(decision: Decision): string {
     case 'notified-elsewhere':
       return JSON.stringify([decision.receiver, decision.entryAt]);
     case 'deduplicated':
-      return decision.notificationId;
+      return decision.notificationId + (decision.heldBy?.id ?? '');
     case 'attempted':
       return `${decision.notificationId} ${decision.status} ${decision.statusCode} ${decision.failure}`;
     default:

@@ -125,6 +125,8 @@ function requestOf(members: readonly Member[], waitedMs: number): NotifyRequest 
     timeoutMs: DIGEST_TIMEOUT_MS,
     traceparent: '',
     notice: noticeOf(requests, alerts, waitedMs),
+    // A link belongs to one group.
+    ackUrl: undefined,
     standsFor,
   };
 }

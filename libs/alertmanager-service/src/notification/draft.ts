@@ -9,6 +9,7 @@ import {
   newlyResolved,
   notificationId,
   withSuppressedEnds,
+  type Ack,
   type Batch,
   type DedupAnswer,
   type FlushAlert,
@@ -19,6 +20,8 @@ import type { LeaseKey } from '@tocsin/cluster';
 import type { NotifyRequest } from '@tocsin/contracts';
 import type { Clock, Span, Tracer } from '@tocsin/kernel';
 import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/model';
+import type { AckLinks } from '../acks/ack-links.ts';
+import type { Acks } from '../acks/acks.ts';
 import type { Emit } from '../emit.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ReplicatedLog } from '../replicated-log.ts';
@@ -40,6 +43,9 @@ export interface DraftDeps {
   readonly tracer: Tracer;
   readonly emit: Emit;
   readonly log: ReplicatedLog;
+  readonly acks: Acks;
+  /** This is undefined unless a template uses `.AckURL`. */
+  readonly ackLinks: AckLinks | undefined;
   readonly externalUrl: string;
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
@@ -54,6 +60,8 @@ export interface PendingNotification {
   readonly context: FlushContext;
   readonly integration: IntegrationConfig;
   readonly receiver: ReceiverRef;
+  /** The log uses this name for the integration. It differs from `receiver` in an escalation. */
+  readonly loggedAs: ReceiverRef;
   /** Held while this replica sends. */
   readonly lease: LeaseKey;
   readonly destination: Destination;
@@ -68,26 +76,19 @@ export class Draft {
   /** What people were notified of last, according to the log when this draft was created. */
   readonly entry: NflogEntry | undefined;
   readonly answer: DedupAnswer;
+  /** This acknowledgement holds back a repeat that is due. */
+  readonly heldBy: Ack | undefined;
   readonly #tenant: Tenant;
   #id: string | undefined;
 
   /** Reads the notification log as it is now. */
   constructor(deps: DraftDeps, pending: PendingNotification, batch: Batch) {
-    const { context, integration, receiver } = pending;
+    const { context, integration, loggedAs } = pending;
     const { group, now } = context;
-    const entry = deps.log.entryOf(group.key, receiver);
-    const all =
-      integration.sendResolvedWhenSuppressed === true ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
-    const { earlierRoutes } = deps;
-    const alerts =
-      earlierRoutes === undefined
-        ? all
-        : all.filter(
-            ({ alert, isResolved }) =>
-              // Anyone who was notified of an alert must also be notified of its end.
-              (isResolved && entry?.firing.includes(alert.labels.hash) === true) ||
-              earlierRoutes.notifying(alert.labels, group.route, integration, now) === undefined,
-          );
+    const entry = deps.log.entryOf(group.key, loggedAs);
+    const escalation = context.escalation?.(batch, entry, integration);
+    const alerts = escalation?.alerts ?? alertsFor(deps, pending, batch, entry);
+    const ack = deps.acks.holding(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];
     for (const { alert, isResolved } of alerts) (isResolved ? resolved : firing).push(alert.labels.hash);
@@ -97,15 +98,19 @@ export class Draft {
     this.firing = firing;
     this.resolved = resolved;
     this.entry = entry;
-    this.answer = decide({
-      entry,
-      firing: new Set(firing),
-      resolved: newlyResolved(alerts, entry),
-      sendResolved: integration.sendResolved,
-      repeatIntervalMs: group.route.repeatIntervalMs,
-      remindSince: context.remindSince,
-      nowMs: now,
-    });
+    this.answer =
+      escalation ??
+      decide({
+        entry,
+        firing: new Set(firing),
+        resolved: newlyResolved(alerts, entry),
+        sendResolved: integration.sendResolved,
+        repeatIntervalMs: group.route.repeatIntervalMs,
+        remindSince: context.remindSince,
+        isAcknowledged: ack !== undefined,
+        nowMs: now,
+      });
+    this.heldBy = this.answer.isHeld === true ? ack : undefined;
   }
 
   get isDue(): boolean {
@@ -114,11 +119,11 @@ export class Draft {
 
   /** A hash of all alerts. It is calculated on demand, since most drafts do not need it. */
   get id(): string {
-    const { context, receiver } = this.pending;
+    const { context, loggedAs } = this.pending;
     return (this.#id ??= notificationId({
       tenant: this.#tenant,
       groupKey: context.group.key,
-      receiver,
+      receiver: loggedAs,
       entry: this.entry,
       firing: this.firing,
       resolved: this.resolved,
@@ -129,6 +134,23 @@ export class Draft {
     const { integration } = this.pending;
     return integration.sendResolved ? this.alerts : this.alerts.filter((each) => !each.isResolved);
   }
+}
+
+function alertsFor(
+  { earlierRoutes }: DraftDeps,
+  { context, integration }: PendingNotification,
+  batch: Batch,
+  entry: NflogEntry | undefined,
+): readonly FlushAlert[] {
+  const all =
+    integration.sendResolvedWhenSuppressed === true ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
+  if (earlierRoutes === undefined) return all;
+  return all.filter(
+    ({ alert, isResolved }) =>
+      // Anyone who was notified of an alert must also be notified of its end.
+      (isResolved && entry?.firing.includes(alert.labels.hash) === true) ||
+      earlierRoutes.notifying(alert.labels, context.group.route, integration, context.now) === undefined,
+  );
 }
 
 export function draftOf(deps: DraftDeps, pending: PendingNotification, batch: Batch): Draft {
@@ -146,7 +168,7 @@ export const countAttributes = (firing: number, resolved: number): Readonly<Reco
 });
 
 export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = draft.answer.reason): void {
-  const { entry, pending } = draft;
+  const { entry, heldBy, pending } = draft;
   const at = entry === undefined ? undefined : msOf(entry.at);
   deps.emit(
     deps.tenant,
@@ -154,6 +176,7 @@ export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = d
       type: 'deduplicated',
       ...aboutNotification(draft),
       reason,
+      ...(heldBy && { heldBy: { id: heldBy.id, createdBy: heldBy.createdBy, until: heldBy.until } }),
       ...(entry === undefined || at === undefined
         ? {}
         : {
@@ -187,7 +210,7 @@ export function requestFor(
   const { context, receiver } = draft.pending;
   const { group } = context;
   const now = deps.clock.wall();
-  const startsAnew = draft.answer.reason === 'first notification';
+  const startsAnew = draft.answer.reason === 'first notification' || draft.answer.reason === 'escalation';
   return {
     notificationId: draft.id,
     tenant: deps.tenant,
@@ -210,6 +233,7 @@ export function requestFor(
     traceparent: span?.traceparent ?? '',
     receiverData: startsAnew ? new Map() : (draft.entry?.receiverData ?? new Map()),
     notice: context.notice,
+    ackUrl: deps.ackLinks?.urlOf(group, draft.alerts),
     askedAtMs: Math.round(now),
     mustBeCurrent,
     wantsMessage: deps.ledger.wantsMessages,

@@ -1,4 +1,4 @@
-import type { Batch, FlushAlert } from '@tocsin/alerting';
+import type { Batch, EscalationAnswer, FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
 import type { MonoMs, Span, WallMs } from '@tocsin/kernel';
 import type { CancelSignal } from '../cancel.ts';
 import type { Group } from '../dispatcher.ts';
@@ -47,6 +47,12 @@ export interface FlushContext {
   readonly alertsNow: () => Batch;
   /** Set after a mute ended: notifications before this time are repeated (`notify_after_mute`). */
   readonly remindSince?: WallMs | undefined;
+  /** This replaces the rules of `alerting/dedup` for the second receiver of an escalation. */
+  readonly escalation?: (
+    batch: Batch,
+    entry: NflogEntry | undefined,
+    integration: IntegrationConfig,
+  ) => EscalationAnswer;
   /** An additional text in the message. */
   readonly notice?: string;
   /** Called when an integration could not be notified in this flush. */

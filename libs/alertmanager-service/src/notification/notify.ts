@@ -10,6 +10,7 @@
  * synchronous call.
  */
 import {
+  escalationRef,
   isLastClaim,
   leaseKey,
   startNotification,
@@ -76,9 +77,10 @@ export function notifyIntegration(
   integration: IntegrationConfig,
 ): Promise<CoveredUntil> {
   const receiver = { groupName, integration: integration.integration, index: integration.index };
-  const lease = leaseKey(deps.tenant, context.group.key, receiver);
+  const loggedAs = context.escalation === undefined ? receiver : escalationRef(receiver);
+  const lease = leaseKey(deps.tenant, context.group.key, loggedAs);
   const destination = deps.destinations.of(integration);
-  return new NotificationRun(deps, { context, integration, receiver, lease, destination }).run();
+  return new NotificationRun(deps, { context, integration, receiver, loggedAs, lease, destination }).run();
 }
 
 /** Whether this replica may send without asking the others, and why. */
@@ -190,6 +192,7 @@ class NotificationRun {
   #draftOf(batch: Batch): Draft {
     const draft = draftOf(this.#deps, this.#pending, batch);
     if (draft.alerts.length > 0 && !draft.isDue) explainNotSent(this.#deps, draft);
+    if (draft.heldBy !== undefined) this.#deps.meter.add(metrics.repeatsHeld, 1, {});
     return draft;
   }
 

@@ -53,7 +53,7 @@ export function writeLogEntry(deps: OutcomeDeps, draft: Draft, delivery: Deliver
  * duplicates by this ID.
  */
 function write(deps: OutcomeDeps, draft: Draft, { receiverData, askedAtMs = 0 }: Delivery): NflogEntry {
-  const { context, receiver } = draft.pending;
+  const { context, loggedAs: receiver } = draft.pending;
   const { group } = context;
   const entry = nflogEntryFor({
     groupKey: group.key,
@@ -86,13 +86,13 @@ export function recordDelivery(
   span?: Span,
   digestOf?: number,
 ): void {
-  const { context, lease, receiver } = draft.pending;
+  const { context, lease, loggedAs, receiver } = draft.pending;
   const { group } = context;
   const { reason } = draft.answer;
   const { at } = writeLogEntry(deps, draft, outcome);
   deps.cluster.leases.delivered(lease, outcome.isRepeat === true ? '' : draft.id, {
     channel: nflogChannel(deps.tenant),
-    key: nflogKey(group.key, receiver),
+    key: nflogKey(group.key, loggedAs),
     ...at,
   });
   deps.emit(
@@ -109,6 +109,7 @@ export function recordDelivery(
     },
     span?.traceparent,
   );
+  if (reason === 'escalation' && outcome.isRepeat !== true) deps.meter.add(metrics.escalations, 1, {});
   const { firing, resolved } = draft;
   deps.observer.notified({ group, alerts: context.snapshot, firing, resolved, reason, receiver });
   const about = {

@@ -34,7 +34,7 @@ export function isSuppressedEndDue(
       isDue ||= withSuppressedEnds(batch, entry).length > batch.unsuppressed.length;
       const lifetimeMs = nflogLifetimeMs(group.route.repeatIntervalMs, retentionMs);
       const renewed = renewedEntry(batch, entry, lifetimeMs, clock.wall());
-      if (renewed !== undefined) log.record(renewed);
+      if (renewed !== undefined) log.renew(renewed);
     }
   }
   return isDue;

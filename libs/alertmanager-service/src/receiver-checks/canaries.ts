@@ -89,7 +89,12 @@ async function send(deps: Deps, canary: Canary, now: WallMs): Promise<void> {
   const span = deps.tracer.start('canary');
   try {
     // A failed canary shows in its metric and must not become a dead letter.
-    const own = { ...deps, observer: noObserver, deadLetters: { gaveUp: () => undefined } };
+    const own = {
+      ...deps,
+      observer: noObserver,
+      ackLinks: undefined,
+      deadLetters: { gaveUp: () => undefined },
+    };
     await notifyIntegration(own, contextOf(deps, group, span, now), receiver, integration);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;

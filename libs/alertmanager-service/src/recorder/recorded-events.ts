@@ -31,6 +31,7 @@ export interface GroupNames {
 }
 
 const REASONS: Readonly<Record<NotificationReason, string | undefined>> = {
+  escalation: 'NOTIFY_REASON_FIRST_NOTIFICATION',
   'first notification': 'NOTIFY_REASON_FIRST_NOTIFICATION',
   'new alerts added': 'NOTIFY_REASON_NEW_ALERTS_IN_GROUP',
   'some alerts resolved': 'NOTIFY_REASON_NEW_RESOLVED_ALERTS',

@@ -304,6 +304,12 @@ describe('the OpenAPI document', () => {
     }
     await ask('GET', 'tocsin/audit?result=x');
     await requestDeadLetters();
+    for (const body of ['{}', '{"problem":"x","createdBy":"nina"}'])
+      await ask('POST', 'tocsin/acks', { body });
+    const taken = await ask('POST', 'tocsin/acks', { body: '{"filter":["a!=x"],"createdBy":"nina"}' });
+    for (const path of ['acks', 'acks?fingerprint=0', 'problems?tiles=a']) await ask('GET', `tocsin/${path}`);
+    for (const ack of [(JSON.parse(taken.text) as { id: string }).id, 'unknown'])
+      await ask('DELETE', `tocsin/acks/${ack}`);
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);

@@ -4,6 +4,7 @@
  * Every operation of the API, as the OpenAPI document describes it. The routes (`v2-routes.ts`) read from here
  * which media types they accept and produce.
  */
+import { ackOperations } from './ack-operations.ts';
 import { accessOperations } from '../../access/operations.ts';
 import {
   alertLabels,
@@ -213,6 +214,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
     },
   },
   ...silenceOperations,
+  ...ackOperations,
   'tocsin/watch': {
     GET: {
       operationId: 'watch',
@@ -388,6 +390,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       description:
         'A problem is a set of alerts with the same group labels. The most urgent and oldest problems come first.',
       parameters: [
+        one('tiles', 'A label. Counts acknowledged and other problems for each of its values.'),
         one('sort', 'The order within an urgency: `oldest` or `newest` first.', 'oldest'),
         one(
           'fold',

@@ -1,6 +1,7 @@
 /** Schemas of API v2 (docs/spec/alertmanager.md 7.1) and of Tocsin's additions. */
 import { checkNames } from '@tocsin/cluster';
 import { watchKinds } from '../watch-view.ts';
+import { problemAck } from './ack-operations.ts';
 import { count, flag, listOf, object, orNull, ref, text, texts, time } from './building-blocks.ts';
 import type { Schema } from './types.ts';
 
@@ -278,20 +279,24 @@ export const schemas: Readonly<Record<string, Schema>> = {
     }),
     counts: object({ alerts: count, groups: count, silences: count }),
   }),
-  Problems: object({
-    isStarting: flag,
-    at: time,
-    counts: { type: 'object', additionalProperties: count },
-    cause: orNull(
-      { type: 'object' },
-      'The problem that probably caused the others, and why it is thought so. Null if unknown.',
-    ),
-    started: { ...listOf({ type: 'object' }), description: 'New alerts in each of the last 60 minutes.' },
-    facets: listOf({ type: 'object' }),
-    receivers: listOf({ type: 'object' }),
-    problems: listOf(ref('Problem')),
-    next: orNull(count, 'Pass this as `offset` to get more. Null if there are no more.'),
-  }),
+  Problems: object(
+    {
+      isStarting: flag,
+      at: time,
+      counts: { type: 'object', additionalProperties: count },
+      cause: orNull(
+        { type: 'object' },
+        'The problem that probably caused the others, and why it is thought so. Null if unknown.',
+      ),
+      started: { ...listOf({ type: 'object' }), description: 'New alerts in each of the last 60 minutes.' },
+      facets: listOf({ type: 'object' }),
+      receivers: listOf({ type: 'object' }),
+      problems: listOf(ref('Problem')),
+      tiles: listOf({ type: 'object' }),
+      next: orNull(count, 'Pass this as `offset` to get more. Null if there are no more.'),
+    },
+    ['tiles'],
+  ),
   Problem: object(
     {
       key: text,
@@ -309,6 +314,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       example: { ...text, description: 'Fingerprint of one of its alerts.' },
       summary: { ...text, description: 'What this alert says about itself.' },
       receivedAt: time,
+      acknowledgement: problemAck,
       folded: object({ problems: count, alerts: count, inhibits: count }),
       receivers: listOf({ type: 'object' }),
     },

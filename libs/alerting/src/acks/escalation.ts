@@ -1,0 +1,145 @@
+/**
+ * @module alerting/acks/escalation
+ *
+ * If nobody acknowledges what a receiver was notified of within `escalate_after`, its fallback is notified, once in
+ * each episode. An episode of a group lasts from the first delivered notification until its alerts have ended.
+ *
+ * The notification log cannot tell when that was, because each repeat replaces the entry. So replicas keep a
+ * countdown, which they derive from the log before and after each flush. The escalation itself is an ordinary
+ * notification under a log key of its own, with the same turns, leases and retries.
+ *
+ * Invariants
+ *  - Any replica can derive a missing countdown, also from the entry of a foreign peer. Losing one delays or repeats
+ *    an escalation, but never prevents it.
+ *  - Only a log entry that is newer than the start of the episode counts as its escalation.
+ *  - New alerts and repeats never postpone an escalation that an earlier alert is waiting for.
+ *
+ * Why: docs/adr/0083-escalation.md
+ */
+import type { WallMs } from '@tocsin/kernel';
+import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import type { IntegrationConfig } from '../configuration.ts';
+import type { FlushAlert } from '../group.ts';
+import type { NflogEntry } from '../nflog-entry.ts';
+import type { DedupAnswer } from '../notification/dedup.ts';
+import type { Batch } from '../notification/suppressed-ends.ts';
+import { knownStartOf } from './ack.ts';
+
+type Entry = Pick<NflogEntry, 'at' | 'firing'>;
+
+export interface Countdown {
+  /** The episode began at this time. */
+  readonly startedAt: WallMs;
+  /** `escalate_after` counts from here. It is null until the notification that restarts the count is delivered. */
+  readonly waitingSince: WallMs | null;
+}
+
+interface GroupNow {
+  readonly batch: Batch;
+  readonly isAcknowledged: (alert: Alert) => boolean;
+  readonly now: WallMs;
+}
+
+interface CountdownQuestion extends GroupNow {
+  readonly countdown: Countdown | undefined;
+  /** These are the log entries of the receiver that has `escalate_after`. */
+  readonly entries: readonly Entry[];
+}
+
+/** Returns the log key of an escalation, which differs from that of a fallback notification to the same receiver. */
+export const escalationRef = ({ groupName, integration, index }: ReceiverRef): ReceiverRef => ({
+  groupName,
+  integration: `${integration} (escalation)`,
+  index,
+});
+
+const isFiring = ({ isResolved }: FlushAlert): boolean => !isResolved;
+
+/** An episode is over when nothing fires, or when people get the message "all alerts resolved". */
+export const isEpisodeOver = ({ unsuppressed, suppressed }: Batch): boolean =>
+  !(unsuppressed.length > 0 ? unsuppressed : suppressed).some(isFiring);
+
+const unansweredOf = ({ batch, isAcknowledged }: GroupNow): readonly FlushAlert[] =>
+  batch.unsuppressed.filter(({ alert }) => !isAcknowledged(alert));
+
+/** Ends or restarts a countdown. Returns the same object if nothing changes. */
+export function countdownBeforeFlush(
+  question: CountdownQuestion,
+  isNewGroup: boolean,
+): Countdown | undefined {
+  const { batch, countdown, entries } = question;
+  if (countdown === undefined || isEpisodeOver(batch)) return undefined;
+  const { startedAt, waitingSince } = countdown;
+  const all = [...batch.unsuppressed, ...batch.suppressed];
+  const unanswered = unansweredOf(question);
+  const isAllNews = unanswered.some(isFiring) && firstNotifiedAt(unanswered, entries) === undefined;
+  // The previous episode ended without a flush, for example while all replicas were down.
+  if (isNewGroup && all.every(({ alert }) => knownStartOf(alert) > startedAt)) return undefined;
+  // Everything that people know is acknowledged or suppressed, so they get the full time for the new alerts.
+  const isRestart = isAllNews && unanswered.length < all.length && waitingSince !== null;
+  return isRestart ? { startedAt, waitingSince: null } : countdown;
+}
+
+/** Starts a countdown if a notification was delivered. Returns the same object if nothing changes. */
+export function countdownAfterFlush(question: CountdownQuestion): Countdown | undefined {
+  const { batch, countdown, entries, now } = question;
+  if (isEpisodeOver(batch)) return undefined;
+  if (countdown !== undefined && countdown.waitingSince !== null) return countdown;
+  const firing = (countdown === undefined ? batch.unsuppressed : unansweredOf(question)).filter(isFiring);
+  const notifiedAt = firstNotifiedAt(firing, entries);
+  if (notifiedAt === undefined) return countdown;
+  // An entry is older than its alerts if they ended during a silence and fired again.
+  const firstStart = firing.reduce((first, { alert }) => Math.min(first, knownStartOf(alert)), now);
+  const waitingSince = Math.floor(Math.max(notifiedAt, firstStart));
+  return { startedAt: countdown?.startedAt ?? waitingSince, waitingSince };
+}
+
+function firstNotifiedAt(alerts: readonly FlushAlert[], entries: readonly Entry[]): WallMs | undefined {
+  const hashes = new Set(alerts.map(({ alert }) => alert.labels.hash));
+  const times = entries
+    .filter(({ firing }) => firing.some((hash) => hashes.has(hash)))
+    .map(({ at }) => msOf(at));
+  return times.length === 0 ? undefined : Math.min(...times);
+}
+
+/** Returns undefined while the time does not count. */
+export function escalationDueAt(countdown: Countdown | undefined, afterMs: number): WallMs | undefined {
+  const since = countdown?.waitingSince ?? undefined;
+  return since === undefined ? undefined : since + afterMs;
+}
+
+/** Tells whether the entry is the escalation of the current episode. */
+export const isEscalated = (entry: Entry | undefined, countdown: Countdown | undefined): boolean =>
+  entry !== undefined &&
+  countdown !== undefined &&
+  entry.firing.length > 0 &&
+  msOf(entry.at) >= countdown.startedAt;
+
+interface EscalationQuestion extends GroupNow {
+  readonly countdown: Countdown | undefined;
+  readonly afterMs: number;
+  /** The integration of the second receiver has this entry under its `escalationRef`. */
+  readonly entry: Entry | undefined;
+  readonly integration: Pick<IntegrationConfig, 'sendResolvedWhenSuppressed'>;
+}
+
+export interface EscalationAnswer extends DedupAnswer {
+  /** The message contains these alerts. */
+  readonly alerts: readonly FlushAlert[];
+}
+
+const NOTHING: EscalationAnswer = { send: false, reason: 'none', alerts: [] };
+
+/** Decides what the second receiver gets: the escalation, the end of an escalated episode, or nothing. */
+export function decideEscalation(question: EscalationQuestion): EscalationAnswer {
+  const { afterMs, batch, countdown, entry, integration, now } = question;
+  if (isEpisodeOver(batch)) {
+    const suppressed = integration.sendResolvedWhenSuppressed === true ? batch.suppressed : [];
+    const alerts = batch.unsuppressed.length > 0 ? batch.unsuppressed : suppressed;
+    const isOpen = entry !== undefined && entry.firing.length > 0;
+    return isOpen && alerts.length > 0 ? { send: true, reason: 'all alerts resolved', alerts } : NOTHING;
+  }
+  const isDue = now >= (escalationDueAt(countdown, afterMs) ?? Infinity);
+  if (!isDue || isEscalated(entry, countdown) || !unansweredOf(question).some(isFiring)) return NOTHING;
+  return { send: true, reason: 'escalation', alerts: batch.unsuppressed.filter(isFiring) };
+}

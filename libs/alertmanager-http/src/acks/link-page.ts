@@ -1,0 +1,86 @@
+/** The HTML behind a signed link. It has no scripts and no navigation, since its reader may have no login. */
+import type { Ack } from '@tocsin/alerting';
+import type { HttpResponse, WallMs } from '@tocsin/kernel';
+import type { Alert } from '@tocsin/model';
+import { stylePath } from '../page/assets.ts';
+import { answerHtml } from '../page/layout.ts';
+import { queryOf } from '../page/links.ts';
+import { markup, userText, type Markup } from '../page/markup.ts';
+import { counted, formatSpan } from '../page/words.ts';
+import { commonLabelsOf } from './acks-api.ts';
+import { NAME_LENGTH_MAX, NOTE_LENGTH_MAX } from './posted-ack.ts';
+
+interface LinkView {
+  readonly alerts: readonly Alert[];
+  /** This is set if all alerts are acknowledged already. */
+  readonly ack: Ack | undefined;
+  readonly name: string;
+  readonly tenant: string;
+  readonly hasForeignMembers: boolean;
+  readonly now: WallMs;
+}
+
+const REFUSALS = {
+  invalid: [404, 'This link is not valid', 'Check that it was copied completely, or use the console.'],
+  expired: [410, 'This link has expired', 'Links work for 24 hours. Use a newer message or the console.'],
+  ended: [
+    410,
+    'These alerts have ended',
+    'If they fire again, use the link in the new message or the console.',
+  ],
+  starting: [503, 'Tocsin is starting', 'Load this page again in a few seconds.'],
+} as const;
+
+export function refusalPage(reason: keyof typeof REFUSALS): HttpResponse {
+  const [status, title, advice] = REFUSALS[reason];
+  return page(
+    status,
+    title,
+    markup`<p>Nothing was acknowledged. ${advice}</p><p><a href="../">Open the console</a></p>`,
+  );
+}
+
+export function linkPage({ ack, alerts, hasForeignMembers, name, now, tenant }: LinkView): HttpResponse {
+  const { alertname = 'Several alerts', ...labels } = commonLabelsOf(alerts);
+  const [first] = alerts;
+  const story = `../alerts/${first?.labels.fingerprint ?? ''}${queryOf(tenant === '' ? [] : [['tenant', tenant]])}`;
+  return page(
+    200,
+    alertname,
+    markup`<p><b class="active">${counted(alerts.length, 'alert fires', 'alerts fire')}.</b> ${userText(first?.annotations.get('summary') ?? '', 160)}</p>
+${ack === undefined ? formOf(name, '') : markup`${takenBy(ack, now)}<details><summary>Take over, or change the note</summary>${formOf(name, ack.note)}</details>`}
+<p class="hint">An acknowledgement stops repeats and escalation until these alerts end, for at most 24 hours. New alerts and the end are still sent.
+${hasForeignMembers && 'This cluster also has Prometheus Alertmanagers, which still repeat.'}</p>
+<ul class="labels">${Object.entries(labels).map(([label, value]) => markup`<li><span class="label"><span class="label-name">${userText(label)}=</span>${userText(value)}</span></li>`)}</ul>
+<p><a href="${story}">Open in the console</a></p>`,
+  );
+}
+
+const takenBy = ({ createdAt, createdBy, note }: Ack, now: WallMs): Markup =>
+  markup`<div class="notice good" role="status"><p><b>✓ Acknowledged by ${userText(createdBy)}</b> ${now - createdAt < 60_000 ? 'just now' : `${formatSpan(now - createdAt)} ago`}. ${userText(note)}</p></div>`;
+
+const formOf = (name: string, note: string): Markup => markup`<form method="post">
+<label class="field">Your name <input name="createdBy" value="${name}" maxlength="${NAME_LENGTH_MAX}" autocomplete="name"></label>
+<label class="field">Note (optional) <input name="note" value="${note}" maxlength="${NOTE_LENGTH_MAX}"></label>
+<button class="button primary">I take it</button>
+</form>`;
+
+const page = (status: number, title: string, main: Markup): HttpResponse =>
+  answerHtml(
+    status,
+    markup`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="robots" content="noindex">
+<title>${title} · Tocsin</title>
+<link rel="stylesheet" href="../${stylePath}">
+<link rel="icon" href="../favicon.ico" type="image/svg+xml">
+</head>
+<body><main class="wide ack"><h1>${userText(title)}</h1>
+${main}
+</main></body>
+</html>
+`,
+  );

@@ -1,0 +1,29 @@
+/** Finds out who has taken a problem. */
+import { isUnsuppressed, type Ack, type Problem } from '@tocsin/alerting';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
+import type { WallMs } from '@tocsin/kernel';
+import { summaryOfAck, type AckSummary } from './acks-api.ts';
+import { perProblem } from './per-problem.ts';
+
+/** This is the newest acknowledgement of any alert of a problem. */
+export interface ProblemAck extends AckSummary {
+  /** This many firing alerts have no acknowledgement. The problem is taken only if there are none. */
+  readonly uncovered: number;
+}
+
+const newestOf = perProblem(({ members }, ackOf): ProblemAck | null => {
+  let newest: Ack | undefined;
+  let uncovered = 0;
+  for (const member of members) {
+    const ack = ackOf(member.alert);
+    if (ack === undefined) uncovered += isUnsuppressed(member) ? 1 : 0;
+    else if (newest === undefined || ack.createdAt > newest.createdAt) newest = ack;
+  }
+  return newest === undefined ? null : { uncovered, ...summaryOfAck(newest) };
+});
+
+export const ackOfProblem = (tenant: TenantAlertmanager, problem: Problem, now: WallMs): ProblemAck | null =>
+  tenant.acks.isEmpty ? null : newestOf(tenant, problem, now);
+
+export const isUnacknowledged = (tenant: TenantAlertmanager, problem: Problem, now: WallMs): boolean =>
+  problem.firing > 0 && ackOfProblem(tenant, problem, now)?.uncovered !== 0;

@@ -1,0 +1,100 @@
+/**
+ * The tiles of the wall, one for each value of a label such as `team`. They are counted from all alerts, because a page
+ * of problems may lack a whole team, and one problem may concern several teams.
+ */
+import { isUnsuppressed, type Problem } from '@tocsin/alerting';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
+import type { WallMs } from '@tocsin/kernel';
+import { compareUtf8 } from '@tocsin/wire';
+import { perProblem } from '../acks/per-problem.ts';
+import { rankOf, urgencyName, type Urgency } from '../api/urgency.ts';
+import { iso } from '../explain/words.ts';
+
+const TILES_MAX = 200;
+
+/** Clients depend on these names. */
+export interface Tile {
+  /** It is empty for alerts without the label. */
+  readonly value: string;
+  readonly unacknowledged: number;
+  readonly acknowledged: number;
+  /** These people have acknowledged problems. */
+  readonly takenBy: readonly string[];
+  /** This is the most urgent problem that nobody has taken, and of those the oldest. */
+  readonly worst: { readonly name: string; readonly urgency: Urgency; readonly since: string } | null;
+}
+
+interface OpenAlert {
+  readonly name: string;
+  readonly severity: string;
+  readonly rank: number;
+  readonly since: WallMs;
+}
+
+/** The alerts of one problem with the same value of the label. */
+interface Part {
+  worst: OpenAlert | undefined;
+  readonly takenBy: Set<string>;
+}
+
+/** These alerts always fire, to show that alerting works. */
+const HEARTBEAT = /^(?:watchdog|dead-?man'?s-?(?:snitch|switch))$/i;
+
+const partsOf = perProblem(({ members, since }, ackOf, label) => {
+  const parts = new Map<string, Part>();
+  for (const member of members) {
+    const { labels } = member.alert;
+    const [value = '', name = '', severity = ''] = [
+      labels.get(label),
+      labels.get('alertname'),
+      labels.get('severity'),
+    ];
+    if (HEARTBEAT.test(name)) continue;
+    const part = parts.get(value) ?? { worst: undefined, takenBy: new Set() };
+    parts.set(value, part);
+    if (!isUnsuppressed(member)) continue;
+    const ack = ackOf(member.alert);
+    const rank = rankOf(severity);
+    if (ack !== undefined) part.takenBy.add(ack.createdBy);
+    else if (rank < (part.worst?.rank ?? Infinity)) part.worst = { name, severity, rank, since };
+  }
+  return parts;
+});
+
+/** Returns at most 200 tiles, the most urgent first. */
+export function tilesOf(
+  tenant: TenantAlertmanager,
+  problems: readonly Problem[],
+  label: string,
+  now: WallMs,
+): readonly Tile[] {
+  const byValue = new Map<string, Part[]>();
+  for (const problem of problems) {
+    for (const [value, part] of partsOf(tenant, problem, now, label)) {
+      const parts = byValue.get(value) ?? [];
+      byValue.set(value, parts);
+      parts.push(part);
+    }
+  }
+  const orderOf = ({ worst }: Tile): number =>
+    ['critical', 'warning', 'info', undefined].indexOf(worst?.urgency);
+  return Array.from(byValue, ([value, parts]) => tileOf(value, parts, now))
+    .sort((left, right) => orderOf(left) - orderOf(right) || compareUtf8(left.value, right.value))
+    .slice(0, TILES_MAX);
+}
+
+function tileOf(value: string, parts: readonly Part[], now: WallMs): Tile {
+  const open = parts.flatMap((part) => part.worst ?? []);
+  const taken = parts.filter((part) => part.worst === undefined && part.takenBy.size > 0);
+  const [worst] = open.sort((left, right) => left.rank - right.rank || left.since - right.since);
+  return {
+    value,
+    unacknowledged: open.length,
+    acknowledged: taken.length,
+    takenBy: [...new Set(taken.flatMap(({ takenBy }) => [...takenBy]))],
+    worst:
+      worst === undefined
+        ? null
+        : { name: worst.name, urgency: urgencyName(worst.severity), since: iso(Math.min(worst.since, now)) },
+  };
+}

@@ -1,0 +1,155 @@
+/** The part of a flush that notifies the second receiver. `alerting/acks/escalation` contains the rules. */
+import {
+  countdownAfterFlush,
+  countdownBeforeFlush,
+  decideEscalation,
+  entryKeptUntil,
+  escalationRef,
+  isEpisodeOver,
+  isEscalated,
+  type Batch,
+  type Configuration,
+  type IntegrationConfig,
+  type NflogEntry,
+  type ReceiverConfig,
+} from '@tocsin/alerting';
+import type { Alert } from '@tocsin/model';
+import { formatDuration } from '@tocsin/settings';
+import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { Group } from '../dispatcher.ts';
+import { notifyOrFallBack } from '../notification/fallback.ts';
+import { coveredByAll, type CoveredUntil, type FlushContext } from '../notification/flush-context.ts';
+import { notifyIntegration, type NotifyDeps } from '../notification/notify.ts';
+import type { Escalations, EscalationStep } from './escalations.ts';
+
+export interface EscalateDeps extends NotifyDeps {
+  readonly escalations: Escalations;
+  readonly deadLetters: Pick<DeadLetters, 'gaveUp' | 'openOf'>;
+}
+
+/** Runs the escalations of a group beside `notify`, so that a slow first receiver does not delay them. */
+export async function withEscalations(
+  deps: EscalateDeps,
+  configuration: Configuration,
+  context: FlushContext,
+  notify: () => Promise<CoveredUntil>,
+): Promise<CoveredUntil> {
+  const { group } = context;
+  const batch = context.alertsDue();
+  const wasOver = isEpisodeOver(batch);
+  updateCountdowns(deps, group, batch, (question) => countdownBeforeFlush(question, group.flushes === 1));
+  const parts = [
+    notify(),
+    ...(wasOver ? sendEnds(deps, context, batch) : sendEscalations(deps, configuration, context, batch)),
+  ];
+  // The countdown must start even if only some integrations were notified.
+  await Promise.allSettled(parts);
+  const current = context.alertsNow();
+  updateCountdowns(deps, group, current, countdownAfterFlush);
+  if (!isEpisodeOver(current)) keepEntries(deps, group);
+  const coveredUntil = coveredByAll(await Promise.all(parts));
+  // If the episode ended meanwhile, the second receiver still needs the next flush.
+  return isEpisodeOver(current) && !wasOver ? coveredByAll([coveredUntil, context.flushedAt]) : coveredUntil;
+}
+
+const acknowledgedIn =
+  ({ acks }: EscalateDeps) =>
+  (alert: Alert): boolean =>
+    acks.of(alert) !== undefined;
+
+function updateCountdowns(
+  deps: EscalateDeps,
+  group: Group,
+  batch: Batch,
+  next: typeof countdownAfterFlush,
+): void {
+  const { escalations } = deps;
+  const now = deps.clock.wall();
+  for (const step of escalations.stepsOf(group)) {
+    const entries = [
+      ...escalations.notificationsOf(group, step.from),
+      ...currentEntries(escalations, group).filter(({ receiver }) => receiver.groupName === step.from.name),
+    ];
+    const countdown = escalations.countdownOf(group, step);
+    escalations.save(
+      group,
+      step,
+      next({ batch, countdown, entries, isAcknowledged: acknowledgedIn(deps), now }),
+      now,
+    );
+  }
+}
+
+/** Returns the log entries of the escalations in this episode. */
+function currentEntries(escalations: Escalations, group: Group): readonly NflogEntry[] {
+  const countdowns = escalations.stepsOf(group).map((step) => escalations.countdownOf(group, step));
+  return escalations.entriesOf(group).filter((entry) => countdowns.some((each) => isEscalated(entry, each)));
+}
+
+/** An escalation is never repeated, so its log entry must last as long as the episode. */
+function keepEntries({ clock, escalations, log }: EscalateDeps, group: Group): void {
+  const until = Math.max(
+    ...escalations.stepsOf(group).map((step) => escalations.countdownOf(group, step)?.keptUntil ?? 0),
+  );
+  for (const entry of currentEntries(escalations, group)) {
+    const renewed = entryKeptUntil(entry, until, group.route, clock.wall());
+    if (renewed !== undefined) log.renew(renewed);
+  }
+}
+
+function sendEscalations(
+  deps: EscalateDeps,
+  configuration: Configuration,
+  flush: FlushContext,
+  batch: Batch,
+): readonly Promise<CoveredUntil>[] {
+  return deps.escalations.stepsOf(flush.group).flatMap((step) => {
+    const notice = `Escalated: ${step.from.name} was notified, but nobody acknowledged within ${formatDuration(step.afterMs)}.`;
+    const context = { notice, ...contextOf(deps, flush, step) };
+    return dueOf(deps, context, step.to, batch).map((integration) =>
+      notifyOrFallBack(deps, configuration, context, step.to, integration),
+    );
+  });
+}
+
+/** Any receiver after the first step may have got an escalation, if only because the one before it was unreachable. */
+function sendEnds(deps: EscalateDeps, flush: FlushContext, batch: Batch): readonly Promise<CoveredUntil>[] {
+  const [first] = deps.escalations.stepsOf(flush.group);
+  if (first === undefined) return [];
+  const context = contextOf(deps, flush, first);
+  return deps.escalations
+    .chainOf(first.to.name)
+    .flatMap((receiver) =>
+      dueOf(deps, context, receiver, batch).map((integration) =>
+        notifyIntegration(deps, context, receiver, integration),
+      ),
+    );
+}
+
+const contextOf = (deps: EscalateDeps, flush: FlushContext, step: EscalationStep): FlushContext => ({
+  escalation: (batch, entry, integration) =>
+    decideEscalation({
+      batch,
+      entry,
+      integration,
+      countdown: deps.escalations.countdownOf(flush.group, step),
+      afterMs: step.afterMs,
+      isAcknowledged: acknowledgedIn(deps),
+      now: flush.now,
+    }),
+  ...flush,
+  // An unreachable second receiver must not hold up the next flush, which the first one needs.
+  prolong: () => undefined,
+});
+
+/** Selects the integrations that are worth waiting for a turn. Each decides again right before it sends. */
+const dueOf = (
+  { log }: EscalateDeps,
+  { escalation, group }: FlushContext,
+  { name, integrations }: ReceiverConfig,
+  batch: Batch,
+): readonly IntegrationConfig[] =>
+  integrations.filter((each) => {
+    const ref = escalationRef({ groupName: name, integration: each.integration, index: each.index });
+    return escalation?.(batch, log.nflog.get(group.key, ref), each).send === true;
+  });

@@ -1,0 +1,126 @@
+/** Stores the countdowns of one configuration and reads the state of its escalations (`alerting/acks/escalation`). */
+import {
+  escalationDueAt,
+  escalationRef,
+  groupHashOf,
+  isEscalated,
+  type Configuration,
+  type Countdown,
+  type Nflog,
+  type NflogEntry,
+  type ReceiverConfig,
+} from '@tocsin/alerting';
+import type { WallMs } from '@tocsin/kernel';
+import type { ReceiverRef } from '@tocsin/model';
+import type { Group } from '../dispatcher.ts';
+import type { RecordTable, ReplicatedRecords } from '../replicated-records.ts';
+
+/** A countdown is written again after half of this time, for as long as its episode lasts. */
+const COUNTDOWN_KEPT_MS = 48 * 3_600_000;
+
+type GroupName = Pick<Group, 'key' | 'route'>;
+
+interface StoredCountdown extends Countdown {
+  readonly keptUntil: WallMs;
+}
+
+function isStoredCountdown(value: unknown): value is StoredCountdown {
+  const { startedAt, waitingSince, keptUntil } = (value ?? {}) as Partial<StoredCountdown>;
+  return [startedAt, waitingSince ?? 0, keptUntil].every(Number.isFinite);
+}
+
+/** A receiver with `escalate_after`, and its fallback. */
+export interface EscalationStep {
+  readonly from: ReceiverConfig;
+  readonly to: ReceiverConfig;
+  readonly afterMs: number;
+}
+
+export interface EscalationState extends EscalationStep {
+  /** This is undefined until `from` was notified. */
+  readonly dueAt: WallMs | undefined;
+  /** There is one entry for each integration of `to` that got the escalation of this episode. */
+  readonly delivered: readonly NflogEntry[];
+}
+
+export const refsOf = ({ name, integrations }: ReceiverConfig): readonly ReceiverRef[] =>
+  integrations.map(({ integration, index }) => ({ groupName: name, integration, index }));
+
+const NO_STEPS: readonly EscalationStep[] = [];
+
+export class Escalations {
+  readonly #nflog: Nflog;
+  readonly #countdowns: RecordTable<StoredCountdown>;
+  readonly #receivers: ReadonlyMap<string, ReceiverConfig>;
+  readonly #steps = new Map<string, readonly EscalationStep[]>();
+
+  constructor({ receivers }: Configuration, records: ReplicatedRecords, nflog: Nflog) {
+    this.#nflog = nflog;
+    this.#countdowns = records.table('escalation', isStoredCountdown);
+    this.#receivers = new Map(receivers.map((receiver) => [receiver.name, receiver]));
+    for (const { name } of receivers) {
+      const steps = this.chainOf(name).flatMap((from, index, chain) => {
+        const [to, afterMs] = [chain[index + 1], from.escalateAfterMs];
+        return to === undefined || afterMs === undefined ? [] : [{ from, to, afterMs }];
+      });
+      if (steps.length > 0) this.#steps.set(name, steps);
+    }
+  }
+
+  /** Returns a receiver, its fallback, the fallback of that, and so on. */
+  chainOf(name: string | undefined): readonly ReceiverConfig[] {
+    const receiver = this.#receivers.get(name ?? '');
+    return receiver === undefined ? [] : [receiver, ...this.chainOf(receiver.fallback)];
+  }
+
+  stepsOf({ route }: GroupName): readonly EscalationStep[] {
+    return this.#steps.get(route.receiver) ?? NO_STEPS;
+  }
+
+  statesOf(group: GroupName): readonly EscalationState[] {
+    return this.stepsOf(group).map((step) => {
+      const countdown = this.countdownOf(group, step);
+      const entries = this.#entries(group, refsOf(step.to).map(escalationRef));
+      return {
+        dueAt: escalationDueAt(countdown, step.afterMs),
+        delivered: entries.filter((entry) => isEscalated(entry, countdown)),
+        ...step,
+      };
+    });
+  }
+
+  /** Returns the log entries of the ordinary notifications to a receiver. */
+  notificationsOf(group: GroupName, receiver: ReceiverConfig): readonly NflogEntry[] {
+    return this.#entries(group, refsOf(receiver));
+  }
+
+  /** Returns the log entries of all escalations of a group, also those of earlier episodes. */
+  entriesOf(group: GroupName): readonly NflogEntry[] {
+    const [first] = this.stepsOf(group);
+    return this.#entries(group, this.chainOf(first?.to.name).flatMap(refsOf).map(escalationRef));
+  }
+
+  countdownOf(group: GroupName, step: EscalationStep): StoredCountdown | undefined {
+    return this.#countdowns.get(keyOf(group, step));
+  }
+
+  /** Replicates the countdown if it has changed or would expire. Undefined ends it. */
+  save(group: GroupName, step: EscalationStep, countdown: Countdown | undefined, now: WallMs): void {
+    const key = keyOf(group, step);
+    const stored = this.#countdowns.get(key);
+    const keptMs = Math.max(COUNTDOWN_KEPT_MS, 4 * group.route.groupIntervalMs);
+    if (countdown === stored && (stored === undefined || stored.keptUntil > now + keptMs / 2)) return;
+    if (countdown === undefined) return void this.#countdowns.delete(key);
+    const { startedAt, waitingSince } = countdown;
+    const keptUntil = Math.floor(now + keptMs);
+    void this.#countdowns.put(key, { startedAt, waitingSince, keptUntil }, keptUntil);
+  }
+
+  #entries({ key }: GroupName, refs: readonly ReceiverRef[]): readonly NflogEntry[] {
+    return refs.flatMap((ref) => this.#nflog.get(key, ref) ?? []);
+  }
+}
+
+/** Routes with the same matchers have equal group keys, so the receiver of the route is part of the key. */
+const keyOf = ({ key, route }: GroupName, { from }: EscalationStep): string =>
+  `${groupHashOf(key)}/${route.receiver}/${from.name}`;
