@@ -1,0 +1,70 @@
+/** `tocsin ack`: says that somebody is working on alerts. */
+import type { AckList, ShownAck } from '@tocsin/alertmanager-http';
+import { AppError } from '@tocsin/kernel';
+import { LabelSet } from '@tocsin/model';
+import { matcherModeOf, outputOf, printJson, url, type Command } from '../command.ts';
+import { matcherWords } from '../matchers.ts';
+import { showDate, table } from '../output/table.ts';
+
+const PATH = 'tocsin/acks';
+
+export const ackAdd: Command = {
+  words: '[ALERTNAME] MATCHER...',
+  summary: 'acknowledges the matching alerts that fire now, and prints the ID',
+  details: [
+    'Repeats and escalation stop until these alerts end or the duration is over. New alerts and ends are still notified. A first word without an operator is the name of the alert.',
+  ],
+  flags: {
+    url,
+    author: { type: 'string', short: 'a', doc: 'who takes the alerts; default: your user name' },
+    note: { type: 'string', short: 'n', default: '', doc: 'what others should know' },
+    duration: { type: 'string', short: 'd', default: '24h', doc: 'duration, at most 24h' },
+  },
+  run: async (args, deps) => {
+    if (args.words.length === 0) throw AppError.invalid('expected the name of an alert, or matchers');
+    const ack = (await deps.client(args.text('url')).post(PATH, {
+      filter: matcherWords(args.words, matcherModeOf(args)).map(String),
+      createdBy: args.flags.get('author') ?? deps.user,
+      note: args.text('note'),
+      duration: args.text('duration'),
+    })) as ShownAck;
+    if (outputOf(args) === 'json') return printJson(deps, ack);
+    deps.print(ack.id);
+  },
+};
+
+export const ackList: Command = {
+  words: '',
+  summary: 'lists who is working on which alerts, newest first',
+  flags: { url },
+  run: async (args, deps) => {
+    // Somebody who types "tocsin ack DiskFull" must not believe that it worked.
+    if (args.words.length > 0)
+      throw AppError.invalid(`to acknowledge alerts, use: tocsin ack add ${args.words.join(' ')}`);
+    const list = (await deps.client(args.text('url')).get(PATH)) as AckList;
+    if (outputOf(args) === 'json') return printJson(deps, list);
+    const rows = list.acks.map(({ alerts, createdBy, id, labels, note, until }) => [
+      id,
+      createdBy,
+      showDate(until, args.text('date.format')),
+      String(alerts),
+      LabelSet.of(Object.entries(labels)).toString(),
+      note,
+    ]);
+    for (const line of table([['ID', 'By', 'Until', 'Alerts', 'Labels', 'Note'], ...rows]))
+      deps.print(line.trimEnd());
+    if (list.foreignMembers.length > 0)
+      deps.print('This cluster also has Prometheus Alertmanagers, which still repeat.');
+  },
+};
+
+export const ackWithdraw: Command = {
+  words: 'ID...',
+  summary: 'ends acknowledgements; overdue repeats and escalations are sent at once',
+  flags: { url },
+  run: async (args, deps) => {
+    if (args.words.length === 0) throw AppError.invalid('expected an ID; tocsin ack list shows them');
+    const client = deps.client(args.text('url'));
+    for (const id of args.words) await client.delete(`${PATH}/${encodeURIComponent(id)}`);
+  },
+};
