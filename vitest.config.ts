@@ -30,6 +30,7 @@ const calm = [
   'bad-input',
   'broken-template',
   'console',
+  'console-silences',
   'contact-points',
   'event-recorder',
   'foreign-alertmanager',

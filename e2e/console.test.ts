@@ -143,14 +143,14 @@ describe.skipIf(!has('chromium'))('the console', () => {
         'receiver=a',
       );
       expect(await page.innerText('.chips')).toContain('team="db"');
-      expect(await landed('#/silences/new?filter=%7Balertname%3D"Disk"%7D')).toContain('plain/silences/new');
-      expect(await page.inputValue('#matchers')).toBe('alertname="Disk"');
-      expect(await landed('#/silences')).toBe('plain/silences');
+      expect(await landed('#/silences/new?filter=%7Balertname%3D"Disk"%7D')).toContain('silences?silence=');
+      expect(await page.innerText('.silence-chip')).toContain('alertname="Disk"');
+      expect(await landed('#/silences')).toBe('silences');
       expect(await landed('#/status')).toBe('plain/status');
       expect(await landed('#/settings')).toBe('');
       // From a page that is open, as when a hash is typed.
       await page.evaluate("location.hash = '#/silences'");
-      await page.waitForURL(/plain\/silences$/);
+      await page.waitForURL(`${url}silences`);
       expect(pageErrors).toEqual([]);
     },
   );

@@ -112,7 +112,7 @@ function alertsOf({
 }
 
 /** Starts three replicas, whose receivers work except for one. */
-export async function startShop(stage: Stage): Promise<readonly Replica[]> {
+export async function startShop(stage: Stage, flags: readonly string[] = []): Promise<readonly Replica[]> {
   const port = await freePort();
   const receivers = createServer((request, response) => {
     request.resume();
@@ -126,7 +126,7 @@ export async function startShop(stage: Stage): Promise<readonly Replica[]> {
     ...plan,
     name: `alertmanager-${index + 1}`,
   }));
-  const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config)));
+  const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config, flags)));
   await untilReady(replicas);
   return replicas;
 }

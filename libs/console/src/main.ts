@@ -8,13 +8,16 @@ import '@fontsource-variable/inter/wght.css';
 import { createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './frame/app.tsx';
-import { newAddress } from './frame/old-links.ts';
+import { newAddress, silenceAddress } from './frame/old-links.ts';
 import { root } from './shared/server.ts';
 import './style.css';
 import './shared/parts.css';
 
 const followOldLink = (): boolean => {
-  const address = newAddress(location.hash);
+  const path = location.pathname.slice(root.length);
+  const address = path.startsWith('silences/')
+    ? silenceAddress(path, location.search)
+    : newAddress(location.hash);
   if (address !== undefined) location.replace(root + address);
   return address !== undefined;
 };

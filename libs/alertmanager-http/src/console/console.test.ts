@@ -98,7 +98,7 @@ describe('the console', () => {
       const { pathname, search } = new URL(headers['Location'] ?? '', `http://am${target}`);
       return pathname + search;
     };
-    expect(await locationOf('/silences/new?filter=a%3D%22b%22')).toBe(
+    expect(await locationOf('/silences/new?filter=a%3D%22b%22', await started(new Map()))).toBe(
       '/plain/silences/new?filter=a%3D%22b%22',
     );
     expect(await locationOf('/status')).toBe('/plain/status');

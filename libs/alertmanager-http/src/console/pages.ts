@@ -10,4 +10,11 @@ export interface ConsolePage {
   readonly answers?: (request: HttpRequest) => readonly string[];
 }
 
-export const PAGES: readonly ConsolePage[] = [];
+export const PAGES: readonly ConsolePage[] = [
+  {
+    path: /^\/silences$/,
+    answers: () => ['silences?expired=false&sort=endsAt&usage=true&limit=50', 'silences/recurring'],
+  },
+  // The browser turns these older addresses into those of the Silence drawer.
+  { path: /^\/silences\// },
+];

@@ -12,6 +12,7 @@ import { Toasts } from '../shared/toast.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
 import { Search } from './search.tsx';
 import { forgetFirstData, root } from '../shared/server.ts';
+import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
 import { Story } from '../story/story.tsx';
 import { formatTime } from '../shared/words.ts';
 
@@ -19,6 +20,7 @@ export const App = (): ReactElement => (
   <QueryClientProvider client={client}>
     <Router base={root.replace(/\/$/, '')}>
       <Pages />
+      <SilenceDrawerSlot />
       <Toasts />
     </Router>
   </QueryClientProvider>
@@ -101,6 +103,7 @@ const KEYS = [
   ['k', 'previous problem'],
   ['Enter', 'show its alerts'],
   ['w', 'why: who was notified, and who was not'],
+  ['x', 'select several problems'],
   ['s', 'silence'],
   ...PLACES.map(({ key, name }) => [`g ${key}`, `open ${name}`] as const),
   ['?', 'these keys'],

@@ -1,6 +1,7 @@
 /** The pages that the navigation lists. Add a page here, and to `pages.ts` in `alertmanager-http/console`. */
 import type { ComponentType } from 'react';
 import { Now } from '../now/now.tsx';
+import { lazyPage } from './lazy-page.tsx';
 
 export interface Place {
   /** The page also gets all paths below this one, which it reads with `useRoute`. */
@@ -17,7 +18,15 @@ export interface Place {
 }
 
 /** In the order of the navigation. Phones show the first three, and the others below "More". */
-export const PLACES: readonly Place[] = [{ path: '/', name: 'Now', key: 'n', Page: Now }];
+export const PLACES: readonly Place[] = [
+  { path: '/', name: 'Now', key: 'n', Page: Now },
+  {
+    path: '/silences',
+    name: 'Silences',
+    key: 's',
+    Page: lazyPage(async () => (await import('../silences/silences.tsx')).Silences),
+  },
+];
 
 export const placeAt = (location: string): Place | undefined =>
   PLACES.find(({ path }) => location === path || location.startsWith(`${path}/`));

@@ -1,10 +1,13 @@
 import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
-import { Actions, silenceAddress } from '../shared/actions.tsx';
+import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
 import { NotifiedList } from '../shared/notified-list.tsx';
 import { nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
+import { matchersOfProblems } from '../silences/of-problems.ts';
+import { useSilenceTarget } from '../silences/open.ts';
+import { SelectionBar, useSelection, type Selection } from './selection.tsx';
 import { useHeld } from './use-held.ts';
 import { useKeys } from '../shared/keys.ts';
 import { toggled, type View } from '../shared/view.ts';
@@ -33,7 +36,8 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
       if (!next.delete(key)) next.add(key);
       return next;
     });
-  useRowKeys(list, rows, page);
+  const selection = useSelection(rows.filter((row) => row.problems.some(({ key }) => !gone.has(key))));
+  useRowKeys(list, rows, page, selection, view);
   return (
     <div className="list">
       <ActiveFilters view={view} change={change} />
@@ -62,9 +66,11 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
             isGone={row.problems.every(({ key }) => gone.has(key))}
             isInside={row.problems.length === 1 && open.has(foldOf(rows, row))}
             toggle={toggle}
+            selection={selection}
           />
         ))}
       </ol>
+      {selection.rows.length > 0 && <SelectionBar selection={selection} />}
       {rows.length > limit && (
         <button type="button" className="more" onClick={() => setLimit(limit + ROWS_SHOWN)}>
           Show {Math.min(ROWS_SHOWN, rows.length - limit)} more of {rows.length}
@@ -87,6 +93,8 @@ function useRowKeys(
   list: { readonly current: HTMLOListElement | null },
   rows: readonly Row[],
   page: ProblemPage,
+  selection: Selection,
+  { filters }: View,
 ): void {
   const [, navigate] = useLocation();
   const buttons = (): readonly HTMLButtonElement[] => [
@@ -109,10 +117,13 @@ function useRowKeys(
       const problem = target();
       if (problem !== undefined) navigate(`/problems/${problem.key}`);
     },
-    s: () => {
-      const problem = target();
-      if (problem !== undefined) location.assign(silenceAddress(problem.labels));
-    },
+    x: () => selection.toggle(rows[position()]),
+  });
+  useSilenceTarget(() => {
+    const chosen =
+      selection.rows.length > 0 ? selection.rows : rows.filter((_, index) => index === position());
+    if (chosen.length > 0) return chosen.map(({ problems }) => matchersOfProblems(problems, filters));
+    return [filters.length > 0 || page.cause === null ? filters : matchersOfProblems([page.cause.problem])];
   });
 }
 
@@ -144,10 +155,11 @@ interface RowProps {
   readonly isGone: boolean;
   /** The row belongs to the unfolded row above it. */
   readonly isInside: boolean;
+  readonly selection: Selection;
   readonly toggle: (key: string) => void;
 }
 
-function ProblemRow({ at, isGone, isInside, isOpen, row, toggle }: RowProps): ReactElement {
+function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: RowProps): ReactElement {
   const { key, problems } = row;
   const [first] = problems;
   const isFold = problems.length > 1;
@@ -159,6 +171,13 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, toggle }: RowProps): Re
   const state = first.firing > 0 ? '' : first.silenced > 0 ? 'silenced' : 'inhibited';
   return (
     <li className={`${first.urgency}${isInside ? ' inside' : ''}${isGone || state !== '' ? ' off' : ''}`}>
+      <input
+        type="checkbox"
+        className="row-select not-phone"
+        aria-label={`Select ${nameOf(first)} ${whereOf(first)}`}
+        checked={selection.rows.includes(row)}
+        onChange={() => selection.toggle(row)}
+      />
       <button type="button" className="row" aria-expanded={isOpen} onClick={() => toggle(key)}>
         <span className="severity">
           <span className="hidden">{first.severity || 'no severity'}: </span>

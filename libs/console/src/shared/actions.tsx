@@ -2,25 +2,19 @@ import type { ShownProblem } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { DASHBOARDS, linkOf, RUNBOOKS } from './problem.ts';
-import { root } from './server.ts';
-import { matchersOfLabels } from './view.ts';
-
-/** The form shows what the silence would hide before it is created. */
-export function silenceAddress(labels: Readonly<Record<string, string>>): string {
-  const query = new URLSearchParams(matchersOfLabels(labels).map((filter) => ['filter', filter]));
-  return `${root}plain/silences/new?${query.toString()}`;
-}
+import { SilenceButton } from '../silences/button.tsx';
 
 export function Actions({
   hasKeys = false,
   isStory = false,
-  problem: { commonAnnotations, key, labels },
+  problem,
 }: {
   readonly problem: ShownProblem;
   readonly hasKeys?: boolean;
   /** The page already is the story of this problem. */
   readonly isStory?: boolean;
 }): ReactElement {
+  const { commonAnnotations, key } = problem;
   const runbook = linkOf(commonAnnotations, RUNBOOKS);
   const dashboard = linkOf(commonAnnotations, DASHBOARDS);
   return (
@@ -35,9 +29,7 @@ export function Actions({
           Dashboard
         </a>
       )}
-      <a className="button" href={silenceAddress(labels)}>
-        Silence{hasKeys && <kbd aria-hidden="true">s</kbd>}
-      </a>
+      <SilenceButton problem={problem} hasKey={hasKeys} />
       {!isStory && (
         <Link className="button" href={`/problems/${key}`}>
           Who was notified?{hasKeys && <kbd aria-hidden="true">w</kbd>}

@@ -5,7 +5,10 @@ type Actions = Readonly<Record<string, () => void>>;
 /** Returns false in fields and dialogs, and together with Ctrl, Alt or Meta. */
 const isForPage = ({ altKey, ctrlKey, defaultPrevented, metaKey, target }: KeyboardEvent): boolean =>
   !(ctrlKey || metaKey || altKey || defaultPrevented) &&
-  !(target instanceof Element && target.closest('input, textarea, select, dialog') !== null);
+  !(
+    target instanceof Element &&
+    target.closest('input:not([type=checkbox]), textarea, select, dialog') !== null
+  );
 
 /** Calls the function for a key, except in fields and dialogs, or together with Ctrl, Alt or Meta. */
 export function useKeys(actions: Actions): void {

@@ -43,10 +43,10 @@ it('finds the new addresses of Alertmanager’s pages behind the hash', () => {
   expect(newAddress('#/alerts?receiver=team-db&filter=%7Ba%3D%22b%22%7D')).toBe(
     '?receiver=team-db&filter=%7Ba%3D%22b%22%7D',
   );
-  expect(newAddress('#/silences/new?filter=%7B%7D')).toBe('plain/silences/new?filter=%7B%7D');
-  expect(newAddress(`#/silences/${id}`)).toBe(`plain/silences/${id}`);
-  expect(newAddress(`#/silences/edit/${id}`)).toBe(`plain/silences/${id}/edit`);
-  expect(newAddress('#/silences')).toBe('plain/silences');
+  expect(newAddress('#/silences/new?filter=%7B%7D')).toBe('silences?silence=');
+  expect(newAddress(`#/silences/${id}`)).toBe(`silences?edit-silence=${id}`);
+  expect(newAddress(`#/silences/edit/${id}`)).toBe(`silences?edit-silence=${id}`);
+  expect(newAddress('#/silences')).toBe('silences');
   expect(newAddress('#/status')).toBe('plain/status');
   expect(newAddress('#/settings')).toBe('');
   expect(newAddress('#/https://example.com')).toBe('');

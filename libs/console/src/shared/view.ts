@@ -61,7 +61,8 @@ export const isMatcher = (text: string): boolean =>
 const quoted = (text: string): string =>
   `"${text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`;
 const labelName = (name: string): string => (/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(name) ? name : quoted(name));
-export const matcher = (name: string, value: string): string => `${labelName(name)}=${quoted(value)}`;
+export const matcher = (name: string, value: string, operator = '='): string =>
+  `${labelName(name)}${operator}${quoted(value)}`;
 
 export const matchersOfLabels = (labels: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(labels).map(([name, value]) => matcher(name, value));

@@ -3,7 +3,10 @@ import { useQuery } from '@tanstack/react-query';
 import type { Explanation, NotificationPage, ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
 import { useEffect, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
-import { Actions, silenceAddress } from '../shared/actions.tsx';
+import { Actions } from '../shared/actions.tsx';
+import { matchersOfLabels } from '../shared/view.ts';
+import { matchersOfProblems } from '../silences/of-problems.ts';
+import { useSilenceTarget } from '../silences/open.ts';
 import { AlertList } from '../shared/alert-list.tsx';
 import { useKeys } from '../shared/keys.ts';
 import { PROBLEMS } from '../shared/live.ts';
@@ -86,7 +89,8 @@ function StoryOf({
   });
   const labels = problem?.labels ?? explanation?.alert.labels ?? {};
   const name = problem === undefined ? (labels['alertname'] ?? 'Alert') : nameOf(problem);
-  useKeys({ Escape: () => navigate('/'), s: () => location.assign(silenceAddress(labels)) });
+  useKeys({ Escape: () => navigate('/') });
+  useSilenceTarget(() => [problem === undefined ? matchersOfLabels(labels) : matchersOfProblems([problem])]);
   useEffect(() => {
     document.title = `${name} · Tocsin`;
   }, [name]);

@@ -1,0 +1,73 @@
+/** Changes silences, says so in a toast, and offers to undo it. */
+import type { ChangedSilences, ShownRecurringSilence, ShownSilence } from '@tocsin/alertmanager-http';
+import { client } from '../shared/queries.ts';
+import { write } from '../shared/server.ts';
+import { toast } from '../shared/toast.tsx';
+import { counted } from '../shared/words.ts';
+import { isUnknownRoute, sendWithV2 } from './api-v2.ts';
+import { draftOfRecurring, draftOfSilence, requestOf, type Draft } from './draft.ts';
+import { periodText, scheduleText } from './words.ts';
+
+async function send(draft: Draft): Promise<readonly string[]> {
+  const { path, body } = requestOf(draft);
+  try {
+    const answer = await write<ChangedSilences | ShownRecurringSilence>('POST', path, body);
+    return 'id' in answer ? [answer.id] : answer.silenceIDs;
+  } catch (error) {
+    if (!isUnknownRoute(error)) throw error;
+    return sendWithV2(draft);
+  }
+}
+
+async function expire(ids: readonly string[]): Promise<void> {
+  try {
+    await write('POST', 'silences/expire', { ids });
+  } catch (error) {
+    if (!isUnknownRoute(error)) throw error;
+    await Promise.all(ids.map((id) => write('DELETE', `/api/v2/silence/${id}`)));
+  }
+}
+
+function done(text: string, undo: () => Promise<unknown>): void {
+  void client.invalidateQueries();
+  const run = async (): Promise<void> => {
+    await undo().finally(() => void client.invalidateQueries());
+    toast('Undone');
+  };
+  toast(text, { label: 'Undo', run });
+}
+
+export async function saveDraft(draft: Draft, before: Draft): Promise<void> {
+  const ids = await send(draft);
+  const { period } = draft;
+  if (draft.id !== undefined) done('Silence changed', () => send({ ...before, id: ids[0] }));
+  else if (period.kind === 'recurring')
+    done(`Recurring silence created: ${scheduleText(period.schedule)}`, () =>
+      write('DELETE', `silences/recurring?id=${ids[0]}`),
+    );
+  else done(`Silenced ${periodText(draft, Date.now())}`, () => expire(ids));
+}
+
+/** An expired silence never comes back, so Undo creates equal ones. */
+export async function expireSilences(silences: readonly ShownSilence[]): Promise<void> {
+  await expire(silences.map(({ id }) => id));
+  done(`${counted(silences.length, 'silence')} expired`, () =>
+    Promise.all(silences.map((silence) => send({ ...draftOfSilence(silence), id: undefined }))),
+  );
+}
+
+export async function extendSilences(silences: readonly ShownSilence[], by: string): Promise<void> {
+  const { silenceIDs } = await write<ChangedSilences>('POST', 'silences/extend', {
+    ids: silences.map(({ id }) => id),
+    by,
+  });
+  const others = silences.length - silenceIDs.length;
+  toast(
+    `${counted(silenceIDs.length, 'silence')} extended by ${by}${others > 0 ? `; ${others} until resolved left unchanged` : ''}`,
+  );
+}
+
+export async function deleteRecurring(recurring: ShownRecurringSilence): Promise<void> {
+  await write('DELETE', `silences/recurring?id=${recurring.id}`);
+  done('Recurring silence deleted', () => send({ ...draftOfRecurring(recurring), id: undefined }));
+}

@@ -1,0 +1,104 @@
+/** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
+import type { ShownRecurringSilence, SilencePage } from '@tocsin/alertmanager-http';
+import { useEffect, useRef, type ReactElement } from 'react';
+import { Blank, Pending, useParameters } from '../shared/page.tsx';
+import { useAnswer } from '../shared/queries.ts';
+import { Time } from '../shared/time.tsx';
+import { matchersOf } from '../shared/view.ts';
+import { deleteRecurring, expireSilences } from './changes.ts';
+import { BLANK, draftOfRecurring, draftOfSilence } from './draft.ts';
+import { SilenceForm } from './form.tsx';
+import { closeDrawer, editRecurring } from './open.ts';
+import './silences.css';
+
+export function Drawer(): ReactElement {
+  const [parameters] = useParameters();
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => {
+    dialog.current?.showModal();
+    // On a phone, the keyboard would cover the warnings.
+    if (matchMedia('(pointer: coarse)').matches) return;
+    dialog.current?.querySelector<HTMLElement>('input:invalid')?.focus();
+  }, []);
+  // The browser returns the focus to where it was only if the dialog is closed before it is removed.
+  const close = (): void => dialog.current?.close();
+  const [id, recurringId] = [parameters.get('edit-silence'), parameters.get('edit-recurring')];
+  const lists = parameters.has('silence') ? parameters.getAll('silence').map(matchersOf) : BLANK.lists;
+  return (
+    <dialog ref={dialog} className="silence-drawer" aria-labelledby="silence-title" onClose={closeDrawer}>
+      <header>
+        <h2 id="silence-title">{recurringId === null ? 'Silence' : 'Recurring silence'}</h2>
+        <button type="button" className="button" onClick={close}>
+          Close<kbd aria-hidden="true">Esc</kbd>
+        </button>
+      </header>
+      {id !== null ? (
+        <EditSilence id={id} close={close} />
+      ) : recurringId !== null ? (
+        <EditRecurring id={recurringId} close={close} />
+      ) : (
+        <SilenceForm
+          first={{ ...BLANK, lists, comment: parameters.get('silence-comment') ?? '' }}
+          close={close}
+        />
+      )}
+    </dialog>
+  );
+}
+
+interface EditProps {
+  readonly id: string;
+  readonly close: () => void;
+}
+
+function EditSilence({ id, close }: EditProps): ReactElement {
+  // The form must not start from an answer that was kept from an earlier visit.
+  const { data, error } = useAnswer<SilencePage>(`silences?id=${encodeURIComponent(id)}`, { gcTime: 0 });
+  if (data === undefined) return <Pending what="the silence" error={error} />;
+  const [silence] = data.silences;
+  if (silence === undefined)
+    return <Blank title="This silence is unknown">Silences are deleted some days after they end.</Blank>;
+  const { recurringID, createdBy, endsAt, notApplied } = silence;
+  const isEnded = silence.status.state === 'expired';
+  const removal = {
+    label: recurringID === undefined ? 'Expire now' : 'Skip this one',
+    run: () => expireSilences([silence]),
+  };
+  return (
+    <SilenceForm
+      key={silence.status.state}
+      first={draftOfSilence(silence)}
+      close={close}
+      removal={isEnded ? undefined : removal}
+    >
+      <p className={isEnded || notApplied !== undefined ? 'notice' : 'dim'}>
+        Created by <b>{createdBy || 'an unknown author'}</b>.{' '}
+        {notApplied !== undefined && `It has no effect: ${notApplied}. `}
+        {isEnded && (
+          <>
+            It ended at <Time at={endsAt} now={new Date().toISOString()} />. You can create it again.
+          </>
+        )}
+        {!isEnded && recurringID !== undefined && (
+          <button type="button" className="link" onClick={() => editRecurring(recurringID)}>
+            Edit all its occurrences
+          </button>
+        )}
+      </p>
+    </SilenceForm>
+  );
+}
+
+function EditRecurring({ id, close }: EditProps): ReactElement {
+  const { data, error } = useAnswer<readonly ShownRecurringSilence[]>('silences/recurring');
+  if (data === undefined) return <Pending what="the recurring silence" error={error} />;
+  const recurring = data.find((each) => each.id === id);
+  if (recurring === undefined) return <Blank title="This recurring silence was changed or deleted" />;
+  return (
+    <SilenceForm
+      first={draftOfRecurring(recurring)}
+      close={close}
+      removal={{ label: 'Delete', run: () => deleteRecurring(recurring) }}
+    />
+  );
+}

@@ -1,0 +1,106 @@
+import { useRef, useState, type ReactElement } from 'react';
+import { isMatcher, matcher, matchersOf } from '../shared/view.ts';
+import { withMatchers } from './draft.ts';
+import type { MatcherLists } from './open.ts';
+
+interface Props {
+  readonly lists: MatcherLists;
+  /** The scope of the user requires these matchers, so they cannot be removed. */
+  readonly required: readonly string[];
+  readonly onChange: (lists: MatcherLists) => void;
+}
+
+/** Shows the matchers that all lists share, and below them one line with the rest of each list. */
+export function MatchersField({ lists, required, onChange }: Props): ReactElement {
+  const [typed, setTyped] = useState('');
+  const input = useRef<HTMLInputElement>(null);
+  const shared = (lists[0] ?? []).filter((text) => lists.every((list) => list.includes(text)));
+  const add = (): void => {
+    const text = typed.trim();
+    // As in amtool, a plain word is the name of an alert.
+    if (text !== '')
+      onChange(withMatchers(lists, isMatcher(text) ? matchersOf(text) : [matcher('alertname', text)]));
+    setTyped('');
+  };
+  const remove = (text: string, typedNext = ''): void => {
+    onChange(lists.map((list) => list.filter((each) => each !== text)));
+    setTyped(typedNext);
+    input.current?.focus();
+  };
+  return (
+    <div className="field">
+      <span>{lists.length === 1 ? 'Alerts with' : `${lists.length} silences, for alerts with`}</span>
+      <div className="silence-matchers">
+        {shared.map((text) => (
+          <Chip key={text} text={text} isRequired={required.includes(text)} remove={remove} />
+        ))}
+        <input
+          ref={input}
+          className="input mono"
+          aria-label="Add a matcher"
+          placeholder="+ label=value"
+          autoCapitalize="off"
+          spellCheck={false}
+          required={lists.some((list) => list.length === 0)}
+          value={typed}
+          onChange={({ target }) => setTyped(target.value)}
+          onBlur={add}
+          onKeyDown={(event) => {
+            if (event.key !== 'Enter' || typed === '') return;
+            event.preventDefault();
+            add();
+          }}
+        />
+      </div>
+      {lists.length > 1 && <OwnMatchers lists={lists} shared={shared} onChange={onChange} />}
+    </div>
+  );
+}
+
+interface ChipProps {
+  readonly text: string;
+  readonly isRequired: boolean;
+  readonly remove: (text: string, typedNext?: string) => void;
+}
+
+const Chip = ({ text, isRequired, remove }: ChipProps): ReactElement =>
+  isRequired ? (
+    <span className="silence-chip">
+      <span>
+        {text} <span className="dim">(your scope)</span>
+      </span>
+    </span>
+  ) : (
+    <span className="silence-chip">
+      <button type="button" title="Edit" onClick={() => remove(text, text)}>
+        {text}
+      </button>
+      <button type="button" aria-label={`Remove ${text}`} onClick={() => remove(text)}>
+        ×
+      </button>
+    </span>
+  );
+
+const OwnMatchers = ({
+  lists,
+  shared,
+  onChange,
+}: Omit<Props, 'required'> & { readonly shared: readonly string[] }): ReactElement => (
+  <ul className="silence-lines">
+    {lists.map((list, index) => (
+      <li key={list.join()}>
+        <span className="mono">
+          <span className="dim">{index === 0 ? 'and' : 'or'}</span>{' '}
+          {list.filter((text) => !shared.includes(text)).join(' ') || 'anything'}
+        </span>
+        <button
+          type="button"
+          className="button small"
+          onClick={() => onChange(lists.filter((each) => each !== list))}
+        >
+          Remove
+        </button>
+      </li>
+    ))}
+  </ul>
+);

@@ -1,0 +1,19 @@
+import type { ShownProblem } from '@tocsin/alertmanager-http';
+import { matchersOfLabels } from '../shared/view.ts';
+
+/**
+ * Returns the matchers that silence these problems: the group labels that they share, and the filters under which
+ * people see them. A route without `group_by` has no group labels, so the labels of the alerts are used then.
+ */
+export function matchersOfProblems(
+  problems: readonly ShownProblem[],
+  filters: readonly string[] = [],
+): readonly string[] {
+  const [first = [], ...others] = problems.map(({ labels, commonLabels }) => {
+    const own = matchersOfLabels(Object.keys(labels).length > 0 ? labels : commonLabels);
+    // A folded row of warnings must not silence the critical alerts of the same name.
+    const identity = matchersOfLabels(commonLabels).filter((text) => /^(?:alertname|severity)=/.test(text));
+    return problems.length > 1 ? [...own, ...identity] : own;
+  });
+  return [...new Set([...first.filter((text) => others.every((list) => list.includes(text))), ...filters])];
+}

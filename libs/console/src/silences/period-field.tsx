@@ -1,0 +1,171 @@
+import type { ReactElement } from 'react';
+import { toggled } from '../shared/view.ts';
+import { formatAge } from '../shared/words.ts';
+import { HOUR_MS, nextMorning, WEEKDAYS, type Draft, type Period, type Schedule } from './draft.ts';
+import { shortDay } from './words.ts';
+
+interface Props {
+  readonly draft: Draft;
+  /** The policy allows no longer silence. 0 means no limit. */
+  readonly maxDurationMs: number;
+  readonly now: number;
+  readonly change: (part: Partial<Draft>) => void;
+}
+
+type Choice = readonly [label: string, period: Period, lengthMs?: number];
+
+function choicesFor({ id, lists, period }: Draft, now: number): readonly Choice[] {
+  if (id !== undefined && period.kind === 'recurring') return [];
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  const schedule = { from: '22:00', to: '06:00', timeZone, weekdays: [], daysOfMonth: [] };
+  const morning = nextMorning(now);
+  return [
+    ...[1, 2, 4].map((hours): Choice => [`${hours}h`, { kind: 'hours', hours }, hours * HOUR_MS]),
+    ['until 08:00', { kind: 'morning', endsAt: morning }, Date.parse(morning) - now],
+    ['until resolved', { kind: 'resolved' }],
+    ['other', { kind: 'custom', endsAt: new Date(now + 24 * HOUR_MS).toISOString() }],
+    ...(id === undefined && lists.length === 1
+      ? [['recurring', { kind: 'recurring', schedule }] as const]
+      : []),
+  ];
+}
+
+const keyOf = (period: Period): string | number => (period.kind === 'hours' ? period.hours : period.kind);
+
+export function PeriodField({ draft, maxDurationMs, now, change }: Props): ReactElement {
+  const { period } = draft;
+  // Fields that disappear must not keep a value. Only a planned silence that is being edited keeps its start.
+  const choose = (chosen: Period): void =>
+    change({ period: chosen, endAfterQuiet: '', ...(draft.id === undefined && { startsAt: '' }) });
+  return (
+    <div className="field">
+      <span>For{maxDurationMs > 0 && ` at most ${formatAge(maxDurationMs)}`}</span>
+      <div className="toolbar">
+        {choicesFor(draft, now).map(([label, choice, lengthMs = 0]) => (
+          <button
+            key={label}
+            type="button"
+            className="button"
+            aria-pressed={keyOf(choice) === keyOf(period)}
+            disabled={maxDurationMs > 0 && lengthMs > maxDurationMs}
+            onClick={() => keyOf(choice) !== keyOf(period) && choose(choice)}
+          >
+            {label}
+          </button>
+        ))}
+      </div>
+      {period.kind === 'resolved' && (
+        <p className="dim">It ends when no alert has matched for {draft.endAfterQuiet || '5m'}.</p>
+      )}
+      {period.kind === 'custom' && (
+        <div className="silence-times">
+          <TimeField
+            label="Start, if not now"
+            at={draft.startsAt}
+            onChange={(startsAt) => change({ startsAt })}
+          />
+          <TimeField
+            label="End"
+            isRequired
+            at={period.endsAt}
+            onChange={(endsAt) => change({ period: { kind: 'custom', endsAt } })}
+          />
+          <label className="field">
+            <span>End early if nothing matches for</span>
+            <input
+              className="input"
+              placeholder="never; or 30m, 2h, 1d"
+              value={draft.endAfterQuiet}
+              onChange={({ target }) => change({ endAfterQuiet: target.value.trim() })}
+            />
+          </label>
+        </div>
+      )}
+      {period.kind === 'recurring' && (
+        <ScheduleFields
+          schedule={period.schedule}
+          change={(part) =>
+            change({ period: { kind: 'recurring', schedule: { ...period.schedule, ...part } } })
+          }
+        />
+      )}
+    </div>
+  );
+}
+
+interface TimeProps {
+  readonly label: string;
+  readonly at: string;
+  readonly isRequired?: boolean;
+  readonly onChange: (at: string) => void;
+}
+
+const localText = (at: string): string =>
+  at && new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+
+const TimeField = ({ label, at, isRequired = false, onChange }: TimeProps): ReactElement => (
+  <label className="field">
+    <span>{label}</span>
+    <input
+      className="input"
+      type="datetime-local"
+      max="9999-12-31T00:00"
+      required={isRequired}
+      defaultValue={localText(at)}
+      onChange={({ target: { value } }) => onChange(value && new Date(value).toISOString())}
+    />
+  </label>
+);
+
+function ScheduleFields({
+  schedule,
+  change,
+}: {
+  readonly schedule: Schedule;
+  readonly change: (part: Partial<Schedule>) => void;
+}): ReactElement {
+  const days: readonly string[] = schedule.weekdays.length === 0 ? WEEKDAYS : schedule.weekdays;
+  const toggle = (day: string): void =>
+    change({ weekdays: WEEKDAYS.filter((each) => toggled(days, day).includes(each)) });
+  const field = (name: 'from' | 'to' | 'timeZone', label: string): ReactElement => (
+    <label className="field">
+      <span>{label}</span>
+      <input
+        className="input"
+        required
+        name={name}
+        value={schedule[name]}
+        onChange={({ target }) => change({ [name]: target.value })}
+      />
+    </label>
+  );
+  return (
+    <div className="silence-times">
+      <div className="toolbar" role="group" aria-label="Days on which it starts">
+        {[...WEEKDAYS.slice(1), WEEKDAYS[0]].map((day) => (
+          <button
+            key={day}
+            type="button"
+            className="button"
+            aria-pressed={days.includes(day)}
+            onClick={() => toggle(day)}
+          >
+            {shortDay(day)}
+          </button>
+        ))}
+      </div>
+      {field('from', 'From')}
+      {field('to', 'To')}
+      {field('timeZone', 'Time zone')}
+      <label className="field">
+        <span>Days of the month</span>
+        <input
+          className="input"
+          placeholder="all; or 1, 8:14, -1"
+          defaultValue={schedule.daysOfMonth.join(', ')}
+          onChange={({ target }) => change({ daysOfMonth: target.value.split(/[\s,]+/).filter(Boolean) })}
+        />
+      </label>
+    </div>
+  );
+}

@@ -1,0 +1,76 @@
+/** Which silences exist, what they hide, and which ones are coming. */
+import type { ShownRecurringSilence, ShownSilence, SilencePage } from '@tocsin/alertmanager-http';
+import type { ReactElement } from 'react';
+import { useMe } from '../access/use-me.ts';
+import { useNow } from '../shared/live.ts';
+import { PageHead, Pending, useParameters } from '../shared/page.tsx';
+import { useAnswer } from '../shared/queries.ts';
+import { UpdateErrors } from '../shared/update-errors.tsx';
+import { formatCount } from '../shared/words.ts';
+import { Calendar } from './calendar.tsx';
+import { HOUR_MS } from './draft.ts';
+import { SilenceList } from './list.tsx';
+import { openSilence } from './open.ts';
+import { RecurringTable } from './rows.tsx';
+import './silences.css';
+
+/** The document contains the first silences. If there are more, they are requested right after. */
+function useSilences(
+  selection: string,
+  enabled = true,
+): { page: SilencePage | undefined; error: Error | null } {
+  const first = useAnswer<SilencePage>(`silences?${selection}&usage=true&limit=50`, { enabled });
+  const isMore = enabled && first.data?.next !== undefined;
+  const all = useAnswer<SilencePage>(`silences?${selection}&usage=true&limit=1000`, { enabled: isMore });
+  return isMore
+    ? { page: all.data ?? first.data, error: all.error }
+    : { page: first.data, error: first.error };
+}
+
+export function Silences(): ReactElement {
+  const [parameters] = useParameters();
+  const isEnded = parameters.get('state') === 'ended';
+  const current = useSilences('expired=false&sort=endsAt');
+  const ended = useSilences('active=false&pending=false&sort=-endsAt', isEnded);
+  const { data: recurring = [], error: recurringError } =
+    useAnswer<readonly ShownRecurringSilence[]>('silences/recurring');
+  const { page, error } = isEnded ? ended : current;
+  const now = useNow(10_000);
+  const mayChange = useMe().may('respond');
+  return (
+    <div className="page">
+      <PageHead title="Silences" summary={current.page && summaryOf(current.page, now)}>
+        {mayChange && (
+          <button type="button" className="button main" onClick={() => openSilence()}>
+            New silence<kbd aria-hidden="true">s</kbd>
+          </button>
+        )}
+      </PageHead>
+      {page === undefined ? (
+        <Pending what="the silences" error={error} />
+      ) : (
+        <>
+          <UpdateErrors of={{ 'the silences': error, 'the recurring silences': recurringError }} />
+          <SilenceList page={page} isEnded={isEnded} mayChange={mayChange && !isEnded} now={now} />
+          <Calendar silences={current.page?.silences ?? []} recurring={recurring} now={now} />
+          {recurring.length > 0 && <RecurringTable all={recurring} now={now} />}
+        </>
+      )}
+    </div>
+  );
+}
+
+function summaryOf({ silences, total, next }: SilencePage, now: number): string {
+  if (next !== undefined) return `${formatCount(total)} active or planned`;
+  const active = silences.filter(({ status }) => status.state === 'active');
+  const isEndingSoon = ({ endsAt }: ShownSilence): boolean => Date.parse(endsAt) < now + HOUR_MS;
+  const counts = {
+    active: active.length,
+    'ending within an hour': active.filter(isEndingSoon).length,
+    'hiding nothing': active.filter(({ hides }) => hides === 0).length,
+    planned: silences.length - active.length,
+  };
+  return Object.entries(counts)
+    .flatMap(([what, count]) => (count === 0 ? [] : [`${count} ${what}`]))
+    .join(' · ');
+}
