@@ -17,7 +17,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
     const { page, pageErrors } = await openTab(browser);
 
     await page.goto(url);
-    expect(await page.innerText('h1')).toBe('No alert has arrived yet');
+    await page.waitForSelector('h1:has-text("No alert has arrived yet")');
     await beginIncident(replicas);
     // The open page updates itself.
     await page.waitForSelector('text=Likely cause');

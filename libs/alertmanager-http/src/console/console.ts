@@ -42,6 +42,8 @@ const MOVED = /^\/(?:silences(?:\/.*)?|status)$/;
 const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;
 /** The problems that the first view contains. The browser requests all others right after. */
 const FIRST_PROBLEMS = 25;
+/** The browser shows six or more problems with the same name as one row. */
+const FIRST_OF_NAME = '6';
 /** Labels that people look for first. Those without values are not shown. */
 const FACETS = 'severity,team,cluster,namespace,service,job';
 /** The first view does not wait longer for other replicas. */
@@ -187,7 +189,12 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
       readAll('notifications', [about], []),
     ]);
   };
-  const problems = read('problems', [...selection, ['facets', FACETS], ['limit', limit]]);
+  const problems = read('problems', [
+    ...selection,
+    ['facets', FACETS],
+    ['fold', FIRST_OF_NAME],
+    ['limit', limit],
+  ]);
   const [receivers, cluster, [explanation, notifications]] = await Promise.all([
     readAll('receivers/health', [], []),
     read('cluster'),

@@ -82,6 +82,7 @@ export async function getEpisodes(
 ): Promise<HttpResponse> {
   const now = parts.clock.wall();
   const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
+  const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
   const state = oneOf(request, 'state', ['firing', 'ended']);
   const isLongestFirst = oneOf(request, 'sort', ['newest', 'longest']) === 'longest';
   const [own, others] = await Promise.all([
@@ -105,7 +106,9 @@ export async function getEpisodes(
   // The counts of other replicas include alerts that a caller with a scope must not see.
   const counted = request.scope === undefined ? others.answers : [];
   const page: EpisodePage = {
-    episodes: wanted.slice(0, limit).map((episode) => shown(episode, flapsOf(episode))),
+    episodes: firstOfEachName(wanted, fold)
+      .slice(0, limit)
+      .map((episode) => shown(episode, flapsOf(episode))),
     total: Math.max(wanted.length, ...counted.map(({ total }) => total)),
     names: noisiest([...countedByName(byAlert, now), ...counted.flatMap(({ names }) => names)]),
     isCut: own.isCut || others.answers.some(({ isCut }) => isCut),
@@ -163,6 +166,18 @@ async function joinedByAlert(
   for (const [fingerprint, found] of byAlert)
     if (found.length > 1) byAlert.set(fingerprint, [...joinedEpisodes(found)]);
   return byAlert;
+}
+
+/** Keeps all episodes if `max` is 0. */
+function firstOfEachName(episodes: readonly Episode[], max: number): readonly Episode[] {
+  if (max === 0) return episodes;
+  const counts = new Map<string | undefined, number>();
+  return episodes.filter(({ labels }) => {
+    const name = labels.get('alertname');
+    const count = (counts.get(name) ?? 0) + 1;
+    counts.set(name, count);
+    return count <= max;
+  });
 }
 
 function countedByName(byAlert: ByAlert, now: WallMs): Iterable<EpisodesOfName> {

@@ -50,7 +50,7 @@ describe('episodes', () => {
       flaps: 2,
       longestMs: 3 * MINUTE,
     });
-    expect(lengthsOf(await pageOf(alertmanager, 'state=ended&sort=longest&limit=2'))).toEqual([
+    expect(lengthsOf(await pageOf(alertmanager, 'state=ended&sort=longest&fold=1'))).toEqual([
       'Once 9',
       'Flaps 3',
     ]);

@@ -46,7 +46,8 @@ export class ProblemFeed {
     const removed = [...(before?.rows.keys() ?? [])].filter((key) => !rows.has(key));
     if (
       changed.length + removed.length === 0 &&
-      JSON.stringify(counts) === JSON.stringify(before?.page.counts)
+      page.isStarting === before?.page.isStarting &&
+      JSON.stringify(counts) === JSON.stringify(before.page.counts)
     )
       return '';
     const event: ProblemEvent = { at, counts, changed, removed };

@@ -3,6 +3,7 @@ import { useEffect, useRef, type ReactElement, type ReactNode } from 'react';
 import { Link, Route, Router, Switch, useLocation } from 'wouter';
 import { useKeys, useKeysAfterG } from '../shared/keys.ts';
 import { STALE_MS, useChanges, useNow } from '../shared/live.ts';
+import { Bell } from '../bell/bell.tsx';
 import { Now } from '../now/now.tsx';
 import { Navigation } from './navigation.tsx';
 import { PageBoundary } from './page-boundary.tsx';
@@ -68,6 +69,7 @@ function Frame({
         <Navigation current={place} />
         <Search />
         <Replicas />
+        <Bell />
         <Keys />
       </header>
       <main id="main" tabIndex={-1}>

@@ -2,7 +2,7 @@ import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } fro
 import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
 import { Actions } from '../shared/actions.tsx';
-import { criticalOf, isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
+import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
 import { read } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
@@ -15,6 +15,7 @@ interface Props {
 
 /** The likely cause, or what can be said without one. It always has the same place, so that nothing moves. */
 export function Headline({ page, health, isCalm }: Props): ReactElement {
+  if (isCalm && page.isStarting) return <Starting />;
   if (isCalm) return <Calm page={page} health={health} />;
   if (page.cause !== null) return <Cause page={page} problem={page.cause.problem} why={page.cause.why} />;
   return <Overview page={page} />;
@@ -88,10 +89,10 @@ function NotifiedWords({
 }
 
 function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
-  const { count: critical, isMinimum } = criticalOf(page);
+  const { critical } = page.counts;
   const count = page.counts.problems - page.problems.filter(isHeartbeat).length;
   // The list is cut at its end, where the newest problems are.
-  const newest = (page.next === null ? page.problems : [])
+  const newest = (page.problems.length === page.counts.problems ? page.problems : [])
     .filter((problem) => !isHeartbeat(problem))
     .reduce<ShownProblem | undefined>(
       (found, each) => (each.since > (found?.since ?? '') ? each : found),
@@ -102,7 +103,7 @@ function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
       <p className="kind">{critical > 0 ? 'No single cause stands out' : 'Nothing critical'}</p>
       <h1>
         {critical > 0
-          ? `${isMinimum ? 'At least ' : ''}${counted(critical, 'critical problem')}${count > critical ? ` of ${formatCount(count)}` : ''}`
+          ? `${counted(critical, 'critical problem')}${count > critical ? ` of ${formatCount(count)}` : ''}`
           : count === 0
             ? 'Nothing matches'
             : counted(count, 'problem')}
@@ -139,7 +140,7 @@ function Calm({ page, health }: Omit<Props, 'isCalm'>): ReactElement {
   return (
     <section className="headline calm" aria-label="Overview">
       <p className="kind">All quiet</p>
-      <h1>{heartbeat === undefined ? 'Nothing fires' : `Only ${nameOf(heartbeat)} fires, as it should`}</h1>
+      <h1>Nothing fires</h1>
       <p>
         {last?.lastDeliveredAt ? (
           <>
@@ -147,13 +148,28 @@ function Calm({ page, health }: Omit<Props, 'isCalm'>): ReactElement {
             delivered.
           </>
         ) : (
-          'No message has been sent yet.'
+          health !== undefined && 'No message has been sent yet.'
+        )}
+        {heartbeat !== undefined && (
+          <>
+            {' '}
+            {nameOf(heartbeat)} received{' '}
+            <b>{formatAge(Date.parse(page.at) - Date.parse(heartbeat.receivedAt))}</b> ago.
+          </>
         )}
         {hidden > 0 && ` ${counted(hidden, 'alert')} ${hidden === 1 ? 'is' : 'are'} silenced or inhibited.`}
       </p>
     </section>
   );
 }
+
+const Starting = (): ReactElement => (
+  <section className="headline" aria-label="Overview">
+    <p className="kind warn">This replica is starting</p>
+    <h1>It does not know yet what fires</h1>
+    <p>It waits for the state of the other replicas. This page updates itself.</p>
+  </section>
+);
 
 const NoAlertsYet = (): ReactElement => (
   <section className="headline" aria-label="Overview">

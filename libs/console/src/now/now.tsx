@@ -6,7 +6,7 @@ import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
 import { criticalOf, isHeartbeat, shownProblems } from '../shared/problem.ts';
-import { PROBLEMS } from '../shared/live.ts';
+import { PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
@@ -27,6 +27,8 @@ function problemsPath({ filters, receiver, suppressed }: View): string {
   if (receiver !== '') query.set('receiver', receiver);
   if (suppressed) query.set('suppressed', 'true');
   if (facetLabels.length > 0) query.set('facets', facetLabels.join(','));
+  if (!filters.some((filter) => filter.startsWith('alertname="')))
+    query.set('fold', String(PROBLEMS_OF_NAME));
   query.set('limit', String(PROBLEMS_MAX));
   return `problems?${query.toString()}`;
 }
@@ -45,7 +47,11 @@ export function Now(): ReactElement {
     refetchInterval: PROBLEMS_EVERY_MS,
     placeholderData: (previous) => previous,
     ...(first
-      ? { initialData: first, initialDataUpdatedAt: first.next === null ? Date.now() : 0, staleTime: 1_000 }
+      ? {
+          initialData: first,
+          initialDataUpdatedAt: first.problems.length === first.counts.problems ? Date.now() : 0,
+          staleTime: 1_000,
+        }
       : {}),
   });
   const { data: health, error: healthError } = useQuery({

@@ -1,6 +1,6 @@
 import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
-import { useLocation } from 'wouter';
+import { Link, useLocation } from 'wouter';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
 import { NotifiedList } from '../shared/notified-list.tsx';
@@ -14,7 +14,7 @@ import { toggled, type View } from '../shared/view.ts';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
 
 /** Keeps the page small; nobody reads more at once. */
-const ROWS_SHOWN = 50;
+const ROWS_SHOWN = 40;
 
 interface Props {
   readonly page: ProblemPage;
@@ -165,8 +165,11 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
   const isFold = problems.length > 1;
   const sum = (count: (problem: ShownProblem) => number): number =>
     problems.reduce((total, problem) => total + count(problem), 0);
-  const alerts = sum(({ firing, inhibited, silenced }) => firing || inhibited + silenced);
-  const inhibits = sum((problem) => problem.inhibits);
+  const leftOut = (what: keyof NonNullable<ShownProblem['folded']>): number =>
+    isFold ? sum(({ folded }) => folded?.[what] ?? 0) : 0;
+  const alerts = sum(({ firing, inhibited, silenced }) => firing || inhibited + silenced) + leftOut('alerts');
+  const inhibits = sum((problem) => problem.inhibits) + leftOut('inhibits');
+  const count = problems.length + leftOut('problems');
   const since = problems.reduce((oldest, each) => (each.since < oldest ? each.since : oldest), first.since);
   const state = first.firing > 0 ? '' : first.silenced > 0 ? 'silenced' : 'inhibited';
   return (
@@ -184,9 +187,11 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         </span>
         <span className="name">
           {nameOf(first)}
-          {isFold && <em> ×{problems.length}</em>}
+          {isFold && <em> ×{formatCount(count)}</em>}
         </span>
-        <span className="where">{isFold ? `${placeOf(first)} +${problems.length - 1}` : whereOf(first)}</span>
+        <span className="where">
+          {isFold ? `${placeOf(first)} +${formatCount(count - 1)}` : whereOf(first)}
+        </span>
         <span className="summary">
           {isGone ? 'no longer in this list' : first.summary}
           {state !== '' && ` (${state})`}
@@ -202,6 +207,16 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         <span className="since">{formatAge(Date.parse(at) - Date.parse(since))}</span>
         <NotifiedList notified={notifiedOf(problems)} at={at} />
       </button>
+      {isOpen && count > problems.length && (
+        <p className="details">
+          <Link
+            className="link"
+            href={`/${location.search || '?'}&filter=${encodeURIComponent(`alertname=${JSON.stringify(nameOf(first))}`)}`}
+          >
+            The oldest {problems.length} of {formatCount(count)} follow. Filter by this name to see more.
+          </Link>
+        </p>
+      )}
       {isOpen && !isFold && (
         <div className="details">
           <p>{first.commonAnnotations['description'] ?? first.summary}</p>

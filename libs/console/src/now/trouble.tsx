@@ -68,7 +68,8 @@ function Failure({
         )
       )}
       {error !== '' && `: ${shortError(error, statusCode)}`}
-      {alerts > 0 && `, ${counted(alerts, 'alert')} not delivered`}
+      {alerts > 0 &&
+        `, ${page.problems.length < page.counts.problems ? 'at least ' : ''}${counted(alerts, 'alert')} not delivered`}
     </span>
   );
 }

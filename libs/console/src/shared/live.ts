@@ -1,21 +1,27 @@
 /** Keeps the page up to date. */
-import { useQueryClient } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/alertmanager-http';
+import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
+import type { ProblemEvent, ProblemPage } from '@tocsin/alertmanager-http';
 import { useEffect, useState } from 'react';
 import { root } from './server.ts';
 
-/** A change is requested this long after the server reported it, so that many changes cause one request. */
-const GATHER_MS = 1_000;
+/** An answer that is older than the reported change is requested again after this time. */
+const AGAIN_MS = 500;
 /** The data is also requested regularly, which shows that the server is still there. */
 export const POLL_MS = 5_000;
 /** The keys of all queries for a `ProblemPage` begin with this. */
 export const PROBLEMS = 'problems';
 /** Without an answer for this long, the page says how old its data is. */
-export const STALE_MS = 12_000;
+export const STALE_MS = 10_000;
 /** Browsers give up after an HTTP error, such as a 502 while the server restarts. */
 const RECONNECT_MS = 5_000;
 
-/** Requests the data again when the server reports a change. Hidden pages do not keep a connection open. */
+/** If not all problems fit on a page, it has only this many with the same name. */
+export const PROBLEMS_OF_NAME = 12;
+
+/**
+ * Requests the data again when the server reports a change, which it does at most once a second. Queries with
+ * `meta.isCostly` keep their own pace. Hidden pages close their connection, because browsers allow only six.
+ */
 export function useChanges(): void {
   const client = useQueryClient();
   useEffect(() => {
@@ -23,26 +29,27 @@ export function useChanges(): void {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let reconnect: ReturnType<typeof setTimeout> | undefined;
     let changedAt = 0;
-    const refreshSoon = (): void => void (timer ??= setTimeout(() => void refresh(), GATHER_MS));
-    const refresh = async (): Promise<void> => {
-      await client.invalidateQueries();
-      timer = undefined;
+    const refresh = async (filter: QueryFilters): Promise<void> => {
+      // A slow request must not be replaced every second, or it would never finish.
+      await client.invalidateQueries(filter, { cancelRefetch: false });
       // The server shares results for a moment, so the answer may be older than the change.
-      const pages = client.getQueriesData<ProblemPage>({ queryKey: [PROBLEMS], type: 'active' });
-      if (pages.some(([, page]) => page !== undefined && Date.parse(page.at) < changedAt)) refreshSoon();
+      const isBehind = ({ state }: Query): boolean =>
+        state.status === 'success' && Date.parse((state.data as ProblemPage).at) < changedAt;
+      const behind = { queryKey: [PROBLEMS], type: 'active', predicate: isBehind } as const;
+      clearTimeout(timer);
+      if (client.getQueriesData(behind).length > 0) timer = setTimeout(() => void refresh(behind), AGAIN_MS);
     };
     const onChange = ({ data }: MessageEvent<string>): void => {
-      const { at } = JSON.parse(data) as { readonly at?: string };
-      // Further changes within a second are not reported.
-      changedAt = at === undefined ? 0 : Date.parse(at) + GATHER_MS;
-      refreshSoon();
+      const { at } = JSON.parse(data) as Partial<ProblemEvent>;
+      changedAt = at === undefined ? 0 : Date.parse(at);
+      void refresh({ predicate: ({ meta }) => meta?.['isCostly'] !== true });
     };
     const follow = (): void => {
       clearTimeout(reconnect);
       source?.close();
       source = undefined;
       if (document.hidden) return;
-      source = new EventSource(`${root}api/v2/tocsin/watch?kind=problem`);
+      source = new EventSource(`${root}api/v2/tocsin/watch?kind=problem&fold=${PROBLEMS_OF_NAME}`);
       source.addEventListener('problem', onChange);
       source.addEventListener('gap', onChange);
       source.addEventListener('error', () => {

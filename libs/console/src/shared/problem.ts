@@ -90,11 +90,15 @@ export function notesOf(
   {
     counts,
     problems,
-  }: { readonly counts: Pick<ProblemPage['counts'], 'problems'>; readonly problems: readonly unknown[] },
+  }: {
+    readonly counts: Pick<ProblemPage['counts'], 'problems'>;
+    readonly problems: readonly Pick<ShownProblem, 'folded'>[];
+  },
   words: string,
   shown: number,
 ): readonly string[] {
-  const rest = counts.problems - problems.length;
+  const inFolds = words === '' ? problems.reduce((sum, { folded }) => sum + (folded?.problems ?? 0), 0) : 0;
+  const rest = counts.problems - problems.length - inFolds;
   const others = counted(rest, 'less urgent problem');
   if (rest > 0 && words !== '')
     return [

@@ -88,6 +88,8 @@ export interface TimelineItem {
   readonly at: string;
   readonly tone: 'good' | 'bad' | 'plain' | 'next';
   readonly text: string;
+  /** The last time, if the same was decided again and again. */
+  readonly until?: string;
   /** Where it happened. Empty for the source of the alert. */
   readonly replicas: readonly string[];
 }
@@ -103,6 +105,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   'gate-opened',
   'gave-up',
   'group-created',
+  'group-gone',
   'notified-elsewhere',
   'waited-for-turn',
 ]);
@@ -119,11 +122,17 @@ export function timelineOf(
   const firstSentAt = notifications
     .flatMap(({ attempts }) => attempts)
     .reduce((first, { at }) => (at < first ? at : first), '9');
-  for (const { at, replica, text, type } of story) {
+  for (const { at, lastAt, replica, text, times, type } of story) {
     // Alerts are routed again after a restart.
     const isRepeated = type === 'alert-routed' && at > firstSentAt;
     if (!isRepeated && !LEFT_OUT.has(type))
-      items.push({ at, tone: 'plain', text: sentence(type, text), replicas: [replica] });
+      items.push({
+        at,
+        tone: 'plain',
+        text: sentence(type, text),
+        ...(times > 1 ? { until: lastAt } : {}),
+        replicas: [replica],
+      });
   }
   for (const { attempts, firing, integration, reason, receiver, resolved } of notifications) {
     for (const { at, error, isRepeat, replica, status, statusCode } of attempts) {
@@ -144,7 +153,22 @@ export function timelineOf(
     const text = `Next check: ${integrations.map(nextWords).join('; ')}`;
     if (at !== '') items.push({ at, tone: 'next', text, replicas: [] });
   }
-  return merged(items.sort((left, right) => Date.parse(left.at) - Date.parse(right.at)));
+  return shortened(merged(items.sort((left, right) => Date.parse(left.at) - Date.parse(right.at))));
+}
+
+/** A receiver that fails for hours causes hundreds of steps. People need the beginning and the end. */
+const STEPS = { first: 15, last: 45 };
+
+function shortened(items: readonly TimelineItem[]): readonly TimelineItem[] {
+  const middle = items.slice(STEPS.first, -STEPS.last);
+  if (middle[0] === undefined || middle.length < 2) return items;
+  const gap: TimelineItem = {
+    at: middle[0].at,
+    tone: 'plain',
+    text: `${middle.length} further steps are not shown`,
+    replicas: [],
+  };
+  return [...items.slice(0, STEPS.first), gap, ...items.slice(-STEPS.last)];
 }
 
 /** The words of the command line start in lower case and contain the ids of routes. */

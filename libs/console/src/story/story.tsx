@@ -12,6 +12,7 @@ import { useKeys } from '../shared/keys.ts';
 import { PROBLEMS } from '../shared/live.ts';
 import { nameOf, whereOf } from '../shared/problem.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
+import { Episodes, useEpisodes } from './episodes.tsx';
 import { Routes } from './routes.tsx';
 import { firstData, read } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
@@ -51,13 +52,23 @@ function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
       </>
     );
   if (error !== null) return <p className="message bad">Cannot read this problem: {error.message}</p>;
-  return data === undefined ? (
-    <></>
-  ) : (
+  return data === undefined ? <></> : <EndedProblem id={id} />;
+}
+
+/** Links to a problem are often opened when it is over. They show the story of the alert that fired last. */
+function EndedProblem({ id }: Pick<Props, 'id'>): ReactElement {
+  const { data, error } = useEpisodes(`problem=${id}`);
+  const [episode] = data?.episodes ?? [];
+  if (episode !== undefined) return <StoryOf fingerprint={episode.fingerprint} problem={undefined} />;
+  return (
     <div className="story">
       <h1>This problem has ended</h1>
+      <UpdateErrors of={{ 'its history': error }} />
       <p className="dim">
-        None of its alerts is left. <Link href="/">What is broken now</Link>
+        {data !== undefined && 'None of its alerts has fired in the last 30 days. '}
+        <Link className="link" href="/">
+          What is broken now
+        </Link>
       </p>
     </div>
   );
@@ -101,9 +112,10 @@ function StoryOf({
   const cards = receiverCards(explanation, notifications);
   const { alert, at } = explanation;
   const since = problem?.since ?? alert.startsAt;
+  const hasEnded = alert.state === 'resolved';
   const missing = new Set([...(explanation.missingReplicas ?? []), ...(ledger?.missingReplicas ?? [])]);
   return (
-    <div className={`story ${problem?.urgency ?? alert.urgency}`}>
+    <div className={`story ${hasEnded ? 'info' : (problem?.urgency ?? alert.urgency)}`}>
       <p className="crumbs">
         <Link href="/">Now</Link> / {problem === undefined ? 'one alert' : `${name} ${whereOf(problem)}`}
       </p>
@@ -111,8 +123,15 @@ function StoryOf({
         <span className="severity" />
         {name}
         <span>
-          {alert.state === 'resolved' ? 'has ended; it began' : 'fires'} {since !== null && 'since '}
+          {hasEnded ? 'has ended' : 'fires'}
+          {since !== null && (hasEnded ? '; it fired from ' : ' since ')}
           {since !== null && <Time at={since} now={at} />}
+          {hasEnded && alert.endsAt !== null && (
+            <>
+              {' '}
+              to <Time at={alert.endsAt} now={at} />
+            </>
+          )}
         </span>
       </h1>
       <p className="labels">
@@ -143,6 +162,7 @@ function StoryOf({
           <h2>Why these receivers</h2>
           <Routes routing={explanation.routing} />
           <WhyNot fingerprint={fingerprint} at={at} />
+          <Episodes fingerprint={fingerprint} at={at} />
         </section>
       </div>
       {problem !== undefined && problem.differing.length > 0 && (

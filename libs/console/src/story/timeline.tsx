@@ -11,12 +11,12 @@ export const Timeline = ({
   readonly at: string;
 }): ReactElement => (
   <ol className="timeline">
-    {items.map(({ at, replicas, text, tone }) => (
+    {items.map(({ at, replicas, text, tone, until }) => (
       <li key={`${at} ${replicas.join(' ')} ${text}`} className={tone}>
         <Time at={at} now={now} withSeconds />
         <i aria-hidden="true" />
         <p>
-          {withLocalTimes(text, now)}{' '}
+          {withLocalTimes(until === undefined ? text : `${text}, last at ${until}`, now)}{' '}
           {replicas.length > 0 && (
             <span>{replicas.length > 2 ? `all ${replicas.length} replicas` : replicas.join(', ')}</span>
           )}

@@ -430,6 +430,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
         one('to', 'Only episodes that had started at this time. The default is now.'),
         one('state', '`firing` or `ended`. The default is both.'),
         one('sort', '`newest` or `longest`.', 'newest'),
+        one('fold', 'List only this many episodes of each alert name.'),
         one('limit', 'Maximum number of episodes, up to 500.', '100'),
         one('replicas', '`own`: only what this replica knows. By default, all replicas are asked.'),
       ],

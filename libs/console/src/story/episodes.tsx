@@ -1,0 +1,45 @@
+import { useQuery, type UseQueryResult } from '@tanstack/react-query';
+import type { EpisodePage } from '@tocsin/alertmanager-http';
+import type { ReactElement } from 'react';
+import { read } from '../shared/server.ts';
+import { Time } from '../shared/time.tsx';
+import { counted, formatAge } from '../shared/words.ts';
+
+const KEPT_MS = 30 * 24 * 3_600_000;
+
+/** Reads the last episodes of the alerts that `selection` names, such as `fingerprint=…`. */
+export const useEpisodes = (selection: string): UseQueryResult<EpisodePage> =>
+  useQuery({
+    queryKey: ['episodes', selection],
+    queryFn: () =>
+      read<EpisodePage>(`episodes?${selection}&limit=6&from=${new Date(Date.now() - KEPT_MS).toISOString()}`),
+    refetchInterval: 60_000,
+    meta: { isCostly: true },
+  });
+
+/** Answers whether this has happened before. It shows nothing for an alert that has fired only once. */
+export function Episodes({
+  at,
+  fingerprint,
+}: {
+  readonly fingerprint: string;
+  readonly at: string;
+}): ReactElement | null {
+  const { data } = useEpisodes(`fingerprint=${fingerprint}`);
+  if (data === undefined || data.total < 2) return null;
+  return (
+    <section className="story-episodes">
+      <h2>This alert fired {counted(data.total, 'time')} in 30 days</h2>
+      <ol>
+        {data.episodes.map(({ endsAt, startsAt }) => (
+          <li key={startsAt}>
+            <Time at={startsAt} now={at} />{' '}
+            <span className="dim">
+              {endsAt === null ? 'until now' : `for ${formatAge(Date.parse(endsAt) - Date.parse(startsAt))}`}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
