@@ -235,14 +235,16 @@ describe('the OpenAPI document', () => {
       'tocsin/alerts': `${states}&limit=1&sort=-label.a&cursor=`,
       'tocsin/alerts/counts': `${states}&by=a&limit=1`,
       'tocsin/silences': 'filter=a%3Db&active=true&expired=true&pending=true&limit=1&sort=id&cursor=',
-      'tocsin/watch': 'kind=alert&filter=a%3D1&lastEventId=x',
+      'tocsin/watch': 'kind=alert&filter=a%3D1&lastEventId=x&fold=1',
       'tocsin/events': 'limit=5&type=alert-received&fingerprint=x&group_key=x&notification_id=x&after=x',
       'tocsin/explain': 'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all',
       'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
       'tocsin/cluster': 'fresh=true',
-      'tocsin/problems': `${states}&key=x&facets=a&suppressed=true&limit=1&offset=0`,
+      'tocsin/problems': `${states}&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
       'tocsin/receivers/health': 'replicas=own',
       'tocsin/notifications': 'from=&to=&receiver=x&outcome=failed&fingerprint=x&replicas=own&limit=1',
+      'tocsin/episodes':
+        'filter=a%3D1&fingerprint=x&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
       'tocsin/integrations': '',
       'tocsin/status': '',
     };
@@ -314,8 +316,8 @@ describe('the OpenAPI document', () => {
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);
     await ask('GET', 'tocsin/notifications?id=unknown');
+    await ask('GET', 'tocsin/alerts/counts?facets=a');
     await ask('GET', 'tocsin/episodes');
-    await ask('GET', 'tocsin/episodes?state=x');
     alertmanager.ledger.isUnreachable = true;
     await ask('GET', 'tocsin/episodes');
     await ask('GET', 'tocsin/notifications');
