@@ -22,7 +22,7 @@ import {
   type ProblemMember,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { isInScope, type LabelScope, type Timers, type WallMs } from '@tocsin/kernel';
+import type { Timers, WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Alert, type Fingerprint } from '@tocsin/model';
 import type { AlertQuery } from '../api/alert-query.ts';
 import { inSlices } from '../api/slices.ts';
@@ -39,7 +39,6 @@ export class LiveView {
   /** The number of alerts that each receiver gets. */
   readonly receivers: Map<string, number> = new Map();
   readonly #tenant: TenantAlertmanager;
-  readonly #scope: LabelScope;
   readonly #members = new Map<Fingerprint, Member>();
   readonly #index = new ProblemIndex<Group>(rankOf);
   readonly #received = new Set<Fingerprint>();
@@ -49,9 +48,8 @@ export class LiveView {
   /** No member ends before this time. */
   #firstEnd: WallMs = Infinity;
 
-  constructor(tenant: TenantAlertmanager, scope: LabelScope) {
+  constructor(tenant: TenantAlertmanager) {
     this.#tenant = tenant;
-    this.#scope = scope;
     tenant.receivedSets.add(this.#received);
   }
 
@@ -117,7 +115,7 @@ export class LiveView {
   }
 
   #memberOf(alert: Alert, query: AlertQuery): Member | undefined {
-    if (!query.isCandidate(alert) || !isInScope(this.#scope, alert.labels)) return undefined;
+    if (!query.isCandidate(alert)) return undefined;
     const status = query.statusOf(alert);
     const inhibitedBy = status.inhibitedBy[0];
     if (inhibitedBy !== undefined) this.#sources.add(inhibitedBy);

@@ -53,7 +53,7 @@ export class LiveViews {
       formatScope(request.scope),
       request.query.filter(([name]) => !VIEW_ONLY.has(name)),
     ]);
-    const shared = this.#use(tenant, key, request);
+    const shared = this.#use(tenant, key);
     const startedAt = clock.mono();
     if (startedAt >= shared.validUntil) {
       shared.validUntil = Infinity;
@@ -68,9 +68,9 @@ export class LiveViews {
     return shared.view;
   }
 
-  #use(tenant: TenantAlertmanager, key: string, { scope }: HttpRequest): Shared {
+  #use(tenant: TenantAlertmanager, key: string): Shared {
     const views = this.#shared.get(tenant) ?? new Map<string, Shared>();
-    const shared = views.get(key) ?? { view: new LiveView(tenant, scope), validUntil: -Infinity };
+    const shared = views.get(key) ?? { view: new LiveView(tenant), validUntil: -Infinity };
     views.delete(key);
     this.#shared.set(tenant, views.set(key, shared));
     const [oldest = ''] = views.keys();
