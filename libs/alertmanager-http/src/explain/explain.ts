@@ -19,7 +19,7 @@ import { groupsNow } from './group-facts.ts';
 import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf } from './history.ts';
 import { receiverFacts } from './receiver-facts.ts';
 import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-facts.ts';
-import { withStoredDecisions } from './stored-history.ts';
+import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
 import { summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 import { iso, isoOrNull, plain } from './words.ts';
@@ -42,7 +42,11 @@ export async function explain(
     silences.map(({ id }) => id),
     at,
   );
-  const history = await withStoredDecisions(parts, tenant, recent, at);
+  const history = await withNamedInhibitors(
+    parts,
+    tenant,
+    await withStoredDecisions(parts, tenant, recent, at),
+  );
   const routing = explainRoutes(tenant.configuration.route, target.labels);
   const context: ExplainContext = {
     tenant,

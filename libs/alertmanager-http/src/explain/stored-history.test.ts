@@ -70,7 +70,9 @@ describe('stored decisions', () => {
       isIncomplete: false,
     });
     expect((await why(alertmanager, 'filter=instance="web-7"')).summary).toEqual(before.summary);
-    expect((await why(alertmanager, `${ONE}&at=${whileInhibited}`)).verdict).toBe('suppressed');
+    expect((await why(alertmanager, `${ONE}&at=${whileInhibited}`)).summary[0]).toContain(
+      'inhibited by {alertname="Down"}',
+    );
   });
 
   it('need no line for each alert, and none for a flush that decides the same again', async () => {

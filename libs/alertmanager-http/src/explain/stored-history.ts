@@ -16,6 +16,7 @@ import type { CountedEvent, History } from './history.ts';
 
 /** An explanation does not wait longer for the store. The search goes on, and the next request uses its result. */
 const STORE_MS = 3_000;
+const INHIBITORS_MAX = 3;
 const STORIES_KEPT = 32;
 
 interface ReadStory {
@@ -45,6 +46,33 @@ export async function withStoredDecisions(
     since: Math.min(first.at, recent.since ?? Infinity),
     isCut: recent.isCut && !stored.some(isFirstArrival),
   };
+}
+
+/** An inhibiting alert is shown by its fingerprint once it is deleted, so this puts its labels in that place. */
+export async function withNamedInhibitors(
+  { timers }: Pick<AlertmanagerParts, 'timers'>,
+  { alerts, history: stored }: TenantAlertmanager,
+  history: History,
+): Promise<History> {
+  const sources = history.events.flatMap(({ decision }) =>
+    decision.type === 'inhibited' ? [decision.by] : [],
+  );
+  const deleted = [...new Set(sources)]
+    .filter((source) => alerts.get(source) === undefined)
+    .slice(-INHIBITORS_MAX);
+  if (stored === undefined || deleted.length === 0) return history;
+  const search = { from: history.events[0]?.at ?? 0, to: Infinity, matchers: [], limit: 1 };
+  const reading = Promise.all(
+    deleted.map((fingerprint) => stored.episodes.search({ fingerprint, ...search })),
+  );
+  const episodes = await withTimeout(timers, STORE_MS, 'reading episodes', reading).catch(() => []);
+  const names = new Map(episodes.flat().map(({ fingerprint, labels }) => [fingerprint, labels.toString()]));
+  const named = ({ decision, ...event }: CountedEvent): CountedEvent => ({
+    decision:
+      decision.type === 'inhibited' ? { ...decision, by: names.get(decision.by) ?? decision.by } : decision,
+    ...event,
+  });
+  return { ...history, events: history.events.map(named) };
 }
 
 /** What was read stays valid for as long as all later events are still in memory. */
