@@ -23,7 +23,13 @@ import {
   type StateStore,
   type Timers,
 } from '@tocsin/kernel';
-import { ownMailServer, settingsMistake, settingsWarnings, startReceivers } from '@tocsin/receivers-service';
+import {
+  buildMessage,
+  ownMailServer,
+  settingsMistake,
+  settingsWarnings,
+  startReceivers,
+} from '@tocsin/receivers-service';
 import {
   configuredTracing,
   eventLog,
@@ -184,6 +190,8 @@ async function main(): Promise<void> {
         : { readRelabelConfig: () => files.read('relabelling', () => readTextFile(relabelFile)) }),
       settingsMistake: (integration, settingsJson) =>
         settingsMistake(integration, settingsJson, { readDocument: readYaml, environment }),
+      buildMessage: (integration, settingsJson, request) =>
+        buildMessage(integration, settingsJson, request, readYaml),
       settingsWarnings: settingsWarnings({
         readDocument: readYaml,
         environment,

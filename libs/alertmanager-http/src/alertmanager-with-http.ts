@@ -13,6 +13,9 @@ import {
 import { uuidV4, withReplicaReport, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import { httpApi } from './api/http-api.ts';
 import { peerAnswers } from './api/peer-answers.ts';
+import { withPeerMethods } from './api/peer-methods.ts';
+import { dropLetter, searchLetters } from './api/cluster-letters.ts';
+import { describeReplica } from './cluster/cluster-api.ts';
 import { WatchHub } from './api/watch.ts';
 import type { ConsoleFiles } from './console/console.ts';
 import { tenantOfRequest } from './tenant-of-request.ts';
@@ -36,6 +39,7 @@ export async function startAlertmanagerWithHttp(
     onTenantGone: (tenant) => watches.endOf(tenant),
   });
   const { parts, hasTenants, contactPoints } = alertmanager;
+  const startedAt = parts.clock.wall();
   const newId = (): string => uuidV4(parts.random);
   // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.
   const tenantNameOf = (request: HttpRequest): string => (hasTenants ? tenantOfRequest(request) : '');
@@ -55,7 +59,7 @@ export async function startAlertmanagerWithHttp(
       policy: adminApiPolicy(parts.settings),
       newId,
     },
-    startedAt: parts.clock.wall(),
+    startedAt,
     newId,
     watches,
     clusterCheck: alertmanager.clusterCheck,
@@ -63,7 +67,11 @@ export async function startAlertmanagerWithHttp(
     peerRequests: alertmanager.peerRequests,
     consoleFiles,
   });
-  alertmanager.peerRequests.answer = peerAnswers(http);
+  alertmanager.peerRequests.answer = withPeerMethods(
+    { ...alertmanager, startedAt },
+    [describeReplica, searchLetters, dropLetter],
+    peerAnswers(http),
+  );
   return {
     ...alertmanager,
     get isReady(): boolean {

@@ -5,6 +5,8 @@ export { tenantOfRequest } from './tenant-of-request.ts';
 export { tracedHttp } from './traced-http.ts';
 export { apiMetrics } from './api/api-metrics.ts';
 export type { DeadLetterSummary, DeadLetterDetails } from './api/dead-letters-api.ts';
+export type { ReplicaDetails, WholeCluster } from './cluster/cluster-api.ts';
+export type { WhatIf } from './whatif/whatif.ts';
 export type { NotificationDetails, NotificationPage } from './api/notifications-api.ts';
 export type { NotifiedReceiver, ProblemPage, ShownProblem } from './api/problems-api.ts';
 export type { ReceiverHealth, ReceiversHealth } from './api/receivers-health.ts';

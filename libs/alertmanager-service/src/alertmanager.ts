@@ -19,6 +19,7 @@ import {
 import type { Alert, EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alert-relabelling.ts';
 import { ClusterCheck } from './cluster-check/cluster-check.ts';
+import { MissingMembers } from './cluster-check/missing-members.ts';
 import { ConfigurationLoader, type ConfigurationStatus } from './configuration-loader.ts';
 import { ConfirmedChanges } from './confirmed-changes.ts';
 import { ContactPoints } from './contact-points/contact-points.ts';
@@ -206,6 +207,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   let isOpening = false;
   const onView = (view: ClusterView): void => {
     exchange.onView(view);
+    if (!life.isStopping) missingMembers.onView(view);
     if (view.status === 'settling' || isOpening) return;
     isOpening = true;
     void exchange
@@ -216,12 +218,15 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
         emit('', { type: 'gate-opened' });
       });
   };
+  const missingMembers = new MissingMembers(tenant.records, clock);
   const clusterCheck = new ClusterCheck({
     parts,
     alerts: () => alertsOf(tenants),
     unappliedSilences: () => [...tenants.all()].flatMap(({ log }) => log.unappliedSilences()),
     receivers: () => [...tenants.all()].flatMap((each) => each.configuration.receivers),
     configurationHash: () => loader.status.hash,
+    missingMembers,
+    receiversReplicas: () => receivers.states,
   });
   await clusterCheck.findDatabasePeers();
   await cluster.start({
@@ -280,7 +285,12 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   contactPoints?.follow(reload);
   return {
     parts,
-    rpc: ingestHandlers({ tenantOf, tracer: parts.tracer, logger }),
+    rpc: ingestHandlers({
+      tenantOf,
+      tracer: parts.tracer,
+      logger,
+      onBatch: (sender) => clusterCheck.onAlertsFrom(sender),
+    }),
     reload,
     get isReady(): boolean {
       return gate.isOpen;

@@ -10,6 +10,7 @@ interface Deps {
   readonly tenantOf: (tenant: string) => TenantAlertmanager;
   readonly tracer: Tracer;
   readonly logger: Logger;
+  readonly onBatch: (sender: string) => void;
 }
 
 export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
@@ -54,6 +55,7 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
       `a batch holds at most ${alertsPerBatchMax} alerts, this one has ${batch.alerts.length}`,
     );
   }
+  deps.onBatch(batch.sender);
   const span = deps.tracer.start('alertmanager.StreamAlerts', {
     parent: batch.traceparent,
     kind: 'server',

@@ -74,9 +74,9 @@ export async function integrationWarnings(
 ): Promise<readonly IntegrationMistake[]> {
   const found = new Map<string, { readonly first: IntegrationMistake; others: number }>();
   for (const [receiverIndex, { name, integrations }] of configuration.receivers.entries()) {
-    for (const { type, place, settings, files, sendResolved } of integrations) {
-      const filled = withFileContents(settings, files, files.map(sampleContent));
-      for (const problem of await settingsWarnings(type, canonicalJson(filled), sendResolved)) {
+    for (const integration of integrations) {
+      const { type, place, sendResolved } = integration;
+      for (const problem of await settingsWarnings(type, sampleSettings(integration), sendResolved)) {
         const known = found.get(problem);
         const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${problem}`;
         if (known === undefined) found.set(problem, { first: { receiverIndex, place, message }, others: 0 });
@@ -88,6 +88,10 @@ export async function integrationWarnings(
     others === 0 ? first : { ...first, message: `${first.message} (and ${others} more)` },
   );
 }
+
+/** Returns the settings as JSON, with samples instead of the contents of files. */
+export const sampleSettings = ({ files, settings }: IntegrationConfig): string =>
+  canonicalJson(withFileContents(settings, files, files.map(sampleContent)));
 
 /** Stands for the content of a file, which may only exist where the alertmanager runs. */
 function sampleContent({ path }: FileSetting): string {

@@ -1,4 +1,5 @@
 import type { ClusterPort, ServiceLinks } from '@tocsin/cluster';
+import type { NotifyRequest } from '@tocsin/contracts';
 import type { LedgerStore, Random, RpcLink, Seams, StateStore, Tracer } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
@@ -9,6 +10,12 @@ import type { RecorderPorts } from './recorder/event-recorder.ts';
 import type { AlertmanagerSettings } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
 import type { TenantSource } from './tenants/tenant-source.ts';
+
+export interface BuiltMessage {
+  readonly text: string;
+  /** Templates that failed, or why there is no text. */
+  readonly problems: readonly string[];
+}
 
 export interface TemplateFile {
   readonly name: string;
@@ -61,6 +68,12 @@ export interface AlertmanagerParts extends Seams {
   readonly readRelabelConfig?: () => Promise<string>;
   /** Reads a file that contains a secret of a receiver. Rejects with AppError that names the path. */
   readonly readSecret: (path: string) => Promise<string>;
+  /** Builds a message without sending it. If absent, predictions contain no texts. */
+  readonly buildMessage?: (
+    integration: string,
+    settingsJson: string,
+    request: NotifyRequest,
+  ) => Promise<BuiltMessage>;
   /** Returns what a receivers replica would refuse in these settings, or undefined if they are valid. */
   readonly settingsMistake: (integration: string, settingsJson: string) => string | undefined;
   /**

@@ -6,3 +6,4 @@ export { settingsWarnings } from './settings-warnings.ts';
 export { httpPoster } from './http/http-poster.ts';
 export { HttpSender } from './http/http-sender.ts';
 export { readHttpConfig, type HttpConfig } from './http/http-config.ts';
+export { buildMessage } from './build-message.ts';

@@ -172,7 +172,7 @@ const ACCEPTED = encodeUtf8(
 );
 
 /** Accepts every message and sends none. */
-const NOWHERE: SendContext = {
+export const NOWHERE: SendContext = {
   clock: { wall: () => NOON * 1000, mono: () => 0 },
   http: { send: () => Promise.resolve({ status: 200, headers: {}, body: ACCEPTED }) },
   mail: { send: () => Promise.resolve({ code: 250, text: '', refused: [] }) },

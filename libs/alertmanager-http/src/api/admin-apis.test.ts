@@ -15,6 +15,9 @@ const UPSTREAM = [
   // An acknowledgement does less than a silence.
   'POST /api/v2/tocsin/acks',
   'DELETE /api/v2/tocsin/acks/{id}',
+  // These affect no notification. With a configuration, whatif needs a login.
+  'POST /api/v2/tocsin/whatif',
+  'DELETE /api/v2/tocsin/cluster/missing',
 ];
 const documented = Object.entries(operations).flatMap(([path, methods]) =>
   Object.keys(methods).map((method) => `${method} /api/v2/${path}`),

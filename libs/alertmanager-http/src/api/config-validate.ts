@@ -26,7 +26,7 @@ export const validateBytesMax: number = 256 * 1024;
 /** Requests that wait for their turn. */
 const WAITING_MAX = 8;
 
-interface ShownMistake {
+export interface ShownMistake {
   readonly line?: number;
   readonly column?: number;
   readonly path?: string;
@@ -103,7 +103,7 @@ async function verdict(
 const routesIn = ({ routes }: RouteNode): number => routes.reduce((sum, each) => sum + routesIn(each), 1);
 
 /** One entry per mistake, with its position in the text if it has one. */
-function errorsOf({ message, facts }: AppError): readonly ShownMistake[] {
+export function errorsOf({ message, facts }: AppError): readonly ShownMistake[] {
   const { mistakes } = facts;
   if (!Array.isArray(mistakes)) return [{ message }];
   return mistakes.map((mistake: string | ShownMistake) =>

@@ -13,6 +13,7 @@ import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { empty, Malformed, ok } from './answer.ts';
+import { ClusterLetters, plainLabels, type LetterDeps } from './cluster-letters.ts';
 import { parseJson } from './post-body.ts';
 import { last } from './query.ts';
 
@@ -24,6 +25,7 @@ export interface DeadLetterSummary {
   readonly integration: string;
   readonly index: number;
   readonly groupKey: string;
+  readonly groupLabels: Readonly<Record<string, string>>;
   readonly alerts: number;
   readonly since: string;
   readonly lastAt: string;
@@ -34,7 +36,6 @@ export interface DeadLetterSummary {
 
 export interface DeadLetterDetails extends DeadLetterSummary {
   readonly reason: string;
-  readonly groupLabels: Readonly<Record<string, string>>;
   readonly routeLabels: Readonly<Record<string, string>>;
   readonly alertsLeftOut: number;
   readonly payload: readonly {
@@ -48,48 +49,60 @@ export interface DeadLetterDetails extends DeadLetterSummary {
 }
 
 export async function getDeadLetters(
-  { deadLetters }: TenantAlertmanager,
+  deps: LetterDeps,
+  tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
+  const letters = new ClusterLetters(deps, tenant, request);
   const id = last(request, 'id');
-  if (id === undefined) return ok((await deadLetters.list()).map(summary));
-  const letter = await deadLetters.get(id);
-  const { alerts, groupLabels, routeLabels, reason } = letter.payload;
+  if (id === undefined) return withMissing(letters, ok((await letters.list()).map(summary)));
+  const letter = await letters.get(id);
+  const { alerts, routeLabels, reason } = letter.payload;
   const whole: DeadLetterDetails = {
     ...summary(letter),
     reason,
-    groupLabels: plain(groupLabels),
-    routeLabels: plain(routeLabels),
+    routeLabels: plainLabels(routeLabels),
     alertsLeftOut: letter.alertsLeftOut,
     payload: alerts.map((alert) => ({
-      labels: plain(alert.labels),
-      annotations: plain(alert.annotations),
+      labels: plainLabels(alert.labels),
+      annotations: plainLabels(alert.annotations),
       startsAt: time(alert.startsAt),
       endsAt: time(alert.endsAt),
       generatorURL: alert.generatorUrl,
     })),
   };
-  return ok([whole]);
+  return withMissing(letters, ok([whole]));
 }
 
 export async function deleteDeadLetter(
-  { deadLetters }: TenantAlertmanager,
+  deps: LetterDeps,
+  tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  await deadLetters.drop(last(request, 'id') ?? '');
-  return empty(200);
+  const letters = new ClusterLetters(deps, tenant, request);
+  const letter = await letters.get(last(request, 'id') ?? '');
+  await letters.drop(letter);
+  request.audit?.({ object: letter.id, before: summary(letter) });
+  return withMissing(letters, empty(200));
+}
+
+function withMissing({ missing }: ClusterLetters, response: HttpResponse): HttpResponse {
+  if (missing.size === 0) return response;
+  const names = [...missing].map(encodeURIComponent).join(',');
+  return { ...response, headers: { ...response.headers, 'Tocsin-Missing-Replicas': names } };
 }
 
 /** Sends a dead letter with the receiver's current settings, and deletes it after the delivery. */
 export async function replayDeadLetter(
-  parts: OnDemandParts,
+  deps: LetterDeps & { readonly parts: OnDemandParts },
   tenant: TenantAlertmanager,
   request: HttpRequest,
   newId: () => string,
 ): Promise<HttpResponse> {
   const { id } = (parseJson('replay', bodyText(request)) ?? {}) as { readonly id?: unknown };
   if (typeof id !== 'string') throw new Malformed(422, 602, 'id in body is required');
-  const letter = await tenant.deadLetters.get(id);
+  const letters = new ClusterLetters(deps, tenant, request);
+  const letter = await letters.get(id);
   const { groupName, integration, index } = letter.receiver;
   const configured = tenant.configuration.receivers
     .find(({ name }) => name === groupName)
@@ -100,7 +113,7 @@ export async function replayDeadLetter(
       `receiver ${JSON.stringify(groupName)} has no ${integration}_configs[${index}] any more`,
     );
   }
-  const outcome = await sendOnDemand(parts, configured, {
+  const outcome = await sendOnDemand(deps.parts, configured, {
     ...letter.payload,
     notificationId: newId(),
     tenant: tenant.tenant,
@@ -108,8 +121,9 @@ export async function replayDeadLetter(
     groupKey: letter.groupKey,
     notice: noticeOf(letter),
   });
-  if (outcome.status === 'delivered') await tenant.deadLetters.drop(letter.id);
-  return ok(outcome);
+  request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
+  if (outcome.status === 'delivered') await letters.drop(letter);
+  return withMissing(letters, ok(outcome));
 }
 
 const noticeOf = ({ since, alertsLeftOut }: Letter): string => {
@@ -126,6 +140,7 @@ function summary(letter: Letter): DeadLetterSummary {
     integration: receiver.integration,
     index: receiver.index,
     groupKey,
+    groupLabels: plainLabels(payload.groupLabels),
     alerts: payload.alerts.length + letter.alertsLeftOut,
     since: iso(since),
     lastAt: iso(lastAt),
@@ -138,6 +153,3 @@ function summary(letter: Letter): DeadLetterSummary {
 const iso = (at: number): string => formatMillis(instantOf(at));
 const time = (at: { readonly seconds: number; readonly nanos: number } | undefined): string | null =>
   at === undefined ? null : formatMillis({ ...at, offsetMinutes: 0 });
-const plain = (
-  labels: readonly { readonly name: string; readonly value: string }[],
-): Readonly<Record<string, string>> => Object.fromEntries(labels.map(({ name, value }) => [name, value]));

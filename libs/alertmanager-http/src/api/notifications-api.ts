@@ -6,10 +6,12 @@ import {
   type Ledger,
   type PeerRequests,
   type SentNotification,
+  type TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
 import { AppError, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, parseInstant, type Tenant } from '@tocsin/model';
 import { ok } from './answer.ts';
+import { filtered, withoutFilters } from './notification-filter.ts';
 import { askOthers, type OtherReplicas } from './peer-answers.ts';
 import { last as parameter } from './query.ts';
 
@@ -41,23 +43,27 @@ export interface NotificationDetails extends SentNotification {
 }
 
 interface Deps {
-  readonly parts: Pick<AlertmanagerParts, 'clock' | 'isStoreShared'>;
+  readonly parts: Pick<AlertmanagerParts, 'clock' | 'isStoreShared' | 'settings'>;
   readonly ledger: Ledger;
   readonly peerRequests: PeerRequests;
 }
 
 export async function getNotifications(
   deps: Deps,
-  tenant: Tenant,
+  tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const id = parameter(request, 'id');
-  return ok(await (id === undefined ? page(deps, tenant, request) : details(deps, tenant, request, id)));
+  if (id !== undefined) return ok(await details(deps, tenant.tenant, request, id));
+  const found = await page(deps, tenant.tenant, withoutFilters(request));
+  return ok({
+    ...found,
+    notifications: await filtered(found.notifications, tenant, request, deps.parts.settings.matcherMode),
+  });
 }
 
 async function page(deps: Deps, tenant: Tenant, request: HttpRequest): Promise<NotificationPage> {
   const limit = limitOf(request);
-  const outcome = outcomeOf(request);
   const to = timeOf(request, 'to') ?? deps.parts.clock.wall();
   const from = timeOf(request, 'from') ?? to - DAY_MS;
   const attemptsMax = limit * ATTEMPTS_PER_NOTIFICATION;
@@ -85,10 +91,8 @@ async function page(deps: Deps, tenant: Tenant, request: HttpRequest): Promise<N
   const last = Date.parse(complete[limit - 1]?.at ?? '') || -Infinity;
   const shown = complete.filter(({ at }) => Date.parse(at) >= last);
   const next = shown.length < complete.length ? last - 1 : end;
-  const isWanted = ({ isDuplicate, outcome: found }: SentNotification): boolean =>
-    outcome === undefined || (outcome === 'duplicate' ? isDuplicate : found === outcome);
   return {
-    notifications: shown.filter(isWanted),
+    notifications: shown,
     next: next === -Infinity ? null : formatMillis(instantOf(next)),
     missingReplicas: others.missing,
   };
@@ -153,17 +157,6 @@ const othersOf = <T>(
   parts.isStoreShared === true
     ? Promise.resolve({ answers: [], missing: [] })
     : askOthers(peerRequests, tenant, 'notifications', request);
-
-const OUTCOMES = ['delivered', 'retrying', 'failed', 'duplicate'] as const;
-
-function outcomeOf(request: HttpRequest): (typeof OUTCOMES)[number] | undefined {
-  const written = parameter(request, 'outcome');
-  const outcome = OUTCOMES.find((each) => each === written);
-  if (written === undefined || outcome !== undefined) return outcome;
-  throw AppError.invalid(
-    `outcome: expected one of ${OUTCOMES.join(', ')}, found ${JSON.stringify(written.slice(0, 64))}`,
-  );
-}
 
 function limitOf(request: HttpRequest): number {
   const written = parameter(request, 'limit') ?? '100';

@@ -55,6 +55,34 @@ describe('the list of sent notifications', () => {
     expect(whole?.messages.map(({ text }) => text)).toEqual(['{"text":"Down"}']);
   });
 
+  it('is filtered by labels of alerts that ended long ago', async () => {
+    const alertmanager = await started();
+    await post(alertmanager, 'Down', 5 * MINUTE);
+    await alertmanager.run(3 * HOUR);
+    expect(alertmanager.service.tenantOf('').alerts.size).toBe(0);
+    expect((await pageOf(alertmanager, '?filter=instance%3Da')).notifications).toHaveLength(2);
+    expect((await pageOf(alertmanager, '?filter=instance%3Db')).notifications).toEqual([]);
+  });
+
+  it('finds a duplicate of which each replica has sent one copy', async () => {
+    const [own, peer] = [await started(), await started()];
+    for (const each of [own, peer]) {
+      await post(each, 'Down');
+      await each.run(MINUTE);
+    }
+    own.service.peerRequests.ask = async (tenant, request) => {
+      const answer = await peer.service.peerRequests.answer(tenant, request);
+      return {
+        answers: new Map([['peer', JSON.parse(answer.replace(/"replica":"[^"]*"/g, '"replica":"peer"'))]]),
+        missing: [],
+      };
+    };
+    expect((await pageOf(own, '?outcome=duplicate&replica=peer')).notifications).toMatchObject([
+      { deliveredBy: { length: 2 } },
+    ]);
+    expect((await pageOf(own, '?replica=other')).notifications).toEqual([]);
+  });
+
   it('can be filtered and read page by page, also after a restart', async () => {
     const alertmanager = await started();
     await post(alertmanager, 'Down', 5 * MINUTE);

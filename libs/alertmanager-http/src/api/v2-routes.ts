@@ -33,6 +33,8 @@ import { preview } from '../explain/preview.ts';
 import { getEpisodes } from '../episodes/episodes-api.ts';
 import { LiveViews } from '../problems/live-views.ts';
 import { ProblemFeed } from '../problems/problem-feed.ts';
+import { dismissMember, getCluster } from '../cluster/cluster-api.ts';
+import { whatIf } from '../whatif/whatif.ts';
 import { getAlertCounts } from './alert-counts.ts';
 import { getAlertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
@@ -46,7 +48,7 @@ import { openApiDocument } from './openapi/document.ts';
 import { operations } from './openapi/operations.ts';
 import { getNotifications } from './notifications-api.ts';
 import { problemPage } from './problems-api.ts';
-import { flag, last, receiverMatchers } from './query.ts';
+import { last, receiverMatchers } from './query.ts';
 import { testReceivers } from './receiver-tests-api.ts';
 import { getReceiversHealth } from './receivers-health.ts';
 import { silenceRoutes } from './silences/routes.ts';
@@ -181,7 +183,24 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/cluster',
       right: 'view',
-      answer: async (request) => ok(await deps.clusterCheck.report(flag(request, 'fresh', false))),
+      scope: 'checked',
+      answer: (request, tenant) => getCluster(deps, tenant, request),
+    },
+    {
+      method: 'DELETE',
+      path: '/api/v2/tocsin/cluster/missing',
+      right: 'administer',
+      action: 'member.dismiss',
+      isAdminApi: false,
+      answer: (request) => dismissMember(deps, request),
+    },
+    {
+      method: 'POST',
+      path: '/api/v2/tocsin/whatif',
+      right: 'view',
+      scope: 'checked',
+      isAdminApi: false,
+      answer: (request, tenant) => whatIf(deps, turns, tenant, request),
     },
     {
       method: 'GET',
@@ -235,25 +254,30 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/notifications',
       right: 'view',
-      answer: (request, { tenant }) => getNotifications(deps, tenant, request),
+      answer: (request, tenant) => getNotifications(deps, tenant, request),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/deadletters',
       right: 'view',
-      answer: (request, tenant) => getDeadLetters(tenant, request),
+      scope: 'checked',
+      answer: (request, tenant) => getDeadLetters(deps, tenant, request),
     },
     {
       method: 'DELETE',
       path: '/api/v2/tocsin/deadletters',
       right: 'respond',
-      answer: (request, tenant) => deleteDeadLetter(tenant, request),
+      scope: 'checked',
+      action: 'deadletter.drop',
+      answer: (request, tenant) => deleteDeadLetter(deps, tenant, request),
     },
     {
       method: 'POST',
       path: '/api/v2/tocsin/deadletters/replay',
       right: 'respond',
-      answer: (request, tenant) => replayDeadLetter(parts, tenant, request, newId),
+      scope: 'checked',
+      action: 'deadletter.replay',
+      answer: (request, tenant) => replayDeadLetter(deps, tenant, request, newId),
     },
   ];
   return routes;

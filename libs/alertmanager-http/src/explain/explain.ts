@@ -172,7 +172,7 @@ function clusterFacts(parts: AlertmanagerParts, tenant: TenantAlertmanager): Clu
   };
 }
 
-function routeFacts({
+export function routeFacts({
   route,
   depth,
   outcome,

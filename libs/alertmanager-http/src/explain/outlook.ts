@@ -11,7 +11,7 @@ import {
 import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { instantOf, isResolvedAt, type Alert, type AlertHash, type LabelSet } from '@tocsin/model';
-import { suppressionAt, type Suppression } from './suppression.ts';
+import { suppressionAt, type Suppression, type Suppressors } from './suppression.ts';
 
 /** Maximum number of other alerts that are checked for suppression. The rest counts as not suppressed. */
 const OTHERS_CHECKED_MAX = 10_000;
@@ -84,6 +84,30 @@ function acknowledgedUntil(
     (alert) => alert === own || !isSuppressed(tenant, alert, now),
   );
   return tenant.acks.holding(alerts.map((alert) => ({ alert, isResolved: isResolvedAt(alert, now) })))?.until;
+}
+
+/** Predicts the notifications of any one integration if the alert is alone in a group that begins at `startsAt`. */
+export function outlookOfNewGroup(
+  suppressors: Suppressors,
+  { itemsMax, labels, now, route, settings, until }: Omit<OutlookQuestion, 'group' | 'others' | 'resolvesAt'>,
+  startsAt: WallMs,
+): Timeline<Suppression> {
+  const receiver = { groupName: route.receiver, integration: '', index: 0 };
+  return timeline({
+    route,
+    alert: { hash: labels.hash, resolvesAt: undefined },
+    others: { firing: [], resolved: [] },
+    integrations: [{ receiver, sendResolved: false, entry: undefined }],
+    firstFlushAt: startsAt + firstFlushDelay({ startsAt: instantOf(startsAt) }, route, startsAt),
+    ...(route.notifyAfterMute === true
+      ? { muteEnd: (at, before) => muteEnd(route, suppressors.intervals, at, before) }
+      : {}),
+    suppressedAt: (at) => suppressionAt(suppressors, route, labels, now, at),
+    until,
+    retentionMs: settings.retentionMs,
+    collectedAfterMs: Math.min(settings.maintenanceIntervalMs, settings.alertsGcIntervalMs),
+    itemsMax,
+  });
 }
 
 /** The first flush of a group if an alert that starts to fire now created it. */

@@ -7,6 +7,9 @@ import type { WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Fingerprint, type LabelSet } from '@tocsin/model';
 import { iso, list, silenceWords } from './words.ts';
 
+/** The parts of a tenant that decide whether an alert is suppressed. */
+export type Suppressors = Pick<TenantAlertmanager, 'alerts' | 'inhibitor' | 'intervals' | 'log'>;
+
 export type Suppression = TimelineSuppression &
   (
     | { readonly reason: 'inhibition'; readonly rule: string; readonly source: Fingerprint }
@@ -22,7 +25,7 @@ export type Suppression = TimelineSuppression &
  * later.
  */
 export function suppressionAt(
-  tenant: TenantAlertmanager,
+  tenant: Suppressors,
   route: RouteNode,
   labels: LabelSet,
   now: WallMs,
@@ -44,7 +47,7 @@ export function suppressionAt(
  * `silenced by … (alice: maintenance) until …`, with the end if it is known. `at` may be later than `now`.
  */
 export function suppressionWords(
-  tenant: TenantAlertmanager,
+  tenant: Suppressors,
   route: RouteNode | undefined,
   by: Suppression,
   at: WallMs,
@@ -67,7 +70,7 @@ export function suppressionWords(
   }
 }
 
-const until = (tenant: TenantAlertmanager, route: RouteNode | undefined, at: WallMs): string => {
+const until = (tenant: Suppressors, route: RouteNode | undefined, at: WallMs): string => {
   const end = route === undefined ? undefined : muteEnd(route, tenant.intervals, at, Infinity);
   return end === undefined ? '' : ` until ${iso(end)}`;
 };

@@ -21,6 +21,9 @@ import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import { unreadableFiles } from '../secret-files.ts';
 import { AlertDigest } from './alert-digest.ts';
+import type { MissingMembers } from './missing-members.ts';
+import { PropagationHistory } from './propagation-history.ts';
+import { SeenSchedulers } from './seen-schedulers.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
 interface ClusterCheckDeps {
@@ -32,6 +35,15 @@ interface ClusterCheckDeps {
   /** The receivers of all tenants. */
   readonly receivers: () => readonly ReceiverConfig[];
   readonly configurationHash: () => number;
+  readonly missingMembers: MissingMembers;
+  readonly receiversReplicas: () => Connections['receivers'];
+}
+
+/** What a replica knows about the processes that it talks to. */
+export interface Connections {
+  readonly propagation: PropagationHistory['minutes'];
+  readonly schedulers: ReturnType<SeenSchedulers['list']>;
+  readonly receivers: readonly { readonly address: string; readonly isUnreachable: boolean }[];
 }
 
 const FIRST_CHECK_MS = 5_000;
@@ -53,6 +65,8 @@ interface Dated<T> {
 export class ClusterCheck {
   readonly #deps: ClusterCheckDeps;
   readonly #signs: SignsOfLife | undefined;
+  readonly #propagation = new PropagationHistory();
+  readonly #schedulers = new SeenSchedulers();
   #cancel: Cancel = () => undefined;
   #examined: Dated<Examination> | undefined;
   #counted: Dated<ClusterReport['alerts']> | undefined;
@@ -97,6 +111,25 @@ export class ClusterCheck {
     return { ...report, findings: findingsOf({ replicas: [report], unanswered: [] }) };
   }
 
+  connections(): Connections {
+    const { clock, cluster } = this.#deps.parts;
+    this.#propagation.sample(cluster.facts(), clock.wall());
+    return {
+      propagation: this.#propagation.minutes,
+      schedulers: this.#schedulers.list(clock.wall()),
+      receivers: this.#deps.receiversReplicas(),
+    };
+  }
+
+  onAlertsFrom(scheduler: string): void {
+    this.#schedulers.add(scheduler, this.#deps.parts.clock.wall());
+  }
+
+  /** Rejects with AppError `not-found` unless the member is missing. */
+  dismiss(name: string): Promise<void> {
+    return this.#deps.missingMembers.dismiss(name);
+  }
+
   #after(delayMs: number): void {
     this.#cancel = this.#deps.parts.timers.after(delayMs, () => {
       this.#after(INTERVAL_MS);
@@ -105,6 +138,9 @@ export class ClusterCheck {
   }
 
   async #check(): Promise<void> {
+    const { missingMembers, parts } = this.#deps;
+    missingMembers.collectGarbage();
+    this.#propagation.sample(parts.cluster.facts(), parts.clock.wall());
     await Promise.all([
       this.#examine(),
       this.#exchangeSigns(),
@@ -176,9 +212,11 @@ export class ClusterCheck {
     const { version, revision } = settings.version;
     const view = cluster.view();
     const unappliedSilences = this.#deps.unappliedSilences();
+    const missingMembers = this.#deps.missingMembers.list();
     return {
       ...view,
       members: this.#members(view.members),
+      ...(missingMembers.length > 0 && { missingMembers }),
       name: this.#name,
       now: clock.wall(),
       // Builds of the same version can differ.

@@ -9,7 +9,6 @@
 import { stampAfter, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
 import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
 import {
-  AppError,
   messageOf,
   type Clock,
   type GroupCommitter,
@@ -198,17 +197,14 @@ export class DeadLetters {
     return (await this.#stored()).map(({ letter }) => letter);
   }
 
-  /** `id` can be the start of an ID. Rejects with AppError. */
-  async get(id: string): Promise<Letter> {
-    return (await this.#find(id)).letter;
-  }
-
+  /** Does nothing if there is no such letter. */
   async drop(id: string): Promise<void> {
-    const kept = await this.#find(id);
-    const { groupKey, id: whole } = kept.letter;
+    const kept = (await this.#stored()).find(({ letter }) => letter.id === id);
+    if (kept === undefined) return;
+    const { groupKey } = kept.letter;
     this.#keep(
       groupKey,
-      this.#of(groupKey).filter(({ letter }) => letter.id !== whole),
+      this.#of(groupKey).filter(({ letter }) => letter.id !== id),
     );
     await this.#store(kept, true).stored;
   }
@@ -216,15 +212,6 @@ export class DeadLetters {
   /** The notifications of a group that were given up and may still be delivered, or were refused for good. */
   openOf(groupKey: string): readonly Letter[] {
     return this.#of(groupKey).map(({ letter }) => letter);
-  }
-
-  async #find(id: string): Promise<Kept> {
-    const found = id === '' ? [] : (await this.#stored()).filter(({ letter }) => letter.id.startsWith(id));
-    const [first, second] = found;
-    if (first === undefined) throw new AppError('not-found', `there is no dead letter ${JSON.stringify(id)}`);
-    if (second !== undefined)
-      throw AppError.invalid(`${found.length} dead letters start with ${id}: enter more digits of the ID`);
-    return first;
   }
 
   async #stored(): Promise<readonly Kept[]> {

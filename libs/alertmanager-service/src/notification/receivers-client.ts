@@ -168,6 +168,10 @@ export class ReceiversClient {
     );
   }
 
+  get states(): readonly { readonly address: string; readonly isUnreachable: boolean }[] {
+    return this.#replicas.map(({ isUnreachable, link }) => ({ address: link.target, isUnreachable }));
+  }
+
   /** Never rejects. Errors lead to an outcome that says whether to try again. */
   notify(request: NotifyRequest, settings: IntegrationSettings): Promise<ClientOutcome> {
     return new Promise((settle) => this.#assign({ request, settings, settle }));

@@ -81,6 +81,13 @@ export interface MemberReport extends Member {
   readonly alerts?: number;
 }
 
+/** A former member that has neither returned nor been replaced or dismissed. */
+export interface MissingMember {
+  readonly name: string;
+  readonly address: HostPort;
+  readonly since: WallMs;
+}
+
 /** Another replica that writes to the same database. */
 export interface DatabaseReplica {
   readonly replica: string;
@@ -101,6 +108,8 @@ export interface ServiceLinks {
 /** The report of one replica about its cluster. */
 export interface ClusterReport extends ClusterView {
   readonly members: readonly MemberReport[];
+  /** Absent if none is missing. */
+  readonly missingMembers?: readonly MissingMember[];
   /** Own name in the cluster, or in the database when clustering is disabled. */
   readonly name: string;
   /** Its clock. Absent if it does not report it. */

@@ -216,10 +216,11 @@ export class AlertmanagerProcess extends Process {
     tenant = '',
   ): Promise<HttpResponse | undefined> {
     if (this.state !== 'up' || this.isPaused) return undefined;
+    const { pathname, searchParams } = new URL(path, 'http://alertmanager');
     const request: HttpRequest = {
       method,
-      path,
-      query,
+      path: pathname,
+      query: [...searchParams, ...query],
       headers: { 'content-type': 'application/json', ...(tenant !== '' && { 'x-scope-orgid': tenant }) },
       body: encodeUtf8(body === undefined ? '' : JSON.stringify(body)),
     };

@@ -21,7 +21,7 @@ export interface Arrival {
   readonly answeredAt: number;
 }
 
-export type SinkMode = 'works' | 'fails' | 'limits' | 'loses-answers' | 'hangs';
+export type SinkMode = 'works' | 'fails' | 'refuses' | 'limits' | 'loses-answers' | 'hangs';
 
 export const QUICK_MS = 5;
 
@@ -54,6 +54,7 @@ export class Sink {
     const { trace, world, sabotage } = this.#universe;
     if (sabotage === 'lost-notifications') return { status: 200 };
     if (this.mode === 'fails') return refused(trace, { status: 500, body: 'out of order' });
+    if (this.mode === 'refuses') return refused(trace, { status: 404, body: 'no such channel' });
     if (this.mode === 'limits')
       return refused(trace, { status: 429, headers: { 'retry-after': String(this.retryAfterSeconds) } });
     if (this.mode === 'hangs') return refused(trace, 'hang');

@@ -7,6 +7,7 @@ import { readYaml } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alertmanager.ts';
+import { FakeCluster } from '../../testing/fake-cluster.ts';
 import { schemaMistakes } from '../../testing/json-schema.ts';
 import { watchersMax } from '../watch.ts';
 
@@ -43,6 +44,7 @@ receivers: [{name: team, webhook_configs: [{url: "http://sink.test/"}]}]
 inhibit_rules: [{source_matchers: [a="1"], target_matchers: [a="2"]}]
 `;
 
+const cluster = new FakeCluster();
 const seen: Seen[] = [];
 let alertmanager: TestAlertmanager;
 let document: Document;
@@ -116,13 +118,13 @@ async function requestDeadLetters(): Promise<void> {
   alertmanager.only.answer = () => ({});
   const { text } = await ask('GET', 'tocsin/deadletters');
   const [{ id }] = JSON.parse(text) as [{ id: string }];
-  const path = `tocsin/deadletters?id=${id}`;
+  const path = `tocsin/deadletters?id=${id}&replicas=all`;
   for (const method of ['GET', 'DELETE']) {
     await ask(method, path, { headers: { accept: 'text/html' } });
     await ask(method, 'tocsin/deadletters?id=x');
   }
   await ask('GET', path);
-  const replay = 'tocsin/deadletters/replay';
+  const replay = 'tocsin/deadletters/replay?replicas=all';
   for (const body of ['{', '{}', '{"id":"x"}', JSON.stringify({ id })]) await ask('POST', replay, { body });
   await ask('POST', replay, { body: 'x', headers: { 'content-type': 'text/plain' } });
   alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'no' });
@@ -171,7 +173,12 @@ const silence = (more: object = {}): string =>
   });
 
 beforeAll(async () => {
-  alertmanager = new TestAlertmanager({ turn, configuration: config, readDocument: readYaml });
+  alertmanager = new TestAlertmanager({
+    turn,
+    configuration: config,
+    readDocument: readYaml,
+    cluster: () => cluster,
+  });
   await alertmanager.start();
   document = (await alertmanager.request('GET', '/api/v2/openapi.json')).body as Document;
 });
@@ -239,10 +246,11 @@ describe('the OpenAPI document', () => {
       'tocsin/events': 'limit=5&type=alert-received&fingerprint=x&group_key=x&notification_id=x&after=x',
       'tocsin/explain': 'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all',
       'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
-      'tocsin/cluster': 'fresh=true',
+      'tocsin/cluster': 'fresh=true&replicas=all',
       'tocsin/problems': `${states}&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
       'tocsin/receivers/health': 'replicas=own',
-      'tocsin/notifications': 'from=&to=&receiver=x&outcome=failed&fingerprint=x&replicas=own&limit=1',
+      'tocsin/notifications':
+        'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=x&replicas=own&limit=1',
       'tocsin/episodes':
         'filter=a%3D1&fingerprint=x&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
       'tocsin/integrations': '',
@@ -312,6 +320,15 @@ describe('the OpenAPI document', () => {
     for (const path of ['acks', 'acks?fingerprint=0', 'problems?tiles=a']) await ask('GET', `tocsin/${path}`);
     for (const ack of [(JSON.parse(taken.text) as { id: string }).id, 'unknown'])
       await ask('DELETE', `tocsin/acks/${ack}`);
+    for (const body of [{ labels: { a: '1' }, config }, { config: 'route: 5' }, {}])
+      await ask('POST', 'tocsin/whatif', { body: JSON.stringify(body) });
+    await ask('POST', 'tocsin/whatif', { body: 'x', headers: { 'content-type': 'text/plain' } });
+    const { members } = cluster.view();
+    cluster.change({
+      members: [...members, { name: 'lost', address: '', isSelf: false, isTocsin: true, isAbsent: true }],
+    });
+    cluster.change({ members });
+    for (const name of ['lost', 'x']) await ask('DELETE', `tocsin/cluster/missing?name=${name}`);
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);

@@ -35,7 +35,13 @@ import {
   tooMany,
 } from './building-blocks.ts';
 import { silenceOperations } from './silence-operations.ts';
+import { consoleOperations } from './console-operations.ts';
 import type { Operation } from './types.ts';
+
+const lettersOfAll = one(
+  'replicas',
+  '`all`: includes the dead letters of the other replicas. The header `Tocsin-Missing-Replicas` names those that did not answer.',
+);
 
 /** By path below `/api/v2/`, then by method. */
 export const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {
@@ -314,10 +320,14 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       tags: ['tocsin'],
       summary:
         'The cluster as this replica sees it: members, what it found at their addresses, what is wrong',
-      parameters: [fresh],
+      parameters: [
+        fresh,
+        one('replicas', '`all`: adds what each replica reports, and compares the reports.'),
+      ],
       responses: { 200: good('The cluster.', ref('Cluster')), 406: notAcceptable },
     },
   },
+  ...consoleOperations,
   'tocsin/integrations': {
     GET: {
       operationId: 'getIntegrations',
@@ -454,6 +464,8 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
         one('to', 'Only notifications up to this time. The default is now.'),
         one('receiver', 'Only notifications of this receiver.'),
         one('outcome', '`delivered`, `retrying`, `failed` or `duplicate`.'),
+        one('replica', 'Only notifications that this replica has tried to send.'),
+        { ...filter, description: 'Only notifications with an alert that matches.' },
         one('fingerprint', 'Only notifications that contain this alert.'),
         one('replicas', '`own`: only what this replica has sent. By default, all replicas are asked.'),
         {
@@ -478,7 +490,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       tags: ['tocsin'],
       summary:
         'Notifications that could not be delivered, oldest first; with `id` one of them, with its alerts',
-      parameters: [one('id', 'The id, or its beginning.')],
+      parameters: [one('id', 'The id, or its beginning.'), lettersOfAll],
       responses: {
         200: good('The dead letters, and those that may become some.', ref('DeadLetters')),
         404: good('There is none of this id.', ref('Refusal')),
@@ -490,7 +502,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       operationId: 'deleteDeadLetter',
       tags: ['tocsin'],
       summary: 'Forget a dead letter',
-      parameters: [one('id', 'The id, or its beginning.')],
+      parameters: [one('id', 'The id, or its beginning.'), lettersOfAll],
       responses: {
         200: nothing('It is gone.'),
         404: good('There is none of this id.', ref('Refusal')),
@@ -504,6 +516,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       tags: ['tocsin'],
       summary: 'Send a dead letter again, marked as a replay, by its receiver as it is configured now',
       description: 'The notification log is not written. When it was delivered the dead letter is gone.',
+      parameters: [lettersOfAll],
       requestBody: {
         required: true,
         content: json({ type: 'object', properties: { id: { type: 'string' } }, required: ['id'] }),

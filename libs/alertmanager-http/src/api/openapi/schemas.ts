@@ -3,6 +3,7 @@ import { checkNames } from '@tocsin/cluster';
 import { watchKinds } from '../watch-view.ts';
 import { problemAck } from './ack-operations.ts';
 import { count, flag, listOf, object, orNull, ref, text, texts, time } from './building-blocks.ts';
+import { replicaDetails } from './console-operations.ts';
 import type { Schema } from './types.ts';
 
 /** Only pages of silences have these fields. */
@@ -191,6 +192,9 @@ export const schemas: Readonly<Record<string, Schema>> = {
           ['alerts', 'roundTripMs', 'propagationMs', 'clockSkewMs', 'configurationHash'],
         ),
       ),
+      missingMembers: listOf(object({ name: text, address: text, since: count })),
+      replicas: listOf(replicaDetails),
+      missingReplicas: listOf(text),
       now: count,
       version: text,
       configurationHash: text,
@@ -212,7 +216,16 @@ export const schemas: Readonly<Record<string, Schema>> = {
         }),
       ),
     },
-    ['examination', 'database', 'unappliedSilences', 'unreadableFiles', 'serviceLinks'],
+    [
+      'missingMembers',
+      'replicas',
+      'missingReplicas',
+      'examination',
+      'database',
+      'unappliedSilences',
+      'unreadableFiles',
+      'serviceLinks',
+    ],
   ),
   Explanation: object(
     {

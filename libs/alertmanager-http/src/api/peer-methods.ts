@@ -1,0 +1,34 @@
+/**
+ * Calls between replicas that are not requests of the HTTP API. Input and output are JSON. A replica of a release
+ * without the method does not answer, and is reported as missing.
+ */
+import type { PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-service';
+
+export interface PeerMethod<Deps, Input, Output> {
+  readonly name: string;
+  readonly answer: (tenant: TenantAlertmanager, input: Input, deps: Deps) => Promise<Output>;
+}
+
+export async function callOthers<Input, Output>(
+  peers: PeerRequests,
+  { tenant }: TenantAlertmanager,
+  { name }: PeerMethod<never, Input, Output>,
+  input: Input,
+): Promise<{ readonly answers: readonly Output[]; readonly missing: readonly string[] }> {
+  const { answers, missing } = await peers.ask(tenant, JSON.stringify({ call: name, input }));
+  return { answers: [...answers.values()] as Output[], missing };
+}
+
+/** Answers calls of these methods, and passes all other requests to `next`. */
+export function withPeerMethods<Deps extends { tenantOf(name: string): TenantAlertmanager }>(
+  deps: Deps,
+  methods: readonly PeerMethod<NoInfer<Deps>, never, unknown>[],
+  next: PeerRequests['answer'],
+): PeerRequests['answer'] {
+  return async (tenant, request) => {
+    const { call, input } = JSON.parse(request) as { readonly call?: string; readonly input: never };
+    const method = methods.find(({ name }) => name === call);
+    if (method === undefined) return next(tenant, request);
+    return JSON.stringify(await method.answer(deps.tenantOf(tenant), input, deps));
+  };
+}

@@ -1,0 +1,46 @@
+/** Builds the first message that an integration would send about one alert. No secret file is read for it. */
+import {
+  flushSnapshot,
+  groupKey,
+  groupLabels,
+  type IntegrationConfig,
+  type RouteNode,
+} from '@tocsin/alerting';
+import { emptyNotifyRequest, type Label } from '@tocsin/contracts';
+import { msOf, type Alert, type LabelSet } from '@tocsin/model';
+import type { CheckedConfiguration } from './checked-configuration.ts';
+import { sampleSettings } from './integration-settings.ts';
+import type { AlertmanagerParts, BuiltMessage } from './parts.ts';
+import { RouteLabels } from './route-labels.ts';
+
+interface Subject {
+  readonly configuration: CheckedConfiguration;
+  readonly route: RouteNode;
+  readonly integration: IntegrationConfig;
+  readonly alert: Alert;
+}
+
+const listOf = ({ pairs }: LabelSet): readonly Label[] => pairs.map(([name, value]) => ({ name, value }));
+
+export async function previewMessage(
+  { buildMessage, logger, settings: { externalUrl } }: AlertmanagerParts,
+  { alert, configuration: { templateSet }, integration, route }: Subject,
+): Promise<BuiltMessage> {
+  if (buildMessage === undefined) return { text: '', problems: [] };
+  const { annotations, generatorUrl, startsAt } = alert;
+  const at = msOf(startsAt);
+  const labels = groupLabels(route, alert.labels);
+  const routeLabels = new RouteLabels({ templateSet, externalUrl, logger });
+  return buildMessage(integration.type, sampleSettings(integration), {
+    ...emptyNotifyRequest,
+    receiver: { groupName: route.receiver, integration: integration.integration, index: integration.index },
+    groupKey: groupKey(route, labels),
+    groupLabels: listOf(labels),
+    routeLabels: listOf(routeLabels.of({ route, labels }, flushSnapshot([alert], at), at)),
+    alerts: [{ labels: listOf(alert.labels), annotations: listOf(annotations), startsAt, generatorUrl }],
+    reason: 'first notification',
+    externalUrl,
+    attempt: 1,
+    askedAtMs: Math.round(at + route.groupWaitMs),
+  });
+}
