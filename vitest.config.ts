@@ -31,6 +31,7 @@ const calm = [
   'broken-template',
   'console',
   'console-silences',
+  'console-delivery',
   'contact-points',
   'event-recorder',
   'foreign-alertmanager',

@@ -206,7 +206,7 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
     .join(',')}}`;
 }
 
-/** The answers that a page asks for, and the cluster for the frame. `null` for those that failed or took too long. */
+/** The answers that a page asks for, and those for the frame. `null` for those that failed or took too long. */
 async function dataOfPage({ api, timers }: Deps, request: HttpRequest, page: ConsolePage): Promise<string> {
   const tooLate = delay(timers, PEERS_MS).then(() => undefined);
   const read = async (target: string): Promise<string> => {
@@ -221,7 +221,7 @@ async function dataOfPage({ api, timers }: Deps, request: HttpRequest, page: Con
   };
   const [cluster, ...answers] = await Promise.all([
     read('cluster'),
-    ...(page.answers?.(request) ?? []).map(
+    ...[...new Set(['receivers/health', ...(page.answers?.(request) ?? [])])].map(
       async (target) => `${JSON.stringify(target)}:${await read(target)}`,
     ),
   ]);

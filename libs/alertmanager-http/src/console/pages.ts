@@ -17,4 +17,10 @@ export const PAGES: readonly ConsolePage[] = [
   },
   // The browser turns these older addresses into those of the Silence drawer.
   { path: /^\/silences\// },
+  {
+    path: /^\/delivery$/,
+    answers: () => ['deadletters?replicas=all', 'notifications?from=2000-01-01T00:00:00Z&limit=40'],
+  },
+  { path: /^\/cluster$/, answers: () => ['cluster?replicas=all'] },
+  { path: /^\/lab$/, answers: () => ['alerts?limit=30'] },
 ];

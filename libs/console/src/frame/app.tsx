@@ -11,6 +11,7 @@ import { placeAt, PLACES, type Place } from './places.tsx';
 import { client } from '../shared/queries.ts';
 import { Toasts } from '../shared/toast.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
+import { Palette } from './palette.tsx';
 import { Search } from './search.tsx';
 import { forgetFirstData, root } from '../shared/server.ts';
 import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
@@ -70,6 +71,7 @@ function Frame({
         <Search />
         <Replicas />
         <Bell />
+        <Palette />
         <Keys />
       </header>
       <main id="main" tabIndex={-1}>
@@ -101,6 +103,7 @@ function Replicas(): ReactElement {
 
 const KEYS = [
   ['/', 'search or filter'],
+  ['Ctrl K', 'find a page, receiver, rule or action'],
   ['j', 'next problem'],
   ['k', 'previous problem'],
   ['Enter', 'show its alerts'],

@@ -1,6 +1,7 @@
 /** The pages that the navigation lists. Add a page here, and to `pages.ts` in `alertmanager-http/console`. */
 import type { ComponentType } from 'react';
 import { Now } from '../now/now.tsx';
+import { ClusterBadge, DeliveryBadge } from './badges.tsx';
 import { lazyPage } from './lazy-page.tsx';
 
 export interface Place {
@@ -21,11 +22,26 @@ export interface Place {
 export const PLACES: readonly Place[] = [
   { path: '/', name: 'Now', key: 'n', Page: Now },
   {
+    path: '/delivery',
+    name: 'Delivery',
+    key: 'd',
+    Page: lazyPage(async () => (await import('../delivery/delivery.tsx')).Delivery),
+    Badge: DeliveryBadge,
+  },
+  {
     path: '/silences',
     name: 'Silences',
     key: 's',
     Page: lazyPage(async () => (await import('../silences/silences.tsx')).Silences),
   },
+  {
+    path: '/cluster',
+    name: 'Cluster',
+    key: 'c',
+    Page: lazyPage(async () => (await import('../cluster/cluster.tsx')).Cluster),
+    Badge: ClusterBadge,
+  },
+  { path: '/lab', name: 'Lab', key: 'l', Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab) },
 ];
 
 export const placeAt = (location: string): Place | undefined =>

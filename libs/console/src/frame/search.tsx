@@ -1,41 +1,65 @@
-import { useEffect, useRef, type KeyboardEvent, type ReactElement } from 'react';
+import { useEffect, useRef, useState, type KeyboardEvent, type ReactElement } from 'react';
 import { useKeys } from '../shared/keys.ts';
+import { useLabelValues } from '../shared/label-values.ts';
 import { useView } from '../shared/use-view.ts';
-import { isMatcher, matchersOf, searchText } from '../shared/view.ts';
+import { isMatcher, labelQuestion, matcher, matchersOf, searchText } from '../shared/view.ts';
+import { formatCount } from '../shared/words.ts';
+import { useOptions } from './use-options.tsx';
 
-/** Words filter while they are typed. Matchers apply with Enter, because half of one means something else. */
+/**
+ * Words filter while they are typed. Matchers apply with Enter, because half of one means something else. `team:`
+ * suggests the values of that label. If there are none, as for `db:5432`, Enter searches for the text.
+ */
 export function Search(): ReactElement {
   const [view, change] = useView();
   const field = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    if (field.current !== null) field.current.value = searchText(field.current.value, view.words);
-  }, [view.words]);
+  const [text, setText] = useState(view.words);
+  const [isFocused, setFocused] = useState(false);
+  useEffect(() => setText((typed) => searchText(typed, view.words)), [view.words]);
   useKeys({ '/': () => field.current?.focus() });
+  const addFilters = (filters: readonly string[]): void => {
+    setText('');
+    change({ filters: [...new Set([...view.filters, ...filters])], words: '' });
+  };
+  const { name = '', part = '' } = labelQuestion(text) ?? {};
+  const values = useLabelValues(isFocused ? name : '', view.filters);
+  const options = useOptions(
+    values.map(({ count, value }) => ({
+      text: value,
+      hint: formatCount(count),
+      choose: () => addFilters([matcher(name, value)]),
+    })),
+    part,
+  );
   const onKeyDown = (event: KeyboardEvent<HTMLInputElement>): void => {
-    const input = event.currentTarget;
     if (event.key === 'Escape') {
-      input.value = '';
+      setText('');
       if (view.words !== '') change({ words: '' });
-      input.blur();
+      event.currentTarget.blur();
     }
-    if (event.key !== 'Enter' || !isMatcher(input.value)) return;
-    change({ filters: [...new Set([...view.filters, ...matchersOf(input.value)])], words: '' });
-    input.value = '';
+    if (options.onKey(event) || event.key !== 'Enter') return;
+    if (isMatcher(text)) addFilters(matchersOf(text));
+    else change({ words: text.trim() });
+  };
+  const onType = (typed: string): void => {
+    setText(typed);
+    change({ words: isMatcher(typed) || labelQuestion(typed) ? '' : typed.trim() });
   };
   return (
     <search className="find">
       <input
+        {...options.field}
         ref={field}
-        type="search"
         aria-label="Search or filter"
-        placeholder="Search, or filter like team=search"
-        defaultValue={view.words}
-        autoComplete="off"
-        spellCheck={false}
+        placeholder="Search, or filter like team:"
+        value={text}
         onKeyDown={onKeyDown}
-        onChange={({ currentTarget: { value } }) => change({ words: isMatcher(value) ? '' : value.trim() })}
+        onChange={({ target }) => onType(target.value)}
+        onFocus={() => setFocused(true)}
+        onBlur={() => setFocused(false)}
       />
       <kbd aria-hidden="true">/</kbd>
+      {options.list}
     </search>
   );
 }

@@ -1,6 +1,6 @@
 /** What is broken, since when, what probably caused it, and who was notified. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage, ReceiversHealth } from '@tocsin/alertmanager-http';
+import type { ProblemPage } from '@tocsin/alertmanager-http';
 import { useEffect, useMemo, type ReactElement } from 'react';
 import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
@@ -9,6 +9,7 @@ import { criticalOf, isHeartbeat, shownProblems } from '../shared/problem.ts';
 import { PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
+import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { firstData, read } from '../shared/server.ts';
 import { Trouble } from './trouble.tsx';
@@ -54,11 +55,7 @@ export function Now(): ReactElement {
         }
       : {}),
   });
-  const { data: health, error: healthError } = useQuery({
-    queryKey: ['receivers'],
-    queryFn: () => read<ReceiversHealth>('receivers/health'),
-    ...(firstData.receivers ? { initialData: firstData.receivers } : {}),
-  });
+  const { data: health, error: healthError } = useReceiverHealth();
   const { data: replicas } = useQuery(replicasQuery);
   const { count: critical, isMinimum } = criticalOf(page ?? { next: null, problems: [] });
   useEffect(() => {

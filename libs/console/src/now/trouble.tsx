@@ -1,5 +1,7 @@
 import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
+import { isFailing } from '../shared/receiver-health.ts';
 import { shortError } from '../shared/problem.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed } from '../shared/words.ts';
@@ -17,7 +19,7 @@ export function Trouble({
   /** Names of the missing replicas. */
   readonly missing: readonly string[];
 }): ReactElement | null {
-  const failing = (health?.receivers ?? []).filter(({ state }) => /^(?:refused|failing|paused)$/.test(state));
+  const failing = (health?.receivers ?? []).filter(isFailing);
   if (failing.length === 0 && missing.length === 0) return null;
   const others = failing.length - SHOWN_MAX;
   return (
@@ -34,6 +36,9 @@ export function Trouble({
           <b>{listed(missing)}</b> {missing.length === 1 ? 'is' : 'are'} missing
         </span>
       )}
+      <Link className="link" href={failing.length > 0 ? '/delivery' : '/cluster'}>
+        {failing.length > 0 ? 'Delivery' : 'Cluster'}
+      </Link>
     </section>
   );
 }

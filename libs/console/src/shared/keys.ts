@@ -45,3 +45,9 @@ export function useKeysAfterG(actions: Actions): void {
     return () => removeEventListener('keydown', onKey, { capture: true });
   });
 }
+
+/** Focuses the next or the previous element that matches, or the first one if none has the focus. */
+export function moveFocus(selector: string, step: 1 | -1): void {
+  const all = [...document.querySelectorAll<HTMLElement>(selector)];
+  all[Math.max(0, all.findIndex((each) => each === document.activeElement) + step)]?.focus();
+}

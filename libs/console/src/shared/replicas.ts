@@ -1,20 +1,23 @@
 import type { ClusterReport } from '@tocsin/cluster';
-import { remembered, replicasOf, type Members, type Replicas } from './members.ts';
 import { firstData, read } from './server.ts';
 
-let known: Members = { lastSeen: {}, most: 0 };
-
-function update({ members }: Pick<ClusterReport, 'members'>): Replicas {
-  known = remembered(known, members, Date.now());
-  return replicasOf(known, members);
+interface Replicas {
+  readonly present: number;
+  /** Names of the missing ones. */
+  readonly missing: readonly string[];
 }
+
+const replicasOf = ({ members, missingMembers = [] }: ClusterReport): Replicas => ({
+  present: members.filter(({ isAbsent }) => !isAbsent).length,
+  missing: [...members.filter(({ isAbsent }) => isAbsent), ...missingMembers].map(({ name }) => name),
+});
 
 export const replicasQuery: {
   readonly queryKey: readonly string[];
   readonly queryFn: () => Promise<Replicas>;
   readonly initialData?: Replicas;
 } = {
-  queryKey: ['cluster'],
-  queryFn: async () => update(await read<ClusterReport>('cluster')),
-  ...(firstData.cluster ? { initialData: update(firstData.cluster) } : {}),
+  queryKey: ['replicas'],
+  queryFn: async () => replicasOf(await read<ClusterReport>('cluster')),
+  ...(firstData.cluster ? { initialData: replicasOf(firstData.cluster) } : {}),
 };

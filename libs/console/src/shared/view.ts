@@ -58,6 +58,12 @@ const withQuotes = (text: string): string =>
 export const isMatcher = (text: string): boolean =>
   /^\s*\{?\s*(?:"[^"]+"|[\w.:/-]+)\s*(?:=~|!~|!=|=)/.test(text);
 
+/** Reads `team:` and `team:sea`, which ask for the values of a label. */
+export function labelQuestion(text: string): { readonly name: string; readonly part: string } | undefined {
+  const [, name, part = ''] = /^\s*([a-z_][\w.]*):(.*)$/i.exec(text) ?? [];
+  return name === undefined || isMatcher(text) ? undefined : { name, part };
+}
+
 const quoted = (text: string): string =>
   `"${text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`;
 const labelName = (name: string): string => (/^[a-zA-Z_][a-zA-Z0-9_]*$/.test(name) ? name : quoted(name));
@@ -72,7 +78,7 @@ export const receiverPattern = (name: string): string => name.replace(/[\\^$.*+?
 
 /** What the search field contains after the words of the view have changed. What is being typed stays. */
 export const searchText = (typed: string, words: string): string =>
-  isMatcher(typed) || typed.trim() === words ? typed : words;
+  isMatcher(typed) || labelQuestion(typed) || typed.trim() === words ? typed : words;
 
 export const toggled = (filters: readonly string[], filter: string): readonly string[] =>
   filters.includes(filter) ? filters.filter((each) => each !== filter) : [...filters, filter];

@@ -52,3 +52,28 @@ export function updateError(errors: Readonly<Record<string, Error | null>>): str
     ? ''
     : `Cannot update ${listed(failed.map(({ what }) => what))}: ${reasons.join('; ')}`;
 }
+
+/** `0.3 ms`, `20 ms`, `1.5 s`. */
+export const formatDelay = (ms: number): string =>
+  Math.abs(ms) >= SECOND_MS
+    ? `${Number((ms / SECOND_MS).toFixed(1))} s`
+    : `${Number(ms.toFixed(Math.abs(ms) < 10 ? 1 : 0))} ms`;
+
+/** Indents a message if it is JSON, as most are. */
+export function formatMessage(text: string): string {
+  try {
+    return JSON.stringify(JSON.parse(text), null, 2);
+  } catch {
+    return text;
+  }
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  'first notification': 'first',
+  'new alerts added': 'new alerts',
+  'some alerts resolved': 'some ended',
+  'all alerts resolved': 'ended',
+  'repeat interval elapsed': 'repeat',
+};
+/** Shortens the reason of a notification. */
+export const shortReason = (reason: string): string => REASONS[reason] ?? reason;

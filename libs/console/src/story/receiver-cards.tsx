@@ -1,8 +1,6 @@
-import { useQuery } from '@tanstack/react-query';
-import type { NotificationDetails } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
-import { read } from '../shared/server.ts';
+import { useSentMessage } from '../shared/sent-message.ts';
 import { isUnnotified, type ReceiverCard } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed, withLocalTimes } from '../shared/words.ts';
@@ -87,13 +85,7 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
 /** The message as it was sent, without secrets. */
 function Message({ id }: { readonly id: string }): ReactElement {
   const [isOpen, setOpen] = useState(false);
-  const { data, error } = useQuery({
-    queryKey: ['message', id],
-    queryFn: () => read<NotificationDetails>(`notifications?id=${id}`),
-    enabled: isOpen,
-    refetchInterval: false,
-  });
-  const text = data?.messages.at(-1)?.text ?? '';
+  const { error, sent, text } = useSentMessage(id, isOpen);
   return (
     <>
       <p className="actions">
@@ -102,18 +94,7 @@ function Message({ id }: { readonly id: string }): ReactElement {
         </button>
       </p>
       {isOpen && error !== null && <p className="bad">{error.message}</p>}
-      {isOpen && data !== undefined && (
-        <pre tabIndex={0}>{text === '' ? 'The text was not stored, or was deleted.' : formatted(text)}</pre>
-      )}
+      {isOpen && sent !== undefined && <pre tabIndex={0}>{text}</pre>}
     </>
   );
-}
-
-/** Most messages are JSON on one line. */
-function formatted(text: string): string {
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return text;
-  }
 }

@@ -1,0 +1,37 @@
+import type { WholeCluster } from '@tocsin/alertmanager-http';
+import { expect, it } from 'vitest';
+import { messageSeries, noticesOf, summaryOf } from './cluster-facts.ts';
+
+const HOUR = 3_600_000;
+
+it('explains a missing member once, and keeps the findings about other addresses', () => {
+  const since = new Date(2026, 0, 1, 21, 11).getTime();
+  const seen = [
+    'a: nothing listens on 10.0.0.2:9094',
+    'c: nothing listens on 10.0.0.2:9094',
+    'a: nothing listens on 110.0.0.2:9094',
+  ];
+  const cluster = {
+    members: [{ name: 'a' }, { name: 'c' }],
+    missingMembers: [{ name: 'b', address: '10.0.0.2:9094', since }],
+    missingReplicas: [],
+    findings: [{ check: 'port-closed', seen }],
+  } as unknown as WholeCluster;
+  expect(noticesOf(cluster, since).map(({ text }) => text)).toEqual([
+    'b is missing since 21:11: nothing listens on 10.0.0.2:9094',
+    seen[2],
+  ]);
+  expect(summaryOf({ ...cluster, findings: [] })).toBe('Needs attention: 2 of 3 replicas, a sends first');
+});
+
+it('counts messages in a shared database once, and leaves uncounted hours unknown', () => {
+  const messages = { since: 99 * HOUR, hours: [{ replica: 'a', at: 100 * HOUR, count: 7 }] };
+  const [first] = messageSeries(
+    [
+      { name: 'a', messages },
+      { name: 'b', messages },
+    ],
+    100.5 * HOUR,
+  );
+  expect(first?.bars.slice(-3).map(({ value }) => value)).toEqual([undefined, 0, 7]);
+});

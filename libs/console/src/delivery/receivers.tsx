@@ -1,0 +1,179 @@
+import type { DeadLetterSummary, ReceiverHealth, TestedReceiver } from '@tocsin/alertmanager-http';
+import { useState, type ReactElement } from 'react';
+import { useMe } from '../access/use-me.ts';
+import { ConfirmButton } from '../shared/dialog.tsx';
+import { useParameters } from '../shared/page.tsx';
+import { shortError } from '../shared/problem.ts';
+import { useAction } from '../shared/queries.ts';
+import { isFailing } from '../shared/receiver-health.ts';
+import { write } from '../shared/server.ts';
+import { Time } from '../shared/time.tsx';
+import { toast } from '../shared/toast.tsx';
+import { counted, formatAge, formatCount } from '../shared/words.ts';
+import { ResendButton } from './dead-letters.tsx';
+
+const ROWS_AT_ONCE = 25;
+
+interface Props {
+  readonly letters: readonly DeadLetterSummary[];
+  readonly now: string;
+}
+
+const keyOf = ({ index, integration, receiver }: ReceiverHealth | DeadLetterSummary): string =>
+  `${receiver}/${integration}/${index}`;
+
+const lastMessage = (at: string, now: string): string =>
+  at === '' ? 'nothing sent yet' : `last message ${formatAge(Date.parse(now) - Date.parse(at))} ago`;
+
+/** Receivers that need attention have a row each, and so has the one that the list is filtered by. The others fold. */
+export function Receivers({
+  letters,
+  now,
+  receivers,
+}: Props & { readonly receivers: readonly ReceiverHealth[] }): ReactElement {
+  const [parameters] = useParameters();
+  const [unfolded, setUnfolded] = useState(0);
+  const withLetters = new Set(letters.map(keyOf));
+  const rankOf = (each: ReceiverHealth): number =>
+    each.receiver === parameters.get('receiver')
+      ? 3
+      : isFailing(each)
+        ? 2
+        : Number(withLetters.has(keyOf(each)));
+  const sorted = receivers.toSorted((left, right) => rankOf(right) - rankOf(left));
+  const shown = Math.min(ROWS_AT_ONCE, sorted.filter((each) => rankOf(each) > 0).length) + unfolded;
+  const folded = sorted.slice(shown);
+  const failing = folded.filter(isFailing).length;
+  const latest =
+    folded
+      .map(({ lastDeliveredAt }) => lastDeliveredAt ?? '')
+      .sort()
+      .at(-1) ?? '';
+  if (receivers.length === 0)
+    return <p className="notice">No receiver has an integration, so nobody can be notified.</p>;
+  return (
+    <section className="list delivery-receivers" aria-label="Receivers">
+      <table className="table stacked">
+        <tbody>
+          {sorted.slice(0, shown).map((health) => (
+            <Receiver
+              key={keyOf(health)}
+              health={health}
+              letters={letters.filter((each) => keyOf(each) === keyOf(health))}
+              now={now}
+            />
+          ))}
+          {folded.length > 0 && (
+            <tr>
+              <th scope="row">{counted(folded.length, shown === 0 ? 'receiver' : 'other')}</th>
+              <td>
+                {failing > 0 ? <b className="bad">✕ {failing} failing</b> : <Working at={latest} now={now} />}
+              </td>
+              <td className="fill not-phone" />
+              <td />
+              <td className="right">
+                <button
+                  type="button"
+                  className="button small"
+                  onClick={() => setUnfolded(unfolded + ROWS_AT_ONCE)}
+                >
+                  Show
+                </button>
+              </td>
+            </tr>
+          )}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+const Working = ({ at, now }: { readonly at: string; readonly now: string }): ReactElement => (
+  <span className="dim">
+    {at !== '' && <span className="good-text">✓ </span>}
+    {lastMessage(at, now)}
+  </span>
+);
+
+function Receiver({ health, letters, now }: Props & { readonly health: ReceiverHealth }): ReactElement {
+  const { error, index, integration, receiver, statusCode, waiting } = health;
+  return (
+    <tr>
+      <th scope="row">
+        {receiver}{' '}
+        <span className="delivery-kind">
+          {integration}
+          {index > 0 && ` ${index + 1}`}
+        </span>
+      </th>
+      <td>
+        <State health={health} now={now} />
+      </td>
+      <td className="fill dim" title={error}>
+        {error !== '' && shortError(error, statusCode)}
+      </td>
+      <td className="right">
+        {waiting > 0 && `${formatCount(waiting)} waiting `}
+        {letters.length > 0 && <b className="bad">{formatCount(letters.length)} not delivered</b>}
+      </td>
+      <td>
+        <div className="delivery-buttons">
+          {letters.length > 0 && <ResendButton label="Resend all" letters={letters} />}
+          <TestButton health={health} />
+        </div>
+      </td>
+    </tr>
+  );
+}
+
+function State({
+  health: { failingSince, lastDeliveredAt, pausedUntil, state },
+  now,
+}: {
+  readonly health: ReceiverHealth;
+  readonly now: string;
+}): ReactElement {
+  const since = failingSince !== null && (
+    <>
+      {' '}
+      since <Time at={failingSince} now={now} />
+    </>
+  );
+  if (state === 'refused') return <b className="bad">✕ refused{since}</b>;
+  if (state === 'failing') return <span className="warn-text">↻ failing{since}, retrying</span>;
+  if (pausedUntil !== null)
+    return (
+      <span className="warn-text">
+        ↻ rate limited until <Time at={pausedUntil} now={now} />
+      </span>
+    );
+  return <Working at={lastDeliveredAt ?? ''} now={now} />;
+}
+
+function TestButton({
+  health: { index, integration, receiver },
+}: {
+  readonly health: ReceiverHealth;
+}): ReactElement | null {
+  const test = useAction(`The test of ${receiver} failed`, async () => {
+    const { receivers } = await write<{ receivers: readonly TestedReceiver[] }>('POST', 'receivers/test', {
+      receiver,
+      integration,
+      index,
+    });
+    const outcome = receivers[0]?.integrations[0];
+    if (outcome?.status !== 'delivered') throw new Error(outcome?.error);
+    toast(`${receiver} accepted the test message`);
+  });
+  if (!useMe().mayAll('edit')) return null;
+  return (
+    <ConfirmButton
+      label="Test"
+      question={`Send a test message to ${receiver}?`}
+      isBusy={test.isPending}
+      onConfirm={test.mutate}
+    >
+      It says that it is a test, but it notifies people like any other message.
+    </ConfirmButton>
+  );
+}

@@ -1,0 +1,85 @@
+import { keepPreviousData } from '@tanstack/react-query';
+import { useState, type ReactElement } from 'react';
+import { useAnswer } from '../shared/queries.ts';
+import { isMatcher, matchersOf, receiverPattern } from '../shared/view.ts';
+import { useSettled } from './use-whatif.ts';
+
+const SHOWN_MAX = 30;
+const WEEK_MS = 7 * 24 * 3_600_000;
+
+interface Listed {
+  readonly fingerprint: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly startsAt: string;
+}
+
+function filtersOf(text: string): readonly string[] {
+  if (isMatcher(text)) return matchersOf(text);
+  return text === '' ? [] : [`alertname=~${JSON.stringify(`(?i).*${receiverPattern(text)}.*`)}`];
+}
+
+/** Offers current alerts and those of the last week. A past alert is picked together with the time when it began. */
+export function AlertPicker({
+  pick,
+}: {
+  readonly pick: (labels: Listed['labels'], at: string) => void;
+}): ReactElement {
+  const [weekStart, setWeekStart] = useState<string>();
+  const [search, setSearch] = useState('');
+  const query = new URLSearchParams([
+    ['limit', String(SHOWN_MAX)],
+    ...filtersOf(useSettled(search.trim())).map((filter) => ['filter', filter]),
+  ]).toString();
+  const isPast = weekStart !== undefined;
+  const { data, error } = useAnswer<Partial<Record<'alerts' | 'episodes', readonly Listed[]>>>(
+    isPast ? `episodes?state=ended&from=${weekStart}&${query}` : `alerts?${query}`,
+    // The list must not change under the pointer.
+    { placeholderData: keepPreviousData, refetchInterval: false, staleTime: 'static', gcTime: 0 },
+  );
+  const alerts = data?.alerts ?? data?.episodes;
+  return (
+    <div className="field">
+      <span>Or pick one</span>
+      <div className="toolbar">
+        <button
+          type="button"
+          className="button small"
+          aria-pressed={!isPast}
+          onClick={() => setWeekStart(undefined)}
+        >
+          Firing
+        </button>
+        <button
+          type="button"
+          className="button small"
+          aria-pressed={isPast}
+          onClick={() => setWeekStart(new Date(Date.now() - WEEK_MS).toISOString())}
+        >
+          Last week
+        </button>
+        <input
+          className="input"
+          type="search"
+          aria-label="Find an alert"
+          placeholder="Name or matcher"
+          value={search}
+          onChange={({ target }) => setSearch(target.value)}
+        />
+      </div>
+      <ul className="lab-alerts">
+        {alerts?.map(({ fingerprint, labels, startsAt }) => (
+          <li key={fingerprint + startsAt}>
+            <button type="button" onClick={() => pick(labels, isPast ? startsAt : '')}>
+              <b>{labels['alertname']}</b>{' '}
+              {Object.entries(labels)
+                .flatMap(([name, value]) => (name === 'alertname' ? [] : value))
+                .join(' · ')}
+            </button>
+          </li>
+        ))}
+        {alerts?.length === 0 && <li className="dim">No alert was found.</li>}
+        {error !== null && <li className="bad">Cannot read the alerts: {error.message}</li>}
+      </ul>
+    </div>
+  );
+}

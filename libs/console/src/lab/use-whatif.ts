@@ -1,0 +1,39 @@
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import type { WhatIf } from '@tocsin/alertmanager-http';
+import { useEffect, useState } from 'react';
+import { write } from '../shared/server.ts';
+
+const TYPING_PAUSE_MS = 250;
+
+/** Follows `text` when it has not changed for a moment. */
+export function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [text]);
+  return settled;
+}
+
+/** Asks once for each question, because reading a configuration is expensive. Empty fields are left out. */
+export function useWhatIf(fields: Readonly<Record<'labels' | 'at' | 'config', string>>): {
+  readonly data: WhatIf | undefined;
+  readonly error: Error | null;
+  readonly isOutdated: boolean;
+} {
+  const isAsked = (fields.labels + fields.config).trim() !== '';
+  const typed = isAsked
+    ? JSON.stringify(Object.fromEntries(Object.entries(fields).filter(([, text]) => text.trim() !== '')))
+    : '';
+  const question = useSettled(typed);
+  const { data, error, isPlaceholderData } = useQuery({
+    queryKey: ['whatif', question],
+    queryFn: () => write<WhatIf>('POST', 'whatif', JSON.parse(question)),
+    enabled: question !== '',
+    placeholderData: keepPreviousData,
+    refetchInterval: false,
+    staleTime: 'static',
+    gcTime: 0,
+  });
+  return { data: isAsked ? data : undefined, error, isOutdated: isPlaceholderData || typed !== question };
+}

@@ -1,0 +1,23 @@
+import type { NotificationDetails } from '@tocsin/alertmanager-http';
+import { useAnswer } from './queries.ts';
+import { formatMessage } from './words.ts';
+
+/** Reads a notification with its attempts. `text` is its latest message, or says why there is none. */
+export function useSentMessage(
+  id: string,
+  enabled = true,
+): { readonly sent: NotificationDetails | undefined; readonly text: string; readonly error: Error | null } {
+  const { data, error } = useAnswer<{ notifications: readonly NotificationDetails[] }>(
+    `notifications?id=${encodeURIComponent(id)}`,
+    { enabled, refetchInterval: false },
+  );
+  const sent = data?.notifications[0];
+  const latest = sent?.messages
+    .toSorted((left, right) => left.at.localeCompare(right.at))
+    .findLast(({ text }) => text !== '');
+  return {
+    sent,
+    error,
+    text: latest === undefined ? 'The text was not stored, or was deleted.' : formatMessage(latest.text),
+  };
+}

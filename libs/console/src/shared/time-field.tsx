@@ -1,0 +1,24 @@
+import type { ReactElement } from 'react';
+
+function localText(at: string): string {
+  const date = new Date(at);
+  if (Number.isNaN(date.getTime())) return '';
+  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+/** People enter local time. `value` is in UTC or empty, so that an address means the same everywhere. */
+export const TimeField = ({
+  onChange,
+  value,
+}: {
+  readonly value: string;
+  readonly onChange: (at: string) => void;
+}): ReactElement => (
+  <input
+    className="input"
+    type="datetime-local"
+    max="9999-12-31T00:00"
+    value={localText(value)}
+    onChange={({ target }) => onChange(target.value === '' ? '' : new Date(target.value).toISOString())}
+  />
+);
