@@ -12,6 +12,9 @@ const UPSTREAM = [
   'POST /api/v2/alerts',
   'POST /api/v2/silences',
   'DELETE /api/v2/silence/{silenceID}',
+  // These do what a script can do with the routes above.
+  ...['', '/extend', '/expire', '/recurring'].map((path) => `POST /api/v2/tocsin/silences${path}`),
+  'DELETE /api/v2/tocsin/silences/recurring',
   // An acknowledgement does less than a silence.
   'POST /api/v2/tocsin/acks',
   'DELETE /api/v2/tocsin/acks/{id}',

@@ -64,7 +64,10 @@ describe('a silence until resolved', () => {
     await fire(26 * HOUR);
     const id = await create({ untilResolved: true });
     await editWithV2(id, { comment: 'edited with amtool' });
-    expect(await stateAfter(26 * HOUR + 4 * MINUTE, id)).toBe('active');
+    await alertmanager.crash(13 * HOUR);
+    await alertmanager.run(MINUTE);
+    await alertmanager.crash(12 * HOUR);
+    expect(await stateAfter(HOUR + 3 * MINUTE, id)).toBe('active');
     expect(((await shown(id))?.endsAt ?? '') <= alertmanager.time(24 * HOUR)).toBe(true);
     expect(await stateAfter(2 * MINUTE, id)).toBe('expired');
     expect(alertmanager.notified).toEqual([]);
