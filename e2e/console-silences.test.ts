@@ -34,7 +34,7 @@ async function silenceTheDeploy(page: Page, other: Replica): Promise<void> {
   await page.click('.silence-lines li:has-text("version=") >> text=Only this: 36 alerts');
   await page.waitForSelector('.silence-impact:has-text("36 alerts · 12 critical")');
   expect(await page.innerText('.silence-impact')).toMatch(/3 services, 2 teams[^]*from oncall-pager/);
-  await page.fill('[name=comment]', 'Deploy 2026.12.23-2, DEP-881');
+  await page.keyboard.insertText('Deploy 2026.12.23-2, DEP-881');
   await page.fill('[name=owner]', 'nina');
   expect(await screenProblems(page, 'drawer')).toEqual([]);
   await page.keyboard.press('Enter');

@@ -7,6 +7,7 @@ import { Time } from '../shared/time.tsx';
 import { matchersOf } from '../shared/view.ts';
 import { deleteRecurring, expireSilences } from './changes.ts';
 import { BLANK, draftOfRecurring, draftOfSilence } from './draft.ts';
+import { focusEmptyField } from './focus.ts';
 import { SilenceForm } from './form.tsx';
 import { closeDrawer, editRecurring } from './open.ts';
 import './silences.css';
@@ -16,9 +17,7 @@ export function Drawer(): ReactElement {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     dialog.current?.showModal();
-    // On a phone, the keyboard would cover the warnings.
-    if (matchMedia('(pointer: coarse)').matches) return;
-    dialog.current?.querySelector<HTMLElement>('input:invalid')?.focus();
+    focusEmptyField();
   }, []);
   // The browser returns the focus to where it was only if the dialog is closed before it is removed.
   const close = (): void => dialog.current?.close();

@@ -6,6 +6,7 @@ import { useAnswer } from '../shared/queries.ts';
 import { matcher } from '../shared/view.ts';
 import { counted, formatCount } from '../shared/words.ts';
 import { withMatchers, type Draft } from './draft.ts';
+import { focusEmptyField } from './focus.ts';
 import type { MatcherLists } from './open.ts';
 import { spreadOf, warningsOf } from './words.ts';
 
@@ -67,6 +68,10 @@ export function ImpactDetails({
   onChange,
 }: DetailsProps): ReactElement | null {
   if (alerts === 0) return null;
+  const choose = (chosen: MatcherLists): void => {
+    onChange(chosen);
+    focusEmptyField();
+  };
   const labels = common.map(({ name, value, alone }) => ({ text: matcher(name, value), alone }));
   return (
     <div className="silence-details">
@@ -91,12 +96,12 @@ export function ImpactDetails({
                 <button
                   type="button"
                   className="button small"
-                  onClick={() => onChange(withMatchers(lists, [text]))}
+                  onClick={() => choose(withMatchers(lists, [text]))}
                 >
                   Add
                 </button>
               )}
-              <button type="button" className="button small silence-only" onClick={() => onChange([[text]])}>
+              <button type="button" className="button small silence-only" onClick={() => choose([[text]])}>
                 Only this: {counted(alone, 'alert')}
               </button>
             </li>

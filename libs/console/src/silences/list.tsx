@@ -153,7 +153,7 @@ function BulkActions({ silences }: { readonly silences: readonly ShownSilence[] 
   const expire = useAction('Cannot expire the silences', () => expireSilences(silences));
   return (
     <div className="toolbar silence-bulk">
-      <b>{silences.length} selected</b>
+      <b className="not-phone">{silences.length} selected</b>
       <span className="dim">Extend by</span>
       {['1h', '4h', '1d'].map((by) => (
         <button

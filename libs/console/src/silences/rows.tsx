@@ -22,6 +22,7 @@ export function SilenceCells(props: Props): ReactElement {
     <>
       <WhatAndWhy of={silence} edit={editSilence} />
       <td>
+        <span className="only-phone dim">{status.state === 'expired' ? 'ended' : 'ends'} </span>
         <End {...props} />
       </td>
       <td className="right">
@@ -95,6 +96,7 @@ function WhatAndWhy({
         </button>
       </th>
       <td className="fill dim" title={of.comment}>
+        {'recurringID' in of && <span title="Recurring">↻ </span>}
         {linkedParts(of.comment, of.tickets ?? []).map(({ text, url }, index) =>
           url === undefined ? (
             text

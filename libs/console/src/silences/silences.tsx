@@ -38,7 +38,7 @@ export function Silences(): ReactElement {
   const now = useNow(10_000);
   const mayChange = useMe().may('respond');
   return (
-    <div className="page">
+    <div className="page silence-page">
       <PageHead title="Silences" summary={current.page && summaryOf(current.page, now)}>
         {mayChange && (
           <button type="button" className="button main" onClick={() => openSilence()}>
