@@ -44,7 +44,7 @@ export interface Problem<G extends ProblemGroup = ProblemGroup> {
   readonly since: WallMs;
   /** All groups that notify about its alerts. */
   readonly groups: readonly G[];
-  /** One of its firing alerts, or any if none fires. All replicas choose the same one. */
+  /** The oldest of its firing alerts, or of all if none fires. It does not change when newer ones arrive. */
   readonly example: Alert;
   readonly members: ReadonlySet<ProblemMember<G>>;
 }
@@ -163,10 +163,11 @@ function summaryOf<G extends ProblemGroup>(
   };
 }
 
-const isBetterExample = (member: ProblemMember, known: ProblemMember): boolean =>
-  isUnsuppressed(member) === isUnsuppressed(known)
-    ? member.alert.labels.fingerprint < known.alert.labels.fingerprint
-    : isUnsuppressed(member);
+function isBetterExample(member: ProblemMember, known: ProblemMember): boolean {
+  if (isUnsuppressed(member) !== isUnsuppressed(known)) return isUnsuppressed(member);
+  const later = member.alert.startsAt.seconds - known.alert.startsAt.seconds;
+  return later === 0 ? member.alert.labels.fingerprint < known.alert.labels.fingerprint : later < 0;
+}
 
 interface CommonParts {
   readonly commonLabels: readonly LabelPair[];

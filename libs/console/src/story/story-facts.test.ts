@@ -108,3 +108,19 @@ it('tells the story in order, once for all replicas, and ends with what happens 
     ['next', 'Next check: pager gets nothing new; chat is tried again'],
   ]);
 });
+
+describe('the story of an alert that has ended', () => {
+  const ended = (minute: number): Explanation['alert'] =>
+    ({ state: 'resolved', startsAt: at(minute), endsAt: at(29) }) as Explanation['alert'];
+
+  it('counts only notifications of its last episode', () => {
+    const verdictOf = (minute: number): unknown =>
+      receiverCards({ alert: ended(minute), groups }, [sent('chat', 'delivered')])[1]?.verdict;
+    expect([verdictOf(10), verdictOf(25)]).toEqual(['notified', 'waiting']);
+  });
+
+  it('leaves out the middle of hundreds of attempts', () => {
+    const failures = Array.from({ length: 500 }, () => sent('chat', 'failed'));
+    expect(timelineOf({ alert: ended(10), groups, story: [] }, failures)).toHaveLength(61);
+  });
+});

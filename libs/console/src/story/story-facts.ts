@@ -27,7 +27,7 @@ const keyOf = (receiver: string, integration: string, index: number): string =>
 
 /** One card for each integration that the alert reaches or was sent to. Those that were not notified come first. */
 export function receiverCards(
-  { groups }: Pick<Explanation, 'groups'>,
+  { alert, groups }: Pick<Explanation, 'groups'> & Partial<Pick<Explanation, 'alert'>>,
   notifications: readonly Notification[],
 ): readonly ReceiverCard[] {
   const facts = new Map(
@@ -35,10 +35,16 @@ export function receiverCards(
       .flatMap(({ integrations }) => integrations)
       .map((each) => [keyOf(each.receiver.groupName, each.receiver.integration, each.receiver.index), each]),
   );
-  const sent = groupedBy(notifications, (each) => keyOf(each.receiver, each.integration, each.index));
+  const hasEnded = alert?.state === 'resolved';
+  // Notifications of earlier episodes say nothing about the last one.
+  const began = hasEnded && alert.startsAt !== alert.endsAt ? Date.parse(alert.startsAt ?? '') : 0;
+  const sent = groupedBy(
+    notifications.filter(({ at }) => Date.parse(at) >= began),
+    (each) => keyOf(each.receiver, each.integration, each.index),
+  );
   const cards = [...new Set([...facts.keys(), ...sent.keys()])].map((key): ReceiverCard => {
     const [known, own] = [facts.get(key), sent.get(key) ?? []];
-    const verdict = verdictOf(known, own[0]);
+    const verdict = verdictOf(known, own[0], hasEnded);
     const error = own[0]?.attempts.findLast(({ status }) => status !== 'delivered');
     return {
       key,
@@ -57,12 +63,17 @@ export function receiverCards(
 export const isUnnotified = ({ verdict }: Pick<ReceiverCard, 'verdict'>): boolean =>
   verdict === 'failed' || verdict === 'retrying';
 
-function verdictOf(facts: Integration | undefined, last: Notification | undefined): ReceiverCard['verdict'] {
+function verdictOf(
+  facts: Integration | undefined,
+  last: Notification | undefined,
+  hasEnded: boolean,
+): ReceiverCard['verdict'] {
   if (facts?.verdict === 'notified') return 'notified';
   if (facts?.verdict === 'suppressed') return 'muted';
   if (last !== undefined && last.outcome !== 'delivered') return last.outcome;
   if (facts?.verdict === 'failed' || facts?.verdict === 'retrying') return facts.verdict;
-  return facts === undefined && last !== undefined ? 'notified' : 'waiting';
+  // If only the message about the end is still due, people were notified of the alert.
+  return last !== undefined && (facts === undefined || hasEnded) ? 'notified' : 'waiting';
 }
 
 /** Answers who was notified in one sentence, beginning with those who were not. */
@@ -150,7 +161,7 @@ export function timelineOf(
     (each) => each.next?.flushAt.replace(/\.\d+Z$/, 'Z') ?? '',
   );
   for (const [at, integrations] of next) {
-    const text = `Next check: ${integrations.map(nextWords).join('; ')}`;
+    const text = `Next check: ${integrations.map((each) => nextWords(each, notifications)).join('; ')}`;
     if (at !== '') items.push({ at, tone: 'next', text, replicas: [] });
   }
   return shortened(merged(items.sort((left, right) => Date.parse(left.at) - Date.parse(right.at))));
@@ -178,10 +189,13 @@ function sentence(type: string, text: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-function nextWords({ next, receiver, verdict }: Integration): string {
+function nextWords({ next, receiver, verdict }: Integration, notifications: readonly Notification[]): string {
   const name = receiver.groupName;
+  const last = notifications.find((each) => each.receiver === name);
+  const hasFailed =
+    verdict === 'failed' || verdict === 'retrying' || (last?.outcome ?? 'delivered') !== 'delivered';
   if (next?.wouldSend === true)
-    return verdict === 'notified' ? `${name} is notified (${next.reason})` : `${name} is tried again`;
+    return hasFailed ? `${name} is tried again` : `${name} is notified (${next.reason})`;
   return verdict === 'suppressed' ? `${name} stays muted` : `${name} gets nothing new`;
 }
 
