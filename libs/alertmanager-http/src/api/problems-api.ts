@@ -9,7 +9,7 @@ import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kerne
 import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import { ackOfProblem, isUnacknowledged, type ProblemAck } from '../acks/problem-acks.ts';
 import { tilesOf, type Tile } from '../problems/tiles.ts';
-import { folded, type FoldedProblems } from '../problems/fold.ts';
+import { folded } from '../problems/fold.ts';
 import type { LiveView } from '../problems/live-view.ts';
 import { facetsOf, type LiveViews } from '../problems/live-views.ts';
 import { flag, last, oneOf, wholeNumber } from './query.ts';
@@ -84,6 +84,14 @@ export interface ShownProblem {
   readonly receivers: readonly NotifiedReceiver[];
 }
 
+interface FoldedProblems {
+  readonly problems: number;
+  readonly alerts: number;
+  readonly inhibits: number;
+  /** The receivers of the first of them that could not be notified, so that folding hides no failure. */
+  readonly receivers: readonly NotifiedReceiver[];
+}
+
 export interface NotifiedReceiver {
   readonly receiver: string;
   readonly integration: string;
@@ -111,7 +119,7 @@ export async function problemPage(
   ]);
   const wanted = wantedProblems(view, request);
   const { kept = wanted, leftOut = undefined } =
-    fold > 0 && wanted.length > limit ? folded(wanted, fold) : {};
+    fold > 0 && wanted.length > limit ? folded(wanted, fold, limit) : {};
   const { active, inhibited, suppressed } = view.tally.total;
   return {
     at: iso(view.at),
@@ -139,11 +147,23 @@ export async function problemPage(
     receivers: mostFirst(view.receivers, (count) => count).values,
     problems: kept.slice(offset, offset + limit).map((problem) => {
       const row = shown(tenant, problem, view.at);
-      const others = leftOut?.get(problem.key);
-      return others === undefined ? row : { ...row, folded: others };
+      const others = leftOut?.get(problem);
+      return others === undefined ? row : { ...row, folded: sumOf(tenant, others, view.at) };
     }),
     ...(tiles === undefined ? {} : { tiles: tilesOf(tenant, view.problems, tiles, view.at) }),
     next: offset + limit < kept.length ? offset + limit : null,
+  };
+}
+
+function sumOf(tenant: TenantAlertmanager, problems: readonly Problem<Group>[], now: WallMs): FoldedProblems {
+  const failed = problems.find(({ groups }) =>
+    groups.some(({ key }) => tenant.deadLetters.openOf(key).length > 0),
+  );
+  return {
+    problems: problems.length,
+    alerts: problems.reduce((sum, { firing, members }) => sum + (firing || members.size), 0),
+    inhibits: problems.reduce((sum, { inhibits }) => sum + inhibits, 0),
+    receivers: failed?.groups.flatMap((group) => receiversOf(tenant, group, failed.example, now)) ?? [],
   };
 }
 

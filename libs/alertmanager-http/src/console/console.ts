@@ -42,8 +42,8 @@ const MOVED = /^\/(?:silences(?:\/.*)?|status)$/;
 const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;
 /** The problems that the first view contains. The browser requests all others right after. */
 const FIRST_PROBLEMS = 25;
-/** The browser shows six or more problems with the same name as one row. */
-const FIRST_OF_NAME = '6';
+/** Many problems with the same name are one row, so the first view needs only one of them. */
+const FIRST_OF_NAME = '1';
 /** Labels that people look for first. Those without values are not shown. */
 const FACETS = 'severity,team,cluster,namespace,service,job';
 /** The first view does not wait longer for other replicas. */

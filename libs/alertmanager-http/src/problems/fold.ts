@@ -1,33 +1,35 @@
 /** Keeps a thousand problems with the same name from pushing all others off the page. */
 import type { Problem } from '@tocsin/alerting';
 
-/** The sum of the problems that were left out. */
-export interface FoldedProblems {
-  problems: number;
-  alerts: number;
-  inhibits: number;
-}
+/** The console shows up to this many problems of a name in rows of their own. */
+const FOLD_ABOVE = 5;
 
-/** Keeps the first `max` problems of each name and urgency. `leftOut` has the others by the key of the first one. */
+/**
+ * Keeps the first problems of each name and urgency: as many as fit into `limit`, at least one and at most `max`.
+ * `leftOut` has the others, by the first one.
+ */
 export function folded<P extends Problem>(
   problems: readonly P[],
   max: number,
-): { readonly kept: readonly P[]; readonly leftOut: ReadonlyMap<string, FoldedProblems> } {
-  const byRank: Map<string, { readonly key: string; count: number }>[] = [];
-  const leftOut = new Map<string, FoldedProblems>();
-  const kept = problems.filter(({ firing, inhibited, inhibits, key, labels, rank, silenced }) => {
-    const name = labels.get('alertname');
-    if (name === undefined) return true;
-    const names = (byRank[rank] ??= new Map());
-    const first = names.get(name) ?? { key, count: 0 };
-    names.set(name, first);
-    if (++first.count <= max) return true;
-    const sum = leftOut.get(first.key) ?? { problems: 0, alerts: 0, inhibits: 0 };
-    leftOut.set(first.key, sum);
-    sum.problems++;
-    sum.alerts += firing || inhibited + silenced;
-    sum.inhibits += inhibits;
-    return false;
+  limit: number,
+): { readonly kept: readonly P[]; readonly leftOut: ReadonlyMap<P, readonly P[]> } {
+  const byRank: Map<string, [P, ...P[]]>[] = [];
+  const positions = problems.map((problem) => {
+    const names: Map<string, [P, ...P[]]> = (byRank[problem.rank] ??= new Map());
+    const name = problem.labels.get('alertname') ?? problem.key;
+    const position = names.get(name)?.push(problem) ?? 1;
+    if (position === 1) names.set(name, [problem]);
+    return { problem, position, alike: names.get(name) ?? [] };
   });
-  return { kept, leftOut };
+  const floods = byRank.flatMap((names) => [...names.values()]).filter(({ length }) => length > FOLD_ABOVE);
+  const others = floods.reduce((count, { length }) => count - length, problems.length);
+  const each = Math.max(1, Math.min(max, Math.floor((limit - others) / Math.max(1, floods.length))));
+  return {
+    kept: positions
+      .filter(({ alike, position }) => alike.length <= FOLD_ABOVE || position <= each)
+      .map(({ problem }) => problem),
+    leftOut: new Map(
+      floods.filter(({ length }) => length > each).map((alike) => [alike[0], alike.slice(each)]),
+    ),
+  };
 }

@@ -134,6 +134,19 @@ describe('a view that follows the alerts', () => {
     expect(newest.problems).toEqual(problems.slice(-1));
   });
 
+  it('shows that a problem was not notified although it is folded away', async () => {
+    const alertmanager = await started();
+    alertmanager.only.answer = ({ groupKey }) =>
+      groupKey.includes('late') ? { status: 'failed', reason: 'clientError', error: 'no' } : {};
+    await alertmanager.post(...many('Slow', 9), ...many('Full', 9));
+    await alertmanager.run(SECOND);
+    await alertmanager.post({ labels: { alertname: 'Slow', team: 'late' } });
+    await alertmanager.run(15 * SECOND);
+    const { next, problems } = await answerTo(alertmanager, requestOf('problems', { limit: '3', fold: '9' }));
+    expect(next).toBeNull();
+    expect(problems.flatMap(({ folded }) => folded?.receivers)).toMatchObject([{ verdict: 'failed' }]);
+  });
+
   it('sends watchers the changed rows, at most once a second', async () => {
     const alertmanager = await started();
     const { body } = await alertmanager.service.http(requestOf('watch', { kind: 'problem' }));

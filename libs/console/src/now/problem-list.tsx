@@ -4,7 +4,7 @@ import { Link, useLocation } from 'wouter';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
 import { NotifiedList } from '../shared/notified-list.tsx';
-import { nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
+import { isFolded, nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
@@ -14,7 +14,7 @@ import { toggled, type View } from '../shared/view.ts';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
 
 /** Keeps the page small; nobody reads more at once. */
-const ROWS_SHOWN = 40;
+const ROWS_SHOWN = 30;
 
 interface Props {
   readonly page: ProblemPage;
@@ -64,7 +64,7 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
             at={page.at}
             isOpen={open.has(row.key)}
             isGone={row.problems.every(({ key }) => gone.has(key))}
-            isInside={row.problems.length === 1 && open.has(foldOf(rows, row))}
+            isInside={!isFolded(row) && open.has(foldOf(rows, row))}
             toggle={toggle}
             selection={selection}
           />
@@ -87,7 +87,7 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
 
 /** The key of the unfolded row that contains this one, or ''. */
 const foldOf = (rows: readonly Row[], row: Row): string =>
-  rows.find((each) => each.problems.length > 1 && each.problems.includes(row.problems[0]))?.key ?? '';
+  rows.find((each) => isFolded(each) && each.problems.some(({ key }) => key === row.key))?.key ?? '';
 
 function useRowKeys(
   list: { readonly current: HTMLOListElement | null },
@@ -162,11 +162,11 @@ interface RowProps {
 function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: RowProps): ReactElement {
   const { key, problems } = row;
   const [first] = problems;
-  const isFold = problems.length > 1;
+  const isFold = isFolded(row);
   const sum = (count: (problem: ShownProblem) => number): number =>
     problems.reduce((total, problem) => total + count(problem), 0);
-  const leftOut = (what: keyof NonNullable<ShownProblem['folded']>): number =>
-    isFold ? sum(({ folded }) => folded?.[what] ?? 0) : 0;
+  const leftOut = (what: 'problems' | 'alerts' | 'inhibits'): number =>
+    sum(({ folded }) => folded?.[what] ?? 0);
   const alerts = sum(({ firing, inhibited, silenced }) => firing || inhibited + silenced) + leftOut('alerts');
   const inhibits = sum((problem) => problem.inhibits) + leftOut('inhibits');
   const count = problems.length + leftOut('problems');
@@ -213,7 +213,7 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
             className="link"
             href={`/${location.search || '?'}&filter=${encodeURIComponent(`alertname=${JSON.stringify(nameOf(first))}`)}`}
           >
-            The oldest {problems.length} of {formatCount(count)} follow. Filter by this name to see more.
+            Show the other {formatCount(count - problems.length)} with this name
           </Link>
         </p>
       )}

@@ -28,6 +28,7 @@ const problem = (key: string, change: Partial<ShownProblem> = {}): ShownProblem 
   differing: [],
   example: '',
   receivedAt: '',
+  acknowledgement: null,
   summary: '',
   receivers: [],
   ...change,

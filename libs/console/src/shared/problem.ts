@@ -20,7 +20,7 @@ export function whereOf({ commonLabels, labels }: Pick<ShownProblem, 'commonLabe
 }
 
 /** Alerts that always fire to show that alerting works. */
-export const isHeartbeat = (problem: ShownProblem): boolean =>
+export const isHeartbeat = (problem: Pick<ShownProblem, 'commonLabels' | 'labels'>): boolean =>
   /^(?:watchdog|dead-?man'?s-?(?:snitch|switch))$/i.test(nameOf(problem));
 
 /** The reader wants to see first who was not notified. */
@@ -35,9 +35,14 @@ export interface Notified {
 }
 
 /** One entry for each receiver, with the worst verdict of its integrations. */
-export function notifiedOf(problems: readonly Pick<ShownProblem, 'receivers'>[]): readonly Notified[] {
+export function notifiedOf(
+  problems: readonly Pick<ShownProblem, 'receivers' | 'folded'>[],
+): readonly Notified[] {
   const found = new Map<string, Notified>();
-  for (const { at, error, receiver, verdict } of problems.flatMap((problem) => problem.receivers)) {
+  for (const { at, error, receiver, verdict } of problems.flatMap(({ folded, receivers }) => [
+    ...receivers,
+    ...(folded?.receivers ?? []),
+  ])) {
     const known = found.get(receiver);
     if (known === undefined || VERDICTS.indexOf(verdict) < VERDICTS.indexOf(known.verdict))
       found.set(receiver, { receiver, verdict, at, error });
@@ -117,6 +122,8 @@ export interface Row {
   readonly problems: readonly [ShownProblem, ...ShownProblem[]];
 }
 
+export const isFolded = ({ key }: Row): boolean => key.startsWith('fold:');
+
 /** More problems than this with the same name and severity become one row. */
 const FOLD_ABOVE = 5;
 
@@ -133,11 +140,11 @@ export function rowsOf(problems: readonly ShownProblem[], open: ReadonlySet<stri
     const key = keyOf(problem);
     const same = sameName.get(key) ?? [problem];
     const row: Row = { key: problem.key, problems: [problem] };
-    if (same.length <= FOLD_ABOVE) return [row];
+    if (same.length <= FOLD_ABOVE && same.every((each) => each.folded === undefined)) return [row];
     if (same[0] !== problem) return [];
     const folded: Row = { key, problems: same };
     return open.has(key)
-      ? [folded, ...same.map((each): Row => ({ key: each.key, problems: [each] }))]
+      ? [folded, ...same.map(({ folded: _, ...each }): Row => ({ key: each.key, problems: [each] }))]
       : [folded];
   });
 }

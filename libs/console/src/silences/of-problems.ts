@@ -9,10 +9,12 @@ export function matchersOfProblems(
   problems: readonly ShownProblem[],
   filters: readonly string[] = [],
 ): readonly string[] {
-  const [first = [], ...others] = problems.map(({ labels, commonLabels }) => {
+  const [first = [], ...others] = problems.map(({ labels, commonLabels, folded }) => {
     const own = matchersOfLabels(Object.keys(labels).length > 0 ? labels : commonLabels);
     // A folded row of warnings must not silence the critical alerts of the same name.
     const identity = matchersOfLabels(commonLabels).filter((text) => /^(?:alertname|severity)=/.test(text));
+    // The row also stands for problems whose other labels are unknown here.
+    if (folded !== undefined) return identity;
     return problems.length > 1 ? [...own, ...identity] : own;
   });
   return [...new Set([...first.filter((text) => others.every((list) => list.includes(text))), ...filters])];

@@ -404,7 +404,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
         one('sort', 'The order within an urgency: `oldest` or `newest` first.', 'oldest'),
         one(
           'fold',
-          'If not all problems fit, list only this many of each name and urgency, and sum up the others.',
+          'If not all problems fit, list at most this many of each name and urgency, and sum up the others.',
         ),
         ...alertSelection,
         one('key', 'Only the problem with this key.'),

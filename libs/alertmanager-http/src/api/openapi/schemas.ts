@@ -328,7 +328,12 @@ export const schemas: Readonly<Record<string, Schema>> = {
       summary: { ...text, description: 'What this alert says about itself.' },
       receivedAt: time,
       acknowledgement: problemAck,
-      folded: object({ problems: count, alerts: count, inhibits: count }),
+      folded: object({
+        problems: count,
+        alerts: count,
+        inhibits: count,
+        receivers: listOf({ type: 'object' }),
+      }),
       receivers: listOf({ type: 'object' }),
     },
     ['folded'],
