@@ -100,7 +100,7 @@ export const batches = (
 };
 
 /** Until the server has done what came before: first writes of new alerts are not the cost of re-sends. */
-export async function untilIdle({ process }: Server): Promise<void> {
+export async function untilIdle({ process }: Pick<Server, 'process'>): Promise<void> {
   for (let before = cpuSeconds(process.pid); ;) {
     await sleep(1_000);
     const now = cpuSeconds(process.pid);

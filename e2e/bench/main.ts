@@ -7,6 +7,7 @@
  */
 import { Stage } from '../support/processes.ts';
 import { closeConnections, type Row, type RowOf } from './bench-stage.ts';
+import { benchConsole } from './console.ts';
 import { benchInhibition } from './inhibition.ts';
 import { benchIntake } from './intake.ts';
 import { benchLatency } from './latency.ts';
@@ -27,6 +28,7 @@ const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<voi
   inhibition: benchInhibition,
   latency: benchLatency,
   start: benchStart,
+  console: benchConsole,
 };
 
 async function main(): Promise<void> {
@@ -51,9 +53,14 @@ async function main(): Promise<void> {
     const [real = 0, ours = 0] = [values.get('real'), values.get('tocsin')];
     const ratio = isRate ? ours / real : real / ours;
     const shown = (value: number): string => (value >= 100 ? String(Math.round(value)) : value.toFixed(2));
-    console.log(
-      `| ${what} | ${unit} | ${shown(real)} | ${shown(ours)} | ${ratio.toFixed(2)} | ${goal ?? ''} |`,
-    );
+    if (!values.has('real'))
+      console.log(
+        `| ${what} | ${unit} | | ${shown(ours)} | | ${goal === undefined ? '' : `${goal} ${unit}`} |`,
+      );
+    else
+      console.log(
+        `| ${what} | ${unit} | ${shown(real)} | ${shown(ours)} | ${ratio.toFixed(2)} | ${goal ?? ''} |`,
+      );
   }
 }
 
