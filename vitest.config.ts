@@ -35,6 +35,7 @@ const calm = [
   'contact-points',
   'event-recorder',
   'foreign-alertmanager',
+  'handover',
   'mail-and-mqtt',
   'page',
   'rule-apis',

@@ -23,4 +23,6 @@ export const PAGES: readonly ConsolePage[] = [
   },
   { path: /^\/cluster$/, answers: () => ['cluster?replicas=all'] },
   { path: /^\/lab$/, answers: () => ['alerts?limit=30'] },
+  // Its requests depend on the time zone of the browser.
+  { path: /^\/handover$/ },
 ];

@@ -42,6 +42,12 @@ export const PLACES: readonly Place[] = [
     Badge: ClusterBadge,
   },
   { path: '/lab', name: 'Lab', key: 'l', Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab) },
+  {
+    path: '/handover',
+    name: 'Handover',
+    key: 'h',
+    Page: lazyPage(async () => (await import('../handover/handover.tsx')).Handover),
+  },
 ];
 
 export const placeAt = (location: string): Place | undefined =>

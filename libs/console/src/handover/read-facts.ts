@@ -1,0 +1,50 @@
+/** Reads everything that a handover contains. An answer that fails leaves the others usable. */
+import type { NotificationPage } from '@tocsin/alertmanager-http';
+import { isHeartbeat } from '../shared/problem.ts';
+import { isBehindConsoleService, read } from '../shared/server.ts';
+import type { Facts, Messages } from './report.ts';
+import { iso, type Shift } from './shift.ts';
+
+const MESSAGE_PAGES_MAX = 5;
+
+const orError = <T>(reading: Promise<T>): Promise<T | Error> =>
+  reading.catch((error: unknown) => error as Error);
+const answer = <K extends keyof Facts>(path: string): Promise<Facts[K] | Error> =>
+  orError(read<Facts[K]>(path));
+
+export async function readFacts(shift: Shift): Promise<Facts> {
+  const from = `from=${iso(shift.since)}`;
+  const [problems, acks, silences, receivers, rules, episodes, messages] = await Promise.all([
+    answer<'problems'>('problems?limit=100&fold=12'),
+    answer<'acks'>('acks'),
+    answer<'silences'>('silences?expired=false&usage=true&sort=endsAt&limit=500'),
+    answer<'receivers'>('receivers/health'),
+    isBehindConsoleService ? answer<'rules'>('rules?limit=500') : undefined,
+    answer<'episodes'>(`episodes?${from}&state=ended&sort=longest&fold=1`),
+    orError(readMessages(from)),
+  ]);
+  return { shift, problems, acks, silences, receivers, rules, episodes, messages };
+}
+
+async function readMessages(from: string): Promise<Messages> {
+  const pages: NotificationPage[] = [];
+  let next: string | null = '';
+  while (next !== null && pages.length < MESSAGE_PAGES_MAX) {
+    const page: NotificationPage = await read(
+      `notifications?${from}&to=${next}&outcome=delivered&limit=1000`,
+    );
+    pages.push(page);
+    ({ next } = page);
+  }
+  return {
+    // Messages about ends and about the watchdog wake nobody.
+    sent: pages
+      .flatMap(({ notifications }) => notifications)
+      .filter(
+        ({ firing, groupLabels }) => firing > 0 && !isHeartbeat({ labels: groupLabels, commonLabels: {} }),
+      )
+      .map(({ at, groupLabels, receiver }) => ({ at, groupLabels, receiver })),
+    unknownBefore: next,
+    missingReplicas: pages.flatMap(({ missingReplicas }) => missingReplicas),
+  };
+}

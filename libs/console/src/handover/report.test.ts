@@ -1,0 +1,85 @@
+import type { ShownSilence } from '@tocsin/alertmanager-http';
+import { describe, expect, it } from 'vitest';
+import { markdownOf } from './markdown.ts';
+import { reportOf, type Facts } from './report.ts';
+import { HOUR_MS, iso, shiftOf } from './shift.ts';
+
+const NOW = Date.parse('2026-12-01T20:00:00Z');
+const down = new Error('the store is unreachable');
+const textOf = (facts: Partial<Facts>): string =>
+  markdownOf(
+    reportOf({
+      shift: shiftOf('8h', NOW),
+      problems: down,
+      acks: down,
+      silences: down,
+      receivers: down,
+      rules: down,
+      episodes: down,
+      messages: down,
+      ...facts,
+    }),
+    (path) => `https://tocsin.test${path}`,
+  );
+const silence = (comment: string, hours: number, more: Partial<ShownSilence> = {}): ShownSilence => ({
+  id: 'id',
+  status: { state: 'active' },
+  matchers: [{ name: 'team', value: 'db', isEqual: true, isRegex: false }],
+  startsAt: iso(NOW),
+  endsAt: iso(NOW + hours * HOUR_MS),
+  createdBy: 'nina',
+  comment,
+  ...more,
+});
+
+describe('a handover', () => {
+  it('begins yesterday if the time of day has not come yet', () => {
+    const morning = new Date(2026, 11, 2, 7).getTime();
+    expect(shiftOf('06:30', morning).since).toBe(morning - HOUR_MS / 2);
+    expect(shiftOf('20:00', morning).since).toBe(morning - 11 * HOUR_MS);
+  });
+
+  it.each(['25:00', '31d', '8', '2999-01-01T00:00:00Z'])('refuses to begin at %s', (text) => {
+    expect(() => shiftOf(text, NOW)).toThrow('since: expected');
+  });
+
+  it('never says that all is well when it does not know', () => {
+    const lines = textOf({})
+      .split('\n')
+      .filter((line) => /^[^#]/.test(line));
+    expect(new Set(lines)).toEqual(new Set(['Unknown: the store is unreachable']));
+  });
+
+  it('lists only silences that really end in the next shift, in UTC', () => {
+    const silences = [
+      silence('soon', 2, { hides: 3 }),
+      silence('later', 13),
+      silence('extended', 2, { untilResolved: true }),
+    ];
+    const text = textOf({ silences: { silences, total: 3 } });
+    expect(text).toContain('(hides 3 alerts, ends 2026-12-01 22:00 UTC): nina: soon');
+    expect(text).not.toMatch(/later|extended/);
+  });
+
+  it('keeps comments from becoming images or headings', () => {
+    const silences = [silence('![x](http://evil.test)\n# not_found <img>', 1)];
+    expect(textOf({ silences: { silences, total: 1 } })).toContain(
+      String.raw`!\[x\](http://evil.test) # not_found \<img>`,
+    );
+  });
+
+  it('names failing rules, the busiest hour, and replicas that did not answer', () => {
+    const sent = [1, 3, 3].map((hours) => ({
+      at: iso(NOW - hours * HOUR_MS),
+      receiver: 'pager',
+      groupLabels: {},
+    }));
+    const text = textOf({
+      messages: { sent, unknownBefore: null, missingReplicas: ['alertmanager-2'] },
+      rules: { rules: [{ id: '7', name: 'Lag', state: 'failing', error: 'no such table' }] },
+    });
+    expect(text).toMatch(/3 messages about firing alerts, 2 in the hour from .* pager got 3/);
+    expect(text).toContain('> alertmanager-2 did not answer');
+    expect(text).toContain('- [Lag](<https://tocsin.test/rules/7>): no such table');
+  });
+});
