@@ -1,13 +1,15 @@
 /** A set-up of deploy/compose, by its own commands, settings and verify.sh. The others: `npm run deploy:verify`. */
 import { expect, it } from 'vitest';
+import { hasCondaPrograms } from '../tools/conda-programs.mjs';
 import { readSetUp } from './deploy/compose.ts';
 import { verifySetUp } from './deploy/processes.ts';
 import { has, stageOfTest } from './support/processes.ts';
 
-it.skipIf(!has('prometheus'))(
+it.skipIf(!has('prometheus') || !hasCondaPrograms())(
   'the memberlist example notifies once, even if an alertmanager is killed',
   async (context) => {
-    const { code, output } = await verifySetUp(stageOfTest(context), 'memberlist', readSetUp('memberlist'));
+    const stage = stageOfTest(context);
+    const { code, output } = await verifySetUp(stage, 'memberlist', readSetUp('memberlist', stage.dir));
     expect(output).toContain('PASS memberlist: exactly one notification of each alert');
     expect(code).toBe(0);
   },

@@ -2,19 +2,18 @@
 services:
   tocsin:
     image: tocsin
-    build:
-      context: ../..
-      dockerfile: deploy/Dockerfile
+    # The service `secret` builds the image. Several builds with the same tag would fail each other.
+    pull_policy: never
     read_only: true
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']
-    # Lets the service start before the database is ready.
     restart: unless-stopped
     stop_grace_period: 90s
 
   # Creates the secret that the services share. The container keeps running, because `up --wait` fails if one stops.
   secret:
     extends: { service: tocsin }
+    build: { context: ../.., dockerfile: deploy/Dockerfile, args: [TOCSIN_REVISION] }
     command: [sh, -c, 'tocsin secret create --if-missing /data/secret && exec sleep infinity']
     volumes: ['secret:/data']
     healthcheck: { test: [CMD, test, -s, /data/secret] }
@@ -27,16 +26,16 @@ services:
       - --cluster.secret-file=/run/tocsin/secret
       - --config.auto-reload-interval=5s
       - --grpc.listen-address=:9095
-      - --receivers.address=receivers-1:9098
-      - --receivers.address=receivers-2:9098
+      - --receivers.address=dns:///receivers:9098
+      - --web.external-url=http://localhost:3000
+      # The examples have no login, so their ports are published on this machine only.
+      - --web.enable-admin-api
       # Short for this example. In production, keep the default of 15s.
       - --cluster.peer-timeout=3s
     environment:
       TOCSIN_DATABASE_URL__FILE: /etc/tocsin/database-url
     volumes: ['../config:/etc/tocsin:ro', 'secret:/run/tocsin:ro']
     depends_on: { secret: { condition: service_healthy } }
-    # Each replica uses one of these ports. To see which: docker compose ps.
-    ports: ['9093-9099:9093']
     deploy: { replicas: 3 }
 
   scheduler:
@@ -48,6 +47,10 @@ services:
       - --rules=/etc/tocsin/rules-scheduler.yml
       - --config.auto-reload-interval=5s
       - --rules.alert.resend-delay=15s
+      - --evaluation.replication-factor=2
+      - --cluster.peer=scheduler:9194
+      - --web.external-url=http://localhost:3000
+      - --web.enable-rule-api
     environment:
       TOCSIN_DATABASE_URL__FILE: /etc/tocsin/database-url
       TOCSIN_ALERTMANAGER_ADDRESS: dns:///alertmanager:9095
@@ -60,11 +63,24 @@ services:
     command: [receivers, --cluster.secret-file=/run/tocsin/secret]
     volumes: ['secret:/run/tocsin:ro']
     depends_on: { secret: { condition: service_healthy } }
+    deploy: { replicas: 2 }
+
+  # The one address for browsers and API clients. The replicas publish no ports, so there can be any number.
+  console:
+    extends: { service: tocsin }
+    command:
+      - console
+      - --cluster.secret-file=/run/tocsin/secret
+      - --alertmanager.url=dns+http://alertmanager:9093
+      - --scheduler.url=dns+http://scheduler:9096
+    volumes: ['secret:/run/tocsin:ro']
+    depends_on: { secret: { condition: service_healthy } }
+    ports: ['127.0.0.1:3000:3000']
 
   sink:
     extends: { service: tocsin }
     command: [tocsin, sink, '--listen=:9080']
-    ports: ['9080:9080']
+    ports: ['127.0.0.1:9080:9080']
 
   postgres:
     image: postgres:17-alpine
@@ -77,7 +93,7 @@ services:
     image: prom/prometheus:v3.5.0
     command: [--config.file=/etc/tocsin/prometheus.yml, --storage.tsdb.path=/prometheus]
     volumes: ['../config:/etc/tocsin:ro']
-    ports: ['9090:9090']
+    ports: ['127.0.0.1:9090:9090']
     restart: unless-stopped
 
 volumes: { secret: {} }

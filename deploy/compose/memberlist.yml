@@ -1,4 +1,5 @@
 # Alertmanagers that communicate by gossip on port 9094, TCP and UDP.
+name: tocsin-memberlist
 services:
   alertmanager:
     extends: { file: common.yml, service: alertmanager }
@@ -6,8 +7,8 @@ services:
       # This name stands for all replicas. It is resolved again every 15 seconds.
       TOCSIN_CLUSTER_PEER: alertmanager:9094
   scheduler: { extends: { file: common.yml, service: scheduler } }
-  receivers-1: { extends: { file: common.yml, service: receivers } }
-  receivers-2: { extends: { file: common.yml, service: receivers } }
+  receivers: { extends: { file: common.yml, service: receivers } }
+  console: { extends: { file: common.yml, service: console } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

@@ -1,4 +1,5 @@
 # Two Tocsin replicas and a Prometheus Alertmanager in one cluster, as during a migration.
+name: tocsin-mixed-peers
 services:
   alertmanager:
     extends: { file: common.yml, service: alertmanager }
@@ -24,8 +25,8 @@ services:
     environment:
       # Prometheus sends to all three. The scheduler uses gRPC, which Prometheus Alertmanager does not support.
       TOCSIN_ALERTMANAGER_ADDRESS: dns:///tocsin:9095
-  receivers-1: { extends: { file: common.yml, service: receivers } }
-  receivers-2: { extends: { file: common.yml, service: receivers } }
+  receivers: { extends: { file: common.yml, service: receivers } }
+  console: { extends: { file: common.yml, service: console } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

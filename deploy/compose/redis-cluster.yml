@@ -1,4 +1,5 @@
 # Alertmanagers that communicate through a Redis Cluster with three masters.
+name: tocsin-redis-cluster
 services:
   alertmanager:
     extends: { file: common.yml, service: alertmanager }
@@ -23,10 +24,11 @@ services:
           redis-cli --cluster create $$(getent ahostsv4 redis | awk '/STREAM/ { print $$1 ":6379" }') --cluster-yes
         exec sleep infinity
     init: true
+    depends_on: [redis]
     restart: on-failure
   scheduler: { extends: { file: common.yml, service: scheduler } }
-  receivers-1: { extends: { file: common.yml, service: receivers } }
-  receivers-2: { extends: { file: common.yml, service: receivers } }
+  receivers: { extends: { file: common.yml, service: receivers } }
+  console: { extends: { file: common.yml, service: console } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

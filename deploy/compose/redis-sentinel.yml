@@ -1,4 +1,5 @@
 # Alertmanagers that communicate through a Redis master. If it fails, three sentinels replace it.
+name: tocsin-redis-sentinel
 services:
   alertmanager:
     extends: { file: common.yml, service: alertmanager }
@@ -24,11 +25,12 @@ services:
         printf '%s\n' 'port 26379' 'protected-mode no' 'sentinel resolve-hostnames yes' \
           'sentinel monitor main redis 6379 2' 'sentinel down-after-milliseconds main 3000' > /tmp/sentinel.conf
         exec redis-server /tmp/sentinel.conf --sentinel
+    depends_on: [redis]
     restart: unless-stopped
     deploy: { replicas: 3 }
   scheduler: { extends: { file: common.yml, service: scheduler } }
-  receivers-1: { extends: { file: common.yml, service: receivers } }
-  receivers-2: { extends: { file: common.yml, service: receivers } }
+  receivers: { extends: { file: common.yml, service: receivers } }
+  console: { extends: { file: common.yml, service: console } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

@@ -1,4 +1,5 @@
 # Alertmanagers that communicate through a Redis server, as in Grafana.
+name: tocsin-redis-standalone
 services:
   alertmanager:
     extends: { file: common.yml, service: alertmanager }
@@ -10,8 +11,8 @@ services:
     command: [redis-server, --save, '']
     restart: unless-stopped
   scheduler: { extends: { file: common.yml, service: scheduler } }
-  receivers-1: { extends: { file: common.yml, service: receivers } }
-  receivers-2: { extends: { file: common.yml, service: receivers } }
+  receivers: { extends: { file: common.yml, service: receivers } }
+  console: { extends: { file: common.yml, service: console } }
   secret: { extends: { file: common.yml, service: secret } }
   sink: { extends: { file: common.yml, service: sink } }
   postgres: { extends: { file: common.yml, service: postgres } }

@@ -5,6 +5,7 @@
 set -eu
 setup=${1:?"usage: $0 memberlist|redis-standalone|redis-cluster|redis-sentinel|mixed-peers"}
 sink=${SINK:-http://localhost:9080}
+console=${CONSOLE:-http://localhost:3000}
 prometheus=${PROMETHEUS:-http://localhost:9090}
 compose="docker compose -f $(dirname "$0")/$setup.yml"
 kill_one=${KILL_ONE:-"docker kill \$($compose ps -q alertmanager | head -n 1)"}
@@ -49,6 +50,8 @@ fire() {
     count=$(notified $rule "$1")
     [ "$count" -eq 1 ] || fail "$((count)) notifications of $rule $2; expected 1"
   done
+  curl -fsS "$console/api/v2/alerts" | grep -q "\"alarm\":\"$1\"" || fail "the console does not show the alert $2"
+  curl -fsS "$console/api/v1/rules" | grep -q AlarmSeenByScheduler || fail "the console does not show the rule $2"
 }
 
 meet
@@ -56,5 +59,5 @@ alarm=$(($(date +%s) % 90000 + 10000))
 fire $alarm 'with all alertmanagers'
 sh -c "$kill_one" > /dev/null
 fire $((alarm + 1)) 'with one alertmanager killed'
-[ -n "${KILL_ONE:-}" ] || $compose up -d > /dev/null 2>&1
+[ -n "${KILL_ONE:-}" ] || $compose start alertmanager > /dev/null 2>&1
 echo "PASS $setup: exactly one notification of each alert, also with an alertmanager killed"

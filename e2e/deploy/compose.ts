@@ -1,15 +1,16 @@
-/** Reads a set-up of deploy/compose as `docker compose` would: what is extended is merged in, variables are filled in. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+/** Reads a set-up of deploy/compose with the real Docker Compose, which needs no container engine for that. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parse } from 'yaml';
+import { condaProgram } from '../../tools/conda-programs.mjs';
 
 export const composeDir: string = fileURLToPath(new URL('../../deploy/compose/', import.meta.url));
 export const setUps: readonly string[] = readdirSync(composeDir)
   .filter((name) => name.endsWith('.yml') && name !== 'common.yml')
   .map((name) => name.slice(0, -4));
 
-/** What Docker or Kubernetes would run. */
+/** What Docker would run. */
 export interface Service {
   readonly name: string;
   readonly image: string;
@@ -28,50 +29,80 @@ export interface Service {
   readonly healthcheck: readonly string[];
 }
 
-interface Written {
-  readonly extends?: { readonly file?: string; readonly service: string };
-  readonly image?: string;
-  readonly command?: readonly string[];
+/** The output of `docker compose config`. */
+interface Project {
+  readonly name: string;
+  readonly services: Readonly<Record<string, ComposeService>>;
+  readonly secrets?: Readonly<Record<string, { readonly file: string }>>;
+}
+
+interface ComposeService {
+  readonly image: string;
+  readonly build?: { readonly context: string; readonly dockerfile: string };
+  readonly pull_policy?: string;
+  readonly command?: readonly string[] | null;
   readonly environment?: Readonly<Record<string, string>>;
-  readonly volumes?: readonly string[];
+  readonly ports?: readonly { readonly host_ip?: string; readonly published: string }[];
+  readonly volumes?: readonly {
+    readonly type: string;
+    readonly source?: string;
+    readonly target: string;
+    readonly read_only?: boolean;
+  }[];
+  readonly secrets?: readonly { readonly source: string }[];
   readonly depends_on?: Readonly<Record<string, unknown>>;
   readonly healthcheck?: { readonly test: readonly string[] };
   readonly deploy?: { readonly replicas?: number };
-  readonly networks?: { readonly default?: { readonly aliases?: readonly string[] } };
+  readonly networks?: { readonly default?: { readonly aliases?: readonly string[] } | null };
 }
 
-export function readSetUp(name: string): readonly Service[] {
-  const file = join(composeDir, `${name}.yml`);
-  return Object.keys(servicesOf(file)).map((service) => serviceOf(service, extended(file, service)));
+/** `folder` takes the place of deploy/compose/production. Throws if Compose refuses the file. */
+export function readProject(name: string, folder: string): Project {
+  const env = { PATH: process.env['PATH'], TOCSIN_FOLDER: folder };
+  if (name === 'production') execFileSync(join(composeDir, 'init-production.sh'), { env });
+  const args = ['--env-file=/dev/null', `--file=${composeDir}${name}.yml`, 'config', '--format=json'];
+  return JSON.parse(execFileSync(condaProgram('docker-compose'), args, { env, encoding: 'utf8' })) as Project;
 }
 
-const servicesOf = (file: string): Readonly<Record<string, Written>> =>
-  (parse(readFileSync(file, 'utf8')) as { services: Record<string, Written> }).services;
-
-function extended(file: string, name: string): Written {
-  const own = servicesOf(file)[name];
-  if (own === undefined) throw new Error(`${file}: no service ${name}`);
-  if (own.extends === undefined) return own;
-  const base = extended(resolve(dirname(file), own.extends.file ?? file), own.extends.service);
-  return { ...base, ...own, environment: { ...base.environment, ...own.environment } };
-}
-
-function serviceOf(name: string, written: Written): Service {
-  const volumes = (written.volumes ?? []).map((volume) => volume.split(':'));
-  const [folder] = volumes.find(([source = '']) => source.startsWith('.')) ?? [];
-  return {
+export const servicesOf = (project: Project): readonly Service[] =>
+  Object.entries(project.services).map(([name, service]) => ({
     name,
-    image: written.image ?? '',
-    command: (written.command ?? []).map((word) => word.replaceAll('$$', '$')),
-    environment: written.environment ?? {},
-    replicas: written.deploy?.replicas ?? 1,
-    aliases: written.networks?.default?.aliases ?? [],
-    files: new Map(folder === undefined ? [] : filesOf(resolve(composeDir, folder))),
-    mounts: new Map(volumes.map(([source = '', at = '']) => [at, source === folder ? '' : source])),
-    dependsOn: Object.keys(written.depends_on ?? {}),
-    healthcheck: written.healthcheck?.test.slice(1) ?? [],
-  };
+    image: service.image.replace(/^tocsin:.*/, 'tocsin'),
+    command: (service.command ?? []).map((word) => word.replaceAll('$$', '$')),
+    environment: service.environment ?? {},
+    replicas: service.deploy?.replicas ?? 1,
+    aliases: service.networks?.default?.aliases ?? [],
+    dependsOn: Object.keys(service.depends_on ?? {}),
+    healthcheck: service.healthcheck?.test.slice(1) ?? [],
+    ...mountsOf(service, project),
+  }));
+
+function mountsOf(
+  { volumes = [], secrets = [] }: ComposeService,
+  project: Project,
+): Pick<Service, 'files' | 'mounts'> {
+  const files = new Map<string, string>();
+  const mounts = new Map<string, string>();
+  for (const { type, source, target } of volumes) {
+    if (source === undefined) continue;
+    mounts.set(target, type === 'bind' ? '' : source);
+    if (type === 'bind')
+      for (const name of readdirSync(source)) files.set(name, readFileSync(join(source, name), 'utf8'));
+  }
+  for (const { source } of secrets) {
+    mounts.set('/run/secrets', '');
+    files.set(source, readFileSync(project.secrets?.[source]?.file ?? '', 'utf8'));
+  }
+  return { files, mounts };
 }
 
-const filesOf = (folder: string): readonly (readonly [name: string, text: string])[] =>
-  readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
+/** Returns what verify.sh needs. For production, that includes the configuration, sink and Prometheus of an example. */
+export function readSetUp(name: string, folder: string): readonly Service[] {
+  if (name !== 'production') return servicesOf(readProject(name, folder));
+  for (const file of ['alertmanager.yml', 'rules-scheduler.yml'])
+    cpSync(join(composeDir, '../config', file), join(folder, 'config', file));
+  const helpers = readSetUp('memberlist', folder).filter((each) =>
+    ['sink', 'prometheus'].includes(each.name),
+  );
+  return [...servicesOf(readProject(name, folder)), ...helpers];
+}

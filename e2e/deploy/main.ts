@@ -20,7 +20,7 @@ try {
   const { code, output } = await verifySetUp(
     stage,
     wanted,
-    wanted === KUBERNETES ? readOverlay('try') : readSetUp(wanted),
+    wanted === KUBERNETES ? readOverlay('try') : readSetUp(wanted, stage.dir),
   );
   console.log(output.trimEnd());
   if (code !== 0) throw new Error(`verify.sh ended with ${code}`);

@@ -36,7 +36,12 @@ const upstream = {
 /** By the first word of the command, or the image of somebody else. */
 const kinds: Readonly<Record<string, Kind>> = {
   alertmanager: { ...upstream, ports: [9093, 9094, 9095], health: 9093 },
-  scheduler: { ports: [9096], listens: { 'http.listen-address': 9096 }, health: 9096 },
+  scheduler: {
+    ports: [9096, 9097, 9194],
+    listens: { 'http.listen-address': 9096, 'grpc.listen-address': 9097, 'cluster.listen-address': 9194 },
+    health: 9096,
+  },
+  console: { ports: [3000], listens: { 'web.listen-address': 3000 }, health: 3000 },
   receivers: {
     ports: [9098, 9099],
     listens: { 'grpc.listen-address': 9098, 'http.listen-address': 9099 },
@@ -91,6 +96,7 @@ export async function verifySetUp(
   const victim = running.get(instances.find(({ kind }) => kind === 'alertmanager') as Instance);
   return stage.call('env', [
     `SINK=http://${network.addresses('sink', 9080)[0]}`,
+    `CONSOLE=http://${network.addresses('console', 3000)[0]}`,
     `PROMETHEUS=http://${network.addresses('prometheus', 9090)[0]}`,
     `KILL_ONE=kill -9 ${victim?.pid}`,
     'sh',
@@ -111,8 +117,7 @@ async function instancesOf(stage: Stage, services: readonly Service[]): Promise<
       const name = `${service.name}-${index}`;
       const dir = join(stage.dir, name);
       mkdirSync(dir);
-      // The last is how Kubernetes names the pods of a StatefulSet.
-      const hosts = [service.name, ...service.aliases, `${name}.${service.name}`];
+      const hosts = [service.name, ...service.aliases];
       instances.push({ name, service, hosts, kind, ports, dir });
     }
   }
@@ -230,7 +235,8 @@ function start(stage: Stage, instance: Instance, network: Network): Promise<Runn
       network.each(mounted(stage, service, value)).join(','),
     ]),
   );
-  const app = program === 'tocsin' ? 'cli' : (program as 'alertmanager' | 'scheduler' | 'receivers');
+  const app =
+    program === 'tocsin' ? 'cli' : (program as 'alertmanager' | 'scheduler' | 'receivers' | 'console');
   return stage.app(name, app, args, { ...env, TOCSIN_STORAGE_PATH: dir });
 }
 
