@@ -56,3 +56,12 @@ it('separates two replicas with the same name that meet after a partition', () =
     cluster.heal();
     expect(await namesOfWorking(cluster)).toContainEqual(SUFFIXED);
   }));
+
+it('gives no suffix to a replica whose previous address still leads to itself', () =>
+  withCluster({}, async (cluster) => {
+    cluster.at(2).crash();
+    cluster.at(2).setUp = { cluster: { advertiseAddress: '172.17.0.2:9094' } };
+    cluster.at(2).start();
+    await cluster.run(20_000);
+    expect((await cluster.reports())[2]?.name).toBe('am-2');
+  }));
