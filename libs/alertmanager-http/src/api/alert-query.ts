@@ -6,21 +6,34 @@ import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
 import { receiverNamed, receiversByName, stateFilter } from './alerts-api.ts';
 import { liveAlerts, liveTest, statusOf, type Status } from './live-alerts.ts';
-import { filters, flag, receiverFilter } from './query.ts';
+import { filters, flag, last, receiverFilter } from './query.ts';
+
+/** Further words of a search are ignored. */
+const WORDS_MAX = 20;
+/** Annotations that describe an alert, the shortest first. */
+const SUMMARIES = ['summary', 'title', 'message', 'description'] as const;
+
+export const summaryOf = ({ annotations }: Alert): string =>
+  SUMMARIES.map((name) => annotations.get(name)).find(Boolean) ?? '';
+
+function hasWords(alert: Alert, words: readonly string[]): boolean {
+  const text = `${alert.labels.pairs.map(([, value]) => value).join(' ')} ${summaryOf(alert)}`.toLowerCase();
+  return words.every((word) => text.includes(word));
+}
 
 export interface AlertQuery {
   /** Sorted by fingerprint, before `isSelected` has filtered them. */
   readonly alerts: readonly Alert[];
   /** Whether `alerts` would contain this one. */
   isCandidate(alert: Alert): boolean;
-  /** Filters by the caller's scope, receiver and state. */
+  /** Filters by the caller's scope, words, receiver and state. */
   isSelected(alert: Alert): boolean;
   statusOf(alert: Alert): Status;
   /** Prints one element of the answer to `GET /api/v2/alerts`. */
   print(alert: Alert): string;
 }
 
-/** Reads `filter`, `receiver`, `receiver_matchers`, `active`, `silenced` and `inhibited`; throws AppError `invalid`. */
+/** Reads `filter`, `q`, `receiver`, `receiver_matchers`, `active`, `silenced` and `inhibited`; throws AppError `invalid`. */
 export function queryAlerts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
@@ -29,6 +42,7 @@ export function queryAlerts(
 ): AlertQuery {
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
+  const words = last(request, 'q')?.toLowerCase().match(/\S+/g)?.slice(0, WORDS_MAX);
   const passes = stateFilter(request);
   const isAnyState = ['active', 'silenced', 'inhibited'].every((name) => flag(request, name, true));
   const byName = receiversByName(tenant);
@@ -44,6 +58,7 @@ export function queryAlerts(
     isCandidate: liveTest(matchers, now),
     isSelected: (alert) =>
       isInScope(request.scope, alert.labels) &&
+      (words === undefined || hasWords(alert, words)) &&
       (!receivers.isGiven ||
         receiversOf(alert).some((name) => receivers.passes(receiverNamed(byName, name)))) &&
       (isAnyState || passes(status(alert))),

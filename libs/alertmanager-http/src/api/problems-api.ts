@@ -12,6 +12,7 @@ import { tilesOf, type Tile } from '../problems/tiles.ts';
 import { folded } from '../problems/fold.ts';
 import type { LiveView } from '../problems/live-view.ts';
 import { facetsOf, type LiveViews } from '../problems/live-views.ts';
+import { summaryOf } from './alert-query.ts';
 import { flag, last, oneOf, wholeNumber } from './query.ts';
 import { rankOf, urgencyName, type Urgency } from './urgency.ts';
 
@@ -191,9 +192,6 @@ function mostFirst<T>(
   return { values: values.map(([value, each]) => ({ value, firing: firingOf(each) })), more };
 }
 
-/** Annotations that describe an alert, the shortest first. */
-const SUMMARIES = ['summary', 'title', 'message', 'description'] as const;
-
 function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs): ShownProblem {
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
   const { example, groups, key, labels, since, ...counts } = problem;
@@ -212,7 +210,7 @@ function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs)
     commonAnnotations: Object.fromEntries(commonAnnotations),
     differing,
     example: example.labels.fingerprint,
-    summary: SUMMARIES.map((name) => example.annotations.get(name)).find(Boolean) ?? '',
+    summary: summaryOf(example),
     receivedAt: iso(msOf((tenant.alerts.get(example.labels.fingerprint) ?? example).updatedAt)),
     acknowledgement: ackOfProblem(tenant, problem, now),
     receivers: groups.flatMap((group) => receiversOf(tenant, group, example, now)),

@@ -43,6 +43,14 @@ describe('the list of problems', () => {
   const pageOf = async (alertmanager: TestAlertmanager, query = ''): Promise<ProblemPage> =>
     (await alertmanager.request('GET', `/api/v2/tocsin/problems${query}`)).body as ProblemPage;
 
+  it('finds words in any order, also in a label that only one alert of a problem has', async () => {
+    const alertmanager = await incident();
+    expect((await pageOf(alertmanager, '?q=SDB%20of%20disk')).problems).toMatchObject([
+      { labels: { alertname: 'DiskFull' }, firing: 1 },
+    ]);
+    expect((await pageOf(alertmanager, '?q=sdb%20shop')).problems).toEqual([]);
+  });
+
   it('names the likely cause, and who was notified of each problem', async () => {
     const page = await pageOf(await incident(), '?facets=severity,service');
     expect(page.counts).toMatchObject({

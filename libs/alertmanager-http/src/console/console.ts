@@ -172,7 +172,7 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
   const isAlert = request.path.startsWith('/alerts/');
   const selection: HttpRequest['query'] =
     id === '' || isAlert
-      ? request.query.filter(([name]) => ['filter', 'receiver', 'suppressed'].includes(name))
+      ? request.query.filter(([name]) => ['filter', 'q', 'receiver', 'suppressed'].includes(name))
       : [
           ['key', id],
           ['suppressed', 'true'],

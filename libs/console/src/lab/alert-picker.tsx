@@ -1,8 +1,9 @@
 import { keepPreviousData } from '@tanstack/react-query';
 import { useState, type ReactElement } from 'react';
 import { useAnswer } from '../shared/queries.ts';
+import { whereOf } from '../shared/problem.ts';
 import { isMatcher, matchersOf, receiverPattern } from '../shared/view.ts';
-import { useSettled } from './use-whatif.ts';
+import { useSettled } from '../shared/use-settled.ts';
 
 const SHOWN_MAX = 30;
 const WEEK_MS = 7 * 24 * 3_600_000;
@@ -32,7 +33,7 @@ export function AlertPicker({
   ]).toString();
   const isPast = weekStart !== undefined;
   const { data, error } = useAnswer<Partial<Record<'alerts' | 'episodes', readonly Listed[]>>>(
-    isPast ? `episodes?state=ended&from=${weekStart}&${query}` : `alerts?${query}`,
+    isPast ? `episodes?state=ended&fold=3&from=${weekStart}&${query}` : `alerts?${query}`,
     // The list must not change under the pointer.
     { placeholderData: keepPreviousData, refetchInterval: false, staleTime: 'static', gcTime: 0 },
   );
@@ -61,7 +62,7 @@ export function AlertPicker({
           className="input"
           type="search"
           aria-label="Find an alert"
-          placeholder="Name or matcher"
+          placeholder="Find"
           value={search}
           onChange={({ target }) => setSearch(target.value)}
         />
@@ -70,10 +71,7 @@ export function AlertPicker({
         {alerts?.map(({ fingerprint, labels, startsAt }) => (
           <li key={fingerprint + startsAt}>
             <button type="button" onClick={() => pick(labels, isPast ? startsAt : '')}>
-              <b>{labels['alertname']}</b>{' '}
-              {Object.entries(labels)
-                .flatMap(([name, value]) => (name === 'alertname' ? [] : value))
-                .join(' · ')}
+              <b>{labels['alertname']}</b> {whereOf({ labels: {}, commonLabels: labels })}
             </button>
           </li>
         ))}

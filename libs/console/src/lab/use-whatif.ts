@@ -1,19 +1,7 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import type { WhatIf } from '@tocsin/alertmanager-http';
-import { useEffect, useState } from 'react';
 import { write } from '../shared/server.ts';
-
-const TYPING_PAUSE_MS = 250;
-
-/** Follows `text` when it has not changed for a moment. */
-export function useSettled(text: string): string {
-  const [settled, setSettled] = useState(text);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
-  return settled;
-}
+import { useSettled } from '../shared/use-settled.ts';
 
 /** Asks once for each question, because reading a configuration is expensive. Empty fields are left out. */
 export function useWhatIf(fields: Readonly<Record<'labels' | 'at' | 'config', string>>): {

@@ -14,6 +14,7 @@ import { replicasQuery } from '../shared/replicas.ts';
 import { firstData, read } from '../shared/server.ts';
 import { Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useSettled } from '../shared/use-settled.ts';
 import { useView } from '../shared/use-view.ts';
 import type { View } from '../shared/view.ts';
 
@@ -23,8 +24,9 @@ const PROBLEMS_MAX = 100;
 /** The server chooses the labels, because it has counted them for the first view. */
 const facetLabels = (firstData.problems?.facets ?? []).map(({ label }) => label);
 
-function problemsPath({ filters, receiver, suppressed }: View): string {
+function problemsPath({ filters, receiver, suppressed, words }: View): string {
   const query = new URLSearchParams(filters.map((filter) => ['filter', filter]));
+  if (words !== '') query.set('q', words);
   if (receiver !== '') query.set('receiver', receiver);
   if (suppressed) query.set('suppressed', 'true');
   if (facetLabels.length > 0) query.set('facets', facetLabels.join(','));
@@ -36,7 +38,8 @@ function problemsPath({ filters, receiver, suppressed }: View): string {
 
 export function Now(): ReactElement {
   const [view, change] = useView();
-  const path = problemsPath(view);
+  const words = useSettled(view.words);
+  const path = problemsPath({ ...view, words });
   const first = firstData.problems;
   const {
     data: page,
@@ -62,10 +65,7 @@ export function Now(): ReactElement {
     document.title = `${critical > 0 ? `(${critical}${isMinimum ? '+' : ''}) ` : ''}Now · Tocsin`;
   }, [critical, isMinimum]);
 
-  const problems = useMemo(
-    () => (page === undefined ? [] : shownProblems(page, view.words)),
-    [page, view.words],
-  );
+  const problems = useMemo(() => (page === undefined ? [] : shownProblems(page)), [page]);
 
   // The previous list stays until the next one arrives, but only if it does not look like "nothing fires".
   const isLoading = page === undefined || (isPlaceholderData && problems.every(isHeartbeat));
@@ -75,7 +75,7 @@ export function Now(): ReactElement {
     ) : (
       <p className="message bad">Cannot read the problems: {error.message}</p>
     );
-  const isFiltered = view.filters.length > 0 || view.receiver !== '' || view.words !== '';
+  const isFiltered = view.filters.length > 0 || view.receiver !== '' || words !== '';
   const isCalm = !isFiltered && problems.every(isHeartbeat);
   return (
     <>
@@ -90,7 +90,7 @@ export function Now(): ReactElement {
       ) : (
         <div className="body">
           <Facets page={page} view={view} change={change} />
-          <ProblemList page={page} problems={problems} view={view} change={change} key={path + view.words} />
+          <ProblemList page={page} problems={problems} view={view} change={change} key={path} />
         </div>
       )}
     </>

@@ -76,7 +76,7 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
           Show {Math.min(ROWS_SHOWN, rows.length - limit)} more of {rows.length}
         </button>
       )}
-      {notesOf(page, view.words, rows.length).map((note) => (
+      {notesOf(page, rows.length).map((note) => (
         <p className="empty" key={note}>
           {note}
         </p>

@@ -102,33 +102,23 @@ it('says where a problem is, from the smallest place to the largest', () => {
   expect(whereOf({ labels: { alertname: 'Down' }, commonLabels: { instance: 'db-1', a: 'b' } })).toBe('db-1');
 });
 
-it('finds problems by words in any order, and begins with the likely cause', () => {
+it('begins with the likely cause', () => {
   const old = problem('old', { summary: 'Disk is slow' });
   const full = problem('shop', { summary: 'Disk is full' });
   const page = {
     problems: [old, full],
     cause: { key: 'shop', why: 'inhibits-others', problem: full },
   } as const;
-  const found = (words: string): readonly string[] => keysOf(shownProblems(page, words));
-  expect([found(''), found('slow disk'), found('DOWN shop'), found('disk x')]).toEqual([
-    ['shop', 'old'],
-    ['old'],
-    ['shop'],
-    [],
-  ]);
+  expect(keysOf(shownProblems(page))).toEqual(['shop', 'old']);
 });
 
-it('says which problems were searched for words', () => {
+it('says why a list is empty or incomplete', () => {
   const loaded = problems('a', 'b', 'c');
   const all = { counts: { problems: 3 }, problems: loaded };
   const cut = { counts: { problems: 3_000 }, problems: loaded };
-  const notSearched =
-    '2,997 less urgent problems not searched. To search all problems, filter by a label, for example team=search.';
-  expect(notesOf(cut, 'disk', 0)).toEqual(['None of the 3 most urgent problems matches.', notSearched]);
-  expect(notesOf(cut, 'disk', 1)).toEqual([notSearched]);
-  expect(notesOf(cut, '', 3)).toEqual(['2,997 less urgent problems not shown. Filter to see more.']);
-  expect(notesOf(all, 'disk', 0)).toEqual(['Nothing that fires matches this filter.']);
-  expect(notesOf(all, 'disk', 1)).toEqual([]);
+  expect(notesOf(cut, 3)).toEqual(['2,997 less urgent problems not shown. Filter to see more.']);
+  expect(notesOf(all, 0)).toEqual(['Nothing that fires matches this filter.']);
+  expect(notesOf(all, 1)).toEqual([]);
 });
 
 it('only links to web addresses', () => {

@@ -1,6 +1,6 @@
 /** Decides what the list of problems shows, and where. */
 import type { NotifiedReceiver, ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
-import { counted, formatCount } from './words.ts';
+import { counted } from './words.ts';
 
 export const nameOf = ({ commonLabels, labels }: Pick<ShownProblem, 'commonLabels' | 'labels'>): string =>
   labels['alertname'] ?? commonLabels['alertname'] ?? 'Several alerts';
@@ -65,32 +65,16 @@ export function criticalOf({ next, problems }: Pick<ProblemPage, 'next' | 'probl
   return { count, isMinimum: next !== null && count === problems.length };
 }
 
-/** Problems that match the words, beginning with the likely cause. */
-export function shownProblems(
-  { cause, problems }: Pick<ProblemPage, 'cause' | 'problems'>,
-  words: string,
-): readonly ShownProblem[] {
-  const found = problems.filter((problem) => words === '' || matchesWords(problem, words));
+/** Puts the likely cause first. */
+export function shownProblems({
+  cause,
+  problems,
+}: Pick<ProblemPage, 'cause' | 'problems'>): readonly ShownProblem[] {
   const isCause = ({ key }: ShownProblem): boolean => key === cause?.key;
-  return [...found.filter(isCause), ...found.filter((problem) => !isCause(problem))];
+  return [...problems.filter(isCause), ...problems.filter((problem) => !isCause(problem))];
 }
 
-function matchesWords(problem: ShownProblem, words: string): boolean {
-  const text = [
-    nameOf(problem),
-    problem.summary,
-    ...Object.values(problem.labels),
-    ...Object.values(problem.commonLabels),
-  ]
-    .join('\n')
-    .toLowerCase();
-  return words
-    .toLowerCase()
-    .split(/\s+/)
-    .every((word) => text.includes(word));
-}
-
-/** Says why a list is empty, and what it does not contain. Words are only searched in the loaded problems. */
+/** Says why a list is empty, and what it does not contain. */
 export function notesOf(
   {
     counts,
@@ -99,17 +83,11 @@ export function notesOf(
     readonly counts: Pick<ProblemPage['counts'], 'problems'>;
     readonly problems: readonly Pick<ShownProblem, 'folded'>[];
   },
-  words: string,
   shown: number,
 ): readonly string[] {
-  const inFolds = words === '' ? problems.reduce((sum, { folded }) => sum + (folded?.problems ?? 0), 0) : 0;
+  const inFolds = problems.reduce((sum, { folded }) => sum + (folded?.problems ?? 0), 0);
   const rest = counts.problems - problems.length - inFolds;
   const others = counted(rest, 'less urgent problem');
-  if (rest > 0 && words !== '')
-    return [
-      ...(shown === 0 ? [`None of the ${formatCount(problems.length)} most urgent problems matches.`] : []),
-      `${others} not searched. To search all problems, filter by a label, for example team=search.`,
-    ];
   return [
     ...(shown === 0 ? ['Nothing that fires matches this filter.'] : []),
     ...(rest > 0 ? [`${others} not shown. Filter to see more.`] : []),

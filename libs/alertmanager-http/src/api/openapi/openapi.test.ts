@@ -247,7 +247,7 @@ describe('the OpenAPI document', () => {
       'tocsin/explain': 'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all',
       'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
       'tocsin/cluster': 'fresh=true&replicas=all',
-      'tocsin/problems': `${states}&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
+      'tocsin/problems': `${states}&q=x&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
       'tocsin/receivers/health': 'replicas=own',
       'tocsin/notifications':
         'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=x&replicas=own&limit=1',

@@ -400,6 +400,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       description:
         'A problem is a set of alerts with the same group labels. The most urgent and oldest problems come first.',
       parameters: [
+        one('q', 'Only alerts whose label values or summary contain all of these words, in any case.'),
         one('tiles', 'A label. Counts acknowledged and other problems for each of its values.'),
         one('sort', 'The order within an urgency: `oldest` or `newest` first.', 'oldest'),
         one(
