@@ -46,6 +46,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     expect(await page.innerText('dialog pre')).toContain('"receiver": "oncall-pager"');
     expect(await screenProblems(page, 'message')).toEqual([]);
     await page.click('text=Who else was notified?');
+    await page.waitForSelector('.cards .failed button:text("Send it again")');
     await page.click('text=See the message');
     expect(await page.innerText('.cards pre')).toContain('search-api');
   });

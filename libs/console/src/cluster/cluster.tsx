@@ -12,7 +12,7 @@ import { Services } from './services.tsx';
 import './cluster.css';
 
 export function Cluster(): ReactElement {
-  const { data, error } = useAnswer<WholeCluster>('cluster?replicas=all');
+  const { data, error } = useAnswer<WholeCluster>('cluster?replicas=all', { meta: { isCostly: true } });
   return (
     <div className="page">
       <PageHead title="Cluster" summary={data && summaryOf(data)}>

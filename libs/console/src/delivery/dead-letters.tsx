@@ -1,4 +1,4 @@
-import type { DeadLetterSummary, TestedReceiver } from '@tocsin/alertmanager-http';
+import type { DeadLetterSummary } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { ConfirmButton } from '../shared/dialog.tsx';
@@ -6,10 +6,9 @@ import { shortError } from '../shared/problem.ts';
 import { useAction } from '../shared/queries.ts';
 import { write } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
-import { toast } from '../shared/toast.tsx';
 import { counted } from '../shared/words.ts';
 import { GroupName } from './group-name.tsx';
-import { resendAll } from './resend.ts';
+import { ResendButton } from './receiver-actions.tsx';
 
 const FIRST_ROWS = 3;
 const ROWS_AT_ONCE = 25;
@@ -48,7 +47,7 @@ export function DeadLetters({
                     {shortError(letter.error)}
                   </td>
                   <td>
-                    <div className="delivery-buttons">
+                    <div className="row-buttons">
                       <ResendButton label="Resend" letters={[letter]} />
                       <DeleteButton letter={letter} />
                     </div>
@@ -64,46 +63,6 @@ export function DeadLetters({
         )}
       </div>
     </section>
-  );
-}
-
-async function resend(id: string): Promise<void> {
-  const { error, status } = await write<Pick<TestedReceiver['integrations'][number], 'error' | 'status'>>(
-    'POST',
-    'deadletters/replay?replicas=all',
-    { id },
-  );
-  if (status !== 'delivered') throw new Error(error);
-}
-
-/** All letters must have the same receiver. */
-export function ResendButton({
-  label,
-  letters,
-}: {
-  readonly label: string;
-  readonly letters: readonly DeadLetterSummary[];
-}): ReactElement | null {
-  const what = `${counted(letters.length, 'notification')} to ${letters[0]?.receiver}`;
-  const action = useAction('Cannot resend', async () => {
-    toast(`Resending ${what}; keep this tab open`);
-    await resendAll(
-      letters.map(({ id }) => id),
-      resend,
-    );
-    toast(`Delivered ${what}`);
-  });
-  if (!useMe().may('respond')) return null;
-  return (
-    <ConfirmButton
-      label={label}
-      question={`Resend ${what}?`}
-      isBusy={action.isPending}
-      onConfirm={action.mutate}
-    >
-      Each message says that it is a replay and may be out of date. If it opens an incident for alerts that
-      have ended, you have to close that yourself.
-    </ConfirmButton>
   );
 }
 

@@ -1,30 +1,27 @@
 /** What was sent, whether it worked, and what is stuck. */
-import type { DeadLetterSummary } from '@tocsin/alertmanager-http';
+import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
 import { useNow } from '../shared/live.ts';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
-import { useAnswer } from '../shared/queries.ts';
 import { isFailing, useReceiverHealth } from '../shared/receiver-health.ts';
+import { replicasQuery } from '../shared/replicas.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { counted, listed } from '../shared/words.ts';
 import { DeadLetters } from './dead-letters.tsx';
 import { Ledger } from './ledger.tsx';
 import { MessageDialog } from './message-dialog.tsx';
+import { useDeadLetters } from './receiver-actions.tsx';
 import { Receivers } from './receivers.tsx';
 import './delivery.css';
-
-const LETTERS_EVERY_MS = 15_000;
 
 export function Delivery(): ReactElement {
   const [parameters, change] = useParameters();
   const now = new Date(useNow(5_000)).toISOString();
   const { data: health, error } = useReceiverHealth();
-  const stored = useAnswer<readonly DeadLetterSummary[]>('deadletters?replicas=all', {
-    refetchInterval: LETTERS_EVERY_MS,
-  });
-  // The alertmanager still retries the waiting ones, so resending them would notify people twice.
-  const letters = (stored.data ?? []).filter(({ state }) => state !== 'waiting');
+  const { error: lettersError, letters } = useDeadLetters();
+  const { data: replicas } = useQuery(replicasQuery);
   const { missingReplicas = [], receivers = [] } = health ?? {};
+  const missing = [...new Set([...missingReplicas, ...(replicas?.missing ?? [])])];
   const failing = receivers.filter(isFailing).length;
   const summary =
     failing === 0
@@ -34,13 +31,13 @@ export function Delivery(): ReactElement {
   return (
     <div className="page">
       <PageHead title="Delivery" summary={health && summary} />
-      {missingReplicas.length > 0 && (
+      {missing.length > 0 && (
         <p className="notice">
-          <b>{listed(missingReplicas)}</b> did not answer, so some notifications may be missing here.
+          <b>{listed(missing)}</b> did not answer, so some notifications may be missing here.
         </p>
       )}
       <UpdateErrors
-        of={{ 'the receivers': health ? error : null, 'the undelivered notifications': stored.error }}
+        of={{ 'the receivers': health ? error : null, 'the undelivered notifications': lettersError }}
       />
       {health === undefined ? (
         <Pending what="the receivers" error={error} />

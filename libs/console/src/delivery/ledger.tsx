@@ -28,6 +28,7 @@ export function Ledger({
     queryFn: () => searchLedger(path, read),
     placeholderData: keepPreviousData,
     staleTime: 1_000,
+    meta: { isCostly: true },
   });
   const next = data?.next ?? null;
   return (

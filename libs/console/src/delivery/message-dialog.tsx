@@ -93,7 +93,7 @@ function Facts({ now, sent }: { readonly sent: NotificationDetails; readonly now
                 <td className="fill">
                   <AttemptResult attempt={attempt} />
                 </td>
-                <td className="right dim">{formatDelay(attempt.latencyMs)}</td>
+                <td className="right dim not-phone">{formatDelay(attempt.latencyMs)}</td>
               </tr>
             ))}
           </tbody>

@@ -1,16 +1,11 @@
-import type { DeadLetterSummary, ReceiverHealth, TestedReceiver } from '@tocsin/alertmanager-http';
+import type { DeadLetterSummary, ReceiverHealth } from '@tocsin/alertmanager-http';
 import { useState, type ReactElement } from 'react';
-import { useMe } from '../access/use-me.ts';
-import { ConfirmButton } from '../shared/dialog.tsx';
 import { useParameters } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';
-import { useAction } from '../shared/queries.ts';
 import { isFailing } from '../shared/receiver-health.ts';
-import { write } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
-import { toast } from '../shared/toast.tsx';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
-import { ResendButton } from './dead-letters.tsx';
+import { ResendButton, TestButton } from './receiver-actions.tsx';
 
 const ROWS_AT_ONCE = 25;
 
@@ -117,9 +112,9 @@ function Receiver({ health, letters, now }: Props & { readonly health: ReceiverH
         {letters.length > 0 && <b className="bad">{formatCount(letters.length)} not delivered</b>}
       </td>
       <td>
-        <div className="delivery-buttons">
+        <div className="row-buttons">
           {letters.length > 0 && <ResendButton label="Resend all" letters={letters} />}
-          <TestButton health={health} />
+          <TestButton label="Test" of={health} />
         </div>
       </td>
     </tr>
@@ -148,32 +143,4 @@ function State({
       </span>
     );
   return <Working at={lastDeliveredAt ?? ''} now={now} />;
-}
-
-function TestButton({
-  health: { index, integration, receiver },
-}: {
-  readonly health: ReceiverHealth;
-}): ReactElement | null {
-  const test = useAction(`The test of ${receiver} failed`, async () => {
-    const { receivers } = await write<{ receivers: readonly TestedReceiver[] }>('POST', 'receivers/test', {
-      receiver,
-      integration,
-      index,
-    });
-    const outcome = receivers[0]?.integrations[0];
-    if (outcome?.status !== 'delivered') throw new Error(outcome?.error);
-    toast(`${receiver} accepted the test message`);
-  });
-  if (!useMe().mayAll('edit')) return null;
-  return (
-    <ConfirmButton
-      label="Test"
-      question={`Send a test message to ${receiver}?`}
-      isBusy={test.isPending}
-      onConfirm={test.mutate}
-    >
-      It says that it is a test, but it notifies people like any other message.
-    </ConfirmButton>
-  );
 }

@@ -54,7 +54,7 @@ export function ConfirmButton({
   };
   return (
     <>
-      <button type="button" className="button small" disabled={isBusy} onClick={() => setAsking(true)}>
+      <button type="button" className="button" disabled={isBusy} onClick={() => setAsking(true)}>
         {label}
       </button>
       {isAsking && (

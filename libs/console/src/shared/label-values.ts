@@ -1,24 +1,18 @@
 import { useAnswer } from './queries.ts';
 
-interface Counts {
-  readonly buckets: readonly { readonly labels: Readonly<Record<string, string>>; readonly count: number }[];
-}
+type Values = readonly { readonly value: string; readonly count: number }[];
 
 /** The values that current alerts have for a label, the most frequent first. Nothing is read for an empty name. */
-export function useLabelValues(
-  name: string,
-  filters: readonly string[] = [],
-): readonly { readonly value: string; readonly count: number }[] {
+export function useLabelValues(name: string, filters: readonly string[] = []): Values {
   const query = new URLSearchParams([
-    ['by', name],
+    ['facets', name],
     ['limit', '1000'],
     ...filters.map((filter) => ['filter', filter]),
   ]);
-  const { data } = useAnswer<Counts>(`alerts/counts?${query.toString()}`, {
+  const { data } = useAnswer<{ facets: readonly { values: Values }[] }>(`alerts/counts?${query.toString()}`, {
     enabled: name !== '',
     refetchInterval: false,
+    meta: { isCostly: true },
   });
-  return (data?.buckets ?? [])
-    .map(({ count, labels }) => ({ value: labels[name] ?? '', count }))
-    .filter(({ value }) => value !== '');
+  return data?.facets[0]?.values ?? [];
 }

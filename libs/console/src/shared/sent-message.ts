@@ -9,7 +9,7 @@ export function useSentMessage(
 ): { readonly sent: NotificationDetails | undefined; readonly text: string; readonly error: Error | null } {
   const { data, error } = useAnswer<{ notifications: readonly NotificationDetails[] }>(
     `notifications?id=${encodeURIComponent(id)}`,
-    { enabled, refetchInterval: false },
+    { enabled, refetchInterval: false, meta: { isCostly: true } },
   );
   const sent = data?.notifications[0];
   const latest = sent?.messages

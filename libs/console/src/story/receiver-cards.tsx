@@ -1,4 +1,6 @@
-import { useState, type ReactElement } from 'react';
+import { useState, type ReactElement, type ReactNode } from 'react';
+import { Link } from 'wouter';
+import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useSentMessage } from '../shared/sent-message.ts';
 import { isUnnotified, type ReceiverCard } from './story-facts.ts';
@@ -37,7 +39,9 @@ export const ReceiverCards = ({
         <p>
           <CardText card={card} at={at} />
         </p>
-        {card.sent[0] !== undefined && <Message id={card.sent[0].id} />}
+        {card.sent[0] !== undefined && (
+          <Message id={card.sent[0].id}>{isUnnotified(card) && <Repair sent={card.sent[0]} />}</Message>
+        )}
       </li>
     ))}
   </ul>
@@ -83,18 +87,32 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
 }
 
 /** The message as it was sent, without secrets. */
-function Message({ id }: { readonly id: string }): ReactElement {
+function Message({ children, id }: { readonly id: string; readonly children: ReactNode }): ReactElement {
   const [isOpen, setOpen] = useState(false);
   const { error, sent, text } = useSentMessage(id, isOpen);
   return (
     <>
-      <p className="actions">
+      <div className="actions">
         <button type="button" className="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           {isOpen ? 'Hide the message' : 'See the message'}
         </button>
-      </p>
+        {children}
+      </div>
       {isOpen && error !== null && <p className="bad">{error.message}</p>}
       {isOpen && sent !== undefined && <pre tabIndex={0}>{text}</pre>}
+    </>
+  );
+}
+
+function Repair({ sent }: { readonly sent: ReceiverCard['sent'][number] }): ReactElement {
+  const letters = useDeadLetters().letters.filter(({ id }) => id === sent.id);
+  return (
+    <>
+      <TestButton label="Send a test" of={sent} />
+      <Link className="button" href={`/delivery?receiver=${encodeURIComponent(sent.receiver)}`}>
+        Open receiver
+      </Link>
+      {letters.length > 0 && <ResendButton label="Send it again" letters={letters} />}
     </>
   );
 }
