@@ -67,10 +67,10 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await page.waitForSelector('text=Healthy: 3 of 3 replicas, alertmanager-1 sends first', {
       timeout: 60_000,
     });
-    await replicaAt(replicas, 1).process.kill();
-    await page.waitForSelector('.notice:has-text("alertmanager-2 is missing since")', { timeout: 90_000 });
+    await replicaAt(replicas, 0).process.kill();
+    await page.waitForSelector('.notice:has-text("alertmanager-1 is missing since")', { timeout: 90_000 });
     await page.reload();
-    await page.waitForSelector('text=Needs attention: 2 of 3 replicas');
+    await page.waitForSelector('text=Needs attention: 2 of 3 replicas, alertmanager-2 sends first');
     expect(await screenProblems(page, 'cluster')).toEqual([]);
     await page.click('button:text("Dismiss")');
     await page.waitForSelector('.pill:has-text("2 of 2 replicas")');
@@ -92,10 +92,18 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
       /12 of \d+ alerts would go elsewhere.*search-chat\s+→ oncall-pager/s,
     );
     expect(await screenProblems(page, 'lab')).toEqual([]);
+
+    const [startsAt, endsAt] = [3, 2].map((days) => new Date(Date.now() - days * 86_400_000).toISOString());
+    await replicaAt(replicas, 2).post('alerts', [{ labels: { alertname: 'LongAgo' }, startsAt, endsAt }]);
+    await page.click('text=Last week');
+    await page.click('.lab-alerts :text("LongAgo")');
+    await page.waitForSelector('.lab-messages h3:has-text("platform-chat")');
+    expect(new URL(page.url()).searchParams.get('at')).toBe(startsAt);
   });
 
   it('tests a receiver, repairs it and resends, while a replica is down', async () => {
     await open('Delivery');
+    expect(await page.innerText('.delivery-logged')).toMatch(/oncall-pager\s+PostgresPrimaryDown orders-db/);
     await confirm('Test');
     expect(await page.innerText('.toast.failed')).toContain('channel_not_found');
     // The repaired replica must not deliver the notification by itself meanwhile.

@@ -11,6 +11,7 @@ import {
 import { AppError, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, parseInstant, type Tenant } from '@tocsin/model';
 import { ok } from './answer.ts';
+import { onlyLogged, wantedEntries, type LoggedNotification } from './logged-notifications.ts';
 import { filtered, withoutFilters } from './notification-filter.ts';
 import { askOthers, type OtherReplicas } from './peer-answers.ts';
 import { last as parameter } from './query.ts';
@@ -28,6 +29,8 @@ const RETRIES_LAST_MS = 10 * 60_000;
 export interface NotificationPage {
   /** Newest first. */
   readonly notifications: readonly (SentNotification | NotificationDetails)[];
+  /** Sent according to the notification log, but in no ledger that answered. Absent if there are none. */
+  readonly logged?: readonly LoggedNotification[];
   /** Pass this as `to` to get older ones. Null if there are none. */
   readonly next: string | null;
   /** Replicas that did not answer, so that what they have sent may be missing. */
@@ -55,9 +58,18 @@ export async function getNotifications(
 ): Promise<HttpResponse> {
   const id = parameter(request, 'id');
   if (id !== undefined) return ok(await details(deps, tenant.tenant, request, id));
+  // The log is read first, so that the ledger already has the attempts behind its entries.
+  const entries = wantedEntries(tenant, request);
+  const from = timeOf(request, 'from') ?? deps.parts.clock.wall() - DAY_MS;
   const found = await page(deps, tenant.tenant, withoutFilters(request));
+  const logged = onlyLogged(
+    entries,
+    found.notifications,
+    found.next === null ? from : Date.parse(found.next),
+  );
   return ok({
     ...found,
+    ...(logged.length > 0 && { logged }),
     notifications: await filtered(found.notifications, tenant, request, deps.parts.settings.matcherMode),
   });
 }

@@ -83,6 +83,21 @@ describe('the list of sent notifications', () => {
     expect((await pageOf(own, '?replica=other')).notifications).toEqual([]);
   });
 
+  it('lists what only the notification log knows, but nothing twice', async () => {
+    const alertmanager = await started();
+    for (const name of ['Down', 'Full']) {
+      await post(alertmanager, name);
+      await alertmanager.run(MINUTE);
+    }
+    expect((await pageOf(alertmanager, '?limit=1')).logged).toBeUndefined();
+    const between = Date.parse(alertmanager.time(-MINUTE));
+    await alertmanager.ledger.dropBefore(between);
+    expect(await pageOf(alertmanager)).toMatchObject({
+      notifications: [{ receiver: 'other' }],
+      logged: [{ receiver: 'team', firing: 1 }],
+    });
+  });
+
   it('can be filtered and read page by page, also after a restart', async () => {
     const alertmanager = await started();
     await post(alertmanager, 'Down', 5 * MINUTE);

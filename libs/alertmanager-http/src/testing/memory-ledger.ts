@@ -47,7 +47,8 @@ export class MemoryLedger implements LedgerStore {
     );
   }
 
-  dropBefore(): Promise<void> {
+  dropBefore(attempts: number): Promise<void> {
+    this.#held.splice(0, this.#held.findLastIndex(({ attempt }) => attempt.at < attempts) + 1);
     return Promise.resolve();
   }
 

@@ -37,7 +37,8 @@ export async function searchLedger(
     const older = await read(`${path}&to=${page.next}`);
     const known = new Set(page.notifications.map(({ id }) => id));
     page = {
-      ...older,
+      ...page,
+      next: older.next,
       notifications: [...page.notifications, ...older.notifications.filter(({ id }) => !known.has(id))],
     };
   }

@@ -11,6 +11,7 @@ import { GroupName } from './group-name.tsx';
 import { LedgerFilters } from './ledger-filters.tsx';
 import { LEDGER_FILTERS, ledgerPath, searchLedger } from './ledger-search.ts';
 import { AttemptResult } from './message-dialog.tsx';
+import { OnlyLogged } from './only-logged.tsx';
 
 type Sent = NotificationPage['notifications'][number];
 
@@ -32,49 +33,52 @@ export function Ledger({
   });
   const next = data?.next ?? null;
   return (
-    <section className="delivery-ledger">
-      <h2>
-        Notifications <span>of all replicas, newest first</span>
-      </h2>
-      <div className="list" aria-busy={isPlaceholderData}>
-        <LedgerFilters receivers={receivers} />
-        {data === undefined ? (
-          <Pending what="the notifications" error={error} />
-        ) : (
-          <UpdateErrors of={{ 'the notifications': error }} />
-        )}
-        {data?.notifications.length === 0 && (
-          <Blank
-            title={
-              LEDGER_FILTERS.some((name) => view.has(name))
-                ? 'No notification matches'
-                : 'Nothing was sent yet'
-            }
-          >
-            {next === null ? (
-              'Notifications are listed for 30 days.'
-            ) : (
-              <>
-                Searched back to <Time at={next} now={now} />.
-              </>
-            )}
-          </Blank>
-        )}
-        {data !== undefined && data.notifications.length > 0 && (
-          <Rows
-            key={isPlaceholderData ? '' : path}
-            latest={data.notifications}
-            now={now}
-            open={(id) => change({ id })}
-          />
-        )}
-        {next !== null && (
-          <button type="button" className="more" onClick={() => change({ to: next })}>
-            Older
-          </button>
-        )}
-      </div>
-    </section>
+    <>
+      <section className="delivery-ledger">
+        <h2>
+          Notifications <span>of all replicas, newest first</span>
+        </h2>
+        <div className="list" aria-busy={isPlaceholderData}>
+          <LedgerFilters receivers={receivers} />
+          {data === undefined ? (
+            <Pending what="the notifications" error={error} />
+          ) : (
+            <UpdateErrors of={{ 'the notifications': error }} />
+          )}
+          {data?.notifications.length === 0 && (
+            <Blank
+              title={
+                LEDGER_FILTERS.some((name) => view.has(name))
+                  ? 'No notification matches'
+                  : 'No notification is recorded'
+              }
+            >
+              {next === null ? (
+                'Notifications are listed for 30 days.'
+              ) : (
+                <>
+                  Searched back to <Time at={next} now={now} />.
+                </>
+              )}
+            </Blank>
+          )}
+          {data !== undefined && data.notifications.length > 0 && (
+            <Rows
+              key={isPlaceholderData ? '' : path}
+              latest={data.notifications}
+              now={now}
+              open={(id) => change({ id })}
+            />
+          )}
+          {next !== null && (
+            <button type="button" className="more" onClick={() => change({ to: next })}>
+              Older
+            </button>
+          )}
+        </div>
+      </section>
+      {data?.logged && <OnlyLogged logged={data.logged} now={now} />}
+    </>
   );
 }
 

@@ -373,11 +373,21 @@ export const schemas: Readonly<Record<string, Schema>> = {
     isCut: flag,
     missingReplicas: listOf(text),
   }),
-  SentNotifications: object({
-    notifications: listOf(ref('SentNotification')),
-    next: orNull(time, 'Pass this as `to` to get older ones. Null if there are none.'),
-    missingReplicas: { ...listOf(text), description: 'Replicas that did not answer in time.' },
-  }),
+  SentNotifications: object(
+    {
+      notifications: listOf(ref('SentNotification')),
+      next: orNull(time, 'Pass this as `to` to get older ones. Null if there are none.'),
+      missingReplicas: { ...listOf(text), description: 'Replicas that did not answer in time.' },
+      logged: listOf(
+        object(
+          { at: time, receiver: text, integration: text, index: count, groupKey: text, firing: count },
+          [],
+          'Sent according to the notification log, but in no ledger that answered. Only on the first page, without other filters than `receiver`.',
+        ),
+      ),
+    },
+    ['logged'],
+  ),
   SentNotification: object(
     {
       id: text,

@@ -1,0 +1,41 @@
+import type { NotificationPage } from '@tocsin/alertmanager-http';
+import type { ReactElement } from 'react';
+import { Time } from '../shared/time.tsx';
+import { formatCount } from '../shared/words.ts';
+import { GroupName } from './group-name.tsx';
+
+/** A group key ends with the labels of its group. */
+function labelsOf(groupKey: string): Readonly<Record<string, string>> {
+  const pairs = groupKey.slice(groupKey.indexOf('}:{')).matchAll(/([^\s{,=]+)="((?:[^"\\]|\\.)*)"/g);
+  return Object.fromEntries([...pairs].map(([, name = '', value = '']) => [name, value]));
+}
+
+export const OnlyLogged = ({
+  logged,
+  now,
+}: Required<Pick<NotificationPage, 'logged'>> & { readonly now: string }): ReactElement => (
+  <section className="delivery-logged">
+    <h2>
+      Sent, details unknown <span>the sender is unreachable, or has not recorded them</span>
+    </h2>
+    <div className="list">
+      <table className="table stacked">
+        <tbody>
+          {logged.map(({ at, firing, groupKey, receiver }, row) => (
+            <tr key={row}>
+              <td className="dim">
+                <Time at={at} now={now} withSeconds />
+              </td>
+              <td>{receiver}</td>
+              <td className="fill">
+                <GroupName labels={labelsOf(groupKey)} />
+              </td>
+              <td className="right">{formatCount(firing)} firing</td>
+              <td className="good-text">✓ sent</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  </section>
+);
