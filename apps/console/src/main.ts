@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { startConsoleService } from '@tocsin/console-service';
-import { AppError, AuditTrail, Lifecycle, messageOf } from '@tocsin/kernel';
+import { AppError, AuditTrail, Lifecycle, messageOf, type AuditStore } from '@tocsin/kernel';
 import {
   build,
   loadSettings,
@@ -38,7 +38,9 @@ const program = {
 async function main(): Promise<void> {
   const { values, warnings } = loadSettings(settings, program);
   if (values.securityFile !== '' && values.clusterSecretFile === '')
-    throw AppError.invalid('--security.file needs --cluster.secret-file, to sign the identity of callers; create it with: tocsin secret create FILE');
+    throw AppError.invalid(
+      '--security.file needs --cluster.secret-file, to sign the identity of callers; create it with: tocsin secret create FILE',
+    );
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });
   const seams = {
     clock: nodeClock(),
@@ -64,8 +66,8 @@ async function main(): Promise<void> {
 
   const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
   const reading = { readFile: readTextFile, readDocument: readYaml, ...seams };
-  const trail = new AuditTrail({ replica, ...seams });
-  life.onStop('write the last audit records', 1_000, () => trail.stop());
+  const append: AuditStore['append'] = (records) => access.forwardRecords(service.http, records);
+  const trail = new AuditTrail({ replica, store: { append }, ...seams });
   const access = await openAccess({ settings: values, externalUrl, trail, ...reading });
   const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
   const security =
@@ -91,6 +93,7 @@ async function main(): Promise<void> {
     ...seams,
   });
   life.onStop('post the last alerts to slow alertmanagers', 4_000, () => service.stop());
+  life.onStop('send the last audit records', 2_000, () => trail.stop());
 
   const server = await serveHttp({
     addresses: [values.webListenAddress],

@@ -30,7 +30,8 @@ type Draft = Omit<AuditRecord, 'id' | 'at' | 'replica'>;
 
 interface Deps {
   readonly replica: string;
-  readonly store?: AuditStore | undefined;
+  /** A service that only passes its records on needs nothing but `append`. */
+  readonly store?: (Pick<AuditStore, 'append'> & Partial<AuditStore>) | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -53,7 +54,7 @@ export class AuditTrail {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.#refusals = new RepeatedRefusals(deps.timers, (draft, count) =>
-      this.#write(count === undefined ? draft : { ...draft, count }),
+      this.#keep(this.#log(count === undefined ? draft : { ...draft, count })),
     );
     this.#writer = new BackgroundWriter(deps, {
       target: 'the audit trail',
@@ -69,7 +70,7 @@ export class AuditTrail {
   record(source: AuditSource, entry: AuditEntry): void {
     const draft = draftOf(source, entry);
     if (entry.result === 'refused') this.#refusals.add(keyOf(source), draft);
-    else this.#write(draft);
+    else this.#keep(this.#log(draft));
   }
 
   /** Resolves when the store has the record, or at once without a store. Rejects with AppError `unavailable`. */
@@ -89,6 +90,11 @@ export class AuditTrail {
     }
   }
 
+  /** Stores records that another service has written to its own log. */
+  adopt(records: readonly AuditRecord[]): void {
+    for (const record of records) if (!this.#recent.some(({ id }) => id === record.id)) this.#keep(record);
+  }
+
   /** Tells whether a caller was refused so often that further refusals should be slowed down. */
   isRefusedOften(source: AuditSource): boolean {
     return this.#refusals.isRepeating(keyOf(source));
@@ -96,7 +102,7 @@ export class AuditTrail {
 
   async query(query: AuditQuery): Promise<AuditPage> {
     const stored = await this.#stored({ ...query, limit: query.limit + 1 });
-    const found = stored ?? this.#recent.filter((record) => isWanted(record, query)).toReversed();
+    const found = stored ?? this.#recent.filter((record) => isWanted(record, query)).sort(newestFirst);
     const records = found.slice(0, query.limit);
     const next = found.length > records.length ? records.at(-1)?.id : undefined;
     return { records, next: next ?? null, isComplete: stored !== undefined };
@@ -110,7 +116,7 @@ export class AuditTrail {
 
   async #stored(query: AuditQuery): Promise<readonly AuditRecord[] | undefined> {
     const { logger, store, timers } = this.#deps;
-    if (store === undefined) return undefined;
+    if (store?.query === undefined) return undefined;
     await this.#writer.settled(SETTLE_MS);
     return withTimeout(timers, STORE_TIMEOUT_MS, 'database', store.query(query)).catch((cause: unknown) => {
       logger.warn('Cannot read the audit trail; check the database', { err: messageOf(cause) });
@@ -118,8 +124,8 @@ export class AuditTrail {
     });
   }
 
-  #write(draft: Draft): void {
-    const record = this.#log(draft);
+  #keep(record: AuditRecord): void {
+    if (this.#recent.push(record) > RECENT_MAX) this.#recent.shift();
     if (this.#deps.store !== undefined) this.#writer.add(record);
   }
 
@@ -129,7 +135,6 @@ export class AuditTrail {
     const id = `${sortable(now)}-${sortable(this.#sequence++)}-${uuidV4(random).slice(0, 8)}`;
     const record = { id, at: new Date(now).toISOString(), replica, ...draft };
     logger.info('Audit record', { audit: true, id, replica, ...draft });
-    if (this.#recent.push(record) > RECENT_MAX) this.#recent.shift();
     return record;
   }
 
@@ -138,11 +143,13 @@ export class AuditTrail {
     await store?.append(batch);
     if (clock.mono() - this.#droppedAt < DROP_EVERY_MS) return;
     this.#droppedAt = clock.mono();
-    await store?.dropExpired().catch((cause: unknown) => {
+    await store?.dropExpired?.().catch((cause: unknown) => {
       logger.warn('Cannot delete old audit records; trying again in an hour', { err: messageOf(cause) });
     });
   }
 }
+
+const newestFirst = (left: AuditRecord, right: AuditRecord): number => (left.id < right.id ? 1 : -1);
 
 const sortable = (value: number): string => value.toString(36).padStart(9, '0');
 
@@ -167,7 +174,8 @@ function draftOf({ address = '', headers, identity }: AuditSource, entry: AuditE
     address,
     tenant,
     action,
-    object: object.slice(0, TEXT_MAX),
+    // The path of a signed link is a credential.
+    object: object.replace(/(?<= \/ack\/).+/s, '<secret>').slice(0, TEXT_MAX),
     ...(before === undefined ? {} : { before: masked(before) }),
     ...(after === undefined ? {} : { after: masked(after) }),
     result,

@@ -18,6 +18,7 @@ import {
   AppError,
   isSignedIn,
   unnamed,
+  type AuditRecord,
   type AuditTrail,
   type Clock,
   type HttpHandler,
@@ -27,6 +28,7 @@ import {
 import type { FreshFiles } from '../fresh-files.ts';
 import { openSecrets } from '../secret/cluster-secret.ts';
 import { IDENTITY_HEADER, signCaller, verifyCaller, type Call, type Caller } from './forwarded-identity.ts';
+import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
 import {
   grantsOf,
   openPolicy,
@@ -114,7 +116,15 @@ export class Access {
 
   /** Answers the routes below `/auth/`. Returns undefined for all others, and without an OpenID provider. */
   answer(request: HttpRequest): ReturnType<HttpHandler> | undefined {
+    if (request.path === RECORDS_PATH)
+      return receiveRecords(request, this.#signer?.value, this.#options.clock.wall());
     return this.#signIn?.answer(request);
+  }
+
+  /** Sends audit records to an alertmanager through `proxy`, if there is a cluster secret. Rejects with AppError. */
+  async forwardRecords(proxy: HttpHandler, records: readonly AuditRecord[]): Promise<void> {
+    const signer = await this.#signer?.latest();
+    if (signer !== undefined) await sendRecords(proxy, signer, records, this.#options.clock.wall());
   }
 
   /** Returns the value of `IDENTITY_HEADER` for a call to a backend on behalf of the sender of a request. */
