@@ -35,10 +35,12 @@ export interface RouteMatch<R> {
 }
 
 export class Router<R extends Route> {
+  readonly routes: readonly R[];
   readonly #byPath = new Map<string, R[]>();
   readonly #patterns: { readonly route: R; readonly pattern: RegExp }[] = [];
 
   constructor(routes: readonly R[]) {
+    this.routes = routes;
     for (const route of routes) {
       if (route.path.includes('{')) this.#patterns.push({ route, pattern: patternOf(route.path) });
       else this.#byPath.set(route.path, [...(this.#byPath.get(route.path) ?? []), route]);

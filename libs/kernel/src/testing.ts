@@ -1,4 +1,5 @@
 /** A logger and a meter that record everything, for tests. They are exported as `@tocsin/kernel/testing`. */
+import type { Grant, Identity, Role } from './identity.ts';
 import type { Meter, MetricSpec } from './metrics.ts';
 import type { LogFacts, Logger, LogLevel } from './seams.ts';
 
@@ -94,3 +95,24 @@ export function captureMeter(): CaptureMeter {
     },
   };
 }
+
+/** A grant for the default tenant, and for alerts with these labels. */
+export const grantOf = (role: Role, labels: Readonly<Record<string, string>> = {}): Grant => ({
+  role,
+  tenants: [''],
+  matchers: Object.entries(labels).map(([name, value]) => ({
+    name,
+    type: '=',
+    value,
+    matches: (given) => given === value,
+    toString: () => `${name}="${value}"`,
+  })),
+});
+
+/** Somebody who has signed in. */
+export const annWith = (...grants: readonly Grant[]): Identity => ({
+  name: 'ann',
+  method: 'oidc',
+  groups: [],
+  grants,
+});

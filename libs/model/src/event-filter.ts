@@ -11,6 +11,7 @@ export function eventMatches(event: DecisionEvent, filter: EventFilter): boolean
   if (fingerprint !== undefined && !isAboutAlert(decision, fingerprint)) return false;
   if (groupKey !== undefined && !isAboutGroup(decision, groupKey)) return false;
   if (story !== undefined && !isInStory(decision, story)) return false;
+  if (filter.isWanted?.(decision) === false) return false;
   return (
     notificationId === undefined ||
     ('notificationId' in decision && decision.notificationId === notificationId)

@@ -292,6 +292,8 @@ export interface EventFilter {
   readonly notificationId?: string;
   /** Selects all events that explain an alert. The other fields of the filter apply, too. */
   readonly story?: StoryFilter;
+  /** A further condition. */
+  readonly isWanted?: (decision: Decision) => boolean;
   /** Only events up to this time. */
   readonly until?: WallMs;
   /** Only events after this one. If it is no longer stored, all later events are returned. */

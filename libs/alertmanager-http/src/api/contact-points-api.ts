@@ -118,11 +118,24 @@ async function edit(
   const described: typeof plan = (all) => {
     const { point, uid } = plan(all);
     const before = all.find((each) => each.uid === uid);
-    change = { object: uid, before: before && shown(before), after: point && shown(point) };
+    change = {
+      object: uid,
+      before: before && audited(before, before),
+      after: point && audited(point, before),
+    };
     return { point, uid };
   };
   await points.edit(userOf(request), described, check);
   if (change !== undefined) request.audit?.(change);
+}
+
+/** Settings are stored encrypted, because even a URL can be a secret. So the trail only says which have changed. */
+function audited(point: ContactPoint, before: ContactPoint | undefined): object {
+  const settings = Object.entries(point.settings).map(
+    ([name, value]) =>
+      [name, { isChanged: JSON.stringify(value) !== JSON.stringify(before?.settings[name]) }] as const,
+  );
+  return { ...point, settings: Object.fromEntries(settings) };
 }
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {

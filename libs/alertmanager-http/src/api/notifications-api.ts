@@ -10,6 +10,7 @@ import {
 } from '@tocsin/alertmanager-service';
 import { AppError, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, parseInstant, type Tenant } from '@tocsin/model';
+import { visibleNotifications } from '../access/visible-notifications.ts';
 import { ok } from './answer.ts';
 import { onlyLogged, wantedEntries, type LoggedNotification } from './logged-notifications.ts';
 import { filtered, withoutFilters } from './notification-filter.ts';
@@ -57,11 +58,11 @@ export async function getNotifications(
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const id = parameter(request, 'id');
-  if (id !== undefined) return ok(await details(deps, tenant.tenant, request, id));
+  if (id !== undefined) return ok(await details(deps, tenant, request, id));
   // The log is read first, so that the ledger already has the attempts behind its entries.
   const entries = wantedEntries(tenant, request);
   const from = timeOf(request, 'from') ?? deps.parts.clock.wall() - DAY_MS;
-  const found = await page(deps, tenant.tenant, withoutFilters(request));
+  const found = await visiblePage(deps, tenant, withoutFilters(request));
   const logged = onlyLogged(
     entries,
     found.notifications,
@@ -72,6 +73,24 @@ export async function getNotifications(
     ...(logged.length > 0 && { logged }),
     notifications: await filtered(found.notifications, tenant, request, deps.parts.settings.matcherMode),
   });
+}
+
+/** Most notifications may belong to other teams, so more of them are read for a caller who is limited by labels. */
+async function visiblePage(
+  deps: Deps,
+  tenant: TenantAlertmanager,
+  request: HttpRequest,
+): Promise<NotificationPage> {
+  if (request.scope === undefined) return page(deps, tenant.tenant, request);
+  const limit = limitOf(request);
+  const query = [...request.query, ['limit', String(Math.min(limit * 10, LIMIT_MAX))] as const];
+  const found = await page(deps, tenant.tenant, { ...request, query });
+  const visible = await visibleNotifications(tenant, request.scope, found.notifications);
+  const last = visible[limit - 1]?.at ?? '';
+  const notifications = visible.filter(({ at }) => at >= last);
+  const next =
+    notifications.length < visible.length ? formatMillis(instantOf(Date.parse(last) - 1)) : found.next;
+  return { ...found, notifications, next };
 }
 
 async function page(deps: Deps, tenant: Tenant, request: HttpRequest): Promise<NotificationPage> {
@@ -134,10 +153,11 @@ async function withoutLater(
 
 async function details(
   deps: Deps,
-  tenant: Tenant,
+  owner: TenantAlertmanager,
   request: HttpRequest,
   id: string,
 ): Promise<NotificationPage> {
+  const { tenant } = owner;
   const always = { from: 0, to: Number.MAX_SAFE_INTEGER, limit: ATTEMPTS_SHOWN_MAX };
   const [attempts, messages, others] = await Promise.all([
     deps.ledger.query(tenant, { ...always, notificationId: id }),
@@ -149,7 +169,8 @@ async function details(
   ) as readonly NotificationDetails[];
   const [found, second] = mergedNotifications([...sentNotifications(attempts), ...known]);
   const quoted = JSON.stringify(id.slice(0, 100));
-  if (found === undefined) throw new AppError('not-found', `no notification has the id ${quoted}`);
+  const unknown = new AppError('not-found', `no notification has the id ${quoted}`);
+  if (found === undefined) throw unknown;
   if (second !== undefined) throw AppError.invalid(`id: several notifications begin with ${quoted}`);
   const own = messages.slice(0, MESSAGES_SHOWN_MAX).map(({ attempt: { at, replica }, text }) => ({
     at: formatMillis(instantOf(at)),
@@ -157,7 +178,9 @@ async function details(
     text,
   }));
   const whole = { ...found, messages: [...own, ...known.flatMap((each) => each.messages)] };
-  return { notifications: [whole], next: null, missingReplicas: others.missing };
+  const notifications = await visibleNotifications(owner, request.scope, [whole]);
+  if (notifications.length === 0) throw unknown;
+  return { notifications, next: null, missingReplicas: others.missing };
 }
 
 /** Replicas with a shared database see what the others have sent. All others have to be asked. */

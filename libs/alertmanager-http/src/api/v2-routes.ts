@@ -26,8 +26,10 @@ import {
 import { formatMillis, instantOf, type Decision } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { auditPage } from '../access/audit-api.ts';
+import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { meOf } from '../access/me-api.ts';
 import { ackRoutes } from '../acks/acks-api.ts';
+import { decisionTest } from '../access/visible.ts';
 import { explainWithPeers } from '../explain/explain-with-peers.ts';
 import { preview } from '../explain/preview.ts';
 import { getEpisodes } from '../episodes/episodes-api.ts';
@@ -159,25 +161,29 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/watch',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => watch(watches, views, tenant, request, parts),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/events',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => ok(events(deps, request, tenant)),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/explain',
       right: 'view',
+      scope: 'checked',
       answer: async (request, tenant) => ok(await explainWithPeers(deps, tenant, request)),
     },
     {
       method: 'GET',
       path: '/api/v2/tocsin/preview',
       right: 'view',
-      answer: (request, tenant) => ok(preview(parts, tenant, request)),
+      scope: 'checked',
+      answer: (request, tenant) => ok(withHiddenInhibitors(request.scope, preview(parts, tenant, request))),
     },
     {
       method: 'GET',
@@ -254,6 +260,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'GET',
       path: '/api/v2/tocsin/notifications',
       right: 'view',
+      scope: 'checked',
       answer: (request, tenant) => getNotifications(deps, tenant, request),
     },
     {
@@ -460,7 +467,7 @@ function ownStatus(
   };
 }
 
-function events({ parts }: HttpApiDeps, request: HttpRequest, { tenant }: TenantAlertmanager): unknown {
+function events({ parts }: HttpApiDeps, request: HttpRequest, tenant: TenantAlertmanager): unknown {
   const wanted = last(request, 'limit') ?? '100';
   const limit = Number(wanted);
   if (!Number.isInteger(limit) || limit < 1 || limit > EVENTS_MAX) {
@@ -475,7 +482,8 @@ function events({ parts }: HttpApiDeps, request: HttpRequest, { tenant }: Tenant
   const afterId = last(request, 'after');
   return parts.events.query({
     limit,
-    tenant,
+    tenant: tenant.tenant,
+    ...(request.scope === undefined ? {} : { isWanted: decisionTest(tenant, request.scope) }),
     ...(type === undefined ? {} : { type }),
     ...(fingerprint === undefined ? {} : { fingerprint }),
     ...(groupKey === undefined ? {} : { groupKey }),

@@ -1,7 +1,7 @@
 /** Selects what one watcher wants to see, and prints it as server-sent events. */
 import { matchRoutes, matchesAll, type Silence } from '@tocsin/alerting';
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type Clock, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import { AppError, type Clock, type HttpRequest, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   compareInstants,
   formatMillis,
@@ -13,6 +13,7 @@ import {
   type LabelSet,
   type Matcher,
 } from '@tocsin/model';
+import { isGroupVisible, visibleAlert, visibleSilence } from '../access/visible.ts';
 import { alertJson } from './alert-json.ts';
 import { statusOf } from './live-alerts.ts';
 import { all, filters } from './query.ts';
@@ -54,6 +55,7 @@ export function changesByTime(tenant: TenantAlertmanager, since: WallMs, now: Wa
 export class WatchView {
   readonly #kinds: ReadonlySet<WatchKind>;
   readonly #matchers: readonly Matcher[];
+  readonly #scope: LabelScope;
   readonly #clock: Clock;
   readonly #replica: string;
 
@@ -67,6 +69,7 @@ export class WatchView {
   ) {
     this.#kinds = kindsOf(request);
     this.#matchers = filters(request, deps.settings.matcherMode);
+    this.#scope = request.scope;
     this.#clock = deps.clock;
     this.#replica = deps.settings.replica;
   }
@@ -127,8 +130,8 @@ export class WatchView {
     id?: string,
   ): string {
     if (!this.#kinds.has('alert')) return '';
-    const alert = tenant.alerts.get(fingerprint);
-    if (alert === undefined) return sse('alert', { change, at, fingerprint }, id);
+    const alert = visibleAlert(tenant, this.#scope, fingerprint);
+    if (alert === undefined) return this.#scope ? '' : sse('alert', { change, at, fingerprint }, id);
     if (!this.#isWatched(alert.labels)) return '';
     const receivers = matchRoutes(tenant.configuration.route, alert.labels).map(({ receiver }) => receiver);
     const shown = alertJson(alert, statusOf(tenant, alert, [], this.#clock.wall()), receivers);
@@ -141,9 +144,9 @@ export class WatchView {
 
   #ofSilence(tenant: TenantAlertmanager, silenceId: string, change: string, at: string, id?: string): string {
     if (!this.#kinds.has('silence')) return '';
-    const silence = tenant.log.silences.get(silenceId);
+    const silence = visibleSilence(tenant, this.#scope, silenceId);
     const head = `"change":"${change}","at":"${at}","id":${JSON.stringify(silenceId)}`;
-    if (silence === undefined) return framed('silence', `{${head}}`, id);
+    if (silence === undefined) return this.#scope ? '' : framed('silence', `{${head}}`, id);
     return framed('silence', `{${head},"silence":${silenceJson(silence, this.#clock.wall())}}`, id);
   }
 
@@ -155,6 +158,7 @@ export class WatchView {
   ): string {
     if (!this.#kinds.has('notification')) return '';
     const { groupKey, receiver, notificationId, reason, attempts } = decision;
+    if (!isGroupVisible(tenant, this.#scope, groupKey)) return '';
     if (this.#matchers.length > 0 && !this.#hasGroup(tenant, groupKey)) return '';
     return sse(
       'notification',

@@ -126,7 +126,8 @@ async function documentOf(
   const data = await withCaller(deps.api, request, (api) =>
     page === undefined ? firstData({ ...deps, api }, request) : dataOfPage({ ...deps, api }, request, page),
   );
-  const backends = deps.hasBackends === true ? await backendsField(deps, request) : '';
+  const hasRole = request.identity?.grants?.length !== 0;
+  const backends = deps.hasBackends === true && hasRole ? await backendsField(deps, request) : '';
   const nonce = uuidV4(deps.random);
   const text = template
     .replace('nonce=""', `nonce="${nonce}"`)

@@ -2,6 +2,7 @@
 import type { AlertmanagerParts, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { HttpRequest } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
+import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { askOthers } from '../api/peer-answers.ts';
 import { last } from '../api/query.ts';
 import { explain } from './explain.ts';
@@ -14,9 +15,12 @@ export async function explainWithPeers(
 ): Promise<Explanation> {
   const own = await explain(parts, tenant, request);
   if (last(request, 'replicas') !== 'all') return own;
-  const { answers, missing } = await askOthers<Explanation>(peerRequests, tenant.tenant, 'explain', request);
+  // Others do not know the caller's scope, so a filter could lead them to another alert.
+  const query = [...request.query, ['fingerprint', own.alert.fingerprint] as const];
+  const asked = request.scope === undefined ? request : { ...request, query };
+  const { answers, missing } = await askOthers<Explanation>(peerRequests, tenant.tenant, 'explain', asked);
   // With a shared store, a replica may also have the decisions of another one.
-  const all = [own, ...answers];
+  const all = [own, ...withHiddenInhibitors(request.scope, answers)];
   const story = all.flatMap((each, index) => {
     const isShownByOther = (name: string): boolean =>
       all.some(

@@ -7,9 +7,10 @@
  */
 import { explainRoutes, turnDelayMs, type RouteExplanation, type Silence } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest } from '@tocsin/kernel';
+import { AppError, requireInScope, type HttpRequest } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { ackFacts } from '../acks/ack-facts.ts';
+import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { last } from '../api/query.ts';
 import { urgencyName } from '../api/urgency.ts';
 import { answerThen } from './answer-then.ts';
@@ -32,6 +33,7 @@ export async function explain(
   const now = parts.clock.wall();
   const at = instantOfRequest(request, now);
   const target = await targetOf(tenant, parts.events, request, parts.settings.matcherMode, now);
+  requireInScope(request.scope, target.labels, 'this alert');
   const receiver = last(request, 'receiver');
   if (receiver !== undefined) checkReceiver(tenant, receiver);
   const silences = silencesOf(tenant, target.labels, at);
@@ -61,7 +63,7 @@ export async function explain(
   };
   const explanation = explanationOf(context, silences);
   if (target.alert === undefined) tenant.log.silences.forget(target.labels.fingerprint);
-  return explanation;
+  return withHiddenInhibitors(request.scope, explanation);
 }
 
 function checkReceiver({ configuration }: TenantAlertmanager, name: string): void {

@@ -12,7 +12,7 @@ import {
   type TimelineItem,
 } from '@tocsin/alerting';
 import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, messageOf, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import { AppError, messageOf, requireInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { type LabelSet, type NotificationReason, type ReceiverRef } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import { all, last } from '../api/query.ts';
@@ -77,6 +77,7 @@ interface PreviewContext {
 export function preview(parts: AlertmanagerParts, tenant: TenantAlertmanager, request: HttpRequest): Preview {
   const now = parts.clock.wall();
   const labels = labelsOf(all(request, 'labels'), parts.settings.matcherMode);
+  requireInScope(request.scope, labels, 'an alert with these labels');
   const resolvesAfter = durationOf(request, 'resolvesAfter');
   const span = durationOf(request, 'for') ?? SPAN_DEFAULT_MS;
   const context: PreviewContext = {

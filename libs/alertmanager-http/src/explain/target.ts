@@ -1,7 +1,7 @@
 /** Finds the alert that a request is about. */
 import { matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import { AppError, isInScope, type HttpRequest, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
   goQuote,
@@ -55,7 +55,7 @@ export async function targetOf(
       'labels, fingerprint or filter is needed: labels={alertname="X",instance="y"} names one alert, filter=alertname="X" finds one',
     );
   }
-  return byFilter(tenant, log, matchers, now);
+  return byFilter(tenant, log, matchers, request.scope, now);
 }
 
 const held = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
@@ -135,19 +135,21 @@ async function byFilter(
   tenant: TenantAlertmanager,
   log: EventLog,
   matchers: readonly Matcher[],
+  scope: LabelScope,
   now: WallMs,
 ): Promise<Target> {
-  const found = [...tenant.alerts.alerts()].filter(({ labels }) => matchesAll(matchers, labels));
+  const isWanted = (labels: LabelSet): boolean => isInScope(scope, labels) && matchesAll(matchers, labels);
+  const found = [...tenant.alerts.alerts()].filter(({ labels }) => isWanted(labels));
   const firing = found.filter((alert) => !isResolvedAt(alert, now));
   const [only] = firing.length === 1 ? firing : found;
   if (only !== undefined && (firing.length === 1 || found.length === 1))
     return { labels: only.labels, alert: only };
   if (found.length > 1) throw ambiguous((firing.length > 0 ? firing : found).map(({ labels }) => labels));
-  const recent = [...receivedLabels(tenant, log).values()].filter((labels) => matchesAll(matchers, labels));
+  const recent = [...receivedLabels(tenant, log).values()].filter(isWanted);
   const gone =
     recent.length > 0
       ? recent.map((labels) => held(tenant, labels))
-      : await endedAlerts(tenant, undefined, matchers);
+      : (await endedAlerts(tenant, undefined, matchers)).filter(({ labels }) => isWanted(labels));
   if (gone.length > 1) throw ambiguous(gone.map(({ labels }) => labels));
   if (gone[0] !== undefined) return gone[0];
   if (!matchers.every(({ type, value }) => type === '=' && value !== ''))

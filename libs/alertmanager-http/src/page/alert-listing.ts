@@ -7,7 +7,7 @@
  */
 import { compareLabelSets, matchRoutes, matchesAll } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
-import type { WallMs } from '@tocsin/kernel';
+import { isInScope, type WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type Alert, type Fingerprint, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { isSuppressed, statusOf, type Status } from '../api/live-alerts.ts';
@@ -159,6 +159,7 @@ class AlertCollector {
   /** Counts the alert. Returns undefined if it is on no page. */
   #judge(alert: Alert, mutedBy: readonly string[]): ShownAlert | undefined {
     if (compareInstants(alert.endsAt, instantOf(this.#now)) < 0) return undefined;
+    if (!isInScope(this.#query.scope, alert.labels)) return undefined;
     if (!matchesAll(this.#query.matchers, alert.labels)) return undefined;
     const status = statusOf(this.#tenant, alert, mutedBy, this.#now);
     const isShown = passes(status, this.#query.states);

@@ -5,7 +5,7 @@
  * Alertmanager's own page, so that bookmarks and links in messages keep working. `filter` is a list of matchers and
  * may be repeated. Suppressed alerts are hidden by default.
  */
-import { AppError, messageOf, type HttpRequest } from '@tocsin/kernel';
+import { AppError, messageOf, type HttpRequest, type LabelScope } from '@tocsin/kernel';
 import { compileAnchored, parseMatchers, type Matcher, type MatcherMode } from '@tocsin/model';
 import { all, flag, last, withinWork } from '../api/query.ts';
 import { queryOf, type Pair } from './links.ts';
@@ -15,6 +15,8 @@ export type AlertState = (typeof STATES)[number];
 
 export interface AlertQuery {
   readonly matchers: readonly Matcher[];
+  /** This comes from the caller's grants, and is not part of the address. */
+  readonly scope?: LabelScope;
   /** The name of a receiver, or a regular expression for several. '' selects all. */
   readonly receiver: string;
   readonly states: Readonly<Record<AlertState, boolean>>;
@@ -55,6 +57,7 @@ export function readAlertQuery(request: HttpRequest, mode: MatcherMode): ReadQue
   return {
     query: {
       matchers: withinWork([...matchers.values()].slice(0, MATCHERS_MAX)),
+      scope: request.scope,
       receiver,
       states: {
         active: flag(request, 'active', true),

@@ -1,7 +1,7 @@
 /** Finds the alerts that a silence matches, or would match. */
 import { matchesAll } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type WallMs } from '@tocsin/kernel';
+import { AppError, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt, type Alert, type LabelSet, type Matcher } from '@tocsin/model';
 import { withinWork } from '../api/query.ts';
 import { SLICE } from './alert-listing.ts';
@@ -26,6 +26,7 @@ export async function hitsOf(
   sets: readonly (readonly Matcher[])[],
   now: WallMs,
   breathe: () => Promise<void>,
+  scope: LabelScope,
 ): Promise<Hits> {
   const bounded = withinWork(sets.flat());
   let next = 0;
@@ -37,7 +38,7 @@ export async function hitsOf(
   let looked = 0;
   for (const alert of [...tenant.alerts.alerts()]) {
     if (++looked % SLICE === 0) await breathe();
-    if (isResolvedAt(alert, now)) continue;
+    if (isResolvedAt(alert, now) || !isInScope(scope, alert.labels)) continue;
     firing++;
     try {
       if (!isHit(alert.labels)) continue;

@@ -18,6 +18,7 @@ import {
   type RouteAccess,
 } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
+import { visibleAlert } from '../access/visible.ts';
 import { otherMethod, refusalOf } from '../api/answer.ts';
 import { statusOf } from '../api/live-alerts.ts';
 import { explain } from '../explain/explain.ts';
@@ -72,9 +73,9 @@ function pageRoutes(deps: PageDeps): readonly PageRoute[] {
       admitted(deps, access, request, (allowed) => visited(deps, visitor, allowed, id)),
   });
   const get = (path: string, visitor: Visitor): PageRoute =>
-    route(['GET', 'HEAD'], path, { right: 'view' }, visitor);
+    route(['GET', 'HEAD'], path, { right: 'view', scope: 'checked' }, visitor);
   const post = (path: string, action: string, visitor: Visitor): PageRoute =>
-    route('POST', path, { right: 'respond', action }, visitor);
+    route('POST', path, { right: 'respond', scope: 'checked', action }, visitor);
   return [
     get('/', (visit) => alertsPage(deps, visit)),
     get('/alerts', (visit) => alertsPage(deps, visit)),
@@ -218,21 +219,21 @@ async function alertsPage({ parts }: PageDeps, visit: Visit): Promise<HttpRespon
   const read = readAlertQuery(request, parts.settings.matcherMode);
   const listing = await listAlerts(tenant, read.query, now, breathe);
   const receivers = tenant.configuration.receivers.map(({ name }) => name);
-  const main = alertsMain({ read, listing, receivers, names: namesOf(tenant), now });
+  const main = alertsMain({ read, listing, receivers, names: namesOf(visit), now });
   return show({ title: 'Alerts', place: 'alerts', root, main }, read.mistake === undefined ? 200 : 400);
 }
 
-const namesOf = (tenant: TenantAlertmanager): Names => ({
+const namesOf = ({ request, tenant }: Visit): Names => ({
   silence: (id) => tenant.log.silences.get(id)?.comment,
   alert: (fingerprint) => {
-    const alert = tenant.alerts.get(fingerprint);
+    const alert = visibleAlert(tenant, request.scope, fingerprint);
     return alert === undefined ? undefined : nameOf(alert.labels);
   },
 });
 
 async function alertPage({ parts }: PageDeps, visit: Visit, fingerprint: string): Promise<HttpResponse> {
   const { request, tenant, now, root, show } = visit;
-  const alert = tenant.alerts.get(fingerprint);
+  const alert = visibleAlert(tenant, request.scope, fingerprint);
   if (alert === undefined) {
     const why = 'This replica does not have this alert: it has ended, or was never received.';
     return show(messagePage(root, 'No such alert', why), 404);
@@ -242,7 +243,7 @@ async function alertPage({ parts }: PageDeps, visit: Visit, fingerprint: string)
   const mutedBy = isMuted ? [...new Set(groups.flatMap((group) => group.mutedBy))] : [];
   const explanation = await explain(parts, tenant, { ...request, query: [['fingerprint', fingerprint]] });
   const status = statusOf(tenant, alert, mutedBy, now);
-  const main = alertMain({ alert, status, groups, explanation, names: namesOf(tenant), now });
+  const main = alertMain({ alert, status, groups, explanation, names: namesOf(visit), now });
   return show({ title: alert.labels.get('alertname') ?? 'Alert', place: 'alerts', root, main });
 }
 

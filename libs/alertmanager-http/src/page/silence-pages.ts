@@ -6,8 +6,9 @@ import {
   type SilenceRequest,
   type SilenceState,
 } from '@tocsin/alerting';
-import { AppError, type HttpResponse } from '@tocsin/kernel';
+import { AppError, areMatchersInScope, type HttpResponse } from '@tocsin/kernel';
 import { createMatcher, parseMatchers, type LabelSet, type Matcher, type MatcherMode } from '@tocsin/model';
+import { visibleAlert, visibleSilence } from '../access/visible.ts';
 import { last } from '../api/query.ts';
 import { checkSilence, endSilences, storeSilence, type SilenceCall } from '../api/silences/changes.ts';
 import { pageOf } from './alert-query.ts';
@@ -66,11 +67,11 @@ export function silencePages(
 }
 
 function withSilence(
-  { tenant, root, show }: Visit,
+  { request, tenant, root, show }: Visit,
   id: string,
   answer: (silence: Silence) => Promise<HttpResponse> | HttpResponse,
 ): Promise<HttpResponse> | HttpResponse {
-  const silence = tenant.log.silences.get(id.toLowerCase());
+  const silence = visibleSilence(tenant, request.scope, id);
   if (silence !== undefined) return answer(silence);
   return show(
     messagePage(root, 'No such silence', 'It does not exist, or it was deleted after its end.'),
@@ -83,7 +84,12 @@ async function listPage({ parts }: PageDeps, visit: Visit): Promise<HttpResponse
   const search = (last(request, 'filter') ?? '').trim();
   const wanted = last(request, 'state');
   const state = SILENCE_STATES.find((each) => each === wanted) ?? 'active';
-  const found = search === '' ? undefined : searched(visit, search, parts.settings.matcherMode);
+  const found =
+    search === '' && request.scope === undefined
+      ? undefined
+      : searched(visit, search, parts.settings.matcherMode).filter(({ matcherSets }) =>
+          areMatchersInScope(request.scope, matcherSets),
+        );
   const counts = found === undefined ? tenant.log.silences.counts(now) : countStates(found, now);
   const ofState =
     found?.filter((silence) => silenceState(silence, now) === state) ??
@@ -133,7 +139,13 @@ async function silencePage(
   extension: { readonly mistake: string | undefined; readonly until: string },
 ): Promise<HttpResponse> {
   const excess = tenant.log.silences.unappliedReason(silence.id);
-  const hits = await hitsOf(tenant, excess === undefined ? compiled(silence) : [], now, breathe);
+  const hits = await hitsOf(
+    tenant,
+    excess === undefined ? compiled(silence) : [],
+    now,
+    breathe,
+    request.scope,
+  );
   const done = DONE.get(last(request, 'done') ?? '');
   const main = silenceMain({ silence, hits, excess, done, ...extension, root, now });
   const status = extension.mistake === undefined ? 200 : 400;
@@ -185,8 +197,8 @@ class FormPages {
   /** Fills the form from an alert, a filter or an expired silence. */
   blank(visit: Visit): Promise<HttpResponse> | HttpResponse {
     const { request, tenant } = visit;
-    const author = cookieOf(request.headers['cookie'], AUTHOR_COOKIE);
-    const from = tenant.log.silences.get((last(request, 'from') ?? '').toLowerCase());
+    const author = request.identity?.name || cookieOf(request.headers['cookie'], AUTHOR_COOKIE);
+    const from = visibleSilence(tenant, request.scope, last(request, 'from') ?? '');
     if (from !== undefined) {
       const again = formOfSilence(from, true);
       return this.#show(visit, { ...again, author: author === '' ? again.author : author });
@@ -194,7 +206,7 @@ class FormPages {
     const form = { ...emptyForm(author), comment: last(request, 'comment') ?? '' };
     const fingerprint = last(request, 'alert');
     if (fingerprint !== undefined) {
-      const alert = tenant.alerts.get(fingerprint);
+      const alert = visibleAlert(tenant, request.scope, fingerprint);
       if (alert === undefined)
         return this.#show(visit, form, new Map([['form', 'This replica no longer has that alert.']]));
       return this.#show(visit, { ...form, matchers: linesOf(allOf(alert.labels)) });
@@ -244,7 +256,7 @@ class FormPages {
 
   /** Changed and recreated silences keep their annotations. */
   #annotations({ request, tenant }: Visit, known: Silence | undefined): LabelSet | undefined {
-    return (known ?? tenant.log.silences.get((last(request, 'from') ?? '').toLowerCase()))?.annotations;
+    return (known ?? visibleSilence(tenant, request.scope, last(request, 'from') ?? ''))?.annotations;
   }
 
   /** Finds the mistakes that storing the silence would report, without storing it. */
@@ -268,7 +280,8 @@ class FormPages {
   ): Promise<HttpResponse> {
     const { request, tenant, now, root, breathe, show } = visit;
     const matchers = this.#matchersOf(form.matchers);
-    const hits = matchers === undefined ? undefined : await hitsOf(tenant, [matchers], now, breathe);
+    const hits =
+      matchers === undefined ? undefined : await hitsOf(tenant, [matchers], now, breathe, request.scope);
     const from = last(request, 'from');
     const main = silenceFormMain({
       form,

@@ -299,7 +299,7 @@ function queryOf(all: readonly DecisionEvent[], filter: EventFilter): EventAnswe
   };
 }
 
-function pairOf(text: string): readonly [string, string] {
+export function pairOf(text: string): readonly [string, string] {
   const at = text.indexOf('=');
   return [decodeURIComponent(text.slice(0, at)), decodeURIComponent(text.slice(at + 1))];
 }
