@@ -150,3 +150,10 @@ describe('the client', () => {
     ]);
   });
 });
+
+it('sends the token of --token-file, and names that flag when a login is missing', async () => {
+  const { client, sent } = open({ files: { token: 'tocsin_abc\n' }, connection: { tokenFile: 'token' } });
+  await client.get('alerts');
+  expect(Object.values(sent[0]?.headers ?? {})).toContain('Bearer tocsin_abc');
+  await expect(open({ status: 401 }).client.get('alerts')).rejects.toThrow('--token-file');
+});
