@@ -25,6 +25,7 @@ const patient = [
 /** Those that look at answers, not at who notifies when. */
 const calm = [
   'addresses',
+  'access',
   'amtool',
   'api-parity',
   'bad-input',

@@ -131,7 +131,9 @@ export async function startShop(stage: Stage, flags: readonly string[] = []): Pr
   return replicas;
 }
 
+export const incidentAlerts = (): readonly object[] => INCIDENT.flatMap(alertsOf);
+
 export const beginIncident = async (replicas: readonly Replica[]): Promise<void> => {
-  const alerts = INCIDENT.flatMap(alertsOf);
+  const alerts = incidentAlerts();
   await Promise.all(replicas.map((replica) => replica.post('alerts', alerts)));
 };

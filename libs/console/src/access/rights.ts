@@ -34,3 +34,24 @@ export function rightsOf({ rights }: Pick<Me, 'rights'>): Rights {
     requiredMatchers: (labels) => grantFor('respond', labels) ?? grantFor('respond') ?? [],
   };
 }
+
+/** Returns a text like `team="db" or team="web"`, which is empty without a limit. */
+export const limitWords = (lists: Me['rights'][Right] = []): string =>
+  lists
+    .map((list) => list.map(({ name, type, value }) => name + type + JSON.stringify(value)).join(', '))
+    .join(' or ');
+
+const ROLES = [
+  ['administer', 'Admin'],
+  ['edit', 'Editor'],
+  ['respond', 'Responder'],
+  ['view', 'Viewer'],
+] as const;
+
+/** Names the highest role, and lower ones if they apply to more alerts. */
+export function rolesOf({ rights }: Pick<Me, 'rights'>): readonly string[] {
+  return ROLES.filter(([right]) => right in rights)
+    .map(([right, role]) => ({ role, limit: limitWords(rights[right]) }))
+    .filter(({ limit }, index, all) => limit !== all[index - 1]?.limit)
+    .map(({ limit, role }) => `${role} for ${limit || 'all alerts'}`);
+}

@@ -1,8 +1,10 @@
+import { useQuery } from '@tanstack/react-query';
 import type { Me } from '@tocsin/kernel';
+import { firstData, read } from '../shared/server.ts';
 import { rightsOf, type Rights } from './rights.ts';
 
-/** An alertmanager of an older release does not say who the user is, and limits nobody. */
-const UNLIMITED: Me = {
+/** While nobody says who the user is, everything is offered. The server still refuses what is not allowed. */
+const UNKNOWN: Me = {
   name: '',
   method: 'loopback',
   groups: [],
@@ -13,7 +15,19 @@ const UNLIMITED: Me = {
   rights: { send: [[]], view: [[]], respond: [[]], edit: [[]], administer: [[]] },
 };
 
-/** Returns who is signed in and what they may do, so that screens can hide the rest. */
+/** Who the user was when the page was opened. */
+export const firstMe: Me = firstData.me ?? UNKNOWN;
+
+const query = { queryKey: ['me'], queryFn: (): Promise<Me> => read('me'), initialData: firstMe };
+
+/** Returns who is signed in and what they may do, so that screens can hide the rest. It causes no request. */
 export function useMe(): Me & Rights {
-  return { ...UNLIMITED, ...rightsOf(UNLIMITED) };
+  const { data } = useQuery({ ...query, enabled: false });
+  return { ...data, ...rightsOf(data) };
+}
+
+/** Keeps `useMe` up to date. One component calls this. Without a login there is nothing that could change. */
+export function useMeUpdates(): void {
+  const hasLogin = firstMe === UNKNOWN || !(firstMe.isOpen || firstMe.method === 'loopback');
+  useQuery({ ...query, enabled: hasLogin, refetchOnMount: false });
 }

@@ -1,10 +1,13 @@
 import { QueryClientProvider, useQuery } from '@tanstack/react-query';
 import { useEffect, useRef, type ReactElement, type ReactNode } from 'react';
 import { Link, Route, Router, Switch, useLocation } from 'wouter';
+import { Account } from '../access/account.tsx';
+import { AccessBanner, Entrance } from '../access/sign-in.tsx';
 import { useKeys, useKeysAfterG } from '../shared/keys.ts';
 import { STALE_MS, useChanges, useNow } from '../shared/live.ts';
 import { Bell } from '../bell/bell.tsx';
 import { Now } from '../now/now.tsx';
+import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
 import { Navigation } from './navigation.tsx';
 import { PageBoundary } from './page-boundary.tsx';
 import { placeAt, PLACES, type Place } from './places.tsx';
@@ -13,17 +16,22 @@ import { Toasts } from '../shared/toast.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
 import { Palette } from './palette.tsx';
 import { Search } from './search.tsx';
-import { forgetFirstData, root } from '../shared/server.ts';
-import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
+import { forgetFirstData, inTenant, root } from '../shared/server.ts';
 import { Story } from '../story/story.tsx';
 import { formatTime } from '../shared/words.ts';
 
 export const App = (): ReactElement => (
   <QueryClientProvider client={client}>
-    <Router base={root.replace(/\/$/, '')}>
-      <Pages />
-      <SilenceDrawerSlot />
-      <Toasts />
+    <Router
+      base={root.replace(/\/$/, '')}
+      hrefs={inTenant}
+      aroundNav={(go, to, options) => go(inTenant(to), options)}
+    >
+      <Entrance>
+        <Pages />
+        <SilenceDrawerSlot />
+        <Toasts />
+      </Entrance>
     </Router>
   </QueryClientProvider>
 );
@@ -73,7 +81,9 @@ function Frame({
         <Bell />
         <Palette />
         <Keys />
+        <Account />
       </header>
+      <AccessBanner />
       <main id="main" tabIndex={-1}>
         {children}
       </main>

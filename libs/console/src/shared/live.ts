@@ -2,7 +2,7 @@
 import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
 import type { ProblemEvent, ProblemPage } from '@tocsin/alertmanager-http';
 import { useEffect, useState } from 'react';
-import { root } from './server.ts';
+import { inTenant, root } from './server.ts';
 
 /** An answer that is older than the reported change is requested again after this time. */
 const AGAIN_MS = 500;
@@ -49,7 +49,7 @@ export function useChanges(): void {
       source?.close();
       source = undefined;
       if (document.hidden) return;
-      source = new EventSource(`${root}api/v2/tocsin/watch?kind=problem&fold=${PROBLEMS_OF_NAME}`);
+      source = new EventSource(inTenant(`${root}api/v2/tocsin/watch?kind=problem&fold=${PROBLEMS_OF_NAME}`));
       source.addEventListener('problem', onChange);
       source.addEventListener('gap', onChange);
       source.addEventListener('error', () => {

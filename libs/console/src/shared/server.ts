@@ -2,12 +2,14 @@
 import type { Explanation, NotificationPage, ProblemPage, ReceiversHealth } from '@tocsin/alertmanager-http';
 import type { ClusterReport } from '@tocsin/cluster';
 import type { BackendList } from '@tocsin/console-service';
+import type { Me } from '@tocsin/kernel';
 
 /** Address of the first page, relative to the current one. Proxies may add a prefix that the server does not know. */
 const relativeRoot = document.documentElement.dataset['root'] ?? './';
 export const root: string = new URL(relativeRoot, location.href).pathname;
 
 interface FirstData {
+  readonly me?: Me;
   readonly problems?: ProblemPage | null;
   readonly receivers?: ReceiversHealth | null;
   readonly cluster?: ClusterReport | null;
@@ -34,6 +36,21 @@ export function forgetFirstData(): void {
   firstData = {};
 }
 
+/** A page stays with its tenant, whatever other tabs show. Undefined if the user has no choice. */
+const tenant =
+  (firstData.me?.tenants.length ?? 0) > 1
+    ? firstData.me?.tenant
+    : (new URLSearchParams(location.search).get('tenant') ?? undefined);
+
+/** Adds the tenant of this page to the address of a request or a link. */
+export function inTenant(address: string): string {
+  if (tenant === undefined || /[?&]tenant=/.test(address)) return address;
+  return address.replace(
+    /#|$/,
+    (end) => `${address.includes('?') ? '&' : '?'}tenant=${encodeURIComponent(tenant)}${end}`,
+  );
+}
+
 /** After this time an answer counts as lost. */
 const TIMEOUT_MS = 8_000;
 /** A change may wait for other replicas or for a receiver. */
@@ -52,7 +69,10 @@ export class RequestError extends Error {
 }
 
 async function request<T>(path: string, init: RequestInit): Promise<T> {
-  const response = await fetch(root + (path.startsWith('/') ? path.slice(1) : `api/v2/tocsin/${path}`), init);
+  const response = await fetch(
+    inTenant(root + (path.startsWith('/') ? path.slice(1) : `api/v2/tocsin/${path}`)),
+    init,
+  );
   const text = await response.text();
   if (!response.ok) throw new RequestError(response.status, text);
   return (text === '' ? undefined : JSON.parse(text)) as T;

@@ -1,0 +1,130 @@
+/** What people see while they are not signed in, have no role, or need no login at all. */
+import type { Me, SignInError } from '@tocsin/kernel';
+import { useEffect, useState, type ReactElement, type ReactNode } from 'react';
+import { useLocation, useSearch } from 'wouter';
+import { root } from '../shared/server.ts';
+import './access.css';
+import { firstMe, useMe, useMeUpdates } from './use-me.ts';
+
+const ERRORS: Readonly<Record<SignInError, string>> = {
+  unreachable: 'The sign-in service is unreachable.',
+  expired: 'The sign-in took too long, or was begun in another tab. Try again.',
+  refused: 'The sign-in was refused. The audit trail has the reason.',
+  'not-https': 'Signing in needs an https address in --web.external-url.',
+};
+
+const errorName = new URLSearchParams(location.search).get('sign-in-error');
+const [, signInError] = Object.entries(ERRORS).find(([name]) => name === errorName) ?? [];
+
+/** Leads back to the current view. */
+export function SignInLink({ className }: { readonly className: string }): ReactElement {
+  useLocation();
+  useSearch();
+  const isAtError = location.search.includes('sign-in-error');
+  const next = location.pathname.slice(root.length) + (isAtError ? '' : location.search);
+  return (
+    <a className={className} href={`${root}auth/sign-in?next=${encodeURIComponent(next)}`}>
+      Sign in
+    </a>
+  );
+}
+
+export const SignOut = (): ReactElement => (
+  <form method="post" action={`${root}auth/sign-out`}>
+    <button className="button">Sign out</button>
+  </form>
+);
+
+const hasSessionEnded = ({ method }: Me): boolean => firstMe.method === 'oidc' && method !== 'oidc';
+
+/** Replaces the pages for somebody who may see nothing. Alerts that are no longer updated must not look current. */
+export function Entrance({ children }: { readonly children: ReactNode }): ReactNode {
+  useMeUpdates();
+  const me = useMe();
+  // The document for somebody without a role lacks what the pages need, such as the tenant.
+  const isNewlyAllowed = me.may('view') && firstMe.rights.view === undefined;
+  useEffect(() => {
+    if (isNewlyAllowed) location.reload();
+  }, [isNewlyAllowed]);
+  if (me.may('view')) return !isNewlyAllowed && children;
+  return (
+    <main className="entrance">
+      <p className="brand">Tocsin</p>
+      {me.name === '' ? <NotSignedIn me={me} /> : <NoRole me={me} />}
+    </main>
+  );
+}
+
+const NotSignedIn = ({ me }: { readonly me: Me }): ReactElement => (
+  <>
+    <h1>{hasSessionEnded(me) ? 'Your session has ended' : 'Sign in to see alerts'}</h1>
+    {signInError !== undefined && (
+      <p className="notice bad" role="alert">
+        {signInError}
+      </p>
+    )}
+    <p className="dim">
+      {me.canSignIn
+        ? 'You return to this page afterwards.'
+        : 'This address has no sign-in. Open Tocsin through your company’s proxy, or use the command line with a token.'}
+    </p>
+    {me.canSignIn && <SignInLink className="button main" />}
+  </>
+);
+
+const NoRole = ({ me: { groups, method, name, tenants } }: { readonly me: Me }): ReactElement => (
+  <>
+    <h1>{tenants.length === 0 ? 'You have no role yet' : 'You have no role in this tenant'}</h1>
+    <p className="dim">
+      You are <b>{name}</b>, in {groups.length === 0 ? 'no group' : groups.join(', ')}. Ask an administrator
+      for a grant. This page opens as soon as you have one.
+    </p>
+    {tenants.length > 0 && (
+      <a className="button main" href={root}>
+        Show my alerts
+      </a>
+    )}
+    {method === 'oidc' && <SignOut />}
+  </>
+);
+
+/** One line below the top bar. */
+export function AccessBanner(): ReactNode {
+  const me = useMe();
+  if (me.isOpen) return <OpenBanner />;
+  const text = hasSessionEnded(me) ? 'Your session has ended.' : me.name === '' ? signInError : undefined;
+  return (
+    text !== undefined && (
+      <p className="access-banner" role="alert">
+        {text} <SignInLink className="link" />
+      </p>
+    )
+  );
+}
+
+const HIDDEN_COOKIE = 'tocsin_open_banner=hidden';
+const HIDDEN_SECONDS = 30 * 24 * 3_600;
+
+function OpenBanner(): ReactNode {
+  const [isHidden, setHidden] = useState(() => document.cookie.includes(HIDDEN_COOKIE));
+  const hide = (): void => {
+    document.cookie = `${HIDDEN_COOKIE}; Path=${root}; Max-Age=${HIDDEN_SECONDS}; SameSite=Lax`;
+    setHidden(true);
+  };
+  return (
+    !isHidden && (
+      <aside className="access-banner" aria-label="No login">
+        <p>
+          Anyone on the network can read and silence alerts.
+          <span className="not-phone">
+            {' '}
+            Require a login with <code className="mono">--security.file</code>.
+          </span>
+        </p>
+        <button type="button" className="link" onClick={hide}>
+          Hide
+        </button>
+      </aside>
+    )
+  );
+}
