@@ -39,7 +39,7 @@ export function heldWords(
 ): string {
   switch (decision.type) {
     case 'silenced':
-      return `silenced by ${list(decision.by.map((id) => silenceWords(id, tenant.log.silences.get(id))))}`;
+      return `silenced by ${list(decision.by.map((id) => silenceWords(tenant, id)))}`;
     case 'inhibited':
       return `inhibited by ${tenant.alerts.get(decision.by)?.labels.toString() ?? decision.by} (rule ${decision.rule})`;
     case 'muted':

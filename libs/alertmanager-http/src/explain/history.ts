@@ -183,7 +183,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
       return `suppressed: inhibited by ${source?.labels.toString() ?? decision.by} (rule ${decision.rule})`;
     }
     case 'silenced':
-      return `suppressed: silenced by ${list(decision.by.map((id) => silenceWords(id, tenant.log.silences.get(id))))}`;
+      return `suppressed: silenced by ${list(decision.by.map((id) => silenceWords(tenant, id)))}`;
     case 'muted':
       return decision.isOutsideActive
         ? `suppressed: outside the active time interval ${list(decision.by)}`
@@ -215,7 +215,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'notified-elsewhere':
       return `${named(decision.receiver)}: notified at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}`;
     case 'silence-changed':
-      return `silence ${silenceWords(decision.silence, tenant.log.silences.get(decision.silence))} ${decision.change === 'merged' ? 'received from a peer' : decision.change}`;
+      return `silence ${silenceWords(tenant, decision.silence)} ${decision.change === 'merged' ? 'received from a peer' : decision.change}`;
     case 'dropped-at-limit':
       return `group ${decision.what} could not be created: the limit of ${decision.value} groups is reached`;
     case 'configuration-loaded':

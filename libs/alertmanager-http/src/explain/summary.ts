@@ -196,11 +196,11 @@ function undeliveredWords({ history, receiver }: ExplainContext): readonly strin
   return [`The notification to ${named(last.decision.receiver)} is ${deadLetterWords(last.decision)}.`];
 }
 
-function pendingWords({ isPast, at }: ExplainContext, { silences }: Facts): readonly string[] {
+function pendingWords({ tenant, isPast, at }: ExplainContext, { silences }: Facts): readonly string[] {
   const pending = silences.filter(({ startsAt }) => msOf(startsAt) > at);
   if (isPast || pending.length === 0) return [];
   return [
-    `It will be silenced by ${list(pending.map((silence) => `${silenceWords(silence.id, silence)}, starting at ${iso(msOf(silence.startsAt))}`))}.`,
+    `It will be silenced by ${list(pending.map((silence) => `${silenceWords(tenant, silence.id)}, starting at ${iso(msOf(silence.startsAt))}`))}.`,
   ];
 }
 

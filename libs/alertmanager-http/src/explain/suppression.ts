@@ -8,7 +8,10 @@ import { isResolvedAt, msOf, type Fingerprint, type LabelSet } from '@tocsin/mod
 import { iso, list, silenceWords } from './words.ts';
 
 /** The parts of a tenant that decide whether an alert is suppressed. */
-export type Suppressors = Pick<TenantAlertmanager, 'alerts' | 'inhibitor' | 'intervals' | 'log'>;
+export type Suppressors = Pick<
+  TenantAlertmanager,
+  'alerts' | 'inhibitor' | 'intervals' | 'log' | 'managedSilences'
+>;
 
 export type Suppression = TimelineSuppression &
   (
@@ -62,7 +65,7 @@ export function suppressionWords(
       return `inhibited by ${source.labels.toString()} (rule ${by.rule}), which ${state} ${iso(msOf(since))}`;
     }
     case 'silence':
-      return `silenced by ${list(by.silences.map((id) => silenceWords(id, tenant.log.silences.get(id))))}`;
+      return `silenced by ${list(by.silences.map((id) => silenceWords(tenant, id)))}`;
     case 'mute_time_interval':
       return `muted by time interval ${list(by.intervals)}${until(tenant, route, at)}`;
     case 'active_time_interval':

@@ -1,5 +1,6 @@
 /** Phrases that several explanations use. */
-import type { Ack, Silence } from '@tocsin/alerting';
+import type { Ack } from '@tocsin/alerting';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, type LabelSet, type ReceiverRef } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
@@ -16,13 +17,17 @@ export const named = ({ groupName, integration, index }: ReceiverRef): string =>
 export const plain = (labels: LabelSet): Readonly<Record<string, string>> => Object.fromEntries(labels.pairs);
 
 /** `3f2… (alice: maintenance) until …`. */
-export const silenceWords = (
+export function silenceWords(
+  { log, managedSilences }: Pick<TenantAlertmanager, 'log' | 'managedSilences'>,
   id: string,
-  silence: Pick<Silence, 'createdBy' | 'comment' | 'endsAt'> | undefined,
-): string =>
-  silence === undefined
-    ? id
-    : `${id} (${silence.createdBy}: ${silence.comment}) until ${iso(msOf(silence.endsAt))}`;
+): string {
+  const silence = log.silences.get(id);
+  if (silence === undefined) return id;
+  const { isUntilResolved = false, latestEnd } = managedSilences.behaviourOf(silence);
+  const latest = latestEnd === undefined ? '' : `, at most until ${iso(latestEnd)}`;
+  const end = isUntilResolved ? `it is resolved${latest}` : iso(msOf(silence.endsAt));
+  return `${id} (${silence.createdBy}: ${silence.comment}) until ${end}`;
+}
 
 export const list = (names: readonly string[]): string => names.join(', ');
 

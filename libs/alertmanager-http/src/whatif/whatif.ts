@@ -142,10 +142,16 @@ async function tried(
 
 /** Combines the current alerts and silences with the inhibition rules and time intervals of a candidate. */
 async function suppressorsWith(
-  { parts, tenant: { alerts, log } }: Context,
+  { parts, tenant: { alerts, log, managedSilences } }: Context,
   { inhibitRules, timeIntervals }: CheckedConfiguration,
 ): Promise<Suppressors> {
   const inhibitor = new Inhibitor(inhibitRules);
   await inSlices([...alerts.alerts()], parts.timers, (alert) => inhibitor.observe(alert));
-  return { alerts, log, inhibitor, intervals: new Map(timeIntervals.map((each) => [each.name, each])) };
+  return {
+    alerts,
+    log,
+    managedSilences,
+    inhibitor,
+    intervals: new Map(timeIntervals.map((each) => [each.name, each])),
+  };
 }

@@ -76,6 +76,14 @@ describe('a silence until resolved', () => {
     expect(alertmanager.notified).toHaveLength(1);
   });
 
+  it('is explained without its provisional end', async () => {
+    await start();
+    await fire(HOUR);
+    await create({ untilResolved: true });
+    const { body } = await alertmanager.request('GET', '/api/v2/tocsin/explain?filter=team%3Ddb');
+    expect(JSON.stringify(body)).toContain('(ann: See OPS-12) until it is resolved');
+  });
+
   it('stays while its alert flaps for a second at a time', async () => {
     await start();
     const id = await create({ untilResolved: true });
