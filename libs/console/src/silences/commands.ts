@@ -1,7 +1,7 @@
 /** Writes a draft as commands for a POSIX shell. Labels come from alerts, so nothing in them may be interpreted. */
 import { requestOf, type Draft, type Period } from './draft.ts';
 
-export interface Server {
+interface Server {
   /** The address has no slash at its end. */
   readonly url: string;
   readonly tenant: string;

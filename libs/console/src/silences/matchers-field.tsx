@@ -1,4 +1,5 @@
 import { useRef, useState, type ReactElement } from 'react';
+import { useLabelValues } from '../shared/label-values.ts';
 import { isMatcher, matcher, matchersOf } from '../shared/view.ts';
 import { withMatchers } from './draft.ts';
 import type { MatcherLists } from './open.ts';
@@ -40,6 +41,7 @@ export function MatchersField({ lists, required, onChange }: Props): ReactElemen
           aria-label="Add a matcher"
           placeholder="+ label=value"
           autoCapitalize="off"
+          list="silence-values"
           spellCheck={false}
           required={lists.some((list) => list.length === 0)}
           value={typed}
@@ -52,8 +54,24 @@ export function MatchersField({ lists, required, onChange }: Props): ReactElemen
           }}
         />
       </div>
+      <Suggestions typed={typed} />
       {lists.length > 1 && <OwnMatchers lists={lists} shared={shared} onChange={onChange} />}
     </div>
+  );
+}
+
+const SUGGESTIONS_MAX = 20;
+
+/** Offers the values of current alerts once a label name and `=` are typed. */
+function Suggestions({ typed }: { readonly typed: string }): ReactElement {
+  const [, name = '', begun = ''] = /^([a-z_]\w*)=([^~"]*)$/i.exec(typed) ?? [];
+  const values = useLabelValues(name).filter(({ value }) => value.startsWith(begun) && !/[",\\]/.test(value));
+  return (
+    <datalist id="silence-values">
+      {values.slice(0, SUGGESTIONS_MAX).map(({ value }) => (
+        <option key={value} value={`${name}=${value}`} />
+      ))}
+    </datalist>
   );
 }
 

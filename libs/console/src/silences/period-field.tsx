@@ -1,4 +1,5 @@
 import type { ReactElement } from 'react';
+import { TimeField } from '../shared/time-field.tsx';
 import { toggled } from '../shared/view.ts';
 import { formatAge } from '../shared/words.ts';
 import { HOUR_MS, nextMorning, WEEKDAYS, type Draft, type Period, type Schedule } from './draft.ts';
@@ -59,17 +60,17 @@ export function PeriodField({ draft, maxDurationMs, now, change }: Props): React
       )}
       {period.kind === 'custom' && (
         <div className="silence-times">
-          <TimeField
-            label="Start, if not now"
-            at={draft.startsAt}
-            onChange={(startsAt) => change({ startsAt })}
-          />
-          <TimeField
-            label="End"
-            isRequired
-            at={period.endsAt}
-            onChange={(endsAt) => change({ period: { kind: 'custom', endsAt } })}
-          />
+          <label className="field">
+            <span>Start, if not now</span>
+            <TimeField value={draft.startsAt} onChange={(startsAt) => change({ startsAt })} />
+          </label>
+          <label className="field">
+            <span>End</span>
+            <TimeField
+              value={period.endsAt}
+              onChange={(endsAt) => change({ period: { kind: 'custom', endsAt } })}
+            />
+          </label>
           <label className="field">
             <span>End early if nothing matches for</span>
             <input
@@ -92,30 +93,6 @@ export function PeriodField({ draft, maxDurationMs, now, change }: Props): React
     </div>
   );
 }
-
-interface TimeProps {
-  readonly label: string;
-  readonly at: string;
-  readonly isRequired?: boolean;
-  readonly onChange: (at: string) => void;
-}
-
-const localText = (at: string): string =>
-  at && new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-
-const TimeField = ({ label, at, isRequired = false, onChange }: TimeProps): ReactElement => (
-  <label className="field">
-    <span>{label}</span>
-    <input
-      className="input"
-      type="datetime-local"
-      max="9999-12-31T00:00"
-      required={isRequired}
-      defaultValue={localText(at)}
-      onChange={({ target: { value } }) => onChange(value && new Date(value).toISOString())}
-    />
-  </label>
-);
 
 function ScheduleFields({
   schedule,
