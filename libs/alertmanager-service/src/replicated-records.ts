@@ -87,7 +87,8 @@ export class ReplicatedRecords {
     const get = (key: string): T | undefined => {
       const held = versions.get(key);
       if (held?.value === undefined || this.#isExpired(held)) return undefined;
-      return (held.isValid ??= isValue(held.value)) ? (held.value as T) : undefined;
+      held.isValid ??= isValue(held.value);
+      return held.isValid ? (held.value as T) : undefined;
     };
     return {
       get size(): number {
