@@ -9,7 +9,7 @@ import { createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './frame/app.tsx';
 import { newAddress, silenceAddress } from './frame/old-links.ts';
-import { root } from './shared/server.ts';
+import { inTenant, root } from './shared/server.ts';
 import './style.css';
 import './shared/parts.css';
 
@@ -18,7 +18,7 @@ const followOldLink = (): boolean => {
   const address = path.startsWith('silences/')
     ? silenceAddress(path, location.search)
     : newAddress(location.hash);
-  if (address !== undefined) location.replace(root + address);
+  if (address !== undefined) location.replace(inTenant(root + address));
   return address !== undefined;
 };
 
