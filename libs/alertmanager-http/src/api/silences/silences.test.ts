@@ -64,7 +64,7 @@ describe('a silence until resolved', () => {
     await fire(26 * HOUR);
     const id = await create({ untilResolved: true });
     await editWithV2(id, { comment: 'edited with amtool' });
-    await alertmanager.crash(13 * HOUR);
+    await alertmanager.restart(13 * HOUR);
     await alertmanager.run(MINUTE);
     await alertmanager.crash(12 * HOUR);
     expect(await stateAfter(HOUR + 3 * MINUTE, id)).toBe('active');
