@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { directImports } from './direct-imports.mjs';
 import { inlineProtos } from './inline-protos.mjs';
+import { writeLicenses } from './licenses.mjs';
 import { revision } from './revision.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -57,8 +58,9 @@ const { metafile } = await build({
 });
 
 rmSync(outdir, { recursive: true, force: true });
-await build({
+const bundled = await build({
   ...options,
+  metafile: true,
   entryPoints: { main: 'src/main.ts', ...workersBeside(Object.keys(metafile.inputs)) },
   outdir,
   splitting: true,
@@ -72,11 +74,14 @@ await build({
   },
 });
 
+const sources = Object.values(bundled.metafile.outputs).flatMap((output) => Object.keys(output.inputs));
+
 // Every alertmanager serves the console, and so does the console service.
 if (app === 'alertmanager' || app === 'console') {
   const { buildConsole } = await import('./console.mjs');
-  await buildConsole(join(outdir, 'console'));
+  sources.push(...(await buildConsole(join(outdir, 'console'))));
 }
+writeLicenses(outdir, `tocsin-${app}`, sources);
 
 function workersBeside(inputs) {
   const folders = new Set(

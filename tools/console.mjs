@@ -8,9 +8,12 @@ import { build } from 'vite';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 
-/** Each file also exists compressed, so that the alertmanager never compresses anything. */
+/**
+ * Each file also exists compressed, so that the alertmanager never compresses anything. Returns the paths of
+ * the sources that were used.
+ */
 export async function buildConsole(outDir) {
-  await build({
+  const { output } = await build({
     root: join(root, 'libs/console'),
     configFile: false,
     logLevel: 'warn',
@@ -34,6 +37,7 @@ export async function buildConsole(outDir) {
     writeFileSync(join(assets, `${name}.br`), brotliCompressSync(bytes));
     writeFileSync(join(assets, `${name}.gz`), gzipSync(bytes, { level: 9 }));
   }
+  return output.flatMap(({ moduleIds = [] }) => moduleIds);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
