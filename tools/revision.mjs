@@ -1,7 +1,8 @@
-// Prints the revision that a bundle made now reports: TOCSIN_REVISION, as in an image build, else the commit,
+// Prints the revision that a bundle made now reports: TOCSIN_REVISION if it is set, else the commit,
 // with "-dirty" when the tree has changes. Empty where there is neither: no build fails for it. Nx runs this
 // to know whether a cached bundle is still right.
 import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -17,8 +18,21 @@ export function revision() {
     if (git('rev-parse', '--show-cdup') !== '') return '';
     return `${git('rev-parse', '--short=12', 'HEAD')}${git('status', '--porcelain') === '' ? '' : '-dirty'}`;
   } catch {
-    return '';
+    return commitInFiles();
   }
+}
+
+/** An image build has no git and no history, only the files that name the commit. It cannot see changes. */
+function commitInFiles() {
+  const read = (name) => {
+    const path = join(cwd, '.git', name);
+    return existsSync(path) ? readFileSync(path, 'utf8').trim() : '';
+  };
+  const [, branch] = read('HEAD').split('ref: ');
+  const packed = read('packed-refs')
+    .split('\n')
+    .find((line) => line.endsWith(` ${branch}`));
+  return (read(branch ?? 'HEAD') || (packed ?? '')).slice(0, 12);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(revision());

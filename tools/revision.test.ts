@@ -34,4 +34,10 @@ it('reports the given revision, else the commit and whether it was changed, and 
   mkdirSync(join(root, 'unpacked'));
   copyTo(join(root, 'unpacked'));
   expect(revision(join(root, 'unpacked'))).toBe('');
+
+  // An image build gets the name of the commit, but not the history.
+  const commit = revision(root).replace('-dirty', '');
+  git('pack-refs', '--all');
+  rmSync(join(root, '.git/objects'), { recursive: true });
+  expect(revision(root)).toBe(commit);
 });
