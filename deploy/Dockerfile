@@ -1,36 +1,58 @@
-# One image with all programs. The command selects one: alertmanager, scheduler, receivers or tocsin.
-#   docker build -t tocsin -f deploy/Dockerfile --build-arg TOCSIN_REVISION .
-ARG NODE_VERSION=20
+# This file builds two images, in the root folder of the repository:
+#   docker build -f deploy/Dockerfile -t tocsin .
+#   docker build -f deploy/Dockerfile -t tocsin-alertmanager --target tocsin-alertmanager .
 
-FROM node:${NODE_VERSION}-slim AS build
+# Renovate adds the digest and keeps it up to date.
+ARG NODE_IMAGE=node:24-slim
+
+# This stage keeps only the lists of packages, so that a changed source file does not repeat npm ci.
+FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS manifests
 WORKDIR /src
 COPY . .
-RUN npm ci --ignore-scripts --no-audit --no-fund
-# The revision that the programs report. Git is not available during the build, so pass it as an argument.
-ARG TOCSIN_REVISION
-RUN for app in alertmanager scheduler receivers cli; do (cd "apps/$app" && node ../../tools/bundle.mjs) || exit 1; done; \
-    find dist -name '*.map' -delete
+RUN find . -type f ! -name package.json ! -name package-lock.json -delete && find . -type d -empty -delete
 
-FROM node:${NODE_VERSION}-slim
-# The first process of a container ignores SIGTERM until it installs a handler, which our programs do after the start.
-RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
-COPY --from=build /src/dist/apps /opt/tocsin
-COPY LICENSE deploy/healthy.mjs /opt/tocsin/
-# With exec, signals reach the program itself. amtool is included for scripts that call it in the container.
-RUN set -e; \
-    for program in alertmanager:alertmanager scheduler:scheduler receivers:receivers tocsin:cli amtool:cli; do \
-      printf '#!/bin/sh\nexec node /opt/tocsin/%s/main.js "$@"\n' "${program#*:}" > "/usr/local/bin/${program%:*}"; \
-      chmod 755 "/usr/local/bin/${program%:*}"; \
-    done; \
-    mkdir /data; \
-    chown 1000:1000 /data
+# The bundles are the same for all processors, so they are built only once.
+FROM --platform=$BUILDPLATFORM ${NODE_IMAGE} AS build
+WORKDIR /src
+COPY --from=manifests /src /src
+RUN npm ci --ignore-scripts --no-audit --no-fund
+COPY . .
+# The programs report this revision. The default is the commit of the clone.
 ARG TOCSIN_REVISION
-LABEL org.opencontainers.image.revision=${TOCSIN_REVISION}
-ENV NODE_ENV=production TOCSIN_STORAGE_PATH=/data
+RUN for app in apps/*; do (cd "$app" && node ../../tools/bundle.mjs) || exit 1; done
+RUN node tools/release/main.mjs folder
+
+FROM ${NODE_IMAGE} AS programs
+# The first process of a container ignores SIGTERM until it installs a handler, so tini is the first process. Health
+# checks that were written for Prometheus Alertmanager use wget.
+RUN apt-get update && apt-get install -y --no-install-recommends tini ca-certificates wget && rm -rf /var/lib/apt/lists/*
+COPY --from=build /src/dist/release/programs /opt/tocsin
+COPY --chmod=644 deploy/healthy.mjs /opt/tocsin/healthy.mjs
+RUN set -e; \
+    for program in alertmanager scheduler receivers console; do ln -sf "/opt/tocsin/bin/tocsin-$program" "/bin/$program"; done; \
+    for name in tocsin amtool; do ln -sf /opt/tocsin/bin/tocsin "/bin/$name"; done
+LABEL org.opencontainers.image.licenses=Apache-2.0
+ENV NODE_ENV=production
+
+# This image replaces that of Prometheus Alertmanager. It has the same user, folders and default flags.
+FROM programs AS tocsin-alertmanager
+RUN install -d /etc/alertmanager && install -d -o 65534 -g 0 -m 775 /alertmanager
+COPY --chmod=644 deploy/linux/examples/alertmanager.yml /etc/alertmanager/alertmanager.yml
+USER 65534:65534
+WORKDIR /alertmanager
+VOLUME /alertmanager
+EXPOSE 9093
+ENTRYPOINT ["tini", "-s", "--", "/bin/alertmanager"]
+CMD ["--config.file=/etc/alertmanager/alertmanager.yml", "--storage.path=/alertmanager"]
+
+# In this image, the first word of the command selects the program: alertmanager, scheduler, receivers, console or tocsin.
+FROM programs AS tocsin
+RUN install -d -o 1000 -g 0 -m 775 /data
+ENV TOCSIN_STORAGE_PATH=/data
 USER 1000:1000
 WORKDIR /data
 VOLUME /data
-EXPOSE 9093 9094 9094/udp 9095 9096 9098 9099
+EXPOSE 3000 9093 9094 9094/udp 9095 9096 9097 9098 9099 9194 9194/udp
 HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["node", "/opt/tocsin/healthy.mjs"]
-ENTRYPOINT ["tini", "--"]
+ENTRYPOINT ["tini", "-s", "--"]
 CMD ["alertmanager", "--config.file=/etc/tocsin/alertmanager.yml"]

@@ -3,7 +3,7 @@ import { request as http } from 'node:http';
 import { request as https } from 'node:https';
 
 const given = process.argv.slice(2);
-const ports = given.length > 0 ? given : [9093, 9096, 9099, 9080];
+const ports = given.length > 0 ? given : [9093, 9096, 9099, 3000, 9080];
 
 const isReady = (port, request) =>
   new Promise((ready, fail) => {

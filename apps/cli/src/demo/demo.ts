@@ -5,7 +5,7 @@
  * and shows what happens to notifications when a replica is killed.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { AppError, messageOf, type OutboundHttp, type Logger } from '@tocsin/kernel';
 import { createPrivateFile, readTextFile, readYaml } from '@tocsin/runtime';
 import { startLocalPostgres } from '@tocsin/storage';
@@ -114,6 +114,13 @@ function signalled(): Promise<void> {
   });
 }
 
+/** Returns what people type to run this program, which depends on how it was installed. */
+function ownCommand(): string {
+  const [, script = ''] = process.argv;
+  if (script.includes('node_modules')) return 'npx tocsin';
+  return script.endsWith('.js') ? `node ${relative('.', script)}` : 'tocsin';
+}
+
 function hints(plan: DemoPlan, processes: DemoProcesses): readonly string[] {
   const last = plan.alertmanagers.at(-1);
   const pid = processes.states.find((state) => state.plan.name === last?.name)?.pid;
@@ -122,9 +129,9 @@ function hints(plan: DemoPlan, processes: DemoProcesses): readonly string[] {
     'Try, in another terminal:',
     `  kill -9 ${pid ?? 'PID'}    sends one notification, ClusterMembersMissing, and one when the replica is back`,
     `  amtool --alertmanager.url=${plan.consoleUrl} silence add alertname=Flapping -c demo -a you -d 10m`,
-    `  node dist/apps/cli/main.js silence list --url=${plan.consoleUrl}    answered by any replica`,
-    `  node dist/apps/cli/main.js why AlwaysFiring --url=${plan.consoleUrl}    who was notified, and why only once`,
-    '  Ctrl-C, then npm start again: nothing is repeated, nothing forgotten',
+    `  ${ownCommand()} silence list --url=${plan.consoleUrl}    answered by any replica`,
+    `  ${ownCommand()} why AlwaysFiring --url=${plan.consoleUrl}    who was notified, and why only once`,
+    '  Ctrl-C, then start the demo again: nothing is repeated, nothing forgotten',
   ];
 }
 
