@@ -15,6 +15,7 @@ const patient = [
   'deploy',
   'doctor',
   'emptied-database',
+  'install',
   'mixed-cluster',
   'mixin',
   'redis',

@@ -1,5 +1,5 @@
 /**
- * Goal: services get the cluster secret one after the other, as deploy/README.md describes it, while they
+ * Goal: services get the cluster secret one after the other, as docs/operations/upgrade.md says, while they
  * run: at no step is a notification lost or repeated.
  * Method: services without the secret speak as all releases before it did.
  */

@@ -14,6 +14,7 @@ const outputs = [
   'libs/alerting/src/integrations/grafana',
   'libs/receivers-service/src/integrations',
   'libs/receivers-service/src/integrations/grafana',
+  'deploy/kubernetes/base',
   'docs/reference',
   'docs/reference/integrations',
 ];
@@ -38,6 +39,7 @@ const hashes = () =>
 const before = hashes();
 if (existsSync(join(root, 'tools/gen-contracts.mjs'))) run('tools/gen-contracts.mjs');
 run('tools/gen-integrations.mjs');
+run('tools/gen-kubernetes.mjs');
 run('tools/run.mjs', 'tools/gen/reference.ts');
 const changed = [...hashes()].filter(([path, hash]) => before.get(path) !== hash).map(([path]) => path);
 for (const path of changed) console.log(`changed: ${path}`);

@@ -21,13 +21,9 @@ const programs = [
     skipped: 'mixed clusters and amtool',
   },
   { package: 'victoria-metrics', isThere: () => onPath('vmalert'), skipped: 'vmalert in bench:rules' },
-  {
-    // Renders the manifests; it needs 1.27 or later, which Debian has from release 13 on.
-    package: 'kubernetes-client',
-    isThere: () => onPath('kubectl'),
-    skipped: 'tests of the Kubernetes manifests',
-  },
-  { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests of scaling and of addresses' },
+  { package: 'tini', isThere: () => onPath('tini'), skipped: 'tests of the images' },
+  { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests in network namespaces' },
+  { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },
   { package: 'chromium', isThere: () => onPath('chromium'), skipped: 'the page in a browser' },
   { package: 'redis-server', isThere: () => onPath('redis-server'), skipped: 'clusters over Redis' },
   {

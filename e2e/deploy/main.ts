@@ -1,27 +1,29 @@
 /**
- * `npm run deploy:verify -- SET-UP`: starts a set-up of deploy/compose, or the manifests of Kubernetes to try out,
- * as plain processes, and says whether people get one notification.
+ * `npm run deploy:verify -- SET-UP`: runs a set-up of deploy/compose, the Helm chart or the Debian package
+ * without containers, and says whether people get exactly one notification. Run `npm run build` first.
  */
+import { spawnSync } from 'node:child_process';
 import { messageOf } from '@tocsin/kernel';
+import { hasCondaPrograms } from '../../tools/conda-programs.mjs';
+import { canIsolate, isolated } from '../install/isolation.ts';
 import { Stage } from '../support/processes.ts';
 import { readSetUp, setUps } from './compose.ts';
-import { readOverlay } from './kubernetes.ts';
 import { verifySetUp } from './processes.ts';
 
-const KUBERNETES = 'kubernetes';
+const INSTALLATIONS = ['kubernetes', 'kubernetes-demo', 'kubernetes-options', 'debian'];
 const LOG_LINES_SHOWN = 15;
 const wanted = process.argv[2] ?? '';
-if (![...setUps, KUBERNETES].includes(wanted)) {
-  console.error(`usage: npm run deploy:verify -- ${[...setUps, KUBERNETES].join('|')}`);
+if (![...setUps, ...INSTALLATIONS].includes(wanted)) {
+  console.error(`usage: npm run deploy:verify -- ${[...setUps, ...INSTALLATIONS].join('|')}`);
   process.exit(2);
 }
+if (wanted !== 'debian' && !hasCondaPrograms()) process.exit(1);
+if (INSTALLATIONS.includes(wanted))
+  process.exit(canIsolate() ? (spawnSync('unshare', isolated(wanted), { stdio: 'inherit' }).status ?? 1) : 1);
+
 const stage = new Stage();
 try {
-  const { code, output } = await verifySetUp(
-    stage,
-    wanted,
-    wanted === KUBERNETES ? readOverlay('try') : readSetUp(wanted, stage.dir),
-  );
+  const { code, output } = await verifySetUp(stage, wanted, readSetUp(wanted, stage.dir));
   console.log(output.trimEnd());
   if (code !== 0) throw new Error(`verify.sh ended with ${code}`);
 } catch (error) {

@@ -1,6 +1,6 @@
-/** The files of `deploy/`: what Docker and Kubernetes would refuse, or drop in silence, and what our programs would. */
+/** Checks the Compose files and the Dockerfile for what Docker or our programs would refuse. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { environmentNames, resolveSettings, type SettingSpec, type SettingsTable } from '@tocsin/settings';
@@ -11,11 +11,15 @@ import { settings as consoleService } from '../../apps/console/src/settings.ts';
 import { settings as receivers } from '../../apps/receivers/src/settings.ts';
 import { settings as scheduler } from '../../apps/scheduler/src/settings.ts';
 import { readProject, servicesOf, setUps } from '../../e2e/deploy/compose.ts';
-import { manifestMistakes, overlaysDir, render, workloadsOf } from '../../e2e/deploy/kubernetes.ts';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
 
-const tables: Readonly<Record<string, SettingsTable>> = { alertmanager, scheduler, receivers };
+const tables: Readonly<Record<string, SettingsTable>> = {
+  alertmanager,
+  scheduler,
+  receivers,
+  console: consoleService,
+};
 const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
 
 interface Command {
@@ -27,7 +31,7 @@ interface Command {
 /** What the program would say about its command line, and variables that it would not read. */
 function commandMistakes({ where, words, variables }: Command): readonly string[] {
   const [program = '', ...args] = words;
-  const table = program === 'console' ? consoleService : tables[program];
+  const table = tables[program];
   if (table === undefined)
     return ['tocsin', 'sh'].includes(program) ? [] : [`${where}: there is no program ${program}`];
   const known = new Set(Object.values<SettingSpec>(table).flatMap(environmentNames));
@@ -99,73 +103,17 @@ describe.skipIf(!hasCondaPrograms())('the compose files', () => {
   });
 });
 
-const hasKubectl = process.env['CI'] === 'true' || spawnSync('kubectl', ['version', '--client']).status === 0;
-if (!hasKubectl) console.warn('skipped: the manifests need kubectl; apt-get install kubernetes-client');
-
-describe.skipIf(!hasKubectl)('the Kubernetes manifests', () => {
-  const overlays = (hasKubectl ? readdirSync(overlaysDir) : []).map((name) => ({
-    name,
-    manifests: render(name),
-  }));
-
-  it('have the fields of the API and no others', () => {
-    const manifests = overlays.flatMap((overlay) => overlay.manifests);
-    expect(manifests.length).toBeGreaterThan(20);
-    expect(manifestMistakes(manifests)).toEqual([]);
-  });
-
-  it('are refused with a field that Kubernetes would drop in silence', () => {
-    const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'a' } };
-    expect(manifestMistakes([{ ...service, spec: { publishNotReadyAdresses: true } }])).toEqual([
-      expect.stringMatching(/^Service a: .*publishNotReadyAdresses/),
-    ]);
-  });
-
-  it.each(overlays)('$name gives our programs flags and variables that they have', ({ manifests }) => {
-    const commands = workloadsOf(manifests).flatMap(({ metadata, spec }) =>
-      spec.template.spec.containers
-        .filter(({ image }) => image === 'tocsin')
-        .map(({ command = [], args = [], env = [] }) => ({
-          where: metadata.name,
-          words: [...command, ...args],
-          variables: env.map(({ name }) => name),
-        })),
-    );
-    expect(commands.length).toBeGreaterThan(2);
-    expect(commands.flatMap(commandMistakes)).toEqual([]);
-  });
-
-  it.each(overlays)('$name: every service, budget and policy finds pods', ({ manifests }) => {
-    const labels = workloadsOf(manifests).map(
-      ({ spec }) => spec.template.metadata.labels['app.kubernetes.io/name'],
-    );
-    const wanted = [...JSON.stringify(manifests).matchAll(/"app\.kubernetes\.io\/name":"([^"]+)"/g)];
-    expect(wanted.map(([, name]) => name).filter((name) => !labels.includes(name))).toEqual([]);
-  });
-
-  it('allow each program as long to stop as it may take', () => {
-    const pods = workloadsOf(overlays[0]?.manifests ?? []);
-    for (const app of Object.keys(tables)) {
-      const budgets = [...read(`apps/${app}/src/main.ts`).matchAll(/life\.onStop\(\s*'[^']+',\s*([\d_]+)/g)];
-      const seconds = budgets.reduce((sum, [, ms = '']) => sum + Number(ms.replaceAll('_', '')) / 1000, 0);
-      const pod = pods.find(({ metadata }) => metadata.name === app);
-      expect(seconds).toBeGreaterThan(10);
-      expect(pod?.spec.template.spec.terminationGracePeriodSeconds, app).toBeGreaterThanOrEqual(seconds);
-    }
-  });
-});
-
 describe('the Dockerfile', () => {
   const text = read('deploy/Dockerfile');
 
   it('is one, copies files that are there, and starts a program with flags that it has', () => {
     expect(validateDockerfile(text).map(({ message }) => message)).toEqual([]);
     expect(validateDockerfile('FROM a\nCOPPY a b\n')).toHaveLength(1);
-    const copied = [...text.matchAll(/^COPY (?!--from)(.*) \S+$/gm)].flatMap(([, from = '']) =>
+    const copied = [...text.matchAll(/^COPY (?!--from)(?:--\S+ )?(.*) \S+$/gm)].flatMap(([, from = '']) =>
       from.split(' '),
     );
     expect(copied.filter((path) => !existsSync(join(rootDir, path)))).toEqual([]);
-    const words = JSON.parse(/^CMD (\[.*\])$/m.exec(text)?.[1] ?? '[]') as string[];
+    const words = JSON.parse(/CMD (\[.*\])\n$/.exec(text)?.[1] ?? '[]') as string[];
     const variables = [...text.matchAll(/\b(TOCSIN_\w+)=/g)].map(([, name = '']) => name);
     expect(commandMistakes({ where: 'CMD', words, variables })).toEqual([]);
   });

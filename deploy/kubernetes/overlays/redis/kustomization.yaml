@@ -5,3 +5,4 @@ resources:
   - ../../base
 patches:
   - path: alertmanager.yaml
+    target: { kind: StatefulSet, name: tocsin-alertmanager }

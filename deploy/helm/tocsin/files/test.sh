@@ -1,0 +1,30 @@
+#!/bin/sh
+# `helm test` runs this. It checks all alertmanagers, sends an alert to the one address and waits for its delivery.
+# The arguments are further labels of the alert.
+set -eu
+if [ -d /etc/tocsin/login ]; then
+  echo 'authorization: { credentials_file: /etc/tocsin/login/token }'
+else
+  echo '{}'
+fi > /tmp/http.yml
+ask() { tocsin "$@" --http.config.file=/tmp/http.yml "--url=http://$SERVICE:9093"; }
+
+getent ahosts "$SERVICE-alertmanager" |
+  awk '/STREAM/ { print "--url=http://" ($1 ~ /:/ ? "[" $1 "]" : $1) ":9093" }' |
+  xargs tocsin doctor --http.config.file=/tmp/http.yml
+
+run="run=$(date +%s)"
+ask alert add TocsinTest "$run" "$@" '--annotation=summary="This is a test by helm test. Nothing is broken."'
+fingerprint=$(ask alerts TocsinTest "$run" -o json | sed -n 's/.*"fingerprint": *"\([0-9a-f]*\)".*/\1/p')
+
+# An alert that joins an existing group waits for group_interval, which is 5 minutes by default.
+for _ in $(seq 110); do
+  sleep 3
+  if ask notifications list "--fingerprint=${fingerprint:?the alert was dropped}" --outcome=delivered | sed 1d | grep .; then
+    echo 'The test message was delivered.'
+    exit
+  fi
+done
+echo 'The test message was not delivered. To send it to another receiver, set test.labels.'
+ask why TocsinTest "$run"
+exit 1

@@ -1,0 +1,97 @@
+{{/*
+This table says how the components differ. Workloads, services and network policies are made from it.
+
+  ports             "from" names the components that may connect. Every component has the port "http".
+  files             Volumes that are mounted at /etc/tocsin/NAME. The programs notice changes by themselves.
+  stopSeconds       The longest time that the program needs to finish its work after SIGTERM.
+  readyPath         This path returns 503 until the replica can work.
+  hasState          The component gets /data and the database, and must find its peers before it is ready.
+*/}}
+{{- define "tocsin.components" -}}
+{{- $name := include "tocsin.name" . -}}
+{{- $isFull := eq .Values.mode "full" -}}
+{{- $security := .Values.security.existingSecret | default (.Values.security.file | empty | ternary "" (print $name "-security")) -}}
+{{- $isOpen := or .Values.security.openAdminApi (and .Values.demo.enabled (not $security)) -}}
+alertmanager:
+  kind: StatefulSet
+  hasState: true
+  hasCertificate: {{ and $isFull .Values.tls.certManager.enabled }}
+  securitySecret: {{ quote $security }}
+  stopSeconds: 90
+  readyPath: /-/ready?state=1
+  ports:
+    http: { port: 9093, from: [console, test, prometheus] }
+    cluster-tcp: { port: 9094, from: [alertmanager, test] }
+    cluster-udp: { port: 9094, protocol: UDP, from: [alertmanager, test] }
+    {{- if $isFull }}
+    grpc: { port: 9095, from: [scheduler] }
+    {{- end }}
+  files:
+    config: { secret: { secretName: {{ .Values.existingSecret | default (print $name "-config") }} } }
+  args:
+    - --config.file=/etc/tocsin/config/alertmanager.yml
+    - --config.auto-reload-interval=5s
+    - --cluster.listen-address=[$(POD_IP)]:9094
+    - --cluster.reconnect-timeout=5m
+    {{- if or (gt (int .Values.alertmanager.replicas) 1) .Values.alertmanager.autoscaling.enabled }}
+    - --cluster.peer={{ $name }}-alertmanager:9094
+    {{- end }}
+    {{- if $isFull }}
+    - --grpc.listen-address=:9095
+    - --receivers.address=dns:///{{ $name }}-receivers:9098
+    {{- end }}
+    {{- if $isOpen }}
+    - --web.enable-admin-api
+    {{- end }}
+{{- if $isFull }}
+receivers:
+  kind: Deployment
+  hasCertificate: {{ .Values.tls.certManager.enabled }}
+  stopSeconds: 60
+  readyPath: /-/ready
+  ports:
+    http: { port: 9099, from: [prometheus] }
+    grpc: { port: 9098, from: [alertmanager] }
+  files: {}
+  args: []
+scheduler:
+  kind: Deployment
+  hasState: true
+  hasCertificate: {{ .Values.tls.certManager.enabled }}
+  securitySecret: {{ quote $security }}
+  stopSeconds: 60
+  readyPath: /-/ready
+  ports:
+    http: { port: 9096, from: [console, prometheus] }
+    grpc: { port: 9097, from: [scheduler] }
+    cluster-tcp: { port: 9194, from: [scheduler] }
+    cluster-udp: { port: 9194, protocol: UDP, from: [scheduler] }
+  files:
+    rules: { configMap: { name: {{ .Values.existingRules | default (print $name "-rules") }} } }
+    datasources: { secret: { secretName: {{ .Values.existingDataSources | default (print $name "-datasources") }} } }
+  args:
+    - --datasource.file=/etc/tocsin/datasources/datasources.yml
+    - --rules=/etc/tocsin/rules/*.y*ml
+    - --config.auto-reload-interval=5s
+    - --alertmanager.address=dns:///{{ $name }}-alertmanager:9095
+    - --evaluation.replication-factor={{ .Values.scheduler.replicationFactor }}
+    - --cluster.listen-address=[$(POD_IP)]:9194
+    - --cluster.peer={{ $name }}-scheduler:9194
+    {{- if $isOpen }}
+    - --web.enable-rule-api
+    {{- end }}
+console:
+  kind: Deployment
+  securitySecret: {{ quote $security }}
+  stopSeconds: 30
+  readyPath: /-/ready
+  ports:
+    http: { port: 9093, from: [test, prometheus] }
+  files: {}
+  args:
+    # With the port of the alertmanagers, the one address is the same in both modes.
+    - --web.listen-address=:9093
+    - --alertmanager.url=dns+http://{{ $name }}-alertmanager:9093
+    - --scheduler.url=dns+http://{{ $name }}-scheduler:9096
+{{- end }}
+{{- end }}

@@ -1,0 +1,181 @@
+# docs/operations/kubernetes.md in the repository shows how to use these values.
+
+# full: alertmanagers, receivers, schedulers and the console.
+# alertmanager: only alertmanagers, which send notifications and serve the console themselves.
+mode: full
+
+demo:
+  # Adds a Prometheus, example rules and a receiver that prints notifications. Anyone may use all APIs.
+  enabled: false
+  prometheusImage: prom/prometheus:v3.5.0
+
+image:
+  repository: tocsin
+  # The default is the version of the chart.
+  tag: ''
+  pullPolicy: IfNotPresent
+  # Names of Secrets with the login of the registry.
+  pullSecrets: []
+
+# All names begin with this. The default is the name of the release, with "-tocsin" unless it contains that word.
+fullnameOverride: ''
+
+# Your alertmanager.yml, as YAML or as text (--set-file config=alertmanager.yml). It is stored in a Secret.
+config:
+# Files beside the configuration, such as templates, by their names.
+configFiles: {}
+# Your own Secret with the key alertmanager.yml, instead of config and configFiles.
+existingSecret: ''
+# Refuses an upgrade, before anything is changed, if the new image does not accept the configuration.
+checkConfig: true
+
+# Rule files by name, as YAML or as text (--set-file rules.node=node.yml).
+rules: {}
+# Your own ConfigMap with files named *.yml or *.yaml, instead of rules.
+existingRules: ''
+# The data sources of the rules, such as {name: main, type: prometheus, url: 'http://prometheus:9090'}.
+dataSources: []
+# Your own Secret with the key datasources.yml, instead of dataSources.
+existingDataSources: ''
+
+database:
+  # A Secret with the URL of a PostgreSQL database. Without it, the state is kept in files.
+  existingSecret: ''
+  key: url
+
+clusterSecret:
+  # Your own Secret with the key secret, made by `tocsin secret create secret`. Without it, the chart creates one and
+  # keeps it. You need your own with Argo CD and `helm template`, which cannot read the existing one.
+  existingSecret: ''
+
+security:
+  # The security file with sign-in, tokens and roles, as YAML or as text. Without it, nobody needs a login.
+  file:
+  # The files that it names, such as hashes of tokens, by their names.
+  files: {}
+  # Your own Secret with the key security.yml and the files that it names, instead of file and files.
+  existingSecret: ''
+  # Lets callers without a login send test messages and change rules and contact points.
+  openAdminApi: false
+
+# The address that people open, without a path. Links in notifications use it. The default is the host of the ingress
+# or the gateway route, else http://localhost:9093.
+externalUrl: ''
+
+# The one address of the console and all APIs, on port 9093.
+service:
+  type: ClusterIP
+  annotations: {}
+
+ingress:
+  enabled: false
+  host: ''
+  className: ''
+  # The Secret with the certificate of the host.
+  tlsSecret: ''
+  annotations: {}
+
+gatewayRoute:
+  enabled: false
+  host: ''
+  # The gateways, such as {name: public, namespace: gateways}.
+  parentRefs: []
+
+tls:
+  # Gives each service its own certificate for gRPC. Otherwise they derive certificates from the cluster secret.
+  certManager:
+    enabled: false
+    # An issuer that fills in ca.crt, such as {kind: ClusterIssuer, name: internal-ca}.
+    issuerRef: {}
+
+networkPolicy:
+  enabled: true
+  # The pods and networks that may use the one address, as in `from` of a NetworkPolicy. An empty list allows all.
+  clients: []
+  # The pods that may reach the HTTP port of each replica, to read metrics and send alerts. An empty list allows none.
+  prometheus:
+    - namespaceSelector: {}
+
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 30s
+  # With a security file: a Secret whose key token may read metrics.
+  tokenSecret: ''
+
+# Alerts about Tocsin itself. They use the job names of the service monitor.
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# A ConfigMap for the sidecar that loads dashboards into Grafana.
+dashboards:
+  enabled: false
+  labels:
+    grafana_dashboard: '1'
+
+tracing:
+  # An OTLP/HTTP collector, such as http://collector:4318.
+  endpoint: ''
+
+# `helm test` sends the alert TocsinTest through your routes.
+test:
+  # Further labels of the alert, which select its receiver.
+  labels: {}
+  # With a security file: a Secret whose key token has the role admin.
+  tokenSecret: ''
+
+# For OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  seccompProfile: { type: RuntimeDefault }
+
+# Each of the four components below also accepts:
+#   extraArgs, extraEnv, extraVolumes, extraVolumeMounts, tolerations    lists
+#   affinity, nodeSelector, podAnnotations, podLabels                    maps
+#   priorityClassName, serviceAccountName                                names
+#   imageTag                                                             to upgrade one component at a time
+# With autoscaling, replicas is the minimum. targetCpuPercent is relative to the requested CPU.
+alertmanager:
+  replicas: 3
+  autoscaling: { enabled: false, maxReplicas: 5, targetCpuPercent: 80 }
+  minReadySeconds: 30
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+  # Kubernetes does not allow changes of these values after the installation.
+  persistence:
+    enabled: true
+    size: 1Gi
+    storageClassName: ''
+
+receivers:
+  replicas: 2
+  autoscaling: { enabled: true, maxReplicas: 10, targetCpuPercent: 80 }
+  # The alertmanagers must find a new replica before an old one stops. They ask DNS every 15 seconds, and its answers
+  # can be 30 seconds old.
+  minReadySeconds: 45
+  resources:
+    requests: { cpu: 250m, memory: 128Mi }
+    limits: { memory: 512Mi }
+
+scheduler:
+  replicas: 2
+  # How many replicas evaluate each rule group: a number, or all.
+  replicationFactor: 2
+  autoscaling: { enabled: false, maxReplicas: 6, targetCpuPercent: 80 }
+  minReadySeconds: 30
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+
+console:
+  replicas: 2
+  autoscaling: { enabled: false, maxReplicas: 6, targetCpuPercent: 80 }
+  minReadySeconds: 5
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 512Mi }

@@ -1,0 +1,182 @@
+/** These checks follow docs/operations/kubernetes.md on a real control plane, with pods that really run. */
+import { equal, match, rejects } from 'node:assert/strict';
+import { cpSync, readFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { startDatabase } from '../../support/database.ts';
+import { sleep, until, type Stage } from '../../support/processes.ts';
+import { rootDir, step } from '../isolation.ts';
+import { helm, kubectl, NODE_ADDRESS } from './api.ts';
+import { COMPONENTS, DEMO, forAll, Release, WAIT } from './release.ts';
+
+/** After this time, the last of three replicas has had its turn to send a duplicate. */
+const ALL_TURNS_MS = 45_000;
+
+const textOf = async (url: string): Promise<string> => (await fetch(url)).text();
+
+/** This short check is a part of `npm test`. */
+export async function checkDemo(stage: Stage): Promise<void> {
+  const release = await Release.startCluster(stage);
+  await step('the namespace refuses a pod that is not restricted', () =>
+    rejects(kubectl('run', 'plain', '--image=tocsin'), /violates PodSecurity "restricted/),
+  );
+  await step('the kustomize example of the manual is accepted without warnings', () => checkKustomize(stage));
+  await step('the demo installs, runs on Node.js 24 and notifies', async () => {
+    const small = '--set=alertmanager.replicas=2,console.replicas=1,receivers.replicas=1';
+    await release.apply(
+      ...DEMO,
+      small,
+      forAll('minReadySeconds=0'),
+      '--set=ingress.enabled=true,ingress.host=alerts.example.org',
+    );
+    await release.untilNotified('Welcome');
+    match(await textOf(`${release.url('tocsin-console')}/metrics`), /tocsin_build_info\{.*node="v24\./);
+    await until(
+      'the one address has the rules',
+      async () => /Welcome/.exec(await textOf(`${release.url('tocsin-console')}/api/v1/rules`)) ?? undefined,
+    );
+  });
+  await Promise.all([
+    step('helm test passes', () => release.test()),
+    step('network policies keep other pods from the receivers', async () => {
+      const from = `--net=/proc/${release.node.running('tocsin-sink')[0]?.process.pid}/ns/net`;
+      const { output } = await stage.call('nsenter', [
+        from,
+        'curl',
+        '-sSm1',
+        '--noproxy',
+        '*',
+        release.url('tocsin-receivers', 9098),
+      ]);
+      match(output, /timed out|Timeout/);
+    }),
+  ]);
+  await checkConfigurationChanges(stage, release);
+  await step('the drop-in image runs with the command line of prometheus-operator', () =>
+    checkOperator(release),
+  );
+  await step('each alert was notified exactly once', () => release.expectOneNotificationEach());
+}
+
+async function checkKustomize(stage: Stage): Promise<void> {
+  const manual = readFileSync(join(rootDir, 'docs/operations/kubernetes.md'), 'utf8');
+  const [, example = ''] = /```yaml\n(# kustomization\.yaml.*?)```/s.exec(manual) ?? [];
+  cpSync(join(rootDir, 'deploy/kubernetes'), join(stage.dir, 'tocsin/deploy/kubernetes'), {
+    recursive: true,
+  });
+  for (const name of ['alertmanager.yml', 'datasources.yml', 'rules.yml', 'url', 'secret'])
+    stage.file(name, 'text');
+  // The overlay for Redis contains the base.
+  stage.file('kustomization.yaml', example.replace('/base', '/overlays/redis'));
+  await kubectl('apply', '-k', stage.dir, '--dry-run=server', '--validate=strict', '--warnings-as-errors');
+}
+
+async function checkConfigurationChanges(stage: Stage, release: Release): Promise<void> {
+  const podIds = (): string =>
+    release.node
+      .running('tocsin-alertmanager')
+      .map(({ metadata }) => metadata.uid)
+      .join();
+  const before = podIds();
+  const routeTo = (receiver: string): string => {
+    const route = { receiver, group_by: ['...'], group_wait: '0s' };
+    const receivers = [
+      { name: 'sink', webhook_configs: [{ url: 'http://tocsin-sink:9080/hook' }] },
+      { name: 'added' },
+    ];
+    return `--set-file=config=${stage.file('config.yml', JSON.stringify({ route, receivers }))}`;
+  };
+  const untilLoaded = (isAdded: boolean): Promise<unknown> =>
+    until(
+      'the configuration is loaded',
+      async () =>
+        (await textOf(`${release.url('tocsin-alertmanager')}/api/v2/receivers`)).includes('added') ===
+          isAdded || undefined,
+    );
+  await step('an upgrade with an invalid configuration is refused', async () => {
+    await rejects(release.apply(routeTo('typo')), /pre-upgrade/);
+    match(release.node.log('tocsin-check-config'), /typo/);
+  });
+  // The cluster secret is immutable, so these steps also fail if the chart renders a new one.
+  await step('an upgrade reloads the configuration and adds replicas, without restarts', async () => {
+    await release.apply(routeTo('sink'), '--set=scheduler.replicas=3');
+    await untilLoaded(true);
+    await release.untilReplicas('tocsin-scheduler', 3);
+    await release.post();
+  });
+  await step('a rollback restores both', async () => {
+    await helm('rollback', 'tocsin', '1', ...WAIT);
+    await untilLoaded(false);
+    await release.untilReplicas('tocsin-scheduler', 2);
+    equal(podIds(), before);
+  });
+}
+
+async function checkOperator(release: Release): Promise<void> {
+  await kubectl('apply', '-f', join(import.meta.dirname, 'operator.yaml'));
+  await release.untilReplicas('alertmanager-main', 2);
+  const url = release.url('alertmanager-main');
+  await until(
+    'the replicas find each other',
+    async () => /^alertmanager_cluster_members 2/m.exec(await textOf(`${url}/metrics`)) ?? undefined,
+  );
+  // The operator's sidecar does this after each change.
+  equal((await fetch(`${url}/-/reload`, { method: 'POST' })).status, 200);
+  await release.untilNotified(await release.post(url));
+}
+
+/** This check uses the default timings of the chart and takes about a quarter of an hour. */
+export async function checkLifeCycle(stage: Stage): Promise<void> {
+  const release = await Release.startCluster(stage);
+  const url = await startReachableDatabase(stage);
+  const replacing = (components: readonly string[], work: () => Promise<unknown>): Promise<void> =>
+    release.underLoad(async () => {
+      const old = components.flatMap((each) => release.node.running(`tocsin-${each}`));
+      await work();
+      await until('the old pods have ended', () => old.every(({ state }) => state === 'ended') || undefined);
+    });
+  await step('the chart installs with a database, and without a fixed user as on OpenShift', async () => {
+    await kubectl('create', 'secret', 'generic', 'database', `--from-literal=url=${url}`);
+    const noUser = ['runAsUser', 'runAsGroup', 'fsGroup'].map(
+      (key) => `--set=podSecurityContext.${key}=null`,
+    );
+    await release.apply(...DEMO, ...noUser, '--set=database.existingSecret=database', forAll('replicas=2'));
+    await release.test();
+  });
+  for (const count of [5, 2])
+    await step(`all components scale to ${count} replicas under load`, () =>
+      release.underLoad(async () => {
+        await release.apply(forAll(`replicas=${count}`), forAll(`autoscaling.maxReplicas=${count}`));
+        for (const each of COMPONENTS) await release.untilReplicas(`tocsin-${each}`, count);
+      }),
+    );
+  await step('an upgrade replaces all pods under load', () =>
+    replacing(COMPONENTS, () => release.apply(forAll('imageTag=next'))),
+  );
+  await step('a rollback replaces all pods under load', () =>
+    replacing(COMPONENTS, () => helm('rollback', 'tocsin', ...WAIT)),
+  );
+  await step('a changed database Secret restarts the pods that use it', async () => {
+    await kubectl('patch', 'secret', 'database', '-p', JSON.stringify({ stringData: { url: `${url}\n` } }));
+    await replacing(['alertmanager', 'scheduler'], () => release.apply());
+  });
+  await step('rules still fire, and no duplicate follows', async () => {
+    await release.raiseAlarm();
+    await sleep(ALL_TURNS_MS);
+    await release.expectOneNotificationEach();
+    await release.test();
+  });
+}
+
+/** The database only listens on loopback, so the node forwards connections of the pods. Returns their URL. */
+async function startReachableDatabase(stage: Stage): Promise<string> {
+  const url = new URL((await startDatabase(stage)).url);
+  const port = Number(url.port);
+  createServer((pod) => pipeline(pod, connect(port, '127.0.0.1'), pod, () => undefined)).listen(
+    port,
+    NODE_ADDRESS,
+  );
+  url.hostname = NODE_ADDRESS;
+  return url.href;
+}

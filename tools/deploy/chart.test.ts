@@ -1,0 +1,140 @@
+/** What the Helm chart renders and refuses. `e2e/install.test.ts` runs it. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
+import { rootDir } from '../tidy/house.ts';
+
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly data: Readonly<Record<string, string>>;
+  readonly spec: {
+    readonly groups: readonly object[];
+    readonly template: { readonly spec: { readonly terminationGracePeriodSeconds: number } };
+  };
+}
+
+const COMPONENTS = ['alertmanager', 'receivers', 'scheduler', 'console'];
+const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
+const on = { enabled: true };
+const config = 'route: { receiver: a }\n';
+const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
+
+const helm = (values: object, ...args: readonly string[]): string =>
+  execFileSync(condaProgram('helm'), [...args, 'deploy/helm/tocsin', '--values=-'], {
+    cwd: rootDir,
+    input: JSON.stringify(values),
+    encoding: 'utf8',
+    stdio: 'pipe',
+  });
+
+/** Returns the objects by kind and name, such as `Service tocsin`. */
+function render(values: object, release = 'tocsin'): Readonly<Record<string, Manifest>> {
+  const documents = parseAllDocuments(helm({ config, ...values }, 'template', '--no-hooks', release));
+  const manifests = documents.flatMap((each) => (each.toJS() as Manifest | null) ?? []);
+  return Object.fromEntries(manifests.map((each) => [`${each.kind} ${each.metadata.name}`, each]));
+}
+
+describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
+  it('passes helm lint with the values of the manual, and keeps its configuration out of ConfigMaps', () => {
+    const values = parse(
+      /# values\.yaml.*?(?=```)/s.exec(read('docs/operations/kubernetes.md'))?.[0] ?? '',
+    ) as object;
+    helm(values, 'lint', '--strict');
+    const objects = render(values);
+    expect(JSON.stringify(objects)).not.toContain('slack_configs');
+    expect(objects['ConfigMap tocsin-rules']?.data['targets.yml']).toContain('TargetDown');
+  });
+
+  it('stores files unchanged, including their templates', () => {
+    const text = '{{ .CommonLabels.team }} ü\n';
+    const stored = Buffer.from(text).toString('base64');
+    expect(render({ config: text, configFiles: { 'a.tmpl': text } })['Secret tocsin-config']?.data).toEqual({
+      'alertmanager.yml': stored,
+      'a.tmpl': stored,
+    });
+  });
+
+  it.each([
+    [{ config: '' }, /config is empty, so nobody would be notified/],
+    [{ existingSecret: 'own' }, /config and existingSecret are both set/],
+    [{ mode: 'alertmanager', rules: { a: 'groups: []' } }, /has no scheduler/],
+    [{ rules: { a: 'groups: []' } }, /dataSources is empty/],
+    [{ receivers: { replica: 3 } }, /receivers.*'replica' not allowed/],
+    [{ alertmanager: { replicas: 0 } }, /alertmanager\/replicas.*got 0, want 1/],
+    [{ ingress: on }, /ingress.host is empty/],
+    [{ security: { files: { a: 'b' } } }, /security.file is empty/],
+    [{ prometheusRule: on }, /serviceMonitor/],
+  ])('refuses %j', (values, message) => {
+    expect(() => render(values)).toThrow(message);
+  });
+
+  it('runs only alertmanagers in mode alertmanager, behind the same address', () => {
+    const objects = render({ mode: 'alertmanager' });
+    expect(Object.keys(objects).join()).not.toContain('Deployment');
+    expect(JSON.stringify(objects)).not.toContain('--receivers.address');
+    expect(objects['Service tocsin']?.spec).toMatchObject({
+      selector: { 'app.kubernetes.io/component': 'alertmanager' },
+      ports: [{ port: 9093 }],
+    });
+  });
+
+  it('applies the values of each component, and allows it as long to stop as it may take', () => {
+    const placement = { priorityClassName: 'high', affinity: { podAntiAffinity: {} } };
+    const own = {
+      ...placement,
+      replicas: 4,
+      autoscaling: on,
+      extraArgs: ['--log.level=debug'],
+      extraEnv: [{ name: 'OWN' }],
+    };
+    const objects = render({
+      tracing: { endpoint: 'http://collector' },
+      ...Object.fromEntries(COMPONENTS.map((name) => [name, own])),
+    });
+    for (const name of COMPONENTS) {
+      const { spec } = objects[
+        `${name === 'alertmanager' ? 'StatefulSet' : 'Deployment'} tocsin-${name}`
+      ] as Manifest;
+      expect(spec.template.spec).toMatchObject(placement);
+      expect(JSON.stringify(spec)).toMatch(/--log.level=debug.*http:\/\/collector.*OWN/);
+      // Each upgrade would undo the work of the autoscaler.
+      expect(spec).not.toHaveProperty('replicas');
+      expect(objects[`HorizontalPodAutoscaler tocsin-${name}`]?.spec).toMatchObject({ minReplicas: 4 });
+      expect(objects).toHaveProperty([`NetworkPolicy tocsin-${name}`]);
+      const steps = [...read(`apps/${name}/src/main.ts`).matchAll(/life\.onStop\(\s*'[^']+',\s*([\d_]+)/g)];
+      const seconds = steps.reduce((sum, [, ms = '']) => sum + Number(ms.replaceAll('_', '')) / 1000, 0);
+      expect(seconds).toBeGreaterThan(10);
+      expect(spec.template.spec.terminationGracePeriodSeconds, name).toBeGreaterThanOrEqual(seconds);
+    }
+  });
+
+  it('links notifications to the gateway, and has valid names with the longest name of a release', () => {
+    const gatewayRoute = { ...on, host: 'alerts.example.org', parentRefs: [{ name: 'public' }] };
+    const objects = render({ gatewayRoute, demo: on }, 'a'.repeat(53));
+    expect(JSON.stringify(objects)).toContain('"value":"https://alerts.example.org"');
+    for (const { metadata } of Object.values(objects)) expect(metadata.name.length).toBeLessThanOrEqual(52);
+  });
+
+  it.skipIf(!hasPromtool)('has alerts and graphs with valid queries of metrics that exist', () => {
+    const objects = render({ serviceMonitor: on, prometheusRule: on, dashboards: on });
+    const [dashboard = ''] = Object.values(objects['ConfigMap tocsin-dashboards']?.data ?? {});
+    const { panels } = JSON.parse(dashboard.replaceAll('$__rate_interval', '5m')) as {
+      panels: { id: number; targets: [{ expr: string }] }[];
+    };
+    const rules = panels.map(({ id, targets: [{ expr }] }) => ({ record: `panel${id}`, expr }));
+    const input = JSON.stringify({
+      groups: [{ name: 'panels', rules }, ...(objects['PrometheusRule tocsin']?.spec.groups ?? [])],
+    });
+    expect(
+      execFileSync('sh', ['-c', 'cat | promtool check rules /dev/stdin'], { input, encoding: 'utf8' }),
+    ).toContain('18 rules found');
+    const known = read('docs/reference/metrics.md');
+    expect(
+      input.match(/\b(?!up\b|process_)\w+(?=\{namespace)/g)?.filter((name) => !known.includes(`\`${name}\``)),
+    ).toEqual([]);
+  });
+});
