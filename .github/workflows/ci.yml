@@ -1,0 +1,54 @@
+# Renovate pins the actions to commits.
+name: CI
+on:
+  push: { branches: [main] }
+  pull_request:
+  workflow_call:
+permissions: { contents: read }
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    strategy:
+      fail-fast: false
+      matrix: { node: [20, 24] }
+    container:
+      # The tests install Debian's packages and create network namespaces.
+      image: node:${{ matrix.node }}-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        # The upgrade tests build the last release from the history.
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v2
+        with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none }
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci && npm test
+      - if: matrix.node == 24 && github.event_name != 'pull_request'
+        run: npm run deploy:verify -- kubernetes && npm run deploy:verify -- kubernetes-options
+
+  # This job covers what npm test cannot, because it needs a container engine.
+  containers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: azure/setup-helm@v4
+      - uses: helm/kind-action@v1
+        with: { cluster_name: kind }
+      - name: Build the images
+        run: |
+          docker build -f deploy/Dockerfile -t tocsin:ci .
+          docker build -f deploy/Dockerfile -t tocsin-alertmanager --target tocsin-alertmanager .
+          docker run --rm tocsin-alertmanager --version | grep "${GITHUB_SHA:0:12}"
+      - name: Install the chart
+        run: |
+          kind load docker-image tocsin:ci
+          kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
+          helm install tocsin deploy/helm/tocsin --set demo.enabled=true,image.tag=ci --wait
+          helm test tocsin --logs

@@ -1,0 +1,23 @@
+// node tools/release/notes.mjs TAG [CHANGELOG]: prints the notes of a release, or says why it must not be made.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root, version } from './programs.mjs';
+
+const LINES_MAX = 30;
+const [tag, changelog = join(root, 'CHANGELOG.md')] = process.argv.slice(2);
+
+function refuse(why) {
+  console.error(`Cannot release ${tag}: ${why}`);
+  process.exit(1);
+}
+
+if (tag !== `v${version}`) refuse(`package.json has version ${version}; expected the tag v${version}`);
+const section = readFileSync(changelog, 'utf8')
+  .split(/^## /m)
+  .find((text) => text.split(/\s/)[0] === version);
+const notes = section?.replace(/^.*/, '').trim() ?? '';
+if (notes === '') refuse(`the changelog has no notes; expected them under "## ${version}"`);
+const lines = notes.split('\n').filter((line) => line !== '');
+if (lines.length > LINES_MAX) refuse(`the notes have ${lines.length} lines; expected at most ${LINES_MAX}`);
+if (/^- (?!\[CHANGE\]).*^- \[CHANGE\]/ms.test(notes)) refuse('expected the [CHANGE] lines before all others');
+console.log(notes);

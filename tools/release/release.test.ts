@@ -1,0 +1,68 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { build } from '@tocsin/runtime';
+import { afterAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
+import { rootDir } from '../tidy/house.ts';
+
+const { version } = build;
+const folder = mkdtempSync(join(tmpdir(), 'tocsin-release-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
+const node = (...args: readonly string[]): string =>
+  execFileSync(process.execPath, args, { cwd: rootDir, encoding: 'utf8', stdio: 'pipe' });
+
+function file(name: string, text: string): string {
+  const path = join(folder, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+  return path;
+}
+
+it('has the same version in the programs, the packages, the chart and the manual', () => {
+  expect(JSON.parse(read('package.json'))).toMatchObject({ version });
+  expect(parse(read('deploy/helm/tocsin/Chart.yaml'))).toMatchObject({ version, appVersion: version });
+  for (const page of ['install', 'kubernetes', 'upgrade'])
+    expect(new Set(read(`docs/operations/${page}.md`).match(/(?<=tocsin[-_:.])\d+\.\d+\.\d+/g))).toEqual(
+      new Set([version]),
+    );
+});
+
+it.skipIf(!hasCondaPrograms())('has workflows that actionlint accepts', () => {
+  const files = ['ci', 'release'].map((name) => `.github/workflows/${name}.yml`);
+  expect(spawnSync(condaProgram('actionlint'), files, { cwd: rootDir, encoding: 'utf8' })).toMatchObject({
+    status: 0,
+    stdout: '',
+  });
+});
+
+it('releases only the right tag, with short notes that begin with the changes', () => {
+  const notes = (text: string, tag = `v${version}`): string =>
+    node(
+      'tools/release/notes.mjs',
+      tag,
+      file('log.md', `# Changelog\n## ${version}\n\n${text}\n## 0.0.1\n- old`),
+    );
+  expect(notes('- [CHANGE] a\n- [BUGFIX] b')).toBe('- [CHANGE] a\n- [BUGFIX] b\n');
+  expect(() => notes('- a', 'v0.0.1')).toThrow(`expected the tag v${version}`);
+  expect(() => notes('')).toThrow('has no notes');
+  expect(() => notes('- a\n'.repeat(31))).toThrow('31 lines; expected at most 30');
+  expect(() => notes('- [BUGFIX] b\n- [CHANGE] a')).toThrow('before all others');
+});
+
+it('refuses to bundle a package without a licence text, and includes its notices', () => {
+  const at = 'node_modules/outer/node_modules/@scope/inner';
+  const input = file(`${at}/package.json`, '{"name": "@scope/inner", "version": "1.2.3", "license": "MIT"}');
+  const script = `import('./tools/licenses.mjs').then((it) => it.writeLicenses('${folder}', 'app', ['${input}']))`;
+  file(`${at}/README.md`, '## License\n\nMIT');
+  expect(() => node('-e', script)).toThrow('Cannot bundle @scope/inner 1.2.3');
+  file(`${at}/LICENSE.txt`, 'The terms');
+  file(`${at}/NOTICE`, 'The notice');
+  node('-e', script);
+  expect(readFileSync(join(folder, 'THIRD_PARTY_LICENSES'), 'utf8')).toContain('The terms\n\nThe notice');
+  expect(readFileSync(join(folder, 'sbom.cdx.json'), 'utf8')).toContain('pkg:npm/%40scope/inner@1.2.3');
+});
