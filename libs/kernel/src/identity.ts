@@ -1,4 +1,4 @@
-/** Who sent a request, and what a route requires of its callers. */
+/** Describes who sent a request, and what a route requires of its callers. */
 import type { ScopeMatcher } from './access/label-scope.ts';
 
 export interface Identity {
@@ -39,7 +39,7 @@ export const unnamed = (method: Identity['method']): Identity => ({ name: '', me
 
 export const isSignedIn = ({ method }: Identity): boolean => method !== 'loopback' && method !== 'anonymous';
 
-export interface Author {
+interface Author {
   readonly createdBy: string;
   /** The name that the client sent, if it differs from that of the caller. */
   readonly onBehalfOf?: string;

@@ -94,6 +94,12 @@ describe('grants', () => {
     });
   });
 
+  it('keep the silences of other tenants out of the report about the cluster', async () => {
+    alertmanager.service.tenantOf('bank').log.unappliedSilences = () => ['hush'];
+    expect(await get(admin, 'tocsin/cluster')).toHaveProperty('unappliedSilences');
+    expect(JSON.stringify(await get(annIn('admin', 'shop'), 'tocsin/cluster'))).not.toContain('hush');
+  });
+
   it('end answers to other origins', async () => {
     const headersFor = async (identity: Identity): Promise<object> =>
       (await ask(identity, 'GET /api/v2/alerts', undefined, { origin: 'https://other.example' })).headers;

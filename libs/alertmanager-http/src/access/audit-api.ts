@@ -2,7 +2,7 @@
 import {
   AUDIT_FILTERS,
   AUDIT_RESULTS,
-  grantsWith,
+  hasEverywhere,
   type AuditPage,
   type AuditQuery,
   type HttpRequest,
@@ -38,13 +38,5 @@ export async function auditPage(request: HttpRequest, tenant: Tenant, now: WallM
   return (await request.trail?.query(query)) ?? { records: [], next: null, isComplete: false };
 }
 
-function isAboutAllTenants(request: HttpRequest): boolean {
-  const grants = request.identity?.grants;
-  if (namedTenant(request) !== undefined) return false;
-  return (
-    grants === undefined ||
-    grantsWith(grants, 'administer').some(
-      ({ matchers, tenants }) => tenants === 'all' && matchers.length === 0,
-    )
-  );
-}
+const isAboutAllTenants = (request: HttpRequest): boolean =>
+  namedTenant(request) === undefined && hasEverywhere(request.identity?.grants, 'administer');

@@ -11,7 +11,7 @@ import type {
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
 import { findingsOf, type ClusterReport, type Finding } from '@tocsin/cluster';
-import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { hasEverywhere, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
 import { empty, ok } from '../api/answer.ts';
 import { callOthers, type PeerMethod } from '../api/peer-methods.ts';
@@ -41,6 +41,7 @@ interface ClusterDeps {
   readonly startedAt: WallMs;
   readonly clusterCheck: ClusterCheck;
   readonly ledger: Ledger;
+  readonly tenantNames: () => readonly string[];
   readonly peerRequests: PeerRequests;
 }
 
@@ -83,8 +84,9 @@ export async function getCluster(
 ): Promise<HttpResponse> {
   const own = await deps.clusterCheck.report(flag(request, 'fresh', false));
   const report = last(request, 'replicas') === 'all' ? await wholeCluster(deps, tenant) : own;
-  if (request.scope === undefined) return ok(report);
-  // These lines quote silences of all teams.
+  const seesAllTenants = deps.tenantNames().length === 1 || hasEverywhere(request.identity?.grants, 'view');
+  if (request.scope === undefined && seesAllTenants) return ok(report);
+  // These lines quote silences of all teams and tenants.
   const findings = report.findings.filter(({ check }) => check !== 'silence-not-applied');
   return ok({ ...report, unappliedSilences: undefined, findings });
 }

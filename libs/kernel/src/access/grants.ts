@@ -38,3 +38,8 @@ export function impliedTenant(grants: readonly Grant[]): string {
   const [only = '', second] = namedTenants(own);
   return second !== undefined || own.some((grant) => covers(grant, '')) ? '' : only;
 }
+
+/** Tells whether a caller has a right for all alerts of all tenants. Without a security file, everybody has. */
+export const hasEverywhere = (grants: readonly Grant[] | undefined, right: Right): boolean =>
+  grants === undefined ||
+  grantsWith(grants, right).some(({ matchers, tenants }) => tenants === 'all' && matchers.length === 0);
