@@ -31,6 +31,7 @@ import {
   startReceivers,
 } from '@tocsin/receivers-service';
 import {
+  auditLogger,
   configuredTracing,
   eventLog,
   limitHeapGrowth,
@@ -115,7 +116,14 @@ async function main(): Promise<void> {
     values.databaseUrl === ''
       ? undefined
       : await openDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
-  const trail = new AuditTrail({ replica, store: database?.audit, clock, timers, random, logger });
+  const trail = new AuditTrail({
+    replica,
+    store: database?.audit,
+    clock,
+    timers,
+    random,
+    logger: auditLogger(values),
+  });
   const access = await openAccess({
     settings: values,
     externalUrl: externalUrlOf(values),

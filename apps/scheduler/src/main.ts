@@ -10,6 +10,7 @@ import {
 } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
+  auditLogger,
   build,
   eventLog,
   limitHeapGrowth,
@@ -120,7 +121,7 @@ async function main(): Promise<void> {
     clock,
     timers,
     random,
-    logger,
+    logger: auditLogger(values),
   });
   life.onStop('write the last audit records', 2_000, () => trail.stop());
   const access = await openAccess({

@@ -60,6 +60,14 @@ export function logger({ level, format, write = writeToStderr, wall = Date.now }
   return make({});
 }
 
+/** With a security file, the log level must not turn off the audit trail. */
+export const auditLogger = (values: {
+  readonly securityFile: string;
+  readonly logLevel: LogLevel;
+  readonly logFormat: 'logfmt' | 'json';
+}): Logger =>
+  logger({ level: values.securityFile === '' ? values.logLevel : 'info', format: values.logFormat });
+
 function writeToStderr(line: string): void {
   process.stderr.write(line);
 }
