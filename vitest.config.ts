@@ -43,6 +43,7 @@ const calm = [
   'rule-apis',
   'same-requests',
   'secret-files',
+  'sign-in',
   'tocsin-and-amtool',
   'tocsin-credentials',
   'tracing',

@@ -6,7 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
-import { CLIENT_SECRET, startOpenIdServer } from '../libs/transport/src/testing/openid-server.ts';
+import { CLIENT_SECRET, startOpenIdServer } from './support/openid-server.ts';
 import { openTab, screenProblems, startBrowser } from './support/browser.ts';
 import { planCluster, replicaAt, startReplica, type Replica } from './support/cluster.ts';
 import { incidentAlerts } from './support/incident.ts';
@@ -69,6 +69,20 @@ async function signIn(page: Page, login: string): Promise<void> {
   await page.getByRole('link', { name: 'Sign in' }).click();
   await page.fill('[name=login]', login);
   await page.keyboard.press('Enter');
+}
+
+/** An alertmanager on a network without a login works, but says so. */
+async function seeTheBanner(stage: Stage, page: Page): Promise<void> {
+  const port = await freePort();
+  await stage.app('open', 'alertmanager', [
+    `--config.file=${stage.file('open.yml', CONFIG)}`,
+    `--storage.path=${stage.dir}/open`,
+    `--web.listen-address=:${port}`,
+    '--cluster.listen-address=',
+  ]);
+  await page.goto(`http://${HOST}:${port}`);
+  expect(await page.innerText('.access-banner')).toContain('Anyone on the network');
+  expect(await screenProblems(page, 'open')).toEqual([]);
 }
 
 it.skipIf(!has('chromium'))(
@@ -134,6 +148,8 @@ it.skipIf(!has('chromium'))(
     await page.click('.account-button');
     await page.click('text=Sign out');
     await page.waitForSelector('text=Sign in to see alerts');
+
+    await seeTheBanner(stage, page);
 
     const audit = async (): Promise<string> =>
       (await stage.tocsin('audit', `--url=${url}`, `--token-file=${stage.file('token', token)}`)).out;

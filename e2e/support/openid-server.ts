@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { SignJWT } from 'jose';
-import Provider, { type Configuration } from 'oidc-provider';
+import { Provider, type Configuration } from 'oidc-provider';
 
 export const CLIENT_SECRET = 'a-client-secret-for-tests';
 const LOGIN_PAGE = '<link rel="icon" href="data:,"><form><input name="login"></form>';
