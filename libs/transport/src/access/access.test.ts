@@ -20,6 +20,15 @@ const proxyFrom = (
 ): string => `proxy: {user_header: X-User, groups_header: X-Groups, from: [${network}]}
 grants: [{groups: [db], role: viewer, matchers: [team=db]}, {users: [ann], role: viewer, matchers: [team=web]}]`;
 const ANN = { 'x-user': 'ann', 'x-groups': 'other, db' };
+const arrival: Arrival = {
+  method: 'GET',
+  path: '/',
+  query: [],
+  headers: {},
+  address: '::1',
+  identity: unnamed('loopback'),
+  lacksPassword: true,
+};
 
 const start: typeof startSecuredServer = async (files) => {
   const server = await startSecuredServer(files);
@@ -118,15 +127,6 @@ describe('a server with a security file', () => {
 
   it('treats users of --web.config.file as admins, and accepts tokens beside them', async () => {
     const { access } = await start(WITH_TOKEN);
-    const arrival: Arrival = {
-      method: 'GET',
-      path: '/',
-      query: [],
-      headers: {},
-      address: '::1',
-      identity: unnamed('loopback'),
-      lacksPassword: true,
-    };
     expect(await access.admit(arrival)).toMatchObject({ refusal: 'password' });
     expect(await access.admit({ ...arrival, headers: TOKEN })).toMatchObject({ identity: { name: 'bot' } });
     const identity: Identity = { name: 'root', method: 'password', groups: [] };
@@ -164,6 +164,13 @@ describe('the identity that the console passes on', () => {
     expect(await server.ask(signed(server, ann, '/other'))).toMatch(/^401/);
     server.skip(5 * 60_000);
     expect(await server.ask(header)).toMatch(/^401/);
+  });
+
+  it('stays valid for an event stream that lasts longer than its signature', async () => {
+    const server = await start({ secret });
+    const admission = await server.access.admit({ ...arrival, headers: signed(server, ann) });
+    server.skip(3_600_000);
+    expect('identity' in admission && (await admission.isStillValid?.())).toBe(true);
   });
 
   it('does not let an admin invent audit records', async () => {

@@ -24,10 +24,18 @@ import {
   type HttpHandler,
   type HttpRequest,
   type Identity,
+  type WallMs,
 } from '@tocsin/kernel';
 import type { FreshFiles } from '../fresh-files.ts';
 import { openSecrets } from '../secret/cluster-secret.ts';
-import { IDENTITY_HEADER, signCaller, verifyCaller, type Call, type Caller } from './forwarded-identity.ts';
+import {
+  IDENTITY_HEADER,
+  plainIdentity,
+  signCaller,
+  verifyCaller,
+  type Call,
+  type Caller,
+} from './forwarded-identity.ts';
 import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
 import {
   grantsOf,
@@ -57,7 +65,14 @@ export interface Arrival extends Caller, Pick<HttpRequest, 'method' | 'path' | '
 }
 
 /** `password` means that the client should be asked for one. */
-export type Admission = Caller | { readonly refusal: AppError | 'password'; readonly isSlowed: boolean };
+type Refusal = AppError | 'password';
+
+export interface Admitted extends Caller {
+  /** Resolves with false when the session has ended, the token was revoked, or a grant has changed. */
+  readonly isStillValid?: () => Promise<boolean>;
+}
+
+export type Admission = Admitted | { readonly refusal: Refusal; readonly isSlowed: boolean };
 
 /** Rejects with AppError `invalid`, which names the file and its mistakes. */
 export async function openAccess(options: AccessOptions): Promise<Access> {
@@ -93,24 +108,42 @@ export class Access {
   }
 
   /** Identifies the caller, or refuses the request and records that. */
-  async admit(given: Arrival): Promise<Admission> {
+  async admit(arrival: Arrival): Promise<Admission> {
+    const arrivedAt = this.#options.clock.wall();
+    const decision = await this.#decide(arrival, arrivedAt);
+    const { address } = decision;
+    if ('refusal' in decision)
+      return {
+        refusal: decision.refusal,
+        isSlowed: this.#recordRefusal({ ...arrival, address }, decision.refusal),
+      };
+    const { identity } = decision;
+    const isStillValid = async (): Promise<boolean> => {
+      const now = await this.#decide(arrival, arrivedAt);
+      return 'identity' in now && textOf(now.identity) === textOf(identity);
+    };
+    return { address, identity, isStillValid };
+  }
+
+  /** The console's signature only has to be valid when a request arrives, however long its answer lasts. */
+  async #decide(given: Arrival, arrivedAt: WallMs): Promise<Caller | { address: string; refusal: Refusal }> {
     const [policy, signer] = await Promise.all([this.#policy?.latest(), this.#signer?.latest()]);
     let arrival = given;
     try {
       const header = given.headers[IDENTITY_HEADER];
-      const forwarded =
-        header === undefined ? undefined : verifyCaller(signer, header, given, this.#options.clock.wall());
+      const forwarded = header === undefined ? undefined : verifyCaller(signer, header, given, arrivedAt);
       if (forwarded !== undefined) arrival = behindConsole(given, forwarded);
-      if (policy === undefined) return arrival.lacksPassword ? this.#askForPassword(arrival) : arrival;
+      if (policy === undefined)
+        return arrival.lacksPassword ? { address: arrival.address, refusal: 'password' } : arrival;
       const isFromProxy = isTrustedProxy(policy, forwarded?.address ?? given.address);
       if (isFromProxy) arrival = behindProxy(arrival);
       const identity = await this.#identify(policy, arrival, isFromProxy);
       return needsPassword(arrival, identity)
-        ? this.#askForPassword(arrival)
+        ? { address: arrival.address, refusal: 'password' }
         : { address: arrival.address, identity };
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      return { refusal: error, isSlowed: this.#recordRefusal(arrival, error.message) };
+      return { address: arrival.address, refusal: error };
     }
   }
 
@@ -180,17 +213,11 @@ export class Access {
     throw new AppError('unauthenticated', 'the token is unknown or was revoked');
   }
 
-  /** Browsers first try without a password, which is no failure. */
-  #askForPassword(arrival: Arrival): Admission {
-    const isWrong = 'authorization' in arrival.headers;
-    return {
-      refusal: 'password',
-      isSlowed: isWrong && this.#recordRefusal(arrival, 'wrong user or password'),
-    };
-  }
-
   /** Returns whether the answer should be slowed down. */
-  #recordRefusal({ address, headers, method, path }: Arrival, reason: string): boolean {
+  #recordRefusal({ address, headers, method, path }: Arrival, refusal: Refusal): boolean {
+    // Browsers first try without a password, which is no failure.
+    if (refusal === 'password' && !('authorization' in headers)) return false;
+    const reason = refusal === 'password' ? 'wrong user or password' : refusal.message;
     const source = { address, headers };
     this.trail.record(source, {
       tenant: '',
@@ -202,6 +229,8 @@ export class Access {
     return this.trail.isRefusedOften(source);
   }
 }
+
+const textOf = (identity: Identity): string => JSON.stringify(plainIdentity(identity));
 
 /** A password that the console has only passed on still counts. The console's own certificate or address does not. */
 function behindConsole(arrival: Arrival, { address, identity }: Caller): Arrival {

@@ -45,7 +45,7 @@ async function load(path: string, deps: PolicyDeps): Promise<{ value: Policy; fi
     } catch (cause) {
       if (!(cause instanceof AppError) || cause.code !== 'not-found')
         throw AppError.invalid(`hash_file ${hashFile}: ${messageOf(cause)}`);
-      // Whoever deletes the file wants to revoke the token. The last valid version would still accept it.
+      // Anyone who deletes the file wants to revoke the token. The last valid version would still accept it.
       deps.logger.warn('A token is refused, because its hash_file does not exist', { name, file: hashFile });
     }
   }

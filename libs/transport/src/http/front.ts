@@ -20,9 +20,7 @@ import {
   type Logger,
   type Meter,
 } from '@tocsin/kernel';
-import type { Access, Admission, Arrival } from '../access/access.ts';
-import type { Caller } from '../access/forwarded-identity.ts';
-import { recheck } from '../access/recheck.ts';
+import type { Access, Admission, Admitted, Arrival } from '../access/access.ts';
 import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
 import { HttpObserver } from './http-metrics.ts';
@@ -40,6 +38,7 @@ export const BODIES_AT_ONCE = 4;
 const STRANGER_BODY_BYTES_MAX = 8 * 1024;
 /** Callers who were refused often wait this long for the next refusal. Allowed requests never wait. */
 const SLOWED_MS = 1_000;
+const RECHECK_MS = 1_000;
 
 export interface FrontOptions {
   readonly handler: HttpHandler;
@@ -61,11 +60,6 @@ export interface FrontOptions {
 
 const isHealthCheck = (target: Target | RouteResponse): boolean =>
   'path' in target && HEALTH_PATHS.has(target.path);
-
-/** A caller who was let in, with what is needed to check that again. */
-interface Admitted extends Caller {
-  readonly arrival?: Arrival;
-}
 
 /** A request that is being processed. */
 interface Exchange {
@@ -155,12 +149,7 @@ export class Front {
   }
 
   #onAdmission(wire: Wire, arrival: Arrival, extra: Verdict['headers'], admission: Admission): void {
-    if (!('refusal' in admission))
-      return this.#accept(wire, arrival, extra, {
-        identity: admission.identity,
-        address: admission.address,
-        arrival,
-      });
+    if (!('refusal' in admission)) return this.#accept(wire, arrival, extra, admission);
     const { isSlowed, refusal } = admission;
     const answer = refusal === 'password' ? REFUSALS.unauthorized : answerOf(refusal);
     this.#observer?.refused('unauthorized');
@@ -327,7 +316,7 @@ export class Front {
         release();
         this.#eventStreams.set(wire, iterator);
         wire.onGone(() => this.#eventStreams.delete(wire));
-        this.#endWithRights(wire, caller);
+        endWithRights(wire, caller);
         wire.flushHead();
         this.#observe(request, status, startedAt, 0);
       }
@@ -347,12 +336,6 @@ export class Front {
       if (!wire.isGone) this.#report(wire, thrown);
       wire.cut();
     }
-  }
-
-  #endWithRights(wire: Wire, { arrival, identity }: Admitted): void {
-    const { access } = this.#options;
-    if (access !== undefined && arrival !== undefined && identity.grants !== undefined)
-      wire.onGone(recheck(access, arrival, identity, () => wire.cut()));
   }
 
   #failed(exchange: Exchange, thrown: unknown): void {
@@ -400,6 +383,16 @@ export class Front {
       err: thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown),
     });
   }
+}
+
+/** Event streams last for hours, so their callers are checked again and again. */
+function endWithRights(wire: Wire, { identity, isStillValid }: Admitted): void {
+  if (isStillValid === undefined || identity.grants === undefined) return;
+  const check = async (): Promise<void> => {
+    if (!(await isStillValid().catch(() => false))) wire.cut();
+  };
+  const timer = setInterval(() => void check(), RECHECK_MS);
+  wire.onGone(() => clearInterval(timer));
 }
 
 const LOOPBACK = unnamed('loopback');

@@ -165,19 +165,18 @@ export class Http2Wire implements Wire {
   readonly method: string;
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
+  readonly address: string;
   readonly #stream: ServerHttp2Stream;
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
     this.#stream = stream;
     this.method = headers[':method'] ?? 'GET';
     this.url = headers[':path'] ?? '/';
+    this.address = plainAddress(stream.session?.socket.remoteAddress);
     this.headers = plainHeaders(headers);
     stream.on('error', ignore);
   }
 
-  get address(): string {
-    return plainAddress(this.#stream.session?.socket.remoteAddress);
-  }
   get hasBody(): boolean {
     return !this.#stream.endAfterHeaders;
   }

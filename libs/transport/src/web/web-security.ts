@@ -42,7 +42,7 @@ export type Refusal = 'config' | 'rate_limit' | 'unauthorized' | 'busy';
 /** The request is allowed if there is no refusal. */
 export interface Verdict {
   readonly refusal?: Refusal;
-  /** Who has logged in by password or verified certificate. Missing if neither is required. */
+  /** The caller who has logged in by password or verified certificate. Missing if neither is required. */
   readonly identity?: Identity;
   /** Headers to send with any response. */
   readonly headers: WebConfig['headers'];
