@@ -38,7 +38,7 @@ function Person({ me }: { readonly me: Me }): ReactElement {
     <>
       <button type="button" className="account-button" popoverTarget="account" title={me.name}>
         <span className="hidden">Signed in as {me.name}</span>
-        {limit !== '' && <span className="account-limit not-phone">only {limit}</span>}
+        {limit !== '' && <span className="account-limit">only {limit}</span>}
         <i aria-hidden="true">{[...me.name][0]}</i>
       </button>
       <div id="account" popover="auto">

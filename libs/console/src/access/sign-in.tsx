@@ -13,6 +13,9 @@ const ERRORS: Readonly<Record<SignInError, string>> = {
   'not-https': 'Signing in needs an https address in --web.external-url.',
 };
 
+/** The console service has one sign-in for all its clusters. */
+const serverRoot = root.replace(/(?<=\/)clusters\/[^/]+\/$/, '');
+
 const errorName = new URLSearchParams(location.search).get('sign-in-error');
 const [, signInError] = Object.entries(ERRORS).find(([name]) => name === errorName) ?? [];
 
@@ -21,16 +24,16 @@ export function SignInLink({ className }: { readonly className: string }): React
   useLocation();
   useSearch();
   const isAtError = location.search.includes('sign-in-error');
-  const next = location.pathname.slice(root.length) + (isAtError ? '' : location.search);
+  const next = location.pathname.slice(serverRoot.length) + (isAtError ? '' : location.search);
   return (
-    <a className={className} href={`${root}auth/sign-in?next=${encodeURIComponent(next)}`}>
+    <a className={className} href={`${serverRoot}auth/sign-in?next=${encodeURIComponent(next)}`}>
       Sign in
     </a>
   );
 }
 
 export const SignOut = (): ReactElement => (
-  <form method="post" action={`${root}auth/sign-out`}>
+  <form method="post" action={`${serverRoot}auth/sign-out`}>
     <button className="button">Sign out</button>
   </form>
 );
@@ -49,6 +52,7 @@ export function Entrance({ children }: { readonly children: ReactNode }): ReactN
   if (me.may('view')) return !isNewlyAllowed && children;
   return (
     <main className="entrance">
+      <title>No access · Tocsin</title>
       <p className="brand">Tocsin</p>
       {me.name === '' ? <NotSignedIn me={me} /> : <NoRole me={me} />}
     </main>

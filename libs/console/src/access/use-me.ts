@@ -15,7 +15,7 @@ const UNKNOWN: Me = {
   rights: { send: [[]], view: [[]], respond: [[]], edit: [[]], administer: [[]] },
 };
 
-/** Who the user was when the page was opened. */
+/** This is who the user was when the page was opened. */
 export const firstMe: Me = firstData.me ?? UNKNOWN;
 
 const query = { queryKey: ['me'], queryFn: (): Promise<Me> => read('me'), initialData: firstMe };

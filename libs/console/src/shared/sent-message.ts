@@ -1,4 +1,5 @@
 import type { NotificationDetails } from '@tocsin/alertmanager-http';
+import { useMe } from '../access/use-me.ts';
 import { useAnswer } from './queries.ts';
 import { formatMessage } from './words.ts';
 
@@ -15,9 +16,12 @@ export function useSentMessage(
   const latest = sent?.messages
     .toSorted((left, right) => left.at.localeCompare(right.at))
     .findLast(({ text }) => text !== '');
+  const whyNone = useMe().mayAll('view')
+    ? 'The text was not stored, or was deleted.'
+    : 'The text contains alerts outside of your scope, or is not stored.';
   return {
     sent,
     error,
-    text: latest === undefined ? 'The text was not stored, or was deleted.' : formatMessage(latest.text),
+    text: latest === undefined ? whyNone : formatMessage(latest.text),
   };
 }
