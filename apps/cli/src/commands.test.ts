@@ -139,6 +139,6 @@ it('prints a completion script with every command and flag', async () => {
   const { printed, code } = await ran(['completion', 'bash']);
   expect(code).toBe(0);
   for (const name of Object.keys(commands)) expect(printed[0]).toContain(`'${name}')`);
-  expect(printed[0]).toContain("'silence') words='query add update expire import'");
+  expect(printed[0]).toContain("'silence') words='query add update extend expire import recurring'");
   expect(printed[0]).toContain('--verify.receivers=');
 });
