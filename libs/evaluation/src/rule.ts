@@ -16,6 +16,8 @@ export interface AlertingRule {
   readonly labels: LabelSet;
   /** Templates. */
   readonly annotations: LabelSet;
+  /** Only rules that were written through the API can be paused. */
+  readonly isPaused?: boolean;
 }
 
 export interface RecordingRule {
@@ -24,6 +26,8 @@ export interface RecordingRule {
   readonly name: string;
   readonly expr: string;
   readonly labels: LabelSet;
+  /** Only rules that were written through the API can be paused. */
+  readonly isPaused?: boolean;
 }
 
 export type Rule = AlertingRule | RecordingRule;

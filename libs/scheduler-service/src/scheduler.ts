@@ -245,6 +245,7 @@ class RunningScheduler {
       history: this.#history,
       ruleSet: () => this.#ruleSet,
       groups: this.groups,
+      isEvaluating: (groupKey) => this.#runners.get(groupKey)?.isStarted === true,
       evaluateNow: async (groupKey) => {
         const group = this.#running().find(({ key }) => key === groupKey);
         await group?.evaluateNow();

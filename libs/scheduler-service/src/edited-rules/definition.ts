@@ -31,6 +31,8 @@ export interface EditedGroup {
   readonly name: string;
   /** The original JSON. */
   readonly group: JsonValue;
+  /** The positions of paused rules. Writing the whole group resumes them. */
+  readonly paused?: readonly number[];
 }
 
 export type Definition = EditedRule | EditedGroup;

@@ -7,7 +7,7 @@
 import { messageOf } from '@tocsin/kernel';
 import type { Book, EditedTexts, Logger, StoredRule, WallMs } from '@tocsin/kernel';
 import type { GrafanaGroup } from '@tocsin/evaluation';
-import { definitionOf } from './definition.ts';
+import { definitionOf, prometheusKey } from './definition.ts';
 import type { Definition, EditedGroup, EditedRule } from './definition.ts';
 
 export interface Versioned<T> {
@@ -51,6 +51,10 @@ export class RuleBook implements Book {
 
   rule(uid: string): Versioned<EditedRule> | undefined {
     return this.#rules.get(uid);
+  }
+
+  prometheusGroup(namespace: string, name: string): Versioned<EditedGroup> | undefined {
+    return this.#groups.get(prometheusKey(namespace, name));
   }
 
   /** Ordered by position. */

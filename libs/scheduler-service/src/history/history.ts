@@ -6,7 +6,7 @@ import type { SchedulerSettings } from '../settings.ts';
 import { evaluationsJson, historyJson } from './history-http.ts';
 import { HistoryWriter } from './history-writer.ts';
 import type { HistoryWriterDeps } from './history-writer.ts';
-import { RecentEvaluations } from './recent-evaluations.ts';
+import { RecentEvaluations, type RecentEvaluation } from './recent-evaluations.ts';
 import type { HistoryRule, StateHistory, Transition } from './state-history.ts';
 
 export class History implements StateHistory {
@@ -36,6 +36,11 @@ export class History implements StateHistory {
     if (this.#writer === undefined)
       throw new AppError('not-found', 'the state history is switched off: --history.retention is 0');
     return historyJson(query, historyStore, this.#settings.tenant, clock.wall(), isVisible);
+  }
+
+  /** Returns the last evaluations of a rule, oldest first. */
+  recentOf(uid: string): readonly RecentEvaluation[] {
+    return this.#recent.of(uid);
   }
 
   /** Throws like `recorded`. */

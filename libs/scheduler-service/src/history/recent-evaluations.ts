@@ -24,7 +24,7 @@ export const recentLimits: {
   keptMs: 24 * 3_600_000,
 };
 
-interface RecentEvaluation {
+export interface RecentEvaluation {
   readonly at: WallMs;
   readonly transitions: readonly Transition[];
 }
@@ -50,6 +50,10 @@ export class RecentEvaluations implements StateHistory {
     const kept = Math.max(1, Math.min(evaluationsMax, Math.floor(outcomesMax / this.#instances)));
     this.#rules.delete(rule.uid);
     this.#rules.set(rule.uid, { rule, evaluations: [...before, { at, transitions }].slice(-kept) });
+  }
+
+  of(uid: string): readonly RecentEvaluation[] {
+    return this.#rules.get(uid)?.evaluations ?? [];
   }
 
   get rules(): Iterable<RecentRule> {

@@ -27,6 +27,8 @@ export interface RuleApiDeps extends SourceDeps {
   readonly ruleSet: () => RuleSet;
   /** The groups with their states. */
   readonly groups: readonly ShownGroup[];
+  /** Tells whether this scheduler evaluates a group itself. */
+  readonly isEvaluating: (groupKey: string) => boolean;
   /** Evaluates a group in addition to its schedule. Returns false if another scheduler evaluates it. */
   readonly evaluateNow: (groupKey: string) => Promise<boolean>;
   readonly settings: SchedulerSettings;
@@ -36,7 +38,7 @@ export interface RuleApiDeps extends SourceDeps {
 }
 
 export interface ApiRoute extends Route {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** A name in braces matches one path segment. `{group}` at the end matches the rest of the path. */
   readonly path: string;
   /** Unique. */

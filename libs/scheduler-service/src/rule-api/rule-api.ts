@@ -9,6 +9,7 @@ import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
+import { singleRuleRoutes } from '../single-rules/routes.ts';
 import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
 import { prometheusRoutes } from './prometheus-api.ts';
@@ -37,6 +38,7 @@ export const ruleRoutes: readonly ApiRoute[] = [
   ...rulerRoutes,
   ...listRoutes,
   ...prometheusRoutes,
+  ...singleRuleRoutes,
   ...versionRoutes,
   ...trialRoutes,
 ];

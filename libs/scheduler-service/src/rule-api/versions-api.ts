@@ -6,9 +6,12 @@ import { encodeGrafanaRule } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import type { JsonValue } from '@tocsin/settings';
-import { definitionOf, grafanaKey } from '../edited-rules/definition.ts';
+import { definitionOf, grafanaKey, keyOf } from '../edited-rules/definition.ts';
 import type { EditedRule } from '../edited-rules/definition.ts';
 import { replaceGroup } from '../edited-rules/rule-edits.ts';
+import { findRule } from '../single-rules/find-rule.ts';
+import { versionsOfRule, withRuleAt } from '../single-rules/group-rules.ts';
+import { saveChanged } from '../single-rules/rule-patch.ts';
 import { checkNotProvisioned, ruleJson, shownRule } from './catalogue.ts';
 import { changing, type ApiRoute, type RuleApiDeps } from './route.ts';
 import { VERSIONS_MAX } from './ruler-api.ts';
@@ -50,12 +53,12 @@ export const versionRoutes: readonly ApiRoute[] = [
     status: 200,
     answer: async (call, deps) => {
       const versions = await versionsOf(call.part('uid'), deps);
-      return versions.map(({ at, by, definition, isDeleted, version }, index) => ({
+      return versions.map(({ at, by, fields, isDeleted, version }, index): RuleVersion => ({
         version,
         at: formatMillis(instantOf(at)),
         by,
         isDeleted,
-        changes: isDeleted ? [] : changesBetween(versions[index + 1]?.definition, definition),
+        changes: isDeleted ? [] : changesBetween(versions[index + 1]?.fields ?? {}, fields),
       }));
     },
   },
@@ -74,25 +77,45 @@ export const versionRoutes: readonly ApiRoute[] = [
       const found = wanted === '' ? versions[0] : versions.find(({ version }) => String(version) === wanted);
       if (found === undefined)
         throw new AppError('not-found', `rule ${uid} has no version ${JSON.stringify(wanted)}`);
-      await restore(found.definition, call.user, deps);
-      return ruleJson(shownRule(deps, uid), 'provisioning', deps.settings.orgId);
+      return found.restore(call.user);
     },
   },
 ];
+
+export interface RuleVersion extends Pick<Version, 'version' | 'by' | 'isDeleted'> {
+  readonly at: string;
+  readonly changes: readonly FieldChange[];
+}
 
 interface Version {
   readonly version: number;
   readonly at: number;
   readonly by: string;
   readonly isDeleted: boolean;
-  readonly definition: EditedRule;
+  readonly fields: Readonly<Record<string, JsonValue>>;
+  /** Resolves with the answer, which contains the `uid` that the rule has now. */
+  readonly restore: (by: string) => Promise<object>;
 }
 
 /** Throws AppError `not-found`. */
-async function versionsOf(uid: string, { edited }: RuleApiDeps): Promise<readonly Version[]> {
+async function versionsOf(uid: string, deps: RuleApiDeps): Promise<readonly Version[]> {
+  const { edited } = deps;
+  const found = findRule(uid, deps);
+  const group = found?.stored?.definition;
+  if (found !== undefined && group?.kind === 'prometheus')
+    return versionsOfRule(group, found.position, await edited.versions(keyOf(group), VERSIONS_MAX)).map(
+      (row) => ({
+        restore: async (by) => ({
+          uid: await saveChanged(found, withRuleAt(group, found.position, row.fields), by, deps),
+        }),
+        ...row,
+      }),
+    );
   const versions = (await edited.versions(grafanaKey(uid), VERSIONS_MAX)).flatMap(({ text, ...row }) => {
     const definition = definitionOf(text);
-    return definition.kind === 'grafana' ? [{ ...row, definition }] : [];
+    return definition.kind === 'grafana'
+      ? [{ fields: fieldsOf(definition), restore: (by: string) => restore(definition, by, deps), ...row }]
+      : [];
   });
   if (versions.length === 0)
     throw new AppError('not-found', `there are no versions of a rule with uid ${JSON.stringify(uid)}`);
@@ -100,7 +123,7 @@ async function versionsOf(uid: string, { edited }: RuleApiDeps): Promise<readonl
 }
 
 /** Restores the rule at its previous position in its group. */
-async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): Promise<void> {
+async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): Promise<object> {
   const { folder, group: name, intervalMs, position, provenance, rule } = definition;
   const { folderUid, uid } = rule;
   checkNotProvisioned(deps, { folderUid, name }, [uid]);
@@ -110,6 +133,7 @@ async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): P
     const rules = group.rules.filter((each) => each.uid !== uid).toSpliced(position, 0, rule);
     return replaceGroup(book, { ...group, rules }, { channel, provenance, groupRulesMax: 0 });
   });
+  return ruleJson(shownRule(deps, uid), 'provisioning', deps.settings.orgId);
 }
 
 interface FieldChange {
@@ -120,9 +144,7 @@ interface FieldChange {
   readonly after?: JsonValue;
 }
 
-function changesBetween(before: EditedRule | undefined, after: EditedRule): readonly FieldChange[] {
-  const old = before === undefined ? {} : fieldsOf(before);
-  const fresh = fieldsOf(after);
+function changesBetween(old: Version['fields'], fresh: Version['fields']): readonly FieldChange[] {
   return [...new Set([...Object.keys(old), ...Object.keys(fresh)])]
     .filter((field) => JSON.stringify(old[field]) !== JSON.stringify(fresh[field]))
     .map((field) => ({

@@ -210,6 +210,7 @@ export class PrometheusRuleRunner implements RuleRunner {
   }
 
   async #evaluate(slot: WallMs, span: Span): Promise<number> {
+    if (this.rule.isPaused === true) return this.#endAlerts(slot, span);
     const { samples, warnings } = await this.#runQuery(this.rule.expr, slot, span).catch(
       async (cause: unknown) => {
         // While the rule fails, its alerts are not sent again and would end by themselves.
@@ -237,6 +238,15 @@ export class PrometheusRuleRunner implements RuleRunner {
     this.#apply(final, slot, span);
     this.#writeSeries(final, slot, span);
     return samples.length;
+  }
+
+  /** A paused rule queries nothing, and its alerts end regardless of `keep_firing_for`. */
+  #endAlerts(slot: WallMs, span: Span): number {
+    if (this.#log.isStopped) return 0;
+    const evaluation = this.#decide([], slot, span);
+    this.#apply(evaluation, slot, span);
+    this.#writeSeries(evaluation, slot, span);
+    return 0;
   }
 
   /**
@@ -272,10 +282,11 @@ export class PrometheusRuleRunner implements RuleRunner {
     { traceparent }: Span,
     outageAnnotation?: LabelSet,
   ): RuleEvaluation {
+    const { isPaused = false } = this.rule;
     const timing = {
       forMs: this.rule.forMs,
-      keepFiringForMs: this.rule.keepFiringForMs,
-      heldMs: (fingerprint: string) => this.#flapping.heldMs(fingerprint, slot),
+      keepFiringForMs: isPaused ? 0 : this.rule.keepFiringForMs,
+      heldMs: (fingerprint: string) => (isPaused ? 0 : this.#flapping.heldMs(fingerprint, slot)),
       intervalMs: this.#group.intervalMs,
       resendDelayMs: this.#deps.settings.resendDelayMs,
       limit: this.#group.limit,

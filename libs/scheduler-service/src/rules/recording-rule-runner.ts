@@ -73,7 +73,7 @@ export class RecordingRuleRunner implements RuleRunner {
 
   evaluate(slot: WallMs): Promise<number> {
     const { samples: find, target, timeOf } = this.#recording;
-    const isPaused = 'isPaused' in this.rule && this.rule.isPaused;
+    const isPaused = this.rule.isPaused === true;
     if (target?.query.write === undefined || isPaused) return Promise.resolve(0);
     const { write } = target.query;
     return this.#log.watch({}, async ({ traceparent }) => {

@@ -1,5 +1,5 @@
 /** Creates the runners for the rules of a group. */
-import type { GrafanaRule } from '@tocsin/evaluation';
+import type { GrafanaRule, RuleGroup } from '@tocsin/evaluation';
 import { GrafanaRuleRunner } from './grafana-rule-runner.ts';
 import { grafanaRuleKeyOf, ruleKeyOf } from './instance-store.ts';
 import type { RuleKey } from './instance-store.ts';
@@ -39,14 +39,22 @@ function prometheusRunnersOf(
   groupKey: string,
   deps: RunnerDeps,
 ): readonly RuleRunner[] {
-  const ordinals = new Map<RuleKey, number>();
+  const keys = ruleKeysOf(group);
   return group.rules.map((rule, index) => {
-    const first = ruleKeyOf(group, rule, 0);
-    const ordinal = ordinals.get(first) ?? 0;
-    ordinals.set(first, ordinal + 1);
-    const key = ordinal === 0 ? first : ruleKeyOf(group, rule, ordinal);
+    const key = keys[index] ?? '';
     return rule.kind === 'recording'
       ? new RecordingRuleRunner(rule, key, prometheusRecording(rule, group, source), groupKey, deps)
       : new PrometheusRuleRunner(rule, key, index, group, source, deps);
+  });
+}
+
+/** Returns the keys in the order of the rules. */
+export function ruleKeysOf(group: RuleGroup): readonly RuleKey[] {
+  const ordinals = new Map<RuleKey, number>();
+  return group.rules.map((rule) => {
+    const first = ruleKeyOf(group, rule, 0);
+    const ordinal = ordinals.get(first) ?? 0;
+    ordinals.set(first, ordinal + 1);
+    return ordinal === 0 ? first : ruleKeyOf(group, rule, ordinal);
   });
 }

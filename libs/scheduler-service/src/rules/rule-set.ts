@@ -253,12 +253,21 @@ function editedGroups(
     const known = loadedGroups.get(definition);
     if (known?.every((loaded) => loaded.source.query === source.query) === true) return known;
     const { groups } = decodeEditedGroup(definition, source, deps.settings);
-    const loaded = groups.map((group) => ({ kind: 'prometheus', group, source }) as const);
+    const loaded = groups.map(
+      (group) => ({ kind: 'prometheus', group: withPauses(group, definition), source }) as const,
+    );
     loadedGroups.set(definition, loaded);
     return loaded;
   });
   return [...ofGrafana, ...ofPrometheus.filter((loaded) => !taken.has(groupKeyOf(loaded)))];
 }
+
+const withPauses = (group: RuleGroup, { paused = [] }: EditedGroup): RuleGroup => ({
+  ...group,
+  rules: group.rules.map((rule, position) =>
+    paused.includes(position) ? { isPaused: true, ...rule } : rule,
+  ),
+});
 
 /** Caches loaded groups, so that an edit of one group does not parse thousands of others again. */
 const loadedGroups = new WeakMap<

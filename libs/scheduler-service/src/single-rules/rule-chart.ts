@@ -1,0 +1,185 @@
+/** Queries the past of the series that a rule compares with its threshold. */
+import {
+  EXPRESSION_SOURCE,
+  splitThreshold,
+  type GrafanaQuery,
+  type GrafanaRule,
+  type Point,
+  type Rule,
+  type Series,
+} from '@tocsin/evaluation';
+import { AppError, type WallMs } from '@tocsin/kernel';
+import type { RuleApiDeps } from '../rule-api/route.ts';
+import type { LoadedGroup, LoadedSource } from '../rules/rule-set.ts';
+import { trialSourceOf } from '../sources/trial-source.ts';
+import type { LoadedRule } from './find-rule.ts';
+import { inputOf, sourceOf, thresholdsOf } from './rule-steps.ts';
+
+const STEPS = 240;
+const SERIES_MAX = 20;
+/** The console waits 8 seconds for an answer. */
+const OPTIONS = { timeoutMs: 7_000, traceparent: '' };
+
+export interface RuleChart {
+  /** It is false if the data source only knows the present. */
+  readonly hasHistory: boolean;
+  /** All times are seconds since the Unix epoch. */
+  readonly from: number;
+  readonly to: number;
+  readonly times: readonly number[];
+  /** Each series has one value for each time. Of more than 20, these are the ten highest and the ten lowest. */
+  readonly series: readonly {
+    readonly labels: Readonly<Record<string, string>>;
+    readonly values: readonly (number | null)[];
+  }[];
+  readonly seriesCount: number;
+  readonly thresholds: readonly number[];
+}
+
+interface Span {
+  readonly from: WallMs;
+  readonly to: WallMs;
+  readonly stepMs: number;
+}
+
+type Line = Pick<Series, 'labels' | 'points'>;
+
+interface Plot {
+  readonly lines: readonly Line[] | undefined;
+  readonly thresholds: readonly number[];
+}
+
+/** Uses the connections and limits of rule tests, so that charts cannot delay evaluations. Rejects with AppError. */
+export async function ruleChart(
+  { loaded, rule }: LoadedRule,
+  rangeMs: number,
+  deps: RuleApiDeps,
+): Promise<RuleChart> {
+  const stepMs = Math.ceil(rangeMs / STEPS / 1000) * 1000;
+  const to = deps.clock.wall();
+  const span = { from: to - Math.floor(rangeMs / stepMs) * stepMs, to, stepMs };
+  const plotting =
+    'data' in rule ? grafanaPlot(rule, loaded, span, deps) : prometheusPlot(rule, loaded, span, deps);
+  const { lines, thresholds } = await plotting.catch((error: unknown) => {
+    // After a 503, the console service would let each of the other schedulers run the same costly query.
+    if (error instanceof AppError && error.code === 'deadline')
+      throw AppError.invalid('the query takes too long; choose a shorter period');
+    // The error of a query may quote series.
+    throw deps.isVisible?.(rule.labels) === false ? AppError.invalid('the query fails') : error;
+  });
+  const visible = (lines ?? []).filter(({ labels }) => deps.isVisible?.(labels.merge(rule.labels)) !== false);
+  return {
+    hasHistory: lines !== undefined,
+    from: span.from / 1000,
+    to: to / 1000,
+    seriesCount: visible.length,
+    thresholds,
+    ...tableOf(extremesOf(visible), span),
+  };
+}
+
+function isolated(source: LoadedSource | undefined, deps: RuleApiDeps): LoadedSource {
+  if (source === undefined) throw AppError.invalid('the data source of the rule does not exist');
+  return trialSourceOf(source, deps);
+}
+
+async function prometheusPlot(
+  { expr }: Rule,
+  loaded: LoadedGroup,
+  span: Span,
+  deps: RuleApiDeps,
+): Promise<Plot> {
+  const split = splitThreshold(expr);
+  const request = loaded.kind === 'prometheus' ? loaded.group.request : undefined;
+  const result = await isolated(sourceOf(loaded), deps).query.range?.(split?.query ?? expr, span, {
+    request,
+    ...OPTIONS,
+  });
+  const lines = new Map<string, Pick<Line, 'labels'> & { readonly points: Point[] }>();
+  for (const [at, samples] of [...(result ?? [])].sort(([left], [right]) => left - right)) {
+    for (const { labels, value } of samples) {
+      const line = lines.get(labels.fingerprint) ?? { labels, points: [] };
+      lines.set(labels.fingerprint, line);
+      line.points.push({ at, value });
+    }
+  }
+  return { lines: result && [...lines.values()], thresholds: split === undefined ? [] : [split.threshold] };
+}
+
+async function grafanaPlot(
+  rule: GrafanaRule,
+  loaded: LoadedGroup,
+  { from, stepMs, to }: Span,
+  deps: RuleApiDeps,
+): Promise<Plot> {
+  const { query, thresholds } = comparedQuery(rule);
+  if (query === undefined) return { lines: undefined, thresholds };
+  const { expr } = query.model;
+  const split = thresholds.length === 0 && typeof expr === 'string' ? splitThreshold(expr) : undefined;
+  // Prometheus and Loki have different fields that ask for a range.
+  const asRange = { expr: split?.query ?? expr, instant: false, range: true, queryType: 'range' };
+  const model = {
+    ...query.model,
+    intervalMs: stepMs,
+    maxDataPoints: STEPS,
+    ...(expr !== undefined && asRange),
+  };
+  const asked = {
+    ...query,
+    model,
+    queryType: expr === undefined ? query.queryType : 'range',
+    range: { fromMs: to - from, toMs: 0 },
+  };
+  const values = await isolated(sourceOf(loaded, query), deps).query.query(asked, to, OPTIONS);
+  return {
+    lines: values.some(({ kind }) => kind === 'number')
+      ? undefined
+      : values.filter((value) => value.kind === 'series'),
+    thresholds: split === undefined ? thresholds : [split.threshold],
+  };
+}
+
+/** After a calculation, a threshold has another unit than the query. Then only the first query is shown. */
+function comparedQuery(
+  rule: GrafanaRule,
+): Pick<Plot, 'thresholds'> & { readonly query: GrafanaQuery | undefined } {
+  const step = (refId: string): GrafanaQuery | undefined => rule.data.find((each) => each.refId === refId);
+  const isQuery = ({ dataSourceUid }: GrafanaQuery): boolean => dataSourceUid !== EXPRESSION_SOURCE;
+  const condition = step('condition' in rule ? rule.condition : rule.from)?.model ?? {};
+  let input = step(inputOf(condition));
+  if (input !== undefined && /^(?:last|min|max|mean|median)$/.test(String(input.model['reducer'])))
+    input = step(inputOf(input.model));
+  return input !== undefined && isQuery(input)
+    ? { query: input, thresholds: thresholdsOf(condition) }
+    : { query: rule.data.find(isQuery), thresholds: [] };
+}
+
+function extremesOf(lines: readonly Line[]): readonly Line[] {
+  if (lines.length <= SERIES_MAX) return lines;
+  const last = ({ points }: Line): number => points.at(-1)?.value || 0;
+  return lines
+    .toSorted((left, right) => last(right) - last(left))
+    .toSpliced(SERIES_MAX / 2, lines.length - SERIES_MAX);
+}
+
+/** Keeps one point for each step. Steps without any point are left out, unless they begin a gap. */
+function tableOf(lines: readonly Line[], { from, stepMs }: Span): Pick<RuleChart, 'series' | 'times'> {
+  const byStep = lines.map(
+    ({ points }) => new Map(points.map(({ at, value }) => [Math.round((at - from) / stepMs), value])),
+  );
+  const filled = [...new Set(byStep.flatMap((values) => [...values.keys()]))]
+    .filter((step) => step >= 0 && step <= STEPS)
+    .sort((left, right) => left - right);
+  const distances = filled.map((step, index) => (filled[index + 1] ?? Infinity) - step);
+  const usual = Math.min(...distances);
+  const steps = filled.flatMap((step, index) =>
+    (filled[index + 1] ?? step) - step > 2 * usual ? [step, step + 1] : [step],
+  );
+  return {
+    times: steps.map((step) => (from + step * stepMs) / 1000),
+    series: lines.map(({ labels }, index) => ({
+      labels: Object.fromEntries(labels.pairs),
+      values: steps.map((step) => byStep[index]?.get(step) ?? null),
+    })),
+  };
+}

@@ -1,0 +1,155 @@
+/** Changes some fields of one stored rule and keeps all others, including those that the console does not show. */
+import { decodeGrafanaRule, encodeGrafanaRule, type GrafanaQuery } from '@tocsin/evaluation';
+import { AppError } from '@tocsin/kernel';
+import { documentOf, Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { keyOf, textOf, type Definition, type EditedRule } from '../edited-rules/definition.ts';
+import { PROMETHEUS_CONDITION } from '../history/prometheus-transitions.ts';
+import { defaultSource, readRuleGroup } from '../rule-api/prometheus-api.ts';
+import type { RuleApiDeps } from '../rule-api/route.ts';
+import { ruleKeysOf } from '../rules/rule-runners.ts';
+import { idOf, type FoundRule, type LoadedRule } from './find-rule.ts';
+import { ruleAt, withRuleAt } from './group-rules.ts';
+import { conditionOf, sourceOf, stepsOf, textFieldOf } from './rule-steps.ts';
+
+type Texts = Readonly<Record<string, string>>;
+
+/** Fields that are missing stay as they are. */
+export interface RulePatch {
+  /** The change is refused if the rule no longer has this version. */
+  readonly version?: number;
+  readonly isPaused?: boolean;
+  /** The new text, or the new thresholds, by refId. */
+  readonly steps?: Readonly<Record<string, string | readonly number[]>>;
+  readonly for?: string;
+  readonly labels?: Texts;
+  readonly annotations?: Texts;
+}
+
+/** Throws AppError `invalid`, which lists all mistakes. */
+export function readPatch(body: DocNode, found: FoundRule): RulePatch {
+  const mistakes = new Mistakes();
+  const fields =
+    Field.root(body, mistakes).object(['version', 'isPaused', 'steps', 'for', 'labels', 'annotations']) ?? {};
+  const mapOf = (
+    field: Field | undefined,
+    read: (value: Field, name: string) => unknown,
+  ): object | undefined =>
+    field && Object.fromEntries((field.entries() ?? []).map(([name, value]) => [name, read(value, name)]));
+  const patch = {
+    version: fields.version?.integer(),
+    isPaused: fields.isPaused?.boolean(),
+    steps: mapOf(fields.steps, (value, refId) => readStep(value, refId, found)),
+    for: fields.for?.string(),
+    labels: mapOf(fields.labels, (value) => value.string()),
+    annotations: mapOf(fields.annotations, (value) => value.string()),
+  };
+  mistakes.throwIfAny();
+  return Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined));
+}
+
+function readStep(field: Field, refId: string, found: FoundRule): string | readonly number[] | undefined {
+  const step = stepsOf(found).find((each) => each.refId === refId);
+  if (step === undefined || step.kind === 'other')
+    return field.fail('expected the refId of a query, a calculation or a threshold');
+  if (step.kind === 'threshold') {
+    const numbers = (field.items() ?? []).map((item) => Number(item.string() || NaN));
+    const isValid = numbers.length === step.thresholds.length && numbers.every(Number.isFinite);
+    return isValid ? numbers : field.fail(`expected a list like ${JSON.stringify(step.thresholds)}`);
+  }
+  const text = field.string() ?? '';
+  const query = 'data' in found.rule ? found.rule.data.find((each) => each.refId === refId) : undefined;
+  const mistake =
+    step.kind === 'promql' ? sourceOf(found.loaded, query)?.query.expressionMistake(text) : undefined;
+  return mistake === undefined ? text : field.fail(mistake);
+}
+
+/** Returns what would be stored. Throws AppError `conflict` or `invalid`. */
+export function patched(
+  { file = 'a file', position, rule, stored }: FoundRule,
+  patch: RulePatch,
+): Definition {
+  if (stored === undefined)
+    throw new AppError(
+      'conflict',
+      `rule ${JSON.stringify(rule.name)} comes from ${file} and can only be changed there`,
+    );
+  const { steps = {}, version = stored.version, ...fields } = patch;
+  if (version !== stored.version)
+    throw new AppError(
+      'conflict',
+      `${stored.by || 'somebody'} has changed the rule: version is ${stored.version}, expected ${version}`,
+    );
+  const { definition } = stored;
+  if (definition.kind === 'grafana') return patchedGrafanaRule(definition, steps, fields);
+  const expr = steps[PROMETHEUS_CONDITION];
+  return withRuleAt(definition, position, {
+    ...ruleAt(definition, position),
+    ...fields,
+    ...(expr !== undefined && { expr }),
+  });
+}
+
+type Steps = NonNullable<RulePatch['steps']>;
+
+function patchedGrafanaRule(definition: EditedRule, steps: Steps, fields: RulePatch): EditedRule {
+  const { provenance, rule: before } = definition;
+  // The import API returns the original text of the rule, which would no longer be true.
+  if (
+    provenance === 'converted_prometheus' &&
+    Object.keys({ ...steps, ...fields }).some((name) => name !== 'isPaused')
+  )
+    throw new AppError(
+      'conflict',
+      `rule ${before.uid} was imported and can only be paused here; import it again to change it`,
+    );
+  const data = before.data.map((query) => patchedQuery(query, steps[query.refId]));
+  const written = documentOf({ ...encodeGrafanaRule({ ...before, data }, 'file'), ...fields });
+  const mistakes = new Mistakes();
+  const rule = decodeGrafanaRule(
+    Field.root(written, mistakes),
+    { format: 'file', folderUid: before.folderUid },
+    'rule',
+  );
+  mistakes.throwIfAny();
+  return { ...definition, rule: rule ?? before };
+}
+
+function patchedQuery(query: GrafanaQuery, change: Steps[string] | undefined): GrafanaQuery {
+  if (change === undefined) return query;
+  const field = textFieldOf(query);
+  if (field !== undefined) return { ...query, model: { ...query.model, [field]: change } };
+  const condition = conditionOf(query.model);
+  const conditions = [{ ...condition, evaluator: { ...condition?.evaluator, params: change } }];
+  return { ...query, model: { ...query.model, conditions } };
+}
+
+/** Returns the rule as it would be evaluated, with the id that it would have. Throws AppError `invalid`. */
+export function loadChanged(
+  found: FoundRule,
+  changed: Definition,
+  deps: RuleApiDeps,
+): LoadedRule & { readonly id: string } {
+  const { loaded, position, rule, shown } = found;
+  if (changed.kind === 'grafana') return { id: idOf(shown), rule: changed.rule, loaded };
+  const group = readRuleGroup(changed.namespace, changed.group, defaultSource(deps), deps);
+  return { id: ruleKeysOf(group)[position] ?? '', rule: group.rules[position] ?? rule, loaded };
+}
+
+/** Resolves with the id that the rule has now. Rejects with AppError `conflict` if somebody else was faster. */
+export async function saveChanged(
+  found: FoundRule,
+  changed: Definition,
+  by: string,
+  deps: RuleApiDeps,
+): Promise<string> {
+  const { id } = loadChanged(found, changed, deps);
+  await deps.edited.edit(by, (book) => {
+    const current =
+      changed.kind === 'grafana' ? book.rule(id) : book.prometheusGroup(changed.namespace, changed.name);
+    if (current === undefined || current.version !== found.stored?.version)
+      throw new AppError('conflict', 'somebody has just changed the rule; look at it and try again');
+    const text = textOf(changed);
+    return { changes: text === textOf(current.definition) ? [] : [{ key: keyOf(changed), text }] };
+  });
+  return id;
+}

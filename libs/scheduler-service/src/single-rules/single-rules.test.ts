@@ -1,0 +1,184 @@
+import type { HttpRequest } from '@tocsin/kernel';
+import { createMatcher } from '@tocsin/model';
+import { encodeUtf8 } from '@tocsin/wire';
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { RuleVersion } from '../rule-api/versions-api.ts';
+import { labelsOf, SOURCE_URL, World, type FakeAlertmanager, type Running } from '../testing/world.ts';
+import type { RuleChart } from './rule-chart.ts';
+import type { RuleDetails, RuleSummaries, RuleSummary } from './rule-views.ts';
+
+const MINUTE = 60_000;
+const RULES = '/api/v1/tocsin/rules';
+const GROUPS = '/prometheus/config/v1/rules/shop';
+const hot = { alert: 'Hot', expr: 'cpu > 80', keep_firing_for: '1h' };
+const other = { alert: 'Other', expr: 'cpu > 80' };
+const busy = {
+  uid: 'busy',
+  title: 'Busy',
+  folderUID: 'infra',
+  ruleGroup: 'web',
+  condition: 'C',
+  keep_firing_for: '1h',
+  data: [
+    {
+      refId: 'A',
+      datasourceUid: 'main',
+      relativeTimeRange: { from: 600, to: 0 },
+      model: { expr: 'cpu', instant: true },
+    },
+    {
+      refId: 'C',
+      datasourceUid: '__expr__',
+      model: {
+        type: 'threshold',
+        expression: 'A',
+        conditions: [{ evaluator: { type: 'gt', params: [80] } }],
+      },
+    },
+  ],
+};
+
+let world: World;
+let scheduler: Running;
+let alertmanager: FakeAlertmanager;
+
+async function call<T>(
+  method: string,
+  path: string,
+  body: unknown = {},
+  more: Partial<HttpRequest> = {},
+): Promise<T> {
+  const headers = { 'content-type': 'application/json' };
+  const answer = await scheduler.http({
+    method,
+    path,
+    query: [],
+    headers,
+    body: encodeUtf8(JSON.stringify(body)),
+    ...more,
+  });
+  const json = JSON.parse(answer.body as string) as T & { readonly message?: string };
+  if (answer.status >= 400) throw new Error(`${answer.status} ${json.message}`);
+  return json;
+}
+const summaryOf = async (name: string): Promise<RuleSummary | undefined> =>
+  (await call<RuleSummaries>('GET', RULES)).rules.find((rule) => rule.name === name);
+const pathOf = async (name: string): Promise<string> => `${RULES}/${(await summaryOf(name))?.id}`;
+
+beforeEach(async () => {
+  world = new World([{ name: 'filed', rules: [{ alert: 'Filed', expr: 'up == 0' }] }]);
+  alertmanager = world.alertmanager('am');
+  const teams = [{ team: 'db' }, { team: 'web' }];
+  for (const expr of ['cpu', 'cpu > 80'])
+    world.sources.set(expr, ...teams.map((labels) => ({ labels, value: '93' })));
+  world.sources.overrides.set(`${SOURCE_URL}/api/v1/query_range`, async () => {
+    const values = [300, 285, 15, 0].map((ago) => [world.time.wall() / 1000 - ago, '93']);
+    const data = { resultType: 'matrix', result: teams.map((metric) => ({ metric, values })) };
+    return { status: 200, body: JSON.stringify({ status: 'success', data }) };
+  });
+  scheduler = await world.start();
+  await call('POST', GROUPS, { name: 'load', rules: [other, hot] });
+  await call('POST', '/api/v1/provisioning/alert-rules', busy);
+  await world.time.pass(12 * MINUTE);
+});
+
+describe.each([
+  ['Prometheus', 'Hot', { query: 'cpu > 95' }, { query: 'cpu >' }],
+  ['Grafana', 'Busy', { C: [95] }, { C: ['much'] }],
+])('a %s rule of the API', (_, name, steps, invalidSteps) => {
+  it('shows the last ten evaluations of each instance', async () => {
+    const { instances, summary } = await call<RuleDetails>('GET', await pathOf(name));
+    expect(summary).toMatchObject({ state: 'firing', instances: 2, isEvaluatedHere: true });
+    expect(instances.map(({ evaluations }) => evaluations.length)).toEqual([10, 10]);
+  });
+
+  it('ends its alerts when it is paused, stays paused after a restart, and fires when it is resumed', async () => {
+    await call('PATCH', await pathOf(name), { isPaused: true });
+    await world.time.pass(MINUTE);
+    const last = alertmanager.alerts.findLast((alert) => labelsOf(alert)['alertname'] === name);
+    expect(last?.endsAt?.seconds).toBeLessThanOrEqual(world.time.wall() / 1000);
+    await Promise.all([scheduler.stop(), world.time.pass(MINUTE)]);
+    scheduler = await world.start();
+    await world.time.pass(2 * MINUTE);
+    expect([await summaryOf(name), await summaryOf('Other')]).toMatchObject([
+      { state: 'paused', instances: 0 },
+      { state: 'firing' },
+    ]);
+    await call('PATCH', await pathOf(name), { isPaused: false });
+    await world.time.pass(2 * MINUTE);
+    expect(await summaryOf(name)).toMatchObject({ state: 'firing' });
+  });
+
+  it('keeps all other fields in an edit, and can be restored', async () => {
+    const before = await call<RuleDetails>('GET', await pathOf(name));
+    const { uid } = await call<{ uid: string }>('PATCH', await pathOf(name), {
+      steps,
+      labels: { tier: '1' },
+    });
+    expect((await call<RuleDetails>('GET', `${RULES}/${uid}`)).definition.yaml).toMatch(/95[^]*1h[^]*tier/);
+    await call('POST', `${RULES}/${uid}/restore`, {}, { query: [['version', '1']] });
+    expect((await call<RuleDetails>('GET', await pathOf(name))).definition).toEqual({
+      ...before.definition,
+      version: 3,
+    });
+  });
+
+  it('refuses an invalid edit, and one that would overwrite that of somebody else', async () => {
+    const path = await pathOf(name);
+    await expect(call('PATCH', path, { steps: invalidSteps })).rejects.toThrow(/^400 .*steps\./);
+    await expect(call('PATCH', path, { for: 'soon' })).rejects.toThrow(/^400 .*for.*soon/);
+    const edits = await Promise.allSettled(
+      ['1m', '2m'].map((wait) => call('PATCH', path, { version: 1, for: wait })),
+    );
+    expect(edits.map(({ status }) => status)).toEqual(['fulfilled', 'rejected']);
+    await expect(call('PATCH', path, { version: 1, steps })).rejects.toThrow(
+      '409 somebody has changed the rule: version is 2, expected 1',
+    );
+  });
+
+  it('has a chart of its query without the threshold, and a preview that saves nothing', async () => {
+    const path = `${await pathOf(name)}/chart`;
+    expect(await call('POST', path, { steps })).toMatchObject({ thresholds: [95] });
+    const { series, thresholds } = await call<RuleChart>('GET', path);
+    expect([thresholds, series[0]?.values]).toEqual([[80], [93, 93, null, 93, 93]]);
+    expect(world.sources.requests.at(-1)?.body).toMatch(/^query=cpu&/);
+  });
+
+  it('shows a limited editor only the instances and series in the scope, and is not theirs to pause', async () => {
+    const grants = [{ role: 'editor', tenants: [''], matchers: [createMatcher('team', '=', 'db')] }] as const;
+    const more = { identity: { name: 'dora', method: 'token', groups: [], grants } } as const;
+    const path = await pathOf(name);
+    expect(await call('GET', path, {}, more)).toMatchObject({
+      instanceCount: 1,
+      instances: [{ labels: { team: 'db' } }],
+    });
+    expect(await call('GET', `${path}/chart`, {}, more)).toMatchObject({
+      seriesCount: 1,
+      series: [{ labels: { team: 'db' } }],
+    });
+    await expect(call('PATCH', path, { isPaused: true }, more)).rejects.toThrow(/^403/);
+    await expect(call('POST', `${path}/chart`, { steps }, more)).rejects.toThrow(/^403/);
+  });
+});
+
+it('restores one rule of a Prometheus group without undoing changes of the others', async () => {
+  await call('PATCH', await pathOf('Hot'), { for: '5m' });
+  await call('POST', GROUPS, {
+    name: 'load',
+    rules: [
+      { ...hot, for: '5m' },
+      { ...other, for: '9m' },
+    ],
+  });
+  const versions = await call<readonly RuleVersion[]>('GET', `${await pathOf('Hot')}/versions`);
+  expect(versions).toMatchObject([{ version: 2, changes: [{ field: 'for', after: '5m' }] }, { version: 1 }]);
+  await call('POST', `${await pathOf('Hot')}/restore`, {}, { query: [['version', '1']] });
+  expect(await call('GET', await pathOf('Hot'))).toMatchObject({ definition: { for: '0s' } });
+  expect(await call('GET', await pathOf('Other'))).toMatchObject({ definition: { for: '9m' } });
+});
+
+it('names the file of a rule that cannot be changed here', async () => {
+  await expect(call('PATCH', await pathOf('Filed'), { isPaused: true })).rejects.toThrow(
+    '409 rule "Filed" comes from rules.yml and can only be changed there',
+  );
+});
