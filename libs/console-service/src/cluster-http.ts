@@ -15,7 +15,7 @@ import { ownRoutes } from './own-routes.ts';
 import type { ConsoleParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
-const NOT_PAGES = /^\/(?:api|prometheus|plain|auth|-)\//;
+const NOT_PAGES = /^\/(?:api|prometheus|plain|auth|-|alerting\/grafana)\//;
 /** The page opens without its data after this time, which is long enough to get past a hung replica. */
 const FIRST_DATA_MS = 4_000;
 

@@ -4,6 +4,7 @@ import { json } from './answers.ts';
 import { backendList, type Cluster } from './backends/cluster.ts';
 import type { ConsoleParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
+import { ruleRoutes } from './rules/routes.ts';
 
 interface RouteContext {
   readonly parameters: Readonly<Record<string, string>>;
@@ -12,7 +13,7 @@ interface RouteContext {
   readonly parts: ConsoleParts;
 }
 
-interface OwnRoute extends Route {
+export interface OwnRoute extends Route {
   readonly method: 'GET';
   readonly summary: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -20,6 +21,7 @@ interface OwnRoute extends Route {
 }
 
 export const ownRoutes: readonly OwnRoute[] = [
+  ...ruleRoutes,
   {
     method: 'GET',
     path: '/api/v2/tocsin/backends',
@@ -50,6 +52,6 @@ function operationOf({ path, query = {}, summary }: OwnRoute): object {
       ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({ name, in: 'path', required: true, schema })),
       ...Object.entries(query).map(([name, description]) => ({ name, in: 'query', description, schema })),
     ],
-    responses: { 200: { description: summary, content: { 'application/json': {} } } },
+    responses: { default: { description: summary } },
   };
 }

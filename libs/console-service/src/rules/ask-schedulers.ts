@@ -1,0 +1,57 @@
+import { messageOf, type Cancel, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
+import { formatMillis, instantOf } from '@tocsin/model';
+import { failure, json, textOf } from '../answers.ts';
+import type { Backend } from '../backends/backend.ts';
+import { NO_SCHEDULERS } from '../proxy/cluster-proxy.ts';
+import type { Asked } from './merged-rules.ts';
+
+/** The browser waits 8 seconds. */
+const ANSWER_MS = 7_000;
+/** After the first answer, the other schedulers have this long. */
+const OTHERS_MS = 1_000;
+
+/**
+ * Sends a read to all reachable schedulers, and answers with what `merge` makes of their JSON. If none has an answer,
+ * the refusal of one is passed on.
+ */
+export async function askSchedulers<T>(
+  backends: readonly Backend[],
+  request: HttpRequest,
+  merge: (answers: ReadonlyMap<string, T>) => object,
+  { clock, timers }: Seams,
+): Promise<HttpResponse> {
+  if (backends.length === 0) return NO_SCHEDULERS;
+  const answers = new Map<string, T>();
+  const missing = new Map(backends.map(({ error, name }) => [name, error ?? 'it runs an older release']));
+  const schedulers = [...missing.keys()];
+  const asked = backends.filter(({ isReachable, isTocsin }) => isReachable && isTocsin);
+  const open = new Map(asked.map((backend) => [backend, backend.send(request, 'repeatable', ANSWER_MS)]));
+  let refusal: HttpResponse | undefined;
+  let cancelTimer: Cancel | undefined;
+  await Promise.all(
+    [...open].map(async ([backend, sent]) => {
+      try {
+        const response = await sent.response.finally(() => open.delete(backend));
+        if (response.status === 200) answers.set(backend.name, JSON.parse(textOf(response)) as T);
+        else refusal = response;
+        if (response.status === 200 || response.status === 404) missing.delete(backend.name);
+        if (answers.size > 0)
+          cancelTimer ??= timers.after(OTHERS_MS, () => open.forEach(({ cancel }) => cancel()));
+      } catch (error) {
+        missing.set(backend.name, messageOf(error));
+      }
+    }),
+  );
+  cancelTimer?.();
+  if (answers.size === 0)
+    return (
+      refusal ??
+      failure(503, `no scheduler answers (${[...missing].map((pair) => pair.join(': ')).join('; ')})`)
+    );
+  const about: Asked = {
+    at: formatMillis(instantOf(clock.wall())),
+    schedulers,
+    missingReplicas: [...missing.keys()],
+  };
+  return json({ ...about, ...merge(answers) });
+}

@@ -1,0 +1,155 @@
+/**
+ * Merges what the schedulers say about their rules. The worst state wins, because a rule that fails on one scheduler
+ * is one failure away from not being evaluated at all.
+ */
+import type {
+  InstanceEvaluation,
+  RuleDefinition,
+  RuleDetails,
+  RuleSummaries,
+  RuleSummary,
+} from '@tocsin/scheduler-service';
+import { compareUtf8 } from '@tocsin/wire';
+
+export type RuleState = RuleSummary['state'];
+/** The order of the list. */
+export const STATES: readonly RuleState[] = [
+  'failing',
+  'firing',
+  'pending',
+  'no-data',
+  'paused',
+  'normal',
+  'waiting',
+];
+const PROBLEMS_MAX = 20;
+/** The number of instances on a page, times the number of schedulers that evaluate them. */
+const INSTANCE_CELLS_MAX = 45;
+
+export interface RuleRow extends Omit<RuleSummary, 'isEvaluatedHere'> {
+  readonly evaluatedBy: readonly string[];
+  readonly failingOn: readonly string[];
+}
+
+/** The parts of both answers that say whom the console service has asked. */
+export interface Asked {
+  readonly at: string;
+  readonly schedulers: readonly string[];
+  /** The schedulers that did not answer. */
+  readonly missingReplicas: readonly string[];
+}
+
+export interface RuleList extends Asked {
+  readonly rules: readonly RuleRow[];
+  /** The number of rules that match state and search. */
+  readonly total: number;
+  /** The number of all rules, by state. */
+  readonly counts: Readonly<Partial<Record<RuleState, number>>>;
+  readonly problems: readonly string[];
+}
+
+export interface RulePage extends Asked {
+  readonly rule: RuleRow;
+  readonly definition: RuleDefinition;
+  /** The state on each scheduler of `rule.evaluatedBy`, in the same order. */
+  readonly evaluators: readonly (RuleSummary & {
+    readonly scheduler: string;
+    readonly hasOtherDefinition: boolean;
+  })[];
+  /** Each instance has one list of evaluations for each of these schedulers. */
+  readonly instances: readonly {
+    readonly labels: Readonly<Record<string, string>>;
+    readonly evaluations: readonly (readonly InstanceEvaluation[])[];
+  }[];
+  readonly instanceCount: number;
+}
+
+export interface RuleSelection {
+  readonly state: RuleState | undefined;
+  readonly search: string;
+  readonly offset: number;
+  readonly limit: number;
+}
+
+type Report = readonly [scheduler: string, summary: RuleSummary];
+
+const byState = (left: Pick<RuleRow, 'state'>, right: Pick<RuleRow, 'state'>): number =>
+  STATES.indexOf(left.state) - STATES.indexOf(right.state);
+
+/** `reports` must not be empty. */
+function rowOf(reports: readonly Report[]): RuleRow {
+  const own = reports.filter(([, { isEvaluatedHere }]) => isEvaluatedHere);
+  const { isEvaluatedHere: _, ...worst } = (own.length > 0 ? own : reports)
+    .map(([, summary]) => summary)
+    .reduce((left, right) =>
+      (byState(left, right) || compareUtf8(right.lastEvaluation ?? '', left.lastEvaluation ?? '')) <= 0
+        ? left
+        : right,
+    );
+  const namesOf = (some: readonly Report[]): readonly string[] =>
+    some.map(([name]) => name).sort(compareUtf8);
+  return {
+    evaluatedBy: namesOf(own),
+    failingOn: namesOf(own.filter(([, { state }]) => state === 'failing')),
+    ...worst,
+  };
+}
+
+export function mergedList(
+  answers: ReadonlyMap<string, RuleSummaries>,
+  { limit, offset, search, state }: RuleSelection,
+): Omit<RuleList, keyof Asked> {
+  const reports = new Map<string, readonly Report[]>();
+  for (const [scheduler, { rules }] of answers)
+    for (const rule of rules) reports.set(rule.id, [...(reports.get(rule.id) ?? []), [scheduler, rule]]);
+  const rows = [...reports.values()].map(rowOf);
+  const counts: Partial<Record<RuleState, number>> = {};
+  for (const row of rows) counts[row.state] = (counts[row.state] ?? 0) + 1;
+  const words = search.toLowerCase().split(/\s+/);
+  const wanted = rows
+    .filter((row) => state === undefined || row.state === state)
+    .filter(({ error, folder, group, name }) =>
+      words.every((word) => `${name} ${folder} ${group} ${error}`.toLowerCase().includes(word)),
+    )
+    .sort(
+      (left, right) =>
+        byState(left, right) || compareUtf8(left.name, right.name) || compareUtf8(left.id, right.id),
+    );
+  const problems = [...new Set([...answers.values()].flatMap((answer) => answer.problems))].slice(
+    0,
+    PROBLEMS_MAX,
+  );
+  return { rules: wanted.slice(offset, offset + limit), total: wanted.length, counts, problems };
+}
+
+/** `answers` must not be empty. */
+export function mergedRule(answers: ReadonlyMap<string, RuleDetails>): Omit<RulePage, keyof Asked> {
+  const all = [...answers].sort(([left], [right]) => compareUtf8(left, right));
+  const own = all.filter(([, { summary }]) => summary.isEvaluatedHere);
+  const definition = all
+    .map(([, details]) => details.definition)
+    .reduce((left, right) => (right.version > left.version ? right : left));
+  const byLabels = own.map(
+    ([, { instances }]) => new Map(instances.map((instance) => [JSON.stringify(instance.labels), instance])),
+  );
+  const distinct = [...new Map(byLabels.flatMap((instances) => [...instances]))];
+  const instances = distinct.map(([key, { labels }]) => ({
+    labels,
+    evaluations: byLabels.map((each) => each.get(key)?.evaluations ?? []),
+  }));
+  const isActive = ({ evaluations }: RulePage['instances'][number]): boolean =>
+    evaluations.some((list) => list.at(-1)?.state.startsWith('Normal') === false);
+  return {
+    rule: rowOf(all.map(([name, { summary }]) => [name, summary])),
+    definition,
+    evaluators: own.map(([scheduler, details]) => ({
+      scheduler,
+      hasOtherDefinition: details.definition.yaml !== definition.yaml,
+      ...details.summary,
+    })),
+    instances: instances
+      .sort((left, right) => Number(isActive(right)) - Number(isActive(left)))
+      .slice(0, Math.ceil(INSTANCE_CELLS_MAX / own.length)),
+    instanceCount: Math.max(instances.length, ...own.map(([, { instanceCount }]) => instanceCount)),
+  };
+}

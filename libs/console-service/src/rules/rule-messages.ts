@@ -1,0 +1,42 @@
+/** Counts the messages of the last 7 days by the name of their alerts, to show which rules are noisy. */
+import type { NotificationPage } from '@tocsin/alertmanager-http';
+import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { formatMillis, instantOf } from '@tocsin/model';
+import { json, textOf } from '../answers.ts';
+import { readOf } from '../backends/forwarded-request.ts';
+import type { ClusterProxy } from '../proxy/cluster-proxy.ts';
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+const PAGES_MAX = 5;
+
+export interface RuleMessages {
+  readonly counts: readonly (readonly [alertname: string, messages: number])[];
+  /** There may be more: a replica did not answer, there are too many, or some were not grouped by `alertname`. */
+  readonly isMinimum: boolean;
+}
+
+export async function ruleMessages(
+  request: HttpRequest,
+  proxy: ClusterProxy,
+  now: WallMs,
+): Promise<HttpResponse> {
+  const counts = new Map<string, number>();
+  const wanted = { from: formatMillis(instantOf(now - WEEK_MS)), outcome: 'delivered', limit: '1000' };
+  let isMinimum = false;
+  let to: string | null = '';
+  for (let pages = 0; to !== null && pages < PAGES_MAX; pages++) {
+    const query = [...request.query, ...Object.entries({ to, ...wanted })];
+    const response: HttpResponse = await proxy.forward(
+      readOf(request, '/api/v2/tocsin/notifications', query),
+    );
+    if (response.status !== 200) return response;
+    const page = JSON.parse(textOf(response)) as NotificationPage;
+    for (const name of page.notifications.map(({ groupLabels }) => groupLabels['alertname'])) {
+      if (name === undefined) isMinimum = true;
+      else counts.set(name, (counts.get(name) ?? 0) + 1);
+    }
+    isMinimum ||= page.missingReplicas.length > 0;
+    to = page.next;
+  }
+  return json({ counts: [...counts], isMinimum: isMinimum || to !== null } satisfies RuleMessages);
+}

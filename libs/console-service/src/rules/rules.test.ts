@@ -1,0 +1,70 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import type { RuleSummary } from '@tocsin/scheduler-service';
+import { beforeEach, expect, it } from 'vitest';
+import { json, textOf } from '../answers.ts';
+import { TestConsole } from '../testing/test-console.ts';
+
+const rule = (name: string, state: RuleSummary['state'], isEvaluatedHere = true): RuleSummary => ({
+  id: name,
+  name,
+  folder: 'rules.yml',
+  group: 'shop',
+  isRecording: false,
+  state,
+  error: '',
+  instances: 0,
+  intervalMs: 60_000,
+  lastEvaluation: null,
+  durationMs: 0,
+  isEvaluatedHere,
+});
+
+let front: TestConsole;
+const read = async (path: string): Promise<unknown> =>
+  JSON.parse(textOf(await front.request('GET', `/api/v2/tocsin/${path}`)));
+
+beforeEach(async () => {
+  front = new TestConsole(turn);
+  await front.start(['http://am:1'], ['http://s1:1', 'http://s2:1']);
+  front.server('s1').answer = () =>
+    json({ rules: [rule('A', 'normal'), rule('B', 'firing'), rule('C', 'normal')], problems: [] });
+  front.server('s2').answer = () =>
+    json({ rules: [rule('A', 'failing', false), rule('B', 'pending'), rule('C', 'failing')], problems: [] });
+});
+
+it('lists failing rules first, with the worst state among the schedulers that evaluate them', async () => {
+  expect(await read('rules')).toMatchObject({
+    rules: [
+      { name: 'C', state: 'failing', evaluatedBy: ['s1', 's2'], failingOn: ['s2'] },
+      { name: 'B', state: 'firing' },
+      { name: 'A', state: 'normal', evaluatedBy: ['s1'] },
+    ],
+  });
+  expect(await read('rules?search=SHOP&offset=1&limit=1')).toMatchObject({
+    total: 3,
+    rules: [{ name: 'B' }],
+  });
+  expect(await read('rules?state=normal')).toMatchObject({ counts: { failing: 1 }, rules: [{ name: 'A' }] });
+});
+
+it('names a hung scheduler after a second, and never reports "no rules" when none answers', async () => {
+  front.server('s1').state = 'hung';
+  const answer = await front.request('GET', '/api/v2/tocsin/rules');
+  expect([answer.tookMs, JSON.parse(textOf(answer))]).toMatchObject([
+    1_000,
+    { total: 3, missingReplicas: ['s1'] },
+  ]);
+  front.server('s2').state = 'down';
+  expect(await read('rules')).toEqual({
+    code: 503,
+    message: 'no scheduler answers (s1: no answer; s2: connection refused)',
+  });
+});
+
+it('says that counts of messages are a minimum if some are not grouped by alertname', async () => {
+  const notifications: object[] = [{ groupLabels: { alertname: 'A' } }, { groupLabels: { alertname: 'A' } }];
+  front.server('am').answer = () => json({ notifications, next: null, missingReplicas: [] });
+  expect(await read('rule-messages')).toEqual({ counts: [['A', 2]], isMinimum: false });
+  notifications.push({ groupLabels: { team: 'db' } });
+  expect(await read('rule-messages')).toEqual({ counts: [['A', 2]], isMinimum: true });
+});
