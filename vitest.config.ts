@@ -32,6 +32,7 @@ const calm = [
   'bad-input',
   'broken-template',
   'console',
+  'console-service',
   'console-silences',
   'console-delivery',
   'contact-points',

@@ -8,6 +8,7 @@ import { STALE_MS, useChanges, useNow } from '../shared/live.ts';
 import { Bell } from '../bell/bell.tsx';
 import { Now } from '../now/now.tsx';
 import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
+import { ClusterChoice } from './cluster-choice.tsx';
 import { Navigation } from './navigation.tsx';
 import { PageBoundary } from './page-boundary.tsx';
 import { placeAt, PLACES, type Place } from './places.tsx';
@@ -75,6 +76,7 @@ function Frame({
         <Link className="brand" href="/">
           Tocsin
         </Link>
+        <ClusterChoice path={place?.path ?? '/'} />
         <Navigation current={place} />
         <Search />
         <Replicas />

@@ -1,6 +1,7 @@
 /** The pages that the navigation lists. Add a page here, and to `pages.ts` in `alertmanager-http/console`. */
 import type { ComponentType } from 'react';
 import { Now } from '../now/now.tsx';
+import { RulesBadge } from '../rules/badge.tsx';
 import { ClusterBadge, DeliveryBadge } from './badges.tsx';
 import { lazyPage } from './lazy-page.tsx';
 
@@ -33,6 +34,13 @@ export const PLACES: readonly Place[] = [
     name: 'Silences',
     key: 's',
     Page: lazyPage(async () => (await import('../silences/silences.tsx')).Silences),
+  },
+  {
+    path: '/rules',
+    name: 'Rules',
+    key: 'r',
+    Page: lazyPage(async () => (await import('../rules/rules.tsx')).Rules),
+    Badge: RulesBadge,
   },
   {
     path: '/cluster',

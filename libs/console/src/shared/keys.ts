@@ -7,7 +7,7 @@ const isForPage = ({ altKey, ctrlKey, defaultPrevented, metaKey, target }: Keybo
   !(ctrlKey || metaKey || altKey || defaultPrevented) &&
   !(
     target instanceof Element &&
-    target.closest('input:not([type=checkbox]), textarea, select, dialog') !== null
+    target.closest('input:not([type=checkbox]), textarea, select, dialog, [contenteditable]') !== null
   );
 
 /** Calls the function for a key, except in fields and dialogs, or together with Ctrl, Alt or Meta. */

@@ -1,0 +1,84 @@
+import { useQuery } from '@tanstack/react-query';
+import type { RuleChart, RulePatch } from '@tocsin/console-service';
+import { lazy, Suspense, type ReactElement } from 'react';
+import { Blank, Pending, useParameters } from '../shared/page.tsx';
+import { read, write } from '../shared/server.ts';
+import { formatCount } from '../shared/words.ts';
+import { OWN_PACE, schedulerPath } from './parts.tsx';
+
+const Plot = lazy(async () => ({ default: (await import('./plot.tsx')).Plot }));
+
+const RANGES = { 5: '5m', 60: '1h', 360: '6h', 1440: '1d', 10080: '7d' } as const;
+const EVERY_MS = 60_000;
+
+/** With `preview`, the chart shows the rule as it would be after this change. */
+export function ChartOfRule({
+  id,
+  preview,
+}: {
+  readonly id: string;
+  readonly preview?: RulePatch | undefined;
+}): ReactElement {
+  const [parameters, change] = useParameters();
+  const minutes = parameters.get('minutes') ?? '60';
+  const path = `${schedulerPath(id)}/chart?minutes=${encodeURIComponent(minutes)}`;
+  const { data, error } = useQuery({
+    queryKey: [path, preview],
+    queryFn: () => (preview === undefined ? read<RuleChart>(path) : write<RuleChart>('POST', path, preview)),
+    refetchInterval: preview === undefined && EVERY_MS,
+    // A preview is recorded in the audit trail, so it only runs on request.
+    staleTime: preview === undefined ? EVERY_MS : 'static',
+    ...OWN_PACE,
+  });
+  return (
+    <section className="card rule-chart">
+      <div className="toolbar">
+        <h2>
+          {preview === undefined ? 'Chart' : 'Preview'} <span>{data && captionOf(data)}</span>
+        </h2>
+        <span className="toolbar rules-end">
+          {Object.entries(RANGES).map(([value, label]) => (
+            <button
+              key={value}
+              type="button"
+              className="button small"
+              aria-pressed={value === minutes}
+              onClick={() => change({ minutes: value })}
+            >
+              {label}
+            </button>
+          ))}
+        </span>
+      </div>
+      <div className="rule-chart-area">
+        {data === undefined || error !== null ? (
+          <Pending what="the series" error={error} />
+        ) : (
+          <Series chart={data} />
+        )}
+      </div>
+    </section>
+  );
+}
+
+function Series({ chart }: { readonly chart: RuleChart }): ReactElement {
+  if (!chart.hasHistory)
+    return <Blank title="No chart">The data source returns only current values for this rule.</Blank>;
+  if (chart.times.length === 0)
+    return <Blank title="No series">The query returns nothing in this period.</Blank>;
+  return (
+    <Suspense>
+      <Plot chart={chart} />
+    </Suspense>
+  );
+}
+
+function captionOf({ series, seriesCount, thresholds }: RuleChart): string {
+  const shown = series.length < seriesCount ? 'highest and lowest of ' : '';
+  return [
+    seriesCount > 0 && `${shown}${formatCount(seriesCount)} series`,
+    thresholds.length > 0 && `threshold ${thresholds.join(' and ')}`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+}

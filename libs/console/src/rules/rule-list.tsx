@@ -1,0 +1,217 @@
+import { keepPreviousData } from '@tanstack/react-query';
+import type { RuleList, RuleMessages, RuleRow, RuleState } from '@tocsin/console-service';
+import { useState, type ReactElement } from 'react';
+import { Link } from 'wouter';
+import { moveFocus, useKeys } from '../shared/keys.ts';
+import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
+import { useAnswer } from '../shared/queries.ts';
+import { UpdateErrors } from '../shared/update-errors.tsx';
+import { counted, formatCount, listed } from '../shared/words.ts';
+import { LastEvaluation, MissingSchedulers, OWN_PACE, State } from './parts.tsx';
+import { failureOf, formatMs, STATE_SIGNS, stateWord } from './rule-words.ts';
+
+/** The server returns this many by default. */
+const PAGE_RULES = 50;
+const MESSAGES_EVERY_MS = 300_000;
+
+export function AllRules(): ReactElement {
+  const [parameters] = useParameters();
+  const query = new URLSearchParams(
+    [...parameters].filter(([name]) => ['state', 'search', 'offset'].includes(name)),
+  ).toString();
+  const path = query === '' ? 'rules' : `rules?${query}`;
+  const { data, error, isPlaceholderData } = useAnswer<RuleList>(path, {
+    placeholderData: keepPreviousData,
+    ...OWN_PACE,
+  });
+  useKeys({ j: () => moveFocus('.rules-table a', 1), k: () => moveFocus('.rules-table a', -1) });
+  if (data === undefined)
+    return (
+      <div className="page">
+        <PageHead title="Rules" />
+        <Pending what="the rules" error={error} />
+      </div>
+    );
+  const all = Object.values(data.counts).reduce((sum, count) => sum + count, 0);
+  const { failing = 0, firing = 0 } = data.counts;
+  return (
+    <div className="page">
+      <PageHead
+        title="Rules"
+        summary={`${counted(all, 'rule')} on ${counted(data.schedulers.length, 'scheduler')}: ${failing || 'none'} failing, ${firing || 'none'} firing`}
+      />
+      <UpdateErrors of={{ 'the rules': error }} />
+      <MissingSchedulers names={data.missingReplicas} />
+      {data.problems.length > 0 && (
+        <div className="notice bad">
+          <b>Rule files have mistakes.</b> Their last valid version is evaluated, if there was one.
+          {data.problems.map((problem) => (
+            <p key={problem} className="mono">
+              {problem}
+            </p>
+          ))}
+        </div>
+      )}
+      {all === 0 ? (
+        <Blank title="There are no rules yet">
+          Give the schedulers rule files with <code>--rules</code>, or create rules with mimirtool or
+          Terraform.
+        </Blank>
+      ) : (
+        <div className="list">
+          <Filters list={data} />
+          {data.rules.length === 0 ? (
+            <Blank title="No rule matches" />
+          ) : (
+            <Table list={data} key={`${path} ${isPlaceholderData}`} />
+          )}
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Filters({ list: { counts, rules, total } }: { readonly list: RuleList }): ReactElement {
+  const [parameters, change] = useParameters();
+  const chosen = parameters.get('state');
+  const offset = Number(parameters.get('offset'));
+  const states = (Object.keys(STATE_SIGNS) as RuleState[]).filter(
+    (state) => state in counts || state === chosen,
+  );
+  const turn = (by: number): void => change({ offset: offset + by > 0 ? String(offset + by) : '' });
+  return (
+    <div className="toolbar">
+      <input
+        className="input rules-search"
+        type="search"
+        aria-label="Find a rule"
+        placeholder="Name, file or group"
+        value={parameters.get('search') ?? ''}
+        onChange={({ target }) => change({ search: target.value, offset: '' })}
+      />
+      {states.map((state) => (
+        <button
+          key={state}
+          type="button"
+          className={`button small${state === chosen ? '' : ' not-phone'}`}
+          aria-pressed={state === chosen}
+          onClick={() => change({ state: state === chosen ? '' : state, offset: '' })}
+        >
+          {formatCount(counts[state] ?? 0)} {stateWord(state)}
+        </button>
+      ))}
+      {total > rules.length && (
+        <span className="toolbar rules-end dim">
+          {offset + 1}–{offset + rules.length} of {formatCount(total)}
+          <button
+            type="button"
+            className="button small"
+            disabled={offset === 0}
+            onClick={() => turn(-PAGE_RULES)}
+          >
+            Previous
+          </button>
+          <button
+            type="button"
+            className="button small"
+            disabled={offset + PAGE_RULES >= total}
+            onClick={() => turn(PAGE_RULES)}
+          >
+            Next
+          </button>
+        </span>
+      )}
+    </div>
+  );
+}
+
+/** Rows keep their place while the pointer or the focus is on them. */
+function Table({ list }: { readonly list: RuleList }): ReactElement {
+  const [held, hold] = useState<readonly RuleRow[]>();
+  const { data: messages } = useAnswer<RuleMessages>('rule-messages', {
+    refetchInterval: MESSAGES_EVERY_MS,
+    staleTime: MESSAGES_EVERY_MS,
+    refetchOnWindowFocus: false,
+    ...OWN_PACE,
+  });
+  const rows = held?.map((row) => list.rules.find(({ id }) => id === row.id) ?? row) ?? list.rules;
+  const isOutdated =
+    rows.length !== list.rules.length || rows.some((row, index) => row !== list.rules[index]);
+  return (
+    <table className="table stacked rules-table">
+      <thead>
+        <tr>
+          <th>State</th>
+          <th>Rule</th>
+          <th className="fill">
+            Group or error{' '}
+            {isOutdated && (
+              <button type="button" className="link" onClick={() => hold(undefined)}>
+                Show the new order
+              </button>
+            )}
+          </th>
+          <th className="right">Instances</th>
+          <th className="right">Last evaluation</th>
+          <th className="right">Duration</th>
+          <th>Evaluated by</th>
+          <th className="right">Messages in 7 days</th>
+        </tr>
+      </thead>
+      <tbody
+        onPointerMove={() => hold(held ?? rows)}
+        onFocus={() => hold(rows)}
+        onPointerLeave={() => hold(undefined)}
+        onBlur={() => hold(undefined)}
+      >
+        {rows.map((rule) => (
+          <Row key={rule.id} rule={rule} list={list} messages={messages} />
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function Row({
+  list,
+  messages,
+  rule,
+}: {
+  readonly rule: RuleRow;
+  readonly list: RuleList;
+  readonly messages: RuleMessages | undefined;
+}): ReactElement {
+  const { durationMs, error, evaluatedBy, folder, group, id, instances, lastEvaluation, name, state } = rule;
+  const isEverywhere = evaluatedBy.length > 1 && evaluatedBy.length === list.schedulers.length;
+  return (
+    <tr>
+      <td>
+        <State state={state} />
+      </td>
+      <th scope="row" title={name}>
+        <Link href={`/rules/${id}`}>{name}</Link>
+      </th>
+      <td className="fill dim" title={error || folder}>
+        {state === 'failing' && <b className="bad">{failureOf(rule)}: </b>}
+        {error || `${folder.split('/').at(-1)} › ${group}`}
+      </td>
+      <td className="right not-phone">{instances > 0 && formatCount(instances)}</td>
+      <td className="right dim not-phone">
+        <LastEvaluation rule={rule} at={list.at} />
+      </td>
+      <td className="right dim not-phone">
+        {lastEvaluation === null || state === 'paused' ? '–' : formatMs(durationMs)}
+      </td>
+      <td className={evaluatedBy.length === 0 ? 'warn-text' : 'dim not-phone'} title={evaluatedBy.join(', ')}>
+        {isEverywhere ? `all ${evaluatedBy.length}` : listed(evaluatedBy, 2) || 'no scheduler that answers'}
+      </td>
+      <td className="right dim not-phone">{rule.isRecording ? '–' : messagesOf(name, messages)}</td>
+    </tr>
+  );
+}
+
+function messagesOf(rule: string, messages: RuleMessages | undefined): string {
+  const count = messages?.counts.find(([name]) => name === rule)?.[1] ?? 0;
+  if (messages?.isMinimum === false) return formatCount(count);
+  return count === 0 ? 'unknown' : `at least ${formatCount(count)}`;
+}

@@ -1,0 +1,43 @@
+/** Which rules exist, fire and fail. */
+import type { ReactElement } from 'react';
+import { useRoute } from 'wouter';
+import { PageHead } from '../shared/page.tsx';
+import { isBehindConsoleService, root } from '../shared/server.ts';
+import { hasSchedulers } from './badge.tsx';
+import { AllRules } from './rule-list.tsx';
+import { OneRule } from './rule-page.tsx';
+import './rules.css';
+
+export function Rules(): ReactElement {
+  const [isOne, parameters] = useRoute('/rules/:id');
+  if (!hasSchedulers) return <NoSchedulers />;
+  return isOne ? <OneRule key={parameters.id} id={parameters.id} /> : <AllRules />;
+}
+
+const SCHEDULER_FLAG = '--scheduler.url=http://SCHEDULER:9096';
+const COMMAND = [
+  'node dist/apps/console/main.js',
+  '--cluster.secret-file=FILE',
+  `--alertmanager.url=${location.origin}${root.slice(0, -1)}`,
+  SCHEDULER_FLAG,
+].join(' \\\n  ');
+
+const NoSchedulers = (): ReactElement => (
+  <div className="page">
+    <PageHead title="Rules" />
+    <div className="blank rules-none">
+      <b>
+        {isBehindConsoleService
+          ? 'This cluster has no schedulers'
+          : 'An alertmanager does not know the rules'}
+      </b>
+      <p>
+        {isBehindConsoleService
+          ? 'If you run schedulers, give the console service their addresses:'
+          : 'The console service shows the rules of your schedulers. Open it on port 3000, or start it:'}
+      </p>
+      <pre className="code">{isBehindConsoleService ? SCHEDULER_FLAG : COMMAND}</pre>
+      <p>If Prometheus evaluates your rules, you find them on its own page.</p>
+    </div>
+  </div>
+);
