@@ -174,6 +174,27 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       expect(await screenProblems(page, 'rules-none')).toEqual([]);
     });
 
+    it('shows and silences the problems of a Prometheus Alertmanager in a second cluster', async () => {
+      const alerts = ['web-1', 'web-2'].map((instance) => ({
+        labels: { alertname: 'NodeDown', severity: 'critical', instance },
+      }));
+      expect((await post(`${open.url}/clusters/legacy/api/v2/alerts`, alerts, {})).status).toBe(200);
+      await page.goto(open.url);
+      await page.selectOption('.cluster-choice', 'legacy');
+      await page.click('.row:has-text("NodeDown"):has(.unknown)');
+      await page.waitForSelector('.alert-list >> text=web-2');
+      expect(await screenProblems(page, 'plain-now')).toEqual([]);
+      await page.click('.details >> text=Silence');
+      await page.getByLabel('why').fill('maintenance');
+      await page.getByLabel('Owner').fill('nina');
+      await page.click('dialog button:has-text("Silence until")');
+      await page.waitForSelector('text=Nothing fires');
+      await page.click('.places >> text=Silences');
+      await page.waitForSelector('tr:has-text("maintenance")');
+      await page.click('.places >> text=Cluster');
+      await page.waitForSelector('text=One alertmanager without a cluster');
+    });
+
     it('works on while an alertmanager hangs and a scheduler is dead, and pauses a rule with three clicks', async () => {
       const hung = replicaAt(replicas, 0);
       hung.process.signal('SIGSTOP');

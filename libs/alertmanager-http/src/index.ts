@@ -1,6 +1,8 @@
 export * from './alertmanager-with-http.ts';
 export { cleanPath } from './api/clean-path.ts';
-export { last, oneOf, wholeNumber } from './api/query.ts';
+export { meOf } from './access/me-api.ts';
+export { foreignProblemPage, type ApiAlert, type ApiGroup } from './problems/foreign-problems.ts';
+export { flag, last, oneOf, wholeNumber } from './api/query.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { tenantOfRequest } from './tenant-of-request.ts';
 export { tracedHttp } from './traced-http.ts';

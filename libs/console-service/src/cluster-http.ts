@@ -13,6 +13,7 @@ import type { Cluster } from './backends/cluster.ts';
 import { readOf } from './backends/forwarded-request.ts';
 import { ownRoutes } from './own-routes.ts';
 import type { ConsoleParts } from './parts.ts';
+import { needsPlainApi, plainApi } from './plain/plain-api.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
 const NOT_PAGES = /^\/(?:api|prometheus|plain|auth|-|alerting\/grafana)\//;
@@ -28,7 +29,10 @@ export function clusterHttp(
 ): HttpHandler {
   const api = async (request: HttpRequest): Promise<HttpResponse> => {
     const match = router.find(request);
-    if (match === undefined) return proxy.forward(request);
+    if (match === undefined)
+      return needsPlainApi(request, proxy)
+        ? plainApi(request, proxy, parts.clock.wall())
+        : proxy.forward(request);
     const { parameters, route } = match;
     return guarded(route, request, () => route.answer(request, { clusters, parameters, parts, proxy }));
   };

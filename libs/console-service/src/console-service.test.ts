@@ -221,6 +221,7 @@ describe('in front of Prometheus Alertmanagers', () => {
     ['POST', '/api/v2/silences', viewer([]), 403],
     ['POST', '/api/v2/alerts', viewer([]), 403],
     ['GET', '/api/v2/alerts', viewer(), 403],
+    ['GET', '/api/v2/tocsin/problems', viewer(), 403],
     ['GET', '/api/v2/alerts', { ...unnamed('anonymous'), grants: [] }, 401],
     ['POST', '/api/v1/provisioning/contact-points', unnamed('anonymous'), 403],
   ])('the service itself refuses %s %s without the right', async (method, path, identity, status) => {
@@ -238,6 +239,9 @@ describe('the console service', () => {
     expect(c.received[0]?.target).toBe(`/rules${path}`);
     expect([await read('/api/v2/status'), await read('/clusters/us/api/v2/status')]).toEqual(['a', 'b']);
     expect(await read(path)).toMatchObject({ code: 501 });
+    expect((await front.request('GET', '/clusters/us/auth/sign-in?next=rules')).headers).toEqual({
+      Location: '../../../auth/sign-in?next=clusters%2Fus%2Frules',
+    });
     expect(await read('/clusters/asia/')).toMatchObject({ code: 404 });
     expect(await read('/api/%2E%2E/%2E%2E/api/other')).toMatchObject({ code: 400 });
   });

@@ -5,8 +5,8 @@
  * backends, so any number of replicas can run. The first cluster is served at the root, and every cluster below
  * `/clusters/NAME/`. The route prefix, the login and `/metrics` are added by the app.
  */
-import { tracedHttp } from '@tocsin/alertmanager-http';
-import type { HttpHandler, HttpResponse } from '@tocsin/kernel';
+import { last, tracedHttp } from '@tocsin/alertmanager-http';
+import type { HttpHandler, HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { failure } from './answers.ts';
 import { backendsOf, clustersOf, type Cluster } from './backends/cluster.ts';
 import { clusterHttp } from './cluster-http.ts';
@@ -21,6 +21,7 @@ export interface ConsoleService {
 }
 
 const IN_CLUSTER = /^\/clusters\/([^/]+)(.*)$/s;
+const SIGN_IN = /^\/auth\/[\w-]+$/;
 
 /** Resolves when each backend was checked once, healthy or not. Rejects with AppError `invalid` for an invalid URL. */
 export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleService> {
@@ -43,9 +44,9 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
       const handler = handlers.get(name);
       if (handler === undefined)
         return failure(404, `there is no cluster ${JSON.stringify(name.slice(0, 64))}`);
-      return path === ''
-        ? { status: 307, headers: { Location: `${name}/` }, body: '' }
-        : handler({ ...request, path });
+      if (path === '') return redirect(`${name}/`);
+      if (path !== request.path && SIGN_IN.test(path)) return toSignIn(name, path, request);
+      return handler({ ...request, path });
     },
     async stop() {
       await Promise.all(proxies.map(({ alerts }) => alerts.drain()));
@@ -53,6 +54,18 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
     },
   };
 }
+
+/** One session is valid for all clusters. After signing in, people return to the cluster that they came from. */
+function toSignIn(cluster: string, path: string, request: HttpRequest): HttpResponse {
+  const next = `clusters/${cluster}/${last(request, 'next') ?? ''}`;
+  return redirect(`../../..${path}?next=${encodeURIComponent(next)}`);
+}
+
+const redirect = (location: string): HttpResponse => ({
+  status: 307,
+  headers: { Location: location },
+  body: '',
+});
 
 const readiness = (clusters: readonly Cluster[]): HttpResponse =>
   clusters.flatMap(backendsOf).some(({ isReachable }) => isReachable)

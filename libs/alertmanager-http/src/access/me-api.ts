@@ -11,7 +11,11 @@ import {
 import type { HttpApiDeps } from '../api/http-api.ts';
 import { namedTenant } from '../tenant-of-request.ts';
 
-export function meOf({ parts, tenantNameOf, tenantNames }: HttpApiDeps, request: HttpRequest): Me {
+interface Deps extends Pick<HttpApiDeps, 'tenantNameOf' | 'tenantNames'> {
+  readonly parts: { readonly settings: Pick<HttpApiDeps['parts']['settings'], 'isAdminApiEnabled'> };
+}
+
+export function meOf({ parts, tenantNameOf, tenantNames }: Deps, request: HttpRequest): Me {
   const { canSignIn = false, grants: given, groups, method, name } = request.identity ?? unnamed('loopback');
   const isOpen = method === 'anonymous' && given === undefined;
   const role = isOpen && parts.settings.isAdminApiEnabled !== true ? 'responder' : 'admin';

@@ -3,6 +3,10 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 
+export interface AckSource {
+  readonly acks: Pick<TenantAlertmanager['acks'], 'isEmpty' | 'version' | 'of'>;
+}
+
 interface Kept<T> {
   readonly result: T;
   readonly variant: string;
@@ -16,7 +20,7 @@ interface Kept<T> {
  */
 export function perProblem<T>(
   compute: (problem: Problem, ackOf: (alert: Alert) => Ack | undefined, variant: string) => T,
-): (tenant: TenantAlertmanager, problem: Problem, now: WallMs, variant?: string) => T {
+): (tenant: AckSource, problem: Problem, now: WallMs, variant?: string) => T {
   const results = new WeakMap<Problem, Kept<T>>();
   return ({ acks }, problem, now, variant = '') => {
     const kept = results.get(problem);

@@ -1,9 +1,8 @@
 /** Finds out who has taken a problem. */
 import { isUnsuppressed, type Ack, type Problem } from '@tocsin/alerting';
-import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { summaryOfAck, type AckSummary } from './acks-api.ts';
-import { perProblem } from './per-problem.ts';
+import { perProblem, type AckSource } from './per-problem.ts';
 
 /** This is the newest acknowledgement of any alert of a problem. */
 export interface ProblemAck extends AckSummary {
@@ -22,8 +21,8 @@ const newestOf = perProblem(({ members }, ackOf): ProblemAck | null => {
   return newest === undefined ? null : { uncovered, ...summaryOfAck(newest) };
 });
 
-export const ackOfProblem = (tenant: TenantAlertmanager, problem: Problem, now: WallMs): ProblemAck | null =>
+export const ackOfProblem = (tenant: AckSource, problem: Problem, now: WallMs): ProblemAck | null =>
   tenant.acks.isEmpty ? null : newestOf(tenant, problem, now);
 
-export const isUnacknowledged = (tenant: TenantAlertmanager, problem: Problem, now: WallMs): boolean =>
+export const isUnacknowledged = (tenant: AckSource, problem: Problem, now: WallMs): boolean =>
   problem.firing > 0 && ackOfProblem(tenant, problem, now)?.uncovered !== 0;

@@ -16,7 +16,10 @@ const SUMMARIES = ['summary', 'title', 'message', 'description'] as const;
 export const summaryOf = ({ annotations }: Alert): string =>
   SUMMARIES.map((name) => annotations.get(name)).find(Boolean) ?? '';
 
-function hasWords(alert: Alert, words: readonly string[]): boolean {
+export const wordsOf = (request: HttpRequest): readonly string[] | undefined =>
+  last(request, 'q')?.toLowerCase().match(/\S+/g)?.slice(0, WORDS_MAX);
+
+export function hasWords(alert: Alert, words: readonly string[]): boolean {
   const text = `${alert.labels.pairs.map(([, value]) => value).join(' ')} ${summaryOf(alert)}`.toLowerCase();
   return words.every((word) => text.includes(word));
 }
@@ -42,7 +45,7 @@ export function queryAlerts(
 ): AlertQuery {
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
-  const words = last(request, 'q')?.toLowerCase().match(/\S+/g)?.slice(0, WORDS_MAX);
+  const words = wordsOf(request);
   const passes = stateFilter(request);
   const isAnyState = ['active', 'silenced', 'inhibited'].every((name) => flag(request, name, true));
   const byName = receiversByName(tenant);

@@ -3,10 +3,18 @@
  *
  * `GET /api/v2/tocsin/problems`: what is broken, what probably caused it, and who was notified.
  */
-import { commonPartsOf, mostFrequent, silenceState, timeMute, type Problem } from '@tocsin/alerting';
+import {
+  commonPartsOf,
+  mostFrequent,
+  type likelyCause,
+  silenceState,
+  timeMute,
+  type Problem,
+} from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged, type ProblemAck } from '../acks/problem-acks.ts';
 import { tilesOf, type Tile } from '../problems/tiles.ts';
 import { folded } from '../problems/fold.ts';
@@ -97,8 +105,8 @@ export interface NotifiedReceiver {
   readonly receiver: string;
   readonly integration: string;
   readonly index: number;
-  /** `muted`: by a time interval. `waiting`: nothing was sent yet. */
-  readonly verdict: 'notified' | 'retrying' | 'failed' | 'muted' | 'waiting';
+  /** `muted`: by a time interval. `waiting`: nothing was sent yet. `unknown`: a Prometheus Alertmanager sends. */
+  readonly verdict: 'notified' | 'retrying' | 'failed' | 'muted' | 'waiting' | 'unknown';
   /** When it was last notified. */
   readonly at: string | null;
   readonly error: string;
@@ -109,37 +117,70 @@ export async function problemPage(
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<ProblemPage> {
+  const [view, { cause }] = await Promise.all([
+    views.of(tenant, request),
+    views.of(tenant, { ...request, query: [] }),
+  ]);
+  return pageOf(view, request, {
+    cause,
+    isStarting: !tenant.isGateOpen,
+    silences: activeSilences(tenant, request, view.at),
+    acks: tenant.acks,
+    newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
+    hasFailed: ({ key }) => tenant.deadLetters.openOf(key).length > 0,
+    receiversOf: (group, alert) => receiversOf(tenant, group, alert, view.at),
+  });
+}
+
+type AnyGroup = Pick<Group, 'labels'>;
+
+export interface ProblemView<G extends AnyGroup> extends Pick<LiveView, 'at' | 'tally' | 'receivers'> {
+  readonly problems: readonly Problem<G>[];
+}
+
+/** What a page says besides the selected alerts. Less of this is known about a Prometheus Alertmanager. */
+interface Facts<G extends AnyGroup> extends AckSource {
+  readonly cause: ReturnType<typeof likelyCause<Problem<G>>>;
+  readonly isStarting: boolean;
+  readonly silences: number;
+  readonly newestOf: (alert: Alert) => Alert;
+  readonly hasFailed: (group: G) => boolean;
+  readonly receiversOf: (group: G, alert: Alert) => readonly NotifiedReceiver[];
+}
+
+export function pageOf<G extends AnyGroup>(
+  view: ProblemView<G>,
+  request: HttpRequest,
+  facts: Facts<G>,
+): ProblemPage {
   const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
   const offset = wholeNumber(request, 'offset', 0, Number.MAX_SAFE_INTEGER);
   const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
   const facets = facetsOf(request);
   const tiles = last(request, 'tiles');
-  const [view, { cause }] = await Promise.all([
-    views.of(tenant, request),
-    views.of(tenant, { ...request, query: [] }),
-  ]);
+  const { cause } = facts;
   const wanted = wantedProblems(view, request);
   const { kept = wanted, leftOut = undefined } =
     fold > 0 && wanted.length > limit ? folded(wanted, fold, limit) : {};
   const { active, inhibited, suppressed } = view.tally.total;
   return {
     at: iso(view.at),
-    isStarting: !tenant.isGateOpen,
+    isStarting: facts.isStarting,
     counts: {
       firing: active,
       inhibited,
       silenced: suppressed - inhibited,
-      silences: activeSilences(tenant, request, view.at),
+      silences: facts.silences,
       problems: wanted.length,
       critical: wanted.findLastIndex(({ rank }) => rank === 0) + 1,
       unacknowledgedCritical: wanted.filter(
-        (each) => each.rank === 0 && isUnacknowledged(tenant, each, view.at),
+        (each) => each.rank === 0 && isUnacknowledged(facts, each, view.at),
       ).length,
     },
     cause:
       cause === undefined
         ? null
-        : { key: cause.problem.key, why: cause.why, problem: shown(tenant, cause.problem, view.at) },
+        : { key: cause.problem.key, why: cause.why, problem: shown(facts, cause.problem, view.at) },
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
       label,
@@ -147,28 +188,29 @@ export async function problemPage(
     })),
     receivers: mostFirst(view.receivers, (count) => count).values,
     problems: kept.slice(offset, offset + limit).map((problem) => {
-      const row = shown(tenant, problem, view.at);
+      const row = shown(facts, problem, view.at);
       const others = leftOut?.get(problem);
-      return others === undefined ? row : { ...row, folded: sumOf(tenant, others, view.at) };
+      return others === undefined ? row : { ...row, folded: sumOf(facts, others) };
     }),
-    ...(tiles === undefined ? {} : { tiles: tilesOf(tenant, view.problems, tiles, view.at) }),
+    ...(tiles === undefined ? {} : { tiles: tilesOf(facts, view.problems, tiles, view.at) }),
     next: offset + limit < kept.length ? offset + limit : null,
   };
 }
 
-function sumOf(tenant: TenantAlertmanager, problems: readonly Problem<Group>[], now: WallMs): FoldedProblems {
-  const failed = problems.find(({ groups }) =>
-    groups.some(({ key }) => tenant.deadLetters.openOf(key).length > 0),
-  );
+function sumOf<G extends AnyGroup>(facts: Facts<G>, problems: readonly Problem<G>[]): FoldedProblems {
+  const failed = problems.find(({ groups }) => groups.some(facts.hasFailed));
   return {
     problems: problems.length,
     alerts: problems.reduce((sum, { firing, members }) => sum + (firing || members.size), 0),
     inhibits: problems.reduce((sum, { inhibits }) => sum + inhibits, 0),
-    receivers: failed?.groups.flatMap((group) => receiversOf(tenant, group, failed.example, now)) ?? [],
+    receivers: failed?.groups.flatMap((group) => facts.receiversOf(group, failed.example)) ?? [],
   };
 }
 
-function wantedProblems({ problems }: LiveView, request: HttpRequest): readonly Problem<Group>[] {
+function wantedProblems<G extends AnyGroup>(
+  { problems }: ProblemView<G>,
+  request: HttpRequest,
+): readonly Problem<G>[] {
   const isAnyState = flag(request, 'suppressed', false);
   const key = last(request, 'key');
   const wanted = problems.filter(
@@ -192,7 +234,7 @@ function mostFirst<T>(
   return { values: values.map(([value, each]) => ({ value, firing: firingOf(each) })), more };
 }
 
-function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs): ShownProblem {
+function shown<G extends AnyGroup>(facts: Facts<G>, problem: Problem<G>, now: WallMs): ShownProblem {
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
   const { example, groups, key, labels, since, ...counts } = problem;
   return {
@@ -211,9 +253,9 @@ function shown(tenant: TenantAlertmanager, problem: Problem<Group>, now: WallMs)
     differing,
     example: example.labels.fingerprint,
     summary: summaryOf(example),
-    receivedAt: iso(msOf((tenant.alerts.get(example.labels.fingerprint) ?? example).updatedAt)),
-    acknowledgement: ackOfProblem(tenant, problem, now),
-    receivers: groups.flatMap((group) => receiversOf(tenant, group, example, now)),
+    receivedAt: iso(msOf(facts.newestOf(example).updatedAt)),
+    acknowledgement: ackOfProblem(facts, problem, now),
+    receivers: groups.flatMap((group) => facts.receiversOf(group, example)),
   };
 }
 

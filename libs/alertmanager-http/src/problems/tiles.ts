@@ -3,10 +3,9 @@
  * of problems may lack a whole team, and one problem may concern several teams.
  */
 import { isUnsuppressed, type Problem } from '@tocsin/alerting';
-import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import { perProblem } from '../acks/per-problem.ts';
+import { perProblem, type AckSource } from '../acks/per-problem.ts';
 import { rankOf, urgencyName, type Urgency } from '../api/urgency.ts';
 import { iso } from '../explain/words.ts';
 
@@ -63,7 +62,7 @@ const partsOf = perProblem(({ members, since }, ackOf, label) => {
 
 /** Returns at most 200 tiles, the most urgent first. */
 export function tilesOf(
-  tenant: TenantAlertmanager,
+  tenant: AckSource,
   problems: readonly Problem[],
   label: string,
   now: WallMs,

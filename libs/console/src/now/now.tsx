@@ -6,12 +6,12 @@ import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
 import { criticalOf, isHeartbeat, shownProblems } from '../shared/problem.ts';
-import { PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
+import { POLL_MS, PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
-import { firstData, read } from '../shared/server.ts';
+import { isPlainCluster, firstData, read } from '../shared/server.ts';
 import { Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useSettled } from '../shared/use-settled.ts';
@@ -48,7 +48,7 @@ export function Now(): ReactElement {
   } = useQuery({
     queryKey: [PROBLEMS, path],
     queryFn: () => read<ProblemPage>(path),
-    refetchInterval: PROBLEMS_EVERY_MS,
+    refetchInterval: isPlainCluster ? POLL_MS : PROBLEMS_EVERY_MS,
     placeholderData: (previous) => previous,
     ...(first
       ? {
@@ -84,9 +84,16 @@ export function Now(): ReactElement {
         <Figures page={page} />
       </div>
       <Trouble page={page} health={health} missing={replicas?.missing ?? []} />
-      <UpdateErrors of={{ 'the problems': error, 'the state of the receivers': healthError }} />
+      {isPlainCluster && (
+        <p className="message dim">
+          This cluster runs Prometheus Alertmanager, which does not report who was notified.
+        </p>
+      )}
+      <UpdateErrors
+        of={{ 'the problems': error, 'the state of the receivers': isPlainCluster ? null : healthError }}
+      />
       {isCalm ? (
-        <Recent at={page.at} />
+        !isPlainCluster && <Recent at={page.at} />
       ) : (
         <div className="body">
           <Facets page={page} view={view} change={change} />

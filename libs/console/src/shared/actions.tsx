@@ -2,6 +2,7 @@ import type { ShownProblem } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { DASHBOARDS, linkOf, RUNBOOKS } from './problem.ts';
+import { isPlainCluster } from './server.ts';
 import { SilenceButton } from '../silences/button.tsx';
 
 export function Actions({
@@ -30,7 +31,7 @@ export function Actions({
         </a>
       )}
       <SilenceButton problem={problem} hasKey={hasKeys} />
-      {!isStory && (
+      {!isStory && !isPlainCluster && (
         <Link className="button" href={`/problems/${key}`}>
           Who was notified?{hasKeys && <kbd aria-hidden="true">w</kbd>}
         </Link>

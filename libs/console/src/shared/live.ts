@@ -2,7 +2,7 @@
 import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
 import type { ProblemEvent, ProblemPage } from '@tocsin/alertmanager-http';
 import { useEffect, useState } from 'react';
-import { inTenant, root } from './server.ts';
+import { inTenant, isPlainCluster, root } from './server.ts';
 
 /** An answer that is older than the reported change is requested again after this time. */
 const AGAIN_MS = 500;
@@ -48,7 +48,7 @@ export function useChanges(): void {
       clearTimeout(reconnect);
       source?.close();
       source = undefined;
-      if (document.hidden) return;
+      if (isPlainCluster || document.hidden) return;
       source = new EventSource(inTenant(`${root}api/v2/tocsin/watch?kind=problem&fold=${PROBLEMS_OF_NAME}`));
       source.addEventListener('problem', onChange);
       source.addEventListener('gap', onChange);

@@ -8,6 +8,7 @@ export const VERDICT_SIGNS: Readonly<Record<Notified['verdict'], string>> = {
   failed: '✕',
   muted: '◐',
   waiting: '…',
+  unknown: '?',
 };
 const WORDS: Readonly<Record<Notified['verdict'], string>> = {
   notified: 'notified',
@@ -15,6 +16,7 @@ const WORDS: Readonly<Record<Notified['verdict'], string>> = {
   failed: 'not notified',
   muted: 'muted by a time interval',
   waiting: 'not notified yet',
+  unknown: 'unknown, because Prometheus Alertmanager does not report it',
 };
 const SHOWN_MAX = 3;
 

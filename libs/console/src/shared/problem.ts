@@ -24,7 +24,7 @@ export const isHeartbeat = (problem: Pick<ShownProblem, 'commonLabels' | 'labels
   /^(?:watchdog|dead-?man'?s-?(?:snitch|switch))$/i.test(nameOf(problem));
 
 /** The reader wants to see first who was not notified. */
-const VERDICTS = ['failed', 'retrying', 'waiting', 'muted', 'notified'] as const;
+const VERDICTS = ['failed', 'retrying', 'waiting', 'muted', 'unknown', 'notified'] as const;
 type Verdict = NotifiedReceiver['verdict'];
 
 export interface Notified {

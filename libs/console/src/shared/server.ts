@@ -31,6 +31,11 @@ function readFirstData(): FirstData {
 export let firstData: FirstData = readFirstData();
 /** It is false if an alertmanager has served this page, which knows no schedulers. */
 export const isBehindConsoleService: boolean = firstData.backends !== undefined;
+const alertmanagers =
+  firstData.backends?.backends.filter(({ isHealthy, kind }) => isHealthy && kind === 'alertmanager') ?? [];
+/** Prometheus Alertmanager reports no notifications and no changes, and has no acknowledgements. */
+export const isPlainCluster: boolean =
+  alertmanagers.length > 0 && alertmanagers.every(({ isTocsin }) => !isTocsin);
 /** Call this after the first view was rendered. */
 export function forgetFirstData(): void {
   firstData = {};

@@ -1,0 +1,116 @@
+/** Finds the problems of a Prometheus Alertmanager in its answer to `GET /api/v2/alerts/groups`. */
+import {
+  addCount,
+  AlertTally,
+  isUnsuppressed,
+  likelyCause,
+  matchesAll,
+  ProblemIndex,
+  type ProblemMember,
+} from '@tocsin/alerting';
+import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import { instantOf, LabelSet, type Fingerprint } from '@tocsin/model';
+import { hasWords, wordsOf } from '../api/alert-query.ts';
+import { pageOf, type ProblemPage, type ProblemView } from '../api/problems-api.ts';
+import { filters, receiverFilter } from '../api/query.ts';
+import { rankOf } from '../api/urgency.ts';
+
+type Texts = Readonly<Record<string, string>>;
+
+export interface ApiGroup {
+  readonly labels: Texts;
+  readonly receiver: { readonly name: string };
+  readonly alerts: readonly ApiAlert[];
+}
+
+export interface ApiAlert extends Readonly<Record<'startsAt' | 'endsAt' | 'updatedAt', string>> {
+  readonly fingerprint: Fingerprint;
+  readonly labels: Texts;
+  readonly annotations: Texts;
+  readonly status: { readonly inhibitedBy: readonly Fingerprint[]; readonly silencedBy: readonly string[] };
+}
+
+interface Group {
+  readonly labels: LabelSet;
+  readonly receiver: string;
+}
+
+type Member = ProblemMember<Group> & { readonly groups: { readonly group: Group }[] };
+
+/** Reads the same parameters as `problemPage`. Throws AppError `invalid`. */
+export function foreignProblemPage(
+  groups: readonly ApiGroup[],
+  silences: number,
+  request: HttpRequest,
+  now: WallMs,
+): ProblemPage {
+  const members = membersOf(groups);
+  const [matchers, receivers] = [filters(request, 'fallback'), receiverFilter(request, 'fallback')];
+  const words = wordsOf(request);
+  const isSelected = (member: Member): boolean =>
+    matchesAll(matchers, member.alert.labels) &&
+    (words === undefined || hasWords(member.alert, words)) &&
+    member.groups.some(({ group }) =>
+      receivers.passes({ name: group.receiver, labels: labelsOf({ name: group.receiver }) }),
+    );
+  return pageOf(viewOf(members, isSelected, now), request, {
+    cause: likelyCause(viewOf(members, () => true, now).problems, ({ rank }) => rank === 0),
+    isStarting: false,
+    silences,
+    acks: { isEmpty: true, version: 0, of: () => undefined },
+    newestOf: (alert) => alert,
+    hasFailed: () => false,
+    receiversOf: ({ receiver }) => [
+      { receiver, integration: '', index: 0, verdict: 'unknown', at: null, error: '' },
+    ],
+  });
+}
+
+const labelsOf = (texts: Texts): LabelSet => LabelSet.of(Object.entries(texts));
+
+function membersOf(groups: readonly ApiGroup[]): ReadonlyMap<Fingerprint, Member> {
+  const members = new Map<Fingerprint, Member>();
+  for (const { alerts, labels, receiver } of groups) {
+    const group = { labels: labelsOf(labels), receiver: receiver.name };
+    for (const alert of alerts) {
+      const member = members.get(alert.fingerprint) ?? memberOf(alert);
+      members.set(alert.fingerprint, member);
+      member.groups.push({ group });
+    }
+  }
+  return members;
+}
+
+const memberOf = ({ annotations, endsAt, labels, startsAt, status, updatedAt }: ApiAlert): Member => ({
+  alert: {
+    labels: labelsOf(labels),
+    annotations: labelsOf(annotations),
+    startsAt: instantOf(Date.parse(startsAt)),
+    endsAt: instantOf(Date.parse(endsAt)),
+    updatedAt: instantOf(Date.parse(updatedAt)),
+    isTimeout: false,
+    generatorUrl: '',
+    traceparent: '',
+  },
+  groups: [],
+  inhibitedBy: status.inhibitedBy[0],
+  isSilenced: status.silencedBy.length > 0,
+});
+
+function viewOf(
+  all: ReadonlyMap<Fingerprint, Member>,
+  isSelected: (member: Member) => boolean,
+  at: WallMs,
+): ProblemView<Group> {
+  const members = [...all.values()].filter(isSelected);
+  const [index, tally] = [new ProblemIndex<Group>(rankOf), new AlertTally(() => members)];
+  const receivers = new Map<string, number>();
+  for (const member of members) {
+    index.count(member, 1);
+    tally.count(member, 1);
+    if (!isUnsuppressed(member)) continue;
+    for (const name of new Set(member.groups.map(({ group }) => group.receiver)))
+      addCount(receivers, name, 1);
+  }
+  return { at, problems: index.problems((source) => all.get(source)?.groups ?? []), tally, receivers };
+}
