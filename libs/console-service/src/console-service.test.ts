@@ -135,6 +135,25 @@ describe('a write', () => {
     expect(received()).toEqual([0, 0, 1]);
   });
 
+  it('succeeds while all replicas are too busy for their health checks', async () => {
+    await front.start(THREE);
+    a.state = 'hung';
+    b.answerCheck = c.answerCheck = () => delay(front.timers, 4_000).then(() => json('OK'));
+    await front.world.run(10_000);
+    expect((await front.request('GET', '/-/ready')).status).toBe(200);
+    expect((await front.request('POST', '/api/v2/silences')).status).toBe(200);
+    expect(received()).toEqual([0, 1, 0]);
+    b.state = c.state = 'down';
+    expect((await front.request('POST', '/api/v2/silences')).body).toContain('nothing was changed');
+  });
+
+  it('that asks for an evaluation finds the scheduler that has the group', async () => {
+    await front.start(['http://am:1'], THREE);
+    a.answer = () => json('another scheduler evaluates this group', 409);
+    expect((await front.request('POST', '/api/v1/tocsin/evaluate')).status).toBe(200);
+    expect(received()).toEqual([1, 1, 0]);
+  });
+
   it('is never repeated if it may have arrived', async () => {
     await start();
     a.answer = () => Promise.reject(new Error('socket hang up'));

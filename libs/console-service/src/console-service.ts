@@ -6,7 +6,7 @@
  * `/clusters/NAME/`. The route prefix, the login and `/metrics` are added by the app.
  */
 import { last, tracedHttp } from '@tocsin/alertmanager-http';
-import type { HttpHandler, HttpRequest, HttpResponse } from '@tocsin/kernel';
+import type { HttpHandler, HttpRequest, HttpResponse, MonoMs } from '@tocsin/kernel';
 import { failure } from './answers.ts';
 import { backendsOf, clustersOf, type Cluster } from './backends/cluster.ts';
 import { clusterHttp } from './cluster-http.ts';
@@ -20,6 +20,8 @@ export interface ConsoleService {
   stop(): Promise<void>;
 }
 
+/** Backends that are busy with many alerts miss some health checks. That must not cut them off from further alerts. */
+const READY_FOR_MS = 60_000;
 const IN_CLUSTER = /^\/clusters\/([^/]+)(.*)$/s;
 const SIGN_IN = /^\/auth\/[\w-]+$/;
 
@@ -39,7 +41,7 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
   return {
     http(request) {
       if (request.path === '/-/healthy') return text(200, 'OK');
-      if (request.path === '/-/ready') return readiness(clusters);
+      if (request.path === '/-/ready') return readiness(clusters, parts.clock.mono());
       const [, name = clusters[0]?.name ?? '', path = request.path] = IN_CLUSTER.exec(request.path) ?? [];
       const handler = handlers.get(name);
       if (handler === undefined)
@@ -67,8 +69,8 @@ const redirect = (location: string): HttpResponse => ({
   body: '',
 });
 
-const readiness = (clusters: readonly Cluster[]): HttpResponse =>
-  clusters.flatMap(backendsOf).some(({ isReachable }) => isReachable)
+const readiness = (clusters: readonly Cluster[], now: MonoMs): HttpResponse =>
+  clusters.flatMap(backendsOf).some(({ answeredAt }) => now - answeredAt < READY_FOR_MS)
     ? text(200, 'OK')
     : text(503, 'no alertmanager and no scheduler is reachable\n');
 

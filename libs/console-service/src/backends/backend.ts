@@ -10,6 +10,7 @@ import {
   type Forwarding,
   type HttpRequest,
   type HttpResponse,
+  type MonoMs,
   type WallMs,
 } from '@tocsin/kernel';
 import { failure, isSuccess, summaryOf } from '../answers.ts';
@@ -32,6 +33,8 @@ export class Backend {
   /** When the health last changed. */
   since: WallMs;
   error: string | undefined;
+  /** When it last answered a health check. */
+  answeredAt: MonoMs = -Infinity;
   /** The name that it reports, or else its address. */
   name: string;
   /** It is undefined for a backend that sends no report, such as a Prometheus Alertmanager. */
@@ -78,8 +81,8 @@ export class Backend {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Updates the health. A backend that does not have `revision` reads its store first. Never rejects. */
-  async check(revision = 0, timeoutMs: number = CHECK_TIMEOUT_MS): Promise<void> {
+  /** Updates the health, and returns whether there was an answer. A backend without `revision` reads its store first. */
+  async check(revision = 0, timeoutMs: number = CHECK_TIMEOUT_MS): Promise<boolean> {
     const headers = { [REPORT_REQUEST]: String(revision) };
     const probe = {
       method: 'GET',
@@ -90,15 +93,18 @@ export class Backend {
     };
     try {
       const response = await this.#forward(probe, timeoutMs).response;
+      this.answeredAt = this.#parts.clock.mono();
       this.readReport(response);
       // A Prometheus Alertmanager with passwords also wants one for health checks.
       if (isSuccess(response) || response.status === 401) this.#setHealth('healthy', undefined);
       else this.#setHealth('not-ready', summaryOf(response));
+      return true;
     } catch (error) {
       // The backend may only be waiting for its store.
-      if (revision > 0) return;
+      if (revision > 0) return false;
       this.#setHealth('unreachable', messageOf(error));
       for (const listener of this.#listeners) listener();
+      return false;
     }
   }
 

@@ -1,5 +1,5 @@
 /** Decides from its path which service a request is for. */
-import type { HttpRequest } from '@tocsin/kernel';
+import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import type { BackendKind } from '../backends/backend-url.ts';
 
 const SCHEDULER_PATHS: readonly RegExp[] = [
@@ -18,3 +18,7 @@ export const isAboutReplica = (path: string): boolean =>
 
 export const isReading = ({ method }: HttpRequest): boolean =>
   method === 'GET' || method === 'HEAD' || method === 'OPTIONS';
+
+/** Tells whether a scheduler has done nothing, because another one evaluates the group. */
+export const isForOtherReplica = ({ path }: HttpRequest, { status }: HttpResponse): boolean =>
+  path === '/api/v1/tocsin/evaluate' && status === 409;

@@ -23,7 +23,7 @@ export async function readFromAny(
     if (index > 0)
       meter.add(consoleMetrics.failovers, 1, { cluster: backend.url.cluster, kind: backend.url.kind });
     try {
-      const response = await readFrom(backend, request, backends);
+      const response = await readFrom(backend, request, backends.slice(index + 1));
       if (!RETRIED.has(response.status)) return response;
       refusal = response;
     } catch (error) {
@@ -38,12 +38,12 @@ export async function readFromAny(
 async function readFrom(
   backend: Backend,
   request: HttpRequest,
-  all: readonly Backend[],
+  untried: readonly Backend[],
 ): Promise<HttpResponse> {
   const { cancel, response } = backend.send(request, 'repeatable', READ_TIMEOUT_MS);
   const answer = await response.finally(
     backend.onUnreachable(() => {
-      if (all.some((other) => other !== backend && other.isReachable)) cancel();
+      if (untried.some(({ isReachable }) => isReachable)) cancel();
     }),
   );
   const { body } = answer;

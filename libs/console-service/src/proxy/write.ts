@@ -24,11 +24,14 @@ import {
 import { failure, isSuccess, summaryOf } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
 import { consoleMetrics } from '../metrics.ts';
+import { isForOtherReplica } from './paths.ts';
 import { stickyCookie } from './sticky-cookie.ts';
 
 /** Names the replicas that have not confirmed a write. */
 const NOT_APPLIED = 'Tocsin-Not-Applied';
 const CONFIRM_MS = 5_000;
+/** People need a silence most when a storm of alerts keeps all replicas busy. */
+const PATIENT_CHECK_MS = 15_000;
 /** Tests of receivers and rules wait for other systems. */
 const WRITE_TIMEOUT_MS = 120_000;
 
@@ -38,22 +41,40 @@ export async function writeToOne(
   request: HttpRequest,
   seams: Seams,
 ): Promise<HttpResponse> {
-  const errors: string[] = [];
-  for (const backend of replicas) {
-    await backend.check();
+  let refusal: HttpResponse | undefined;
+  for await (const backend of answering(replicas)) {
     try {
-      if (backend.isReachable) return await writeTo(backend, replicas, request, seams);
-      errors.push(`${backend.name}: ${backend.error ?? ''}`);
+      const response = await writeTo(backend, replicas, request, seams);
+      if (!isForOtherReplica(request, response)) return response;
+      refusal = response;
     } catch (error) {
       if (!(error instanceof NotSentError))
         return failure(
           504,
           `${backend.name} did not answer (${messageOf(error)}), so it is unknown whether the change was made; check before you repeat it`,
         );
-      errors.push(`${backend.name}: ${error.message}`);
     }
   }
-  return failure(503, `nothing was changed, because no replica is reachable (${errors.join('; ')})`);
+  const errors = replicas.map(({ error = 'no connection', name }) => `${name}: ${error}`);
+  return (
+    refusal ?? failure(503, `nothing was changed, because no replica is reachable (${errors.join('; ')})`)
+  );
+}
+
+/** Yields each replica right after it has answered a check. If all are too busy for that, it yields the fastest. */
+async function* answering(replicas: readonly Backend[]): AsyncGenerator<Backend> {
+  const silent: Backend[] = [];
+  for (const backend of replicas) {
+    if (backend.isReachable && (await backend.check())) yield backend;
+    else silent.push(backend);
+  }
+  const fastest = await new Promise<Backend | undefined>((found) => {
+    const checks = silent.map(
+      async (backend) => (await backend.check(0, PATIENT_CHECK_MS)) && found(backend),
+    );
+    void Promise.all(checks).then(() => found(undefined));
+  });
+  if (fastest !== undefined) yield fastest;
 }
 
 async function writeTo(

@@ -24,7 +24,9 @@ export async function askSchedulers<T>(
   const answers = new Map<string, T>();
   const missing = new Map(backends.map(({ error, name }) => [name, error ?? 'it runs an older release']));
   const schedulers = [...missing.keys()];
-  const asked = backends.filter(({ isReachable, isTocsin }) => isReachable && isTocsin);
+  const reachable = backends.filter(({ isReachable }) => isReachable);
+  // Schedulers that have all failed their health check may only be busy.
+  const asked = (reachable.length > 0 ? reachable : backends).filter(({ isTocsin }) => isTocsin);
   const open = new Map(asked.map((backend) => [backend, backend.send(request, 'repeatable', ANSWER_MS)]));
   let refusal: HttpResponse | undefined;
   let cancelTimer: Cancel | undefined;

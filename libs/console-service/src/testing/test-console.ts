@@ -28,6 +28,7 @@ export class TestServer {
   cancelled = 0;
   /** By default a server answers with its name. */
   answer: HttpHandler = () => json(this.name);
+  answerCheck: HttpHandler = () => json('OK');
   readonly name: string;
 
   constructor(name: string) {
@@ -45,7 +46,7 @@ export class TestServer {
         reject(new Error('no answer'));
       };
       if (this.state === 'hung') return;
-      const plain = isCheck ? () => json('OK') : this.answer;
+      const plain = isCheck ? this.answerCheck : this.answer;
       const handler = this.isTocsin
         ? withReplicaReport(plain, { name: this.name, version: '1.0', edits: this.edits })
         : plain;

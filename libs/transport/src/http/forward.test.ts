@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { NotSentError, type ForwardedRequest, type HttpResponse } from '@tocsin/kernel';
 import { expect, it, onTestFinished } from 'vitest';
+import { makeCertificate } from '../testing/certificate.ts';
 import { forwardingClient } from './forward.ts';
 
 async function serve(
@@ -66,4 +68,26 @@ it('passes events on at once, and closes the connection when the reader leaves',
   await events.return?.();
   await closed;
   expect((await waiting).done).toBe(true);
+});
+
+it("checks the certificate against the configured name, and not against the caller's Host header", async () => {
+  const { certificate, key } = makeCertificate('alertmanager.test');
+  const listening = createTlsServer({ cert: certificate, key }, (_, response) => response.end()).listen(
+    0,
+    '127.0.0.1',
+  );
+  onTestFinished(() => void listening.close());
+  await once(listening, 'listening');
+  const { port } = listening.address() as AddressInfo;
+  const send = (tlsName: string, host: string): Promise<HttpResponse> =>
+    forwardingClient(certificate).forward({
+      server: { host: '127.0.0.1', port, tlsName },
+      method: 'POST',
+      target: '/',
+      headers: { host },
+      body: new Uint8Array(),
+      isRepeatable: false,
+    }).response;
+  expect((await send('alertmanager.test', 'console.test')).status).toBe(200);
+  await expect(send('127.0.0.1', 'alertmanager.test')).rejects.toBeInstanceOf(NotSentError);
 });
