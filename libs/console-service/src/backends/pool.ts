@@ -1,5 +1,6 @@
 /** The alertmanagers or the schedulers of one cluster, and the order in which requests try them. */
 import { messageOf, withTimeout, type Cancel } from '@tocsin/kernel';
+import { compareUtf8 } from '@tocsin/wire';
 import type { ConsoleParts } from '../parts.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
 import { Backend } from './backend.ts';
@@ -61,7 +62,7 @@ export class Pool {
     const { logger, resolve, timers } = this.#parts;
     try {
       const hosts = await withTimeout(timers, RESOLVE_TIMEOUT_MS, 'DNS', resolve(url.host));
-      if (hosts.length > 0) this.#hosts.set(url, hosts.toSorted());
+      if (hosts.length > 0) this.#hosts.set(url, hosts.toSorted(compareUtf8));
       this.#unresolved.delete(url);
     } catch (error) {
       if (!this.#unresolved.has(url))

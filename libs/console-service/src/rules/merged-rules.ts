@@ -64,7 +64,7 @@ export interface RulePage extends Asked {
   readonly instanceCount: number;
 }
 
-export interface RuleSelection {
+interface RuleSelection {
   readonly state: RuleState | undefined;
   readonly search: string;
   readonly offset: number;
