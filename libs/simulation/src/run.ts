@@ -13,6 +13,7 @@ import { counted } from './checkers/counted.ts';
 import { exactlyOnce, excuse, duplicatesIn } from './checkers/exactly-once.ts';
 import { informed } from './checkers/informed.ts';
 import { inhibited } from './checkers/inhibited.ts';
+import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
 import { stormBound } from './checkers/storm-bound.ts';
 import { pick, schedule, type Fault } from './faults.ts';
@@ -106,6 +107,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
   const silences = plannedSilences(random.fork('silences'), nodes, plan.isSilenceExpired === true);
   for (const silence of silences) universe.world.at(silence.at, () => post(universe, silence));
   if (sabotage === 'real-chance') universe.trace.add('', `planted: ${unseeded++}`);
+  const shown = watchProblems(universe, SIMULATED_MS);
   universe.start();
   await universe.world.run(SIMULATED_MS);
   const evidence: Evidence = {
@@ -117,7 +119,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
     lengthMs: SIMULATED_MS,
   };
   const violations: Violation[] = [];
-  for (const check of checkers) violations.push(...(await check(evidence)));
+  for (const check of [...checkers, shown]) violations.push(...(await check(evidence)));
   return {
     scenario: scenario.name,
     seed,

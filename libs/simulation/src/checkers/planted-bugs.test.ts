@@ -21,8 +21,8 @@ async function detects(
   return false;
 }
 
-it('C1 and C9 fail if notifications are lost', async () => {
-  expect(await detects(['C1', 'C9'], calm, 'lost-notifications', [2, 1, 3])).toBe(true);
+it('C1, C9 and C12 fail if notifications are lost', async () => {
+  expect(await detects(['C1', 'C9', 'C12'], calm, 'lost-notifications', [2, 1, 3])).toBe(true);
 });
 it('C1 fails if a reachable destination is not used for minutes', async () => {
   expect(await detects(['C1'], destinationUnreachable, 'patience', [5, 1, 2, 3])).toBe(true);
