@@ -36,7 +36,10 @@ class Shift {
   }
 
   fire(instance: string): void {
-    this.#alerts.set(instance, { labels: { alertname: 'Down', instance }, startsAt: new Date(this.cluster.now) });
+    this.#alerts.set(instance, {
+      labels: { alertname: 'Down', instance },
+      startsAt: new Date(this.cluster.now),
+    });
     this.#send();
   }
 
@@ -47,19 +50,25 @@ class Shift {
 
   async acknowledge(replica: number, duration: string): Promise<ShownAck> {
     const body = { filter: ['alertname=Down'], createdBy: 'nina', duration };
-    return (await this.cluster.answer(this.cluster.at(replica).post('/api/v2/tocsin/acks', body))) as ShownAck;
+    return (await this.cluster.answer(
+      this.cluster.at(replica).post('/api/v2/tocsin/acks', body),
+    )) as ShownAck;
   }
 
   reasonsOf(name: string): readonly string[] {
-    return this.cluster.universe.sink.arrivals.filter(({ receiver }) => receiver === name).map(({ reason }) => reason);
+    return this.cluster.universe.sink.arrivals
+      .filter(({ receiver }) => receiver === name)
+      .map(({ reason }) => reason);
   }
 
   #send(): void {
-    for (const replica of this.cluster.universe.alertmanagers) void replica.post('/api/v2/alerts', [...this.#alerts.values()]);
+    for (const replica of this.cluster.universe.alertmanagers)
+      void replica.post('/api/v2/alerts', [...this.#alerts.values()]);
   }
 }
 
-const reload = ({ universe }: TestCluster): unknown => universe.alertmanagers.map((each) => each.reload(CONFIGURATION));
+const reload = ({ universe }: TestCluster): unknown =>
+  universe.alertmanagers.map((each) => each.reload(CONFIGURATION));
 
 const withShift = (test: (shift: Shift) => Promise<void>, topology: Partial<Topology> = {}): Promise<void> =>
   withCluster(topology, async (cluster) => {
@@ -132,6 +141,16 @@ describe.each(Object.entries(FAULTS))('when %s', (_, fault) => {
   );
 });
 
+it('escalates an alert that flaps between flushes, while later replicas wait for their turn', () =>
+  withShift(async (shift) => {
+    for (let second = 7; second < 130; second += 30) {
+      shift.at(second, () => shift.resolve('a'));
+      shift.at(second + 5, () => shift.fire('a'));
+    }
+    await shift.until(130);
+    expect(shift.reasonsOf('lead')).toEqual(['escalation']);
+  }));
+
 it('sends the overdue repeat and escalation once when another replica withdraws the acknowledgement', () =>
   withShift(async (shift) => {
     await shift.until(10);
@@ -155,18 +174,26 @@ it('repeats on the side of a partition that lacks the acknowledgement, and stops
   }));
 
 it('escalates from both sides of a partition without shared receivers, and not again when it heals', () =>
-  withShift(async (shift) => {
-    shift.cluster.isolate(0);
-    shift.at(130, (cluster) => cluster.heal());
-    await shift.until(300);
-    expect(shift.reasonsOf('lead')).toEqual(['escalation', 'escalation']);
-  }, { receivers: 0 }));
+  withShift(
+    async (shift) => {
+      shift.cluster.isolate(0);
+      shift.at(130, (cluster) => cluster.heal());
+      await shift.until(300);
+      expect(shift.reasonsOf('lead')).toEqual(['escalation', 'escalation']);
+    },
+    { receivers: 0 },
+  ));
 
 it('escalates what a foreign member has notified, and names that member because it still repeats', () =>
-  withShift(async (shift) => {
-    const { cluster } = shift;
-    void cluster.at(0).reload(CONFIGURATION.replace('escalate_after: 100s', ''));
-    await shift.until(200);
-    expect(shift.reasonsOf('lead')).toEqual(['escalation']);
-    expect(await cluster.answer(cluster.at(1).get('/api/v2/tocsin/acks'))).toMatchObject({ foreignMembers: ['am-0'] });
-  }, { foreign: [0] }));
+  withShift(
+    async (shift) => {
+      const { cluster } = shift;
+      void cluster.at(0).reload(CONFIGURATION.replace('escalate_after: 100s', ''));
+      await shift.until(200);
+      expect(shift.reasonsOf('lead')).toEqual(['escalation']);
+      expect(await cluster.answer(cluster.at(1).get('/api/v2/tocsin/acks'))).toMatchObject({
+        foreignMembers: ['am-0'],
+      });
+    },
+    { foreign: [0] },
+  ));

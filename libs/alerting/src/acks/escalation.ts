@@ -40,7 +40,7 @@ interface GroupNow {
   readonly now: WallMs;
 }
 
-interface CountdownQuestion extends GroupNow {
+export interface CountdownQuestion extends GroupNow {
   readonly countdown: Countdown | undefined;
   /** These are the log entries of the receiver that has `escalate_after`. */
   readonly entries: readonly Entry[];
@@ -62,13 +62,18 @@ export const isEpisodeOver = ({ unsuppressed, suppressed }: Batch): boolean =>
 const unansweredOf = ({ batch, isAcknowledged }: GroupNow): readonly FlushAlert[] =>
   batch.unsuppressed.filter(({ alert }) => !isAcknowledged(alert));
 
+const isEndLogged = ({ countdown, entries }: CountdownQuestion): boolean =>
+  countdown !== undefined &&
+  entries.every(({ firing }) => firing.length === 0) &&
+  entries.some(({ at }) => msOf(at) >= countdown.startedAt);
+
 /** Ends or restarts a countdown. Returns the same object if nothing changes. */
 export function countdownBeforeFlush(
   question: CountdownQuestion,
   isNewGroup: boolean,
 ): Countdown | undefined {
   const { batch, countdown, entries } = question;
-  if (countdown === undefined || isEpisodeOver(batch)) return undefined;
+  if (countdown === undefined || isEndLogged(question)) return undefined;
   const { startedAt, waitingSince } = countdown;
   const all = [...batch.unsuppressed, ...batch.suppressed];
   const unanswered = unansweredOf(question);
@@ -80,10 +85,16 @@ export function countdownBeforeFlush(
   return isRestart ? { startedAt, waitingSince: null } : countdown;
 }
 
-/** Starts a countdown if a notification was delivered. Returns the same object if nothing changes. */
-export function countdownAfterFlush(question: CountdownQuestion): Countdown | undefined {
+/**
+ * Starts a countdown if a notification was delivered, and ends it with the episode. An end counts only if the flush
+ * has handled it; otherwise an alert that flaps between flushes would never escalate. Returns the same object if
+ * nothing changes.
+ *
+ * @param wasOver The episode was already over when the flush began.
+ */
+export function countdownAfterFlush(question: CountdownQuestion, wasOver: boolean): Countdown | undefined {
   const { batch, countdown, entries, now } = question;
-  if (isEpisodeOver(batch)) return undefined;
+  if (isEndLogged(question) || (wasOver && isEpisodeOver(batch))) return undefined;
   if (countdown !== undefined && countdown.waitingSince !== null) return countdown;
   const firing = (countdown === undefined ? batch.unsuppressed : unansweredOf(question)).filter(isFiring);
   const notifiedAt = firstNotifiedAt(firing, entries);

@@ -9,6 +9,8 @@ import {
   isEscalated,
   type Batch,
   type Configuration,
+  type Countdown,
+  type CountdownQuestion,
   type IntegrationConfig,
   type NflogEntry,
   type ReceiverConfig,
@@ -45,8 +47,8 @@ export async function withEscalations(
   // The countdown must start even if only some integrations were notified.
   await Promise.allSettled(parts);
   const current = context.alertsNow();
-  updateCountdowns(deps, group, current, countdownAfterFlush);
-  if (!isEpisodeOver(current)) keepEntries(deps, group);
+  updateCountdowns(deps, group, current, (question) => countdownAfterFlush(question, wasOver));
+  keepEntries(deps, group);
   const coveredUntil = coveredByAll(await Promise.all(parts));
   // If the episode ended meanwhile, the second receiver still needs the next flush.
   return isEpisodeOver(current) && !wasOver ? coveredByAll([coveredUntil, context.flushedAt]) : coveredUntil;
@@ -61,22 +63,22 @@ function updateCountdowns(
   deps: EscalateDeps,
   group: Group,
   batch: Batch,
-  next: typeof countdownAfterFlush,
+  next: (question: CountdownQuestion) => Countdown | undefined,
 ): void {
   const { escalations } = deps;
   const now = deps.clock.wall();
+  let hasEnded = false;
   for (const step of escalations.stepsOf(group)) {
     const entries = [
       ...escalations.notificationsOf(group, step.from),
       ...currentEntries(escalations, group).filter(({ receiver }) => receiver.groupName === step.from.name),
     ];
     const countdown = escalations.countdownOf(group, step);
-    escalations.save(
-      group,
-      step,
-      next({ batch, countdown, entries, isAcknowledged: acknowledgedIn(deps), now }),
-      now,
-    );
+    const question = { batch, countdown, entries, isAcknowledged: acknowledgedIn(deps), now };
+    const changed: Countdown | undefined = hasEnded ? undefined : next(question);
+    escalations.save(group, step, changed, now);
+    // The later steps belong to the same episode.
+    hasEnded ||= countdown !== undefined && changed === undefined;
   }
 }
 
