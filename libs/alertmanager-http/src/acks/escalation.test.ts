@@ -6,16 +6,21 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 const WHY = '/api/v2/tocsin/explain?labels={alertname="Down",instance="a",severity="critical"}';
 
 async function firing(settings: Record<string, object> = {}, route: object = {}): Promise<OnCall> {
-  const configuration = onCallConfiguration({ team: { fallback: 'lead', escalate_after: '12m' }, ...settings }, route);
+  const configuration = onCallConfiguration(
+    { team: { fallback: 'lead', escalate_after: '12m' }, ...settings },
+    route,
+  );
   const onCall = await OnCall.started({ turn, configuration });
   await onCall.fire('a');
   return onCall;
 }
 
-const escalated = ({ messages }: OnCall): readonly string[] => messages.filter((each) => !each.includes('team'));
+const escalated = ({ messages }: OnCall): readonly string[] =>
+  messages.filter((each) => !each.includes('team'));
 
 function refuse(onCall: OnCall, name: string): void {
-  onCall.only.answer = ({ receiver }) => receiver?.groupName === name ? { status: 'failed', reason: 'authError', error: 'token revoked' } : {};
+  onCall.only.answer = ({ receiver }) =>
+    receiver?.groupName === name ? { status: 'failed', reason: 'authError', error: 'token revoked' } : {};
 }
 
 describe('escalate_after', () => {
@@ -26,8 +31,15 @@ describe('escalate_after', () => {
     await onCall.runToMinute(3_301);
     await onCall.fire('a');
     await onCall.runToMinute(3_400);
-    expect(escalated(onCall)).toEqual(['12:10 lead: escalation', '3300:10 lead: all alerts resolved', '3313:10 lead: escalation']);
-    expect(onCall.only.requests[1]?.request.notice).toBe('Escalated: team was notified, but nobody acknowledged within 12m.');
+    expect(escalated(onCall)).toEqual([
+      '12:10 lead: escalation',
+      '3300:10 lead: all alerts resolved',
+      '3313:10 lead: escalation',
+    ]);
+    expect(onCall.meter.value({ name: 'tocsin_escalations_total' })).toBe(2);
+    expect(onCall.only.requests[1]?.request.notice).toBe(
+      'Escalated: team was notified, but nobody acknowledged within 12m.',
+    );
   });
 
   it('is neither postponed nor repeated by repeats and by alerts that replace each other', async () => {
@@ -88,16 +100,19 @@ describe('escalate_after', () => {
   it.each([
     [false, []],
     [true, ['15:10 lead: all alerts resolved']],
-  ])('escalates again after an episode ended in a silence (send_resolved_when_suppressed: %s)', async (isSent, ends) => {
-    const onCall = await firing({ lead: { send_resolved_when_suppressed: isSent } });
-    await onCall.runToMinute(13);
-    await onCall.silence(5);
-    await onCall.resolve('a');
-    await onCall.runToMinute(20);
-    await onCall.fire('a');
-    await onCall.runToMinute(60);
-    expect(escalated(onCall)).toEqual(['12:10 lead: escalation', ...ends, '32:00 lead: escalation']);
-  });
+  ])(
+    'escalates again after an episode ended in a silence (send_resolved_when_suppressed: %s)',
+    async (isSent, ends) => {
+      const onCall = await firing({ lead: { send_resolved_when_suppressed: isSent } });
+      await onCall.runToMinute(13);
+      await onCall.silence(5);
+      await onCall.resolve('a');
+      await onCall.runToMinute(20);
+      await onCall.fire('a');
+      await onCall.runToMinute(60);
+      expect(escalated(onCall)).toEqual(['12:10 lead: escalation', ...ends, '32:00 lead: escalation']);
+    },
+  );
 
   it.each(['crash', 'reload'])('keeps its time after a %s', async (what) => {
     const onCall = await firing();
@@ -114,7 +129,12 @@ describe('escalate_after', () => {
     await onCall.runToMinute(200);
     await onCall.resolve('a');
     await onCall.runToMinute(210);
-    expect(escalated(onCall)).toEqual(['12:10 lead: escalation', '32:10 boss: escalation', '200:10 lead: all alerts resolved', '200:10 boss: all alerts resolved']);
+    expect(escalated(onCall)).toEqual([
+      '12:10 lead: escalation',
+      '32:10 boss: escalation',
+      '200:10 lead: all alerts resolved',
+      '200:10 boss: all alerts resolved',
+    ]);
   });
 
   it('tries a failed escalation again, uses the next fallback meanwhile, and explains each state', async () => {
@@ -129,11 +149,18 @@ describe('escalate_after', () => {
     expect(await whyAt(16)).toContain('is not delivered yet: token revoked');
     refuse(onCall, 'nobody');
     expect(await whyAt(40)).toContain('Escalated to lead at');
-    expect(escalated(onCall)).toEqual(['12:10 lead: escalation', '12:10 boss: escalation', '15:10 lead: escalation', '20:10 lead: escalation']);
+    expect(escalated(onCall)).toEqual([
+      '12:10 lead: escalation',
+      '12:10 boss: escalation',
+      '15:10 lead: escalation',
+      '20:10 lead: escalation',
+    ]);
     expect(await onCall.json('GET', '/api/v2/tocsin/deadletters')).toEqual([]);
     const { summary } = await onCall.json<Explanation>('GET', `${WHY}&receiver=lead`);
     expect(summary[0]).toContain('Escalated to lead at');
-    expect(JSON.stringify(await onCall.json('GET', '/api/v2/tocsin/notifications?receiver=boss'))).toContain('"reason":"escalation"');
+    expect(JSON.stringify(await onCall.json('GET', '/api/v2/tocsin/notifications?receiver=boss'))).toContain(
+      '"reason":"escalation"',
+    );
   });
 
   it.each([
