@@ -25,6 +25,7 @@ const patient = [
 ].map((name) => `${name}.test.ts`);
 /** Those that look at answers, not at who notifies when. */
 const calm = [
+  'acks',
   'addresses',
   'access',
   'amtool',

@@ -111,17 +111,28 @@ function alertsOf({
   }));
 }
 
+interface ShopOptions {
+  /** Changes the configuration. */
+  readonly edit?: (config: string) => string;
+  /** Gets the text of all requests to receivers. */
+  readonly onText?: (text: string) => void;
+}
+
 /** Starts three replicas, whose receivers work except for one. */
-export async function startShop(stage: Stage, flags: readonly string[] = []): Promise<readonly Replica[]> {
+export async function startShop(
+  stage: Stage,
+  flags: readonly string[] = [],
+  { edit = (config) => config, onText }: ShopOptions = {},
+): Promise<readonly Replica[]> {
   const port = await freePort();
   const receivers = createServer((request, response) => {
-    request.resume();
+    request.on('data', (chunk) => onText?.(String(chunk)));
     const isGone = request.url === '/gone';
     response.writeHead(isGone ? 404 : 200).end(isGone ? 'channel_not_found' : 'ok');
   });
   await new Promise<void>((listening) => receivers.listen(port, HOST, listening));
   stage.onEnd(() => void receivers.close());
-  const config = stage.file('alertmanager.yml', configOf(`http://${HOST}:${port}`));
+  const config = stage.file('alertmanager.yml', edit(configOf(`http://${HOST}:${port}`)));
   const plans = (await planCluster(['tocsin', 'tocsin', 'tocsin'])).map((plan, index) => ({
     ...plan,
     name: `alertmanager-${index + 1}`,

@@ -1,5 +1,7 @@
 /** The pages of the console besides Now and Story. `places.tsx` in `libs/console` lists them for the browser. */
 import type { HttpRequest } from '@tocsin/kernel';
+import { last } from '../api/query.ts';
+import { queryOf } from '../page/links.ts';
 
 export interface ConsolePage {
   readonly path: RegExp;
@@ -26,4 +28,10 @@ export const PAGES: readonly ConsolePage[] = [
   { path: /^\/lab$/, answers: () => ['alerts?limit=30'] },
   // Its requests depend on the time zone of the browser.
   { path: /^\/handover$/ },
+  { path: /^\/wall$/, answers: (request) => [wallPath(request), 'receivers/health'] },
 ];
+
+function wallPath(request: HttpRequest): string {
+  const selection = request.query.filter(([name]) => name === 'filter' || name === 'receiver');
+  return `problems${queryOf([['limit', '1'], ['tiles', last(request, 'by') || 'team'], ...selection])}`;
+}

@@ -3,6 +3,7 @@ import { useEffect, useRef, type ReactElement, type ReactNode } from 'react';
 import { Link, Route, Router, Switch, useLocation } from 'wouter';
 import { Account } from '../access/account.tsx';
 import { AccessBanner, Entrance } from '../access/sign-in.tsx';
+import { AckDialog } from '../acks/ack-dialog.tsx';
 import { useKeys, useKeysAfterG } from '../shared/keys.ts';
 import { STALE_MS, useChanges, useNow } from '../shared/live.ts';
 import { Bell } from '../bell/bell.tsx';
@@ -31,6 +32,7 @@ export const App = (): ReactElement => (
       <Entrance>
         <Pages />
         <SilenceDrawerSlot />
+        <AckDialog />
         <Toasts />
       </Entrance>
     </Router>
@@ -121,6 +123,7 @@ const KEYS = [
   ['Enter', 'show its alerts'],
   ['w', 'why: who was notified, and who was not'],
   ['x', 'select several problems'],
+  ['a', 'acknowledge: I take it'],
   ['s', 'silence'],
   ...PLACES.map(({ key, name }) => [`g ${key}`, `open ${name}`] as const),
   ['?', 'these keys'],

@@ -56,6 +56,13 @@ export const PLACES: readonly Place[] = [
     key: 'h',
     Page: lazyPage(async () => (await import('../handover/handover.tsx')).Handover),
   },
+  {
+    path: '/wall',
+    name: 'Wall',
+    key: 'w',
+    Page: lazyPage(async () => (await import('../wall/wall.tsx')).Wall),
+    isFrameless: true,
+  },
 ];
 
 export const placeAt = (location: string): Place | undefined =>

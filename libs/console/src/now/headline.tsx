@@ -2,7 +2,7 @@ import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } fro
 import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
 import { Actions } from '../shared/actions.tsx';
-import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
+import { isHeartbeat, mostUrgent, nameOf, whereOf } from '../shared/problem.ts';
 import { read } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
@@ -91,13 +91,7 @@ function NotifiedWords({
 function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
   const { critical } = page.counts;
   const count = page.counts.problems - page.problems.filter(isHeartbeat).length;
-  // The list is cut at its end, where the newest problems are.
-  const newest = (page.problems.length === page.counts.problems ? page.problems : [])
-    .filter((problem) => !isHeartbeat(problem))
-    .reduce<ShownProblem | undefined>(
-      (found, each) => (each.since > (found?.since ?? '') ? each : found),
-      undefined,
-    );
+  const first = mostUrgent(page);
   return (
     <section className={`headline${critical > 0 ? ' critical' : ''}`} aria-label="Overview">
       <p className="kind">{critical > 0 ? 'No single cause stands out' : 'Nothing critical'}</p>
@@ -108,14 +102,15 @@ function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
             ? 'Nothing matches'
             : counted(count, 'problem')}
       </h1>
-      {newest !== undefined && (
+      {first !== undefined && (
         <p>
-          The latest is {nameOf(newest)}
-          {whereOf(newest) !== '' && ` in ${whereOf(newest)}`}, since{' '}
-          <Time at={newest.since} now={page.at} strong /> (
-          {formatAge(Date.parse(page.at) - Date.parse(newest.since))}).
+          The most urgent is {nameOf(first)}
+          {whereOf(first) !== '' && ` in ${whereOf(first)}`}, since{' '}
+          <Time at={first.since} now={page.at} strong /> (
+          {formatAge(Date.parse(page.at) - Date.parse(first.since))}).
         </p>
       )}
+      {first !== undefined && <Actions problem={first} />}
     </section>
   );
 }

@@ -1,12 +1,13 @@
 /** What is broken, since when, what probably caused it, and who was notified. */
 import { useQuery } from '@tanstack/react-query';
 import type { ProblemPage } from '@tocsin/alertmanager-http';
-import { useEffect, useMemo, type ReactElement } from 'react';
+import { useMemo, type ReactElement } from 'react';
+import { useTitle } from '../shared/use-title.ts';
 import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
-import { criticalOf, isHeartbeat, shownProblems } from '../shared/problem.ts';
 import { POLL_MS, PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
+import { isHeartbeat, shownProblems } from '../shared/problem.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
@@ -49,6 +50,7 @@ export function Now(): ReactElement {
     queryKey: [PROBLEMS, path],
     queryFn: () => read<ProblemPage>(path),
     refetchInterval: isPlainCluster ? POLL_MS : PROBLEMS_EVERY_MS,
+    refetchIntervalInBackground: true,
     placeholderData: (previous) => previous,
     ...(first
       ? {
@@ -60,10 +62,7 @@ export function Now(): ReactElement {
   });
   const { data: health, error: healthError } = useReceiverHealth();
   const { data: replicas } = useQuery(replicasQuery);
-  const { count: critical, isMinimum } = criticalOf(page ?? { next: null, problems: [] });
-  useEffect(() => {
-    document.title = `${critical > 0 ? `(${critical}${isMinimum ? '+' : ''}) ` : ''}Now · Tocsin`;
-  }, [critical, isMinimum]);
+  useTitle('Now', { data: page, error });
 
   const problems = useMemo(() => (page === undefined ? [] : shownProblems(page)), [page]);
 

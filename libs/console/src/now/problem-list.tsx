@@ -1,10 +1,23 @@
 import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
+import { TakeButton, TakenMark } from '../acks/take-button.tsx';
+import { useTake } from '../acks/take.ts';
+import { targetOfProblems } from '../acks/target.ts';
+import { useView } from '../shared/use-view.ts';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
 import { NotifiedList } from '../shared/notified-list.tsx';
-import { isFolded, nameOf, notesOf, notifiedOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
+import {
+  isFolded,
+  mostUrgent,
+  nameOf,
+  notesOf,
+  notifiedOf,
+  rowsOf,
+  whereOf,
+  type Row,
+} from '../shared/problem.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
@@ -94,8 +107,10 @@ function useRowKeys(
   rows: readonly Row[],
   page: ProblemPage,
   selection: Selection,
-  { filters }: View,
+  view: View,
 ): void {
+  const { filters } = view;
+  const take = useTake();
   const [, navigate] = useLocation();
   const buttons = (): readonly HTMLButtonElement[] => [
     ...(list.current?.querySelectorAll<HTMLButtonElement>('.row') ?? []),
@@ -110,7 +125,14 @@ function useRowKeys(
   };
   /** The focused problem, or the likely cause, whose buttons show these keys. */
   const target = (): ShownProblem | undefined => rows[position()]?.problems[0] ?? page.cause?.problem;
+  const chosenRows = (): readonly Row[] =>
+    selection.rows.length > 0 ? selection.rows : rows.filter((_, index) => index === position());
   useKeys({
+    a: () => {
+      const chosen = chosenRows().flatMap(({ problems }) => problems);
+      if (chosen.length === 0 && page.cause !== null) return take(targetOfProblems([page.cause.problem]));
+      take(targetOfProblems(chosen.length > 0 ? chosen : [mostUrgent(page) ?? []].flat(), view));
+    },
     j: () => step(1),
     k: () => step(-1),
     w: () => {
@@ -120,8 +142,7 @@ function useRowKeys(
     x: () => selection.toggle(rows[position()]),
   });
   useSilenceTarget(() => {
-    const chosen =
-      selection.rows.length > 0 ? selection.rows : rows.filter((_, index) => index === position());
+    const chosen = chosenRows();
     if (chosen.length > 0) return chosen.map(({ problems }) => matchersOfProblems(problems, filters));
     return [filters.length > 0 || page.cause === null ? filters : matchersOfProblems([page.cause.problem])];
   });
@@ -193,6 +214,7 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
           {isFold ? `${placeOf(first)} +${formatCount(count - 1)}` : whereOf(first)}
         </span>
         <span className="summary">
+          <TakenMark problems={problems} />
           {isGone ? 'no longer in this list' : first.summary}
           {state !== '' && ` (${state})`}
         </span>
@@ -207,6 +229,7 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         <span className="since">{formatAge(Date.parse(at) - Date.parse(since))}</span>
         <NotifiedList notified={notifiedOf(problems)} at={at} />
       </button>
+      {isOpen && isFold && <TakeFold problems={problems} />}
       {isOpen && count > problems.length && (
         <p className="details">
           <Link
@@ -225,6 +248,17 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         </div>
       )}
     </li>
+  );
+}
+
+function TakeFold({ problems }: Pick<Row, 'problems'>): ReactElement {
+  const [view] = useView();
+  return (
+    <div className="details">
+      <p className="actions">
+        <TakeButton target={targetOfProblems(problems, view)} />
+      </p>
+    </div>
   );
 }
 

@@ -1,6 +1,9 @@
 import type { ShownProblem } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
+import { TakeButton } from '../acks/take-button.tsx';
+import { targetOfProblems } from '../acks/target.ts';
+import { useView } from './use-view.ts';
 import { DASHBOARDS, linkOf, RUNBOOKS } from './problem.ts';
 import { isPlainCluster } from './server.ts';
 import { SilenceButton } from '../silences/button.tsx';
@@ -16,12 +19,16 @@ export function Actions({
   readonly isStory?: boolean;
 }): ReactElement {
   const { commonAnnotations, key } = problem;
+  const [view] = useView();
+  // The likely cause, whose buttons show the keys, does not follow the filters.
+  const target = targetOfProblems([problem], hasKeys ? undefined : view);
   const runbook = linkOf(commonAnnotations, RUNBOOKS);
   const dashboard = linkOf(commonAnnotations, DASHBOARDS);
   return (
     <p className="actions">
+      <TakeButton target={target} hasKey={hasKeys || isStory} />
       {runbook !== undefined && (
-        <a className="button main" href={runbook} target="_blank" rel="noreferrer">
+        <a className="button" href={runbook} target="_blank" rel="noreferrer">
           Runbook
         </a>
       )}

@@ -1,6 +1,7 @@
 /** The parts that all pages are made of. Their classes are in `parts.css`. */
-import { useEffect, type ReactElement, type ReactNode } from 'react';
+import type { ReactElement, ReactNode } from 'react';
 import { useSearchParams } from 'wouter';
+import { useTitle } from './use-title.ts';
 
 /** Also sets the title of the tab. `summary` answers the question of the page in one line; the children are buttons. */
 export function PageHead({
@@ -12,9 +13,7 @@ export function PageHead({
   readonly summary?: ReactNode;
   readonly children?: ReactNode;
 }): ReactElement {
-  useEffect(() => {
-    document.title = `${title} · Tocsin`;
-  }, [title]);
+  useTitle(title);
   return (
     <header className="page-head">
       <h1>{title}</h1>

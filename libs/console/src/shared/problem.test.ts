@@ -1,7 +1,7 @@
 import type { NotifiedReceiver, ShownProblem } from '@tocsin/alertmanager-http';
 import { describe, expect, it } from 'vitest';
+import { targetOfProblems } from '../acks/target.ts';
 import {
-  criticalOf,
   held,
   linkOf,
   notesOf,
@@ -12,6 +12,7 @@ import {
   whereOf,
   worstFirst,
 } from './problem.ts';
+import { readView } from './view.ts';
 
 const problem = (key: string, change: Partial<ShownProblem> = {}): ShownProblem => ({
   key,
@@ -69,12 +70,17 @@ describe('rows', () => {
   });
 });
 
-it('says whether more problems than the loaded ones may be critical', () => {
-  const critical = problems('a', 'b');
-  const warning = problem('w', { urgency: 'warning' });
-  expect(criticalOf({ problems: critical, next: null })).toEqual({ count: 2, isMinimum: false });
-  expect(criticalOf({ problems: critical, next: 2 })).toEqual({ count: 2, isMinimum: true });
-  expect(criticalOf({ problems: [...critical, warning], next: 3 })).toEqual({ count: 2, isMinimum: false });
+it('takes all problems of a fold, but only the visible ones during a search', () => {
+  const labels = { alertname: 'Down' };
+  const folded = { problems: 500, alerts: 500, inhibits: 0, receivers: [] };
+  const fold = [problem('a', { labels, commonLabels: labels, folded }), problem('b', { labels })];
+  expect(targetOfProblems(fold, readView('filter=team="shop"'))?.selections).toEqual([
+    { filter: ['alertname="Down"', 'team="shop"'] },
+  ]);
+  expect(targetOfProblems(fold, readView('q=cart'))?.selections).toMatchObject([
+    { problem: 'a' },
+    { problem: 'b' },
+  ]);
 });
 
 it('names first who was not notified, with the worst verdict of each receiver', () => {

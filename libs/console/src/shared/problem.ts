@@ -55,15 +55,8 @@ export const worstFirst = (notified: readonly Notified[]): readonly Notified[] =
   notified.toSorted((left, right) => urgency(left) - urgency(right));
 const urgency = ({ verdict }: Notified): number => Math.min(VERDICTS.indexOf(verdict), 2);
 
-/** How many problems are critical, or at least how many, if the answer contains only the first ones. */
-export function criticalOf({ next, problems }: Pick<ProblemPage, 'next' | 'problems'>): {
-  readonly count: number;
-  readonly isMinimum: boolean;
-} {
-  const count = problems.filter((problem) => problem.urgency === 'critical').length;
-  // The most urgent ones are first.
-  return { count, isMinimum: next !== null && count === problems.length };
-}
+export const mostUrgent = ({ problems }: Pick<ProblemPage, 'problems'>): ShownProblem | undefined =>
+  problems.find((problem) => !isHeartbeat(problem));
 
 /** Puts the likely cause first. */
 export function shownProblems({

@@ -1,8 +1,13 @@
 /** Explains for an alert or a problem who was notified, who was not, and why. */
 import { useQuery } from '@tanstack/react-query';
 import type { Explanation, NotificationPage, ProblemPage, ShownProblem } from '@tocsin/alertmanager-http';
-import { useEffect, type ReactElement } from 'react';
+import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
+import { StoryAcks } from '../acks/story-acks.tsx';
+import { TakeButton } from '../acks/take-button.tsx';
+import { useTake } from '../acks/take.ts';
+import { targetOfAlert, targetOfProblems } from '../acks/target.ts';
+import { useTitle } from '../shared/use-title.ts';
 import { Actions } from '../shared/actions.tsx';
 import { matchersOfLabels } from '../shared/view.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
@@ -100,11 +105,11 @@ function StoryOf({
   });
   const labels = problem?.labels ?? explanation?.alert.labels ?? {};
   const name = problem === undefined ? (labels['alertname'] ?? 'Alert') : nameOf(problem);
-  useKeys({ Escape: () => navigate('/') });
+  const target = problem === undefined ? targetOfAlert(explanation) : targetOfProblems([problem]);
+  const take = useTake();
+  useKeys({ Escape: () => navigate('/'), a: () => take(target) });
   useSilenceTarget(() => [problem === undefined ? matchersOfLabels(labels) : matchersOfProblems([problem])]);
-  useEffect(() => {
-    document.title = `${name} · Tocsin`;
-  }, [name]);
+  useTitle(name);
   if (explanation === undefined)
     return error === null ? <></> : <p className="message bad">Cannot explain this alert: {error.message}</p>;
 
@@ -144,6 +149,12 @@ function StoryOf({
           ))}
       </p>
       {problem !== undefined && <Actions problem={problem} isStory />}
+      {problem === undefined && target !== undefined && (
+        <p className="actions">
+          <TakeButton target={target} hasKey />
+        </p>
+      )}
+      <StoryAcks explanation={explanation} />
       <UpdateErrors of={{ 'this explanation': error, 'the notifications': ledgerError }} />
       <h2 className="answer">{withLocalTimes(answerOf(cards, explanation.summary), at)}</h2>
       <ReceiverCards cards={cards} at={at} />

@@ -1,0 +1,138 @@
+import { useMutation } from '@tanstack/react-query';
+import type { AckList } from '@tocsin/alertmanager-http';
+import { useState, type ReactElement } from 'react';
+import { useMe } from '../access/use-me.ts';
+import { Dialog } from '../shared/dialog.tsx';
+import { rememberedName, rememberName } from '../shared/own-name.ts';
+import { client, useAnswer } from '../shared/queries.ts';
+import { Time } from '../shared/time.tsx';
+import { counted } from '../shared/words.ts';
+import { acknowledge, editAck, FOREIGN_NOTE, useEditedAck, withdraw } from './take.ts';
+import type { AckTarget } from './target.ts';
+
+const DURATIONS = ['30m', '1h', '4h', '24h'];
+const close = (): void => editAck(undefined);
+
+/** Asks for the name, and lets people write a note, take over, or give a problem back. */
+export function AckDialog(): ReactElement | null {
+  const target = useEditedAck();
+  if (target === undefined) return null;
+  return (
+    <Dialog label={target.name} onClose={close}>
+      <h2>{target.name}</h2>
+      <AckForm target={target} />
+    </Dialog>
+  );
+}
+
+function AckForm({ target }: { readonly target: AckTarget }): ReactElement {
+  const { ack } = target;
+  const signedIn = useMe().name;
+  const [createdBy, setCreatedBy] = useState(() => signedIn || rememberedName());
+  const [note, setNote] = useState(ack?.note ?? '');
+  const [duration, setDuration] = useState('24h');
+  const { data: list } = useAnswer<AckList>('acks');
+  const { error, isPending, mutate } = useMutation({
+    mutationFn: (change: () => Promise<void>) => change(),
+    onSuccess: close,
+    onSettled: () => void client.invalidateQueries(),
+  });
+  return (
+    <form
+      className="ack-form"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (signedIn === '') rememberName(createdBy.trim());
+        mutate(() => acknowledge(target, { createdBy, note, duration }));
+      }}
+    >
+      {ack !== null && <TakenWords ack={ack} />}
+      {signedIn === '' && (
+        <label className="field">
+          <span>Your name</span>
+          <input
+            className="input"
+            required
+            maxLength={200}
+            autoComplete="name"
+            value={createdBy}
+            onChange={(event) => setCreatedBy(event.target.value)}
+          />
+        </label>
+      )}
+      <label className="field">
+        <span>Note (optional)</span>
+        <input
+          className="input"
+          maxLength={1_000}
+          value={note}
+          onChange={(event) => setNote(event.target.value)}
+        />
+      </label>
+      <DurationField duration={duration} choose={setDuration} />
+      <p className="dim">
+        Repeats and escalation stop. New alerts and the end are still sent.{' '}
+        {Boolean(list?.foreignMembers.length) && <b>{FOREIGN_NOTE}</b>}
+      </p>
+      {error !== null && (
+        <p className="bad" role="alert">
+          Cannot save: {error.message}
+        </p>
+      )}
+      <p className="actions">
+        <button className="button main" disabled={isPending}>
+          {ack === null || ack.uncovered ? 'I take it' : ack.createdBy === createdBy ? 'Save' : 'Take over'}
+        </button>
+        {ack !== null && (
+          <button
+            type="button"
+            className="button"
+            disabled={isPending}
+            onClick={() => mutate(() => withdraw([ack]))}
+          >
+            Give it back
+          </button>
+        )}
+        <button type="button" className="button" onClick={close}>
+          Cancel
+        </button>
+      </p>
+    </form>
+  );
+}
+
+const DurationField = ({
+  choose,
+  duration,
+}: {
+  readonly duration: string;
+  readonly choose: (duration: string) => void;
+}): ReactElement => (
+  <div className="field" role="group" aria-label="Duration">
+    <span>Until it ends, at most</span>
+    <p className="actions">
+      {DURATIONS.map((each) => (
+        <button
+          type="button"
+          className="button"
+          key={each}
+          aria-pressed={each === duration}
+          onClick={() => choose(each)}
+        >
+          {each}
+        </button>
+      ))}
+    </p>
+  </div>
+);
+
+function TakenWords({ ack }: { readonly ack: NonNullable<AckTarget['ack']> }): ReactElement {
+  const [now] = useState(() => new Date().toISOString());
+  return (
+    <p>
+      <b>{ack.createdBy}</b> took it at <Time at={ack.createdAt} now={now} />
+      {ack.isByLink && ' with the link in a message'}, until <Time at={ack.until} now={now} />.
+      {ack.uncovered ? ` Nobody has taken ${counted(ack.uncovered, 'further alert')}.` : ''}
+    </p>
+  );
+}

@@ -1,0 +1,71 @@
+/** What "I take it" does. It needs one tap once the name of the user is known. */
+import type { AckList, AckSummary, ShownAck } from '@tocsin/alertmanager-http';
+import { useSyncExternalStore } from 'react';
+import { useMe } from '../access/use-me.ts';
+import { rememberedName } from '../shared/own-name.ts';
+import { client, useAction } from '../shared/queries.ts';
+import { read, write } from '../shared/server.ts';
+import { toast, toastError } from '../shared/toast.tsx';
+import { counted } from '../shared/words.ts';
+import type { AckTarget } from './target.ts';
+
+interface AckDetails {
+  readonly createdBy: string;
+  readonly note?: string;
+  readonly duration?: string;
+}
+
+export const FOREIGN_NOTE = 'Prometheus Alertmanagers in this cluster still repeat.';
+
+export async function acknowledge(target: AckTarget, details: AckDetails): Promise<void> {
+  const listing = read<AckList>('acks').catch(() => undefined);
+  const results = await Promise.allSettled(
+    target.selections.map((selection) => write<ShownAck>('POST', 'acks', { ...selection, ...details })),
+  );
+  const made = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  const failures = results.filter((result) => result.status === 'rejected');
+  if (made.length === 0) throw failures[0]?.reason;
+  if (failures.length > 0)
+    return toastError(`Cannot take ${failures.length} of ${results.length} problems`, failures[0]?.reason);
+  const alerts = made.reduce((sum, ack) => sum + ack.alerts, 0);
+  const effect = (await listing)?.foreignMembers.length ? FOREIGN_NOTE : 'Repeats and escalation stop.';
+  // Undoing cannot bring back an acknowledgement that was replaced.
+  const undo = target.ack === null ? { label: 'Undo', run: () => withdraw(made) } : undefined;
+  toast(`You took ${target.name} (${counted(alerts, 'alert')}). ${effect}`, undo);
+}
+
+export async function withdraw(acks: readonly AckSummary[]): Promise<void> {
+  await Promise.all(acks.map(({ id }) => write('DELETE', `acks/${id}`)));
+  toast('The acknowledgement has ended. Repeats and escalation continue.');
+  void client.invalidateQueries();
+}
+
+let edited: AckTarget | undefined;
+const listeners = new Set<() => void>();
+
+/** Opens the dialog for a target, or closes it. */
+export function editAck(target: AckTarget | undefined): void {
+  edited = target;
+  for (const listener of listeners) listener();
+}
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+export const useEditedAck = (): AckTarget | undefined => useSyncExternalStore(subscribe, () => edited);
+
+/** Returns a function that takes a target. It opens the dialog if the name is unknown or somebody has taken it. */
+export function useTake(): (target: AckTarget | undefined) => void {
+  const me = useMe();
+  const ownName = (): string => me.name || rememberedName();
+  const { isPending, mutate } = useAction('Cannot acknowledge', (target: AckTarget) =>
+    acknowledge(target, { createdBy: ownName() }),
+  );
+  return (target) => {
+    if (target === undefined || isPending || !me.may('respond', target.labels)) return;
+    if (ownName() === '' || target.ack !== null) editAck(target);
+    else mutate(target);
+  };
+}

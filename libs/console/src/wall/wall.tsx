@@ -1,0 +1,152 @@
+/** Now without controls, for a screen that people see from across the room. */
+import { useQuery } from '@tanstack/react-query';
+import type { ProblemPage, ReceiversHealth, Tile } from '@tocsin/alertmanager-http';
+import type { CSSProperties, ReactElement } from 'react';
+import { useLocation } from 'wouter';
+import { useKeys } from '../shared/keys.ts';
+import { STALE_MS, useNow } from '../shared/live.ts';
+import { useParameters } from '../shared/page.tsx';
+import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
+import { useAnswer } from '../shared/queries.ts';
+import { replicasQuery } from '../shared/replicas.ts';
+import { useTitle } from '../shared/use-title.ts';
+import { counted, formatAge, formatCount, formatTime, listed } from '../shared/words.ts';
+import { layoutOf, wallPath } from './layout.ts';
+import './wall.css';
+
+const ageOf = (since: string, at: string): string => formatAge(Date.parse(at) - Date.parse(since));
+
+export function Wall(): ReactElement {
+  const [parameters] = useParameters();
+  const [, navigate] = useLocation();
+  const {
+    data: page,
+    dataUpdatedAt,
+    error,
+  } = useAnswer<ProblemPage>(wallPath(parameters), { refetchIntervalInBackground: true });
+  const now = useNow(1_000);
+  useTitle('Wall', { data: page, error });
+  useKeys({ Escape: () => navigate('/') });
+  const time = (at: number): string => formatTime(new Date(at).toISOString(), new Date(now).toISOString());
+  const isStale = page !== undefined && now - dataUpdatedAt > STALE_MS;
+  const { columns, hidden, shown } = layoutOf(page?.tiles ?? [], parameters.getAll('tile'));
+  const selection = [...parameters.getAll('filter'), ...parameters.getAll('receiver')];
+  return (
+    <div className={isStale ? 'wall wall-stale' : 'wall'}>
+      {page === undefined ? (
+        <Lead
+          isCritical={error !== null}
+          kind="No data"
+          title={error === null ? 'Loading…' : 'Cannot read the problems'}
+          text={error?.message ?? ''}
+        />
+      ) : (
+        <Lead {...leadOf(page)} />
+      )}
+      <div className="wall-clock">
+        <time>{time(now)}</time>
+        <p role="status">{page && (isStale ? `stale since ${time(dataUpdatedAt)}` : 'live')}</p>
+      </div>
+      <ul className="wall-tiles" style={{ '--columns': columns } as CSSProperties}>
+        {page &&
+          shown.map((tile) => (
+            <WallTile key={tile.value} tile={tile} label={parameters.get('by') || 'team'} at={page.at} />
+          ))}
+      </ul>
+      <p className="wall-foot">
+        <span>
+          {page &&
+            (['firing', 'inhibited', 'silenced'] as const)
+              .map((state) => `${formatCount(page.counts[state])} ${state}`)
+              .join(' · ')}
+          {selection.length > 0 && ` · only ${selection.join(', ')}`}
+          {hidden > 0 && ` · ${counted(hidden, 'tile')} not shown`}
+        </span>
+        <OwnTrouble />
+      </p>
+    </div>
+  );
+}
+
+interface LeadProps {
+  readonly kind: string;
+  readonly title: string;
+  readonly text: string;
+  readonly isCritical?: boolean;
+}
+
+function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: ProblemPage): LeadProps {
+  const open = counts.unacknowledgedCritical;
+  const problem = cause?.problem ?? problems.find((each) => !isHeartbeat(each));
+  if (problem === undefined) {
+    if (isStarting) return { kind: 'Not known yet', title: 'Tocsin is starting', text: '' };
+    const isFiring = tiles.some(({ acknowledged, unacknowledged }) => acknowledged + unacknowledged > 0);
+    return isFiring
+      ? { kind: 'Now', title: counted(counts.problems - 1, 'problem'), text: '' }
+      : { kind: 'All quiet', title: 'Nothing fires', text: '' };
+  }
+  const ack = problem.acknowledgement;
+  const taken =
+    ack?.uncovered === 0
+      ? [`${ack.createdBy} has it`, ack.note]
+      : [ack ? `${ack.createdBy} has a part` : 'nobody has taken it'];
+  return {
+    kind: `${cause === null ? 'Most urgent' : 'Likely cause'}${open > 0 ? ` · ${counted(open, 'critical problem')} not taken` : ''}`,
+    title: nameOf(problem),
+    text: [whereOf(problem), `for ${ageOf(problem.since, at)}`, ...taken].filter(Boolean).join(' · '),
+    isCritical: open > 0,
+  };
+}
+
+const Lead = ({ isCritical, kind, text, title }: LeadProps): ReactElement => (
+  <header className={isCritical ? 'wall-lead wall-alarm' : 'wall-lead'}>
+    <p>{kind}</p>
+    <h1>{title}</h1>
+    <p>{text}</p>
+  </header>
+);
+
+function WallTile({
+  at,
+  label,
+  tile,
+}: {
+  readonly tile: Tile;
+  readonly label: string;
+  readonly at: string;
+}): ReactElement {
+  const { acknowledged, takenBy, unacknowledged, value, worst } = tile;
+  const taken = acknowledged > 0 && `${acknowledged} taken by ${listed(takenBy, 2)}`;
+  return (
+    <li className={`wall-${worst?.urgency ?? (taken ? 'taken' : 'quiet')}`}>
+      <h2>{value || `no ${label}`}</h2>
+      {worst !== null && (
+        <>
+          <p className="wall-worst">{worst.name}</p>
+          <p>
+            {worst.urgency} · {ageOf(worst.since, at)}
+            {unacknowledged > 1 && ` · ${unacknowledged - 1} more`}
+          </p>
+        </>
+      )}
+      <p>{taken || (worst === null && 'nothing to take')}</p>
+    </li>
+  );
+}
+
+/** A quiet wall means little while people cannot be notified. */
+function OwnTrouble(): ReactElement {
+  const { data: health } = useAnswer<ReceiversHealth>('receivers/health');
+  const { data: replicas } = useQuery(replicasQuery);
+  const failing = new Set(
+    health?.receivers
+      .filter(({ state }) => state === 'refused' || state === 'failing')
+      .map(({ receiver }) => receiver),
+  );
+  const missing = replicas?.missing ?? [];
+  const parts = [
+    failing.size > 0 && `${listed([...failing])} cannot be notified`,
+    missing.length > 0 && `${listed(missing)} missing`,
+  ];
+  return <b>{parts.filter(Boolean).join(' · ')}</b>;
+}
