@@ -107,7 +107,7 @@ export const shownAck = (tenant: TenantAlertmanager, ack: Ack, alerts: readonly 
   problems: [...new Set(alerts.flatMap((alert) => problemKeyOf(tenant, alert) ?? []))],
 });
 
-const problemKeyOf = (tenant: TenantAlertmanager, { labels }: Alert): string | undefined =>
+export const problemKeyOf = (tenant: TenantAlertmanager, { labels }: Alert): string | undefined =>
   problemLabels(tenant.dispatcher.sharedGroupsOf(labels.fingerprint))?.fingerprint;
 
 const visibleOf = ({ acks }: TenantAlertmanager, ack: Ack, scope: LabelScope): readonly Alert[] =>

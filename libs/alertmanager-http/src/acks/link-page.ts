@@ -4,7 +4,6 @@ import type { HttpResponse, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { stylePath } from '../page/assets.ts';
 import { answerHtml } from '../page/layout.ts';
-import { queryOf } from '../page/links.ts';
 import { markup, userText, type Markup } from '../page/markup.ts';
 import { counted, formatSpan } from '../page/words.ts';
 import { commonLabelsOf } from './acks-api.ts';
@@ -15,7 +14,8 @@ interface LinkView {
   /** This is set if all alerts are acknowledged already. */
   readonly ack: Ack | undefined;
   readonly name: string;
-  readonly tenant: string;
+  /** The console shows the alerts at this relative address. */
+  readonly story: string;
   readonly hasForeignMembers: boolean;
   readonly now: WallMs;
 }
@@ -40,10 +40,9 @@ export function refusalPage(reason: keyof typeof REFUSALS): HttpResponse {
   );
 }
 
-export function linkPage({ ack, alerts, hasForeignMembers, name, now, tenant }: LinkView): HttpResponse {
+export function linkPage({ ack, alerts, hasForeignMembers, name, now, story }: LinkView): HttpResponse {
   const { alertname = 'Several alerts', ...labels } = commonLabelsOf(alerts);
   const [first] = alerts;
-  const story = `../alerts/${first?.labels.fingerprint ?? ''}${queryOf(tenant === '' ? [] : [['tenant', tenant]])}`;
   return page(
     200,
     alertname,

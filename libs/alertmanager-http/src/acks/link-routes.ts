@@ -10,7 +10,7 @@ import type { OtherRoute } from '../api/other-routes.ts';
 import { last } from '../api/query.ts';
 import { seeOther } from '../page/layout.ts';
 import { cookieOf, encode, queryOf, readForm } from '../page/links.ts';
-import { foreignMembersOf, shownAck } from './acks-api.ts';
+import { foreignMembersOf, problemKeyOf, shownAck } from './acks-api.ts';
 import { linkPage, refusalPage } from './link-page.ts';
 import { readAckDetails } from './posted-ack.ts';
 
@@ -69,11 +69,12 @@ function show(deps: HttpApiDeps, request: HttpRequest, token: string): HttpRespo
   const opened = open(deps, request, token);
   if (typeof opened === 'string') return refusalPage(opened);
   const { alerts, tenant } = opened;
+  const problem = alerts[0] && problemKeyOf(tenant, alerts[0]);
   return linkPage({
     alerts,
     ack: tenant.acks.holding(alerts.map((alert) => ({ alert, isResolved: false }))),
     name: request.identity?.name || cookieOf(request.headers['cookie'], NAME_COOKIE),
-    tenant: tenant.tenant,
+    story: `../${problem === undefined ? '' : `problems/${problem}`}${queryOf(request.query)}`,
     hasForeignMembers: foreignMembersOf(deps.parts).length > 0,
     now: deps.parts.clock.wall(),
   });

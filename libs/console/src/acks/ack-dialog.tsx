@@ -6,12 +6,16 @@ import { Dialog } from '../shared/dialog.tsx';
 import { rememberedName, rememberName } from '../shared/own-name.ts';
 import { client, useAnswer } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
-import { counted } from '../shared/words.ts';
+import { counted, formatAge } from '../shared/words.ts';
 import { acknowledge, editAck, FOREIGN_NOTE, useEditedAck, withdraw } from './take.ts';
 import type { AckTarget } from './target.ts';
 
 const DURATIONS = ['30m', '1h', '4h', '24h'];
 const close = (): void => editAck(undefined);
+
+/** Changing the note must not turn a short acknowledgement into one for the whole day. */
+const durationOf = (ack: AckTarget['ack']): string =>
+  ack === null ? '24h' : formatAge(Date.parse(ack.until) - Date.parse(ack.createdAt)).replace(' ', '');
 
 /** Asks for the name, and lets people write a note, take over, or give a problem back. */
 export function AckDialog(): ReactElement | null {
@@ -30,7 +34,7 @@ function AckForm({ target }: { readonly target: AckTarget }): ReactElement {
   const signedIn = useMe().name;
   const [createdBy, setCreatedBy] = useState(() => signedIn || rememberedName());
   const [note, setNote] = useState(ack?.note ?? '');
-  const [duration, setDuration] = useState('24h');
+  const [duration, setDuration] = useState(() => durationOf(ack));
   const { data: list } = useAnswer<AckList>('acks');
   const { error, isPending, mutate } = useMutation({
     mutationFn: (change: () => Promise<void>) => change(),
@@ -111,7 +115,7 @@ const DurationField = ({
   <div className="field" role="group" aria-label="Duration">
     <span>Until it ends, at most</span>
     <p className="actions">
-      {DURATIONS.map((each) => (
+      {[...new Set([...DURATIONS, duration])].map((each) => (
         <button
           type="button"
           className="button"

@@ -1,10 +1,14 @@
-import type { ShownProblem } from '@tocsin/alertmanager-http';
+import type { AckSummary, ShownProblem } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { rememberedName } from '../shared/own-name.ts';
 import { listed } from '../shared/words.ts';
 import './acks.css';
 import { useTake } from './take.ts';
 import type { AckTarget } from './target.ts';
+
+const takenWords = ({ createdBy, note }: AckSummary, ownName: string): string =>
+  [`${createdBy} has it`, note || (createdBy === ownName && 'add a note')].filter(Boolean).join(' · ');
 
 /** Offers "I take it", or names who has taken the target and opens the note. */
 export function TakeButton({
@@ -28,9 +32,7 @@ export function TakeButton({
       disabled={!mayRespond}
       onClick={() => take(target)}
     >
-      {isTaken
-        ? `${ack.createdBy} has it · ${ack.note || (mayRespond ? 'add a note' : 'no note')}`
-        : 'I take it'}
+      {isTaken ? takenWords(ack, me.name || rememberedName()) : 'I take it'}
       {hasKey && !isTaken && <kbd aria-hidden="true">a</kbd>}
     </button>
   );

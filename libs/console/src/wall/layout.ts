@@ -25,7 +25,9 @@ export function layoutOf(tiles: readonly Tile[], always: readonly string[]): Lay
     .filter((value) => !tiles.some((tile) => tile.value === value))
     .map((value): Tile => ({ value, unacknowledged: 0, acknowledged: 0, takenBy: [], worst: null }));
   const all = [...tiles, ...quiet];
-  const shown = all.slice(0, SHOWN_MAX).sort((left, right) => left.value.localeCompare(right.value, 'en'));
+  const shown = all
+    .slice(0, SHOWN_MAX)
+    .sort((left, right) => left.value.localeCompare(right.value, 'en', { numeric: true }));
   return {
     shown,
     hidden: all.length - shown.length,

@@ -116,7 +116,9 @@ function WallTile({
   readonly at: string;
 }): ReactElement {
   const { acknowledged, takenBy, unacknowledged, value, worst } = tile;
-  const taken = acknowledged > 0 && `${acknowledged} taken by ${listed(takenBy, 2)}`;
+  const taken =
+    acknowledged > 0 &&
+    `${counted(acknowledged, worst === null ? 'problem' : 'other')} taken by ${listed(takenBy, 2)}`;
   return (
     <li className={`wall-${worst?.urgency ?? (taken ? 'taken' : 'quiet')}`}>
       <h2>{value || `no ${label}`}</h2>
