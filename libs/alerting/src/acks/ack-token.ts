@@ -8,7 +8,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Random, WallMs } from '@tocsin/kernel';
 import { encodeUtf8, xxh64Hex } from '@tocsin/wire';
 
-export interface AckToken {
+interface AckToken {
   /** This is the result of `groupHashOf`. */
   readonly groupHash: string;
   readonly sentAt: WallMs;

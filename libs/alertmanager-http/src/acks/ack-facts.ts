@@ -7,7 +7,7 @@ import { suppressionAt } from '../explain/suppression.ts';
 import { ackWords, duration, iso, isoOrNull, list } from '../explain/words.ts';
 import { foreignMembersOf, summaryOfAck, type AckSummary } from './acks-api.ts';
 
-export interface EscalationFacts {
+interface EscalationFacts {
   readonly from: string;
   readonly to: string;
   /** It is `waiting` until `from` was notified, and `held` while the alert is acknowledged or suppressed. */

@@ -48,7 +48,7 @@ function open(deps: HttpApiDeps, request: HttpRequest, token: string): Opened {
   return typeof alerts === 'string' ? alerts : { tenant, alerts };
 }
 
-/** Only the link chooses the tenant, whoever is signed in. Strangers do not learn which tenants exist. */
+/** Only the link chooses the tenant, even for a user who is signed in. Strangers do not learn which tenants exist. */
 function tenantOfLink({ tenantOf }: HttpApiDeps, request: HttpRequest): TenantAlertmanager | undefined {
   const { method, path, body } = request;
   try {

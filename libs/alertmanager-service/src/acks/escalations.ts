@@ -43,7 +43,7 @@ export interface EscalationState extends EscalationStep {
   readonly delivered: readonly NflogEntry[];
 }
 
-export const refsOf = ({ name, integrations }: ReceiverConfig): readonly ReceiverRef[] =>
+const refsOf = ({ name, integrations }: ReceiverConfig): readonly ReceiverRef[] =>
   integrations.map(({ integration, index }) => ({ groupName: name, integration, index }));
 
 const NO_STEPS: readonly EscalationStep[] = [];
