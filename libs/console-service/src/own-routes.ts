@@ -1,5 +1,11 @@
 /** The routes that the console service answers itself, and their OpenAPI document. */
-import type { HttpHandler, HttpRequest, Route } from '@tocsin/kernel';
+import {
+  describeAccess,
+  SECURITY_SCHEMES,
+  type HttpHandler,
+  type HttpRequest,
+  type Route,
+} from '@tocsin/kernel';
 import { json } from './answers.ts';
 import { backendList, type Cluster } from './backends/cluster.ts';
 import type { ConsoleParts } from './parts.ts';
@@ -39,7 +45,13 @@ export const ownRoutes: readonly OwnRoute[] = [
       json({
         openapi: '3.1.0',
         info: { title: 'Tocsin console service', version: parts.version },
-        paths: Object.fromEntries(ownRoutes.map((route) => [route.path, { get: operationOf(route) }])),
+        components: { securitySchemes: SECURITY_SCHEMES },
+        paths: Object.fromEntries(
+          ownRoutes.map((route) => [
+            route.path,
+            { get: { ...operationOf(route), ...describeAccess(route) } },
+          ]),
+        ),
       }),
   },
 ];

@@ -51,9 +51,11 @@ const ANSWERS = new Map<string, (call: Call) => Promise<object> | object>([
 ]);
 
 /** Tells whether this is a request for Tocsin's API, and no Tocsin alertmanager can answer it. */
-export function needsPlainApi({ path }: HttpRequest, proxy: ClusterProxy): boolean {
+export function needsPlainApi({ identity, path }: HttpRequest, proxy: ClusterProxy): boolean {
   const best = path.startsWith(ROOT) ? proxy.cluster.alertmanager.ranked()[0] : undefined;
-  return best?.isReachable === true && !best.isTocsin;
+  // People must be able to sign in to find out that all alertmanagers are unreachable.
+  if (best?.isReachable !== true) return path === `${ROOT}me` && identity?.grants?.length === 0;
+  return !best.isTocsin;
 }
 
 export async function plainApi(
