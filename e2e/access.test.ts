@@ -1,7 +1,7 @@
 /**
  * Goal: people sign in at the console service and see and change only what their role allows, also after the replica
  * that served them was killed. Programs use tokens, and an admin finds all of it in the audit trail.
- * Method: Chromium, a real OpenID provider, the console service and two alertmanagers with one security file.
+ * Method: Chromium, a real OpenID provider, the console service, a scheduler and two alertmanagers with one security file.
  */
 import { mkdirSync } from 'node:fs';
 import type { Page } from 'playwright-core';
@@ -57,7 +57,15 @@ async function startCompany(stage: Stage): Promise<Company> {
       startReplica(stage, plan, plans, config, [...shared, `--tenants.path=${stage.dir}/tenants`]),
     ),
   );
+  const scheduler = `${HOST}:${await freePort()}`;
+  await stage.app('scheduler', 'scheduler', [
+    ...shared,
+    `--http.listen-address=${scheduler}`,
+    `--storage.path=${stage.dir}/scheduler`,
+    `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: a, type: testdata}]')}`,
+  ]);
   await stage.app('console', 'console', [
+    `--scheduler.url=http://${scheduler}`,
     ...shared,
     `--web.listen-address=${address}`,
     ...replicas.map((each) => `--alertmanager.url=${each.url}`),
@@ -99,6 +107,8 @@ it.skipIf(!has('chromium'))(
     expect((await fetch(`${url}/api/v2/alerts`, { ...post, headers })).status).toBe(200);
     expect((await fetch(`${replicaAt(replicas, 0).url}/metrics`)).status).toBe(401);
 
+    expect((await fetch(`${url}/api/v1/tocsin/events`)).status).toBe(401);
+
     // A link from a message survives the sign-in.
     const { page, pageErrors } = await openTab(browser);
     await page.goto(`${url}/?suppressed=true`);
@@ -119,7 +129,7 @@ it.skipIf(!has('chromium'))(
     // No screen makes a request that is refused, and the drawer adds the matcher of the grant.
     await page.press('.row:has-text("HighErrorRate")', 'w');
     await page.waitForSelector('.answer');
-    for (const name of ['Delivery', 'Cluster', 'Lab', 'Silences']) {
+    for (const name of ['Delivery', 'Cluster', 'Lab', 'Rules', 'Handover', 'Silences']) {
       await page.click(`.places >> text=${name}`);
       await page.waitForSelector(`main:has(h1:text("${name}")):not(:has(.loading))`);
     }
