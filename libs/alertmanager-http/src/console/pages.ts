@@ -24,7 +24,7 @@ export const PAGES: readonly ConsolePage[] = [
     answers: () => ['deadletters?replicas=all', 'notifications?from=2000-01-01T00:00:00Z&limit=40'],
   },
   { path: /^\/rules(?:\/[\w-]+)?$/, answers: ({ path }) => [path.slice(1)] },
-  { path: /^\/cluster$/, answers: () => ['cluster?replicas=all'] },
+  { path: /^\/cluster$/, answers: () => ['cluster?replicas=all', 'backends'] },
   { path: /^\/lab$/, answers: () => ['alerts?limit=30'] },
   // Its requests depend on the time zone of the browser.
   { path: /^\/handover$/ },

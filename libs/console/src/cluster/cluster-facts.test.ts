@@ -1,6 +1,7 @@
-import type { WholeCluster } from '@tocsin/alertmanager-http';
+import type { ReplicaDetails, WholeCluster } from '@tocsin/alertmanager-http';
 import { expect, it } from 'vitest';
 import { messageSeries, noticesOf, summaryOf } from './cluster-facts.ts';
+import { serviceGroups } from './service-facts.ts';
 
 const HOUR = 3_600_000;
 
@@ -34,4 +35,26 @@ it('counts messages in a shared database once, and leaves uncounted hours unknow
     100.5 * HOUR,
   );
   expect(first?.bars.slice(-3).map(({ value }) => value)).toEqual([undefined, 0, 7]);
+});
+
+it('names the replicas that cannot reach a receivers replica or the database', () => {
+  const replicas = [
+    {
+      name: 'a',
+      database: 'unreachable',
+      schedulers: [{ name: 's', lastAlertAt: 5_000 }],
+      receivers: [{ address: 'r:9098', isUnreachable: false }],
+    },
+    {
+      name: 'b',
+      database: 'working',
+      schedulers: [{ name: 's', lastAlertAt: 0 }],
+      receivers: [{ address: 'r:9098', isUnreachable: true }],
+    },
+  ] as unknown as readonly ReplicaDetails[];
+  expect(
+    serviceGroups(replicas, [], 9_000).flatMap(({ services }) =>
+      services.map(({ name, state }) => `${name} ${state}`),
+    ),
+  ).toEqual(['s last alert 4s ago', 'r:9098 unreachable for b', 'PostgreSQL unreachable for a']);
 });

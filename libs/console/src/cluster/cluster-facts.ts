@@ -7,12 +7,18 @@ const HOUR_MS = 60 * MINUTE_MS;
 
 export const iso = (at: number): string => new Date(at).toISOString();
 
-export function summaryOf({ findings, members, missingMembers = [], status }: WholeCluster): string {
+export function summaryOf(
+  { findings, members, missingMembers = [], status }: WholeCluster,
+  isServiceFailing = false,
+): string {
   if (status === 'disabled') return 'One alertmanager without a cluster';
   if (status === 'settling') return 'This replica waits for its peers, and sends nothing yet';
   const present = members.filter(({ isAbsent }) => !isAbsent);
   const expected = members.length + missingMembers.length;
-  const isHealthy = present.length === expected && findings.every(({ severity }) => severity === 'notice');
+  const isHealthy =
+    !isServiceFailing &&
+    present.length === expected &&
+    findings.every(({ severity }) => severity === 'notice');
   return `${isHealthy ? 'Healthy' : 'Needs attention'}: ${present.length} of ${counted(expected, 'replica')}, ${present[0]?.name} sends first`;
 }
 
