@@ -4,7 +4,7 @@ import type { BackendList } from '@tocsin/console-service';
 import type { ReactElement } from 'react';
 import { PageHead, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';
-import { isBehindConsoleService, root } from '../shared/server.ts';
+import { inTenant, isBehindConsoleService, root } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { Charts } from './charts.tsx';
 import { noticesOf, summaryOf } from './cluster-facts.ts';
@@ -25,7 +25,7 @@ export function Cluster(): ReactElement {
     <div className="page">
       <PageHead title="Cluster" summary={cluster && summaryOf(cluster, failing.length > 0)}>
         {replicas.length > 0 && (
-          <a className="button not-phone" href={`${root}plain/status`}>
+          <a className="button not-phone" href={inTenant(`${root}plain/status`)}>
             Running configuration
           </a>
         )}

@@ -79,11 +79,11 @@ function Frame({
           Tocsin
         </Link>
         <ClusterChoice path={place?.path ?? '/'} />
-        <Navigation current={place} />
+        <Navigation current={place ?? placeAt('/')} />
         <Search />
+        <Palette />
         <Replicas />
         <Bell />
-        <Palette />
         <Keys />
         <Account />
       </header>
