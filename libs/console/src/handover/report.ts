@@ -130,7 +130,7 @@ function warningsOf({ episodes, messages, problems, receivers }: Facts): readonl
 }
 
 function openProblems(page: ProblemPage): Content {
-  const open = shownProblems(page, '').filter(
+  const open = shownProblems(page).filter(
     (each) => !isHeartbeat(each) && (each.acknowledgement?.uncovered !== 0 || each.folded !== undefined),
   );
   const entries = rowsOf(open, new Set()).map(({ problems }): Entry => {
