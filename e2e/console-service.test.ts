@@ -147,6 +147,17 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       );
     });
 
+    it('shows the health of the schedulers, and finds a rule with Ctrl+K', async () => {
+      await page.click('.places >> text=Cluster');
+      expect(
+        await page.innerText('.cluster-services li:has-text("scheduler-2"):has-text("version")'),
+      ).toMatch(/\sreachable/);
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type('higherror');
+      await page.click('[role=option]:has-text("HighErrorRate")');
+      await page.waitForSelector('.rule-plot canvas');
+    });
+
     it('edits a rule under the content security policy, and restores its last version', async () => {
       await page.click('button:text-is("Edit")');
       await page.fill('.cm-content', 'http_error_ratio >');

@@ -20,7 +20,7 @@ async function photographOtherPages(page: Page): Promise<void> {
     await page.screenshot({ path: `${images}${name}.png` });
   };
   await page.press('.row:has-text("search-api")', 'w');
-  await photograph('story', 'text=Send it again', 560);
+  await photograph('story', 'text=Send it again', 600);
   await page.keyboard.press('s');
   await page.fill('[name=comment]', 'Rebuilding the index, OPS-412');
   await page.fill('[name=owner]', 'nina');

@@ -26,7 +26,7 @@ export function Charts({
       </section>
       <section>
         <h2>
-          Propagation delay <span>until the others have a replica’s changes</span>
+          Propagation delay <span>to the other replicas</span>
         </h2>
         <Bars
           series={delaySeries(replicas, now)}

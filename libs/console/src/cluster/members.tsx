@@ -15,7 +15,7 @@ interface Props {
 
 export function Members({ cluster, now }: Props): ReactElement {
   const alone: MemberReport = {
-    name: cluster.name,
+    name: cluster.name || 'Alertmanager',
     address: '',
     isSelf: true,
     isTocsin: true,

@@ -54,8 +54,8 @@ export function ResendButton({
       isBusy={action.isPending}
       onConfirm={action.mutate}
     >
-      Each message says that it is a replay and may be out of date. If it opens an incident for alerts that
-      have ended, you have to close that yourself.
+      Each message says that it is a replay. Alerts that still fire are also notified again as usual. If a
+      message opens an incident for alerts that have ended, you have to close it yourself.
     </ConfirmButton>
   );
 }

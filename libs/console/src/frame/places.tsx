@@ -15,6 +15,8 @@ export interface Place {
   readonly Page: ComponentType;
   /** Follows the name in the navigation, for example with the number of things that fail. */
   readonly Badge?: ComponentType;
+  /** The page has nothing to show for a cluster of Prometheus Alertmanagers. */
+  readonly needsTocsin?: boolean;
   /** The page fills the window, without the navigation. */
   readonly isFrameless?: boolean;
 }
@@ -26,6 +28,7 @@ export const PLACES: readonly Place[] = [
     path: '/delivery',
     name: 'Delivery',
     key: 'd',
+    needsTocsin: true,
     Page: lazyPage(async () => (await import('../delivery/delivery.tsx')).Delivery),
     Badge: DeliveryBadge,
   },
@@ -49,7 +52,13 @@ export const PLACES: readonly Place[] = [
     Page: lazyPage(async () => (await import('../cluster/cluster.tsx')).Cluster),
     Badge: ClusterBadge,
   },
-  { path: '/lab', name: 'Lab', key: 'l', Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab) },
+  {
+    path: '/lab',
+    name: 'Lab',
+    key: 'l',
+    needsTocsin: true,
+    Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab),
+  },
   {
     path: '/handover',
     name: 'Handover',

@@ -88,9 +88,7 @@ export function Now(): ReactElement {
           This cluster runs Prometheus Alertmanager, which does not report who was notified.
         </p>
       )}
-      <UpdateErrors
-        of={{ 'the problems': error, 'the state of the receivers': isPlainCluster ? null : healthError }}
-      />
+      <UpdateErrors of={{ 'the problems': error, 'the state of the receivers': healthError }} />
       {isCalm ? (
         !isPlainCluster && <Recent at={page.at} />
       ) : (

@@ -1,9 +1,12 @@
 import type { UseQueryResult } from '@tanstack/react-query';
 import type { ReceiverHealth, ReceiversHealth } from '@tocsin/alertmanager-http';
 import { useAnswer } from './queries.ts';
-import { firstData } from './server.ts';
+import { firstData, isPlainCluster } from './server.ts';
 
 export const useReceiverHealth = (): UseQueryResult<ReceiversHealth> =>
-  useAnswer('receivers/health', firstData.receivers ? { initialData: firstData.receivers } : {});
+  useAnswer('receivers/health', {
+    enabled: !isPlainCluster,
+    ...(firstData.receivers && { initialData: firstData.receivers }),
+  });
 
 export const isFailing = ({ state }: ReceiverHealth): boolean => state !== 'working' && state !== 'unused';
