@@ -63,6 +63,7 @@ class Replica {
       history: new History(parts.settings, parts),
       ruleSet: () => loadRuleSet(files, this.edited.book, parts),
       groups: [],
+      isEvaluating: () => false,
       evaluateNow: () => Promise.resolve(false),
     };
   }
