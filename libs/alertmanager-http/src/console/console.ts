@@ -148,8 +148,6 @@ async function documentOf(
 }
 
 async function backendsField({ api }: Deps, request: HttpRequest): Promise<string> {
-  // Somebody who comes to sign in would be refused, and that would be audited.
-  if (request.identity?.grants?.length === 0) return '"backends":null,';
   const { body, status } = await api({
     ...request,
     method: 'GET',

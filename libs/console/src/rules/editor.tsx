@@ -71,10 +71,9 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
             onChange={(annotations) => change({ annotations })}
           />
         )}
-        {patch.labels !== undefined && rule.instances > 0 && (
-          <p className="notice">
-            With other labels, its alerts are new ones: people are notified again, and silences may no longer
-            match.
+        {rule.instances > 0 && (
+          <p className="dim">
+            A change may end the current alerts and start new ones, so people may be notified again.
           </p>
         )}
         {save.error !== null && save.variables === patch && (

@@ -4,7 +4,7 @@ import { Blank, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { OWN_PACE, State } from './parts.tsx';
-import { formatValues, ownLabels, stateOf, type Labels } from './rule-words.ts';
+import { formatValues, ownLabels, reasonOf, stateOf, type Labels } from './rule-words.ts';
 
 const FIRST_CHANGES = 10;
 const CHANGES_MAX = 50;
@@ -56,7 +56,9 @@ export function History({
                   <State state={stateOf({ state: change.current, error: change.error })} />
                 </td>
                 <td className="fill mono">{ownLabels(change.labels, labels)}</td>
-                <td className="right dim not-phone">{formatValues(change.values)}</td>
+                <td className="right dim not-phone">
+                  {reasonOf(change.current) ?? formatValues(change.values)}
+                </td>
               </tr>
             ))}
           </tbody>

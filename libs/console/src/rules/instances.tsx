@@ -4,7 +4,7 @@ import type { ReactElement } from 'react';
 import { Blank, useParameters } from '../shared/page.tsx';
 import { formatCount, formatTime } from '../shared/words.ts';
 import { LastEvaluation, State } from './parts.tsx';
-import { formatMs, formatValues, ownLabels, stateOf, stateWord } from './rule-words.ts';
+import { formatMs, formatValues, ownLabels, reasonOf, stateOf, stateWord } from './rule-words.ts';
 
 export function Instances({ page }: { readonly page: RulePage }): ReactElement {
   const { at, definition, evaluators, instanceCount, instances } = page;
@@ -97,7 +97,9 @@ function Evaluations({
         ))}
       </span>
       {stateWord(stateOf(last))}{' '}
-      <span className="dim">{formatValues(last.values) || `at ${formatTime(last.at, now)}`}</span>
+      <span className="dim">
+        {reasonOf(last.state) ?? (formatValues(last.values) || `at ${formatTime(last.at, now)}`)}
+      </span>
     </td>
   );
 }

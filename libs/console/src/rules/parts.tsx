@@ -1,8 +1,9 @@
 /** The parts that the list and the page of a rule share. */
 import type { RuleRow, RuleState } from '@tocsin/console-service';
 import type { ReactElement } from 'react';
+import { useMe } from '../access/use-me.ts';
 import { formatAge, listed } from '../shared/words.ts';
-import { STATE_SIGNS, stateWord } from './rule-words.ts';
+import { STATE_SIGNS, stateWord, type Labels } from './rule-words.ts';
 
 /** Rules do not change with every alert, and each request goes to all schedulers. */
 export const OWN_PACE = { meta: { isCostly: true } } as const;
@@ -11,6 +12,12 @@ const OVERDUE_INTERVALS = 3;
 
 /** The path of a rule in the API of the schedulers. */
 export const schedulerPath = (id: string): string => `/api/v1/tocsin/rules/${id}`;
+
+/** Without a login, a flag of the schedulers decides. If they refuse, their answer names it. */
+export function useMayEdit(labels: Labels): boolean {
+  const me = useMe();
+  return me.isOpen || me.may('edit', labels);
+}
 
 export const State = ({ state }: { readonly state: RuleState }): ReactElement => (
   <span className={`rule-state is-${state}`}>
@@ -27,7 +34,7 @@ export function LastEvaluation({
   readonly at: string;
 }): ReactElement {
   const { intervalMs, lastEvaluation, state } = rule;
-  if (state === 'paused') return <>–</>;
+  if (state === 'paused' || state === 'waiting') return <>–</>;
   if (lastEvaluation === null) return <>not yet</>;
   const ageMs = Date.parse(at) - Date.parse(lastEvaluation);
   const isOverdue = ageMs > OVERDUE_INTERVALS * intervalMs;

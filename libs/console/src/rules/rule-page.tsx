@@ -16,7 +16,7 @@ import { openSilence, useSilenceTarget } from '../silences/open.ts';
 import { ChartOfRule } from './chart.tsx';
 import { History } from './history.tsx';
 import { Instances } from './instances.tsx';
-import { MissingSchedulers, OWN_PACE, schedulerPath, State } from './parts.tsx';
+import { MissingSchedulers, OWN_PACE, schedulerPath, State, useMayEdit } from './parts.tsx';
 import { failureOf } from './rule-words.ts';
 import { Versions } from './versions.tsx';
 
@@ -114,7 +114,7 @@ function RuleActions({ page: { definition, rule } }: { readonly page: RulePage }
       run: () => pause.mutate(!isPaused),
     });
   });
-  const mayEdit = definition.origin !== 'file' && me.may('edit', labels);
+  const mayEdit = useMayEdit(labels) && definition.origin !== 'file';
   return (
     <>
       {!rule.isRecording && me.may('respond', labels) && (

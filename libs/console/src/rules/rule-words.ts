@@ -33,6 +33,16 @@ export function stateOf({
   return state.includes('Paused') ? 'paused' : 'normal';
 }
 
+const REASONS: Labels = {
+  Updated: 'the rule was edited',
+  RuleDeleted: 'the rule was deleted',
+  MissingSeries: 'the series is gone',
+  NoData: 'no data',
+};
+
+/** Returns why an instance has a state like `Normal (Updated)`, or undefined if its values have decided. */
+export const reasonOf = (state: string): string | undefined => REASONS[/\((\w+)/.exec(state)?.[1] ?? ''];
+
 const CAUSES: readonly (readonly [RegExp, string])[] = [
   [/parse error|syntax error|unknown function/i, 'The expression is invalid'],
   [/duplicate series|many-to-many|multiple matches|same labelset/i, 'Several series have the same labels'],

@@ -1,14 +1,13 @@
 import type { RuleVersion } from '@tocsin/console-service';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
-import { useMe } from '../access/use-me.ts';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
 import { useAction, useAnswer } from '../shared/queries.ts';
 import { write } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { toast } from '../shared/toast.tsx';
-import { OWN_PACE, schedulerPath } from './parts.tsx';
+import { OWN_PACE, schedulerPath, useMayEdit } from './parts.tsx';
 import { changesOf, type Labels } from './rule-words.ts';
 
 const FIRST_VERSIONS = 8;
@@ -24,7 +23,7 @@ export function Versions({
 }): ReactElement {
   const [shown, setShown] = useState(FIRST_VERSIONS);
   const [, navigate] = useLocation();
-  const mayRestore = useMe().may('edit', labels);
+  const mayRestore = useMayEdit(labels);
   const { data, error } = useAnswer<readonly RuleVersion[]>(`${schedulerPath(id)}/versions`, {
     refetchInterval: 30_000,
     ...OWN_PACE,
