@@ -16,7 +16,7 @@ export function Rules(): ReactElement {
 
 const SCHEDULER_FLAG = '--scheduler.url=http://SCHEDULER:9096';
 const COMMAND = [
-  'node dist/apps/console/main.js',
+  'tocsin-console',
   '--cluster.secret-file=FILE',
   `--alertmanager.url=${location.origin}${root.slice(0, -1)}`,
   SCHEDULER_FLAG,
