@@ -61,6 +61,16 @@ class Shift {
       .map(({ reason }) => reason);
   }
 
+  /** Receivers remember what they sent for a while, which would hide a lost log entry in a run this short. */
+  isLogged(name: string): boolean {
+    return this.cluster.universe.alertmanagers.every(({ tenant }) =>
+      [...tenant.log.nflog.entries()].some(
+        ({ expiresAt, receiver }) =>
+          receiver.groupName === name && expiresAt.seconds * 1000 > this.cluster.now,
+      ),
+    );
+  }
+
   #send(): void {
     for (const replica of this.cluster.universe.alertmanagers)
       void replica.post('/api/v2/alerts', [...this.#alerts.values()]);
@@ -105,6 +115,7 @@ describe.each(Object.entries(FAULTS))('when %s', (_, fault) => {
       await shift.acknowledge(0, '1h');
       await shift.until(240);
       expect(shift.reasonsOf('team')).toEqual(['first notification']);
+      expect(shift.isLogged('team')).toBe(true);
       shift.fire('b');
       await shift.until(260);
       await shift.acknowledge(2, '80s');
@@ -130,6 +141,7 @@ describe.each(Object.entries(FAULTS))('when %s', (_, fault) => {
       await shift.until(130);
       expect(shift.reasonsOf('lead')).toEqual(['escalation']);
       await shift.until(240);
+      expect(shift.isLogged('lead')).toBe(true);
       shift.resolve('a');
       await shift.until(280);
       shift.fire('a');
