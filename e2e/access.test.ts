@@ -129,6 +129,8 @@ it.skipIf(!has('chromium'))(
     // No screen makes a request that is refused, and the drawer adds the matcher of the grant.
     await page.press('.row:has-text("HighErrorRate")', 'w');
     await page.waitForSelector('.answer');
+    await page.click('main >> text=I take it');
+    await page.waitForSelector('main:has-text("ann@example.org")');
     for (const name of ['Delivery', 'Cluster', 'Lab', 'Rules', 'Handover', 'Silences']) {
       await page.click(`.places >> text=${name}`);
       await page.waitForSelector(`main:has(h1:text("${name}")):not(:has(.loading))`);
