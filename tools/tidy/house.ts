@@ -70,14 +70,16 @@ export const rootDir: string = join(dirname(fileURLToPath(import.meta.url)), '..
 
 const textFiles =
   /\.(?:ts|tsx|mjs|js|json|md|ya?ml|proto|sh|ini|conf|txt|html|css|tmpl|toml)$|(?:^|\/)(?:\.[a-z.]+|run|LICENSE|Dockerfile)$/;
+/** Pictures are listed without their content, so that links to them can be checked. */
+const isPicture = (path: string): boolean => /^docs\/.*\.png$/.test(path);
 /** Recorded data and lists of versions: not ours to style. */
 const skipped = /(?:^|\/)(?:testdata|node_modules|out-tsc|dist)\/|package-lock\.json$/;
 
 export function readHouse(root: string = rootDir): House {
   const files = trackedPaths(root)
-    .filter((path) => textFiles.test(path) && !skipped.test(path))
+    .filter((path) => (textFiles.test(path) || isPicture(path)) && !skipped.test(path))
     .filter((path) => existsSync(join(root, path)) && statSync(join(root, path)).isFile())
-    .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
+    .map((path) => ({ path, text: isPicture(path) ? '' : readFileSync(join(root, path), 'utf8') }));
   return { files, packages: packagesOf(files) };
 }
 
