@@ -26,7 +26,8 @@ config:
 configFiles: {}
 # Your own Secret with the key alertmanager.yml, instead of config and configFiles.
 existingSecret: ''
-# Refuses an upgrade, before anything is changed, if the new image does not accept the configuration.
+# Refuses an upgrade, before anything is changed, if the new image does not accept config. The check is a pod that must
+# end, so switch it off if your service mesh adds a sidecar that keeps running.
 checkConfig: true
 
 # Rule files by name, as YAML or as text (--set-file rules.node=node.yml).
@@ -83,6 +84,7 @@ gatewayRoute:
 
 tls:
   # Gives each service its own certificate for gRPC. Otherwise they derive certificates from the cluster secret.
+  # If you change this later, notifications can be delayed until all pods have been replaced.
   certManager:
     enabled: false
     # An issuer that fills in ca.crt, such as {kind: ClusterIssuer, name: internal-ca}.
@@ -138,8 +140,10 @@ podSecurityContext:
 #   affinity, nodeSelector, podAnnotations, podLabels                    maps
 #   priorityClassName, serviceAccountName                                names
 #   imageTag                                                             to upgrade one component at a time
-# With autoscaling, replicas is the minimum. targetCpuPercent is relative to the requested CPU.
+# With autoscaling, replicas is the minimum. targetCpuPercent is relative to the requested CPU. If you enable it later,
+# Kubernetes goes down to one replica for a moment.
 alertmanager:
+  # A single replica looks for no peers, so add more here and not with kubectl scale.
   replicas: 3
   autoscaling: { enabled: false, maxReplicas: 5, targetCpuPercent: 80 }
   minReadySeconds: 30

@@ -15,6 +15,9 @@ const ALL_TURNS_MS = 45_000;
 
 const textOf = async (url: string): Promise<string> => (await fetch(url)).text();
 
+const untilText = (url: string, pattern: RegExp): Promise<unknown> =>
+  until(`${url} matches ${pattern}`, async () => pattern.exec(await textOf(url)) ?? undefined);
+
 /** This short check is a part of `npm test`. */
 export async function checkDemo(stage: Stage): Promise<void> {
   const release = await Release.startCluster(stage);
@@ -32,10 +35,7 @@ export async function checkDemo(stage: Stage): Promise<void> {
     );
     await release.untilNotified('Welcome');
     match(await textOf(`${release.url('tocsin-console')}/metrics`), /tocsin_build_info\{.*node="v24\./);
-    await until(
-      'the one address has the rules',
-      async () => /Welcome/.exec(await textOf(`${release.url('tocsin-console')}/api/v1/rules`)) ?? undefined,
-    );
+    await untilText(`${release.url('tocsin-console')}/api/v1/rules`, /Welcome/);
   });
   await Promise.all([
     step('helm test passes', () => release.test()),
@@ -99,13 +99,20 @@ async function checkConfigurationChanges(stage: Stage, release: Release): Promis
     match(release.node.log('tocsin-check-config'), /typo/);
   });
   // The cluster secret is immutable, so these steps also fail if the chart renders a new one.
-  await step('an upgrade reloads the configuration and adds replicas, without restarts', async () => {
-    await release.apply(routeTo('sink'), '--set=scheduler.replicas=3');
+  await step('an upgrade reloads configuration and rules, and adds replicas, without restarts', async () => {
+    const rules = `groups: [{ name: added, interval: 1s, rules: [{ alert: Added, expr: 'vector(1)' }] }]`;
+    const scheduler = release.url('tocsin-scheduler', 9096);
+    await release.apply(
+      routeTo('sink'),
+      `--set-file=rules.added=${stage.file('added.yml', rules)}`,
+      '--set=scheduler.replicas=3',
+    );
+    await untilText(`${scheduler}/api/v1/rules`, /Added/);
     await untilLoaded(true);
     await release.untilReplicas('tocsin-scheduler', 3);
     await release.post();
   });
-  await step('a rollback restores both', async () => {
+  await step('a rollback restores the configuration and the number of replicas', async () => {
     await helm('rollback', 'tocsin', '1', ...WAIT);
     await untilLoaded(false);
     await release.untilReplicas('tocsin-scheduler', 2);
@@ -117,10 +124,7 @@ async function checkOperator(release: Release): Promise<void> {
   await kubectl('apply', '-f', join(import.meta.dirname, 'operator.yaml'));
   await release.untilReplicas('alertmanager-main', 2);
   const url = release.url('alertmanager-main');
-  await until(
-    'the replicas find each other',
-    async () => /^alertmanager_cluster_members 2/m.exec(await textOf(`${url}/metrics`)) ?? undefined,
-  );
+  await untilText(`${url}/metrics`, /^alertmanager_cluster_members 2/m);
   // The operator's sidecar does this after each change.
   equal((await fetch(`${url}/-/reload`, { method: 'POST' })).status, 200);
   await release.untilNotified(await release.post(url));
