@@ -13,6 +13,7 @@ export * from './access/openapi.ts';
 export * from './access/label-scope.ts';
 export type * from './access/me.ts';
 export * from './router.ts';
+export * from './encoded-path.ts';
 export * from './callers.ts';
 export * from './forwarding.ts';
 export * from './replica-report.ts';

@@ -1,5 +1,5 @@
 /** Decides what a backend sees of a caller's request. */
-import type { HttpRequest } from '@tocsin/kernel';
+import { encodedPath, type HttpRequest } from '@tocsin/kernel';
 
 /**
  * Only these headers are passed on. A backend may trust others because they come from this machine, for example the
@@ -18,19 +18,6 @@ export const forwardedHeaders = ({ headers }: HttpRequest, isTocsin: boolean): R
 export function targetOf(request: HttpRequest): string {
   const query = request.query.map((pair) => pair.map(encodeURIComponent).join('=')).join('&');
   return encodedPath(request) + (query === '' ? '' : `?${query}`);
-}
-
-/** The route prefix and the name of the cluster have fewer segments than this. */
-const PREFIX_SEGMENTS_MAX = 16;
-
-/** Keeps the caller's encoding, because `%2F` in the name of a rule group must not become a slash. */
-function encodedPath({ path, rawUrl = '' }: HttpRequest): string {
-  const segments = rawUrl.startsWith('/') ? rawUrl.replace(/\?.*/s, '').split('/') : [];
-  for (let from = 1; from < Math.min(segments.length, PREFIX_SEGMENTS_MAX); from++) {
-    const rest = `/${segments.slice(from).join('/')}`;
-    if (decodeURIComponent(rest) === path) return rest;
-  }
-  return path.split('/').map(encodeURIComponent).join('/');
 }
 
 /** A read of another path on behalf of the same caller. */

@@ -80,6 +80,7 @@ class Replica {
       {
         method,
         path: decodeURIComponent(url.pathname),
+        rawUrl: target,
         query: [...url.searchParams],
         headers: {
           'content-type': typeof content === 'string' ? 'application/yaml' : 'application/json',
@@ -311,6 +312,14 @@ rules:
   labels:
     version: "1.10"
 `;
+
+    it('accepts encoded slashes in a namespace, as Grafana Alloy sends them', async () => {
+      const namespace = `${root}/alloy%2Fshop%2Frules%2F1`;
+      expect((await replica.ask('POST', namespace, group, headers)).status).toBe(202);
+      expect((await replica.ask('GET', root)).text).toContain('alloy/shop/rules/1');
+      expect((await replica.ask('DELETE', `${namespace}/g%201`)).status).toBe(202);
+      expect((await replica.ask('GET', root)).text).toBe('{}\n');
+    });
 
     it('returns groups as they were written, by group, by namespace and all together', async () => {
       expect(await replica.ask('POST', `${root}/team%20a`, group, headers)).toMatchObject({

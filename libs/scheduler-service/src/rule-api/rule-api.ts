@@ -4,7 +4,7 @@
  * The APIs for reading, writing, exporting and restoring rules. All their routes are described in an OpenAPI
  * document, which is served, too.
  */
-import { adminApiRefusal, AppError, guarded, Router } from '@tocsin/kernel';
+import { adminApiRefusal, AppError, encodedPath, guarded, Router } from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
@@ -53,13 +53,18 @@ export async function answerRuleApi(
   request: HttpRequest,
   deps: RuleApiDeps,
 ): Promise<HttpResponse | undefined> {
-  const match = router.find(request);
+  // Grafana Alloy puts encoded slashes into the names of namespaces.
+  const path = encodedPath(request);
+  const match = router.find({ method: request.method, path });
   if (match === undefined) {
-    const methods = router.methodsOf(request.path);
+    const methods = router.methodsOf(path);
     if (methods.length === 0) return undefined;
     return { status: 405, headers: { allow: methods.join(', ') }, body: 'Method Not Allowed\n' };
   }
-  const { parameters, route } = match;
+  const { route } = match;
+  const parameters = Object.fromEntries(
+    Object.entries(match.parameters).map(([name, text]) => [name, decodeURIComponent(text)]),
+  );
   const answer = async (allowed: HttpRequest): Promise<HttpResponse> => {
     const refusal =
       route.method === 'GET' ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
