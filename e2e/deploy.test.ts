@@ -1,6 +1,6 @@
 /** A set-up of deploy/compose, by its own commands, settings and verify.sh. The others: `npm run deploy:verify`. */
 import { expect, it } from 'vitest';
-import { hasCondaPrograms } from '../tools/conda-programs.mjs';
+import { hasCondaPrograms } from '@tocsin/tools/conda-programs';
 import { readSetUp } from './deploy/compose.ts';
 import { verifySetUp } from './deploy/processes.ts';
 import { has, stageOfTest } from './support/processes.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { condaProgram, hasCondaPrograms } from '../tools/conda-programs.mjs';
+import { condaProgram, hasCondaPrograms } from '@tocsin/tools/conda-programs';
 import { canIsolate, isolated, pack, run } from './install/isolation.ts';
 import { has, stageOfTest, until } from './support/processes.ts';
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { condaProgram } from '../../tools/conda-programs.mjs';
+import { condaProgram } from '@tocsin/tools/conda-programs';
 
 export const composeDir: string = fileURLToPath(new URL('../../deploy/compose/', import.meta.url));
 export const setUps: readonly string[] = readdirSync(composeDir)

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { messageOf } from '@tocsin/kernel';
-import { hasCondaPrograms } from '../../tools/conda-programs.mjs';
+import { hasCondaPrograms } from '@tocsin/tools/conda-programs';
 import { canIsolate, isolated } from '../install/isolation.ts';
 import { Stage } from '../support/processes.ts';
 import { readSetUp, setUps } from './compose.ts';

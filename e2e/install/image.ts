@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { condaProgram } from '../../tools/conda-programs.mjs';
+import { condaProgram } from '@tocsin/tools/conda-programs';
 import type { Stage } from '../support/processes.ts';
 import { copyOfMachine, pack, rootDir, run } from './isolation.ts';
 

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
-import { condaProgram } from '../../../tools/conda-programs.mjs';
+import { condaProgram } from '@tocsin/tools/conda-programs';
 import { makeCertificate } from '../../support/certificates.ts';
 import { until, type Stage } from '../../support/processes.ts';
 
