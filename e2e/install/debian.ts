@@ -40,12 +40,13 @@ export async function checkDebianPackage(stage: Stage): Promise<void> {
     await stage.run('prometheus', 'prometheus', flags, 'Server is ready');
     const sink = await stage.run('sink', 'chroot', [root, 'tocsin', 'sink'], 'Listening on');
     const services = await Promise.all(PROGRAMS.map((program) => startUnit(stage, root, program)));
-    for (const service of services) service.signal('SIGHUP');
     await until('the notification arrives', () => sink.log().includes('Installed') || undefined);
     match(
       await until('the console answers', () => shell('tocsin alerts --url=http://127.0.0.1:3000')),
       /Installed/,
     );
+    // systemctl reload sends this signal, which must not end any of the programs.
+    for (const service of services) service.signal('SIGHUP');
     for (const service of services.toReversed()) equal(await service.stop(), 0, service.name);
   });
   await step('an upgrade keeps the secret and changed settings', () => {
