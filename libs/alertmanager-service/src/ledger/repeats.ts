@@ -24,6 +24,8 @@ export interface StoredDecision {
 /** A decision that is still made is stored again after this time, long before its first record is deleted. */
 const COUNTED_MS = 24 * 3_600_000;
 const COUNTED_MAX = 50_000;
+/** A sender can cause any number of refusals, which have no group. Further ones are not stored. */
+const WITHOUT_GROUP_MAX = 1_000;
 
 interface Counted {
   readonly first: StoredDecision;
@@ -85,6 +87,7 @@ export class Repeats {
       return;
     }
     if (known !== undefined) this.#end(known);
+    else if (groupKey === '' && group.size >= WITHOUT_GROUP_MAX) return;
     if (this.#size < COUNTED_MAX) {
       group.set(key, { first: record, times: 1, lastAt: at, isInLastFlush: true });
       this.#routes.set(routeId, groups.set(groupKey, group));
