@@ -56,9 +56,12 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     // A new problem waits while a row has the focus.
     await page.keyboard.press('j');
     const disk = { labels: { alertname: 'DiskFull', service: 'logs' }, startsAt: inMinutes(-9) };
+    await page.waitForSelector('.trouble');
+    const place = await page.locator('.row:focus').boundingBox();
     await post(disk);
     await page.waitForSelector('text=1 new problem');
     expect(await page.locator('.row:has-text("DiskFull")').count()).toBe(0);
+    expect(await page.locator('.row:focus').boundingBox()).toEqual(place);
     await page.click('text=1 new problem');
     await page.click('.row:has-text("DiskFull"):has(.notified)');
     await page.click('.details >> text=Who was notified?');
@@ -106,6 +109,7 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     const { page, pageErrors } = await openTab(browser, { viewport: { width: 1440, height: 900 } });
     await page.goto(url);
     expect(await page.innerText('.figures')).toMatch(/90,000[^]*10,000/);
+    await page.waitForSelector('text=more of 41');
     await page.click('.row:has-text("×45")');
     await page.click('.inside .row >> nth=1');
     await page.waitForSelector('.details a[href*="/alerts/"]');

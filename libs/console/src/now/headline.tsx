@@ -36,7 +36,7 @@ function Cause({
   return (
     <section className="headline critical" aria-label="Likely cause">
       <p className="kind">
-        Likely cause{page.counts.problems > 1 && `, first of ${page.counts.problems} problems`}
+        Likely cause{page.counts.problems > 1 && `, first of ${formatCount(page.counts.problems)} problems`}
       </p>
       <h1>
         {nameOf(problem)}
