@@ -16,7 +16,7 @@ export type { ReceiverHealth, ReceiversHealth } from './api/receivers-health.ts'
 export type { TestedReceiver } from './api/receiver-tests-api.ts';
 export type * from './explain/explanation.ts';
 export type { Preview } from './explain/preview.ts';
-export type { EpisodePage, ShownEpisode } from './episodes/episodes-api.ts';
+export type { EpisodePage } from './episodes/episodes-api.ts';
 export type { SilenceImpact } from './api/silences/impact.ts';
 export type { ShownRecurringSilence } from './api/silences/recurring.ts';
 export type { ChangedSilences } from './api/silences/save.ts';

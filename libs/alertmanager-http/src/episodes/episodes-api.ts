@@ -50,7 +50,7 @@ export interface EpisodePage {
   readonly missingReplicas: readonly string[];
 }
 
-export interface ShownEpisode {
+interface ShownEpisode {
   readonly fingerprint: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly startsAt: string;

@@ -7,7 +7,7 @@ export async function copyText(text: string): Promise<void> {
     else copyByCommand(text);
     toast('Copied.');
   } catch (error) {
-    toastError('Cannot copy', error as Error);
+    toastError('Cannot copy', error);
   }
 }
 

@@ -115,7 +115,7 @@ export function rowsOf(problems: readonly ShownProblem[], open: ReadonlySet<stri
     if (same[0] !== problem) return [];
     const folded: Row = { key, problems: same };
     return open.has(key)
-      ? [folded, ...same.map(({ folded: _, ...each }): Row => ({ key: each.key, problems: [each] }))]
+      ? [folded, ...same.map(({ folded: _others, ...each }): Row => ({ key: each.key, problems: [each] }))]
       : [folded];
   });
 }
