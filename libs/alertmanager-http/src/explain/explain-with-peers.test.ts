@@ -26,4 +26,6 @@ it('adds what the other replicas have done, and names those that do not answer',
   expect(all.missingReplicas).toEqual(['alertmanager-3']);
   // Otherwise replicas would ask each other in circles.
   expect(requests.join()).toContain('["replicas","own"]]');
+  // Only the other replica knows this alert.
+  expect((await explained('&fingerprint=00000000000000aa&replicas=all')).story).toEqual(theirs.story);
 });

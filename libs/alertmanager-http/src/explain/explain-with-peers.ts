@@ -1,6 +1,6 @@
 /** Adds to an explanation what the other replicas have done, since each replica only records its own decisions. */
 import type { AlertmanagerParts, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import type { HttpRequest } from '@tocsin/kernel';
+import { AppError, isInScope, type HttpRequest } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { askOthers } from '../api/peer-answers.ts';
@@ -13,8 +13,15 @@ export async function explainWithPeers(
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<Explanation> {
-  const own = await explain(parts, tenant, request);
-  if (last(request, 'replicas') !== 'all') return own;
+  if (last(request, 'replicas') !== 'all') return explain(parts, tenant, request);
+  const own = await explain(parts, tenant, request).catch(async (error: unknown) => {
+    if (!(error instanceof AppError) || error.code !== 'not-found') throw error;
+    // This replica may have been down for as long as the alert fired.
+    const { answers } = await askOthers<Explanation>(peerRequests, tenant.tenant, 'explain', request);
+    const known = answers.find(({ alert }) => isInScope(request.scope, alert.labels));
+    if (known === undefined) throw error;
+    return withHiddenInhibitors(request.scope, { ...known, story: [] });
+  });
   // Others do not know the caller's scope, so a filter could lead them to another alert.
   const query = [...request.query, ['fingerprint', own.alert.fingerprint] as const];
   const asked = request.scope === undefined ? request : { ...request, query };
