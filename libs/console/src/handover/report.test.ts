@@ -76,10 +76,13 @@ describe('a handover', () => {
     }));
     const text = textOf({
       messages: { sent, unknownBefore: null, missingReplicas: ['alertmanager-2'] },
-      rules: { rules: [{ id: '7', name: 'Lag', state: 'failing', error: 'no such table' }] },
+      rules: {
+        missingReplicas: ['scheduler-1'],
+        rules: [{ id: '7', name: 'Lag', state: 'failing', error: 'no such table' }],
+      },
     });
     expect(text).toMatch(/3 messages about firing alerts, 2 in the hour from .* pager got 3/);
-    expect(text).toContain('> alertmanager-2 did not answer');
+    expect(text).toContain('> alertmanager-2 and scheduler-1 did not answer');
     expect(text).toContain('- [Lag](<https://tocsin.test/rules/7>): no such table');
   });
 });

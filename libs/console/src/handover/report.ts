@@ -10,6 +10,7 @@ import type {
   ReceiversHealth,
   SilencePage,
 } from '@tocsin/alertmanager-http';
+import type { RuleList, RuleRow } from '@tocsin/console-service';
 import {
   isHeartbeat,
   nameOf,
@@ -33,13 +34,8 @@ export interface Messages {
   readonly missingReplicas: readonly string[];
 }
 
-interface Rules {
-  readonly rules: readonly {
-    readonly id: string;
-    readonly name: string;
-    readonly state: string;
-    readonly error: string | null;
-  }[];
+interface Rules extends Pick<RuleList, 'missingReplicas'> {
+  readonly rules: readonly Pick<RuleRow, 'id' | 'name' | 'state' | 'error'>[];
 }
 
 export interface Facts {
@@ -115,13 +111,13 @@ const section = <T>(title: string, answer: T | Error, contentOf: (answer: T) => 
     ? { title, entries: [], empty: `Unknown: ${answer.message}`, isUnknown: true }
     : { title, ...contentOf(answer) };
 
-function warningsOf({ episodes, messages, problems, receivers }: Facts): readonly string[] {
+function warningsOf({ episodes, messages, problems, receivers, rules }: Facts): readonly string[] {
   const missing = [
-    ...new Set([episodes, messages, receivers].flatMap((each) => known(each)?.missingReplicas ?? [])),
+    ...new Set([episodes, messages, receivers, rules].flatMap((each) => known(each)?.missingReplicas ?? [])),
   ];
   const unknownBefore = known(messages)?.unknownBefore ?? null;
   return [
-    missing.length > 0 && `${listed(missing)} did not answer, so messages and episodes may be missing.`,
+    missing.length > 0 && `${listed(missing)} did not answer, so this handover may be incomplete.`,
     known(problems)?.isStarting === true && 'This replica is starting, so problems may be missing.',
     known(episodes)?.isCut === true && 'There are too many episodes, so the oldest are not counted.',
     unknownBefore !== null &&
