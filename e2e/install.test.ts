@@ -31,7 +31,7 @@ it.concurrent('the demo of the npm package notifies, on Node.js 24 if that is in
   // As root, the database runs as another user, who must be able to enter the folder.
   chmodSync(stage.dir, 0o711);
   stage.file('package.json', '{}');
-  const flags = ['--offline', '--no-audit', `--cache=${stage.dir}/cache`];
+  const flags = ['--offline', '--no-audit', '--no-update-notifier', `--cache=${stage.dir}/cache`];
   execFileSync('npm', ['install', ...flags, pack(stage, 'npm')], { cwd: stage.dir });
   const demo = await stage.run(
     'demo',

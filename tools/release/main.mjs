@@ -38,7 +38,15 @@ function packFolder(out) {
 function packNpm(out, scratch) {
   writePrograms(scratch);
   copy(join(import.meta.dirname, 'npm-readme.md'), join(scratch, 'README.md'));
-  run(scratch, 'npm', 'pack', '--loglevel=error', `--pack-destination=${out}`);
+  run(
+    scratch,
+    'npm',
+    'pack',
+    '--offline',
+    '--no-update-notifier',
+    '--loglevel=error',
+    `--pack-destination=${out}`,
+  );
   return join(out, `tocsin-${version}.tgz`);
 }
 
