@@ -1,12 +1,8 @@
-import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const setupFiles = [join(import.meta.dirname, 'tools/same-examples.ts')];
-const packages = ['apps', 'libs'].flatMap((dir) =>
-  readdirSync(dir).map((name) => ({ dir: `${dir}/${name}`, name: dir === 'apps' ? `${name}-app` : name })),
-);
 /** End-to-end tests of one small cluster each, which wait most of the time and judge nothing by the clock. */
 const patient = [
   'database',
@@ -53,6 +49,8 @@ const calm = [
   'watch',
   'web-config',
 ].map((name) => `${name}.test.ts`);
+/** These count duplicates in so many processes that they need all cores. */
+const demanding = ['partition', 'scale'].map((name) => `${name}.test.ts`);
 const extra = [
   { dir: 'tools', name: 'tools', setupFiles },
   // While one waits, others use the cores.
@@ -63,15 +61,23 @@ const extra = [
     maxWorkers: 4,
     sequence: { groupOrder: 1 },
   },
-  // Faults in up to four clusters at once, told by who notifies when: one file at a time.
   {
     dir: 'e2e',
-    name: 'e2e',
-    exclude: [...patient, ...calm],
+    name: 'e2e-demanding',
+    include: demanding,
     fileParallelism: false,
     sequence: { groupOrder: 2 },
   },
-].filter(({ dir }) => existsSync(dir));
+  // The others break clusters and count notifications. They need one core, and `npm test` gives the rest to unit tests.
+  {
+    dir: 'e2e',
+    name: 'e2e-faults',
+    exclude: [...patient, ...calm, ...demanding],
+    env: { TEST_PORT_RANGE: '0' },
+    fileParallelism: false,
+    sequence: { groupOrder: 3 },
+  },
+];
 
 /** Those that wait begin first: at the end nothing would be left to do meanwhile. */
 class PatientFirst extends BaseSequencer {
@@ -81,27 +87,24 @@ class PatientFirst extends BaseSequencer {
   }
 }
 
-// `npx vitest run` tests everything in one process; `--project NAME` one package of it.
+// `npx vitest run` tests everything; `npx vitest run libs/model` tests one folder or file.
 export default defineConfig({
   ssr: { resolve: { conditions: ['@tocsin/source', 'node', 'default'] } },
   test: {
-    // Vitest leaves one core free, which on two cores is half of them.
-    maxWorkers: '100%',
     sequence: { sequencer: PatientFirst },
     projects: [
-      ...packages.map(({ dir, name }) => ({
-        extends: true as const,
-        root: dir,
-        // Files of a package share what they import: else that is half of the time.
+      {
+        extends: true,
+        // All packages are one project without isolation, so that each source file is compiled and loaded once.
         test: {
-          name,
+          name: 'unit',
           environment: 'node',
-          include: ['src/**/*.test.ts'],
+          include: ['{apps,libs}/*/src/**/*.test.ts'],
           setupFiles,
-          testTimeout: 30_000,
+          testTimeout: 60_000,
           isolate: false,
         },
-      })),
+      },
       ...extra.map(({ dir, ...test }) => ({
         extends: true as const,
         root: dir,

@@ -1,7 +1,7 @@
 // A workspace-local Nx plugin: every package gets the same targets, so that a package is nothing but
 // package.json, tsconfig.json and src/.
 import { existsSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const tsc = 'node ../../node_modules/typescript-native/bin/tsc -b';
 const oxlint = (root, paths) => `oxlint -c ${root}.oxlintrc.json --type-aware --deny-warnings ${paths}`;
@@ -11,7 +11,7 @@ function librarySuite(root) {
   return {
     build: inPackage(tsc),
     lint: inPackage(oxlint('../../', 'src')),
-    test: { command: `vitest run --project ${basename(root)} --passWithNoTests` },
+    test: { command: `vitest run ${root}/ --passWithNoTests` },
   };
 }
 
@@ -19,7 +19,7 @@ function appSuite(root, hasMain) {
   return {
     build: inPackage(tsc),
     lint: inPackage(oxlint('../../', 'src')),
-    test: { command: `vitest run --project ${basename(root)}-app --passWithNoTests` },
+    test: { command: `vitest run ${root}/ --passWithNoTests` },
     ...(hasMain && {
       bundle: {
         ...inPackage('node ../../tools/bundle.mjs'),

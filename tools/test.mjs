@@ -7,7 +7,7 @@
 // Without a PART all three run, and a part that fails does not stop the next: one run shows everything.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensurePrograms } from './test-programs.mjs';
@@ -21,8 +21,8 @@ const failures = [];
 const parts = {
   checks: [runChecks],
   unit: [runUnit],
-  e2e: [buildAll, runEndToEnd],
-  all: [runChecks, runUnit, runEndToEnd],
+  e2e: [buildAll, runFaults, runOtherEndToEnd],
+  all: [runChecks, runUnitBesideFaults, runOtherEndToEnd],
 };
 const wanted = process.argv[2] ?? 'all';
 const chosen = parts[wanted];
@@ -32,16 +32,15 @@ if (chosen === undefined) {
 }
 
 /** Limit for one step. The time limit of a test does not stop an endless loop, and CI must end all the same. */
-const stepMinutesMax = 15;
+const stepMinutesMax = 25;
 /** How much of a failed check is printed: the end names the failed tasks. */
 const checkCharsTold = 2_000;
 
-try {
-  if (wanted !== 'checks' && !ensurePrograms()) fail('programs: see the top');
-  for (const run of chosen) await run();
-} finally {
-  rmSync(scratch, { recursive: true, force: true });
-}
+process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
+
+if (wanted !== 'checks' && !ensurePrograms()) fail('programs: see the top');
+for (const run of chosen) await run();
 const failuresToldMax = 20;
 for (const failure of failures.slice(0, failuresToldMax)) console.log(`\nFAILED ${failure}`);
 console.log(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
@@ -72,12 +71,21 @@ async function buildAll() {
   await check('build', 'nx', ['run-many', '-t', 'build', 'bundle', '--output-style=static']);
 }
 
-async function runUnit() {
-  await runVitest('unit', ['--project', '!e2e*']);
+async function runUnit(workers = availableParallelism()) {
+  await runVitest('unit', ['--project', '!e2e*', `--maxWorkers=${workers}`]);
 }
 
-async function runEndToEnd() {
-  await runVitest('e2e', ['--project', 'e2e*']);
+async function runFaults() {
+  await runVitest('e2e-faults', ['--project', 'e2e-faults']);
+}
+
+/** The tests with faults wait most of the time, so they leave all cores but one to the unit tests. */
+async function runUnitBesideFaults() {
+  await Promise.all([runUnit(Math.max(1, availableParallelism() - 1)), runFaults()]);
+}
+
+async function runOtherEndToEnd() {
+  await runVitest('e2e', ['--project', 'e2e-calm', '--project', 'e2e-demanding']);
 }
 
 /** A step whose failure counts as one failed test. */
@@ -120,15 +128,10 @@ function exitOf(program, args, hear) {
       console.log(`\n== still running after ${stepMinutesMax} minutes: ended`);
       endAll();
     }, stepMinutesMax * 60_000);
-    const interrupt = () => {
-      endAll();
-      rmSync(scratch, { recursive: true, force: true });
-      process.exit(130);
-    };
-    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, interrupt);
+    process.prependListener('exit', endAll);
     child.on('close', (code) => {
       clearTimeout(limit);
-      for (const signal of ['SIGINT', 'SIGTERM']) process.off(signal, interrupt);
+      process.off('exit', endAll);
       done(code);
     });
     child.on('error', (error) => {

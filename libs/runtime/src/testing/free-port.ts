@@ -8,7 +8,9 @@ const HOST = '127.0.0.1';
  * server listens on it.
  */
 const PORTS = 2_000;
-const PORT_FIRST = 13_000 + PORTS * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 9);
+/** Range 0 is reserved for a second run of Vitest at the same time. */
+const RANGE = Number(process.env['TEST_PORT_RANGE'] ?? 1 + (Number(process.env['VITEST_POOL_ID'] ?? 0) % 8));
+const PORT_FIRST = 13_000 + PORTS * RANGE;
 const PORT_LAST = PORT_FIRST + PORTS - 1;
 let nextPort = PORT_FIRST + Math.floor(Math.random() * PORTS);
 
