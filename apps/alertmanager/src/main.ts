@@ -39,6 +39,7 @@ import {
   logger as openLogger,
   nodeClock,
   nodeTimers,
+  postponeReloads,
   prometheusMeter,
   readConsoleFiles,
   readTemplateFiles,
@@ -83,6 +84,7 @@ const program = {
 };
 
 async function main(): Promise<void> {
+  postponeReloads();
   limitHeapGrowth();
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });

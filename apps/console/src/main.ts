@@ -8,6 +8,7 @@ import {
   logger as openLogger,
   nodeClock,
   nodeTimers,
+  postponeReloads,
   prometheusMeter,
   readConsoleFiles,
   readTextFile,
@@ -37,6 +38,7 @@ const program = {
 };
 
 async function main(): Promise<void> {
+  postponeReloads();
   const { values, warnings } = loadSettings(settings, program);
   if (values.securityFile !== '' && values.clusterSecretFile === '')
     throw AppError.invalid(

@@ -7,6 +7,7 @@ import {
   logger as openLogger,
   nodeClock,
   nodeTimers,
+  postponeReloads,
   prometheusMeter,
   readTextFile,
   readYaml,
@@ -28,6 +29,7 @@ const program = {
 const BODY_BYTES_MAX = 64 * 1024;
 
 async function main(): Promise<void> {
+  postponeReloads();
   const { values, warnings } = loadSettings(settings, program);
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });
   const clock = nodeClock();

@@ -19,6 +19,7 @@ import {
   logger as openLogger,
   nodeClock,
   nodeTimers,
+  postponeReloads,
   prometheusMeter,
   readTextFile,
   readTextFileSync,
@@ -61,6 +62,7 @@ const BODY_BYTES_MAX = MAX_YAML_BYTES;
 const DATABASE_WAIT_MS = 5_000;
 
 async function main(): Promise<void> {
+  postponeReloads();
   limitHeapGrowth();
   const { readAgain, values, warnings } = loadSettings(settings, program);
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });

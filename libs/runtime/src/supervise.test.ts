@@ -2,11 +2,11 @@ import { EventEmitter } from 'node:events';
 import { InvariantError, Lifecycle } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { describe, expect, it } from 'vitest';
-import { superviseProcess } from './supervise.ts';
+import { postponeReloads, superviseProcess } from './supervise.ts';
 import type { ProcessLike } from './supervise.ts';
 import { nodeClock, nodeTimers } from './time.ts';
 
-function setUp(onReload?: () => void) {
+function setUp(onReload?: () => void, signalAtStart?: string) {
   const emitter = new EventEmitter();
   const exits: number[] = [];
   const host: ProcessLike = {
@@ -14,6 +14,10 @@ function setUp(onReload?: () => void) {
     off: (event, listener) => emitter.off(event, listener),
     exit: (code) => exits.push(code),
   };
+  if (signalAtStart !== undefined) {
+    postponeReloads(host);
+    emitter.emit(signalAtStart);
+  }
   const log = captureLogger();
   const lifecycle = new Lifecycle({ clock: nodeClock(), timers: nodeTimers(), logger: log });
   const stops: string[] = [];
@@ -38,6 +42,12 @@ describe('superviseProcess', () => {
     await settled();
     expect(stops).toEqual(['server', 'store']);
     expect(exits).toEqual([0]);
+  });
+
+  it('reloads after the start if SIGHUP arrived during it', () => {
+    let reloads = 0;
+    setUp(() => void reloads++, 'SIGHUP');
+    expect(reloads).toBe(1);
   });
 
   it('reloads on SIGHUP and survives a failed reload', async () => {

@@ -30,11 +30,21 @@ interface Supervision {
   dispose(): void;
 }
 
+const askedToReload = new WeakSet<ProcessLike>();
+
+/**
+ * Call this first. By default SIGHUP ends a process, and systemd does not restart it after that signal. A
+ * SIGHUP during the start now causes a reload as soon as `superviseProcess` is called.
+ */
+export function postponeReloads(host: ProcessLike = nodeProcess): void {
+  host.on('SIGHUP', () => askedToReload.add(host));
+}
+
 export function superviseProcess({
   lifecycle,
   logger,
   onReload,
-  process: host = nodeProcess(),
+  process: host = nodeProcess,
 }: SuperviseOptions): Supervision {
   let stopping: Promise<readonly StopReport[]> | undefined;
   const stop = (reason: string, exitCode = 0): Promise<readonly StopReport[]> => {
@@ -74,6 +84,7 @@ export function superviseProcess({
     ['unhandledRejection', crash],
   ];
   for (const [event, run] of handlers) host.on(event, run);
+  if (askedToReload.has(host)) void reload();
   return {
     stop,
     dispose: () => {
@@ -82,10 +93,8 @@ export function superviseProcess({
   };
 }
 
-function nodeProcess(): ProcessLike {
-  return {
-    on: (event, listener) => process.on(event, listener),
-    off: (event, listener) => process.off(event, listener),
-    exit: (code) => process.exit(code),
-  };
-}
+const nodeProcess: ProcessLike = {
+  on: (event, listener) => process.on(event, listener),
+  off: (event, listener) => process.off(event, listener),
+  exit: (code) => process.exit(code),
+};
