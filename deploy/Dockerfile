@@ -38,6 +38,9 @@ ENV NODE_ENV=production
 FROM programs AS tocsin-alertmanager
 RUN install -d /etc/alertmanager && install -d -o 65534 -g 0 -m 775 /alertmanager
 COPY --chmod=644 deploy/linux/examples/alertmanager.yml /etc/alertmanager/alertmanager.yml
+RUN chown -R 65534:65534 /etc/alertmanager
+# Like Alertmanager, it trusts the authorities in /etc/ssl/certs, SSL_CERT_FILE and SSL_CERT_DIR.
+ENV NODE_USE_SYSTEM_CA=1
 USER 65534:65534
 WORKDIR /alertmanager
 VOLUME /alertmanager
