@@ -50,5 +50,15 @@ jobs:
         run: |
           kind load docker-image tocsin:ci
           kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
-          helm install tocsin deploy/helm/tocsin --set demo.enabled=true,image.tag=ci --wait
+          # The default requests do not fit beside the control plane on a runner with 2 CPUs.
+          helm install tocsin deploy/helm/tocsin --set demo.enabled=true,image.tag=ci --wait \
+            --set receivers.resources.requests.cpu=50m
           helm test tocsin --logs
+          kind delete cluster
+      - name: Run the Compose files
+        run: |
+          docker compose -f deploy/compose/memberlist.yml up --build --wait
+          deploy/compose/verify.sh memberlist
+          docker compose -f deploy/compose/memberlist.yml down --volumes
+          deploy/compose/init-production.sh
+          docker compose -f deploy/compose/production.yml up --build --wait
