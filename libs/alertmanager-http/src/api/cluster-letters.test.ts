@@ -1,7 +1,7 @@
 import type { HttpResponse, Identity } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { configurationOf, MINUTE, TestAlertmanager } from '../testing/index.ts';
 import type { DeadLetterSummary } from './dead-letters-api.ts';
 
@@ -56,4 +56,24 @@ it('keeps dead letters with alerts of other teams from a limited caller, on ever
     .filter(({ alerts }) => alerts === 2)
     .map(({ id }) => ask('POST', `${PATH}/replay`, JSON.stringify({ id })));
   expect(await Promise.all(replays)).toMatchObject([{ status: 404 }, { status: 404 }]);
+});
+
+it('sends a dead letter once if two people replay it at the same time, and again after a failure', async () => {
+  const alertmanager = await refusing('Down');
+  const [letter] = (await alertmanager.request('GET', PATH)).body as readonly DeadLetterSummary[];
+  const send = vi.spyOn(alertmanager.service.parts.receivers[0] ?? expect.unreachable(), 'call');
+  const replay = async (): Promise<HttpResponse> =>
+    alertmanager.service.http({
+      method: 'POST',
+      path: `${PATH}/replay`,
+      query: [],
+      headers: { 'content-type': 'application/json' },
+      body: encodeUtf8(JSON.stringify({ id: letter?.id })),
+    });
+  for (const status of ['failed', 'delivered']) {
+    send.mockClear().mockResolvedValue({ status });
+    const answers = await alertmanager.settled(Promise.all([replay(), replay()]));
+    expect(answers.map(({ body }): unknown => JSON.parse(body as string))).toEqual([{ status }, { status }]);
+    expect(send).toHaveBeenCalledOnce();
+  }
 });

@@ -92,7 +92,22 @@ function withMissing({ missing }: ClusterLetters, response: HttpResponse): HttpR
   return { ...response, headers: { ...response.headers, 'Tocsin-Missing-Replicas': names } };
 }
 
-/** Sends a dead letter with the receiver's current settings, and deletes it after the delivery. */
+type Replay = ReturnType<typeof sendOnDemand>;
+
+/** The replays that are under way on this replica, by the ID of their letter. */
+const runningReplays = new WeakMap<TenantAlertmanager, Map<string, Replay>>();
+
+function sharedReplay(tenant: TenantAlertmanager, { id }: Letter, start: () => Replay): Replay {
+  const running = runningReplays.get(tenant) ?? new Map<string, Replay>();
+  const replay = running.get(id) ?? start().finally(() => running.delete(id));
+  runningReplays.set(tenant, running.set(id, replay));
+  return replay;
+}
+
+/**
+ * Sends a dead letter with the receiver's current settings, and deletes it after the delivery. A caller who asks for
+ * the same letter meanwhile gets the same result, and causes no second message.
+ */
 export async function replayDeadLetter(
   deps: LetterDeps & { readonly parts: OnDemandParts },
   tenant: TenantAlertmanager,
@@ -113,17 +128,20 @@ export async function replayDeadLetter(
       `receiver ${JSON.stringify(groupName)} has no ${integration}_configs[${index}] any more`,
     );
   }
-  const outcome = await sendOnDemand(deps.parts, configured, {
-    ...letter.payload,
-    notificationId: newId(),
-    tenant: tenant.tenant,
-    receiver: letter.receiver,
-    groupKey: letter.groupKey,
-    notice: noticeOf(letter),
+  const replay = sharedReplay(tenant, letter, async () => {
+    const outcome = await sendOnDemand(deps.parts, configured, {
+      ...letter.payload,
+      notificationId: newId(),
+      tenant: tenant.tenant,
+      receiver: letter.receiver,
+      groupKey: letter.groupKey,
+      notice: noticeOf(letter),
+    });
+    request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
+    if (outcome.status === 'delivered') await letters.drop(letter);
+    return outcome;
   });
-  request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
-  if (outcome.status === 'delivered') await letters.drop(letter);
-  return withMissing(letters, ok(outcome));
+  return withMissing(letters, ok(await replay));
 }
 
 const noticeOf = ({ since, alertsLeftOut }: Letter): string => {
