@@ -184,6 +184,10 @@ export class Dispatcher {
     ));
   }
 
+  findGroup(routeId: string, key: string): Group | undefined {
+    return this.#runners.get(groupIdOf(routeId, key))?.group;
+  }
+
   get groupCount(): number {
     return this.#runners.size;
   }
@@ -271,8 +275,7 @@ export class Dispatcher {
   #join(route: RouteNode, alert: Alert): ScheduledGroup | undefined {
     const labels = groupLabels(route, alert.labels);
     const key = groupKey(route, labels);
-    // Two routes can have the same matchers, so the key alone is not unique.
-    const id = `${route.id}\u0000${key}`;
+    const id = groupIdOf(route.id, key);
     let runner = this.#runners.get(id);
     if (runner === undefined) {
       const isOver = isResolvedAt(alert, this.#deps.clock.wall());
@@ -559,3 +562,6 @@ const isTickUncovered = ({ tickAt }: ScheduledGroup, coveredUntil: CoveredUntil)
 
 const holds = ({ group }: ScheduledGroup, fingerprint: Fingerprint): boolean =>
   !group.isGone && group.alerts.has(fingerprint);
+
+/** Two routes can have the same matchers, so the key alone is not unique. */
+const groupIdOf = (routeId: string, key: string): string => `${routeId}\u0000${key}`;

@@ -1,6 +1,6 @@
 /** Finds alerts, silences and events for a caller who may be limited by labels. What cannot be judged is hidden. */
 import type { Silence } from '@tocsin/alerting';
-import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
+import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { areMatchersInScope, isInScope, type LabelScope } from '@tocsin/kernel';
 import type { Alert, Decision, Fingerprint } from '@tocsin/model';
 
@@ -23,20 +23,17 @@ export function visibleSilence(
 }
 
 /** A group is visible while one of its alerts is. Its key has only labels that this alert has, too. */
-export const isGroupVisible = (
-  { groups }: TenantAlertmanager,
-  scope: LabelScope,
-  groupKey: string,
-): boolean =>
-  scope === undefined ||
-  groups.some(
-    ({ alerts, key }) =>
-      key === groupKey && [...alerts.values()].some(({ labels }) => isInScope(scope, labels)),
-  );
+export function isGroupVisible(scope: LabelScope, group: Group | undefined): boolean {
+  if (scope === undefined) return true;
+  for (const { labels } of group?.alerts.values() ?? []) if (isInScope(scope, labels)) return true;
+  return false;
+}
 
 /** Returns a test for the decisions of one request. */
 export function decisionTest(tenant: TenantAlertmanager, scope: LabelScope): (decision: Decision) => boolean {
-  const groups = new Map<string, boolean>();
+  const groupKeys = new Set(
+    tenant.groups.filter((group) => isGroupVisible(scope, group)).map(({ key }) => key),
+  );
   return (decision) => {
     if (decision.type === 'alert-received' && decision.labels !== undefined)
       return isInScope(scope, new Map(decision.labels));
@@ -46,8 +43,6 @@ export function decisionTest(tenant: TenantAlertmanager, scope: LabelScope): (de
       return visibleAlert(tenant, scope, decision.fingerprint ?? '') !== undefined;
     if (!('groupKey' in decision))
       return decision.type === 'configuration-loaded' || decision.type === 'gate-opened';
-    const isVisible = groups.get(decision.groupKey) ?? isGroupVisible(tenant, scope, decision.groupKey);
-    groups.set(decision.groupKey, isVisible);
-    return isVisible;
+    return groupKeys.has(decision.groupKey);
   };
 }

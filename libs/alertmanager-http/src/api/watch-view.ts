@@ -1,6 +1,6 @@
 /** Selects what one watcher wants to see, and prints it as server-sent events. */
 import { matchRoutes, matchesAll, type Silence } from '@tocsin/alerting';
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-service';
+import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { AppError, type Clock, type HttpRequest, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   compareInstants,
@@ -158,8 +158,9 @@ export class WatchView {
   ): string {
     if (!this.#kinds.has('notification')) return '';
     const { groupKey, receiver, notificationId, reason, attempts } = decision;
-    if (!isGroupVisible(tenant, this.#scope, groupKey)) return '';
-    if (this.#matchers.length > 0 && !this.#hasGroup(tenant, groupKey)) return '';
+    const group = tenant.dispatcher.findGroup(decision.routeId, groupKey);
+    if (!isGroupVisible(this.#scope, group)) return '';
+    if (this.#matchers.length > 0 && !this.#hasGroup(group)) return '';
     return sse(
       'notification',
       {
@@ -181,8 +182,7 @@ export class WatchView {
   /**
    * A group disappears with its last alert. Nobody can say any more whether it matched, so the event is sent.
    */
-  #hasGroup(tenant: TenantAlertmanager, groupKey: string): boolean {
-    const group = tenant.groups.find(({ key }) => key === groupKey);
+  #hasGroup(group: Group | undefined): boolean {
     if (group === undefined) return true;
     for (const { labels } of group.alerts.values()) if (this.#isWatched(labels)) return true;
     return false;
