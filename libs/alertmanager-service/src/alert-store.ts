@@ -53,6 +53,8 @@ import type { RefusedAlerts } from './refused-alerts.ts';
 
 /** Default limit for the alerts of one tenant. Further ones are refused. */
 export const alertsMax = 5_000_000;
+/** The reason for a rejection may quote a label of any size, and the history keeps it in memory for a day. */
+const REASON_CHARS_MAX = 1_000;
 /** Changes are collected for this long and written together. */
 const WRITE_DELAY_MS = 250;
 /**
@@ -450,7 +452,12 @@ export class AlertStore {
   }
 
   // Without labels, or with invalid text, nobody could search for the alert.
-  #explainRejected({ labels, traceparent }: RawAlert, error: string): void {
+  #explainRejected({ labels, traceparent }: RawAlert, reason: string): void {
+    // The characters are copied, because a slice would keep the whole text in memory.
+    const error =
+      reason.length > REASON_CHARS_MAX
+        ? [...reason.slice(0, REASON_CHARS_MAX).split(''), '…'].join('')
+        : reason;
     const pairs = labels instanceof LabelSet ? labels.pairs : [...labels];
     const isNamed =
       pairs.length > 0 && pairs.every(([name, value]) => isWellFormed(name) && isWellFormed(value));

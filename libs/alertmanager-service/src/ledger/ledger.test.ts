@@ -1,10 +1,11 @@
 import { configurationOf, MINUTE, SECOND, TestAlertmanager } from '@tocsin/alertmanager-http/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-async function started(): Promise<TestAlertmanager> {
+async function started(settings = {}): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
     turn: () => new Promise((resolve) => setImmediate(resolve)),
     configuration: configurationOf(),
+    settings,
   });
   await alertmanager.start();
   return alertmanager;
@@ -33,5 +34,13 @@ describe('the ledger', () => {
     await alertmanager.run(5 * SECOND);
     const stored = alertmanager.ledger.batches.flatMap(({ lines }) => lines);
     expect(stored.filter((line) => line.includes('alert-rejected'))).toHaveLength(1_000);
+  });
+
+  it('keeps only the beginning of a huge invalid label', async () => {
+    const alertmanager = await started({ matcherMode: 'classic' });
+    await alertmanager.request('POST', '/api/v2/alerts', [{ labels: { [`${'x'.repeat(50_000)}-`]: 'a' } }]);
+    await alertmanager.run(5 * SECOND);
+    const stored = alertmanager.ledger.batches.flatMap(({ lines }) => lines);
+    expect(stored.find((line) => line.includes('alert-rejected'))?.length).toBeLessThan(2_000);
   });
 });
