@@ -1,13 +1,15 @@
+import { maskAckTokens } from '@tocsin/alerting';
 import type { HttpHandler, HttpResponse, Span, Tracer } from '@tocsin/kernel';
 
 /** Wraps every request in a server span, `<METHOD> <path>`, while tracing is on. Spans of the handler become its children. */
 export function tracedHttp(handler: HttpHandler, tracer: Tracer): HttpHandler {
   return (request) => {
     if (!tracer.isOn) return handler(request);
-    const span = tracer.start(`${request.method} ${request.path}`, {
+    const path = maskAckTokens(request.path);
+    const span = tracer.start(`${request.method} ${path}`, {
       parent: request.headers['traceparent'] ?? '',
       kind: 'server',
-      attributes: { 'http.request.method': request.method, 'url.path': request.path },
+      attributes: { 'http.request.method': request.method, 'url.path': path },
     });
     const headers = { ...request.headers, traceparent: span.traceparent };
     try {

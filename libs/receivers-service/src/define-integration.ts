@@ -140,6 +140,8 @@ function read<S extends SettingRows>(
           ...(templateFailures.length === 0 ? {} : { templateFailures }),
           ...(message === undefined ? {} : { message: request.ackUrl ? maskAckTokens(message) : message }),
           ...delivery,
+          // A service that refuses a message may quote it.
+          ...(request.ackUrl && delivery.error ? { error: maskAckTokens(delivery.error) } : {}),
         };
       });
     },

@@ -58,3 +58,15 @@ describe('the message for the ledger', () => {
     expect(text).toHaveLength(16 * 1024);
   });
 });
+
+it('masks the acknowledgement link in an error that quotes the message', async () => {
+  const ackUrl = `http://tocsin.test/ack/ack1${'0'.repeat(70)}`;
+  const slack = integrations.get('slack') ?? expect.unreachable();
+  const { http, outcome } = notifyBy(
+    slack,
+    { api_url: 'http://chat.test' },
+    { request: { ...request, ackUrl } },
+  );
+  http.answer = () => ({ status: 400, headers: {}, body: `invalid button: ${ackUrl}` });
+  expect((await outcome).error).toContain('/ack/<secret>');
+});

@@ -46,5 +46,5 @@ export function readAckToken(text: string, secrets: readonly string[]): AckToken
   return { groupHash, sentAt: Number.parseInt(sentAt, 16), startedBy: Number.parseInt(startedBy, 16) };
 }
 
-/** Makes the links in a stored message useless, because people who may only view can read it. */
+/** Makes the links in a message, an error or a trace useless, because people who may only view can read those. */
 export const maskAckTokens = (message: string): string => message.replace(SIGNATURE_IN_MESSAGE, '<secret>');

@@ -1,24 +1,34 @@
 import { maskAckTokens } from '@tocsin/alerting';
-import type { HttpResponse } from '@tocsin/kernel';
+import { noTracer, type HttpResponse, type Tracer } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { OnCall, onCallConfiguration } from '../testing/index.ts';
+import { tracedHttp } from '../traced-http.ts';
 import type { AckList } from './acks-api.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 async function paged(text = '{{ .AckURL }}'): Promise<OnCall> {
-  const team = { webhook_configs: [], slack_configs: [{ api_url: 'http://sink.test', send_resolved: true, text }] };
+  const team = {
+    webhook_configs: [],
+    slack_configs: [{ api_url: 'http://sink.test', send_resolved: true, text }],
+  };
   const onCall = await OnCall.started({ turn, configuration: onCallConfiguration({ team }) });
   await onCall.fire('a');
   await onCall.runToMinute(1);
   return onCall;
 }
 
-const lastLink = ({ only }: OnCall): string => /\/ack\/.*/.exec(only.requests.at(-1)?.request.ackUrl ?? '')?.[0] ?? '';
-const acksOf = async (onCall: OnCall): Promise<AckList['acks']> => (await onCall.json<AckList>('GET', '/api/v2/tocsin/acks')).acks;
+const lastLink = ({ only }: OnCall): string =>
+  /\/ack\/.*/.exec(only.requests.at(-1)?.request.ackUrl ?? '')?.[0] ?? '';
+const acksOf = async (onCall: OnCall): Promise<AckList['acks']> =>
+  (await onCall.json<AckList>('GET', '/api/v2/tocsin/acks')).acks;
 const press = (onCall: OnCall, path: string, form = ''): Promise<HttpResponse> =>
-  onCall.settled(Promise.resolve(onCall.service.http({ method: 'POST', path, query: [], headers: {}, body: encodeUtf8(form) })));
+  onCall.settled(
+    Promise.resolve(
+      onCall.service.http({ method: 'POST', path, query: [], headers: {}, body: encodeUtf8(form) }),
+    ),
+  );
 
 describe('the link in a message', () => {
   it('is not created unless a template uses it', async () => {
@@ -36,7 +46,9 @@ describe('the link in a message', () => {
     expect((await onCall.request('GET', link)).body).toContain('I take it');
     expect(await acksOf(onCall)).toEqual([]);
     expect((await press(onCall, link, 'createdBy=%3Cnina%3E&note=on+it')).status).toBe(303);
-    expect(await acksOf(onCall)).toMatchObject([{ createdBy: '<nina>', note: 'on it', isByLink: true, alerts: 1, labels: { instance: 'a' } }]);
+    expect(await acksOf(onCall)).toMatchObject([
+      { createdBy: '<nina>', note: 'on it', isByLink: true, alerts: 1, labels: { instance: 'a' } },
+    ]);
     expect((await onCall.request('GET', link)).body).toContain('Acknowledged by <bdi>&lt;nina&gt;');
   });
 
@@ -71,6 +83,21 @@ describe('the link in a message', () => {
       const changed = link.slice(0, at) + (link[at] === '0' ? '1' : '0') + link.slice(at + 1);
       expect((await press(onCall, changed)).status).toBe(404);
     }
+  });
+
+  it('is masked in traces', async () => {
+    const onCall = await paged();
+    const path = lastLink(onCall);
+    const start = vi.fn<Tracer['start']>(() => noTracer.start(''));
+    await tracedHttp(onCall.service.http, { isOn: true, start })({
+      method: 'GET',
+      path,
+      query: [],
+      headers: {},
+      body: encodeUtf8(''),
+    });
+    expect(JSON.stringify(start.mock.calls)).toContain('GET /ack/<secret>');
+    expect(JSON.stringify(start.mock.calls)).not.toContain(path);
   });
 
   it('is masked in a stored email, wherever the line is broken', async () => {

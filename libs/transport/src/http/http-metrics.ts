@@ -53,6 +53,8 @@ const METHODS: ReadonlyMap<string, string> = new Map(
   ]),
 );
 const SILENCE = '/api/v2/silence/';
+/** The rest of such a path allows anybody to acknowledge alerts. */
+const ACK_LINK = '/ack/';
 const UUID = /\/[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(?=\/|$)/;
 const FINGERPRINT = /\/[0-9a-f]{16}(?=\/|$)/;
 
@@ -88,6 +90,7 @@ export class HttpObserver {
     if (this.#handlers.has(path)) return path;
     if (path.startsWith(SILENCE)) return `${SILENCE}{silenceID}`;
     if (status === 404) return 'other';
+    if (path.includes(ACK_LINK)) return `${ACK_LINK}{token}`;
     const handler = path.replace(UUID, '/{silenceID}').replace(FINGERPRINT, '/{fingerprint}');
     if (this.#handlers.has(handler)) return handler;
     if (this.#handlers.size >= HANDLERS_MAX) return 'other';

@@ -472,6 +472,14 @@ describe('metrics of HTTP requests', () => {
     ]);
   });
 
+  it('do not contain the tokens of acknowledgement links', async () => {
+    const counted: string[] = [];
+    const { port } = await serve(() => text(''), { meter: recordingMeter(counted) });
+    for (const path of ['/ack/ack1secret', '//ack/ack1secret/']) await ask(port, 'GET', path);
+    expect(counted.join()).toContain('"handler":"/ack/{token}"');
+    expect(counted.join()).not.toContain('secret');
+  });
+
   it('have a limited number of series', async () => {
     const counted: string[] = [];
     const { port } = await serve(() => text(''), { meter: recordingMeter(counted) });
