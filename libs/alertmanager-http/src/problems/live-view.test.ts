@@ -106,6 +106,14 @@ describe('a view that follows the alerts', () => {
     expect(tenant.receivedSets.size).toBe(0);
   });
 
+  it('keeps a view for each of 40 teams that watch their own alerts', async () => {
+    const alertmanager = await started();
+    await alertmanager.post(...many('Slow', 40));
+    for (let team = 0; team < 40; team++)
+      await answerTo(alertmanager, requestOf('problems', { filter: `team="team-${team}"` }));
+    expect(alertmanager.service.tenantOf('').receivedSets.size).toBe(40);
+  });
+
   it('shows nothing outside of the scope of the caller, not even the cause', async () => {
     const alertmanager = await started();
     await alertmanager.post({ labels: { alertname: 'Down', team: 'secret' } }, ...many('Slow', 2));

@@ -53,6 +53,12 @@ export class LiveView {
     tenant.receivedSets.add(this.#received);
   }
 
+  /** A view notes all alerts that are received. Until its first update has ended, it may also select all of them. */
+  get estimatedBytes(): number {
+    const all = this.#tenant.alerts.size;
+    return 30 * all + 120 * (this.at === 0 ? all : this.#members.size);
+  }
+
   close(): void {
     this.#tenant.receivedSets.delete(this.#received);
   }

@@ -6,8 +6,9 @@ import { all } from '../api/query.ts';
 import { LiveView } from './live-view.ts';
 
 const UNUSED_MS = 60_000;
-/** The limit for each tenant. A view needs about 150 bytes for each of its alerts. */
-const VIEWS_MAX = 16;
+/** The limits for each tenant. Each team that watches its own alerts needs a view. */
+const VIEWS_MAX = 128;
+const BYTES_MAX = 256 * 1024 * 1024;
 /** A view is not updated again for this many times as long as the last update took, within the two limits. */
 const REST = { factor: 5, minMs: 100, maxMs: 1_000 };
 const FACETS_MAX = 10;
@@ -73,8 +74,11 @@ export class LiveViews {
     const shared = views.get(key) ?? { view: new LiveView(tenant), validUntil: -Infinity };
     views.delete(key);
     this.#shared.set(tenant, views.set(key, shared));
-    const [oldest = ''] = views.keys();
-    if (views.size > VIEWS_MAX) this.#close(tenant, oldest);
+    let bytes = 0;
+    for (const [index, [each, { view }]] of [...views].toReversed().entries()) {
+      if (index >= VIEWS_MAX || bytes > BYTES_MAX) this.#close(tenant, each);
+      bytes += view.estimatedBytes;
+    }
     shared.cancelClose?.();
     shared.cancelClose = this.#parts.timers.after(UNUSED_MS, () => this.#close(tenant, key));
     return shared;
