@@ -220,6 +220,11 @@ describe('in front of Prometheus Alertmanagers', () => {
     return start();
   });
 
+  it('does not give them the sessions of its callers', async () => {
+    await read('/api/v2/alerts', { cookie: 'tocsin_session=secret' });
+    expect(a.received.map(({ headers }) => headers['cookie'])).toEqual([undefined]);
+  });
+
   it('a cookie keeps the browser on the replica that it wrote to', async () => {
     const { headers } = await front.request('POST', '/api/v2/silences');
     const [cookie, age] = headers['Set-Cookie']?.split('; ') ?? [];

@@ -6,12 +6,17 @@ import { encodedPath, type HttpRequest } from '@tocsin/kernel';
  * user header of an authenticating proxy.
  */
 const FORWARDED =
-  /^(?:accept|access-control-request-.*|authorization|content-(?:type|encoding)|cookie|if-.*|last-event-id|origin|sec-fetch-.*|trace(?:parent|state)|user-agent|x-disable-provenance|x-forwarded-(?:host|proto)|x-grafana-(?:alerting-.*|org-id)|x-scope-orgid)$/;
+  /^(?:accept|access-control-request-.*|authorization|content-(?:type|encoding)|if-.*|last-event-id|origin|sec-fetch-.*|trace(?:parent|state)|user-agent|x-disable-provenance|x-forwarded-(?:host|proto)|x-grafana-(?:alerting-.*|org-id)|x-scope-orgid)$/;
 
-/** Tocsin compares `Host` with `Origin` to refuse requests of other sites, so it needs the one that the browser sent. */
+/**
+ * Tocsin compares `Host` with `Origin` to refuse requests of other sites, so it needs the one that the browser sent.
+ * Cookies hold sessions, which other programs must not get.
+ */
 export const forwardedHeaders = ({ headers }: HttpRequest, isTocsin: boolean): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(headers).filter(([name]) => FORWARDED.test(name) || (isTocsin && name === 'host')),
+    Object.entries(headers).filter(
+      ([name]) => FORWARDED.test(name) || (isTocsin && (name === 'host' || name === 'cookie')),
+    ),
   );
 
 /** Returns the encoded path and query. */
