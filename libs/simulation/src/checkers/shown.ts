@@ -27,19 +27,27 @@ export function watchProblems({ alertmanagers, world }: Universe, lengthMs: numb
     if (answer?.status === 200 && typeof answer.body === 'string')
       samples.push({ at: world.now, replica: replica.name, page: JSON.parse(answer.body) as ProblemPage });
   };
-  for (let turn = 1; turn * SAMPLE_EVERY_MS < lengthMs; turn++) world.at(turn * SAMPLE_EVERY_MS, () => void ask(turn));
+  for (let turn = 1; turn * SAMPLE_EVERY_MS < lengthMs; turn++)
+    world.at(turn * SAMPLE_EVERY_MS, () => void ask(turn));
   return ({ faults, universe }) =>
-    samples.flatMap((sample) => mistakesIn(sample, universe.sink.arrivals, faultyMs(faults, sample.at - RECOVERY_MS, sample.at) === 0));
+    samples.flatMap((sample) =>
+      mistakesIn(sample, universe.sink.arrivals, faultyMs(faults, sample.at - RECOVERY_MS, sample.at) === 0),
+    );
 }
 
 /** During faults a replica may lack the latest message, but it must never claim a delivery that did not happen. */
-function mistakesIn({ at, page, replica }: Sample, arrivals: readonly Arrival[], isCalm: boolean): readonly Violation[] {
+function mistakesIn(
+  { at, page, replica }: Sample,
+  arrivals: readonly Arrival[],
+  isCalm: boolean,
+): readonly Violation[] {
   return page.problems.flatMap(({ example, receivers }) =>
     receivers.flatMap(({ receiver, verdict }): readonly Violation[] => {
       const got = arrivals.filter((each) => each.at <= at && each.receiver === receiver);
       const withAlert = got.findLast(({ firing }) => firing.includes(example));
       const last = got.findLast(({ groupKey }) => groupKey === withAlert?.groupKey);
-      const isCertain = last === undefined || (isCalm && last.isAnswered && last.answeredAt < at - IN_TRANSIT_MS);
+      const isCertain =
+        last === undefined || (isCalm && last.isAnswered && last.answeredAt < at - IN_TRANSIT_MS);
       const hasAlert = last?.firing.includes(example) === true;
       if (!isCertain || hasAlert === (verdict === 'notified')) return [];
       const what = `${replica} shows ${receiver} as ${verdict} for ${example}, which its last message ${hasAlert ? 'contains' : 'lacks'}`;
