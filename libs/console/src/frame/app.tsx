@@ -105,11 +105,12 @@ function Replicas(): ReactElement {
   const { missing, present } = data ?? { missing: [], present: 0 };
   const all = present + missing.length;
   const at = formatTime(new Date(dataUpdatedAt).toISOString(), new Date(now).toISOString(), true);
+  const asOf = data === undefined ? '' : ` · as of ${at}`;
   const replicas = all < 2 ? '' : `${present} of ${all} replicas · `;
   return (
     <p className={`pill${isStale ? ' bad' : missing.length > 0 ? ' warn' : ''}`} role="status">
       <i className="dot" aria-hidden="true" />
-      {isStale ? `No connection · as of ${at}` : `${replicas}live`}
+      {isStale ? `No connection${asOf}` : `${replicas}live`}
     </p>
   );
 }

@@ -73,12 +73,18 @@ export class RequestError extends Error {
   }
 }
 
+/** Browsers say "signal timed out" or "Failed to fetch". */
+function explainNoAnswer(cause: unknown): never {
+  const isLate = cause instanceof DOMException && cause.name === 'TimeoutError';
+  throw new Error(isLate ? 'Tocsin did not answer in time' : 'no connection to Tocsin', { cause });
+}
+
 async function request<T>(path: string, init: RequestInit): Promise<T> {
   const response = await fetch(
     inTenant(root + (path.startsWith('/') ? path.slice(1) : `api/v2/tocsin/${path}`)),
     init,
-  );
-  const text = await response.text();
+  ).catch(explainNoAnswer);
+  const text = await response.text().catch(explainNoAnswer);
   if (!response.ok) throw new RequestError(response.status, text);
   return (text === '' ? undefined : JSON.parse(text)) as T;
 }

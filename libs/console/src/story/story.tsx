@@ -57,7 +57,7 @@ function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
       </>
     );
   if (error !== null) return <p className="message bad">Cannot read this problem: {error.message}</p>;
-  return data === undefined ? <></> : <EndedProblem id={id} />;
+  return data === undefined ? <p className="message">Loading…</p> : <EndedProblem id={id} />;
 }
 
 /** Links to a problem are often opened when it is over. They show the story of the alert that fired last. */
@@ -111,7 +111,11 @@ function StoryOf({
   useSilenceTarget(() => [problem === undefined ? matchersOfLabels(labels) : matchersOfProblems([problem])]);
   useTitle(name);
   if (explanation === undefined)
-    return error === null ? <></> : <p className="message bad">Cannot explain this alert: {error.message}</p>;
+    return error === null ? (
+      <p className="message">Loading…</p>
+    ) : (
+      <p className="message bad">Cannot explain this alert: {error.message}</p>
+    );
 
   const notifications = ledger?.notifications ?? [];
   const cards = receiverCards(explanation, notifications);
