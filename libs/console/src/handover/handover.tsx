@@ -143,8 +143,9 @@ const Row = ({
     <b>{href === undefined ? name : <Link href={href}>{name}</Link>}</b>
     {where !== undefined && <span className="handover-where">{where}</span>}
     <p>
-      {failure && <b className="bad">✕ {failure}: </b>}
       {text}
+      {text && failure && <br />}
+      {failure && <b className="bad">✕ {failure}</b>}
     </p>
     <span className="handover-figure">
       <Words text={figure} />

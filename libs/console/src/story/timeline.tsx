@@ -18,7 +18,7 @@ export const Timeline = ({
         <p>
           {withLocalTimes(until === undefined ? text : `${text}, last at ${until}`, now)}{' '}
           {replicas.length > 0 && (
-            <span>{replicas.length > 2 ? `all ${replicas.length} replicas` : replicas.join(', ')}</span>
+            <span>· {replicas.length > 2 ? `all ${replicas.length} replicas` : replicas.join(', ')}</span>
           )}
         </p>
       </li>

@@ -90,8 +90,9 @@ function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: Problem
     ack?.uncovered === 0
       ? [`${ack.createdBy} has it`, ack.note]
       : [ack ? `${ack.createdBy} has a part` : 'nobody has taken it'];
+  const critical = ack?.uncovered === 0 ? 'other critical problem' : 'critical problem';
   return {
-    kind: `${cause === null ? 'Most urgent' : 'Likely cause'}${open > 0 ? ` · ${counted(open, 'critical problem')} not taken` : ''}`,
+    kind: `${cause === null ? 'Most urgent' : 'Likely cause'}${open > 0 ? ` · ${counted(open, critical)} not taken` : ''}`,
     title: nameOf(problem),
     text: [whereOf(problem), `for ${ageOf(problem.since, at)}`, ...taken].filter(Boolean).join(' · '),
     isCritical: open > 0,
