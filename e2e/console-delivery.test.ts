@@ -68,7 +68,9 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
       timeout: 60_000,
     });
     await replicaAt(replicas, 0).process.kill();
-    await page.waitForSelector('.notice:has-text("alertmanager-1 is missing since")', { timeout: 90_000 });
+    await page.waitForSelector('.notice:has-text("alertmanager-1 has been missing since")', {
+      timeout: 90_000,
+    });
     await page.reload();
     await page.waitForSelector('text=Needs attention: 2 of 3 replicas, alertmanager-2 sends first');
     expect(await screenProblems(page, 'cluster')).toEqual([]);

@@ -199,7 +199,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       await page.getByLabel('why').fill('maintenance');
       await page.getByLabel('Owner').fill('nina');
       await page.click('dialog button:has-text("Silence until")');
-      await page.waitForSelector('text=Nothing fires');
+      await page.waitForSelector('text=Nothing is firing');
       await page.click('.places >> text=Silences');
       await page.waitForSelector('tr:has-text("maintenance")');
       await page.click('.places >> text=Cluster');

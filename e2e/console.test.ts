@@ -29,7 +29,9 @@ describe.skipIf(!has('chromium'))('the console', () => {
       /PostgresPrimaryDown[^]*inhibits 160 other alerts[^]*was notified at/,
     );
     expect(await page.title()).toBe('(3) Now · Tocsin');
-    expect(await page.innerText('.trouble')).toMatch(/search-chat refuses since .*404 channel_not_found/);
+    expect(await page.innerText('.trouble')).toMatch(
+      /search-chat rejecting messages since .*404 channel_not_found/,
+    );
     expect(await page.locator('.row .name').allInnerTexts()).toEqual([
       'PostgresPrimaryDown',
       'HighErrorRate',

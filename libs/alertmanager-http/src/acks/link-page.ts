@@ -48,7 +48,7 @@ export function linkPage({ ack, alerts, hasForeignMembers, name, now, story }: L
     alertname,
     markup`<p><b class="active">${counted(alerts.length, 'alert fires', 'alerts fire')}.</b> ${userText(first?.annotations.get('summary') ?? '', 160)}</p>
 ${ack === undefined ? formOf(name, '') : markup`${takenBy(ack, now)}<details><summary>Take over, or change the note</summary>${formOf(name, ack.note)}</details>`}
-<p class="hint">An acknowledgement stops repeats and escalation until these alerts end, for at most 24 hours. New alerts and the end are still sent.
+<p class="hint">An acknowledgement stops repeats and escalation until these alerts end, for at most 24 hours. New and resolved alerts are still sent.
 ${hasForeignMembers && 'This cluster also has Prometheus Alertmanagers, which still repeat.'}</p>
 <ul class="labels">${Object.entries(labels).map(([label, value]) => markup`<li><span class="label"><span class="label-name">${userText(label)}=</span>${userText(value)}</span></li>`)}</ul>
 <p><a href="${story}">Open in the console</a></p>`,

@@ -19,7 +19,7 @@ it('explains a missing member once, and keeps the findings about other addresses
     findings: [{ check: 'port-closed', seen }],
   } as unknown as WholeCluster;
   expect(noticesOf(cluster, since).map(({ text }) => text)).toEqual([
-    'b is missing since 21:11: nothing listens on 10.0.0.2:9094',
+    'b has been missing since 21:11: nothing listens on 10.0.0.2:9094',
     seen[2],
   ]);
   expect(summaryOf({ ...cluster, findings: [] })).toBe('Needs attention: 2 of 3 replicas, a sends first');

@@ -39,7 +39,7 @@ export function noticesOf(
     portLines.filter((line) => line.endsWith(` ${address}`));
   const explained = new Set(missingMembers.flatMap(({ address }) => linesAbout(address)));
   const missing = missingMembers.map(({ address, name, since }) => ({
-    text: `${name} is missing since ${formatTime(iso(since), iso(now))}${linesAbout(address)[0]?.replace(/^.*?: /, ': ') ?? ''}`,
+    text: `${name} has been missing since ${formatTime(iso(since), iso(now))}${linesAbout(address)[0]?.replace(/^.*?: /, ': ') ?? ''}`,
     fix: 'Start it, or check the network. If it was removed on purpose, dismiss it.',
   }));
   const found = findings.map(({ fix, seen }) => ({

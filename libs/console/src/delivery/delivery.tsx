@@ -25,8 +25,8 @@ export function Delivery(): ReactElement {
   const failing = receivers.filter(isFailing).length;
   const summary =
     failing === 0
-      ? 'No receiver fails'
-      : `${counted(failing, 'receiver')} ${failing === 1 ? 'fails' : 'fail'}`;
+      ? 'No receiver is failing'
+      : `${counted(failing, 'receiver')} ${failing === 1 ? 'is' : 'are'} failing`;
   const id = parameters.get('id');
   return (
     <div className="page">

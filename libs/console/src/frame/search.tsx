@@ -51,7 +51,7 @@ export function Search(): ReactElement {
         {...options.field}
         ref={field}
         aria-label="Search or filter"
-        placeholder="Search, or filter like team:"
+        placeholder="Search, or filter by label"
         value={text}
         onKeyDown={onKeyDown}
         onChange={({ target }) => onType(target.value)}

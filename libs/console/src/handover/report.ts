@@ -183,7 +183,7 @@ const endingSilences = ({ silences }: SilencePage, { nextEndsAt }: Shift): Conte
 });
 
 const failingReceivers = ({ receivers }: ReceiversHealth): Content => ({
-  empty: 'No receiver fails.',
+  empty: 'No receiver is failing.',
   entries: receivers
     .filter(({ state }) => state !== 'working' && state !== 'unused')
     .map(({ error, failingSince, integration, receiver, state, statusCode }) => ({
@@ -197,7 +197,7 @@ const failingReceivers = ({ receivers }: ReceiversHealth): Content => ({
 });
 
 const failingRules = ({ rules }: Rules): Content => ({
-  empty: 'No rule fails.',
+  empty: 'No rule is failing.',
   entries: rules
     .filter(({ state }) => state === 'failing')
     .map(({ error, id, name }) => ({ name, href: `/rules/${id}`, text: error ?? '', figure: '' })),

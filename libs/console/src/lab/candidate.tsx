@@ -87,7 +87,7 @@ function Changes({
     return (
       <Blank title="The configuration is valid">
         {total === 0
-          ? 'No alert fires, so there is nothing to compare.'
+          ? 'No alert is firing, so there is nothing to compare.'
           : `0 of ${counted(total, 'alert')} would go elsewhere.`}
       </Blank>
     );

@@ -97,7 +97,7 @@ function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
       <p className="kind">{critical > 0 ? 'No single cause stands out' : 'Nothing critical'}</p>
       <h1>
         {critical > 0
-          ? `${counted(critical, 'critical problem')}${count > critical ? ` of ${formatCount(count)}` : ''}`
+          ? `${counted(critical, 'critical problem')}${count > critical ? `, ${formatCount(count)} in total` : ''}`
           : count === 0
             ? 'Nothing matches'
             : counted(count, 'problem')}
@@ -135,7 +135,7 @@ function Calm({ page, health }: Omit<Props, 'isCalm'>): ReactElement {
   return (
     <section className="headline calm" aria-label="Overview">
       <p className="kind">All quiet</p>
-      <h1>Nothing fires</h1>
+      <h1>Nothing is firing</h1>
       <p>
         {last?.lastDeliveredAt ? (
           <>
@@ -161,7 +161,7 @@ function Calm({ page, health }: Omit<Props, 'isCalm'>): ReactElement {
 const Starting = (): ReactElement => (
   <section className="headline" aria-label="Overview">
     <p className="kind warn">This replica is starting</p>
-    <h1>It does not know yet what fires</h1>
+    <h1>It does not know yet what is firing</h1>
     <p>It waits for the state of the other replicas. This page updates itself.</p>
   </section>
 );

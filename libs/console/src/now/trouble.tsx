@@ -25,7 +25,7 @@ export function Trouble({
   return (
     <section className="trouble" aria-label="Trouble with notifications">
       {failing.length > 0 && (
-        <b>{failing.length === 1 ? '1 receiver fails' : `${failing.length} receivers fail`}</b>
+        <b>{failing.length === 1 ? '1 failing receiver' : `${failing.length} failing receivers`}</b>
       )}
       {failing.slice(0, SHOWN_MAX).map((each) => (
         <Failure key={`${each.receiver}/${each.integration}/${each.index}`} health={each} page={page} />
@@ -58,7 +58,8 @@ function Failure({
     .reduce((sum, { firing }) => sum + firing, 0);
   return (
     <span title={error}>
-      <b>{receiver}</b> {state === 'refused' ? 'refuses' : state === 'paused' ? 'asked to wait' : 'fails'}
+      <b>{receiver}</b>{' '}
+      {state === 'refused' ? 'rejecting messages' : state === 'paused' ? 'asked to wait' : 'failing'}
       {pausedUntil !== null ? (
         <>
           {' '}

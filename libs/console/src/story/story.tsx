@@ -132,7 +132,7 @@ function StoryOf({
         <span className="severity" />
         {name}
         <span>
-          {hasEnded ? 'has ended' : 'fires'}
+          {hasEnded ? 'has ended' : 'firing'}
           {since !== null && (hasEnded ? '; it fired from ' : ' since ')}
           {since !== null && <Time at={since} now={at} />}
           {hasEnded && alert.endsAt !== null && (

@@ -83,7 +83,7 @@ function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: Problem
     const isFiring = tiles.some(({ acknowledged, unacknowledged }) => acknowledged + unacknowledged > 0);
     return isFiring
       ? { kind: 'Now', title: counted(counts.problems - 1, 'problem'), text: '' }
-      : { kind: 'All quiet', title: 'Nothing fires', text: '' };
+      : { kind: 'All quiet', title: 'Nothing is firing', text: '' };
   }
   const ack = problem.acknowledgement;
   const taken =
