@@ -139,6 +139,7 @@ const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
   askedAtMs: int64,
   mustBeCurrent: fc.boolean(),
   wantsMessage: fc.boolean(),
+  ackUrl: fc.string(),
 });
 const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   notificationId: text,

@@ -149,6 +149,7 @@ export const emptyNotifyRequest: NotifyRequest = {
   askedAtMs: 0,
   mustBeCurrent: false,
   wantsMessage: false,
+  ackUrl: '',
 };
 
 const notifyRequestCodec: MessageCodec<NotifyRequest> = codecOf('receivers.v1.NotifyRequest');

@@ -82,6 +82,7 @@ const outcomeOf = (request: NotifyRequest): NotifyOutcome => ({
   attempt: request.attempt,
   askedAtMs: 0,
   message: '',
+  isStopping: false,
 });
 const describeAs = (version: string): RpcHandler =>
   unary(ReceiversMethods.describe, (): DescribeResponse => ({
