@@ -1,3 +1,4 @@
+import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager } from '../testing/index.ts';
 import type { NotificationDetails, NotificationPage } from './notifications-api.ts';
@@ -96,6 +97,13 @@ describe('the list of sent notifications', () => {
       notifications: [{ receiver: 'other' }],
       logged: [{ receiver: 'team', firing: 1 }],
     });
+  });
+
+  it('says that notifications continue while the database is unreachable', async () => {
+    const alertmanager = await started();
+    alertmanager.ledger.query = () => Promise.reject(new AppError('unavailable', 'ECONNREFUSED'));
+    const { body } = await alertmanager.request('GET', PATH);
+    expect(JSON.stringify(body)).toContain('notifications are still sent (ECONNREFUSED)');
   });
 
   it('can be filtered and read page by page, also after a restart', async () => {

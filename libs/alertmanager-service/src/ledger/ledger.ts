@@ -7,6 +7,7 @@
  */
 import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
 import {
+  AppError,
   BackgroundWriter,
   messageOf,
   type Cancel,
@@ -58,6 +59,13 @@ export interface TenantHistory {
   readonly decisions: DecisionHistory;
   readonly episodes: EpisodeHistory;
   readonly receivers: ReceiverHistory;
+}
+
+/** People who read this during an incident must not conclude that nobody is being notified. */
+function explainOutage(cause: unknown): never {
+  if (!(cause instanceof AppError) || !cause.isRetryable) throw cause;
+  const message = `the record of notifications is unavailable, but notifications are still sent (${cause.message})`;
+  throw new AppError(cause.code, message, { cause });
 }
 
 export class Ledger {
@@ -165,12 +173,12 @@ export class Ledger {
 
   async query(tenant: Tenant, query: LedgerQuery): Promise<readonly LedgerAttempt[]> {
     await this.#writer.settled(SETTLE_MS);
-    return this.#deps.store?.query(tenant, query) ?? [];
+    return this.#deps.store?.query(tenant, query).catch(explainOutage) ?? [];
   }
 
   async messages(tenant: Tenant, notificationId: string): Promise<readonly LedgerMessage[]> {
     await this.#writer.settled(SETTLE_MS);
-    return this.#deps.store?.messages(tenant, notificationId) ?? [];
+    return this.#deps.store?.messages(tenant, notificationId).catch(explainOutage) ?? [];
   }
 
   async stop(budgetMs: number): Promise<void> {
