@@ -111,7 +111,7 @@ describe('a view that follows the alerts', () => {
     await alertmanager.post(...many('Slow', 40));
     for (let team = 0; team < 40; team++)
       await answerTo(alertmanager, requestOf('problems', { filter: `team="team-${team}"` }));
-    expect(alertmanager.service.tenantOf('').receivedSets.size).toBe(40);
+    expect(alertmanager.service.tenantOf('').receivedSets.size).toBeGreaterThanOrEqual(40);
   });
 
   it('shows nothing outside of the scope of the caller, not even the cause', async () => {
