@@ -7,6 +7,7 @@ import { parseDuration } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { parseJson } from '../api/post-body.ts';
 import { withinWork } from '../api/query.ts';
+import { unexpected } from '../api/unexpected.ts';
 
 export const NAME_LENGTH_MAX = 200;
 export const NOTE_LENGTH_MAX = 1_000;
@@ -26,10 +27,10 @@ interface PostedAck extends AckDetails {
 
 export function readPostedAck(request: HttpRequest, mode: MatcherMode): PostedAck {
   const body = parseJson('acknowledgement', bodyText(request));
-  if (!(body instanceof Object) || Array.isArray(body)) throw mistake('body', 'an object', body);
+  if (!(body instanceof Object) || Array.isArray(body)) throw unexpected('body', 'an object', body);
   const fields = body as Fields;
   const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
-  if (unknown !== undefined) throw mistake('body', `only the fields ${FIELDS.join(', ')}`, unknown);
+  if (unknown !== undefined) throw unexpected('body', `only the fields ${FIELDS.join(', ')}`, unknown);
   const problem = fields['problem'] === undefined ? undefined : readText(fields, 'problem', WORD_LENGTH_MAX);
   const fingerprints = readList(fields, 'fingerprints');
   const matchers = withinWork(
@@ -48,7 +49,7 @@ export function readAckDetails(fields: Fields): AckDetails {
   const durationMs =
     duration === '' ? ACK_DURATION_MAX_MS : inField('duration', () => parseDuration(duration));
   if (durationMs < 1_000 || durationMs > ACK_DURATION_MAX_MS)
-    throw mistake('duration', '1s to 24h', duration);
+    throw unexpected('duration', '1s to 24h', duration);
   return {
     createdBy: readText(fields, 'createdBy', NAME_LENGTH_MAX),
     note: readText(fields, 'note', NOTE_LENGTH_MAX),
@@ -58,8 +59,8 @@ export function readAckDetails(fields: Fields): AckDetails {
 
 function readText(fields: Fields, name: string, lengthMax: number): string {
   const value = fields[name] ?? '';
-  if (typeof value !== 'string') throw mistake(name, 'a string', value);
-  if (value.length > lengthMax) throw mistake(name, `at most ${lengthMax} characters`, value.length);
+  if (typeof value !== 'string') throw unexpected(name, 'a string', value);
+  if (value.length > lengthMax) throw unexpected(name, `at most ${lengthMax} characters`, value.length);
   return value.trim();
 }
 
@@ -67,7 +68,7 @@ function readList(fields: Fields, name: string): readonly string[] | undefined {
   const value = fields[name];
   if (value === undefined || (Array.isArray(value) && value.every((each) => typeof each === 'string')))
     return value;
-  throw mistake(name, 'a list of strings', value);
+  throw unexpected(name, 'a list of strings', value);
 }
 
 function inField<T>(name: string, read: () => T): T {
@@ -77,6 +78,3 @@ function inField<T>(name: string, read: () => T): T {
     throw AppError.invalid(`${name}: ${messageOf(error)}`);
   }
 }
-
-const mistake = (name: string, expected: string, found: unknown): AppError =>
-  AppError.invalid(`${name}: expected ${expected}, found ${JSON.stringify(found).slice(0, WORD_LENGTH_MAX)}`);

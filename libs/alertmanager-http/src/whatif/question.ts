@@ -1,5 +1,5 @@
 /** Reads the body of `POST /api/v2/tocsin/whatif`. */
-import { AppError, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
   goQuote,
@@ -14,6 +14,7 @@ import { validateBytesMax } from '../api/config-validate.ts';
 import { parseJson } from '../api/post-body.ts';
 import { withinWork } from '../api/query.ts';
 import { labelsOf } from '../explain/target.ts';
+import { unexpected } from '../api/unexpected.ts';
 
 export interface Question {
   readonly config: string | undefined;
@@ -22,9 +23,6 @@ export interface Question {
   readonly filter: readonly Matcher[] | undefined;
   readonly at: WallMs | undefined;
 }
-
-const unexpected = (field: string, expected: string, found: unknown): AppError =>
-  AppError.invalid(`${field}: expected ${expected}, found ${JSON.stringify(found).slice(0, 64)}`);
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -5,6 +5,7 @@ import { LabelSet, parseInstant, parseMatchers, type Instant, type MatcherMode }
 import { parsePrometheusDurationMs } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { parseJson, readLabels } from '../post-body.ts';
+import { unexpected } from '../unexpected.ts';
 
 export class Fields {
   readonly #values: Readonly<Record<string, unknown>>;
@@ -13,9 +14,9 @@ export class Fields {
   /** Unknown fields are refused: a misspelled one could make a silence last much longer than intended. */
   constructor(value: unknown, known: readonly string[], name = 'body') {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw mistake(name, 'an object', value);
+      throw unexpected(name, 'an object', value);
     const unknown = Object.keys(value).find((key) => !known.includes(key));
-    if (unknown !== undefined) throw mistake(name, `only the fields ${known.join(', ')}`, unknown);
+    if (unknown !== undefined) throw unexpected(name, `only the fields ${known.join(', ')}`, unknown);
     this.#values = value as Record<string, unknown>;
     this.#prefix = name === 'body' ? '' : `${name}.`;
   }
@@ -32,7 +33,7 @@ export class Fields {
   oneOf<T extends string>(...names: readonly T[]): T {
     const given = names.filter((name) => this.has(name));
     if (given[0] === undefined || given.length > 1)
-      throw mistake('body', `exactly one of ${names.join(', ')}`, given);
+      throw unexpected('body', `exactly one of ${names.join(', ')}`, given);
     return given[0];
   }
 
@@ -87,11 +88,6 @@ export class Fields {
   }
 
   refuse(name: string, expected: string): never {
-    throw mistake(this.#prefix + name, expected, this.#values[name]);
+    throw unexpected(this.#prefix + name, expected, this.#values[name]);
   }
 }
-
-const mistake = (name: string, expected: string, found: unknown): AppError =>
-  AppError.invalid(
-    `${name}: expected ${expected}, found ${found === undefined ? 'nothing' : JSON.stringify(found).slice(0, 100)}`,
-  );
