@@ -184,9 +184,12 @@ function shortened(items: readonly TimelineItem[]): readonly TimelineItem[] {
 
 /** The words of the command line start in lower case and contain the ids of routes. */
 function sentence(type: string, text: string): string {
+  if (type === 'flush-due') return 'Its group was due for notification';
   const short = type === 'alert-routed' ? text.replaceAll(/ \(route .*?\)(?=, |$)/g, '') : text;
   const words = type === 'alert-received' ? short.replace(/: from .*$/, '') : short;
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  const startsWithReceiver =
+    /^\S+ by [a-z\d_]+(?:\[\d+\])?:/.test(words) && type !== 'acknowledgement-changed';
+  return startsWithReceiver ? words : words.charAt(0).toUpperCase() + words.slice(1);
 }
 
 function nextWords({ next, receiver, verdict }: Integration, notifications: readonly Notification[]): string {
