@@ -91,7 +91,10 @@ export class AlertFanOut {
         const isLost = errors.length === posts.size;
         this.#count(isLost ? 'none' : errors.length > 0 ? 'some' : 'all', 1);
         if (isLost)
-          answer(refusal ?? failure(503, `no alertmanager accepted the alerts (${errors.join('; ')})`));
+          answer(
+            refusal ??
+              failure(503, `no alertmanager confirmed the alerts; send them again (${errors.join('; ')})`),
+          );
       });
     });
   }
