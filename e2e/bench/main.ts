@@ -44,6 +44,9 @@ async function main(): Promise<void> {
   try {
     for (const [name, run] of Object.entries(BENCHES))
       if (wanted.length === 0 || wanted.includes(name)) await run(stage, row);
+  } catch (error) {
+    console.error(stage.lastLines(5));
+    throw error;
   } finally {
     await stage.end();
     closeConnections();

@@ -23,7 +23,7 @@ export async function benchNotifications(stage: Stage, row: RowOf): Promise<void
       const cpu = await cpuOf(server, async () => {
         await post(server.url, fresh);
         await until(
-          'all notifications arrive',
+          `all notifications of ${server.name} arrive`,
           async () => {
             const text = await (await fetch(`http://${HOST}:${port}/metrics`)).text();
             const total = Number(/^tocsin_sink_notifications_total (\d+)/m.exec(text)?.[1] ?? 0);
