@@ -3,6 +3,17 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const setupFiles = [join(import.meta.dirname, 'tools/same-examples.ts')];
+/** Adapters may leave real timers behind, and the simulator forbids them, so these get processes of their own. */
+const separate = ['runtime', 'simulation', 'storage', 'transport'];
+/** All other packages share one project, so that each source file is compiled and loaded once. */
+const units = [
+  {
+    name: 'unit',
+    include: ['{apps,libs}/*/src/**/*.test.ts'],
+    exclude: separate.map((name) => `libs/${name}/**`),
+  },
+  ...separate.map((name) => ({ name, include: [`libs/${name}/src/**/*.test.ts`] })),
+];
 /** End-to-end tests of one small cluster each, which wait most of the time and judge nothing by the clock. */
 const patient = [
   'database',
@@ -93,18 +104,10 @@ export default defineConfig({
   test: {
     sequence: { sequencer: PatientFirst },
     projects: [
-      {
-        extends: true,
-        // All packages are one project without isolation, so that each source file is compiled and loaded once.
-        test: {
-          name: 'unit',
-          environment: 'node',
-          include: ['{apps,libs}/*/src/**/*.test.ts'],
-          setupFiles,
-          testTimeout: 60_000,
-          isolate: false,
-        },
-      },
+      ...units.map((files) => ({
+        extends: true as const,
+        test: { environment: 'node', setupFiles, testTimeout: 60_000, isolate: false, ...files },
+      })),
       ...extra.map(({ dir, ...test }) => ({
         extends: true as const,
         root: dir,
