@@ -22,12 +22,10 @@ const patient = [
   'deploy',
   'doctor',
   'emptied-database',
-  'install',
   'mixed-cluster',
   'mixin',
   'redis',
   'tenants',
-  'why',
   'without-database',
 ].map((name) => `${name}.test.ts`);
 /** Those that look at answers, not at who notifies when. */
@@ -60,8 +58,8 @@ const calm = [
   'watch',
   'web-config',
 ].map((name) => `${name}.test.ts`);
-/** These count duplicates in so many processes that they need all cores. */
-const demanding = ['partition', 'scale'].map((name) => `${name}.test.ts`);
+/** These run alone, because they need all cores or expect that no replica stalls. */
+const demanding = ['install', 'partition', 'scale', 'why'].map((name) => `${name}.test.ts`);
 const extra = [
   { dir: 'tools', name: 'tools', setupFiles },
   // While one waits, others use the cores.
