@@ -147,7 +147,7 @@ export async function saveChanged(
     const current =
       changed.kind === 'grafana' ? book.rule(id) : book.prometheusGroup(changed.namespace, changed.name);
     if (current === undefined || current.version !== found.stored?.version)
-      throw new AppError('conflict', 'somebody has just changed the rule; look at it and try again');
+      throw new AppError('conflict', 'somebody has just changed the rule; reload it and try again');
     const text = textOf(changed);
     return { changes: text === textOf(current.definition) ? [] : [{ key: keyOf(changed), text }] };
   });
