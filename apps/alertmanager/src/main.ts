@@ -53,7 +53,13 @@ import {
   WatchedFiles,
   withMetrics,
 } from '@tocsin/runtime';
-import { databaseWithFiles, fileLedgerStore, fileStateStore, type PostgresOptions } from '@tocsin/storage';
+import {
+  databaseWithFiles,
+  fileLedgerStore,
+  fileStateStore,
+  localCopy,
+  type PostgresOptions,
+} from '@tocsin/storage';
 import {
   gossipTransportOf,
   GrpcSecurity,
@@ -182,6 +188,7 @@ async function main(): Promise<void> {
             contactPoints: {
               store: database.rules,
               box: secretBox(values.secretKey, values.secretKeyPrevious),
+              copy: localCopy(values.storagePath, 'contact-points.json'),
             },
           }),
       cluster,

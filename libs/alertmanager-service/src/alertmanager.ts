@@ -126,10 +126,10 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   await relabelling.load();
   const contactPoints = parts.contactPoints && new ContactPoints(parts, parts.contactPoints);
   await contactPoints?.start();
-  life.onStop('stop following contact points', 1_000, () => Promise.resolve(contactPoints?.stop()));
+  life.onStop('stop following contact points', 1_000, async () => contactPoints?.stop());
   const loader = new ConfigurationLoader(parts, emit, recorder, contactPoints);
-  const configuration = await loader.load().catch((error: unknown) => {
-    contactPoints?.stop();
+  const configuration = await loader.load().catch(async (error: unknown) => {
+    await contactPoints?.stop();
     throw error;
   });
   recorder?.apply(configuration.eventRecorder);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { AppError } from './errors.ts';
 import { EditedTexts } from './edited-texts.ts';
-import type { Book } from './edited-texts.ts';
+import type { Book, LocalCopy } from './edited-texts.ts';
 import { RuleTable } from './rule-store.ts';
 import type { RuleStore } from './rule-store.ts';
 import type { Logger } from './seams.ts';
@@ -21,6 +22,7 @@ interface Texts extends Book {
 /** Creates a replica that reads the store when the test calls `look`. */
 async function aReplica(
   store: RuleStore,
+  copy?: LocalCopy,
 ): Promise<{ readonly book: Texts; look(): Promise<void>; edits: EditedTexts<Texts> }> {
   const book: Texts = {
     revision: 0,
@@ -45,7 +47,7 @@ async function aReplica(
     },
   };
   const clock = { wall: () => 1_000, mono: () => 0 };
-  const edits = new EditedTexts({ what: 'rules', book, tenant: 'a', store, clock, timers, logger });
+  const edits = new EditedTexts({ what: 'rules', book, tenant: 'a', store, copy, clock, timers, logger });
   await edits.start();
   const look = (): Promise<void> =>
     new Promise((resolve) => {
@@ -55,16 +57,91 @@ async function aReplica(
   return { book, look, edits };
 }
 
-it('restores edited texts once after the database was emptied', async () => {
-  let table = new RuleTable();
-  const store: RuleStore = {
-    revision: (tenant) => table.revision(tenant),
-    load: (tenant, since) => table.load(tenant, since),
-    write: (write) => table.write(write),
-    versions: (tenant, key, limit) => table.versions(tenant, key, limit),
-    forget: (tenant, before) => table.forget(tenant, before),
-    close: () => Promise.resolve(),
+/** A database that the test can replace, and take away by setting `table` to undefined. */
+function aDatabase(): { table: RuleTable | undefined; readonly store: RuleStore } {
+  const reach = async <T>(use: (table: RuleTable) => Promise<T>): Promise<T> => {
+    if (database.table === undefined) throw new AppError('unavailable', 'no connection');
+    return await use(database.table);
   };
+  const database: ReturnType<typeof aDatabase> = {
+    table: new RuleTable(),
+    store: {
+      revision: (tenant) => reach((table) => table.revision(tenant)),
+      load: (tenant, since) => reach((table) => table.load(tenant, since)),
+      write: (write) => reach((table) => table.write(write)),
+      versions: (tenant, key, limit) => reach((table) => table.versions(tenant, key, limit)),
+      forget: (tenant, before) => reach((table) => table.forget(tenant, before)),
+      close: () => Promise.resolve(),
+    },
+  };
+  return database;
+}
+
+function aCopy(content?: string): LocalCopy & { isFull: boolean } {
+  const copy = {
+    isFull: false,
+    read: () => Promise.resolve(content),
+    write: (written: string) => {
+      if (copy.isFull) return Promise.reject(new Error('no space left on device'));
+      content = written;
+      return Promise.resolve();
+    },
+  };
+  return copy;
+}
+
+const put = (edits: EditedTexts<Texts>, key: string, text: string | undefined): Promise<unknown> =>
+  edits.edit('me', () => ({ changes: [{ key, text }] }));
+
+it('starts with its local copy while the database is unreachable, and then follows the database', async () => {
+  const [database, copy] = [aDatabase(), aCopy()];
+  const { store, table } = database;
+  const { edits } = await aReplica(store, copy);
+  await put(edits, 'kept', 'first');
+  await put(edits, 'forgotten', 'second');
+  await edits.stop();
+  await put((await aReplica(store)).edits, 'forgotten', undefined);
+  await store.forget('a', 2_000);
+
+  database.table = undefined;
+  const restarted = await aReplica(store, copy);
+  expect([...restarted.book.texts.values()]).toEqual(['first', 'second']);
+  expect([restarted.edits.hasTexts, (await aReplica(store)).edits.hasTexts]).toEqual([true, false]);
+  database.table = table;
+  await restarted.look();
+  expect([...restarted.book.texts.values()]).toEqual(['first']);
+});
+
+it('fills an empty database from a local copy that was written after the disk had been full', async () => {
+  const [database, copy] = [aDatabase(), aCopy('{"damaged')];
+  const replica = await aReplica(database.store, copy);
+  copy.isFull = true;
+  await put(replica.edits, 'kept', 'first');
+  copy.isFull = false;
+  await replica.look();
+  await replica.edits.stop();
+
+  database.table = new RuleTable();
+  await aReplica(database.store, copy);
+  expect([...(await aReplica(database.store)).book.texts.values()]).toEqual(['first']);
+});
+
+it('drops texts that are missing in a restored backup, like a replica that starts later', async () => {
+  const database = aDatabase();
+  const replica = await aReplica(database.store);
+  await put(replica.edits, 'kept', 'first');
+  const backup = new RuleTable();
+  for (const written of database.table?.all() ?? []) backup.put(written);
+  await put(replica.edits, 'newer', 'second');
+
+  database.table = backup;
+  await replica.look();
+  expect([...replica.book.texts.values()]).toEqual(['first']);
+});
+
+it('restores edited texts once after the database was emptied', async () => {
+  const database = aDatabase();
+  const { store } = database;
   const replicas = [await aReplica(store), await aReplica(store)];
   const edit = (key: string, text: string | undefined): unknown =>
     replicas[0]?.edits.edit('me', () => ({ changes: [{ key, text }] }));
@@ -74,7 +151,7 @@ it('restores edited texts once after the database was emptied', async () => {
   await edit('deleted', undefined);
   await replicas[1]?.look();
 
-  table = new RuleTable();
+  database.table = new RuleTable();
   await Promise.all(replicas.map((replica) => replica.look()));
   expect((await store.load('a', 0)).map(({ key, text, version }) => [key, text, version])).toEqual([
     ['kept', 'second', 1],

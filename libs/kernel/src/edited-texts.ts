@@ -4,6 +4,9 @@
  * Synchronises everything that people edit through APIs, such as rules and contact points, between replicas.
  * The shared store holds the texts, and the `Book` of each replica their meaning. Every few seconds each
  * replica checks whether the revision has increased, and then loads the changes.
+ *
+ * Each replica also keeps a local copy of the texts. It uses the copy if the store is unreachable at the start,
+ * and to fill a store that is empty. Otherwise the store wins, even if it was restored from an older backup.
  */
 import { AppError, messageOf } from './errors.ts';
 import type { RuleChange, RuleStore, StoredRule } from './rule-store.ts';
@@ -17,12 +20,27 @@ export interface Book {
   take(rows: readonly StoredRule[], revision: number, logger: Logger): void;
 }
 
+/** A file of one replica. Both methods reject if the disk fails. */
+export interface LocalCopy {
+  /** Returns undefined if nothing was written yet. */
+  read(): Promise<string | undefined>;
+  /** Replaces the content atomically. */
+  write(content: string): Promise<void>;
+}
+
+interface CopiedTexts {
+  readonly tenant: string;
+  readonly revision: number;
+  readonly rows: readonly StoredRule[];
+}
+
 interface EditedTextsDeps<B extends Book> {
   /** The kind of the texts, for messages, such as `rules`. */
   readonly what: string;
   readonly book: B;
   readonly tenant: string;
   readonly store: RuleStore;
+  readonly copy?: LocalCopy | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -45,12 +63,19 @@ export class EditedTexts<B extends Book> {
   #isStopped = false;
   #isUnreachable = false;
   #hasRead = false;
+  #hasCopy = false;
+  /** The last write of the copy. Writes run one after the other. */
+  #copying: Promise<void> = Promise.resolve();
+  #isCopyOutdated = false;
+  #isCopyFailing = false;
   #forgottenAt: number;
   #appliedRevision = 0;
+  /** The first read may bring other texts than the local copy has, even with the same revision. */
+  #hasUnapplied = false;
   #catchingUp: Promise<void> | undefined;
-  #refreshing: Promise<boolean> | undefined;
+  #refreshing: Promise<void> = Promise.resolve();
   /** The stored texts by key, without deleted ones. */
-  readonly #texts = new Map<string, string>();
+  readonly #rows = new Map<string, StoredRule>();
 
   constructor(deps: EditedTextsDeps<B>) {
     this.book = deps.book;
@@ -58,9 +83,9 @@ export class EditedTexts<B extends Book> {
     this.#forgottenAt = deps.clock.mono();
   }
 
-  /** False if the store has been unreachable since the start. */
-  get hasRead(): boolean {
-    return this.#hasRead;
+  /** False if the store has been unreachable since the start, and there is no local copy. */
+  get hasTexts(): boolean {
+    return this.#hasRead || this.#hasCopy;
   }
 
   /** The revision that is in effect. */
@@ -77,17 +102,27 @@ export class EditedTexts<B extends Book> {
 
   /** Loads all texts. If the store is unreachable, this resolves anyway, and the texts are loaded later. */
   async start(): Promise<void> {
-    const { timers, what } = this.#deps;
+    const { logger, timers, what } = this.#deps;
+    const copied = await this.#readCopy();
+    for (const row of copied?.rows ?? []) this.#rows.set(row.key, row);
     await withTimeout(timers, START_BUDGET_MS, `store of the ${what}`, this.#refresh()).catch(
       (cause: unknown) => this.#noteOutage(cause),
     );
+    if (!this.#hasRead && copied !== undefined) {
+      this.book.take(copied.rows, copied.revision, logger);
+      this.#hasCopy = true;
+      logger.warn('Using the local copy of what was edited until the database is reachable', { of: what });
+    }
     this.#appliedRevision = this.book.revision;
+    this.#hasUnapplied = false;
     this.#arm();
   }
 
-  stop(): void {
+  /** Resolves when the local copy is written. Never rejects. */
+  stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancel();
+    return this.#copying;
   }
 
   /**
@@ -123,7 +158,7 @@ export class EditedTexts<B extends Book> {
 
   /** Returns the current text, or undefined if there is none. */
   textOf(key: string): string | undefined {
-    return this.#texts.get(key);
+    return this.#rows.get(key)?.text;
   }
 
   /** Returns the versions of a text, newest first. */
@@ -138,6 +173,7 @@ export class EditedTexts<B extends Book> {
   async #check(): Promise<void> {
     try {
       await this.#update();
+      if (this.#isCopyOutdated) this.#saveCopy();
       await this.#forget();
       this.#isUnreachable = false;
     } catch (cause) {
@@ -147,35 +183,46 @@ export class EditedTexts<B extends Book> {
   }
 
   async #update(): Promise<void> {
-    if ((await this.#refresh()) || this.#appliedRevision !== this.book.revision) await this.#apply();
+    await this.#refresh();
+    if (this.#hasUnapplied || this.#appliedRevision !== this.book.revision) await this.#apply();
   }
 
   async #apply(): Promise<void> {
     const { revision } = this.book;
+    this.#hasUnapplied = false;
     await this.onChange();
     this.#appliedRevision = revision;
   }
 
-  /** Loads changes from the store. Returns true if there were any, and always the first time. */
-  #refresh(): Promise<boolean> {
-    this.#refreshing = (this.#refreshing ?? Promise.resolve(false))
-      .catch(() => false)
+  #refresh(): Promise<void> {
+    this.#refreshing = this.#refreshing
+      .catch(() => undefined)
       .then(async () => {
         const { logger, store, tenant } = this.#deps;
         const revision = await store.revision(tenant);
-        const isFirst = !this.#hasRead;
-        this.#hasRead = true;
-        if (revision === this.book.revision) return isFirst;
+        if (this.#hasRead && revision === this.book.revision) return;
         if (revision === 0) await this.#writeBack();
-        const rows = await store.load(tenant, revision < this.book.revision ? 0 : this.book.revision);
-        for (const { isDeleted, key, text } of rows) {
-          if (isDeleted) this.#texts.delete(key);
-          else this.#texts.set(key, text);
+        const isFullRead = !this.#hasRead || revision < this.book.revision;
+        const loaded = await store.load(tenant, isFullRead ? 0 : this.book.revision);
+        const rows = isFullRead ? [...this.#missingIn(loaded), ...loaded] : loaded;
+        for (const row of rows) {
+          if (row.isDeleted) this.#rows.delete(row.key);
+          else this.#rows.set(row.key, row);
         }
         this.book.take(rows, revision, logger);
-        return true;
+        this.#hasRead = true;
+        this.#hasUnapplied = true;
+        this.#saveCopy();
       });
     return this.#refreshing;
+  }
+
+  /** Returns deletions for the texts that the store has forgotten, or has never had because it was restored. */
+  #missingIn(stored: readonly StoredRule[]): readonly StoredRule[] {
+    const keys = new Set(stored.map(({ key }) => key));
+    return [...this.#rows.values()]
+      .filter(({ key }) => !keys.has(key))
+      .map((row) => ({ ...row, isDeleted: true, revision: 0 }));
   }
 
   /**
@@ -183,9 +230,9 @@ export class EditedTexts<B extends Book> {
    * next restart.
    */
   async #writeBack(): Promise<void> {
-    if (this.#texts.size === 0) return;
+    if (this.#rows.size === 0) return;
     const { clock, logger, store, tenant, what } = this.#deps;
-    const changes = [...this.#texts].map(([key, text]) => ({ key, text }));
+    const changes = [...this.#rows.values()].map(({ key, text }) => ({ key, text }));
     try {
       await store.write({ tenant, basedOn: 0, at: clock.wall(), by: '__restored__', changes });
       logger.warn('The database was emptied; writing all edits to it again', {
@@ -196,6 +243,46 @@ export class EditedTexts<B extends Book> {
       // Another replica was faster.
       if (!(cause instanceof AppError) || cause.code !== 'conflict') throw cause;
     }
+  }
+
+  async #readCopy(): Promise<CopiedTexts | undefined> {
+    const { copy, logger, tenant, what } = this.#deps;
+    try {
+      const content = await copy?.read();
+      if (content === undefined) return undefined;
+      const copied = JSON.parse(content) as CopiedTexts;
+      return copied.tenant === tenant ? { ...copied, rows: [...copied.rows] } : undefined;
+    } catch (cause) {
+      logger.warn('Cannot read the local copy of what was edited; ignoring it', {
+        of: what,
+        err: messageOf(cause),
+      });
+      return undefined;
+    }
+  }
+
+  /** Nothing waits for this, so that a slow or full disk delays no change. A failed write is repeated at each check. */
+  #saveCopy(): void {
+    const { copy, logger, tenant, what } = this.#deps;
+    if (copy === undefined) return;
+    this.#isCopyOutdated = true;
+    this.#copying = this.#copying.then(async () => {
+      if (!this.#isCopyOutdated) return;
+      this.#isCopyOutdated = false;
+      const copied: CopiedTexts = { tenant, revision: this.book.revision, rows: [...this.#rows.values()] };
+      try {
+        await copy.write(JSON.stringify(copied));
+        this.#isCopyFailing = false;
+      } catch (cause) {
+        if (!this.#isCopyFailing)
+          logger.warn('Cannot write the local copy of what was edited; check the disk of --storage.path', {
+            of: what,
+            err: messageOf(cause),
+          });
+        this.#isCopyFailing = true;
+        this.#isCopyOutdated = true;
+      }
+    });
   }
 
   async #forget(): Promise<void> {

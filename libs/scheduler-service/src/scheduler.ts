@@ -18,6 +18,7 @@ import type {
   RpcHandler,
   RuleStore,
   Seams,
+  LocalCopy,
   SharedEdits,
   StateStore,
   Tracer,
@@ -72,6 +73,8 @@ export interface SchedulerParts extends Seams {
   readonly store: StateStore;
   /** Stores rules that are edited through the APIs. */
   readonly ruleStore: RuleStore;
+  /** Has the edited rules at a start while `ruleStore` is unreachable. */
+  readonly ruleCopy?: LocalCopy | undefined;
   readonly historyStore: HistoryStore;
   readonly alertmanagers: AlertmanagerDirectory;
   readonly configuration: ConfigurationSource;
@@ -122,13 +125,14 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
     book: new RuleBook(),
     tenant: settings.tenant,
     store: parts.ruleStore,
+    copy: parts.ruleCopy,
   });
   const files = await configuration.load();
   await edited.start();
   const ruleSet = loadRuleSet(files, edited.book, parts);
   meter.observe(tickMetrics.loadDuration, (clock.mono() - startedAt) / 1000, {});
   if (settings.isStrict && ruleSet.problems.length > 0) {
-    edited.stop();
+    await edited.stop();
     throw invalidFilesError(ruleSet);
   }
   const running = new RunningScheduler(parts, edited, files, ruleSet);
@@ -362,7 +366,7 @@ class RunningScheduler {
 
   async #stop(budgetMs: number): Promise<void> {
     await this.#ownership?.leave();
-    this.#edited.stop();
+    const copied = this.#edited.stop();
     this.#guards.stop();
     for (const runner of this.#runners.values()) runner.stop();
     this.#ownership?.end();
@@ -370,6 +374,7 @@ class RunningScheduler {
       this.#delivery.stop(budgetMs).then(() => this.#unsent.stop(budgetMs)),
       this.#instances.stop(budgetMs),
       this.#history.stop(budgetMs),
+      copied,
       ...[...this.#runners.values()].map((runner) => runner.written()),
     ]);
   }

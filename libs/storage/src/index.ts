@@ -13,5 +13,6 @@ export { databaseWithFiles } from './database-with-files.ts';
 export * from './local-postgres.ts';
 export { fileStateStore } from './file-state-store.ts';
 export { nodeDisk } from './disk.ts';
+export { localCopy } from './local-copy.ts';
 export { fileRuleStore } from './file-rule-store.ts';
 export { postgresRuleStoreOn } from './postgres-rule-store.ts';

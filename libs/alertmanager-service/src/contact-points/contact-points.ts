@@ -13,6 +13,7 @@ import { loadConfiguration, routedReceivers, withContactPoints, type ContactPoin
 import {
   AppError,
   EditedTexts,
+  type LocalCopy,
   type SharedEdits,
   type RuleChange,
   type RuleStore,
@@ -28,6 +29,7 @@ import { ContactPointBook } from './contact-point-book.ts';
 export interface ContactPointStorage {
   readonly store: RuleStore;
   readonly box: SecretBox;
+  readonly copy?: LocalCopy;
 }
 
 /**
@@ -46,10 +48,10 @@ export class ContactPoints {
   /** Results of earlier checks, since each takes half a millisecond. */
   readonly #mistakes = new WeakMap<ContactPoint, string | undefined>();
 
-  constructor(parts: Parts, { box, store }: ContactPointStorage) {
+  constructor(parts: Parts, { box, copy, store }: ContactPointStorage) {
     this.#parts = parts;
     const book = new ContactPointBook(box);
-    this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store });
+    this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store, copy });
   }
 
   get edits(): SharedEdits {
@@ -69,7 +71,7 @@ export class ContactPoints {
     try {
       this.#edited.book.checkReadable();
     } catch (error) {
-      this.stop();
+      await this.stop();
       throw error;
     }
   }
@@ -80,13 +82,13 @@ export class ContactPoints {
     this.#edited.onChange = () => reload().catch(() => undefined);
   }
 
-  stop(): void {
-    this.#edited.stop();
+  stop(): Promise<void> {
+    return this.#edited.stop();
   }
 
   /** Returns the configuration with all valid contact points. */
   joined(written: WrittenConfiguration, points: readonly ContactPoint[] = this.all): WrittenConfiguration {
-    if (points.length === 0 && this.#edited.hasRead) return written;
+    if (points.length === 0 && this.#edited.hasTexts) return written;
     const composed = typeof written === 'string' ? undefined : written;
     const document = composed?.document ?? this.#parts.readDocument(writtenText(written));
     const bad = points.flatMap((point) => {
@@ -95,7 +97,7 @@ export class ContactPoints {
     });
     const isBad = new Set(bad.map(({ point }) => point));
     // While the store is unreachable, it may contain any receiver that a route names.
-    const standIns = this.#edited.hasRead
+    const standIns = this.#edited.hasTexts
       ? bad.map(({ point }) => point.name)
       : [
           ...routedReceivers(document),
