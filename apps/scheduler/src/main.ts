@@ -178,6 +178,7 @@ async function main(): Promise<void> {
       externalUrl,
       orgId: values.rulesOrgId,
       isStrict: values.rulesStrict,
+      version: build.version,
       groupRulesMax: values.rulesPerGroup,
       evaluationIntervalMs: values.evaluationInterval,
       queryOffsetMs: values.queryOffset,

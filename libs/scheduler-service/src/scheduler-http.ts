@@ -44,14 +44,17 @@ interface HttpRoute extends Route {
 const GET = ['GET', 'HEAD'] as const;
 
 export const httpRoutes: readonly HttpRoute[] = [
-  { method: GET, path: '/api/v1/rules', right: 'view', scope: 'checked', answer: rules },
-  {
-    method: GET,
-    path: '/api/v1/alerts',
-    right: 'view',
-    scope: 'checked',
-    answer: (request, source) => json(200, alertsJson(groupsFor(request, source))),
-  },
+  // Mimir has the prefix.
+  ...['', '/prometheus'].flatMap((prefix): readonly HttpRoute[] => [
+    { method: GET, path: `${prefix}/api/v1/rules`, right: 'view', scope: 'checked', answer: rules },
+    {
+      method: GET,
+      path: `${prefix}/api/v1/alerts`,
+      right: 'view',
+      scope: 'checked',
+      answer: (request, source) => json(200, alertsJson(groupsFor(request, source))),
+    },
+  ]),
   {
     method: GET,
     path: '/api/v1/alertmanagers',

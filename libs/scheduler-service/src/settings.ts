@@ -23,6 +23,8 @@ export interface SchedulerSettings {
   readonly isStrict: boolean;
   /** Maximum number of rules in a group that is written through Grafana's APIs; 0 for no limit. */
   readonly groupRulesMax: number;
+  /** The release of this program. */
+  readonly version?: string;
   /** Default for groups without `interval`. */
   readonly evaluationIntervalMs: number;
   /** Default for groups without `query_offset`. */

@@ -4,7 +4,7 @@ import type { HttpRequest, HttpResponse, Seams } from '@tocsin/kernel';
 import { failure } from '../answers.ts';
 import { backendsOf, type Cluster } from '../backends/cluster.ts';
 import { AlertFanOut } from './alert-fan-out.ts';
-import { isAboutReplica, isReading, kindOf } from './paths.ts';
+import { isAboutReplica, isQuery, isReading, kindOf } from './paths.ts';
 import { readFromAny } from './read.ts';
 import { stickyFirst } from './sticky-cookie.ts';
 import { writeToAll, writeToOne } from './write.ts';
@@ -35,7 +35,7 @@ export class ClusterProxy {
     const pool = this.cluster[kindOf(path)];
     if (pool.backends.length === 0) return NO_SCHEDULERS;
     const backends = stickyFirst(isAboutReplica(path) ? pool.ranked() : pool.balanced(), request);
-    return isReading(request)
+    return isReading(request) || isQuery(path)
       ? readFromAny(backends, request, this.#seams.meter)
       : writeToOne(backends, request, this.#seams);
   }

@@ -5,7 +5,9 @@ import type { BackendKind } from '../backends/backend-url.ts';
 const SCHEDULER_PATHS: readonly RegExp[] = [
   /^\/api\/v1\/(?:rules?|alerts|alertmanagers|ngalert|tocsin|openapi\.json)(?:\/|$)/,
   /^\/api\/v1\/provisioning\/(?:alert-rules|folder)(?:\/|$)/,
-  /^\/api\/(?:ruler|prometheus|convert)\//,
+  /^\/api\/(?:ruler|prometheus|prom|convert)\//,
+  /^\/api\/(?:folders|search)(?:\/|$)/,
+  /^\/mimir\/api\/v1\/rules(?:\/|$)/,
   /^\/prometheus\//,
 ];
 
@@ -18,6 +20,9 @@ export const isAboutReplica = (path: string): boolean =>
 
 export const isReading = ({ method }: HttpRequest): boolean =>
   method === 'GET' || method === 'HEAD' || method === 'OPTIONS';
+
+/** Grafana sends queries with POST, but any replica may answer them, also after another one has failed. */
+export const isQuery = (path: string): boolean => path.startsWith('/prometheus/api/v1/');
 
 /** Tells whether a scheduler has done nothing, because another one evaluates the group. */
 export const isForOtherReplica = ({ path }: HttpRequest, { status }: HttpResponse): boolean =>

@@ -84,7 +84,8 @@ it('requires an editor and records an action for everything but reading, which l
   const odd = routes.filter(({ action, line, right, scope }) =>
     line.startsWith('GET')
       ? right === 'view' && scope === undefined
-      : action === undefined || !['edit', 'administer'].includes(right),
+      : (action === undefined && !line.startsWith('POST /prometheus/api/v1/')) ||
+        !['edit', 'administer'].includes(right),
   );
   expect(odd.map(({ line }) => line)).toEqual([]);
 });
@@ -140,5 +141,8 @@ it.each([
   const editor = annWith({ ...grantOf('editor'), tenants: ['shop'] });
   expect(await ask(editor, 'POST /api/v1/rule/test/prometheus', { alert: 'A', expr: 'up' })).toMatch(
     new RegExp(`^${status}`),
+  );
+  expect(await ask(editor, 'POST /prometheus/api/v1/query', {})).toMatch(
+    status === 403 ? /^403/ : /^(?!403)/,
   );
 });

@@ -46,6 +46,7 @@ interface WrittenRule {
 
 function rulesIn(text: string): readonly WrittenRule[] {
   const definition = definitionOf(text);
+  if (definition.kind === 'folder') return [];
   if (definition.kind === 'grafana')
     return [{ alert: definition.rule.name, labels: Object.fromEntries(definition.rule.labels.pairs) }];
   const group = definition.group as Pick<WrittenRule, 'labels'> & { readonly rules?: readonly WrittenRule[] };

@@ -35,7 +35,18 @@ export interface EditedGroup {
   readonly paused?: readonly number[];
 }
 
-export type Definition = EditedRule | EditedGroup;
+export interface EditedFolder {
+  readonly kind: 'folder';
+  readonly uid: string;
+  readonly title: string;
+  /** '' for a folder at the top. */
+  readonly parentUid: string;
+}
+
+export type RulesDefinition = EditedRule | EditedGroup;
+export type Definition = RulesDefinition | EditedFolder;
+
+export const folderKey = (uid: string): string => `folder/${uid}`;
 
 export const grafanaKey = (uid: string): string => `grafana/${uid}`;
 
@@ -43,21 +54,23 @@ export const grafanaKey = (uid: string): string => `grafana/${uid}`;
 export const prometheusKey = (namespace: string, name: string): string =>
   `prometheus/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 
-export const keyOf = (definition: Definition): string =>
-  definition.kind === 'grafana'
+export function keyOf(definition: Definition): string {
+  if (definition.kind === 'folder') return folderKey(definition.uid);
+  return definition.kind === 'grafana'
     ? grafanaKey(definition.rule.uid)
     : prometheusKey(definition.namespace, definition.name);
+}
 
 export function textOf(definition: Definition): string {
-  if (definition.kind === 'prometheus') return JSON.stringify(definition);
+  if (definition.kind !== 'grafana') return JSON.stringify(definition);
   const { rule, ...place } = definition;
   return JSON.stringify({ ...place, folderUid: rule.folderUid, rule: encodeGrafanaRule(rule, 'file') });
 }
 
 /** Throws AppError `invalid`. */
 export function definitionOf(text: string): Definition {
-  const read = JSON.parse(text) as EditedGroup | (EditedRule & { readonly folderUid: string });
-  if (read.kind === 'prometheus') return read;
+  const read = JSON.parse(text) as EditedGroup | EditedFolder | (EditedRule & { readonly folderUid: string });
+  if (read.kind !== 'grafana') return read;
   const { folderUid, ...definition } = read;
   const mistakes = new Mistakes();
   const rule = decodeGrafanaRule(

@@ -8,7 +8,7 @@ import { messageOf } from '@tocsin/kernel';
 import type { Book, EditedTexts, Logger, StoredRule, WallMs } from '@tocsin/kernel';
 import type { GrafanaGroup } from '@tocsin/evaluation';
 import { definitionOf, prometheusKey } from './definition.ts';
-import type { Definition, EditedGroup, EditedRule } from './definition.ts';
+import type { Definition, EditedFolder, EditedGroup, EditedRule } from './definition.ts';
 
 export interface Versioned<T> {
   readonly definition: T;
@@ -26,6 +26,8 @@ export class RuleBook implements Book {
   readonly #rules = new Map<string, Versioned<EditedRule>>();
   /** By their key in the store. */
   readonly #groups = new Map<string, Versioned<EditedGroup>>();
+  /** By UID. */
+  readonly #folders = new Map<string, EditedFolder>();
   readonly #deleted = new Map<string, Versioned<Definition>>();
   /** By folder and name. Undefined if the group has to be built again. */
   readonly #groupCache = new Map<string, GrafanaGroup | undefined>();
@@ -42,6 +44,10 @@ export class RuleBook implements Book {
 
   get rules(): readonly Versioned<EditedRule>[] {
     return [...this.#rules.values()];
+  }
+
+  get folders(): readonly EditedFolder[] {
+    return [...this.#folders.values()];
   }
 
   /** Deleted rules, until the store removes them. */
@@ -98,6 +104,11 @@ export class RuleBook implements Book {
 
   #put({ isDeleted, key }: StoredRule, entry: Versioned<Definition>): void {
     const { definition } = entry;
+    if (definition.kind === 'folder') {
+      if (isDeleted) this.#folders.delete(definition.uid);
+      else this.#folders.set(definition.uid, definition);
+      return;
+    }
     if (isDeleted) this.#deleted.set(key, entry);
     else this.#deleted.delete(key);
     if (definition.kind === 'prometheus') {

@@ -5,6 +5,7 @@ import { AppError } from '@tocsin/kernel';
 import { Field, Mistakes } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { grafanaGroups } from './catalogue.ts';
+import { foldersOf, type Folder } from './folders.ts';
 import type { RuleApiDeps } from './route.ts';
 
 const NEW_UID_BYTES = 9;
@@ -16,13 +17,15 @@ interface GroupBody {
   readonly known: ReadonlyMap<string, number>;
 }
 
-/**
- * Returns the path of a folder. Folders exist only as long as they contain rules. For a new one, the UID also
- * serves as the path.
- */
-export function folderOf(deps: RuleApiDeps, folderUid: string): string {
-  return grafanaGroups(deps).find((group) => group.folderUid === folderUid)?.folder ?? folderUid;
-}
+export const currentFolders = (deps: RuleApiDeps): ReadonlyMap<string, Folder> =>
+  foldersOf(grafanaGroups(deps), deps.edited.book.folders);
+
+/** Returns the path of a folder. A rule can create its folder, whose UID then also serves as the path. */
+export const folderOf = (deps: RuleApiDeps, folderUid: string): string =>
+  currentFolders(deps).get(folderUid)?.path ?? folderUid;
+
+export const newUid = ({ random }: Pick<RuleApiDeps, 'random'>): string =>
+  [...random.bytes(NEW_UID_BYTES * 2)].map((byte) => UID_DIGITS[byte % UID_DIGITS.length]).join('');
 
 /** Throws AppError `invalid`, which lists all mistakes. */
 export function readGroup(
@@ -80,8 +83,7 @@ export function decodingOf(
   return {
     format,
     folderUid: checkUid(folderUid, 'folder UID'),
-    newUid: () =>
-      [...random.bytes(NEW_UID_BYTES * 2)].map((byte) => UID_DIGITS[byte % UID_DIGITS.length]).join(''),
+    newUid: () => newUid({ random }),
     ...(format === 'ruler' ? { before: (uid) => edited.book.rule(uid)?.definition.rule } : {}),
   };
 }

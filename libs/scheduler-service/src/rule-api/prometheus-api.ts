@@ -2,8 +2,8 @@
  * @module scheduler-service/rule-api/prometheus-api
  *
  * Implements the ruler API of Mimir and Cortex, for mimirtool and similar tools, in two variants. Groups
- * below `/prometheus` are stored and evaluated like in Prometheus. Groups below `/api/convert` are converted
- * to Grafana rules (docs/spec/rules.md 1.6). Both variants return groups as they were written.
+ * below `/api/convert` are converted to Grafana rules (docs/spec/rules.md 1.6). All others are stored and
+ * evaluated like in Prometheus. Both variants return groups as they were written.
  */
 import {
   exportPrometheusGroup,
@@ -134,6 +134,8 @@ const converted = (root: string, id: string): GroupStorage => ({
 
 export const prometheusRoutes: readonly ApiRoute[] = [
   plain,
+  { ...plain, root: '/mimir/api/v1/rules', id: 'Cortex' },
+  { ...plain, root: '/api/prom/rules', id: 'LegacyCortex' },
   converted('/api/convert/prometheus/config/v1/rules', 'Converted'),
   converted('/api/convert/api/prom/rules', 'ConvertedCortex'),
 ].flatMap(routesOf);

@@ -48,6 +48,8 @@ export interface ApiRoute extends Route {
   readonly headers?: Readonly<Record<string, string>>;
   /** Describes the body. */
   readonly body?: string;
+  /** Whether it reads from a data source. That needs the same login as a change, but is not recorded. */
+  readonly isQuery?: boolean;
   readonly status: 200 | 201 | 202 | 204;
   readonly answer: (call: ApiCall, deps: RuleApiDeps) => Promise<Answer> | Answer;
 }
@@ -67,8 +69,16 @@ export class TextAnswer {
   readonly type: string;
   readonly text: HttpResponse['body'];
   readonly headers: Readonly<Record<string, string>>;
+  /** Replaces the status of the route. */
+  readonly status: number | undefined;
 
-  constructor(type: string, text: HttpResponse['body'], headers: Readonly<Record<string, string>> = {}) {
+  constructor(
+    type: string,
+    text: HttpResponse['body'],
+    headers: Readonly<Record<string, string>> = {},
+    status?: number,
+  ) {
+    this.status = status;
     this.type = type;
     this.text = text;
     this.headers = headers;
@@ -149,7 +159,7 @@ export function responseOf(route: ApiRoute, answer: Answer): HttpResponse {
   if (answer === undefined) return { status: route.status, headers: {}, body: '' };
   if (answer instanceof TextAnswer)
     return {
-      status: route.status,
+      status: answer.status ?? route.status,
       headers: { 'content-type': answer.type, ...answer.headers },
       body: answer.text,
     };

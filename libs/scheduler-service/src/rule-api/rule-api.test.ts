@@ -49,7 +49,7 @@ class Replica {
   readonly edited: EditedRules;
   readonly #deps: RuleApiDeps;
 
-  constructor(world: World, store: RuleStore) {
+  constructor(world: World, store: RuleStore, tenant = '') {
     const parts = { ...world.parts(), readDocument: readYaml };
     this.edited = new EditedTexts({ ...parts, what: 'rules', book: new RuleBook(), tenant: '', store });
     const files: ConfigurationFiles = {
@@ -59,6 +59,7 @@ class Replica {
     };
     this.#deps = {
       ...parts,
+      settings: { ...parts.settings, tenant },
       edited: this.edited,
       history: new History(parts.settings, parts),
       ruleSet: () => loadRuleSet(files, this.edited.book, parts),
@@ -418,8 +419,8 @@ describe('the rules of two replicas', () => {
     const expected = ['a', 'b', 'c'].map((uid) => expect.objectContaining({ uid }) as unknown);
     expect(await uids(replica)).toEqual(expect.arrayContaining(expected));
     expect(await uids(other)).toEqual(await uids(replica));
-    replica.edited.stop();
-    other.edited.stop();
+    await replica.edited.stop();
+    await other.edited.stop();
   });
 });
 
@@ -438,4 +439,68 @@ describe('the OpenAPI document', () => {
     expect((await replica.ask('PATCH', RULES)).status).toBe(405);
     expect((await replica.ask('GET', '/api/v1/nope')).status).toBe(0);
   });
+});
+
+describe('folders', () => {
+  const FOLDERS = '/api/folders';
+  const titles = async (target: string): Promise<readonly unknown[]> =>
+    (await replica.ask('GET', target)).json.map(({ title }) => title);
+  const paths = ({ edited }: Replica): readonly string[] =>
+    edited.book.grafanaGroups.map(({ folder }) => folder);
+
+  beforeEach(async () => {
+    await replica.ask('POST', FOLDERS, { uid: 'shop', title: 'Shop' });
+    await replica.ask('POST', FOLDERS, { uid: 'pay', title: 'Pay', parentUid: 'shop' });
+    await replica.ask('POST', RULES, single('a', { folderUID: 'pay' }));
+  });
+
+  it('are listed and searched page by page, together with those of files', async () => {
+    expect(await titles(FOLDERS)).toEqual(['Shop', 'infra']);
+    expect(await titles(`${FOLDERS}?parentUid=shop`)).toEqual(['Pay']);
+    expect(await titles('/api/search?type=dash-folder&query=P&limit=1&page=2')).toEqual(['Pay']);
+    expect(await titles('/api/search?type=dash-folder&page=2')).toEqual([]);
+    expect(await titles('/api/search?type=dash-db')).toEqual([]);
+  });
+
+  it('give their path to their rules, also after a parent was renamed', async () => {
+    expect(paths(replica)).toEqual(['Shop/Pay']);
+    await replica.ask('PUT', `${FOLDERS}/shop`, { title: 'Store' });
+    const other = new Replica(world, store);
+    await other.edited.catchUp();
+    expect(paths(other)).toEqual(['Store/Pay']);
+  });
+
+  it('take their rules with them only if the caller insists', async () => {
+    expect((await replica.ask('DELETE', `${FOLDERS}/shop`)).status).toBe(400);
+    expect(paths(replica)).toHaveLength(1);
+    expect((await replica.ask('DELETE', `${FOLDERS}/shop?forceDeleteRules=true`)).status).toBe(200);
+    expect([paths(replica), await titles('/api/search')]).toEqual([[], ['infra']]);
+  });
+
+  it.each([
+    ['POST', '', { uid: 'shop', title: 'Other' }, 409, 'uid'],
+    ['POST', '', { title: 'Shop' }, 409, 'already exists'],
+    ['POST', '', { title: 'A', parentUid: 'nope' }, 404, 'nope'],
+    ['POST', '', { title: ' ' }, 400, 'title: expected'],
+    ['POST', '', { uid: 'a b', title: 'A' }, 400, 'uid: expected'],
+    ['PUT', '/infra', { title: 'A' }, 409, 'rules.yml'],
+    ['DELETE', '/infra?forceDeleteRules=true', {}, 409, 'rules.yml'],
+    ['PUT', '/nope', { title: 'A' }, 404, 'nope'],
+  ])('refuse %s %s with %j', async (method, path, content, status, words) => {
+    const reply = await replica.ask(method, FOLDERS + path, content);
+    expect([reply.status, reply.text]).toEqual([status, expect.stringContaining(words)]);
+  });
+});
+
+it('passes no query of an anonymous caller on to the data source', async () => {
+  expect((await replica.ask('GET', '/prometheus/api/v1/query?query=up', {}, {}, 'anonymous')).status).toBe(
+    403,
+  );
+});
+
+it('refuses the rules of another tenant, which would replace its own', async () => {
+  const shop = new Replica(world, store, 'shop');
+  const statusFor = async (tenant: string): Promise<number> =>
+    (await shop.ask('GET', '/prometheus/config/v1/rules', {}, { 'x-scope-orgid': tenant })).status;
+  expect([await statusFor('shop'), await statusFor('search')]).toEqual([200, 400]);
 });

@@ -10,6 +10,8 @@ import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
 import { singleRuleRoutes } from '../single-rules/routes.ts';
+import { dataSourceRoutes } from './data-source-api.ts';
+import { folderRoutes } from './folders-api.ts';
 import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
 import { prometheusRoutes } from './prometheus-api.ts';
@@ -35,9 +37,11 @@ export const ruleRoutes: readonly ApiRoute[] = [
   OPENAPI,
   ...historyRoutes,
   ...provisioningRoutes,
+  ...folderRoutes,
   ...rulerRoutes,
   ...listRoutes,
   ...prometheusRoutes,
+  ...dataSourceRoutes,
   ...singleRuleRoutes,
   ...versionRoutes,
   ...trialRoutes,
@@ -66,9 +70,10 @@ export async function answerRuleApi(
     Object.entries(match.parameters).map(([name, text]) => [name, decodeURIComponent(text)]),
   );
   const answer = async (allowed: HttpRequest): Promise<HttpResponse> => {
-    const refusal =
-      route.method === 'GET' ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
+    const isOpen = route.method === 'GET' && route.isQuery !== true;
+    const refusal = isOpen ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
     if (refusal !== undefined) throw new AppError('permission', refusal);
+    requireOwnTenant(request, deps.settings.tenant);
     return responseOf(
       route,
       await route.answer(new ApiCall(allowed, parameters, deps.readDocument), depsFor(allowed, deps)),
@@ -79,6 +84,15 @@ export async function answerRuleApi(
   } catch (cause) {
     return refusalOf(cause);
   }
+}
+
+/** Otherwise `mimirtool rules sync --id=OTHER` would replace the rules of this tenant. */
+function requireOwnTenant({ headers }: HttpRequest, tenant: string): void {
+  const asked = headers['x-scope-orgid']?.trim() ?? '';
+  if (tenant !== '' && asked !== '' && asked !== tenant)
+    throw AppError.invalid(
+      `X-Scope-OrgID: expected ${JSON.stringify(tenant)}, the --tenant of this scheduler, found ${JSON.stringify(asked.slice(0, 150))}`,
+    );
 }
 
 function depsFor(request: HttpRequest, deps: RuleApiDeps): RuleApiDeps {

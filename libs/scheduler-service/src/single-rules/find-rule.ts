@@ -1,7 +1,7 @@
 /** Gives rules of both kinds an id, and finds out where a rule is kept. */
 import type { GrafanaRule, Rule } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import type { Definition } from '../edited-rules/definition.ts';
+import type { RulesDefinition } from '../edited-rules/definition.ts';
 import type { Versioned } from '../edited-rules/rule-book.ts';
 import type { RuleApiDeps } from '../rule-api/route.ts';
 import type { ShownGroup } from '../rules/group-runner.ts';
@@ -21,7 +21,7 @@ export interface FoundRule extends LoadedRule {
   readonly position: number;
   /** A rule comes either from a file or from the store. */
   readonly file: string | undefined;
-  readonly stored: Versioned<Definition> | undefined;
+  readonly stored: Versioned<RulesDefinition> | undefined;
 }
 
 /** The state history uses the same id. That of a Prometheus rule changes with its name and its labels. */

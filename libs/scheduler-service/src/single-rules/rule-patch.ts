@@ -2,7 +2,7 @@
 import { decodeGrafanaRule, encodeGrafanaRule, type GrafanaQuery } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { documentOf, Field, Mistakes, type DocNode } from '@tocsin/settings';
-import { keyOf, textOf, type Definition, type EditedRule } from '../edited-rules/definition.ts';
+import { keyOf, textOf, type RulesDefinition, type EditedRule } from '../edited-rules/definition.ts';
 import { PROMETHEUS_CONDITION } from '../history/prometheus-transitions.ts';
 import { defaultSource, readRuleGroup } from '../rule-api/prometheus-api.ts';
 import type { RuleApiDeps } from '../rule-api/route.ts';
@@ -67,7 +67,7 @@ function readStep(field: Field, refId: string, found: FoundRule): string | reado
 export function patched(
   { file = 'a file', position, rule, stored }: FoundRule,
   patch: RulePatch,
-): Definition {
+): RulesDefinition {
   if (stored === undefined)
     throw new AppError(
       'conflict',
@@ -126,7 +126,7 @@ function patchedQuery(query: GrafanaQuery, change: Steps[string] | undefined): G
 /** Returns the rule as it would be evaluated, with the id that it would have. Throws AppError `invalid`. */
 export function loadChanged(
   found: FoundRule,
-  changed: Definition,
+  changed: RulesDefinition,
   deps: RuleApiDeps,
 ): LoadedRule & { readonly id: string } {
   const { loaded, position, rule, shown } = found;
@@ -138,7 +138,7 @@ export function loadChanged(
 /** Resolves with the id that the rule has now. Rejects with AppError `conflict` if somebody else was faster. */
 export async function saveChanged(
   found: FoundRule,
-  changed: Definition,
+  changed: RulesDefinition,
   by: string,
   deps: RuleApiDeps,
 ): Promise<string> {

@@ -56,6 +56,18 @@ export interface DataSource {
    * store samples.
    */
   readonly write?: (samples: readonly WrittenSample[], at: WallMs, options: QueryOptions) => Promise<void>;
+  /**
+   * Sends a request of Prometheus' HTTP API and returns the answer unread. A request with a `form` is a POST. Missing
+   * if the data source has another API.
+   */
+  readonly passOn?: (
+    request: {
+      readonly path: string;
+      readonly fields: readonly (readonly [string, string])[];
+      readonly form: string;
+    },
+    options: QueryOptions,
+  ) => Promise<{ readonly status: number; readonly text: string }>;
   /** URL of a page that shows the expression; used as `generatorURL` of alerts. */
   link(expr: string): string;
 }

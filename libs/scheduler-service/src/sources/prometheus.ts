@@ -3,6 +3,7 @@ import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { expressionMistake } from '@tocsin/evaluation';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
+import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from './data-source.ts';
 import { queryWindow, requiredText, withVariables } from './query-window.ts';
 import { encodeWriteRequest } from './remote-write.ts';
@@ -138,6 +139,17 @@ export const prometheus: SourceType = sourceType({
         const request = { method: 'GET', path, fields: () => [], accept: 'application/json' } as const;
         const { status, text } = await http.send(request, options);
         return new Set(labelValues(status, text, http.what));
+      },
+      passOn({ fields, form, path }, options) {
+        const request = { path, fields: () => fields, accept: 'application/json' };
+        const content = {
+          bytes: encodeUtf8(form),
+          headers: { 'content-type': 'application/x-www-form-urlencoded' },
+        };
+        return http.send(
+          form === '' ? { ...request, method: 'GET' } : { ...request, method: 'POST', content },
+          options,
+        );
       },
       async size(at, options) {
         const samples = (await instant(values.outageProbe, at, options)).samples();
