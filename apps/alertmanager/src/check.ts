@@ -1,5 +1,5 @@
 /** Checks that involve several settings, and the features of `--enable-feature`. */
-import { parseReceiversName, type MetricFeature } from '@tocsin/alertmanager-service';
+import { parseReceiversName, tenantNameMistake, type MetricFeature } from '@tocsin/alertmanager-service';
 import type { SettingSource, SettingValues } from '@tocsin/settings';
 import { busMistakes } from './bus.ts';
 import type { settings } from './settings.ts';
@@ -28,6 +28,7 @@ export function checkSettings(values: Values): readonly string[] {
     mistakes.push(
       `--tenants.limits-file=${values.tenantsLimitsFile}: limits tenants of --tenants.path, which is empty`,
     );
+  mistakes.push(...ownerMistakes(values));
   if (values.webExternalUrl !== '' && !/^https?:\/\/[^/\s]+/.test(values.webExternalUrl)) {
     mistakes.push(
       `--web.external-url=${values.webExternalUrl}: expected a URL like http://host:9093/path (http or https)`,
@@ -67,3 +68,34 @@ export function routePrefixOf(values: Values, urlSource?: SettingSource): string
 }
 
 const pathOf = (url: string): string => (url === '' ? '' : new URL(url).pathname);
+
+/** Returns undefined if files own the routing of all tenants. */
+export function apiOwnedOf({
+  configOwner,
+  tenantsApiOwned,
+}: Values): ((tenant: string) => boolean) | undefined {
+  if (configOwner === 'file' && tenantsApiOwned.length === 0) return undefined;
+  return (tenant) =>
+    tenant === '' ? configOwner === 'api' : tenantsApiOwned.includes('*') || tenantsApiOwned.includes(tenant);
+}
+
+function ownerMistakes(values: Values): readonly string[] {
+  if (apiOwnedOf(values) === undefined) return [];
+  const flag = values.configOwner === 'api' ? '--config.owner=api' : '--tenants.api-owned';
+  const mistakes: string[] = [];
+  if (values.databaseUrl === '' || values.secretKey === '')
+    mistakes.push(
+      `${flag}: needs --database.url and --security.secret-key, because the routing is stored encrypted in the database`,
+    );
+  if (values.provisioningPath !== '')
+    mistakes.push(
+      `${flag} and --provisioning.path exclude each other, because the routing has only one owner`,
+    );
+  if (values.tenantsApiOwned.length > 0 && values.tenantsPath === '')
+    mistakes.push('--tenants.api-owned: needs --tenants.path, which can be an empty folder');
+  for (const name of values.tenantsApiOwned) {
+    const mistake = tenantNameMistake(name);
+    if (mistake !== undefined) mistakes.push(`--tenants.api-owned ${mistake}`);
+  }
+  return mistakes;
+}

@@ -74,7 +74,7 @@ import {
 import type * as grpc from './lazy/grpc.ts';
 import { busOf, busWarnings } from './bus.ts';
 import { configurationFiles } from './configuration-files.ts';
-import { checkSettings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
+import { apiOwnedOf, checkSettings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
 import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';
 import { recorderPorts } from './recorder.ts';
@@ -182,15 +182,7 @@ async function main(): Promise<void> {
       store,
       ledger: database?.ledger ?? fileLedgerStore(join(values.storagePath, 'ledger')),
       isStoreShared: database !== undefined,
-      ...(database === undefined || values.secretKey === ''
-        ? {}
-        : {
-            contactPoints: {
-              store: database.rules,
-              box: secretBox(values.secretKey, values.secretKeyPrevious),
-              copy: localCopy(values.storagePath, 'contact-points.json'),
-            },
-          }),
+      ...editStorage(values, database?.rules),
       cluster,
       ...links,
       serviceLinks: security,
@@ -216,6 +208,7 @@ async function main(): Promise<void> {
         hasMailServer: values.receiversAddress.length > 0 || values.smtpEnabled,
       }),
       settings: {
+        configurationPath: [values.configFile, values.provisioningPath].filter(Boolean).join(' and '),
         configurationFolder: dirname(values.configFile),
         replica,
         retentionMs: values.retention,
@@ -294,6 +287,21 @@ async function openDatabase(options: PostgresOptions): Promise<{
     rules: postgresRuleStoreOn(database, options.random),
     audit: postgresAuditStoreOn(database),
     ledger: postgresLedgerStoreOn(database),
+  };
+}
+
+function editStorage(
+  values: Values,
+  store: RuleStore | undefined,
+): Pick<AlertmanagerParts, 'contactPoints' | 'routing'> {
+  if (store === undefined || values.secretKey === '') return {};
+  const box = secretBox(values.secretKey, values.secretKeyPrevious);
+  const isApiOwned = apiOwnedOf(values);
+  return {
+    contactPoints: { store, box, copy: localCopy(values.storagePath, 'contact-points.json') },
+    ...(isApiOwned && {
+      routing: { store, box, copy: localCopy(values.storagePath, 'routing.json'), isApiOwned },
+    }),
   };
 }
 

@@ -10,6 +10,13 @@ const own = {
     default: 'alertmanager.yml',
     doc: 'Alertmanager configuration file name.',
   },
+  configOwner: {
+    type: 'enum',
+    values: ['file', 'api'],
+    flag: 'config.owner',
+    default: 'file',
+    doc: 'Who changes the routing of the default tenant. With `file`, the APIs refuse changes. With `api`, the first start imports --config.file into the database, and from then on Terraform, mimirtool and Grafana change it there. `api` needs --database.url and --security.secret-key.',
+  },
   provisioningPath: {
     type: 'path',
     flag: 'provisioning.path',
@@ -21,6 +28,12 @@ const own = {
     flag: 'tenants.path',
     default: '',
     doc: 'Folder with a configuration file for each tenant, TENANT.yml. Read at the start and at each reload. Requests select the tenant with the header X-Scope-OrgID or X-Grafana-Org-Id. Requests without one use the default tenant, which is configured with --config.file. If this is empty, there is only the default tenant, and the headers are ignored.',
+  },
+  tenantsApiOwned: {
+    type: 'list',
+    flag: 'tenants.api-owned',
+    default: [],
+    doc: 'Tenants whose routing is changed through the APIs, as with --config.owner=api. `*` stands for all except the default tenant. They need no file in --tenants.path; the first change creates them.',
   },
   tenantsLimitsFile: {
     type: 'path',
@@ -53,7 +66,7 @@ const own = {
     flag: 'security.secret-key',
     grafana: 'security.secret_key',
     default: '',
-    doc: 'Passphrase that encrypts the settings of contact points in the database. It must be the same for all replicas. Together with --database.url, it allows you to edit contact points through `/api/v1/provisioning/contact-points`.',
+    doc: 'Passphrase that encrypts contact points and routing in the database, and their copies at --storage.path. It must be the same for all replicas. Together with --database.url, it allows you to edit contact points through `/api/v1/provisioning/contact-points`.',
   },
   secretKeyPrevious: {
     type: 'list',

@@ -4,13 +4,8 @@
  * Starts an alertmanager and its HTTP API: API v2, the console, health, reload and events. The route
  * prefix and `/metrics` are added by the app.
  */
-import {
-  adminApiPolicy,
-  startAlertmanager,
-  type Alertmanager,
-  type AlertmanagerParts,
-} from '@tocsin/alertmanager-service';
-import { uuidV4, withReplicaReport, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
+import { startAlertmanager, type Alertmanager, type AlertmanagerParts } from '@tocsin/alertmanager-service';
+import { combinedEdits, uuidV4, withReplicaReport, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import { httpApi } from './api/http-api.ts';
 import { peerAnswers } from './api/peer-answers.ts';
 import { withPeerMethods } from './api/peer-methods.ts';
@@ -38,7 +33,7 @@ export async function startAlertmanagerWithHttp(
     events: watches.events,
     onTenantGone: (tenant) => watches.endOf(tenant),
   });
-  const { parts, hasTenants, contactPoints } = alertmanager;
+  const { parts, hasTenants, contactPoints, routing } = alertmanager;
   const startedAt = parts.clock.wall();
   const newId = (): string => uuidV4(parts.random);
   // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.
@@ -53,12 +48,11 @@ export async function startAlertmanagerWithHttp(
     isReady: () => alertmanager.isReady,
     configurationStatus: alertmanager.configurationStatus,
     judgeConfiguration: alertmanager.judgeConfiguration,
-    contactPoints: {
-      points: contactPoints,
-      check: alertmanager.checkContactPoints,
-      policy: adminApiPolicy(parts.settings),
-      newId,
-    },
+    findTenant: (request) => alertmanager.findTenant(tenantNameOf(request)),
+    contactPoints,
+    checkContactPoints: alertmanager.checkContactPoints,
+    routing,
+    configurationPath: alertmanager.configurationPath,
     startedAt,
     newId,
     watches,
@@ -80,7 +74,7 @@ export async function startAlertmanagerWithHttp(
     http: withReplicaReport(tracedHttp(http, parts.tracer), {
       name: parts.cluster.name || parts.settings.replica,
       version: parts.settings.version.version,
-      edits: contactPoints?.edits,
+      edits: combinedEdits([contactPoints?.edits, routing?.edits]),
       confirmed: (change) => alertmanager.confirmedChanges.run(change),
     }),
     endWatches: () => watches.close(),

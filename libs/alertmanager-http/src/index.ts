@@ -24,3 +24,4 @@ export type { ShownMatcher, ShownSilence, SilencePage, Ticket } from './api/sile
 export type { ProblemEvent } from './problems/problem-feed.ts';
 export type { AckList, AckSummary, ShownAck } from './acks/acks-api.ts';
 export type { Tile } from './problems/tiles.ts';
+export { fromMimirLayout } from './api/routing/mimir-api.ts';

@@ -41,6 +41,7 @@ import { EventRecorder } from './recorder/event-recorder.ts';
 import { Observer, noObserver } from './recorder/observer.ts';
 import { recorderMetrics } from './recorder/recorder-metrics.ts';
 import { ReplicatedLog } from './replicated-log.ts';
+import { StoredRouting } from './routing/stored-routing.ts';
 import { boundedReads } from './secret-files.ts';
 import { stateMetrics } from './state-metrics.ts';
 import { TenantAlertmanager } from './tenant.ts';
@@ -58,7 +59,7 @@ const LATE_TENANT_MS = 1_000;
 const SILENCE_REMINDERS_MS = 60_000;
 
 export interface Alertmanager {
-  /** The parts that were passed in, except that reading secret files has a time limit. */
+  /** The parts that were passed in. Reading secret files has a time limit, and stored routings replace files. */
   readonly parts: AlertmanagerParts;
   /** Handlers for alerts that arrive over gRPC. */
   readonly rpc: readonly RpcHandler[];
@@ -78,13 +79,19 @@ export interface Alertmanager {
    * moment.
    */
   tenantOf(name: Tenant): TenantAlertmanager;
+  /** Returns undefined if the tenant is not running. */
+  readonly findTenant: (name: Tenant) => TenantAlertmanager | undefined;
   configurationStatus(tenant: TenantAlertmanager): ConfigurationStatus;
   /** Checks the text of a configuration as `reload` does, without using it. */
   readonly judgeConfiguration: ConfigurationLoader['judge'];
   /** Contact points that can be edited through the API. Undefined if there is no store for them. */
   readonly contactPoints: ContactPoints | undefined;
   /** Rejects with AppError `invalid` if the configuration would be invalid with these contact points. */
-  checkContactPoints(points: readonly ContactPoint[]): Promise<void>;
+  readonly checkContactPoints: (points: readonly ContactPoint[]) => Promise<void>;
+  /** The routing of tenants that the API owns. Undefined if files own all of them. */
+  readonly routing: StoredRouting | undefined;
+  /** The file of a tenant, or undefined if the tenant is unknown. */
+  readonly configurationPath: (name: Tenant) => string | undefined;
   readonly ledger: Ledger;
   /** Requests to the other replicas. */
   readonly peerRequests: PeerRequests;
@@ -99,7 +106,9 @@ export interface Alertmanager {
  * be read or the address of the cluster port cannot be bound.
  */
 export async function startAlertmanager(given: AlertmanagerParts): Promise<Alertmanager> {
-  const parts = { ...given, readSecret: boundedReads(given) };
+  const contactPoints = given.contactPoints && new ContactPoints(given, given.contactPoints);
+  const routing = given.routing && new StoredRouting(given, given.routing, contactPoints);
+  const parts = { ...given, ...routing?.sources, readSecret: boundedReads(given) };
   const { clock, timers, random, logger, meter, settings, store, cluster } = parts;
   meter.declare(recorderMetrics);
   meter.declare(deadLetterMetrics);
@@ -124,14 +133,17 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     recorder === undefined ? noObserver : new Observer(recorder, () => uuidV4(random), recorder.sha256Hex);
   const relabelling = new AlertRelabelling(parts);
   await relabelling.load();
-  const contactPoints = parts.contactPoints && new ContactPoints(parts, parts.contactPoints);
-  await contactPoints?.start();
-  life.onStop('stop following contact points', 1_000, async () => contactPoints?.stop());
   const loader = new ConfigurationLoader(parts, emit, recorder, contactPoints);
-  const configuration = await loader.load().catch(async (error: unknown) => {
-    await contactPoints?.stop();
-    throw error;
-  });
+  const stopFollowing = async (): Promise<void> => {
+    await Promise.all([contactPoints?.stop(), routing?.stop()]);
+  };
+  life.onStop('stop following edits', 1_000, stopFollowing);
+  const configuration = await Promise.all([contactPoints?.start(), routing?.start()])
+    .then(() => loader.load())
+    .catch(async (error: unknown) => {
+      await stopFollowing();
+      throw error;
+    });
   recorder?.apply(configuration.eventRecorder);
 
   life.onStop('close the event recorder', 12_000, async () => {
@@ -275,14 +287,37 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     return next.problems;
   };
   // An invalid file does not keep the others from being loaded. All errors are reported at the end.
-  const reload = serialised(async () => {
+  const reloadAll = async (): Promise<void> => {
     const done = await Promise.allSettled([reloadDefault(), tenants.load(), relabelling.load()]);
+    void routing?.importFiles();
     const mistakes = done.flatMap((each) =>
       each.status === 'fulfilled' ? (each.value ?? []) : [messageOf(each.reason)],
     );
     if (mistakes.length > 0) throw AppError.invalid(mistakes.join('\n'));
+  };
+  let isFullReloadDue = false;
+  const reloadDue = serialised(async () => {
+    const changed = routing?.takeChanged() ?? [];
+    const isFull = isFullReloadDue;
+    isFullReloadDue = false;
+    // A stored routing must take effect even if a full reload fails because of the files of others.
+    for (const name of changed) {
+      if (name !== '') await tenants.update(name, routing?.sourceOf(name));
+      else if (!isFull) await reloadDefault().catch(() => undefined);
+    }
+    if (isFull) await reloadAll();
   });
+  const reload = (): Promise<void> => {
+    isFullReloadDue = true;
+    return reloadDue();
+  };
   contactPoints?.follow(reload);
+  await routing?.follow({
+    // The code that loads a configuration reports its errors.
+    reloadChanged: () => reloadDue().catch(() => undefined),
+    runningTenants: () => [...tenants.all()].map((each) => each.tenant),
+    checkLimits: (name, text) => tenants.checkLimits(name, text),
+  });
   return {
     parts,
     rpc: ingestHandlers({
@@ -298,10 +333,14 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     hasTenants: tenants.areMany,
     tenantNames: () => tenants.names,
     tenantOf,
+    findTenant: (name) => tenants.find(name),
     configurationStatus: ({ tenant: name }) => tenants.statusOf(name) ?? loader.status,
     judgeConfiguration: (text, seams) => loader.judge(text, seams),
     contactPoints,
     checkContactPoints: (points) => loader.checkContactPoints(points),
+    routing,
+    configurationPath: (name) =>
+      name === '' ? (settings.configurationPath ?? '--config.file') : tenants.pathOf(name),
     clusterCheck,
     confirmedChanges,
     ledger,

@@ -3,10 +3,11 @@ import type { NotifyRequest } from '@tocsin/contracts';
 import type { LedgerStore, Random, RpcLink, Seams, StateStore, Tracer } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
-import type { ContactPointStorage } from './contact-points/contact-points.ts';
+import type { EncryptedStorage } from './contact-points/contact-points.ts';
 import type { WrittenConfiguration } from './checked-configuration.ts';
 import type { ReceiversDns } from './notification/receivers-discovery.ts';
 import type { RecorderPorts } from './recorder/event-recorder.ts';
+import type { RoutingStorage } from './routing/stored-routing.ts';
 import type { AlertmanagerSettings } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
 import type { TenantSource } from './tenants/tenant-source.ts';
@@ -54,7 +55,9 @@ export interface AlertmanagerParts extends Seams {
   /** Reads `--config.file` together with provisioned files. */
   readonly readConfiguration: () => Promise<WrittenConfiguration>;
   /** Stores contact points that people edit. If absent, they cannot be edited. */
-  readonly contactPoints?: ContactPointStorage;
+  readonly contactPoints?: EncryptedStorage;
+  /** Stores the routing of tenants that the API owns. If absent, files own all of them. Needs `contactPoints`. */
+  readonly routing?: RoutingStorage;
   /** Called when the configuration of a tenant was removed. */
   readonly onTenantGone?: (tenant: TenantAlertmanager) => void;
   /** The folder `--tenants.path`. If absent, there is only the default tenant, which gets every request. */

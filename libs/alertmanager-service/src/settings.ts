@@ -33,6 +33,8 @@ export interface AlertmanagerSettings {
   readonly isLoggingSilences: boolean;
   /** `--web.external-url` without a trailing slash, used in notifications. */
   readonly externalUrl: string;
+  /** `--config.file`, and `--provisioning.path` if it is set. Messages name them as the place to make a change. */
+  readonly configurationPath?: string;
   /** The folder of `--config.file`. Files in `http_config` are relative to it. */
   readonly configurationFolder: string;
   /** `--alerts.per-alertname-limit`; absent or 0 means no limit. */

@@ -1,5 +1,5 @@
 /** All requests for one cluster: the console, the routes that the service answers itself, and the proxy. */
-import { cleanPath, consoleHandler } from '@tocsin/alertmanager-http';
+import { cleanPath, consoleHandler, fromMimirLayout } from '@tocsin/alertmanager-http';
 import {
   guarded,
   Router,
@@ -16,7 +16,7 @@ import type { ConsoleParts } from './parts.ts';
 import { needsPlainApi, plainApi } from './plain/plain-api.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
-const NOT_PAGES = /^\/(?:api|prometheus|plain|auth|-|alerting\/grafana)\//;
+const NOT_PAGES = /^\/(?:api|mimir|alertmanager|prometheus|plain|auth|-|alerting\/grafana)\//;
 /** The page opens without its data after this time, which is long enough to get past a hung replica. */
 const FIRST_DATA_MS = 4_000;
 
@@ -53,5 +53,6 @@ export function clusterHttp(
         () => failure(503, 'the browser requests this again'),
       ),
   });
-  return (request) => (NOT_PAGES.test(cleanPath(request.path)) ? undefined : page(request)) ?? api(request);
+  return (request) =>
+    (NOT_PAGES.test(cleanPath(request.path)) ? undefined : page(request)) ?? api(fromMimirLayout(request));
 }

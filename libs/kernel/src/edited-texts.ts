@@ -105,7 +105,7 @@ export class EditedTexts<B extends Book> {
     const { logger, timers, what } = this.#deps;
     const copied = await this.#readCopy();
     for (const row of copied?.rows ?? []) this.#rows.set(row.key, row);
-    await withTimeout(timers, START_BUDGET_MS, `store of the ${what}`, this.#refresh()).catch(
+    await withTimeout(timers, START_BUDGET_MS, `store of the ${what}`, this.refresh()).catch(
       (cause: unknown) => this.#noteOutage(cause),
     );
     if (!this.#hasRead && copied !== undefined) {
@@ -145,13 +145,13 @@ export class EditedTexts<B extends Book> {
           by,
           changes: edit.changes,
         });
-        await this.#refresh();
+        await this.refresh();
         await this.#apply();
         return edit;
       } catch (cause) {
         const isOvertaken = cause instanceof AppError && cause.code === 'conflict';
         if (!isOvertaken || attempt === ATTEMPTS_MAX) throw cause;
-        await this.#refresh();
+        await this.refresh();
       }
     }
   }
@@ -183,7 +183,7 @@ export class EditedTexts<B extends Book> {
   }
 
   async #update(): Promise<void> {
-    await this.#refresh();
+    await this.refresh();
     if (this.#hasUnapplied || this.#appliedRevision !== this.book.revision) await this.#apply();
   }
 
@@ -194,7 +194,8 @@ export class EditedTexts<B extends Book> {
     this.#appliedRevision = revision;
   }
 
-  #refresh(): Promise<void> {
+  /** Loads changes into the book without applying them. Rejects with AppError `unavailable`. */
+  refresh(): Promise<void> {
     this.#refreshing = this.#refreshing
       .catch(() => undefined)
       .then(async () => {

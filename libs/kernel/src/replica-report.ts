@@ -16,17 +16,28 @@ export const REPORT_REQUEST = 'tocsin-report';
 export const REPORT = {
   replica: 'Tocsin-Replica',
   version: 'Tocsin-Version',
-  /** The revision of the edited rules or contact points that is in effect. */
+  /** The revision of the edited rules, contact points or routing that is in effect. */
   revision: 'Tocsin-Revision',
   /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
   applied: 'Tocsin-Applied',
 } as const;
 
-/** Rules or contact points that replicas share through a store. */
+/** Rules, contact points or routings that replicas share through a store. */
 export interface SharedEdits {
   readonly appliedRevision: number;
   /** Reads the store now, and resolves when its changes are in effect. Never rejects. */
   catchUp(): Promise<void>;
+}
+
+/** The revision is the sum of all, so it grows with each change of any of them. */
+export function combinedEdits(all: readonly (SharedEdits | undefined)[]): SharedEdits {
+  const present = all.flatMap((each) => each ?? []);
+  return {
+    get appliedRevision(): number {
+      return present.reduce((sum, { appliedRevision }) => sum + appliedRevision, 0);
+    },
+    catchUp: async () => void (await Promise.all(present.map((each) => each.catchUp()))),
+  };
 }
 
 interface ReportingReplica {

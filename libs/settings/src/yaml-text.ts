@@ -2,11 +2,14 @@
  * Prints values as YAML 1.1 in block style, with lists that are not indented. Strings that Tocsin,
  * Alertmanager or amtool could mistake for another type are put in double quotes.
  */
+import { isNull, type DocNode } from './document.ts';
+
 export type YamlValue =
   | string
   | number
   | boolean
   | null
+  | Unquoted
   | readonly YamlValue[]
   | ReadonlyMap<string, YamlValue>
   | { readonly [key: string]: YamlValue };
@@ -16,15 +19,36 @@ export function formatYaml(value: YamlValue): string {
   return inline === undefined ? `${formatBlock(value, '').join('\n')}\n` : `${inline}\n`;
 }
 
+/** Prints a document so that it is read back the same. Comments are lost, and aliases are written out. */
+export const formatDocument = (document: DocNode): string => formatYaml(valueOf(document));
+
+/** A scalar whose type depends on who reads it, such as `yes`, `007` or a number with 20 digits. */
+class Unquoted {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+function valueOf(node: DocNode): YamlValue {
+  if (node.kind === 'list') return node.items.map(valueOf);
+  if (node.kind === 'map') return new Map(node.entries.map(({ key, value }) => [key, valueOf(value)]));
+  if (isNull(node)) return null;
+  return node.isPlain && /^[-+]?\.?\w[\w.+-]*$/.test(node.text) ? new Unquoted(node.text) : node.text;
+}
+
 const isList = (value: YamlValue): value is readonly YamlValue[] => Array.isArray(value);
 /** Returns the entries of a map or object, and undefined for all other values. */
 function entriesOf(value: YamlValue): readonly (readonly [string, YamlValue])[] | undefined {
-  if (typeof value !== 'object' || value === null || isList(value)) return undefined;
+  if (typeof value !== 'object' || value === null || isList(value) || value instanceof Unquoted)
+    return undefined;
   return value instanceof Map ? [...(value as ReadonlyMap<string, YamlValue>)] : Object.entries(value);
 }
 
 // Formats scalars and empty collections. Returns undefined for values that need several lines.
 function formatInline(value: YamlValue): string | undefined {
+  if (value instanceof Unquoted) return value.text;
   if (isList(value)) return value.length === 0 ? '[]' : undefined;
   if (typeof value === 'object' && value !== null) return entriesOf(value)?.length === 0 ? '{}' : undefined;
   return typeof value === 'string' ? formatString(value) : String(value);

@@ -21,6 +21,8 @@ export interface ContactPoint {
   readonly type: string;
   readonly disableResolveMessage: boolean;
   readonly settings: ContactPointSettings;
+  /** Set if it was written with `X-Disable-Provenance`. Terraform reads this back. */
+  readonly provenance?: '';
 }
 
 /** Grafana shows this text instead of a secret. A client that sends it back keeps the stored secret. */

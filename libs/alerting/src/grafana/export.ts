@@ -19,7 +19,7 @@ export const EXPORTED = {
 /** The name in the path of the API. */
 export type ExportedSection = keyof typeof EXPORTED;
 
-interface Fields {
+export interface Fields {
   readonly [key: string]: JsonValue;
 }
 
@@ -91,7 +91,8 @@ function policyName({ object_matchers: matchers }: Fields): string | undefined {
   return label === ROUTE_LABELS.policy ? textOf(name) : undefined;
 }
 
-function policyOf(route: Fields): Fields {
+/** Converts a route and its children to a notification policy. */
+export function policyOf(route: Fields): Fields {
   const { labels: _, match, match_re: matchRe, matchers, routes, ...others } = route;
   const objectMatchers = [
     ...Object.entries(fieldsOf(match)).map(([name, value]) => [name, '=', value]),

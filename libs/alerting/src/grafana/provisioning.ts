@@ -38,6 +38,8 @@ export interface ComposedConfiguration {
   readonly problems: readonly string[];
   /** Absent if there are no provisioning files. */
   readonly provisioned?: Provisioned;
+  /** Whether it contains the edited contact points already. */
+  readonly isComplete?: true;
 }
 
 interface Provisioned {
@@ -246,7 +248,8 @@ function namedPolicy(name: string, tree: DocNode): DocNode {
   ]);
 }
 
-function readPolicy(policy: Field): DocNode {
+/** Converts a notification policy and its children to a route. */
+export function readPolicy(policy: Field): DocNode {
   const at = policy.node;
   const matchers = [
     ...(fieldAt(policy, 'matchers')?.items() ?? []).map(({ node }) => node),
@@ -282,15 +285,14 @@ const readMuteTime = (field: Field): DocNode =>
     ['time_intervals', fieldAt(field, 'time_intervals')?.node],
   ]);
 
-/** Text without `define` becomes the template with the given name. */
 function readTemplate(field: Field): ComposedConfiguration['templates'][number] {
   const [name, text] = [requiredText(field, 'name'), requiredText(field, 'template')];
-  const isDefining = /\{\{-?\s*define\b/.test(text);
-  return {
-    name: `${field.node.file ?? ''}: template ${name}`,
-    text: isDefining ? text : `{{ define ${goQuote(name)} }}${text}{{ end }}`,
-  };
+  return { name: `${field.node.file ?? ''}: template ${name}`, text: templateText(name, text) };
 }
+
+/** Text without `define` becomes the template with the given name. */
+export const templateText = (name: string, text: string): string =>
+  /\{\{-?\s*define\b/.test(text) ? text : `{{ define ${goQuote(name)} }}${text}{{ end }}`;
 
 /** Returns the parts of the configuration whose names are not in `given`, followed by `given`. */
 export function replaceByName(given: readonly DocNode[], own: DocNode | undefined): readonly DocNode[] {

@@ -85,7 +85,7 @@ beforeEach(async () => {
 /** Fills the parameter of a route with each of the values that it accepts. */
 function linesOf(key: string, values: readonly string[]): readonly string[] {
   const [parameter, pattern = '.+'] = /\{\w+(?::(.+))?\}/.exec(key) ?? [];
-  const line = key.replace(/ \/(?!api\/|-\/|ack\/)/, ' /plain/');
+  const line = key.replace(/ \/(?!api\/|mimir\/|-\/|ack\/)/, ' /plain/');
   if (parameter === undefined) return [line];
   const fitting = [...values, ...pattern.split('|')].filter((value) =>
     new RegExp(`^(?:${pattern})$`).test(value),

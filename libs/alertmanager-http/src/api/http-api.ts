@@ -5,6 +5,7 @@
  * (`other-routes.ts`), the console (`console/`), and pages that work without scripts (`page/`). Paths come without the route prefix.
  */
 import type {
+  Alertmanager,
   AlertmanagerParts,
   ClusterCheck,
   ConfigurationLoader,
@@ -20,16 +21,21 @@ import { pageHandler } from '../page/page.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
 import { apiMetrics } from './api-metrics.ts';
 import { cleanPath } from './clean-path.ts';
-import type { ContactPointsApiDeps } from './contact-points-api.ts';
 import { corsHeaders, isCorsRequest, preflightOf } from './cors.ts';
 import { otherApi } from './other-routes.ts';
+import { fromMimirLayout } from './routing/mimir-api.ts';
 import { v2Api } from './v2-routes.ts';
 import type { WatchHub } from './watch.ts';
 
-export interface HttpApiDeps {
+export interface HttpApiDeps extends Pick<
+  Alertmanager,
+  'checkContactPoints' | 'configurationPath' | 'contactPoints' | 'routing'
+> {
   readonly parts: AlertmanagerParts;
   /** Throws AppError `invalid` for an invalid name, `not-found` or `unavailable`. */
   readonly tenantOf: (request: HttpRequest) => TenantAlertmanager;
+  /** Returns undefined if the tenant is not running. */
+  readonly findTenant: (request: HttpRequest) => TenantAlertmanager | undefined;
   /** Does not check that the tenant exists, which only its own people may learn. */
   readonly tenantNameOf: (request: HttpRequest) => string;
   readonly tenantNames: () => readonly string[];
@@ -38,7 +44,6 @@ export interface HttpApiDeps {
   readonly isReady: () => boolean;
   readonly configurationStatus: (tenant: TenantAlertmanager) => ConfigurationStatus;
   readonly judgeConfiguration: ConfigurationLoader['judge'];
-  readonly contactPoints: ContactPointsApiDeps;
   readonly startedAt: number;
   readonly newId: () => string;
   readonly watches: WatchHub;
@@ -91,7 +96,7 @@ export function httpApi(deps: HttpApiDeps): HttpHandler {
     }
     return safely(request, () => other(request, path) ?? page(request) ?? notFound);
   };
-  return (request) => sharePatternBudget(() => respond(request));
+  return (request) => sharePatternBudget(() => respond(fromMimirLayout(request)));
 }
 
 const notFound = text(404, '404 page not found\n', { 'X-Content-Type-Options': 'nosniff' });

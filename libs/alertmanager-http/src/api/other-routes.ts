@@ -1,7 +1,7 @@
 /**
  * @module alertmanager-http/api/other-routes
  *
- * Routes outside of API v2: health checks, reload, and the parts of Grafana's API that Tocsin supports.
+ * Routes outside of API v2: health checks, reload, and the parts of Grafana's and Mimir's APIs that Tocsin supports.
  */
 import {
   guarded,
@@ -14,12 +14,13 @@ import {
 } from '@tocsin/kernel';
 import { ackLinkRoutes } from '../acks/link-routes.ts';
 import { malformed, otherMethod, text } from './answer.ts';
-import { contactPointRoutes } from './contact-points-api.ts';
 import type { Answer, HttpApiDeps } from './http-api.ts';
 import { mediaTypeOf } from './negotiation.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
 import { last } from './query.ts';
 import { testAsGrafana } from './receiver-tests-api.ts';
+import { provisioningRoutes } from './routing/grafana-api.ts';
+import { mimirRoutes } from './routing/mimir-api.ts';
 import { refusedCaller } from './v2-routes.ts';
 
 export interface OtherRoute extends Route {
@@ -72,7 +73,8 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
       answer: (request, { section = '' }) =>
         exportConfiguration(section, request, deps.tenantOf(request), deps.parts.readDocument),
     },
-    ...contactPointRoutes(deps),
+    ...provisioningRoutes(deps),
+    ...mimirRoutes(deps),
     ...ackLinkRoutes(deps),
     {
       method: ANY,

@@ -6,3 +6,4 @@ export { FakeCluster } from './fake-cluster.ts';
 export { RecorderWorld } from './recorder-world.ts';
 export { outcomeOf, RecordingReceivers } from './recording-receivers.ts';
 export * from './on-call.ts';
+export { callersOf } from './callers.ts';

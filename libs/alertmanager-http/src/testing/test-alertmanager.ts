@@ -56,6 +56,11 @@ export interface TestAlertmanagerOptions {
   readonly readSecret?: AlertmanagerParts['readSecret'];
   /** If given, contact points can be edited. */
   readonly contactPoints?: AlertmanagerParts['contactPoints'];
+  /** If given, the API owns the routing of some tenants. */
+  readonly routing?: AlertmanagerParts['routing'];
+  readonly environment?: AlertmanagerParts['environment'];
+  /** Default: there are no files. */
+  readonly readTemplates?: AlertmanagerParts['readTemplates'];
   /** `alert_relabel_configs`. Default: none. */
   readonly alertRelabelConfigs?: () => unknown;
   /** Number of receivers replicas. Default: 1. */
@@ -258,6 +263,8 @@ export class TestAlertmanager {
       isStoreShared: this.#options.isStoreShared === true,
       ...(this.#options.recorder === undefined ? {} : { recorder: this.#options.recorder }),
       ...(this.#options.contactPoints === undefined ? {} : { contactPoints: this.#options.contactPoints }),
+      ...(this.#options.routing && { routing: this.#options.routing }),
+      ...(this.#options.environment && { environment: this.#options.environment }),
       ...(this.#options.tenants === undefined ? {} : { tenants: this.#options.tenants }),
       cluster: this.#options.cluster?.() ?? disabledCluster(),
       receivers: this.receivers.map(({ link }) => link),
@@ -268,7 +275,7 @@ export class TestAlertmanager {
       ...(relabelConfigs && {
         readRelabelConfig: () => Promise.resolve(JSON.stringify({ alert_relabel_configs: relabelConfigs() })),
       }),
-      readTemplates: () => Promise.resolve([]),
+      readTemplates: this.#options.readTemplates ?? (() => Promise.resolve([])),
       readSecret:
         this.#options.readSecret ??
         ((path) => Promise.reject(new AppError('not-found', `${path}: no such file`))),

@@ -3,7 +3,8 @@
  *
  * Contact points that people edit through Grafana's provisioning API. They are encrypted in the store that
  * all replicas share, and are added to the receivers of the configuration file whenever it is loaded. The
- * routes are in the file, and its receivers take precedence over edited ones with the same name.
+ * routes are in the file, and its receivers take precedence over edited ones with the same name. If the API owns
+ * the routing, contact points are part of that instead (`routing/stored-routing.ts`).
  *
  * Invariants
  *  - An invalid contact point affects only itself. Routes to it and all other contact points are kept.
@@ -26,7 +27,7 @@ import { integrationMistakes } from '../integration-settings.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import { ContactPointBook } from './contact-point-book.ts';
 
-export interface ContactPointStorage {
+export interface EncryptedStorage {
   readonly store: RuleStore;
   readonly box: SecretBox;
   readonly copy?: LocalCopy;
@@ -48,7 +49,7 @@ export class ContactPoints {
   /** Results of earlier checks, since each takes half a millisecond. */
   readonly #mistakes = new WeakMap<ContactPoint, string | undefined>();
 
-  constructor(parts: Parts, { box, copy, store }: ContactPointStorage) {
+  constructor(parts: Parts, { box, copy, store }: EncryptedStorage) {
     this.#parts = parts;
     const book = new ContactPointBook(box);
     this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store, copy });
@@ -62,18 +63,17 @@ export class ContactPoints {
     return this.#edited.book.points;
   }
 
+  get valid(): readonly ContactPoint[] {
+    return this.all.filter((point) => this.mistakeOf(point) === undefined);
+  }
+
   /**
    * Rejects with AppError `precondition` if a contact point cannot be decrypted. Does not wait for an
    * unreachable store.
    */
   async start(): Promise<void> {
     await this.#edited.start();
-    try {
-      this.#edited.book.checkReadable();
-    } catch (error) {
-      await this.stop();
-      throw error;
-    }
+    this.#edited.book.checkReadable();
   }
 
   /** Calls `reload` whenever contact points have changed. */
@@ -88,8 +88,8 @@ export class ContactPoints {
 
   /** Returns the configuration with all valid contact points. */
   joined(written: WrittenConfiguration, points: readonly ContactPoint[] = this.all): WrittenConfiguration {
-    if (points.length === 0 && this.#edited.hasTexts) return written;
     const composed = typeof written === 'string' ? undefined : written;
+    if (composed?.isComplete === true || (points.length === 0 && this.#edited.hasTexts)) return written;
     const document = composed?.document ?? this.#parts.readDocument(writtenText(written));
     const bad = points.flatMap((point) => {
       const mistake = this.mistakeOf(point);
@@ -165,7 +165,7 @@ export class ContactPoints {
   }
 }
 
-interface ContactPointChange {
+export interface ContactPointChange {
   readonly uid: string;
   /** Undefined if the contact point is deleted. */
   readonly point: ContactPoint | undefined;

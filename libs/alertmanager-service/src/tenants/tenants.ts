@@ -40,6 +40,8 @@ interface Known {
   /** The text of the running configuration. */
   text?: string;
   status: ConfigurationStatus;
+  /** Where the configuration comes from. */
+  path: string;
 }
 
 interface Deps {
@@ -57,12 +59,15 @@ export class Tenants {
   readonly #known = new Map<Tenant, Known>();
   /** Tenants that were removed and are still finishing their work. */
   readonly #leaving = new Map<Tenant, Promise<void>>();
+  /** The limits as of the last reload. */
+  #limitsOf: (tenant: Tenant) => TenantLimits;
   #isStopping = false;
   #isReleased = false;
 
   constructor(byDefault: TenantAlertmanager, deps: Deps) {
     this.#default = byDefault;
     this.#deps = deps;
+    this.#limitsOf = () => limitsOfFlags(deps.parts.settings);
     if (deps.parts.tenants === undefined) return;
     deps.parts.meter.declare(metrics);
     deps.parts.meter.onCollect(() => this.#measure());
@@ -124,6 +129,7 @@ export class Tenants {
     if (source === undefined) return [];
     const limitsOf = await this.#limits(source);
     const files = await source.list();
+    this.#limitsOf = limitsOf;
     const mistakes: string[] = [];
     const stored = new StoredByTenant(parts.store);
     const kept = new Set<Tenant>();
@@ -145,6 +151,28 @@ export class Tenants {
     }
     for (const name of [...this.#known.keys()]) if (!kept.has(name)) this.#remove(name);
     return mistakes;
+  }
+
+  /** Adds, changes or removes one tenant, without reading anything else. A mistake is logged and in its status. */
+  async update(name: Tenant, file: TenantFile | undefined): Promise<void> {
+    if (this.#isStopping || !this.areMany) return;
+    if (file !== undefined)
+      await this.#take(file, this.#limitsOf(name), new StoredByTenant(this.#deps.parts.store)).catch(
+        () => undefined,
+      );
+    else if (this.#known.has(name)) this.#remove(name);
+  }
+
+  /** Throws AppError `limit` if a configuration with this text would be refused. */
+  checkLimits(name: Tenant, text: string): void {
+    checkSize(text, name === '' ? this.#default.limits : this.#limitsOf(name));
+    if (name !== '' && !this.#known.has(name) && this.#known.size >= tenantsMax)
+      throw new AppError('limit', `there are ${tenantsMax} tenants already`);
+  }
+
+  /** Returns the file of a tenant other than the default one, or undefined if the tenant is unknown. */
+  pathOf(name: Tenant): string | undefined {
+    return this.#known.get(name)?.path;
   }
 
   onEntries: ClusterHandlers['onEntries'] = (
@@ -216,7 +244,9 @@ export class Tenants {
     const { tenant } = file;
     const known: Known = this.#known.get(tenant) ?? {
       status: { hash: 0, loadedAt: 0, lastReload: { at: 0, isSuccessful: false, error: 'not loaded yet' } },
+      path: '',
     };
+    known.path = file.path;
     this.#known.set(tenant, known);
     if (known.running !== undefined) known.running.limits = limits;
     const at = clock.wall();

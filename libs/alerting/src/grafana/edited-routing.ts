@@ -1,0 +1,194 @@
+/**
+ * @module alerting/grafana/edited-routing
+ *
+ * Grafana's provisioning API edits contact points, mute timings and the policy tree one at a time. For Tocsin they
+ * are parts of one Alertmanager configuration. These functions read such a part from the document of a
+ * configuration, or return a document in which it is replaced. They do not check the result; the loader does.
+ */
+import { documentOf, Field, isNull, jsonOf, Mistakes, type DocNode, type JsonValue } from '@tocsin/settings';
+import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
+import { SECRET_TOKEN } from '../configuration/setting.ts';
+import type { ContactPoint, ContactPointSettings } from './edited-contact-points.ts';
+import { policyOf, type Fields } from './export.ts';
+import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, withEntries } from './nodes.ts';
+import { readPolicy } from './provisioning.ts';
+
+const INTERVAL_SECTIONS = ['mute_time_intervals', 'time_intervals'] as const;
+/** These sections concern the process, so only `--config.file` sets them. */
+const PROCESS_SECTIONS = ['tracing', 'event_recorder'] as const;
+
+export const templateGlobsIn = (document: DocNode): readonly string[] =>
+  itemsOf(entryOf(document, 'templates')).map(textOf);
+
+/** Removes the paths of templates, and replaces the sections of the process with those of `file`. */
+export function withoutLocalParts(document: DocNode, file: DocNode | undefined): DocNode {
+  if (document.kind !== 'map') return document;
+  const isOfProcess = ({ key }: { readonly key: string }): boolean =>
+    PROCESS_SECTIONS.some((each) => each === key);
+  const entries = [
+    ...document.entries.filter((entry) => entry.key !== 'templates' && !isOfProcess(entry)),
+    ...(file?.kind === 'map' ? file.entries.filter(isOfProcess) : []),
+  ];
+  return { ...document, entries };
+}
+
+/** Returns the position of the first `<secret>`, which APIs show in place of a secret. */
+export function maskedSecretIn(node: DocNode): DocNode | undefined {
+  if (node.kind === 'scalar') return node.text === SECRET_TOKEN ? node : undefined;
+  const children = node.kind === 'list' ? node.items : node.entries.map(({ value }) => value);
+  return children.map(maskedSecretIn).find((found) => found !== undefined);
+}
+
+export const policyTreeIn = (document: DocNode): Fields =>
+  policyOf(asTexts(entryOf(document, 'route') ?? mapAt(document, [])) as Fields);
+
+/** `policy` is in the format of Grafana. Throws AppError `invalid` for invalid `object_matchers`. */
+export function withPolicyTree(document: DocNode, policy: DocNode): DocNode {
+  const mistakes = new Mistakes();
+  const route = readPolicy(Field.root(withoutUnset(policy), mistakes));
+  mistakes.throwIfAny();
+  return withEntries(document, [['route', route]]);
+}
+
+/** Takes the route of `original`, and adds its receivers and time intervals that `document` lacks. */
+export function withRouteOf(document: DocNode, original: DocNode): DocNode {
+  const completed = (
+    section: string,
+    present: readonly DocNode[],
+  ): readonly [string, DocNode | undefined] => {
+    const names = new Set(present.map(nameOf));
+    const missing = itemsOf(entryOf(original, section)).filter((each) => !names.has(nameOf(each)));
+    const items = [...itemsOf(entryOf(document, section)), ...missing];
+    return [section, items.length === 0 ? undefined : listAt(document, items)];
+  };
+  return withEntries(document, [
+    ['route', entryOf(original, 'route')],
+    completed('receivers', itemsOf(entryOf(document, 'receivers'))),
+    ...INTERVAL_SECTIONS.map((section) => completed(section, intervalsIn(document))),
+  ]);
+}
+
+const intervalsIn = (document: DocNode): readonly DocNode[] =>
+  INTERVAL_SECTIONS.flatMap((section) => itemsOf(entryOf(document, section)));
+
+interface MuteTiming {
+  readonly name: string;
+  readonly time_intervals: JsonValue;
+}
+
+export const muteTimingsIn = (document: DocNode): readonly MuteTiming[] =>
+  intervalsIn(document).map((each) => ({
+    name: nameOf(each),
+    time_intervals: itemsOf(entryOf(each, 'time_intervals')).map(asTexts),
+  }));
+
+/** `timing` has the field `time_intervals`. Undefined deletes the mute timing. */
+export function withMuteTiming(document: DocNode, name: string, timing: DocNode | undefined): DocNode {
+  const section =
+    INTERVAL_SECTIONS.find((each) =>
+      itemsOf(entryOf(document, each)).some((item) => nameOf(item) === name),
+    ) ?? 'time_intervals';
+  const replacement =
+    timing &&
+    mapAt(timing, [
+      ['name', scalarAt(timing, name)],
+      ['time_intervals', entryOf(withoutUnset(timing), 'time_intervals') ?? listAt(timing, [])],
+    ]);
+  return withItem(document, section, (item) => nameOf(item) === name, replacement);
+}
+
+/** Integrations without a UID, or with keys that the API cannot express, are not listed. */
+export const contactPointsIn = (document: DocNode): readonly ContactPoint[] =>
+  itemsOf(entryOf(document, 'receivers')).flatMap((receiver) =>
+    itemsOf(entryOf(receiver, CONTACT_POINT_KEY))
+      .filter((each) => uidOf(each) !== '' && !entryOf(each, 'secureSettings') && !entryOf(each, 'version'))
+      .map((each) => ({
+        uid: uidOf(each),
+        name: nameOf(receiver),
+        type: textOf(entryOf(each, 'type')),
+        disableResolveMessage: textOf(entryOf(each, 'disableResolveMessage')) === 'true',
+        settings: jsonOf(entryOf(each, 'settings') ?? mapAt(each, [])) as ContactPointSettings,
+        ...(entryOf(each, 'provenance') && { provenance: '' as const }),
+      })),
+  );
+
+const uidOf = (integration: DocNode): string => textOf(entryOf(integration, 'uid'));
+
+/**
+ * Undefined deletes the contact point. A receiver disappears with its last integration. If that one only gets
+ * another name, routes follow it, as in Grafana.
+ */
+export function withContactPoint(document: DocNode, uid: string, point: ContactPoint | undefined): DocNode {
+  const receiverOf = (within: DocNode, name: string): DocNode | undefined =>
+    itemsOf(entryOf(within, 'receivers')).find((each) => nameOf(each) === name);
+  const put = (within: DocNode, name: string, integration: DocNode | undefined): DocNode => {
+    const before = receiverOf(within, name) ?? documentOf({ name });
+    const after = withItem(before, CONTACT_POINT_KEY, (each) => uidOf(each) === uid, integration);
+    const isEmpty = entryOf(after, CONTACT_POINT_KEY) === undefined;
+    return withItem(within, 'receivers', (each) => each === before, isEmpty ? undefined : after);
+  };
+  const formerName = contactPointsIn(document).find((each) => each.uid === uid)?.name;
+  const isLeaving = formerName !== undefined && formerName !== point?.name;
+  const left = isLeaving ? put(document, formerName, undefined) : document;
+  if (point === undefined) return left;
+  const joined = put(left, point.name, documentOf(point));
+  const route = entryOf(joined, 'route');
+  if (!isLeaving || route === undefined || receiverOf(joined, formerName) !== undefined) return joined;
+  return withEntries(joined, [['route', renamed(route, formerName, point.name)]]);
+}
+
+function renamed(route: DocNode, from: string, to: string): DocNode {
+  if (route.kind !== 'map') return route;
+  const entries = route.entries.map((entry) => {
+    const { key, value } = entry;
+    if (key === 'receiver' && textOf(value) === from) return { ...entry, value: scalarAt(value, to) };
+    if (key !== 'routes') return entry;
+    const routes = itemsOf(value).map((child) => renamed(child, from, to));
+    return { ...entry, value: listAt(value, routes) };
+  });
+  return { ...route, entries };
+}
+
+/** Replaces an item in its place, because the notification log numbers integrations. New items come last. */
+function withItem(
+  owner: DocNode,
+  key: string,
+  isReplaced: (item: DocNode) => boolean,
+  item: DocNode | undefined,
+): DocNode {
+  const items = itemsOf(entryOf(owner, key));
+  const index = items.findIndex(isReplaced);
+  const changed = items.toSpliced(index < 0 ? items.length : index, 1, ...(item === undefined ? [] : [item]));
+  return withEntries(owner, [[key, changed.length === 0 ? undefined : listAt(owner, changed)]]);
+}
+
+/**
+ * Terraform sends null, an empty text or an empty list for what is not set, and Grafana drops these. It matters for
+ * `group_by: []`, which in Alertmanager would put all alerts into one group instead of inheriting the labels.
+ */
+function withoutUnset(node: DocNode): DocNode {
+  if (node.kind === 'scalar') return node;
+  if (node.kind === 'list') return { ...node, items: node.items.map(withoutUnset) };
+  const isUnset = (value: DocNode): boolean =>
+    value.kind === 'scalar'
+      ? isNull(value) || value.text === ''
+      : value.kind === 'list' && value.items.length === 0;
+  const entries = node.entries
+    .filter(({ value }) => !isUnset(value))
+    .map((entry) => ({ ...entry, value: withoutUnset(entry.value) }));
+  return { ...node, entries };
+}
+
+/** Clients expect texts where YAML allows numbers, as in `months: [1]`. The only boolean is `continue`. */
+function asTexts(node: DocNode): JsonValue {
+  if (node.kind === 'scalar') return node.text;
+  if (node.kind === 'list') return node.items.map(asTexts);
+  return Object.fromEntries(
+    node.entries
+      .filter(({ value }) => !isNull(value))
+      .map(({ key, value }) => [
+        key,
+        key === 'continue' ? Field.root(value, new Mistakes()).boolean() === true : asTexts(value),
+      ]),
+  );
+}

@@ -1,0 +1,213 @@
+/** What all APIs for the routing share: who may change it, how a request reads and changes it, and the errors. */
+import {
+  adminApiPolicy,
+  routingDocument,
+  type Routing,
+  type StoredRouting,
+} from '@tocsin/alertmanager-service';
+import {
+  adminApiRefusal,
+  AppError,
+  messageOf,
+  type ErrorCode,
+  type HttpRequest,
+  type HttpResponse,
+  type RouteAccess,
+} from '@tocsin/kernel';
+import { documentOf, formatDocument, type DocNode, type Mistake } from '@tocsin/settings';
+import { bodyText, userOf } from '@tocsin/wire';
+import type { Answer, HttpApiDeps } from '../http-api.ts';
+import type { OtherRoute } from '../other-routes.ts';
+import { unexpected } from '../unexpected.ts';
+
+const PROVISIONING = '/api/v1/provisioning';
+/** Deeper values could overflow the stack. A policy needs two levels for each of its own. */
+const DEPTH_MAX = 64;
+
+export const changing = (action: string): RouteAccess => ({ right: 'edit', action, isAuditedFirst: true });
+
+/** Throws AppError `permission` if the caller would need a login. */
+export function requireAdminApi({ parts }: HttpApiDeps, request: HttpRequest): void {
+  const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
+  if (refusal !== undefined) throw new AppError('permission', refusal);
+}
+
+/** Returns undefined if a file owns the routing of the request's tenant. */
+export const apiOwned = (
+  { routing, tenantNameOf }: HttpApiDeps,
+  request: HttpRequest,
+): StoredRouting | undefined => (routing?.isApiOwned(tenantNameOf(request)) === true ? routing : undefined);
+
+/** Throws AppError `conflict`, which names the file, or `not-found` for an unknown tenant. */
+export function requireApiOwned(deps: HttpApiDeps, request: HttpRequest): StoredRouting {
+  const routing = apiOwned(deps, request);
+  if (routing !== undefined) return routing;
+  const tenant = deps.tenantNameOf(request);
+  const path = deps.configurationPath(tenant);
+  const remedy = `start all alertmanagers with ${tenant === '' ? '--config.owner=api' : `--tenants.api-owned=${tenant}`}`;
+  throw path === undefined
+    ? new AppError('not-found', `tenant ${tenant} is not configured; to create it through the API, ${remedy}`)
+    : new AppError('conflict', `the routing is owned by ${path}; change it there and reload, or ${remedy}`);
+}
+
+/** The routing of a file has masked secrets. */
+export async function routingOf(deps: HttpApiDeps, request: HttpRequest): Promise<Routing> {
+  const stored = await apiOwned(deps, request)?.current(deps.tenantNameOf(request));
+  if (stored !== undefined) return stored;
+  const { rendered, templateFiles } = deps.tenantOf(request).configuration;
+  return { config: rendered, templates: templateFiles, withoutProvenance: [] };
+}
+
+export const documentIn = ({ parts }: HttpApiDeps, routing: Routing): DocNode =>
+  routingDocument(routing, parts.readDocument);
+
+/** A change of one part of the routing. */
+export interface PartChange {
+  /** Names the part in the audit trail and in `Routing.withoutProvenance`. */
+  readonly object: string;
+  readonly document?: DocNode;
+  readonly templates?: Routing['templates'];
+  /** JSON values without secrets. `after` is undefined if the part is deleted. */
+  readonly before: unknown;
+  readonly after: unknown;
+}
+
+/** Rejects with AppError. Deleting a part that is still needed is a `conflict`. */
+export async function changePart(
+  deps: HttpApiDeps,
+  request: HttpRequest,
+  plan: (document: DocNode, routing: Routing) => PartChange | Promise<PartChange>,
+): Promise<void> {
+  let change: PartChange | undefined;
+  try {
+    await requireApiOwned(deps, request).edit(
+      deps.tenantNameOf(request),
+      userOf(request),
+      async (current) => {
+        const document = documentIn(deps, current);
+        const { object, ...planned } = (change = await plan(document, current));
+        const config = formatDocument(planned.document ?? document);
+        const marked = new Set(current.withoutProvenance);
+        if (isWithoutProvenance(request) && request.method !== 'DELETE') marked.add(object);
+        else marked.delete(object);
+        return {
+          // The original text has comments.
+          config: config === formatDocument(document) ? current.config : config,
+          templates: planned.templates ?? current.templates,
+          withoutProvenance: [...marked],
+        };
+      },
+    );
+  } catch (error) {
+    if (change === undefined || !(error instanceof AppError) || error.code !== 'invalid') throw error;
+    // Line numbers would refer to a text that the caller has never seen.
+    const mistakes = error.facts['mistakes'] as readonly Mistake[] | undefined;
+    const why = mistakes?.map(({ message, path }) => [path, message].filter(Boolean).join(': ')).join('\n');
+    if (change.after !== undefined) throw AppError.invalid(why ?? error.message);
+    throw new AppError('conflict', `${change.object} is still in use; without it: ${why ?? error.message}`);
+  }
+  if (change !== undefined)
+    request.audit?.({ object: change.object, before: change.before, after: change.after });
+}
+
+export const isWithoutProvenance = ({ headers }: HttpRequest): boolean => 'x-disable-provenance' in headers;
+
+export function provenanceOf(
+  deps: HttpApiDeps,
+  request: HttpRequest,
+  routing: Routing,
+  object: string,
+): string {
+  if (apiOwned(deps, request) === undefined) return 'file';
+  return routing.withoutProvenance.includes(object) ? '' : 'api';
+}
+
+const STATUSES: Readonly<Partial<Record<ErrorCode, number>>> = {
+  invalid: 400,
+  limit: 400,
+  permission: 403,
+  'not-found': 404,
+  conflict: 409,
+  precondition: 501,
+  unavailable: 503,
+  deadline: 503,
+};
+
+export const statusOf = ({ code }: AppError): number => STATUSES[code] ?? 500;
+
+export const json = (status: number, value: unknown): HttpResponse => ({
+  status,
+  headers: { 'Content-Type': 'application/json' },
+  body: `${JSON.stringify(value)}\n`,
+});
+
+/**
+ * Returns a function that makes routes of Grafana's provisioning API. `kind` names their actions in the audit trail.
+ * `answer` gets the parameter `id` of the path.
+ */
+export const grafanaRoutes =
+  (deps: HttpApiDeps, kind: string) =>
+  (method: string, path: string, answer: (request: HttpRequest, id: string) => Answer): OtherRoute => ({
+    method,
+    path: PROVISIONING + path,
+    ...(method === 'GET'
+      ? { right: 'view', scope: 'unrelated' }
+      : changing(`${kind}.${method === 'DELETE' ? 'delete' : 'save'}`)),
+    answer: async (request, { id = '' }) => {
+      try {
+        if (method !== 'GET') requireAdminApi(deps, request);
+        return await answer(request, id);
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        return json(statusOf(error), { message: error.message });
+      }
+    },
+  });
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A JSON object in a request. Its methods and its constructor throw AppError `invalid`, which names the field. */
+export class JsonBody {
+  readonly fields: Fields;
+
+  constructor(request: HttpRequest) {
+    let value: unknown;
+    try {
+      value = JSON.parse(bodyText(request));
+    } catch (error) {
+      throw AppError.invalid(`body: expected JSON: ${messageOf(error).replace(/, .*/s, '')}`);
+    }
+    if (isTooDeep(value, DEPTH_MAX)) throw AppError.invalid(`body: expected at most ${DEPTH_MAX} levels`);
+    this.fields = objectOf('body', value);
+  }
+
+  get document(): DocNode {
+    return documentOf(this.fields);
+  }
+
+  /** Returns '' for a missing field. */
+  text(name: string): string {
+    const value = this.fields[name] ?? '';
+    if (typeof value !== 'string') throw unexpected(name, 'a string', value);
+    return value;
+  }
+
+  requiredText(name: string): string {
+    if (this.text(name).trim() === '') throw unexpected(name, 'a text', this.fields[name]);
+    return this.text(name);
+  }
+
+  object(name: string): Fields {
+    return objectOf(name, this.fields[name]);
+  }
+}
+
+const isTooDeep = (value: unknown, levels: number): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  (levels === 0 || Object.values(value).some((each) => isTooDeep(each, levels - 1)));
+
+function objectOf(name: string, value: unknown): Fields {
+  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  throw unexpected(name, 'an object', value);
+}
