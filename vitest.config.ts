@@ -16,6 +16,7 @@ const units = [
 ];
 /** End-to-end tests of one small cluster each, which wait most of the time and judge nothing by the clock. */
 const patient = [
+  'clients',
   'database',
   'deleted-silence',
   'demo',

@@ -16,6 +16,8 @@ const packages = [
   'kubernetes-helm=4',
   'kubernetes-server=1.34',
   'nodejs=24',
+  'opentofu',
+  'terraform-provider-grafana',
 ];
 const listId = createHash('sha256').update(packages.join()).digest('hex').slice(0, 8);
 const folder = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tocsin', `programs-${listId}`);
@@ -36,7 +38,7 @@ export function ensureCondaPrograms() {
   const tool = ['micromamba', 'mamba', 'conda'].find((name) => spawnSync(name, ['--version']).status === 0);
   if (tool === undefined) {
     console.log(
-      'micromamba, mamba and conda are not installed: tests of Helm, Kubernetes, Compose, the workflows and Node.js 24 will be skipped',
+      'micromamba, mamba and conda are not installed: tests of Helm, Kubernetes, Compose, the workflows, Terraform and Node.js 24 will be skipped',
     );
     return true;
   }
