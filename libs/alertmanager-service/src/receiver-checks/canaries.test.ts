@@ -24,7 +24,7 @@ async function started(
   return alertmanager;
 }
 const FRESH = { name: 'tocsin_canary_last_delivered_timestamp_seconds' };
-const ofTeam = { receiver: 'team', integration: 'webhook', index: '0' };
+const ofTeam = { tenant: '', receiver: 'team', integration: 'webhook', index: '0' };
 
 describe('canaries', () => {
   it('are sent regularly, explain what they are, and show when the receiver last worked', async () => {
@@ -55,6 +55,16 @@ describe('canaries', () => {
     cluster.arrived.push({ channel: 'nfl', entry });
     await second.run(HOUR);
     expect(second.notified).toEqual([]);
+  });
+
+  it('are reported as missing after twice their interval', async () => {
+    const alertmanager = await started('2m');
+    await alertmanager.run(MINUTE);
+    alertmanager.only.answer = () => ({ status: 'failed', reason: 'authError', error: 'token revoked' });
+    await alertmanager.run(2.5 * MINUTE);
+    expect(alertmanager.meter.value(FRESH, ofTeam)).toBeGreaterThan(0);
+    await alertmanager.run(MINUTE);
+    expect(alertmanager.meter.value(FRESH, ofTeam)).toBe(0);
   });
 
   it('are tried again after some minutes if they fail, without a dead letter', async () => {

@@ -63,23 +63,27 @@ export function startCanaries(deps: Deps, configuration: Configuration): void {
 }
 
 const labelsOf = ({
+  group,
   receiver,
   integration,
-}: Canary): { readonly receiver: string; readonly integration: string; readonly index: string } => ({
+}: Canary): Readonly<Record<(typeof metrics.deliveredAt.labels)[number], string>> => ({
+  tenant: group.tenant,
   receiver: receiver.name,
   integration: integration.integration,
   index: String(integration.index),
 });
 
-/** Returns 0 if no delivery is known. */
-function deliveredAt({ log }: Deps, { receiver, integration, group }: Canary): WallMs {
+/** Returns 0 if no delivery is known within twice the interval. */
+function deliveredAt({ clock, log }: Deps, { receiver, integration, group }: Canary): WallMs {
   const { index } = integration;
   const entry = log.nflog.get(group.key, {
     groupName: receiver.name,
     integration: integration.integration,
     index,
   });
-  return entry === undefined ? 0 : msOf(entry.at);
+  const at = entry === undefined ? 0 : msOf(entry.at);
+  // An expired entry stays in the log until the next maintenance.
+  return clock.wall() - at > 2 * group.route.repeatIntervalMs ? 0 : at;
 }
 
 async function send(deps: Deps, canary: Canary, now: WallMs): Promise<void> {

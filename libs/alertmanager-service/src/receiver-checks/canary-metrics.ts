@@ -3,6 +3,6 @@ export const canaryMetrics = {
     name: 'tocsin_canary_last_delivered_timestamp_seconds',
     help: 'When any replica last delivered a canary through this integration. 0: not within twice its interval.',
     type: 'gauge',
-    labels: ['receiver', 'integration', 'index'],
+    labels: ['tenant', 'receiver', 'integration', 'index'],
   },
 } as const;

@@ -225,6 +225,23 @@ describe('an invalid configuration', () => {
   });
 });
 
+describe('the canary of a tenant', () => {
+  it('is not hidden by the canary of another tenant whose receiver has the same name', async () => {
+    const written = configurationOf() as { receivers: object[] };
+    const file = { ...written, receivers: written.receivers.map((each) => ({ ...each, canary: '1h' })) };
+    const alertmanager = await started(new Folder({ a: file, b: file }));
+    alertmanager.only.answer = ({ tenant }) => (tenant === 'a' ? { status: 'failed' } : {});
+    await alertmanager.run(3 * HOUR);
+    const deliveredAt = (tenant: string): number =>
+      alertmanager.meter.value(
+        { name: 'tocsin_canary_last_delivered_timestamp_seconds' },
+        { tenant, receiver: 'team', integration: 'webhook', index: '0' },
+      );
+    expect(deliveredAt('a')).toBe(0);
+    expect(deliveredAt('b')).toBeGreaterThan(0);
+  });
+});
+
 describe('a limit', () => {
   it('applies only to the tenant that has reached it', async () => {
     const folder = new Folder({ a: notifying('page-a'), b: notifying('page-b') });
