@@ -83,6 +83,7 @@ const GROUP_STATE_KEPT_MS = 5 * 24 * 3_600_000;
 const FORGOTTEN_AFTER_MS = 3_600_000;
 /** Limit for restored alerts that are passed to their groups in one turn. */
 const RELEASED_IN_TURN = 2_000;
+const COUNTED_LIMITS = ['alerts', 'groups', 'silences'] as const;
 
 interface Deps {
   readonly tenant: Tenant;
@@ -203,10 +204,12 @@ export class TenantAlertmanager {
     });
     this.managedSilences = new ManagedSilences(deps.parts, this);
     deps.log.onPeerNotified((entry) => this.alerts.onPeerResolved(entry.resolved, entry.at));
+    for (const limit of COUNTED_LIMITS)
+      deps.parts.meter.add(tenantMetrics.limitReached, 0, { tenant: this.tenant, limit });
   }
 
   /** To be called when something was refused because of the limit. */
-  countLimit(limit: 'alerts' | 'groups' | 'silences'): void {
+  countLimit(limit: (typeof COUNTED_LIMITS)[number]): void {
     this.#deps.parts.meter.add(tenantMetrics.limitReached, 1, { tenant: this.tenant, limit });
   }
 

@@ -273,6 +273,7 @@ describe('a limit', () => {
     expect(alertmanager.meter.value(reached, { tenant: 'a', limit: 'alerts' })).toBe(1);
     expect(alertmanager.meter.value(reached, { tenant: 'a', limit: 'silences' })).toBe(1);
     expect(alertmanager.meter.value(reached, { tenant: 'b', limit: 'alerts' })).toBe(0);
+    expect(alertmanager.meter.has(reached, { tenant: 'b', limit: 'alerts' })).toBe(true);
   });
 
   it('changes with a reload, even if the configuration is invalid', async () => {

@@ -234,6 +234,8 @@ describe('a notification sent by two replicas', () => {
 
   it('is counted by both replicas, once', async () => {
     const at = await cluster('twice');
+    // Prometheus does not see an increase in the first sample of a counter.
+    expect(at.meter.has(clusterMetrics.duplicates, { peer: 'b' })).toBe(true);
     at.a.cluster.leases.delivered(KEY, ID, entry);
     at.b.cluster.leases.delivered(KEY, ID, entry);
     await at.world.run(5_000);

@@ -200,6 +200,8 @@ export class LeaseBoard implements Leases {
     this.#absent = members.flatMap(({ name, isTocsin, isAbsent }) => (isTocsin && isAbsent ? [name] : []));
     this.#noteAbsence(present);
     this.#present = present;
+    // Prometheus does not see an increase in the first sample of a counter, so that sample must be 0.
+    for (const peer of present) this.#deps.meter.add(clusterMetrics.duplicates, 0, { peer });
     for (const name of this.#peerLeases.keys()) if (!names.has(name)) this.#peerLeases.delete(name);
     for (const [key, lease] of [...this.#own]) {
       if (lease.state === 'claiming') this.#countAnswers(key, lease.claim);
