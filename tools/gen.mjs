@@ -14,7 +14,9 @@ const outputs = [
   'libs/alerting/src/integrations/grafana',
   'libs/receivers-service/src/integrations',
   'libs/receivers-service/src/integrations/grafana',
+  'deploy/helm/tocsin/files/mixin',
   'deploy/kubernetes/base',
+  'deploy/mixin',
   'docs/reference',
   'docs/reference/integrations',
 ];
@@ -39,6 +41,7 @@ const hashes = () =>
 const before = hashes();
 if (existsSync(join(root, 'tools/gen-contracts.mjs'))) run('tools/gen-contracts.mjs');
 run('tools/gen-integrations.mjs');
+run('tools/run.mjs', 'tools/gen/mixin.ts');
 run('tools/gen-kubernetes.mjs');
 run('tools/run.mjs', 'tools/gen/reference.ts');
 const changed = [...hashes()].filter(([path, hash]) => before.get(path) !== hash).map(([path]) => path);

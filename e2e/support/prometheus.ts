@@ -11,6 +11,8 @@ export async function startPrometheus(
   options: {
     /** host:port of additional targets. */
     readonly scrape?: readonly string[];
+    /** More targets, as host:port by the name of their job. */
+    readonly jobs?: Readonly<Record<string, readonly string[]>>;
     readonly rules?: string;
     /** host:port of alertmanagers. */
     readonly alertmanagers?: readonly string[];
@@ -25,6 +27,10 @@ export async function startPrometheus(
   const url = `http://${HOST}:${port}`;
   const quoted = (addresses: readonly string[]): string =>
     `[${addresses.map((address) => `'${address}'`).join(', ')}]`;
+  const targets = { prometheus: [`${HOST}:${port}`], others: options.scrape ?? [], ...options.jobs };
+  const jobs = Object.entries(targets).map(
+    ([job, addresses]) => `- {job_name: ${job}, static_configs: [{targets: ${quoted(addresses)}}]}`,
+  );
   const rules = stage.file(`${name}-rules.yml`, options.rules ?? 'groups: []\n');
   const config = stage.file(
     `${name}.yml`,
@@ -33,10 +39,7 @@ export async function startPrometheus(
   evaluation_interval: 1s
 rule_files: [${rules}]
 scrape_configs:
-- job_name: prometheus
-  static_configs: [{targets: ${quoted([`${HOST}:${port}`])}}]
-- job_name: others
-  static_configs: [{targets: ${quoted(options.scrape ?? [])}}]
+${jobs.join('\n')}
 alerting:
   alertmanagers:
   - static_configs: [{targets: ${quoted(options.alertmanagers ?? [])}}]

@@ -5,6 +5,8 @@ import { HOST, freePort, type Running, type Stage } from './processes.ts';
 
 export interface ReceiversProcess {
   readonly address: string;
+  /** host:port of its metrics. */
+  readonly http: string;
   readonly process: Running;
 }
 
@@ -16,8 +18,9 @@ export async function startReceivers(
   port?: number,
 ): Promise<ReceiversProcess> {
   const grpc = port ?? (await freePort());
-  const args = [`--grpc.listen-address=${HOST}:${grpc}`, `--http.listen-address=${HOST}:${await freePort()}`];
-  return { address: `${HOST}:${grpc}`, process: await stage.app(name, 'receivers', args, env) };
+  const http = `${HOST}:${await freePort()}`;
+  const args = [`--grpc.listen-address=${HOST}:${grpc}`, `--http.listen-address=${http}`];
+  return { address: `${HOST}:${grpc}`, http, process: await stage.app(name, 'receivers', args, env) };
 }
 
 interface SchedulerPlan {

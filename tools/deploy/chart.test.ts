@@ -1,5 +1,5 @@
 /** What the Helm chart renders and refuses. `e2e/install.test.ts` runs it. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -12,7 +12,6 @@ interface Manifest {
   readonly metadata: { readonly name: string };
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
-    readonly groups: readonly object[];
     readonly template: { readonly spec: { readonly terminationGracePeriodSeconds: number } };
   };
 }
@@ -21,7 +20,6 @@ const COMPONENTS = ['alertmanager', 'receivers', 'scheduler', 'console'];
 const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
 const on = { enabled: true };
 const config = 'route: { receiver: a }\n';
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 const helm = (values: object, ...args: readonly string[]): string =>
   execFileSync(condaProgram('helm'), [...args, 'deploy/helm/tocsin', '--values=-'], {
@@ -68,6 +66,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     [{ ingress: on }, /ingress.host is empty/],
     [{ security: { files: { a: 'b' } } }, /security.file is empty/],
     [{ prometheusRule: on }, /serviceMonitor/],
+    [{ prometheusRule: { runbookUrl: 'example.org' } }, /runbookUrl.*does not match/],
   ])('refuses %j', (values, message) => {
     expect(() => render(values)).toThrow(message);
   });
@@ -119,22 +118,26 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     for (const { metadata } of Object.values(objects)) expect(metadata.name.length).toBeLessThanOrEqual(52);
   });
 
-  it.skipIf(!hasPromtool)('has alerts and graphs with valid queries of metrics that exist', () => {
-    const objects = render({ serviceMonitor: on, prometheusRule: on, dashboards: on });
-    const [dashboard = ''] = Object.values(objects['ConfigMap tocsin-dashboards']?.data ?? {});
-    const { panels } = JSON.parse(dashboard.replaceAll('$__rate_interval', '5m')) as {
-      panels: { id: number; targets: [{ expr: string }] }[];
-    };
-    const rules = panels.map(({ id, targets: [{ expr }] }) => ({ record: `panel${id}`, expr }));
-    const input = JSON.stringify({
-      groups: [{ name: 'panels', rules }, ...(objects['PrometheusRule tocsin']?.spec.groups ?? [])],
-    });
-    expect(
-      execFileSync('sh', ['-c', 'cat | promtool check rules /dev/stdin'], { input, encoding: 'utf8' }),
-    ).toContain('18 rules found');
-    const known = read('docs/reference/metrics.md');
-    expect(
-      input.match(/\b(?!up\b|process_)\w+(?=\{namespace)/g)?.filter((name) => !known.includes(`\`${name}\``)),
-    ).toEqual([]);
+  it('has the alerts and dashboards of the mixin, for the jobs of this release only', () => {
+    const prometheusRule = { ...on, runbookUrl: 'https://example.org/runbooks/' };
+    const objects = render({ serviceMonitor: on, prometheusRule, dashboards: on }, 'tocsin-eu');
+    const forRelease = (file: string): string =>
+      read(`deploy/mixin/${file}`).replaceAll(
+        /job=(~?)(\\?")tocsin-/g,
+        'namespace=$2default$2, job=$1$2tocsin-eu-',
+      );
+    expect(objects).toHaveProperty(['Service tocsin-eu-alertmanager']);
+    const { spec } = parse(
+      forRelease('prometheus-rule.gen.yaml').replaceAll('docs/runbooks/', prometheusRule.runbookUrl),
+    ) as Manifest;
+    expect(objects['PrometheusRule tocsin-eu']?.spec).toEqual(spec);
+    const dashboards = Object.values(objects['ConfigMap tocsin-eu-dashboards']?.data ?? {});
+    expect(dashboards.map((text) => JSON.parse(text) as object)).toEqual(
+      ['notifications', 'services'].map((name) => ({
+        ...(JSON.parse(forRelease(`${name}.gen.json`)) as object),
+        uid: expect.stringMatching(`^tocsin-${name}-\\w{8}$`) as unknown,
+        title: expect.stringContaining('(default/tocsin-eu)') as unknown,
+      })),
+    );
   });
 });

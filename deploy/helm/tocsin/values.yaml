@@ -109,6 +109,8 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
+  # The folder with the runbooks. Each alert links to NAME.md in it. A published chart has the address of its release.
+  runbookUrl: docs/runbooks
 
 # A ConfigMap for the sidecar that loads dashboards into Grafana.
 dashboards:

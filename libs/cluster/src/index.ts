@@ -13,7 +13,7 @@ export type { AlertMessage, AlertMessageBody, AlertRecord, TenantRecords } from 
 export type { ReplicaStatus } from './channel/envelope.ts';
 export { noLeases } from './lease/leases.ts';
 export type { Holder, LeaseKey, Leases } from './lease/leases.ts';
-export { checkNames, findingsOf } from './doctor/checks.ts';
+export { checkNames, checks, findingsOf } from './doctor/checks.ts';
 export type { CheckName } from './doctor/checks.ts';
 export { diagnose } from './doctor/diagnose.ts';
 export type { DiagnoseDeps, Diagnosis } from './doctor/diagnose.ts';

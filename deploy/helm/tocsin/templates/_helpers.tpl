@@ -83,9 +83,9 @@ resources: {{- toYaml $values.resources | nindent 2 }}
 {{ include "tocsin.containerSecurity" $root }}
 {{- end }}
 
-{{/* Returns a file of the chart with SELECTOR replaced by the matchers of this release's metrics. */}}
-{{- define "tocsin.withSelector" -}}
+{{/* Returns a file of the mixin with queries that select this release. In JSON, their quotes are escaped. */}}
+{{- define "tocsin.mixinFile" -}}
 {{- $root := first . -}}
-{{- $selector := printf "namespace=%q,job=~\"%s-(alertmanager|receivers|scheduler|console)\"" $root.Release.Namespace (include "tocsin.name" $root) -}}
-{{ $root.Files.Get (last .) | replace "SELECTOR" $selector }}
+{{- $matchers := printf "namespace=${2}%s${2}, job=${1}${2}%s-" $root.Release.Namespace (include "tocsin.name" $root) -}}
+{{ regexReplaceAll `job=(~?)(\\?")tocsin-` ($root.Files.Get (last .)) $matchers }}
 {{- end }}
