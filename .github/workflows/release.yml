@@ -64,6 +64,7 @@ jobs:
       - name: Push and sign the chart
         run: |
           sed -i "s|^  repository: tocsin$|  repository: $REGISTRY/tocsin|" deploy/helm/tocsin/values.yaml
+          sed -i "s|^  runbookUrl: |&$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/|" deploy/helm/tocsin/values.yaml
           helm package deploy/helm/tocsin --destination dist
           helm push "dist/tocsin-$VERSION.tgz" "oci://$REGISTRY/charts" 2>&1 | tee dist/chart.log
           cosign sign --yes "$REGISTRY/charts/tocsin@$(sed -n 's/^Digest: //p' dist/chart.log)"

@@ -49,6 +49,9 @@ export async function checkDebianPackage(stage: Stage): Promise<void> {
     for (const service of services) service.signal('SIGHUP');
     for (const service of services.toReversed()) equal(await service.stop(), 0, service.name);
   });
+  await step('Prometheus accepts the alerts in the package', () => {
+    shell('promtool check rules /usr/lib/tocsin/mixin/alerts.gen.yaml');
+  });
   await step('an upgrade keeps the secret and changed settings', () => {
     appendFileSync(join(root, 'etc/tocsin/alertmanager.env'), 'TOCSIN_LOG_LEVEL=debug\n');
     const before = shell('cat /etc/tocsin/*.*');

@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LICENSES_FILE } from '../licenses.mjs';
+import { writeMixin } from './mixin.mjs';
 import { root, version, writePrograms } from './programs.mjs';
 
 const linux = join(root, 'deploy/linux');
@@ -54,6 +55,7 @@ function packTarball(out, scratch) {
   const name = `tocsin-${version}`;
   writePrograms(join(scratch, name));
   for (const folder of ['systemd', 'examples']) copy(join(linux, folder), join(scratch, name, folder));
+  writeMixin(join(scratch, name, 'mixin'));
   makeReadable(scratch);
   const file = join(out, `${name}.tar.gz`);
   run(scratch, 'tar', '--owner=0', '--group=0', '-czf', file, name);
@@ -68,6 +70,7 @@ function packDeb(out, scratch) {
     symlinkSync(`../lib/tocsin/bin/${command}`, at('usr/bin', command));
   copy(join(root, 'LICENSE'), at('usr/share/doc/tocsin/copyright'));
   symlinkSync(`../../../lib/tocsin/${LICENSES_FILE}`, at('usr/share/doc/tocsin', LICENSES_FILE));
+  writeMixin(at('usr/lib/tocsin/mixin'));
   copy(join(linux, 'systemd'), at('usr/lib/systemd/system'));
   copy(join(linux, 'examples'), at('etc/tocsin'));
   copy(join(linux, 'debian'), at('DEBIAN'));

@@ -54,6 +54,18 @@ it('releases only the right tag, with short notes that begin with the changes', 
   expect(() => notes('- [BUGFIX] b\n- [CHANGE] a')).toThrow('before all others');
 });
 
+it('links the alerts of a release to the runbooks of its tag', () => {
+  const env = { GITHUB_SERVER_URL: 'https://example.org', GITHUB_REPOSITORY: 'a/b' };
+  node(
+    '-e',
+    `Object.assign(process.env, ${JSON.stringify(env)});
+    import('./tools/release/mixin.mjs').then((it) => it.writeMixin('${folder}'))`,
+  );
+  expect(readFileSync(join(folder, 'alerts.gen.yaml'), 'utf8')).toContain(
+    `runbook_url: https://example.org/a/b/blob/v${version}/docs/runbooks/TocsinDeadLetters.md`,
+  );
+});
+
 it('refuses to bundle a package without a licence text, and includes its notices', () => {
   const at = 'node_modules/outer/node_modules/@scope/inner';
   const input = file(`${at}/package.json`, '{"name": "@scope/inner", "version": "1.2.3", "license": "MIT"}');
