@@ -38,22 +38,18 @@ const untilSpan = (collector: Collector, name: string): Promise<unknown> =>
   until(`a span ${name}`, () => (names(collector).includes(name) ? true : undefined));
 
 it.concurrent(
-  'exports requests and the stages of a flush over HTTP, with the service name of Alertmanager',
+  'exports requests and flushes over HTTP, with the service name of Alertmanager',
   async (context) => {
     const stage = stageOfTest(context);
     const collector = await startCollector(stage);
     const { sink, replica } = await startWorld(stage, http(collector));
     await postAlerts([replica], [firing('Traced')]);
     await untilFiring(sink, ['Traced']);
-    await untilSpan(collector, 'notify.SetNotifiesStage.Exec');
+    await untilSpan(collector, 'flush');
     const { spans } = collector;
     const one = (name: string): (typeof spans)[number] | undefined =>
       spans.find((span) => span.name === name);
-    const flush = one('dispatch.AggregationGroup.flush');
-    expect(one('api.postAlertsHandler')?.parentId).toBe(one('POST /api/v2/alerts')?.spanId);
-    expect(flush?.links).toEqual([one('POST /api/v2/alerts')?.traceId]);
-    for (const stageName of ['MuteStage', 'TimeMuteStage', 'DedupStage', 'RetryStage', 'SetNotifiesStage'])
-      expect([stageName, one(`notify.${stageName}.Exec`)?.parentId]).toEqual([stageName, flush?.spanId]);
+    expect(one('flush')?.parentId).toBe(one('POST /api/v2/alerts')?.spanId);
     expect(new Set(spans.map(({ service }) => service))).toEqual(new Set(['alertmanager']));
     expect(collector.headers.at(-1)).toMatchObject({ 'x-scope': 'team', 'content-encoding': 'gzip' });
   },

@@ -7,6 +7,8 @@ import { createServer as createHttp2Server, type ServerHttp2Session } from 'node
 import { gunzipSync } from 'node:zlib';
 import { HOST, freePort, type Stage } from './processes.ts';
 
+type Attributes = Readonly<Record<string, string | number>>;
+
 export interface SeenSpan {
   readonly name: string;
   readonly service: string;
@@ -16,6 +18,12 @@ export interface SeenSpan {
   readonly parentId: string;
   /** Trace IDs. */
   readonly links: readonly string[];
+  readonly kind: 'internal' | 'server' | 'client' | undefined;
+  /** Texts and whole numbers. */
+  readonly attributes: Attributes;
+  readonly resource: Attributes;
+  /** The message of a failed span. */
+  readonly error: string;
 }
 
 export interface Collector {
@@ -86,31 +94,40 @@ const RESOURCE_SPANS = 1;
 const RESOURCE = 1;
 const SCOPE_SPANS = 2;
 const SPANS = 2;
-const ATTRIBUTES = 1;
+const RESOURCE_ATTRIBUTES = 1;
+const KIND = 6;
+const ATTRIBUTES = 9;
 const LINKS = 13;
+const STATUS = 15;
+const KINDS = [undefined, 'internal', 'server', 'client'] as const;
 
 function spansOf(request: Uint8Array): SeenSpan[] {
-  return messages(request, RESOURCE_SPANS).flatMap((resourceSpans) =>
-    messages(resourceSpans, SCOPE_SPANS).flatMap((scopeSpans) =>
+  return messages(request, RESOURCE_SPANS).flatMap((resourceSpans) => {
+    const resource = attributesOf(first(resourceSpans, RESOURCE), RESOURCE_ATTRIBUTES);
+    return messages(resourceSpans, SCOPE_SPANS).flatMap((scopeSpans) =>
       messages(scopeSpans, SPANS).map((span) => ({
-        name: text(messages(span, 5)[0]),
-        service: serviceOf(messages(resourceSpans, RESOURCE)[0] ?? new Uint8Array()),
-        traceId: hex(messages(span, 1)[0]),
-        spanId: hex(messages(span, 2)[0]),
-        parentId: hex(messages(span, 4)[0]),
-        links: messages(span, LINKS).map((link) => hex(messages(link, 1)[0])),
+        name: text(first(span, 5)),
+        service: String(resource['service.name']),
+        traceId: hex(first(span, 1)),
+        spanId: hex(first(span, 2)),
+        parentId: hex(first(span, 4)),
+        links: messages(span, LINKS).map((link) => hex(first(link, 1))),
+        kind: KINDS[Number(fieldsOf(span).get(KIND)?.[0])],
+        attributes: attributesOf(span, ATTRIBUTES),
+        resource,
+        error: text(first(first(span, STATUS), 2)),
       })),
-    ),
-  );
+    );
+  });
 }
 
-function serviceOf(resource: Uint8Array): string {
-  const attribute = messages(resource, ATTRIBUTES).find(
-    (each) => text(messages(each, 1)[0]) === 'service.name',
+const attributesOf = (owner: Uint8Array, field: number): Attributes =>
+  Object.fromEntries(
+    messages(owner, field).map((pair) => {
+      const [value = 0] = [...fieldsOf(first(pair, 2)).values()].flat();
+      return [text(first(pair, 1)), typeof value === 'number' ? value : text(value)];
+    }),
   );
-  const value = attribute === undefined ? undefined : messages(attribute, 2)[0];
-  return value === undefined ? '' : text(messages(value, 1)[0]);
-}
 
 /** Returns the values by field number. Nested messages, strings and fixed-size numbers are bytes. */
 function fieldsOf(bytes: Uint8Array): ReadonlyMap<number, readonly (Uint8Array | number)[]> {
@@ -136,5 +153,6 @@ function fieldsOf(bytes: Uint8Array): ReadonlyMap<number, readonly (Uint8Array |
 
 const messages = (bytes: Uint8Array, field: number): Uint8Array[] =>
   (fieldsOf(bytes).get(field) ?? []).filter((each) => typeof each !== 'number');
-const hex = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString('hex');
-const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
+const first = (bytes: Uint8Array, field: number): Uint8Array => messages(bytes, field)[0] ?? new Uint8Array();
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

@@ -51,6 +51,8 @@ export async function planScheduler(
     readonly rules: readonly string[];
     readonly alertmanagers: readonly string[];
     readonly databaseUrl?: string;
+    /** Default: 2s. */
+    readonly resendDelay?: string;
   },
 ): Promise<SchedulerPlan> {
   const http = await freePort();
@@ -60,7 +62,7 @@ export async function planScheduler(
     `--datasource.file=${options.dataSources}`,
     `--storage.path=${stage.dir}/${name}`,
     ...(options.databaseUrl === undefined ? [] : [`--database.url=${options.databaseUrl}`]),
-    '--rules.alert.resend-delay=2s',
+    `--rules.alert.resend-delay=${options.resendDelay ?? '2s'}`,
     ...options.rules.map((file) => `--rules=${file}`),
     ...options.alertmanagers.map((address) => `--alertmanager.address=${address}`),
   ];

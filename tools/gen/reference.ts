@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { MetricSpec } from '@tocsin/kernel';
+import { spanAttributes, spans, type MetricSpec } from '@tocsin/kernel';
 import type { SourceSettings } from '@tocsin/scheduler-service';
 import { sampleIni, settingsReference } from '@tocsin/settings';
 import type { SettingsTable } from '@tocsin/settings';
@@ -107,6 +107,32 @@ function isMetric(value: unknown): value is MetricSpec {
     'labels' in value &&
     'type' in value
   );
+}
+
+async function writeSpans(): Promise<void> {
+  const lines = [
+    '# Spans',
+    '',
+    'These are all spans that Tocsin exports. [Tracing](../operations/tracing.md) shows how to switch them on and how to read them.',
+    '',
+    ...Object.values(spans).flatMap(({ attributes, help, kind, name, services }) => [
+      `## \`${name}\``,
+      '',
+      help,
+      '',
+      `- Service: ${services.join(' or ')}. Kind: ${kind}.`,
+      `- Attributes: ${attributes.map((each) => `\`${each}\``).join(', ')}.`,
+      '',
+    ]),
+    '## Attributes',
+    '',
+    'Names that do not begin with `tocsin.` come from the semantic conventions of OpenTelemetry.',
+    '',
+    '| Attribute | Meaning |',
+    '| --- | --- |',
+    ...Object.entries(spanAttributes).map(([name, help]) => `| \`${name}\` | ${cell(help)} |`),
+  ];
+  await writePage('spans.md', 'libs/kernel/src/spans.ts', `${lines.join('\n')}\n`);
 }
 
 async function writeErrors(): Promise<void> {
@@ -293,6 +319,7 @@ async function writeIntegrations(): Promise<void> {
 mkdirSync(join(out, 'integrations'), { recursive: true });
 for (const app of folders('apps')) await writeSettings(app);
 await writeMetrics();
+await writeSpans();
 await writeErrors();
 await writeCommands();
 await writeChecks();

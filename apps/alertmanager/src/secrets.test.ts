@@ -130,7 +130,7 @@ it('reveals no secret when everything fails', async () => {
   const timers = nodeTimers();
   const meter = prometheusMeter({ hasProcessMetrics: false });
   const logger = openLogger({ level: 'debug', format: 'json', write: (line) => void out.push(line) });
-  const span = { traceparent: '', set: record, end: record };
+  const span = { traceparent: '', set: record, rename: record, end: record };
   const tracer: Tracer = { isOn: true, start: (...said) => (record(...said), span) };
   const events = eventLog({ logger, capacity: 100_000 });
   const sockets = outboundHttp();

@@ -112,7 +112,7 @@ function checkPairs(what: string, set: LabelSet, mode: MatcherMode): void {
  *
  * If their time ranges overlap, both are the same occurrence and are merged: the earliest start stays,
  * `mergedEnd` decides the end, and everything else comes from the younger alert. Otherwise the new alert
- * replaces the stored one.
+ * replaces the stored one. In both cases, the trace context only changes when the alert starts or ends.
  *
  * Parts that are equal are kept as the stored objects, which are shared and have their hashes computed.
  */
@@ -121,17 +121,26 @@ export function mergeAlert(stored: Alert, incoming: Alert, now: WallMs): Alert {
   const isIncomingYounger = !isOne || compareInstants(incoming.updatedAt, stored.updatedAt) >= 0;
   const [younger, older] = isIncomingYounger ? [incoming, stored] : [stored, incoming];
   const startsAt = isOne && isAfter(younger.startsAt, older.startsAt) ? older.startsAt : younger.startsAt;
+  const endsAt = isOne ? mergedEnd(younger, older, now) : incoming.endsAt;
   return {
     labels: stored.labels,
     annotations: stored.annotations.equals(younger.annotations) ? stored.annotations : younger.annotations,
     startsAt: isSameInstant(startsAt, stored.startsAt) ? stored.startsAt : startsAt,
-    endsAt: isOne ? mergedEnd(younger, older, now) : incoming.endsAt,
+    endsAt,
     isTimeout: younger.isTimeout,
     updatedAt: younger.updatedAt,
     generatorUrl: younger.generatorUrl,
-    traceparent: younger.traceparent,
+    traceparent:
+      stored.traceparent === '' || startsOrEnds(stored, endsAt, now)
+        ? younger.traceparent
+        : stored.traceparent,
   };
 }
+
+/** An end that has become earlier counts even if it is not reached yet, because the sender's clock may be ahead. */
+const startsOrEnds = (stored: Alert, endsAt: Instant, now: WallMs): boolean =>
+  isResolvedAt(stored, now) !== isResolvedAt({ endsAt }, now) ||
+  (isAfter(stored.endsAt, endsAt) && isResolvedAt({ endsAt }, now + CLOCK_TOLERANCE_MS));
 
 const isAfter = (left: Instant, right: Instant): boolean => compareInstants(left, right) > 0;
 const isSameInstant = (left: Instant, right: Instant): boolean =>

@@ -5,7 +5,7 @@ export { foreignProblemPage, type ApiAlert, type ApiGroup } from './problems/for
 export { flag, last, oneOf, wholeNumber } from './api/query.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { tenantOfRequest } from './tenant-of-request.ts';
-export { tracedHttp } from './traced-http.ts';
+export { endHttpSpan, tracedHttp } from './traced-http.ts';
 export { apiMetrics } from './api/api-metrics.ts';
 export type { DeadLetterSummary, DeadLetterDetails } from './api/dead-letters-api.ts';
 export type { ReplicaDetails, WholeCluster } from './cluster/cluster-api.ts';

@@ -156,7 +156,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
 
   ledger.start();
   life.onStop('write the last sent notifications', 5_000, () => ledger.stop(4_000));
-  const receivers = new ReceiversClient(parts.receivers, { clock, timers, logger, meter });
+  const receivers = new ReceiversClient(parts.receivers, parts);
   const discovery = parts.receiversDns && new ReceiversDiscovery(parts.receiversDns, receivers, parts);
   await discovery?.start();
   const gate = newReadinessGate();

@@ -60,6 +60,8 @@ export interface Group {
   /** When the current flush started; undefined between flushes. */
   flushingSince: WallMs | undefined;
   isGone: boolean;
+  /** The trace contexts of the alerts in the last flush. Only set while tracing is on. */
+  flushedTraces?: ReadonlySet<string>;
 }
 
 /** Runs one flush. Never rejects. Resolved alerts may leave the group only if everything was sent. */

@@ -43,5 +43,4 @@ export { isFirstArrival } from './ledger/read-story.ts';
 export { repeatKey, type StoredDecision } from './ledger/repeats.ts';
 export { ledgerMetrics } from './ledger/ledger-metrics.ts';
 export * from './ledger/sent-notifications.ts';
-export { inSpan } from './in-span.ts';
 export type { RecordTable } from './replicated-records.ts';

@@ -1,7 +1,16 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
 import { namedPolicies, type RawAlert } from '@tocsin/alerting';
 import { AlertmanagerMethods, type AlertBatch, type AlertBatchAck, type WireAlert } from '@tocsin/contracts';
-import { AppError, bidi, messageOf, unary, type Logger, type RpcHandler, type Tracer } from '@tocsin/kernel';
+import {
+  AppError,
+  bidi,
+  messageOf,
+  spans,
+  unary,
+  type Logger,
+  type RpcHandler,
+  type Tracer,
+} from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { alertsPerBatchMax } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
@@ -56,18 +65,24 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
     );
   }
   deps.onBatch(batch.sender);
-  const span = deps.tracer.start('alertmanager.StreamAlerts', {
+  const span = deps.tracer.start(spans.receiveAlerts, {
     parent: batch.traceparent,
-    kind: 'server',
-    attributes: { 'alerting.alerts.count': batch.alerts.length, sender: batch.sender },
+    attributes: {
+      'tocsin.tenant': batch.tenant,
+      'tocsin.sender': batch.sender,
+      'tocsin.alerts.count': batch.alerts.length,
+    },
   });
   try {
     const rejections = deps
       .tenantOf(batch.tenant)
       .alerts.receive(batch.alerts.map((alert) => rawAlert(alert, batch.traceparent)));
-    return { number: batch.number, rejections };
-  } finally {
+    span.set({ 'tocsin.alerts.rejected': rejections.length });
     span.end();
+    return { number: batch.number, rejections };
+  } catch (error) {
+    span.end(messageOf(error));
+    throw error;
   }
 }
 

@@ -6,7 +6,7 @@
  * may change while the flush waits. Each result is reported, recorded and counted once.
  */
 import { timeMute, type Configuration, type FlushAlert, type Inhibitor } from '@tocsin/alerting';
-import type { Clock, Meter, Span, Tracer, WallMs } from '@tocsin/kernel';
+import type { Clock, Meter, WallMs } from '@tocsin/kernel';
 import type { Decision, Fingerprint, NamedTimeInterval, Tenant } from '@tocsin/model';
 import type { Group } from './dispatcher.ts';
 import type { Emit } from './emit.ts';
@@ -14,7 +14,6 @@ import { about } from './notification/flush-context.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { Observer } from './recorder/observer.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
-import { inSpan } from './in-span.ts';
 
 type SuppressionReason = 'inhibition' | 'active_time_interval' | 'mute_time_interval' | 'silence';
 
@@ -22,7 +21,6 @@ interface Deps {
   readonly tenant: Tenant;
   readonly clock: Clock;
   readonly meter: Meter;
-  readonly tracer: Tracer;
   readonly emit: Emit;
   readonly observer: Observer;
   readonly log: ReplicatedLog;
@@ -34,7 +32,6 @@ interface Flush {
   readonly configuration: Configuration;
   readonly inhibitor: Inhibitor;
   readonly group: Group;
-  readonly span: Span;
 }
 
 /** Belongs to one flush of one group. */
@@ -52,13 +49,7 @@ export class Muting {
   /** Returns the alerts that are not suppressed now. */
   left(alerts: readonly FlushAlert[]): readonly FlushAlert[] {
     const now = this.#deps.clock.wall();
-    const { route, key } = this.#flush.group;
-    const timeStage =
-      route.activeTimeIntervals.length > 0 ? 'notify.TimeActiveStage.Exec' : 'notify.TimeMuteStage.Exec';
-    const ofGroup = { 'alerting.route.id': route.id, 'alerting.group.key': key };
-    const fired = this.#stage(MUTE, because('inhibition'), alerts, () => this.#uninhibited(alerts, now));
-    const timely = this.#stage(timeStage, ofGroup, fired, () => this.#inTime(fired, now));
-    return this.#stage(MUTE, because('silence'), timely, () => this.#unsilenced(timely, now));
+    return this.#unsilenced(this.#inTime(this.#uninhibited(alerts, now), now), now);
   }
 
   #uninhibited(alerts: readonly FlushAlert[], now: WallMs): readonly FlushAlert[] {
@@ -121,30 +112,7 @@ export class Muting {
     this.#found ??= new Set();
     for (const fingerprint of news) this.#found.add(`${reason} ${fingerprint}`);
     meter.add(metrics.suppressed, news.length, { reason });
-    emit(tenant, decision, this.#flush.span.traceparent);
+    emit(tenant, decision);
     return true;
   }
-
-  #stage(
-    name: string,
-    attributes: Readonly<Record<string, string>>,
-    alerts: readonly FlushAlert[],
-    mute: () => readonly FlushAlert[],
-  ): readonly FlushAlert[] {
-    const { tracer } = this.#deps;
-    if (!tracer.isOn) return mute();
-    return inSpan(tracer, name, { parent: this.#flush.span.traceparent, attributes }, (own) => {
-      const left = mute();
-      own.set({
-        'alerting.alerts.muted.count': alerts.length - left.length,
-        'alerting.alerts.filtered.count': left.length,
-      });
-      return left;
-    });
-  }
 }
-
-const MUTE = 'notify.MuteStage.Exec';
-const because = (reason: SuppressionReason): Readonly<Record<string, string>> => ({
-  'alerting.suppressed.reason': reason,
-});

@@ -25,6 +25,7 @@ import { keepHeldEntries } from './acks/held-entries.ts';
 import { CancelSignal } from './cancel.ts';
 import type { Group } from './dispatcher.ts';
 import { about, coveredByAll, type FlushContext, type CoveredUntil } from './notification/flush-context.ts';
+import { FlushTrace } from './notification/flush-trace.ts';
 import type { Emit } from './emit.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
 import { Muting } from './muting.ts';
@@ -61,17 +62,15 @@ export async function runPipeline(
   const deadline = new Deadline(deps, now, signal);
   deadline.allowUntil(now + flushDeadlineMs(group.route.groupIntervalMs, waitMs));
   const unlisten = deps.stop.onRaise((reason) => signal.raise(reason));
-  const span = deps.tracer.start('dispatch.AggregationGroup.flush', {
-    links: deps.tracer.isOn ? linksOf(alerts) : [],
-    attributes: { 'alerting.aggregation_group.key': group.key, 'alerting.alerts.count': alerts.length },
-  });
+  const trace = new FlushTrace(deps.tracer, group, now);
   try {
-    deps.emit(
-      deps.tenant,
-      { type: 'flush-due', ...about(group), flush: group.flushes, alerts: alerts.map(fingerprintOf) },
-      span.traceparent,
-    );
-    const muting = new Muting(deps, { configuration, inhibitor, group, span });
+    deps.emit(deps.tenant, {
+      type: 'flush-due',
+      ...about(group),
+      flush: group.flushes,
+      alerts: alerts.map(fingerprintOf),
+    });
+    const muting = new Muting(deps, { configuration, inhibitor, group });
     const atStart = batchOf(alerts, muting.left(alerts));
     const context = {
       group,
@@ -82,7 +81,7 @@ export async function runPipeline(
       allowUntil: (at: WallMs) => deadline.allowUntil(at),
       prolong: () => deadline.allowUntil(deps.clock.wall() + flushDeadlineMs(group.route.groupIntervalMs, 0)),
       signal,
-      span,
+      trace,
       snapshot: alerts,
       remindSince:
         group.route.notifyAfterMute === true
@@ -104,7 +103,7 @@ export async function runPipeline(
       keepHeldEntries(deps, context);
       deps.acks.endWith(alerts);
     }
-    span.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);
+    trace.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);
     return coveredUntil;
   } catch (error) {
     const isOurs = error instanceof AppError && (error.code === 'cancelled' || error.code === 'deadline');
@@ -115,9 +114,9 @@ export async function runPipeline(
     deps.emit(
       deps.tenant,
       { type: 'flush-ended-early', ...about(group), error: messageOf(error) },
-      span.traceparent,
+      trace.traceparent,
     );
-    span.end(messageOf(error));
+    trace.end(messageOf(error));
     if (!isOurs) throw error;
     return undefined;
   } finally {
@@ -184,9 +183,3 @@ function receiverOf(configuration: Configuration, name: string): ReceiverConfig 
 }
 
 const fingerprintOf = ({ alert }: FlushAlert): Fingerprint => alert.labels.fingerprint;
-/** Limit for the links of a flush span. Nobody would look at more. */
-const linksMax = 64;
-const linksOf = (alerts: readonly FlushAlert[]): string[] =>
-  [...new Set(alerts.map(({ alert }) => alert.traceparent))]
-    .filter((trace) => trace !== '')
-    .slice(0, linksMax);

@@ -26,6 +26,8 @@ export interface HttpRequest {
   readonly scope?: LabelScope;
   /** Describes a change for the audit trail. A handler calls it once for each object that it has changed. */
   readonly audit?: (change: AuditedChange) => void;
+  /** Receives the path of the route that has matched, such as `/api/v2/silence/{silenceID}`. Used for tracing. */
+  readonly onRoute?: (route: string) => void;
 }
 
 export interface AuditedChange {

@@ -76,6 +76,9 @@ const hasMethod = (route: Route, method: string): boolean =>
 /** An expression may have braces of its own, as in `{id:[0-9]{4}}`. */
 const PARAMETER = /\{(\w+)(?::((?:[^{}]|\{[^{}]*\})+))?\}/g;
 
+/** Returns the path of a route without the expressions of its parameters. */
+export const templateOf = (path: string): string => path.replaceAll(PARAMETER, '{$1}');
+
 const patternOf = (path: string): RegExp =>
   new RegExp(
     `^${path.replaceAll(PARAMETER, (_, name: string, expression = '[^/]+') => `(?<${name}>${expression})`)}$`,

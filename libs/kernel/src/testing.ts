@@ -1,7 +1,8 @@
-/** A logger and a meter that record everything, for tests. They are exported as `@tocsin/kernel/testing`. */
+/** A logger, a meter and a tracer that record everything, for tests. They are exported as `@tocsin/kernel/testing`. */
 import type { Grant, Identity, Role } from './identity.ts';
 import type { Meter, MetricSpec } from './metrics.ts';
 import type { LogFacts, Logger, LogLevel } from './seams.ts';
+import type { Tracer } from './tracing.ts';
 
 interface CapturedLine {
   readonly level: LogLevel;
@@ -34,6 +35,53 @@ export function captureLogger(): CaptureLogger {
     };
   };
   return make({});
+}
+
+export interface CapturedSpan {
+  name: string;
+  readonly traceparent: string;
+  /** Empty for the first span of a trace. */
+  readonly parent: string;
+  readonly links: readonly string[];
+  readonly startedAt: number | undefined;
+  readonly attributes: Record<string, unknown>;
+  error?: string | undefined;
+  isEnded: boolean;
+}
+
+export interface CaptureTracer extends Tracer {
+  /** All spans in the order of their creation. */
+  readonly spans: readonly CapturedSpan[];
+}
+
+/** Like the default sampler, it samples every new trace and follows the decision of a parent. */
+export function captureTracer(): CaptureTracer {
+  const spans: CapturedSpan[] = [];
+  return {
+    isOn: true,
+    spans,
+    start({ name }, { attributes, links = [], parent = '', startedAt } = {}) {
+      const id = (spans.length + 1).toString(16).padStart(16, '0');
+      const [, traceId = id + id, , flags = '01'] = parent.split('-');
+      const traceparent = `00-${traceId}-${id}-${flags}`;
+      const span: CapturedSpan = {
+        name,
+        traceparent,
+        parent,
+        links,
+        startedAt,
+        attributes: { ...attributes },
+        isEnded: false,
+      };
+      spans.push(span);
+      return {
+        traceparent,
+        set: (more) => void Object.assign(span.attributes, more),
+        rename: (to) => void (span.name = to),
+        end: (error) => void Object.assign(span, { error, isEnded: true }),
+      };
+    },
+  };
 }
 
 export interface CaptureMeter extends Meter {

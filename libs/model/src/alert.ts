@@ -16,7 +16,7 @@ export interface Alert {
   readonly isTimeout: boolean;
   readonly updatedAt: Instant;
   readonly generatorUrl: string;
-  /** W3C trace context of the evaluation or request that last changed the alert. Empty if there is none. */
+  /** W3C trace context of the evaluation or request that started or ended the alert. Empty if there is none. */
   readonly traceparent: string;
 }
 

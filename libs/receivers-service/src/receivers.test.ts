@@ -1,13 +1,6 @@
 import { ReceiversMethods, type NotifyOutcome, type NotifyRequest } from '@tocsin/contracts';
-import {
-  AppError,
-  loopback,
-  outdatedError,
-  type RpcLink,
-  type RpcStream,
-  type Timers,
-  type Tracer,
-} from '@tocsin/kernel';
+import { AppError, loopback, outdatedError, type RpcLink, type RpcStream, type Timers } from '@tocsin/kernel';
+import { captureTracer } from '@tocsin/kernel/testing';
 import { describe, expect, it } from 'vitest';
 import { CONFIGURATIONS_MAX } from './configurations.ts';
 import { OUTCOMES_MAX } from './outcomes.ts';
@@ -202,18 +195,11 @@ describe('Notify', () => {
   });
 
   it("sends the trace context of its own span, which is a child of the caller's", async () => {
-    const parents: unknown[] = [];
-    const tracer: Tracer = {
-      isOn: true,
-      start: (name, options) => {
-        parents.push([name, options?.parent, options?.kind]);
-        return { traceparent: '00-own', set: () => undefined, end: () => undefined };
-      },
-    };
+    const tracer = captureTracer();
     const { http, notify } = await start({ tracer });
     await notify({ traceparent: '00-parent' });
-    expect(parents).toEqual([['notify.Integration.Notify', '00-parent', 'client']]);
-    expect(http.sent[0]?.headers['traceparent']).toBe('00-own');
+    expect(tracer.spans).toMatchObject([{ name: 'deliver', parent: '00-parent', isEnded: true }]);
+    expect(http.sent[0]?.headers['traceparent']).toBe(tracer.spans[0]?.traceparent);
   });
 });
 

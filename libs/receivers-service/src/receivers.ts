@@ -33,6 +33,7 @@ import {
   type RpcHandler,
   type RpcStream,
   type Seams,
+  spans,
   type StreamHandlers,
   type Tracer,
   unary,
@@ -290,10 +291,14 @@ class Service {
     };
     const timeoutMs =
       request.timeoutMs > 0 ? Math.min(request.timeoutMs, TIMEOUT_MS_MAX) : TIMEOUT_MS_DEFAULT;
-    const span = tracer.start('notify.Integration.Notify', {
+    const span = tracer.start(spans.deliver, {
       parent: request.traceparent,
-      kind: 'client',
-      ...(tracer.isOn ? { attributes: attributesOf(request, name) } : {}),
+      attributes: {
+        'tocsin.receiver.name': request.receiver?.groupName,
+        'tocsin.integration.name': name,
+        'tocsin.notification.id': request.notificationId,
+        'tocsin.alerts.count': request.alerts.length,
+      },
     });
     const delivery = await this.#deliver(request, integration, {
       clock,
@@ -309,13 +314,13 @@ class Service {
       traceparent: span.traceparent === '' ? request.traceparent : span.traceparent,
     });
     this.#inFlight--;
-    const isDelivered = delivery.status === 'delivered';
     if (sending.state === 'outdated') {
-      span.end('outdated');
+      span.end('a process paused before the request was sent', 'outdated');
       return this.#outdated(request, name);
     }
     if (delivery.statusCode !== 0) span.set({ 'http.response.status_code': delivery.statusCode });
-    span.end(isDelivered ? undefined : delivery.error);
+    if (delivery.status === 'delivered') span.end();
+    else span.end(delivery.error, delivery.reason);
     const failures = delivery.templateFailures?.length ?? 0;
     if (failures > 0) meter.add(metrics.templateFailures, failures, { integration: name });
     meter.add(metrics.requests, 1, { integration: name, status: delivery.status });
@@ -367,19 +372,6 @@ class Service {
     while (this.#running.size > 0) await Promise.allSettled(this.#running);
     for (const stream of this.#streams) this.#close(stream);
   }
-}
-
-function attributesOf(
-  request: NotifyRequest,
-  integration: string,
-): Readonly<Record<string, string | number>> {
-  return {
-    'alerting.integration.name': integration,
-    'alerting.receiver.name': request.receiver?.groupName ?? '',
-    'alerting.group.key': request.groupKey,
-    'alerting.alerts.count': request.alerts.length,
-    'alerting.attempt': request.attempt,
-  };
 }
 
 const noData: NotifyOutcome['receiverData'] = new Map();

@@ -59,7 +59,7 @@ class SwitchableTracing implements ConfiguredTracing {
       get isOn() {
         return current().isOn;
       },
-      start: (name, spanOptions) => current().start(name, spanOptions),
+      start: (spec, spanOptions) => current().start(spec, spanOptions),
     };
   }
 

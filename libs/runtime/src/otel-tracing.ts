@@ -2,16 +2,7 @@
  * Implements tracing with the OpenTelemetry SDK. tracing.ts imports this file dynamically, so that the SDK is
  * not loaded when tracing is off.
  */
-import {
-  context,
-  diag,
-  DiagLogLevel,
-  propagation,
-  ROOT_CONTEXT,
-  SpanKind,
-  SpanStatusCode,
-  trace,
-} from '@opentelemetry/api';
+import { diag, DiagLogLevel, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { Span as OtelSpan, SpanContext, Tracer as OtelTracer } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { NodeSDK, resources } from '@opentelemetry/sdk-node';
@@ -19,6 +10,10 @@ import type { Logger, Span, Tracer } from '@tocsin/kernel';
 import type { Tracing, TracingOptions } from './tracing.ts';
 
 export const flushTimeoutDefaultMs = 3_000;
+/** A collector that is down fails every export, which would fill the log. */
+const WARNING_INTERVAL_MS = 60_000;
+/** Nobody would look at more links of one span. */
+const LINKS_MAX = 64;
 
 export function startOtelTracing(options: TracingOptions): Tracing {
   routeDiagnostics(options);
@@ -27,6 +22,10 @@ export function startOtelTracing(options: TracingOptions): Tracing {
     // There is no detector for the process, because its attributes contain the command line, which may
     // contain passwords.
     resourceDetectors: [resources.envDetector, resources.hostDetector],
+    // Parents are passed explicitly. A context manager would make every promise of the process slower.
+    // The SDK accepts null here, although its types do not.
+    contextManager: null as never,
+    textMapPropagator: null,
     instrumentations: [],
     metricReaders: [],
     logRecordProcessors: [],
@@ -38,8 +37,8 @@ export function startOtelTracing(options: TracingOptions): Tracing {
     tracer: otelTracer(trace.getTracer(options.service, options.version)),
     async shutdown() {
       await within(options.flushTimeoutMs ?? flushTimeoutDefaultMs, sdk.shutdown(), options.logger);
-      // These globals were registered by the SDK and would prevent a second start in the same process.
-      for (const registered of [trace, context, propagation]) registered.disable();
+      // The SDK has registered its provider globally, which would prevent a second start in the same process.
+      trace.disable();
     },
   };
 }
@@ -60,10 +59,14 @@ function resourceOf({ service, version, instance }: TracingOptions): Readonly<Re
 
 export function routeDiagnostics({ env, logger }: TracingOptions): void {
   if (env['OTEL_LOG_LEVEL'] !== undefined) return; // The SDK installs its own logger.
-  const warn = (message: string, ...details: unknown[]): void =>
+  let warnedAt = -Infinity;
+  const warn = (message: string, ...details: unknown[]): void => {
+    if (performance.now() - warnedAt < WARNING_INTERVAL_MS) return;
+    warnedAt = performance.now();
     logger.warn('OpenTelemetry reports a problem; check the OTEL_ variables and the collector', {
       problem: [message, ...details.map(String)].join(' '),
     });
+  };
   const quiet = (): void => undefined;
   diag.setLogger(
     { error: warn, warn, info: quiet, debug: quiet, verbose: quiet },
@@ -90,24 +93,21 @@ export async function within(timeoutMs: number, work: Promise<void>, logger: Log
 }
 
 export function otelTracer(tracer: OtelTracer): Tracer {
-  const kinds = {
-    internal: SpanKind.INTERNAL,
-    server: SpanKind.SERVER,
-    client: SpanKind.CLIENT,
-    producer: SpanKind.PRODUCER,
-    consumer: SpanKind.CONSUMER,
-  };
+  const kinds = { internal: SpanKind.INTERNAL, server: SpanKind.SERVER, client: SpanKind.CLIENT };
   return {
     isOn: true,
-    start(spanName, { parent = '', links = [], kind = 'internal', attributes = {} } = {}) {
+    start({ name, kind }, { parent = '', links = [], startedAt, attributes = {} } = {}) {
       const parentContext = parseTraceparent(parent);
       const parentage =
         parentContext === undefined ? ROOT_CONTEXT : trace.setSpanContext(ROOT_CONTEXT, parentContext);
-      const linked = links.flatMap((link) => {
+      const linked = links.slice(0, LINKS_MAX).flatMap((link) => {
         const linkContext = parseTraceparent(link);
         return linkContext === undefined ? [] : [{ context: linkContext }];
       });
-      return wrap(tracer.startSpan(spanName, { kind: kinds[kind], attributes, links: linked }, parentage));
+      const start = startedAt === undefined ? {} : { startTime: new Date(startedAt) };
+      return wrap(
+        tracer.startSpan(name, { kind: kinds[kind], attributes, links: linked, ...start }, parentage),
+      );
     },
   };
 }
@@ -117,8 +117,10 @@ function wrap(span: OtelSpan): Span {
   return {
     traceparent: `00-${traceId}-${spanId}-${traceFlags.toString(16).padStart(2, '0')}`,
     set: (attributes) => void span.setAttributes(attributes),
-    end(error) {
-      if (error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: error });
+    rename: (name) => void span.updateName(name),
+    end(error, errorType = '_OTHER') {
+      if (error !== undefined)
+        span.setStatus({ code: SpanStatusCode.ERROR, message: error }).setAttribute('error.type', errorType);
       span.end();
     },
   };

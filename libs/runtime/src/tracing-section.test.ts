@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { spans } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { configuredTracing, type ConfiguredTracing } from './configured-tracing.ts';
@@ -71,7 +72,7 @@ describe('tracing with a configuration', () => {
     expect(tracing.tracer.isOn).toBe(false);
     swap();
     expect(tracing.tracer.isOn).toBe(true);
-    expect(tracing.tracer.start('a').traceparent).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/);
+    expect(tracing.tracer.start(spans.flush).traceparent).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/);
     (await tracing.prepare(undefined))();
     expect(tracing.tracer.isOn).toBe(false);
     await tracing.shutdown();

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { noTracer } from '@tocsin/kernel';
+import { noTracer, spans as specs } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { describe, expect, it } from 'vitest';
 import { parseTraceparent } from './otel-tracing.ts';
@@ -85,15 +85,14 @@ describe('startTracing', () => {
     const target = await collector();
     process.env['OTEL_EXPORTER_OTLP_ENDPOINT'] = target.url;
     const { tracer, shutdown } = await startTracing({ ...options, env: process.env });
-    const flush = tracer.start('flush', {
+    const flush = tracer.start(specs.flush, {
       parent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01',
-      kind: 'consumer',
     });
-    const other = tracer.start('evaluate');
-    const notify = tracer.start('notify', {
+    const other = tracer.start(specs.rule);
+    const notify = tracer.start(specs.deliver, {
       parent: flush.traceparent,
       links: [other.traceparent, 'nonsense'],
-      attributes: { alerts: 3 },
+      attributes: { 'tocsin.alerts.count': 3 },
     });
     notify.end('receiver unreachable');
     other.end();
@@ -111,13 +110,13 @@ describe('startTracing', () => {
       traceId: '0af7651916cd43dd8448eb211c80319c',
       parentId: 'b7ad6b7169203331',
     });
-    expect(spans.get('notify')).toMatchObject({
+    expect(spans.get('deliver')).toMatchObject({
       traceId: '0af7651916cd43dd8448eb211c80319c',
       parentId: spanIdOf(flush.traceparent),
       links: [spanIdOf(other.traceparent)],
     });
-    expect(spans.get('evaluate')).toMatchObject({ parentId: '' });
-    expect(spans.get('evaluate')?.traceId).not.toBe('0af7651916cd43dd8448eb211c80319c');
+    expect(spans.get('rule')).toMatchObject({ parentId: '' });
+    expect(spans.get('rule')?.traceId).not.toBe('0af7651916cd43dd8448eb211c80319c');
     for (const word of ['service.name', 'tocsin-test', '1.2.3', 'replica-1'])
       expect(spans.get('flush')?.resource).toContain(word);
     // The command line must not be exported, because it may contain passwords.
@@ -171,7 +170,7 @@ describe('startTracing', () => {
     Object.assign(process.env, env);
     const { tracer, shutdown } = await startTracing({ ...options, logger, env, flushTimeoutMs: 50 });
     delete process.env['OTEL_EXPORTER_OTLP_ENDPOINT'];
-    tracer.start('lost').end();
+    tracer.start(specs.rule).end();
     await expect(shutdown()).resolves.toBeUndefined();
     expect(logger.lines).toContainEqual({
       level: 'warn',

@@ -14,7 +14,7 @@
  *
  * Why: docs/adr/0051-one-sender-for-grpc-and-http.md
  */
-import { messageOf } from '@tocsin/kernel';
+import { messageOf, noSpan, serverAttributes, spans } from '@tocsin/kernel';
 import type { AppError, Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer } from '@tocsin/kernel';
 import type { AlertBatch, AlertBatchAck } from '@tocsin/contracts';
 import type { Fingerprint } from '@tocsin/model';
@@ -196,11 +196,12 @@ export class AlertmanagerSender {
 
   #send(alerts: readonly OutgoingAlert[]): void {
     const { clock, settings, tracer } = this.#deps;
-    const span = tracer.start('StreamAlerts', {
-      ...(tracer.isOn ? traceContextOf(alerts) : {}),
-      kind: 'client',
-      attributes: { alertmanager: this.target, alerts: alerts.length },
-    });
+    const span = tracer.isOn
+      ? tracer.start(spans.sendAlerts, {
+          ...traceContextOf(alerts),
+          attributes: { 'tocsin.alerts.count': alerts.length, ...serverAttributes(this.target) },
+        })
+      : noSpan;
     const number = this.#nextNumber++;
     this.#unacknowledged.set(number, { alerts, sentAt: clock.mono(), span, superseded: new Set() });
     try {
@@ -382,8 +383,6 @@ export class AlertmanagerSender {
 }
 
 /** Maximum number of links in a span, because links are expensive and nobody looks at that many. */
-const SPAN_LINKS_MAX = 64;
-
 /**
  * If all alerts come from one evaluation, the batch continues its trace. Otherwise it starts a new trace with
  * links to their traces.
@@ -396,5 +395,5 @@ function traceContextOf(alerts: readonly OutgoingAlert[]): {
     (traceparent) => traceparent !== '',
   );
   const [only = ''] = evaluations;
-  return evaluations.length > 1 ? { links: evaluations.slice(0, SPAN_LINKS_MAX) } : { parent: only };
+  return evaluations.length > 1 ? { links: evaluations } : { parent: only };
 }

@@ -1,5 +1,6 @@
 import { scheduleOf, slotAt } from '@tocsin/evaluation';
 import { traceIdOf } from '@tocsin/kernel';
+import { captureTracer } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
@@ -72,19 +73,12 @@ describe('the evaluation of rules', () => {
         },
       ],
     );
-    const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
-    const spans: string[] = [];
-    const tracer = {
-      isOn: true,
-      start: (name: string, options: { readonly parent?: string } = {}) => (
-        spans.push(options.parent === undefined ? name : `${name} below ${traceIdOf(options.parent)}`),
-        { traceparent, set: () => undefined, end: () => undefined }
-      ),
-    };
+    const tracer = captureTracer();
     const alertmanager = world.alertmanager('am');
     world.sources.set('up == 0', { labels: { instance: 'a' } });
     await world.start({}, { tracer });
     await world.time.pass(MINUTE);
+    const [rule = '', query, send] = tracer.spans.map(({ traceparent }) => traceparent);
     expect(world.sources.requests).toEqual([
       {
         url: `${SOURCE_URL}/prefix/api/v1/query`,
@@ -92,15 +86,19 @@ describe('the evaluation of rules', () => {
         headers: {
           accept: 'application/json',
           authorization: 'Bearer x',
-          traceparent,
+          traceparent: query,
           'content-type': 'application/x-www-form-urlencoded',
         },
       },
     ]);
-    expect(spans).toEqual(['rule', 'StreamAlerts below 0af7651916cd43dd8448eb211c80319c']);
-    expect(alertmanager.batches[0]).toMatchObject({ traceparent, alerts: [{ traceparent }] });
+    expect(tracer.spans).toMatchObject([
+      { name: 'rule', parent: '', isEnded: true },
+      { name: 'query', parent: rule, isEnded: true },
+      { name: 'send alerts', parent: rule, isEnded: true },
+    ]);
+    expect(alertmanager.batches[0]).toMatchObject({ traceparent: send, alerts: [{ traceparent: rule }] });
     expect(world.events.find(({ decision }) => decision.type === 'rule-state-changed')?.traceId).toBe(
-      '0af7651916cd43dd8448eb211c80319c',
+      traceIdOf(rule),
     );
   });
 

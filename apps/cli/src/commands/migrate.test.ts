@@ -9,7 +9,7 @@ describe('tocsin migrate check of an alertmanager.yml', () => {
     const text = 'route: {receiver: a}\nreceivers: [{name: a}]\ntracing: {endpoint: "h:1"}\n';
     const { code, printed } = await check('am.yml', text);
     expect(code).toBe(0);
-    expect(printed[0]).toMatch(/^differs +am\.yml:3 {2}tracing: .*OTEL_/);
+    expect(printed[0]).toMatch(/^differs +am\.yml:3 {2}tracing: spans have other names/);
     expect(printed.at(-1)).toBe('Verdict: works. Read what is marked differs (1).');
   });
 

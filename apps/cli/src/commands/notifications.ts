@@ -68,12 +68,15 @@ export const notificationsShow: Command = {
     if (outputOf(args) === 'json') return printJson(deps, answer);
     const [found] = (answer as NotificationPage).notifications as readonly [NotificationDetails];
     const layout = args.text('date.format');
+    const traceIds = new Set(found.attempts.map(({ traceId }) => traceId).filter((each) => each !== ''));
     const facts = [
       ['Receiver', nameOf(found)],
       ['Group', found.groupKey],
       ['Reason', found.reason],
       ['Alerts', countsOf(found)],
       ['Outcome', outcomeWords(found)],
+      // Each flush and each replica that has tried may have its own trace.
+      ...[...traceIds].map((traceId) => ['Trace', traceId]),
     ];
     for (const line of table(facts)) deps.print(line.trimEnd());
     deps.print('');

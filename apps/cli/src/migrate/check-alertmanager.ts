@@ -10,10 +10,7 @@ import type { Finding } from './finding.ts';
 
 /** Sections that are valid but work differently than in Alertmanager, or need more than the file. */
 const SECTIONS: ReadonlyMap<string, string> = new Map([
-  [
-    'tracing',
-    'spans are exported as the standard OTEL_* variables of the environment say, not as this section does',
-  ],
+  ['tracing', 'spans have other names and attributes than in Alertmanager; see docs/reference/spans.md'],
   ['event_recorder', 'records only with --enable-feature=event-recorder, as with Alertmanager'],
 ]);
 

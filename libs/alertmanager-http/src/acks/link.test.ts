@@ -1,7 +1,8 @@
 import { maskAckTokens } from '@tocsin/alerting';
-import { noTracer, type HttpResponse, type Tracer } from '@tocsin/kernel';
+import type { HttpResponse } from '@tocsin/kernel';
+import { captureTracer } from '@tocsin/kernel/testing';
 import { encodeUtf8 } from '@tocsin/wire';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { OnCall, onCallConfiguration } from '../testing/index.ts';
 import { tracedHttp } from '../traced-http.ts';
 import type { AckList } from './acks-api.ts';
@@ -88,16 +89,19 @@ describe('the link in a message', () => {
   it('is masked in traces', async () => {
     const onCall = await paged();
     const path = lastLink(onCall);
-    const start = vi.fn<Tracer['start']>(() => noTracer.start(''));
-    await tracedHttp(onCall.service.http, { isOn: true, start })({
+    const tracer = captureTracer();
+    await tracedHttp(
+      onCall.service.http,
+      tracer,
+    )({
       method: 'GET',
       path,
       query: [],
       headers: {},
       body: encodeUtf8(''),
     });
-    expect(JSON.stringify(start.mock.calls)).toContain('GET /ack/<secret>');
-    expect(JSON.stringify(start.mock.calls)).not.toContain(path);
+    expect(JSON.stringify(tracer.spans)).toContain('/ack/<secret>');
+    expect(JSON.stringify(tracer.spans)).not.toContain(path);
   });
 
   it('is masked in a stored email, wherever the line is broken', async () => {

@@ -6,7 +6,7 @@ import type {
   PostedAlert,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { isInScope, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { isInScope, isTraceparent, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
 import { alertJson, receiverJson } from './alert-json.ts';
@@ -20,8 +20,10 @@ export async function postAlerts(
   tenant: TenantAlertmanager,
   reader: AlertReader,
   request: HttpRequest,
-  traceparent: string,
 ): Promise<HttpResponse> {
+  // The header is stored with each alert, so it must not be just any text.
+  const { traceparent: header = '' } = request.headers;
+  const traceparent = isTraceparent(header) ? header : '';
   const rejections = tenant.alerts.receive(readPosted(tenant, reader, request, traceparent));
   await tenant.alerts.capacity();
   if (rejections.length === 0) return empty(200);

@@ -7,7 +7,6 @@
 import { describeIntegrations, matchesAll } from '@tocsin/alerting';
 import {
   adminApiPolicy,
-  inSpan,
   type AlertmanagerParts,
   type AlertmanagerSettings,
   type TenantAlertmanager,
@@ -105,7 +104,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/alerts',
       right: 'send',
-      answer: (request, tenant) => postAlerts(tenant, reader, request, request.headers['traceparent'] ?? ''),
+      answer: (request, tenant) => postAlerts(tenant, reader, request),
     },
     {
       method: 'GET',
@@ -295,8 +294,6 @@ interface Endpoint extends V2Route {
   readonly consumes: readonly string[];
   /** Media type of a successful answer. */
   readonly produces: string;
-  /** As upstream names the handler in spans; undefined for routes that only Tocsin has. */
-  readonly spanName: string | undefined;
   /**
    * Upstream lets anybody post alerts and silences. Our own routes send messages or run what they are given.
    */
@@ -323,7 +320,6 @@ function endpointOf(route: V2Route): Endpoint {
     ...route,
     consumes: Object.keys(operation.requestBody?.content ?? { [JSON_TYPE]: {} }),
     produces,
-    spanName: isUpstream ? `api.${operation.operationId}Handler` : undefined,
     isAdminApi: route.isAdminApi ?? (method !== 'GET' && !isUpstream),
   };
 }
@@ -365,21 +361,11 @@ function answered(
   { route, parameters }: RouteMatch<Endpoint>,
   request: HttpRequest,
 ): Answer {
-  const { tracer } = deps.parts;
   // These routes are open to people of other tenants, who must not learn whether this one exists.
   if (route.right === 'public' || route.right === 'any')
     return route.answer(request, deps.defaultTenant(), '');
   const silenceId = parameters['silenceID'] ?? parameters['id'] ?? '';
-  if (!tracer.isOn || route.spanName === undefined)
-    return route.answer(request, deps.tenantOf(request), silenceId);
-  const parent = request.headers['traceparent'] ?? '';
-  return inSpan(tracer, route.spanName, { parent }, ({ traceparent }) =>
-    route.answer(
-      { ...request, headers: { ...request.headers, traceparent } },
-      deps.tenantOf(request),
-      silenceId,
-    ),
-  );
+  return route.answer(request, deps.tenantOf(request), silenceId);
 }
 
 /**

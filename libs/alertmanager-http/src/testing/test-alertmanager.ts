@@ -68,6 +68,8 @@ export interface TestAlertmanagerOptions {
   /** Simulates a database that several replicas share. */
   readonly isStoreShared?: boolean;
   readonly consoleFiles?: ConsoleFiles;
+  /** Default: tracing is off. */
+  readonly tracer?: AlertmanagerParts['tracer'];
 }
 
 export interface PostedAlert {
@@ -256,7 +258,7 @@ export class TestAlertmanager {
       random: thread.random,
       logger: this.logger,
       meter: this.meter,
-      tracer: noTracer,
+      tracer: this.#options.tracer ?? noTracer,
       settings: this.#settings,
       store: this.store,
       ledger: this.ledger,

@@ -1,7 +1,7 @@
 /** A notification that waits for its destination, as a member of a digest (send-digest.ts). */
-import { assert, AppError, type MonoMs } from '@tocsin/kernel';
+import { assert, AppError, type MonoMs, type Span } from '@tocsin/kernel';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
-import { draftOf, requestFor, type Draft, type PendingNotification } from './draft.ts';
+import { Draft, requestFor, type PendingNotification } from './draft.ts';
 import type { NotifyDeps } from './notify.ts';
 import { adoptDelivery, recordDelivery } from './outcome.ts';
 import type { IntegrationSettings } from './receivers-client.ts';
@@ -13,6 +13,8 @@ interface Membership {
   readonly attempts: number;
   /** Resolves with an AppError that names the file if one cannot be read. */
   readonly readSettings: () => Promise<IntegrationSettings | AppError>;
+  /** Returns the span of the notification. */
+  readonly spanOf: (draft: Draft) => Span;
   /** Releases the lease, unless this replica keeps it while it waits. */
   readonly release: () => void;
   /** `at` is when the alerts in the digest were read. */
@@ -23,7 +25,7 @@ interface Membership {
 export function digestMember(
   deps: NotifyDeps,
   pending: PendingNotification,
-  { attempts, readSettings, release, onCovered, onLeftOut }: Membership,
+  { attempts, readSettings, spanOf, release, onCovered, onLeftOut }: Membership,
 ): DigestMember {
   const { context, integration, lease, receiver } = pending;
   const { cluster, clock, figures, meter, receivers } = deps;
@@ -31,7 +33,7 @@ export function digestMember(
   let draftedAt: MonoMs = 0;
   let settings: IntegrationSettings | undefined;
   const draftNow = (): Draft | undefined => {
-    const next = draftOf(deps, pending, context.alertsNow());
+    const next = new Draft(deps, pending, context.alertsNow());
     const isDue = context.signal.reason === undefined && next.isDue && next.alertsToSend.length > 0;
     return isDue ? next : undefined;
   };
@@ -54,18 +56,21 @@ export function digestMember(
     request: () => {
       draft = draftNow();
       draftedAt = clock.mono();
-      return draft && settings && requestFor(deps, draft, 1, settings.hash, undefined);
+      return draft && settings && requestFor(deps, draft, 1, settings.hash, spanOf(draft));
     },
     covered: (outcome, notifications) => {
       assert(draft !== undefined, 'a digest covers what was requested');
       onCovered(draftedAt);
       // Later messages of the group must not modify the digest.
       const own = { ...outcome, receiverData: new Map() };
-      recordDelivery(deps, draft, own, attempts + 1, undefined, notifications);
+      const span = spanOf(draft);
+      span.set({ 'tocsin.digest.notifications': notifications });
+      recordDelivery(deps, draft, own, attempts + 1, span, notifications);
       deps.ledger.record(deps.tenant, draft, outcome, {
         attempt: attempts + 1,
         latencyMs: clock.mono() - draftedAt,
         digestOf: notifications,
+        span,
       });
     },
     release,
@@ -74,11 +79,11 @@ export function digestMember(
       onLeftOut();
     },
     barrier: () => cluster.barrier(),
-    send: async (digest) => {
+    send: async (digest, links) => {
       const startedAt = clock.mono();
       figures.notification(receiver);
       assert(settings !== undefined, 'a digest is sent after its notifications were claimed');
-      const outcome = await receivers.notify(digest, settings);
+      const outcome = await receivers.notify(digest, settings, links);
       const isDelivered = outcome.status === 'delivered';
       figures.request(receiver, (clock.mono() - startedAt) / 1000, isDelivered);
       if (isDelivered) {

@@ -123,7 +123,6 @@ function requestOf(members: readonly Member[], waitedMs: number): NotifyRequest 
     alerts,
     reason: reasons.size === 1 ? first.reason : 'unknown',
     timeoutMs: DIGEST_TIMEOUT_MS,
-    traceparent: '',
     notice: noticeOf(requests, alerts, waitedMs),
     // A link belongs to one group.
     ackUrl: undefined,

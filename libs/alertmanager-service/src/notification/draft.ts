@@ -18,7 +18,7 @@ import {
 } from '@tocsin/alerting';
 import type { LeaseKey } from '@tocsin/cluster';
 import type { NotifyRequest } from '@tocsin/contracts';
-import type { Clock, Span, Tracer } from '@tocsin/kernel';
+import type { Clock, Span } from '@tocsin/kernel';
 import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/model';
 import type { AckLinks } from '../acks/ack-links.ts';
 import type { Acks } from '../acks/acks.ts';
@@ -26,7 +26,6 @@ import type { Emit } from '../emit.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ReplicatedLog } from '../replicated-log.ts';
 import type { RouteLabels } from '../route-labels.ts';
-import { inSpan } from '../in-span.ts';
 import type { Destination } from './destination.ts';
 import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
@@ -40,7 +39,6 @@ const ATTEMPT_MS_MIN = 5_000;
 export interface DraftDeps {
   readonly tenant: Tenant;
   readonly clock: Clock;
-  readonly tracer: Tracer;
   readonly emit: Emit;
   readonly log: ReplicatedLog;
   readonly acks: Acks;
@@ -153,20 +151,6 @@ function alertsFor(
   );
 }
 
-export function draftOf(deps: DraftDeps, pending: PendingNotification, batch: Batch): Draft {
-  if (!deps.tracer.isOn) return new Draft(deps, pending, batch);
-  const { unsuppressed } = batch;
-  const resolved = unsuppressed.filter(({ isResolved }) => isResolved).length;
-  const attributes = countAttributes(unsuppressed.length - resolved, resolved);
-  const options = { parent: pending.context.span.traceparent, attributes };
-  return inSpan(deps.tracer, 'notify.DedupStage.Exec', options, () => new Draft(deps, pending, batch));
-}
-
-export const countAttributes = (firing: number, resolved: number): Readonly<Record<string, number>> => ({
-  'alerting.alerts.firing.count': firing,
-  'alerting.alerts.resolved.count': resolved,
-});
-
 export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = draft.answer.reason): void {
   const { entry, heldBy, pending } = draft;
   const at = entry === undefined ? undefined : msOf(entry.at);
@@ -190,7 +174,7 @@ export function explainNotSent(deps: DraftDeps, draft: Draft, reason: string = d
       firing: draft.firing,
       resolved: draft.resolved,
     },
-    pending.context.span.traceparent,
+    pending.context.trace.traceparent,
   );
 }
 

@@ -1,7 +1,8 @@
 import type { Batch, EscalationAnswer, FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
-import type { MonoMs, Span, WallMs } from '@tocsin/kernel';
+import type { MonoMs, WallMs } from '@tocsin/kernel';
 import type { CancelSignal } from '../cancel.ts';
 import type { Group } from '../dispatcher.ts';
+import type { FlushTrace } from './flush-trace.ts';
 
 /**
  * People were notified of everything that was true until this time. Undefined if something could not be sent.
@@ -35,7 +36,7 @@ export interface FlushContext {
   /** Gives the flush its full time again. */
   readonly prolong: () => void;
   readonly signal: CancelSignal;
-  readonly span: Span;
+  readonly trace: FlushTrace;
   /** The alerts when the flush started. */
   readonly snapshot: readonly FlushAlert[];
   /** The snapshot. An alert counts as suppressed if it was suppressed at the start or is now. */

@@ -24,19 +24,20 @@ import {
   type ReceiverConfig,
   type Slot,
 } from '@tocsin/alerting';
-import { AppError, assert, type MonoMs, type Random, type Span, type Timers } from '@tocsin/kernel';
+import {
+  AppError,
+  assert,
+  type MonoMs,
+  type Random,
+  type Span,
+  type Timers,
+  type Tracer,
+} from '@tocsin/kernel';
 import { sleep } from '../cancel.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import type { Destinations } from './destinations.ts';
 import { digestMember } from './digest-member.ts';
-import {
-  aboutNotification,
-  draftOf,
-  explainNotSent,
-  requestFor,
-  type Draft,
-  type PendingNotification,
-} from './draft.ts';
+import { aboutNotification, Draft, explainNotSent, requestFor, type PendingNotification } from './draft.ts';
 import { about, type CoveredUntil, type FlushContext } from './flush-context.ts';
 import {
   adoptDelivery,
@@ -59,6 +60,7 @@ export interface NotifyDeps extends OutcomeDeps {
   readonly replica: string;
   readonly timers: Timers;
   readonly random: Random;
+  readonly tracer: Tracer;
   readonly receivers: ReceiversClient;
   readonly peerTimeoutMs: number;
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
@@ -108,6 +110,7 @@ class NotificationRun {
   #outcome: ClientOutcome | undefined;
   #obstacle: ObstacleReason | undefined;
   #span: Span | undefined;
+  #isCounted = false;
 
   constructor(deps: NotifyDeps, pending: PendingNotification) {
     this.#deps = deps;
@@ -157,7 +160,7 @@ class NotificationRun {
     'release-lease': () => this.#deps.cluster.leases.release(this.#pending.lease),
     'give-up': () => {
       const { draft, outcome } = this.#last;
-      recordGivingUp(this.#deps, draft, outcome, this.#notification.attempts, this.#span);
+      recordGivingUp(this.#deps, draft, outcome, this.#notification.attempts, this.#spanOf(draft));
       this.#span = undefined;
     },
   };
@@ -190,7 +193,7 @@ class NotificationRun {
 
   /** Returns a draft, and records why nothing has to be sent if that is the case. */
   #draftOf(batch: Batch): Draft {
-    const draft = draftOf(this.#deps, this.#pending, batch);
+    const draft = new Draft(this.#deps, this.#pending, batch);
     if (draft.alerts.length > 0 && !draft.isDue) explainNotSent(this.#deps, draft);
     if (draft.heldBy !== undefined) this.#deps.meter.add(metrics.repeatsHeld, 1, {});
     return draft;
@@ -272,7 +275,7 @@ class NotificationRun {
     this.#deps.emit(
       this.#deps.tenant,
       { type: 'waits-for-destination', ...about(context.group), receiver, reason },
-      context.span.traceparent,
+      context.trace.traceparent,
     );
   }
 
@@ -281,6 +284,7 @@ class NotificationRun {
     return digestMember(this.#deps, this.#pending, {
       attempts: this.#notification.attempts,
       readSettings: () => this.#readSettings(),
+      spanOf: (draft) => this.#spanOf(draft),
       release: () => {
         if (!isHeld || this.#mayBeTakenOver) this.#deps.cluster.leases.release(this.#pending.lease);
       },
@@ -335,8 +339,9 @@ class NotificationRun {
     const finding = !draft.isDue ? 'nothing' : draft.alertsToSend.length > 0 ? 'send' : 'log-end';
     if (finding !== 'nothing') {
       this.#draft = draft;
-      this.#beginSpan();
+      this.#count();
     }
+    if (finding === 'send') this.#spanOf(draft);
     const settings = this.#settings;
     const canSend = !(settings instanceof AppError);
     if (!canSend) this.#outcome = { ...notSent(draft.id, 'other', settings.message), status: 'failed' };
@@ -401,17 +406,19 @@ class NotificationRun {
     if (slot !== undefined) destination.leave(slot, outcome, context.group.route.repeatIntervalMs);
   }
 
-  #beginSpan(): void {
-    if (this.#span !== undefined) return;
-    const { context, receiver } = this.#pending;
-    this.#deps.figures.notification(receiver);
-    this.#span = this.#deps.tracer.start('notify.RetryStage.Exec', {
-      parent: context.span.traceparent,
-      attributes: {
-        'alerting.integration.name': receiver.integration,
-        'alerting.group.name': receiver.groupName,
-      },
-    });
+  /** Counts the notification once, however many attempts it takes. */
+  #count(): void {
+    if (!this.#isCounted) this.#deps.figures.notification(this.#pending.receiver);
+    this.#isCounted = true;
+  }
+
+  /** Returns the span of the notification. The first call starts it. */
+  #spanOf(draft: Draft): Span {
+    const { position, trace } = this.#pending.context;
+    return (this.#span ??= trace.startNotification(
+      draft,
+      this.#obstacle ?? (position > 0 ? 'turn' : undefined),
+    ));
   }
 
   // ---- backing-off --------------------------------------------------------------------------------------
@@ -444,7 +451,7 @@ class NotificationRun {
       this.#draft = draft;
       outcome = notSent(draft.id, 'contextDeadlineExceeded', thrown.message);
     }
-    this.#beginSpan();
+    this.#count();
     let reason = 'contextCanceled';
     if (thrown.code === 'limit') reason = 'rateLimited';
     if (thrown.code === 'deadline') reason = outcome.reason;

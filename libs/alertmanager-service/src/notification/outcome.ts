@@ -13,15 +13,7 @@ import type { FeatureMeter } from '../feature-meter.ts';
 import type { Observer } from '../recorder/observer.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import { nflogChannel } from '../replicated-log.ts';
-import { inSpan } from '../in-span.ts';
-import {
-  type Draft,
-  type DraftDeps,
-  aboutNotification,
-  countAttributes,
-  explainNotSent,
-  requestFor,
-} from './draft.ts';
+import { type Draft, type DraftDeps, aboutNotification, explainNotSent, requestFor } from './draft.ts';
 import type { ClientOutcome } from './receivers-client.ts';
 
 export interface OutcomeDeps extends DraftDeps {
@@ -38,21 +30,16 @@ export interface OutcomeDeps extends DraftDeps {
 /** The parts of an answer that the log contains. */
 type Delivery = Pick<NotifyOutcome, 'receiverData' | 'askedAtMs'>;
 
-export function writeLogEntry(deps: OutcomeDeps, draft: Draft, delivery: Delivery): NflogEntry {
-  if (!deps.tracer.isOn) return write(deps, draft, delivery);
-  const options = {
-    parent: draft.pending.context.span.traceparent,
-    attributes: countAttributes(draft.firing.length, draft.resolved.length),
-  };
-  return inSpan(deps.tracer, 'notify.SetNotifiesStage.Exec', options, () => write(deps, draft, delivery));
-}
-
 /**
  * Replicas that cannot reach each other learn from the receivers what the other side has sent. They log it
  * with the same time. The ID of the next notification depends on that time, and receivers recognise
  * duplicates by this ID.
  */
-function write(deps: OutcomeDeps, draft: Draft, { receiverData, askedAtMs = 0 }: Delivery): NflogEntry {
+export function writeLogEntry(
+  deps: OutcomeDeps,
+  draft: Draft,
+  { receiverData, askedAtMs = 0 }: Delivery,
+): NflogEntry {
   const { context, loggedAs: receiver } = draft.pending;
   const { group } = context;
   const entry = nflogEntryFor({
@@ -83,7 +70,7 @@ export function recordDelivery(
   draft: Draft,
   outcome: ClientOutcome,
   attempts: number,
-  span?: Span,
+  span: Span | undefined,
   digestOf?: number,
 ): void {
   const { context, lease, loggedAs, receiver } = draft.pending;
@@ -204,5 +191,5 @@ export function recordGivingUp(
     num_alerts: draft.alerts.length,
     err: error,
   });
-  span?.end(error);
+  span?.end(error, failure);
 }

@@ -1,7 +1,7 @@
 import { RecordingReceivers } from '@tocsin/alertmanager-http/testing';
 import { VirtualThread, VirtualWorld } from '@tocsin/cluster/testing';
 import { emptyNotifyRequest } from '@tocsin/contracts';
-import { noMeter } from '@tocsin/kernel';
+import { noMeter, noTracer } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { expect, it } from 'vitest';
 import { ReceiversClient, notifyWindow } from './receivers-client.ts';
@@ -18,6 +18,7 @@ it('settles all waiting requests when the only replica is lost', async () => {
     timers,
     logger: captureLogger(),
     meter: noMeter,
+    tracer: noTracer,
   });
   const outcomes = Array.from({ length: 4 * notifyWindow }, (_, index) =>
     client.notify({ ...emptyNotifyRequest, notificationId: `n-${index}`, timeoutMs: 10_000 }, settings),

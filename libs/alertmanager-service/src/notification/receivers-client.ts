@@ -22,6 +22,8 @@ import {
   AppError,
   delay,
   messageOf,
+  serverAttributes,
+  spans,
   type Cancel,
   type Clock,
   type Logger,
@@ -29,7 +31,9 @@ import {
   type MonoMs,
   type RpcLink,
   type RpcStream,
+  type Span,
   type Timers,
+  type Tracer,
 } from '@tocsin/kernel';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 
@@ -60,6 +64,7 @@ interface Waiting {
   readonly request: NotifyRequest;
   readonly settings: IntegrationSettings;
   readonly settle: (outcome: ClientOutcome) => void;
+  readonly span?: Span | undefined;
 }
 
 interface InFlight extends Waiting {
@@ -90,6 +95,7 @@ interface Deps {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly meter: Meter;
+  readonly tracer: Tracer;
 }
 
 export class ReceiversClient {
@@ -172,9 +178,28 @@ export class ReceiversClient {
     return this.#replicas.map(({ isUnreachable, link }) => ({ address: link.target, isUnreachable }));
   }
 
-  /** Never rejects. Errors lead to an outcome that says whether to try again. */
-  notify(request: NotifyRequest, settings: IntegrationSettings): Promise<ClientOutcome> {
-    return new Promise((settle) => this.#assign({ request, settings, settle }));
+  /** Never rejects. Errors lead to an outcome that says whether to try again. `links` are added to the span. */
+  notify(
+    request: NotifyRequest,
+    settings: IntegrationSettings,
+    links?: readonly string[],
+  ): Promise<ClientOutcome> {
+    if (request.traceparent === '')
+      return new Promise((settle) => this.#assign({ request, settings, settle }));
+    const span = this.#deps.tracer.start(spans.callReceivers, {
+      parent: request.traceparent,
+      links,
+      attributes: { 'tocsin.attempt': request.attempt },
+    });
+    return new Promise((resolve) => {
+      const settle = (outcome: ClientOutcome): void => {
+        const { error, isRepeat, reason, status } = outcome;
+        span.set({ 'tocsin.outcome': isRepeat === true ? 'already-delivered' : status });
+        span.end(status === 'delivered' ? undefined : error, reason);
+        resolve(outcome);
+      };
+      this.#assign({ request: { ...request, traceparent: span.traceparent }, settings, settle, span });
+    });
   }
 
   close(): void {
@@ -207,7 +232,8 @@ export class ReceiversClient {
     return true;
   }
 
-  #send(replica: Replica, { request, settings, settle }: Waiting): void {
+  #send(replica: Replica, { request, settings, settle, span }: Waiting): void {
+    span?.set(serverAttributes(replica.link.target));
     const id = attemptId(request);
     const timeoutMs = request.timeoutMs + ANSWER_GRACE_MS;
     const cancelTimer = this.#deps.timers.after(timeoutMs, () =>
@@ -217,7 +243,7 @@ export class ReceiversClient {
         failure(request, 'contextDeadlineExceeded', `no outcome from ${replica.link.target} in time`),
       ),
     );
-    replica.inFlight.set(id, { request, settings, settle, cancelTimer, isReconfigured: false });
+    replica.inFlight.set(id, { request, settings, settle, span, cancelTimer, isReconfigured: false });
     try {
       const stream = (replica.stream ??= this.#open(replica));
       // The number of requests is limited already, so this does not wait for the transport.
@@ -258,11 +284,11 @@ export class ReceiversClient {
     void this.#configure(replica, id, inFlight);
   }
 
-  #reassign(stopping: Replica, id: string, { request, settings, settle, cancelTimer }: InFlight): void {
+  #reassign(stopping: Replica, id: string, { cancelTimer, ...waiting }: InFlight): void {
     if (!stopping.isUnreachable) this.#askUntilBack(stopping, ASK_MS_MIN);
     stopping.inFlight.delete(id);
     cancelTimer();
-    if (!this.#assign({ request, settings, settle })) this.#assignNext();
+    if (!this.#assign(waiting)) this.#assignNext();
   }
 
   async #configure(replica: Replica, id: string, inFlight: InFlight): Promise<void> {

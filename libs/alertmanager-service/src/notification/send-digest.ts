@@ -18,7 +18,8 @@ export interface DigestMember {
   readonly leftOut: () => void;
   /** The barrier of the cluster. The first member calls this and `send` for all of them. */
   readonly barrier: () => Promise<void> | undefined;
-  readonly send: (request: NotifyRequest) => Promise<NotifyOutcome>;
+  /** `links` are the trace contexts of the other notifications in the digest. */
+  readonly send: (request: NotifyRequest, links: readonly string[]) => Promise<NotifyOutcome>;
 }
 
 export interface DigestResult {
@@ -39,7 +40,8 @@ export async function sendDigest(members: readonly DigestMember[], waitedMs: num
     waitedMs,
   );
   const inDigest = digest?.members.flatMap((at) => due[at]?.member ?? []) ?? [];
-  const outcome = digest === undefined ? undefined : await inDigest[0]?.send(digest.request);
+  const links = digest?.members.slice(1).flatMap((at) => due[at]?.request.traceparent ?? []) ?? [];
+  const outcome = digest === undefined ? undefined : await inDigest[0]?.send(digest.request, links);
   const covered = new Set(outcome?.status === 'delivered' ? inDigest : []);
   if (outcome !== undefined) for (const each of covered) each.covered(outcome, covered.size);
   return { outcome, covered };

@@ -6,7 +6,7 @@
  */
 import { extensionMaxMs, flushDeadlineMs, turnOf, type Turn } from '@tocsin/alerting';
 import type { ClusterPort, LeaseKey, Member } from '@tocsin/cluster';
-import type { Clock, Meter, MonoMs, Timers, Tracer } from '@tocsin/kernel';
+import type { Clock, Meter, MonoMs, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { Emit } from '../emit.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
@@ -16,7 +16,6 @@ interface TurnDeps {
   readonly tenant: Tenant;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly tracer: Tracer;
   readonly emit: Emit;
   readonly cluster: ClusterPort;
   readonly meter: Meter;
@@ -33,30 +32,22 @@ export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: Le
   let pausedUntil = pausedByOthers(deps, key);
   if (turn.at <= startedAt) return pausedUntil;
   const { position } = deps.cluster.view();
-  const span = deps.tracer.start('notify.WaitStage.Exec', {
-    parent: context.span.traceparent,
-    attributes: { position },
-  });
   // Remembers the reason of the last wait. For example, the turn came because a lease ended.
   let { reason } = turn;
-  try {
-    for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key)) {
-      reason = turn.reason;
-      // The flush has its full time after the turn, however late that comes.
-      const leftMs = turn.at - deps.clock.mono();
-      context.allowUntil(deps.clock.wall() + flushDeadlineMs(context.group.route.groupIntervalMs, leftMs));
-      await changeOrTime(deps, context, key, turn.at);
-      pausedUntil = Math.max(pausedUntil, pausedByOthers(deps, key));
-    }
-  } finally {
-    span.end();
+  for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key)) {
+    reason = turn.reason;
+    // The flush has its full time after the turn, however late that comes.
+    const leftMs = turn.at - deps.clock.mono();
+    context.allowUntil(deps.clock.wall() + flushDeadlineMs(context.group.route.groupIntervalMs, leftMs));
+    await changeOrTime(deps, context, key, turn.at);
+    pausedUntil = Math.max(pausedUntil, pausedByOthers(deps, key));
   }
   if (reason === 'position') reason = turn.reason;
   const waitMs = deps.clock.mono() - startedAt;
   deps.emit(
     deps.tenant,
     { type: 'waited-for-turn', ...about(context.group), position, waitMs, reason },
-    context.span.traceparent,
+    context.trace.traceparent,
   );
   return pausedUntil;
 }

@@ -11,6 +11,7 @@ import { addMs, instantOf, LabelSet, msOf, zeroInstant } from '@tocsin/model';
 import type { CancelSignal } from '../cancel.ts';
 import type { Group } from '../dispatcher.ts';
 import type { FlushContext } from '../notification/flush-context.ts';
+import { FlushTrace } from '../notification/flush-trace.ts';
 import { notifyIntegration, type NotifyDeps } from '../notification/notify.ts';
 import { noObserver } from '../recorder/observer.ts';
 import { canaryMetrics as metrics } from './canary-metrics.ts';
@@ -90,7 +91,7 @@ async function send(deps: Deps, canary: Canary, now: WallMs): Promise<void> {
   const { receiver, integration, group } = canary;
   canary.isUnderWay = true;
   canary.notBefore = now + group.route.groupIntervalMs;
-  const span = deps.tracer.start('canary');
+  const trace = new FlushTrace(deps.tracer, group, now);
   try {
     // A failed canary shows in its metric and must not become a dead letter.
     const own = {
@@ -99,12 +100,12 @@ async function send(deps: Deps, canary: Canary, now: WallMs): Promise<void> {
       ackLinks: undefined,
       deadLetters: { gaveUp: () => undefined },
     };
-    await notifyIntegration(own, contextOf(deps, group, span, now), receiver, integration);
+    await notifyIntegration(own, contextOf(deps, group, trace, now), receiver, integration);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     deps.logger.debug('Gave up a canary', { receiver: receiver.name, err: messageOf(error) });
   } finally {
-    span.end();
+    trace.end();
     canary.isUnderWay = false;
     const at = deliveredAt(deps, canary);
     if (deps.stop.reason === undefined) deps.meter.set(metrics.deliveredAt, at / 1000, labelsOf(canary));
@@ -143,7 +144,7 @@ function groupOf(
   };
 }
 
-function contextOf(deps: Deps, group: Group, span: FlushContext['span'], now: WallMs): FlushContext {
+function contextOf(deps: Deps, group: Group, trace: FlushTrace, now: WallMs): FlushContext {
   const startsAt = instantOf(now);
   const alert: FlushAlert = {
     isResolved: false,
@@ -172,7 +173,7 @@ function contextOf(deps: Deps, group: Group, span: FlushContext['span'], now: Wa
     allowUntil: (at) => (deadline = Math.max(deadline, at)),
     prolong: () => undefined,
     signal: deps.stop,
-    span,
+    trace,
     snapshot: [alert],
     alertsDue: () => ({ unsuppressed: [alert], suppressed: [] }),
     alertsNow: () => ({ unsuppressed: [alert], suppressed: [] }),

@@ -1,10 +1,14 @@
 /** One alertmanager or scheduler: its health, what it reports about itself, and requests to it. */
+import { endHttpSpan } from '@tocsin/alertmanager-http';
 import {
   AppError,
   messageOf,
+  noSpan,
   NotSentError,
   REPORT,
   REPORT_REQUEST,
+  serverAttributes,
+  spans,
   type Cancel,
   type ForwardedRequest,
   type Forwarding,
@@ -133,24 +137,32 @@ export class Backend {
     const { clock, identityHeaders, meter, tracer } = this.#parts;
     const { body, method } = request;
     const { cluster, kind } = this.url;
-    const span = tracer.start(`${method} ${kind}`, {
-      parent: request.headers['traceparent'] ?? '',
-      kind: 'client',
-      attributes: { 'server.address': this.address },
-    });
+    const { traceparent: parent } = request.headers;
+    const span =
+      tracer.isOn && parent !== undefined
+        ? tracer.start(spans.forward, {
+            parent,
+            attributes: { 'http.request.method': method, ...serverAttributes(this.address) },
+          })
+        : noSpan;
+    span.rename(method);
     const headers = Object.assign(forwardedHeaders(request, this.isTocsin), identityHeaders(request));
     if (span.traceparent !== '') headers['traceparent'] = span.traceparent;
     if (mode === 'write') headers[REPORT_REQUEST] = '0';
     const startedAt = clock.mono();
-    const record = (code: string, error?: string): void => {
+    const record = (code: string): void =>
       meter.observe(consoleMetrics.duration, (clock.mono() - startedAt) / 1000, { cluster, kind, code });
-      span.end(error);
-    };
     const isRepeatable = mode === 'repeatable';
     const sent = this.#forward({ method, target: targetOf(request), headers, body, isRepeatable }, timeoutMs);
     sent.response.then(
-      ({ status }) => record(String(status), status >= 500 ? `status ${status}` : undefined),
-      (error: unknown) => record('error', messageOf(error)),
+      ({ status }) => {
+        record(String(status));
+        endHttpSpan(span, status, 400);
+      },
+      (error: unknown) => {
+        record('error');
+        span.end(messageOf(error));
+      },
     );
     return sent;
   }

@@ -13,7 +13,7 @@
 import { AppError, messageOf } from '../errors.ts';
 import type { AuditedChange, HttpHandler, HttpRequest, HttpResponse } from '../http.ts';
 import { isSignedIn, type Grant, type Identity, type Right } from '../identity.ts';
-import type { RouteAccess } from '../router.ts';
+import { templateOf, type RouteAccess } from '../router.ts';
 import type { AuditEntry } from './audit-trail.ts';
 import { grantsWith, namedTenants, rolesWith, scopeOf } from './grants.ts';
 import { formatScope, type LabelScope } from './label-scope.ts';
@@ -23,11 +23,12 @@ import { formatScope, type LabelScope } from './label-scope.ts';
  * Throws or rejects with AppError `unauthenticated`, `permission` or `unavailable`, or with what `answer` throws.
  */
 export function guarded(
-  route: RouteAccess,
+  route: RouteAccess & { readonly path?: string },
   request: HttpRequest,
   answer: HttpHandler,
   tenant?: string,
 ): ReturnType<HttpHandler> {
+  if (route.path !== undefined) request.onRoute?.(templateOf(route.path));
   const isRecorded = route.action !== undefined && request.trail !== undefined;
   return isRecorded || request.identity?.grants !== undefined
     ? checked(route, request, answer, tenant)

@@ -2,7 +2,7 @@
  * Records every evaluation, for all kinds of rules: span, duration, metrics and status. Errors are logged
  * only when they change.
  */
-import { InvariantError, messageOf } from '@tocsin/kernel';
+import { InvariantError, messageOf, spans } from '@tocsin/kernel';
 import type { Span } from '@tocsin/kernel';
 import { ruleMetrics } from '../metrics.ts';
 import { notEvaluated } from './rule-runner.ts';
@@ -51,15 +51,19 @@ export class EvaluationLog {
    * `work` resolves to the number of samples, or rejects with the error of the rule. This function never
    * rejects.
    */
-  async watch(
-    attributes: Readonly<Record<string, string | number>>,
-    work: (span: Span) => Promise<number>,
-  ): Promise<number> {
-    const { clock, meter, tracer } = this.#deps;
+  async watch(work: (span: Span) => Promise<number>): Promise<number> {
+    const { clock, meter, settings, tracer } = this.#deps;
     const startedAt = clock.mono();
     const begun = clock.wall();
     const { file, group, rule } = this.facts;
-    const span = tracer.start('rule', { attributes: { name: rule, group, file, ...attributes } });
+    const span = tracer.start(spans.rule, {
+      attributes: {
+        'tocsin.tenant': settings.tenant,
+        'tocsin.rule.name': rule,
+        'tocsin.rule.group': group,
+        'tocsin.rule.file': file,
+      },
+    });
     let error = '';
     let samples = 0;
     try {
@@ -68,7 +72,7 @@ export class EvaluationLog {
       if (cause instanceof InvariantError) throw cause;
       error = messageOf(cause);
     }
-    span.set({ num_series: samples });
+    span.set({ 'tocsin.rule.samples': samples });
     span.end(error === '' ? undefined : error);
     if (this.#isStopped) return samples;
     const seconds = (clock.mono() - startedAt) / 1000;

@@ -78,7 +78,6 @@ export class GrafanaRuleRunner implements RuleRunner {
   readonly key: RuleKey;
   readonly #sources: ReadonlyMap<string, LoadedSource>;
   readonly #deps: RunnerDeps;
-  readonly #index: number;
   readonly #pipeline: Pipeline;
   readonly #expander: GrafanaExpander;
   readonly #timing: GrafanaTiming;
@@ -97,7 +96,6 @@ export class GrafanaRuleRunner implements RuleRunner {
   constructor(
     rule: GrafanaAlertRule,
     key: RuleKey,
-    index: number,
     group: GrafanaGroup,
     groupKey: string,
     sources: ReadonlyMap<string, LoadedSource>,
@@ -105,7 +103,6 @@ export class GrafanaRuleRunner implements RuleRunner {
   ) {
     this.rule = rule;
     this.key = key;
-    this.#index = index;
     this.#sources = sources;
     this.#deps = deps;
     this.#pipeline = new Pipeline(rule.data, rule.condition);
@@ -207,7 +204,7 @@ export class GrafanaRuleRunner implements RuleRunner {
 
   async evaluate(slot: WallMs): Promise<number> {
     if (this.rule.isPaused) return 0;
-    const samples = await this.#log.watch({ index: this.#index }, (span) => this.#evaluate(slot, span));
+    const samples = await this.#log.watch((span) => this.#evaluate(slot, span));
     const { meter, settings } = this.#deps;
     const { evaluationSeconds, health } = this.#log.status;
     const labels = { org: String(settings.orgId) };

@@ -92,7 +92,6 @@ export class PrometheusRuleRunner implements RuleRunner {
   readonly #group: RuleGroup;
   readonly #source: LoadedSource;
   readonly #deps: RunnerDeps;
-  readonly #index: number;
   readonly #historyRule: HistoryRule;
   #instances: Instances = new Map();
   #rows: InstanceRows<Instance>;
@@ -104,17 +103,9 @@ export class PrometheusRuleRunner implements RuleRunner {
   readonly #flapping: Flapping;
   #written: Promise<void> = Promise.resolve();
 
-  constructor(
-    rule: AlertingRule,
-    key: RuleKey,
-    index: number,
-    group: RuleGroup,
-    source: LoadedSource,
-    deps: RunnerDeps,
-  ) {
+  constructor(rule: AlertingRule, key: RuleKey, group: RuleGroup, source: LoadedSource, deps: RunnerDeps) {
     this.rule = rule;
     this.key = key;
-    this.#index = index;
     this.#group = group;
     this.#source = source;
     this.#deps = deps;
@@ -198,8 +189,7 @@ export class PrometheusRuleRunner implements RuleRunner {
   }
 
   evaluate(slot: WallMs): Promise<number> {
-    const attributes = { index: this.#index, query_offset: this.#group.queryOffsetMs / 1000 };
-    return this.#log.watch(attributes, async (span) => {
+    return this.#log.watch(async (span) => {
       try {
         return await this.#evaluate(slot, span);
       } catch (cause) {

@@ -76,7 +76,7 @@ export class RecordingRuleRunner implements RuleRunner {
     const isPaused = this.rule.isPaused === true;
     if (target?.query.write === undefined || isPaused) return Promise.resolve(0);
     const { write } = target.query;
-    return this.#log.watch({}, async ({ traceparent }) => {
+    return this.#log.watch(async ({ traceparent }) => {
       const timeoutMs = target.config.timeoutMs || this.#deps.settings.queryTimeoutMs;
       const samples = await find(slot, { timeoutMs, traceparent });
       const found = new Map(samples.map(({ labels }) => [labels.fingerprint, labels]));

@@ -18,12 +18,11 @@ export const ruleRunnersOf = (
   deps: RunnerDeps,
 ): readonly RuleRunner[] =>
   loaded.kind === 'grafana'
-    ? loaded.group.rules.map((rule, index) => grafanaRunnerOf(rule, index, loaded, groupKey, deps))
+    ? loaded.group.rules.map((rule) => grafanaRunnerOf(rule, loaded, groupKey, deps))
     : prometheusRunnersOf(loaded, groupKey, deps);
 
 function grafanaRunnerOf(
   rule: GrafanaRule,
-  index: number,
   { group, sources }: Loaded<'grafana'>,
   groupKey: string,
   deps: RunnerDeps,
@@ -31,7 +30,7 @@ function grafanaRunnerOf(
   const key = grafanaRuleKeyOf(rule);
   return rule.kind === 'grafana-recording'
     ? new RecordingRuleRunner(rule, key, grafanaRecording(rule, group, sources, deps), groupKey, deps)
-    : new GrafanaRuleRunner(rule, key, index, group, groupKey, sources, deps);
+    : new GrafanaRuleRunner(rule, key, group, groupKey, sources, deps);
 }
 
 function prometheusRunnersOf(
@@ -44,7 +43,7 @@ function prometheusRunnersOf(
     const key = keys[index] ?? '';
     return rule.kind === 'recording'
       ? new RecordingRuleRunner(rule, key, prometheusRecording(rule, group, source), groupKey, deps)
-      : new PrometheusRuleRunner(rule, key, index, group, source, deps);
+      : new PrometheusRuleRunner(rule, key, group, source, deps);
   });
 }
 

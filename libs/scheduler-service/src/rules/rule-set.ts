@@ -7,7 +7,7 @@
  */
 import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf } from '@tocsin/evaluation';
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { documentOf, Field, inFile, Mistakes } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
@@ -21,6 +21,7 @@ import { unsupportedTypes } from '../sources/grafana-data-sources.ts';
 import { decodeDataSources, openDataSource } from '../sources/source-file.ts';
 import type { DataSourceConfig } from '../sources/source-file.ts';
 import type { SourceDeps } from '../sources/source-type.ts';
+import { tracedSource } from '../sources/traced-source.ts';
 
 export interface RuleFileText {
   /**
@@ -84,7 +85,7 @@ export interface RuleSet {
   readonly hash: string;
 }
 
-export type RuleSetDeps = SourceDeps & FileDeps;
+export type RuleSetDeps = SourceDeps & FileDeps & { readonly tracer?: Tracer };
 
 /**
  * Data sources whose settings did not change are reused, so running queries continue. Throws AppError
@@ -348,7 +349,9 @@ function loadSources(
   const sources = dataSources.map((config): readonly [string, LoadedSource] => {
     const known = before?.sources.get(config.name);
     const isSame = known !== undefined && JSON.stringify(known.config) === JSON.stringify(config);
-    return [config.name, isSame ? known : { config, query: openDataSource(config, deps) }];
+    if (isSame) return [config.name, known];
+    const query = tracedSource(openDataSource(config, deps), config, deps.tracer ?? noTracer);
+    return [config.name, { config, query }];
   });
   return { sources: new Map(sources), unsupported };
 }
