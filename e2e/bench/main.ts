@@ -4,6 +4,8 @@
  * `npm run bench`: our alertmanager beside Debian's, both started here, one after the other under the
  * same load. What counts is CPU time of the server process, read from /proc, and the ratio of the two:
  * wall time depends on what else the machine does. `npm run bench -- NAME` runs one of them.
+ *
+ * `npm run bench -- sizing` measures whole installations instead, and prints the table of docs/operations/sizing.md.
  */
 import { Stage } from '../support/processes.ts';
 import { closeConnections, type Row, type RowOf } from './bench-stage.ts';
@@ -16,6 +18,7 @@ import { benchNewAlerts } from './new-alerts.ts';
 import { benchNotifications } from './notifications.ts';
 import { benchSilences } from './silences.ts';
 import { benchSingle } from './single.ts';
+import { benchSizing } from './sizing.ts';
 import { benchStart } from './start.ts';
 
 const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<void>>> = {
@@ -67,4 +70,4 @@ async function main(): Promise<void> {
   }
 }
 
-await main();
+await (process.argv[2] === 'sizing' ? benchSizing() : main());

@@ -5,7 +5,8 @@ import { HOST, freePort, type Stage } from '../../support/processes.ts';
 /** Series of `bench_series`. */
 export const SERIES = 200;
 
-async function serve(stage: Stage, answer: Parameters<typeof createServer>[1]): Promise<string> {
+/** Returns `host:port`. */
+export async function serve(stage: Stage, answer: Parameters<typeof createServer>[1]): Promise<string> {
   const port = await freePort();
   const server: Server = createServer(answer);
   server.keepAliveTimeout = 60_000;
@@ -64,7 +65,7 @@ export async function startSink(stage: Stage): Promise<Sink> {
   return { address, latencies: () => [...latencies.values()].toSorted((a, b) => a - b) };
 }
 
-async function textOf(request: IncomingMessage): Promise<string> {
+export async function textOf(request: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks).toString();
