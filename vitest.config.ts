@@ -43,6 +43,7 @@ const calm = [
   'console-silences',
   'console-delivery',
   'contact-points',
+  'docs-site',
   'event-recorder',
   'foreign-alertmanager',
   'handover',
