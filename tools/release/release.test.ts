@@ -33,7 +33,7 @@ it('has the same version in the programs, the packages, the chart and the manual
 });
 
 it.skipIf(!hasCondaPrograms())('has workflows that actionlint accepts', () => {
-  const files = ['ci', 'release'].map((name) => `.github/workflows/${name}.yml`);
+  const files = ['ci', 'docs', 'release'].map((name) => `.github/workflows/${name}.yml`);
   expect(spawnSync(condaProgram('actionlint'), files, { cwd: rootDir, encoding: 'utf8' })).toMatchObject({
     status: 0,
     stdout: '',
