@@ -42,6 +42,16 @@ interface Declared {
   readonly source: string;
 }
 
+/** The sections of the page, each with the libs whose metrics it lists. The last one takes all other libs. */
+const METRIC_SECTIONS: Readonly<Record<string, RegExp>> = {
+  Alertmanager: /^libs\/alertmanager-/,
+  Cluster: /^libs\/cluster\//,
+  Scheduler: /^libs\/scheduler-/,
+  Receivers: /^libs\/receivers-/,
+  'Console service': /^libs\/console-/,
+  'Storage, connections and processes': /./,
+};
+
 async function writeMetrics(): Promise<void> {
   const declared = new Map<string, Declared>();
   for (const source of metricSources()) {
@@ -54,22 +64,16 @@ async function writeMetrics(): Promise<void> {
       }
     }
   }
-  const bySource = new Map<string, Declared[]>();
-  for (const each of declared.values())
-    bySource.set(each.source, [...(bySource.get(each.source) ?? []), each]);
   const lines = [
     '# Metrics',
     '',
     'Every process also has the usual `process_*` and `nodejs_*` metrics. You can rely on the names of metrics in dashboards and alerts.',
     '',
   ];
-  for (const [source, members] of [...bySource].sort(([left], [right]) => order(left, right))) {
-    lines.push(
-      `## ${source.split('/')[1]}: ${source.split('/').at(-1)}`,
-      '',
-      '| Metric | Type | Labels | Meaning |',
-      '| --- | --- | --- | --- |',
-    );
+  for (const [title, libs] of Object.entries(METRIC_SECTIONS)) {
+    const members = [...declared.values()].filter(({ source }) => libs.test(source));
+    for (const { spec } of members) declared.delete(spec.name);
+    lines.push(`## ${title}`, '', '| Metric | Type | Labels | Meaning |', '| --- | --- | --- | --- |');
     for (const { spec } of members.sort((left, right) => order(left.spec.name, right.spec.name))) {
       lines.push(
         `| \`${spec.name}\` | ${spec.type} | ${spec.labels.map((label) => `\`${label}\``).join(', ')} | ${cell(spec.help)} |`,
