@@ -377,6 +377,12 @@ export class AlertStore {
     return isEndGuessed || (this.#unconfirmed.size > 0 && this.#unconfirmed.has(alert.labels.hash));
   }
 
+  /** Whether a restored alert is past its stored end, and nobody has reported it since the start. */
+  isOutdated(hash: AlertHash): boolean {
+    const restored = this.#unconfirmed.get(hash)?.restored;
+    return restored !== undefined && isResolvedAt(restored.alert, this.#deps.clock.wall());
+  }
+
   /**
    * Stores an alert that another replica has received. Returns false if it is not new. Throws AppError
    * `limit`.

@@ -134,6 +134,24 @@ describe('alerts that fired before a restart', () => {
     expect(alertmanager.notified.map(({ firing, resolved }) => [firing, resolved])).toEqual([[['a'], []]]);
   });
 
+  it.each([
+    ['has ended', [], [[], ['a']]],
+    ['still fires', ['a'], [['a'], []]],
+  ] as const)(
+    'are not repeated from an old backup until their sender shows that the problem %s',
+    async (_, instances, expected) => {
+      const alertmanager = await started();
+      await resend(alertmanager, 5 * MINUTE, 'a');
+      await alertmanager.crash(90 * MINUTE);
+      await alertmanager.run(2 * MINUTE);
+      expect(alertmanager.notified).toHaveLength(1);
+      await resend(alertmanager, 10 * MINUTE, ...instances);
+      expect(alertmanager.notified.slice(1).map(({ firing, resolved }) => [firing, resolved])).toEqual([
+        expected,
+      ]);
+    },
+  );
+
   it('are notified neither as firing nor as resolved again if they had timed out before', async () => {
     const alertmanager = await started();
     await resend(alertmanager, 5 * MINUTE, 'a');

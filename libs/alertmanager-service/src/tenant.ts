@@ -583,6 +583,7 @@ export class TenantAlertmanager {
       intervalsOf: (configuration) => this.#intervalsOf(configuration),
       muteHistory: new MuteHistory(),
       isOwnEntry: (entry) => this.#ownEntries.has(entry),
+      isOutdated: (hash) => this.alerts.isOutdated(hash),
       onRecorded: (entry) => this.#ownEntries.add(entry),
       onSuppressed: (fingerprint, isSuppressed) => this.alerts.mark(fingerprint, isSuppressed),
     };

@@ -13,6 +13,7 @@
  *   6  F empty, E.firing empty                 -
  *   7  sendResolved, R not within E.resolved   some alerts resolved
  *   8  E older than the repeat interval        repeat interval elapsed, unless all of F is acknowledged
+ *                                              or outdated
  *   9  E older than `remindSince`              mute interval ended
  *  10  otherwise                               -
  *
@@ -43,6 +44,8 @@ export interface DedupQuestion {
   readonly remindSince?: WallMs | undefined;
   /** Somebody has acknowledged every firing alert. */
   readonly isAcknowledged?: boolean;
+  /** Every firing alert comes from stored state and may have ended long ago. */
+  readonly isOutdated?: boolean;
   /** When the flush timer fired, not when the wait for the turn ended. */
   readonly nowMs: WallMs;
 }
@@ -74,7 +77,7 @@ export function decide(question: DedupQuestion): DedupAnswer {
   if (question.sendResolved && !isSubset(resolved, entry.resolved)) return send('some alerts resolved'); // 7
   const { nowMs, remindSince, repeatIntervalMs } = question;
   // An entry that is exactly one interval old is not repeated yet.
-  const isRepeatDue = isOlder(entry, nowMs - repeatIntervalMs);
+  const isRepeatDue = question.isOutdated !== true && isOlder(entry, nowMs - repeatIntervalMs);
   if (isRepeatDue && question.isAcknowledged !== true) return send('repeat interval elapsed'); // 8
   if (remindSince !== undefined && isOlder(entry, remindSince)) return send('mute interval ended'); // 9
   return isRepeatDue ? holdRepeat : stayQuiet; // 10

@@ -50,6 +50,8 @@ export interface DraftDeps {
   readonly earlierRoutes: EarlierRoutes | undefined;
   /** Whether this replica wrote the entry. Only used for explanations. */
   readonly isOwnEntry: (entry: NflogEntry) => boolean;
+  /** Whether a restored alert is past its stored end and has not been sent again. */
+  readonly isOutdated: (hash: AlertHash) => boolean;
   readonly ledger: Pick<Ledger, 'record' | 'wantsMessages'>;
 }
 
@@ -106,6 +108,7 @@ export class Draft {
         repeatIntervalMs: group.route.repeatIntervalMs,
         remindSince: context.remindSince,
         isAcknowledged: ack !== undefined,
+        isOutdated: firing.every(deps.isOutdated),
         nowMs: now,
       });
     this.heldBy = this.answer.isHeld === true ? ack : undefined;
