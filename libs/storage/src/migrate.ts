@@ -29,8 +29,8 @@ interface MigrateOptions {
 }
 
 /**
- * Resolves with the ID of the schema, which changes when the schema is dropped and created again. Rejects
- * with AppError `precondition`, and changes nothing, when this release is too old for the database.
+ * Resolves with the ID of the schema, which changes when it is created again or restored from a dump.
+ * Rejects with AppError `precondition`, and changes nothing, when this release is too old for the database.
  */
 export async function migrate(
   client: ClientBase,
@@ -59,7 +59,10 @@ export async function migrate(
 }
 
 interface Schema {
-  /** The time of the first migration, in seconds with a fraction; '' if there was none. */
+  /**
+   * The time of the first migration, and the OID of its table, which a restored dump does not keep. Empty if
+   * there was no migration.
+   */
   readonly id: string;
   readonly applied: ReadonlySet<number>;
   readonly readableFrom: number;
@@ -74,14 +77,14 @@ async function readSchema(client: ClientBase): Promise<Schema> {
   );
   const selects = tables.rows.map(
     ({ name }) =>
-      `SELECT version, ${name === 'tocsin_schema' ? 'readable_from' : '0 AS readable_from'}, extract(epoch FROM applied_at)::text AS applied_at FROM ${name}`,
+      `SELECT version, ${name === 'tocsin_schema' ? 'readable_from' : '0 AS readable_from'}, extract(epoch FROM applied_at) || '/' || tableoid AS id FROM ${name}`,
   );
   if (selects.length === 0) return { id: '', applied: new Set(), readableFrom: 0 };
-  const { rows } = await client.query<{ version: number; readable_from: number; applied_at: string }>(
+  const { rows } = await client.query<{ version: number; readable_from: number; id: string }>(
     selects.join(' UNION ALL '),
   );
   return {
-    id: rows.find(({ version }) => version === 1)?.applied_at ?? '',
+    id: rows.find(({ version }) => version === 1)?.id ?? '',
     applied: new Set(rows.map(({ version }) => version)),
     readableFrom: Math.max(0, ...rows.map((row) => row.readable_from)),
   };

@@ -21,7 +21,7 @@ interface PostgresLimits {
   readonly connectionLifetimeSeconds: number;
   /**
    * Each connection checks the schema again after this time, because another replica may have created it
-   * anew.
+   * anew. The URL is read again as often.
    */
   readonly schemaCheckMs: number;
   /** How long a query waits for a connection, either a new one or one that becomes free. */
@@ -47,7 +47,8 @@ const postgresLimits: PostgresLimits = {
 export interface PostgresOptions {
   /**
    * `postgres://user:password@host:port/database?sslmode=…`, which is never logged. A function is called
-   * for each new connection, so that the password can change while the process runs.
+   * for each new connection and every few seconds, so that the URL can change while the process runs. Open
+   * connections are kept if only the password has changed.
    */
   readonly url: string | (() => string);
   readonly logger: Logger;
@@ -76,10 +77,7 @@ interface SqlResult<Row> {
 }
 
 export interface SqlSession {
-  /**
-   * Changes when the schema was created anew, because it had been dropped or the database had been
-   * replaced.
-   */
+  /** Changes when the schema was created anew or restored, and when the URL names another database. */
   readonly schemaId: string;
   query<Row>(statement: Statement, values: readonly SqlValue[]): Promise<SqlResult<Row>>;
 }
@@ -91,6 +89,10 @@ export class PostgresDatabase {
   readonly #limits: PostgresLimits;
   readonly #pool: pg.Pool;
   #url: string;
+  #urlReadAt = performance.now();
+  #isUrlUnreadable = false;
+  /** The URL that each connection was opened with. */
+  readonly #urls = new WeakMap<object, string>();
   /** When each connection last checked the schema. Reset when a table is missing. */
   #checkedAt = new WeakMap<pg.PoolClient, number>();
   /** The ID that the last check returned. */
@@ -104,10 +106,13 @@ export class PostgresDatabase {
     this.#url = typeof options.url === 'string' ? options.url : options.url();
     addressOf(this.#url);
     const newestUrl = (): string => this.#newestUrl();
+    const urls = this.#urls;
     this.#pool = new pg.Pool({
       Client: class extends pg.Client {
         constructor(config?: pg.ClientConfig) {
-          super({ ...config, connectionString: newestUrl() });
+          const connectionString = newestUrl();
+          super({ ...config, connectionString });
+          urls.set(this, connectionString);
         }
       },
       application_name: 'tocsin',
@@ -160,12 +165,17 @@ export class PostgresDatabase {
   #newestUrl(): string {
     const { logger, url } = this.#options;
     if (typeof url === 'string') return url;
+    this.#urlReadAt = performance.now();
     try {
       const newest = url();
-      addressOf(newest);
+      if (addressOf(newest) !== addressOf(this.#url))
+        logger.info('The database URL has changed; switching to that database', { to: addressOf(newest) });
       this.#url = newest;
+      this.#isUrlUnreadable = false;
     } catch (cause) {
-      logger.warn('Cannot read the database URL again; using the last one', { err: messageOf(cause) });
+      if (!this.#isUrlUnreadable)
+        logger.warn('Cannot read the database URL again; using the last one', { err: messageOf(cause) });
+      this.#isUrlUnreadable = true;
     }
     return this.#url;
   }
@@ -189,8 +199,19 @@ export class PostgresDatabase {
     }
   }
 
+  /** Closes connections to a previous database. Otherwise writes would go to both for minutes. */
+  async #connect(): Promise<pg.PoolClient> {
+    if (performance.now() - this.#urlReadAt >= this.#limits.schemaCheckMs) this.#newestUrl();
+    for (;;) {
+      const client = await this.#pool.connect();
+      const url = this.#urls.get(client) ?? this.#url;
+      if (url === this.#url || withoutPassword(url) === withoutPassword(this.#url)) return client;
+      client.release(true);
+    }
+  }
+
   async #withClient<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
-    const client = await this.#pool.connect();
+    const client = await this.#connect();
     try {
       const result = await work(sessionOf(client, await this.#schemaOf(client)));
       client.release();
@@ -214,7 +235,8 @@ export class PostgresDatabase {
     if (now - checkedAt < this.#limits.schemaCheckMs) return this.#schemaId;
     const { logger, migrations: steps = migrations } = this.#options;
     const timeoutMs = this.#limits.migrationTimeoutMs;
-    this.#schemaId = await migrate(client, steps, { logger, timeoutMs });
+    const id = await migrate(client, steps, { logger, timeoutMs });
+    this.#schemaId = `${addressOf(this.#urls.get(client) ?? this.#url)} ${id}`;
     this.#checkedAt.set(client, now);
     return this.#schemaId;
   }
@@ -251,6 +273,8 @@ function sessionOf(client: pg.PoolClient, schemaId: string): SqlSession {
     },
   };
 }
+
+const withoutPassword = (url: string): string => Object.assign(new URL(url), { password: '' }).href;
 
 /** `host:port/database`, which is safe to show. */
 function addressOf(url: string): string {

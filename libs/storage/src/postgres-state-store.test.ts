@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import * as fc from 'fast-check';
@@ -305,6 +306,35 @@ describe.skipIf(noDebianPostgres() !== undefined)('postgresStateStore', () => {
       await Promise.all(['x', 'y', 'z'].map((key) => second.merge('group', [aRow(key)])));
       expect((await first.load('alert', 0)).map(({ key }) => key)).toEqual(['after']);
     }
+  });
+
+  it('notices that a backup was restored over the tables', async () => {
+    const url = await newDatabase(server.url);
+    const store = openStore(url, { limits: { schemaCheckMs: 0 } });
+    await store.merge('alert', [aRow('before')]);
+    const backup = execFileSync('pg_dump', ['--clean', url]);
+    await store.merge('alert', [aRow('after')]);
+    execFileSync('psql', [url], { input: backup });
+    expect((await failureOf(store.load('alert', 0))).message).toContain('restored');
+    expect((await store.load('alert', 0)).map(({ key }) => key)).toEqual(['before']);
+  });
+
+  it('leaves a working database when the URL names another one, and notices that the copy may lack rows', async () => {
+    const old = await newDatabase(server.url);
+    const before = openStore(old);
+    await before.ready();
+    await before.close();
+    await sql(server.url, `CREATE DATABASE copied TEMPLATE ${new URL(old).pathname.slice(1)}`);
+    let url = old;
+    const store = openStore(old, { url: () => url, limits: { schemaCheckMs: 0 } });
+    const onSeveralConnections = (): Promise<unknown> =>
+      Promise.all(['x', 'y', 'z'].map((key) => store.merge('group', [aRow(key)])));
+    await onSeveralConnections();
+
+    url = Object.assign(new URL(old), { pathname: '/copied' }).href;
+    expect((await failureOf(store.load('group', 0))).code).toBe('unavailable');
+    await onSeveralConnections();
+    expect(await sql(url, 'SELECT FROM tocsin_state')).toHaveLength(3);
   });
 
   it('uses a changed password for new connections', async () => {

@@ -36,9 +36,9 @@ export function postgresStateStore(options: PostgresOptions): PostgresStateStore
 }
 
 /**
- * `close` also closes the database. When the schema was dropped or the database was replaced, acknowledged
- * rows are lost. Then one call rejects with `unavailable`, even if another replica has already created the
- * tables again.
+ * `close` also closes the database. When the schema was dropped, or the database was restored or replaced,
+ * acknowledged rows are lost. Then one call rejects with `unavailable`, even if another replica has already
+ * created the tables again.
  */
 export function postgresStateStoreOn(shared: PostgresDatabase): PostgresStateStore {
   const database = detectingDataLoss(shared);
@@ -63,7 +63,10 @@ function detectingDataLoss(database: PostgresDatabase): Database {
       const before = schemaId;
       schemaId = session.schemaId;
       if (before === undefined || before === schemaId) return work(session);
-      throw new AppError('unavailable', 'the database was emptied or replaced; its rows are lost');
+      throw new AppError(
+        'unavailable',
+        'the database was emptied, restored or replaced, so it may lack rows',
+      );
     };
   return {
     run: (doing, work) => database.run(doing, noticing(work)),
