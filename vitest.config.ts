@@ -61,7 +61,7 @@ const calm = [
   'web-config',
 ].map((name) => `${name}.test.ts`);
 /** These run alone, because they need all cores or expect that no replica stalls. */
-const demanding = ['install', 'partition', 'scale', 'why'].map((name) => `${name}.test.ts`);
+const demanding = ['install', 'manual', 'partition', 'scale', 'why'].map((name) => `${name}.test.ts`);
 const extra = [
   { dir: 'tools', name: 'tools', setupFiles },
   // While one waits, others use the cores.

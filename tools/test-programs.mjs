@@ -24,6 +24,8 @@ const programs = [
   { package: 'tini', isThere: () => onPath('tini'), skipped: 'tests of the images' },
   { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests in network namespaces' },
   { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },
+  { package: 'curl', isThere: () => onPath('curl'), skipped: 'tests of the manual' },
+  { package: 'jq', isThere: () => onPath('jq'), skipped: 'tests of the manual' },
   { package: 'chromium', isThere: () => onPath('chromium'), skipped: 'the page in a browser' },
   { package: 'redis-server', isThere: () => onPath('redis-server'), skipped: 'clusters over Redis' },
   {

@@ -10,14 +10,22 @@ import { Stage } from '../support/processes.ts';
 import { readSetUp, setUps } from './compose.ts';
 import { verifySetUp } from './processes.ts';
 
-const INSTALLATIONS = ['kubernetes', 'kubernetes-demo', 'kubernetes-options', 'debian'];
+const INSTALLATIONS = [
+  'kubernetes',
+  'kubernetes-demo',
+  'kubernetes-options',
+  'debian',
+  'manual-secrets',
+  'manual-database',
+  'manual-files',
+];
 const LOG_LINES_SHOWN = 15;
 const wanted = process.argv[2] ?? '';
 if (![...setUps, ...INSTALLATIONS].includes(wanted)) {
   console.error(`usage: npm run deploy:verify -- ${[...setUps, ...INSTALLATIONS].join('|')}`);
   process.exit(2);
 }
-if (wanted !== 'debian' && !hasCondaPrograms()) process.exit(1);
+if (!/^(?:debian|manual)/.test(wanted) && !hasCondaPrograms()) process.exit(1);
 if (INSTALLATIONS.includes(wanted))
   process.exit(canIsolate() ? (spawnSync('unshare', isolated(wanted), { stdio: 'inherit' }).status ?? 1) : 1);
 

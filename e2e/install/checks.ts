@@ -1,6 +1,7 @@
 /** This program runs one check inside the namespaces of isolation.ts. Start it with `npm run deploy:verify`. */
 import { ok } from 'node:assert';
 import { tmpdir } from 'node:os';
+import { procedures } from '../manual/procedures.ts';
 import { Stage } from '../support/processes.ts';
 import { checkDebianPackage } from './debian.ts';
 import { checkDemo, checkLifeCycle } from './kubernetes/checks.ts';
@@ -12,6 +13,7 @@ const checks: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'kubernetes-demo': checkDemo,
   'kubernetes-options': checkOptions,
   kubernetes: checkLifeCycle,
+  ...procedures,
 };
 const name = process.argv[2] ?? '';
 const check = checks[name];

@@ -6,10 +6,10 @@ import { equal, match, ok, throws } from 'node:assert/strict';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until, type Running, type Stage } from '../support/processes.ts';
-import { copyOfMachine, pack, run, step } from './isolation.ts';
+import { copyOfMachine, pack, rootDir, run, step } from './isolation.ts';
 
-const PROGRAMS = ['alertmanager', 'receivers', 'scheduler', 'console'];
-const UNIT = 'usr/lib/systemd/system/tocsin@.service';
+export const PROGRAMS: readonly string[] = ['alertmanager', 'receivers', 'scheduler', 'console'];
+const UNIT = join(rootDir, 'deploy/linux/systemd/tocsin@.service');
 /** systemd takes dynamic users from this number on. */
 const USER = 61_184;
 const RULES = `groups: [{ name: a, interval: 1s, rules: [{ alert: Installed, expr: 'vector(1)' }] }]`;
@@ -66,15 +66,19 @@ export async function checkDebianPackage(stage: Stage): Promise<void> {
   });
 }
 
-function startUnit(stage: Stage, root: string, program: string): Promise<Running> {
-  const unit = readFileSync(join(root, UNIT), 'utf8').replaceAll('%i', program).replaceAll('%S', '/var/lib');
+const startUnit = (stage: Stage, root: string, program: string): Promise<Running> =>
+  stage.run(program, 'chroot', [root, 'sh', '-aefc', unitScript(program)], 'Listening on');
+
+/** Returns a script for `sh -aef` that starts a program as its unit describes. */
+export function unitScript(program: string): string {
+  const unit = readFileSync(UNIT, 'utf8').replaceAll('%i', program).replaceAll('%S', '/var/lib');
   const setting = (name: string): string => new RegExp(`^${name}=(.*)`, 'm').exec(unit)?.[1] ?? '';
   const [credential, source] = setting('LoadCredential').split(':');
-  const script = `
+  return `
     PATH=/usr/local/bin:/usr/bin:/bin CREDENTIALS_DIRECTORY=/run/credentials-${program} ${setting('Environment')}
     . ${setting('EnvironmentFile')}
     install -D -o ${USER} -m 400 ${source} $CREDENTIALS_DIRECTORY/${credential}
-    install -d -o ${USER} -m ${setting('StateDirectoryMode')} /var/lib/${setting('StateDirectory')}
+    install -d -m ${setting('StateDirectoryMode')} /var/lib/${setting('StateDirectory')}
+    chown -R ${USER} /var/lib/${setting('StateDirectory')}
     exec setpriv --reuid=${USER} --regid=${USER} --groups=${setting('SupplementaryGroups')} ${setting('ExecStart')}`;
-  return stage.run(program, 'chroot', [root, 'sh', '-aefc', script], 'Listening on');
 }

@@ -13,7 +13,7 @@ const MANUAL = join(import.meta.dirname, '../../docs/operations');
 /** Matches a fenced block, which may be indented in a list, or else a heading. */
 const BLOCK_OR_HEADING = /^( *)```(\w*).*\n([^]*?)^\1```$|^#+ (.+)$/gm;
 
-export interface CodeBlock {
+interface CodeBlock {
   /** The nearest heading above the block, of any level, without its `#`. */
   readonly heading: string;
   readonly language: string;
@@ -40,7 +40,7 @@ export function blocksUnder(page: string, heading: string, language = 'sh'): rea
 }
 
 /** Maps texts of a page, such as example hosts and paths, to those of the test. */
-export type Replacements = Readonly<Record<string, string>>;
+type Replacements = Readonly<Record<string, string>>;
 
 /** Replaces in one pass, longer texts first, so that no result is replaced again. */
 export function replaced(text: string, replacements: Replacements): string {

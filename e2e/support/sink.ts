@@ -23,10 +23,10 @@ export interface SinkProcess {
   setBehaviour(how: { readonly fail?: number; readonly slowMs?: number }): Promise<void>;
 }
 
-export async function startSink(stage: Stage): Promise<SinkProcess> {
+export async function startSink(stage: Stage, host: string = HOST): Promise<SinkProcess> {
   const port = await freePort();
-  const url = `http://${HOST}:${port}`;
-  const process = await stage.app('sink', 'cli', ['sink', `--listen=${HOST}:${port}`]);
+  const url = `http://${host}:${port}`;
+  const process = await stage.app('sink', 'cli', ['sink', `--listen=${host}:${port}`]);
   let last: readonly Seen[] = [];
   stage.onFail(() => ['--- seen by the sink', ...last.map(lineOf)].join('\n'));
   return {
