@@ -4,4 +4,6 @@ export interface SecretBox {
   seal(text: string, owner: string): string;
   /** Decrypts a text. Throws AppError `precondition`, which names the missing key. */
   open(sealed: string, owner: string): string;
+  /** Whether `sealed` was encrypted with the key that `seal` uses now. */
+  hasCurrentKey(sealed: string): boolean;
 }

@@ -31,6 +31,7 @@ export function secretBox(phrase: string, previous: readonly string[] = []): Sec
       const sealed = Buffer.concat([cipher.update(text, 'utf8'), cipher.final(), cipher.getAuthTag()]);
       return ['1', newest.id, nonce.toString('base64url'), sealed.toString('base64url')].join('.');
     },
+    hasCurrentKey: (sealed) => sealed.split('.')[1] === newest.id,
     open(sealed, owner) {
       const [version, id = '', nonce = '', rest = ''] = sealed.split('.');
       const key = keys.get(id);

@@ -20,6 +20,7 @@ export class RoutingBook implements Book {
   readonly #routings = new Map<Tenant, Routing>();
   readonly #unreadable = new Map<Tenant, string>();
   readonly #changed = new Set<Tenant>();
+  readonly #withPreviousKey = new Set<Tenant>();
   #revision = 0;
 
   constructor(box: SecretBox, isApiOwned: (tenant: Tenant) => boolean) {
@@ -38,6 +39,11 @@ export class RoutingBook implements Book {
   /** Returns the same object until the routing changes. */
   of(tenant: Tenant): Routing | undefined {
     return this.#routings.get(tenant);
+  }
+
+  /** Whether the stored routing still needs a key of `--security.secret-key-previous`. */
+  hasPreviousKey(tenant: Tenant): boolean {
+    return this.#withPreviousKey.has(tenant);
   }
 
   /** Undefined deletes the routing. */
@@ -63,6 +69,8 @@ export class RoutingBook implements Book {
       try {
         if (isDeleted) this.#routings.delete(tenant);
         else this.#routings.set(tenant, JSON.parse(this.#box.open(text, key)) as Routing);
+        if (isDeleted || this.#box.hasCurrentKey(text)) this.#withPreviousKey.delete(tenant);
+        else this.#withPreviousKey.add(tenant);
         this.#unreadable.delete(tenant);
         this.#changed.add(tenant);
       } catch (cause) {

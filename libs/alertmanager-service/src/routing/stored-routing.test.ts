@@ -166,6 +166,15 @@ describe('the import', () => {
     expect((await download(alertmanager))['template_files']).toEqual({ 'a.tmpl': text, 'y_a.tmpl': text });
   });
 
+  it('is encrypted with the new key when it is saved unchanged after a rotation', async () => {
+    await started();
+    const withKeys = (...previous: string[]): Promise<TestAlertmanager> =>
+      started({ routing: { store, box: secretBox('new', previous), isApiOwned: () => true } });
+    const rotating = await withKeys('phrase');
+    expect((await upload(rotating, configOf('file'))).status).toBe(201);
+    expect(receiversOf(await withKeys())).toEqual(['file']);
+  });
+
   it('refuses to start with another key, and names the missing one', async () => {
     await started();
     const routing = { store, box: secretBox('other'), isApiOwned: () => true };

@@ -249,7 +249,8 @@ export class StoredRouting {
       if (stored === undefined) await this.#contactPoints?.edits.catchUp();
       const current = stored ?? (await this.original(tenant));
       const next = await plan(current);
-      if (JSON.stringify(next) === JSON.stringify(stored)) return this.#edited.catchUp();
+      const isSame = JSON.stringify(next) === JSON.stringify(stored);
+      if (isSame && !book.hasPreviousKey(tenant)) return this.#edited.catchUp();
       if (next !== undefined) await this.#check(tenant, next, current);
       const { changes } = await this.#edited.edit(by, () => ({
         changes: book.of(tenant) === stored ? [book.changeOf(tenant, next)] : [],
