@@ -67,8 +67,19 @@ async function startWithDatabase(stage: Stage): Promise<Operator> {
     await operator.configure();
     operator.database = await operator.addDatabase('db-1');
     await operator.follow('install.md', 'Connect to the database');
+    for (const machine of operator.machines)
+      await machine.run(`
+        sudo mkdir /etc/tocsin/tenants
+        printf 'TOCSIN_TENANTS_%s\\n' PATH=/etc/tocsin/tenants API_OWNED=payments | sudo tee -a /etc/tocsin/alertmanager.env`);
     await operator.start();
     await addContactPoint(operator, operator.first, 'old');
+    const routing = { alertmanager_config: '{ route: { receiver: a }, receivers: [{ name: a }] }' };
+    const answer = await operator.request(
+      operator.first,
+      'POST /mimir/api/v1/alerts?tenant=payments',
+      routing,
+    );
+    equal(answer.status, 201, await answer.text());
   });
   return operator;
 }
@@ -265,7 +276,8 @@ async function moveDatabase(operator: Operator): Promise<void> {
     },
   });
   operator.database = next;
-  equal(await next.sql('SELECT key FROM tocsin_rule_versions'), 'old');
+  const edits = 'SELECT key, version, at_ms FROM tocsin_rule_versions ORDER BY key, version';
+  equal(await next.sql(edits), await old.sql(edits));
   await untilHolds(next, await rowsOf(old));
   for (const query of ['SELECT id FROM tocsin_audit', 'SELECT notification_id FROM tocsin_notifications']) {
     const copied = await next.sql(query);
