@@ -55,8 +55,8 @@ export interface DialGrpcOptions {
    */
   readonly roundRobin?: boolean;
   /**
-   * The interval between pings and their timeout in milliseconds. Default: 5,000. 'rarely' is for servers of
-   * others, which may disconnect clients that ping while no call is running.
+   * The interval between pings and their timeout in milliseconds. A stream waits as long for a connection. Default:
+   * 5,000. 'rarely' is for servers of others, which may disconnect clients that ping while no call is running.
    */
   readonly ping?: number | 'rarely';
 }
@@ -96,7 +96,7 @@ export function dialGrpc(target: string, options: DialGrpcOptions = {}): RpcLink
       cause,
     });
   }
-  return new GrpcLink(target, client);
+  return new GrpcLink(target, client, typeof options.ping === 'number' ? options.ping : PING_MS);
 }
 
 const pinging = (ping: DialGrpcOptions['ping'] = PING_MS): Readonly<Record<string, number>> =>
@@ -136,15 +136,17 @@ interface MethodCodecs {
 class GrpcLink implements RpcLink {
   readonly target: string;
   readonly #client: Client;
+  readonly #connectMs: number;
   readonly #codecs = new Map<string, MethodCodecs>();
   readonly #streams = new Set<{ abandon(error: AppError): void }>();
   /** Methods whose batched variant the peer does not support, because it is an older release. */
   readonly #unbatched = new Set<string>();
   #isClosed = false;
 
-  constructor(target: string, client: Client) {
+  constructor(target: string, client: Client, connectMs: number) {
     this.target = target;
     this.#client = client;
+    this.#connectMs = connectMs;
   }
 
   call<Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions): Promise<Res> {
@@ -185,6 +187,12 @@ class GrpcLink implements RpcLink {
       this.#streams.delete(stream),
     );
     this.#streams.add(stream);
+    // A machine without power does not refuse connections. Streams have no deadline, and pings need a connection.
+    this.#client.waitForReady(Date.now() + this.#connectMs, (error) => {
+      if (error === undefined) return;
+      const message = `${this.#what(method)}: no connection within ${this.#connectMs} ms`;
+      stream.abandon(new AppError('unavailable', message));
+    });
     return stream;
   }
 
@@ -276,7 +284,7 @@ class ClientStream<Req, Res> implements RpcStream<Req> {
     if (this.#close()) this.#call.cancel();
   }
 
-  /** Called when the link is closed while the stream is open. */
+  /** Ends the stream from outside, because the link is closed or cannot connect. */
   abandon(error: AppError): void {
     if (this.#isOver) return;
     this.#call.cancel();

@@ -346,6 +346,15 @@ describe('a stream', () => {
     expect((await over)?.code).toBe('unavailable');
   });
 
+  it('ends when the server never answers the attempt to connect', { timeout: 10_000 }, async () => {
+    const silent = createServer((socket) => ends.push(() => void socket.destroy()));
+    await new Promise<void>((listening) => silent.listen(0, '127.0.0.1', listening));
+    ends.push(() => void silent.close());
+    const link = dial(`127.0.0.1:${(silent.address() as AddressInfo).port}`, { ping: 100 });
+    const { over } = collect((handlers) => link.openStream(ReceiversMethods.notifyStream, handlers));
+    expect((await over)?.message).toContain('no connection within 100 ms');
+  });
+
   it('informs the server when the caller cancels, and calls no handler of the caller afterwards', async () => {
     const heard: (AppError | undefined)[] = [];
     let calls = 0;
