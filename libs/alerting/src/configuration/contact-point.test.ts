@@ -42,6 +42,14 @@ describe('a contact point of Grafana', () => {
     ]);
   });
 
+  it('refuses secrets that an export has masked, unless a secure setting replaces them', () => {
+    const settings = { url: 'http://hook', hmacConfig: { secret: '[REDACTED]' } };
+    expect(() => contactPoint(webhook(settings))).toThrow(/hmacConfig\.secret.*\[REDACTED\].*decrypt=true/);
+    expect(() =>
+      contactPoint(webhook(settings, { secureSettings: { 'hmacConfig.secret': 'key' } })),
+    ).not.toThrow();
+  });
+
   it('accepts numbers and booleans as strings, and prefers secure settings to plain ones', () => {
     const settings = {
       url: 'http://hook',

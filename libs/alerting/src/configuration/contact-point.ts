@@ -4,7 +4,7 @@
  */
 import { fieldAt } from '@tocsin/evaluation';
 import { goQuote } from '@tocsin/model';
-import type { Field, Position } from '@tocsin/settings';
+import type { DocNode, Field, Position } from '@tocsin/settings';
 import { placeOf, withSecureSettings } from '../integrations/grafana/as-grafana-reads.ts';
 import {
   grafanaSchemas,
@@ -16,7 +16,7 @@ import { readContactPointSettings, readIntegration } from '../integrations/read-
 import type { IntegrationConfig } from '../configuration.ts';
 import type { GlobalConfig } from './global.ts';
 import { readBoolean, readText, setField, type ReadingContext } from './reading.ts';
-import { filesIn, settingMap, toJson, type SettingMap } from './setting.ts';
+import { filesIn, REDACTED, settingMap, toJson, type SettingMap } from './setting.ts';
 
 export const CONTACT_POINT_KEY = 'grafana_managed_receiver_configs';
 
@@ -75,6 +75,12 @@ function misspeltKeys({ node }: Field): readonly { readonly at: Position; readon
   });
 }
 
+/** Returns the names of the settings whose secret an export has masked, such as `hmacConfig.secret`. */
+const maskedIn = (node: DocNode, path: readonly string[] = []): readonly string[] => {
+  if (node.kind === 'map') return node.entries.flatMap(({ key, value }) => maskedIn(value, [...path, key]));
+  return node.kind === 'scalar' && node.text === REDACTED ? [path.join('.')] : [];
+};
+
 function readEntry(
   entry: Field,
   global: GlobalConfig,
@@ -93,6 +99,11 @@ function readEntry(
   if (settings === undefined) return entry.fail('missing settings');
   const isSilentOnResolve = readBoolean(fieldAt(entry, 'disableResolveMessage')) ?? false;
   const given = withSecureSettings(settings, fieldAt(entry, 'secureSettings'));
+  const masked = maskedIn(given.node);
+  if (masked.length > 0)
+    return settings.fail(
+      `${masked.join(', ')}: ${REDACTED} is not the secret; fill it in, or export the contact point from Grafana with decrypt=true`,
+    );
   const reading = schema.dialect === 'grafana' ? readContactPointSettings : readIntegration;
   const misspelt = misspeltKeys(entry);
   const known = entry.mistakes.list.length;

@@ -7,6 +7,8 @@ import type { FileSetting, JsonValue } from '../configuration.ts';
 
 /** Replaces every secret in rendered text, and is accepted as a secret when that text is loaded again. */
 export const SECRET_TOKEN = '<secret>';
+/** Grafana shows this text instead of a secret. A client that sends it back keeps the stored secret. */
+export const REDACTED = '[REDACTED]';
 
 export class Secret {
   readonly clear: string;

@@ -6,6 +6,7 @@
  */
 import { documentOf, type DocNode, type JsonValue } from '@tocsin/settings';
 import { CONTACT_POINT_KEY, contactPointSchema } from '../configuration/contact-point.ts';
+import { REDACTED } from '../configuration/setting.ts';
 import { settingName } from '../integrations/grafana/as-grafana-reads.ts';
 import type { SettingRows } from '../integrations/index.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, textOf } from './nodes.ts';
@@ -24,9 +25,6 @@ export interface ContactPoint {
   /** Set if it was written with `X-Disable-Provenance`. Terraform reads this back. */
   readonly provenance?: '';
 }
-
-/** Grafana shows this text instead of a secret. A client that sends it back keeps the stored secret. */
-export const REDACTED = '[REDACTED]';
 
 /** URLs that this API returns unmasked, as Grafana does. Terraform compares them with its own values. */
 const SHOWN: ReadonlySet<string> = new Set(['webhook url', 'oncall url']);

@@ -7,8 +7,7 @@ import { LabelSet, parseMatchers } from '@tocsin/model';
 import { jsonOf } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { CONTACT_POINT_KEY, contactPointType } from '../configuration/contact-point.ts';
-import { SECRET_TOKEN } from '../configuration/setting.ts';
-import { REDACTED } from './edited-contact-points.ts';
+import { REDACTED, SECRET_TOKEN } from '../configuration/setting.ts';
 
 export const EXPORTED = {
   'contact-points': 'contactPoints',
