@@ -17,6 +17,7 @@ const units = [
 /** End-to-end tests of one small cluster each, which wait most of the time and judge nothing by the clock. */
 const patient = [
   'clients',
+  'check-high-availability',
   'database',
   'deleted-silence',
   'demo',
@@ -25,6 +26,7 @@ const patient = [
   'emptied-database',
   'mixed-cluster',
   'mixin',
+  'recipes',
   'redis',
   'tenants',
   'without-database',

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const packages = [
   'actionlint',
+  'docker-cli',
   'docker-compose',
   'etcd',
   'kubernetes-client',

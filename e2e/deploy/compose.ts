@@ -30,7 +30,7 @@ export interface Service {
 }
 
 /** The output of `docker compose config`. */
-interface Project {
+export interface Project {
   readonly name: string;
   readonly services: Readonly<Record<string, ComposeService>>;
   readonly secrets?: Readonly<Record<string, { readonly file: string }>>;

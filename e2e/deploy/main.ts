@@ -1,6 +1,6 @@
 /**
- * `npm run deploy:verify -- SET-UP`: runs a set-up of deploy/compose, the Helm chart or the Debian package
- * without containers, and says whether people get exactly one notification. Run `npm run build` first.
+ * `npm run deploy:verify -- SET-UP`: runs a set-up of deploy/compose, the Helm chart, the Debian package
+ * or a recipe without containers, and says whether people get exactly one notification. Run `npm run build` first.
  */
 import { spawnSync } from 'node:child_process';
 import { messageOf } from '@tocsin/kernel';
@@ -18,6 +18,10 @@ const INSTALLATIONS = [
   'manual-secrets',
   'manual-database',
   'manual-files',
+  'swarm',
+  'ecs',
+  'two-docker-hosts',
+  'two-kubernetes-clusters',
 ];
 const LOG_LINES_SHOWN = 15;
 const wanted = process.argv[2] ?? '';

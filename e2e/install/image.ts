@@ -30,7 +30,7 @@ export function buildImages(stage: Stage): Readonly<Record<string, Image>> {
 function build(stage: Stage, target: string, programs: string): Image {
   const root = baseImage(stage, target);
   // The Node.js of conda-forge would look for the settings of OpenSSL in a folder that only root may read.
-  const env = ['PATH=/opt/node/bin:/usr/bin:/bin', 'OPENSSL_CONF=/dev/null'];
+  const env = ['PATH=/opt/node/bin:/usr/sbin:/usr/bin:/bin', 'OPENSSL_CONF=/dev/null'];
   const settings = new Map<string, string>();
   for (const [, instruction = '', rest = ''] of instructionsOf(target).matchAll(/^([A-Z]+) (.*)/gm)) {
     const [from = '', to = ''] = rest.split(' ').slice(-2);

@@ -1,4 +1,6 @@
 /** Starts Debian's PostgreSQL for one test, with a new data folder. */
+import { connect, createServer } from 'node:net';
+import { pipeline } from 'node:stream';
 import { noDebianPostgres, startDebianPostgres, type DebianPostgres } from '@tocsin/storage/testing';
 import type { Stage } from './processes.ts';
 
@@ -12,4 +14,16 @@ export async function startDatabase(stage: Stage): Promise<DebianPostgres> {
   const database = await startDebianPostgres();
   stage.onEnd(() => database.remove());
   return database;
+}
+
+/** The database only listens on loopback, so connections to `address` are forwarded. Returns the URL with it. */
+export async function startReachableDatabase(stage: Stage, address: string): Promise<string> {
+  const url = new URL((await startDatabase(stage)).url);
+  const port = Number(url.port);
+  createServer((client) => pipeline(client, connect(port, '127.0.0.1'), client, () => undefined)).listen(
+    port,
+    address,
+  );
+  url.hostname = address;
+  return url.href;
 }

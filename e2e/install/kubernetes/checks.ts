@@ -1,15 +1,14 @@
 /** These checks follow docs/operations/kubernetes.md on a real control plane, with pods that really run. */
 import { equal, match, rejects } from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
-import { startDatabase } from '../../support/database.ts';
+import { startReachableDatabase } from '../../support/database.ts';
 import { sleep, until, type Stage } from '../../support/processes.ts';
 import { rootDir, step } from '../isolation.ts';
 import { helm, kubectl, NODE_ADDRESS } from './api.ts';
 import { COMPONENTS, DEMO, forAll, Release, WAIT } from './release.ts';
 
+const STRICT_DRY_RUN = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
 /** After this time, the last of three replicas has had its turn to send a duplicate. */
 const ALL_TURNS_MS = 45_000;
 
@@ -25,6 +24,9 @@ export async function checkDemo(stage: Stage): Promise<void> {
     rejects(kubectl('run', 'plain', '--image=tocsin'), /violates PodSecurity "restricted/),
   );
   await step('the kustomize example of the manual is accepted without warnings', () => checkKustomize(stage));
+  await step('so is the NATS server for two clusters', () =>
+    kubectl('apply', '-f', join(rootDir, 'deploy/two-kubernetes-clusters/nats.yaml'), ...STRICT_DRY_RUN),
+  );
   await step('the demo installs, runs on Node.js 24 and notifies', async () => {
     const small = '--set=alertmanager.replicas=2,console.replicas=1,receivers.replicas=1';
     await release.apply(
@@ -69,7 +71,7 @@ async function checkKustomize(stage: Stage): Promise<void> {
     stage.file(name, 'text');
   // The overlay for Redis contains the base.
   stage.file('kustomization.yaml', example.replace('/base', '/overlays/redis'));
-  await kubectl('apply', '-k', stage.dir, '--dry-run=server', '--validate=strict', '--warnings-as-errors');
+  await kubectl('apply', '-k', stage.dir, ...STRICT_DRY_RUN);
 }
 
 async function checkConfigurationChanges(stage: Stage, release: Release): Promise<void> {
@@ -133,7 +135,7 @@ async function checkOperator(release: Release): Promise<void> {
 /** This check uses the default timings of the chart and takes about a quarter of an hour. */
 export async function checkLifeCycle(stage: Stage): Promise<void> {
   const release = await Release.startCluster(stage);
-  const url = await startReachableDatabase(stage);
+  const url = await startReachableDatabase(stage, NODE_ADDRESS);
   const replacing = (components: readonly string[], work: () => Promise<unknown>): Promise<void> =>
     release.underLoad(async () => {
       const old = components.flatMap((each) => release.node.running(`tocsin-${each}`));
@@ -171,16 +173,4 @@ export async function checkLifeCycle(stage: Stage): Promise<void> {
     await release.expectOneNotificationEach();
     await release.test();
   });
-}
-
-/** The database only listens on loopback, so the node forwards connections of the pods. Returns their URL. */
-async function startReachableDatabase(stage: Stage): Promise<string> {
-  const url = new URL((await startDatabase(stage)).url);
-  const port = Number(url.port);
-  createServer((pod) => pipeline(pod, connect(port, '127.0.0.1'), pod, () => undefined)).listen(
-    port,
-    NODE_ADDRESS,
-  );
-  url.hostname = NODE_ADDRESS;
-  return url.href;
 }
