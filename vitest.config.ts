@@ -26,6 +26,7 @@ const patient = [
   'emptied-database',
   'mixed-cluster',
   'mixin',
+  'move-from-alertmanager',
   'recipes',
   'redis',
   'tenants',

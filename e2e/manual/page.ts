@@ -7,7 +7,7 @@
 import { ok } from 'node:assert';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Stage } from '../support/processes.ts';
+import type { Running, Stage } from '../support/processes.ts';
 
 const MANUAL = join(import.meta.dirname, '../../docs/operations');
 /** Matches a fenced block, which may be indented in a list, or else a heading. */
@@ -51,7 +51,7 @@ export function replaced(text: string, replacements: Replacements): string {
   return text.replaceAll(new RegExp(patterns.join('|'), 'g'), (example) => replacements[example] ?? example);
 }
 
-/** An operator's shell in the folder of the stage, with `tocsin` on the PATH. */
+/** An operator's shell in the folder of the stage, with our programs on the PATH. */
 export class Terminal {
   readonly #stage: Stage;
   readonly #replacements: Replacements;
@@ -63,6 +63,8 @@ export class Terminal {
     this.#bin = join(stage.dir, 'bin');
     mkdirSync(this.#bin, { recursive: true });
     this.define('tocsin', `exec '${process.execPath}' '${stage.script('cli')}' "$@"`);
+    for (const app of ['alertmanager', 'scheduler', 'console'])
+      this.define(`tocsin-${app}`, `exec '${process.execPath}' '${stage.script(app)}' "$@"`);
   }
 
   /** Puts a command on the PATH. `script` is for `sh`. */
@@ -82,6 +84,13 @@ export class Terminal {
     ]);
     ok(code === 0, `these commands ended with ${code}:\n${commands}\n${output}`);
     return output;
+  }
+
+  /** Starts the server that `command` names, and waits until it listens. */
+  start(name: string, command: string): Promise<Running> {
+    const script = `cd '${this.#stage.dir}'; exec ${replaced(command, this.#replacements)}`;
+    const env = { PATH: `${this.#bin}:${process.env['PATH']}` };
+    return this.#stage.run(name, 'bash', ['-c', script], 'Listening on', env);
   }
 
   /** Runs all shell blocks under a heading in one shell, like `run`. */
