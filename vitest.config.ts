@@ -27,6 +27,7 @@ const patient = [
   'mixed-cluster',
   'mixin',
   'move-from-alertmanager',
+  'move-from-grafana',
   'recipes',
   'redis',
   'tenants',
