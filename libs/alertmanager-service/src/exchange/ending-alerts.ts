@@ -112,8 +112,13 @@ export class EndingAlerts {
     this.#inquiries.delete(id);
     const alerts = this.#deps.alertsOf(tenant);
     const now = this.#deps.clock.wall();
-    for (const [fingerprint, end] of extended)
-      if (alerts?.copyOf(fingerprint)?.isEndGuessed === true) alerts.moveEnd(fingerprint, end - now);
+    for (const [fingerprint, end] of extended) {
+      const copy = alerts?.copyOf(fingerprint);
+      if (copy?.isEndGuessed !== true) continue;
+      alerts?.moveEnd(fingerprint, end - now);
+      // Another question about this end would extend the alert again, and so on forever.
+      this.#watched.get(tenant)?.set(fingerprint, msOf(copy.alert.endsAt));
+    }
     if (this.#inquiries.size === 0) for (const settled of this.#onSettled.splice(0)) settled();
   }
 
