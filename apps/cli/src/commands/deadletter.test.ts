@@ -29,7 +29,7 @@ function replica(asked: string[], name: string, ids: readonly string[]): Alertma
       return Promise.resolve({ status: 'delivered', statusCode: 200, error: '' });
     },
     delete: async (path) => {
-      find(path.slice(path.indexOf('=') + 1));
+      find(/id=(\w+)/.exec(path)?.[1] ?? '');
       asked.push(`${name} DELETE`);
       return Promise.resolve();
     },
@@ -55,7 +55,7 @@ describe('tocsin deadletter', () => {
     const asked: string[] = [];
     const { code, printed } = await ran(['deadletter', 'replay', ...urls, '1a'], world(asked));
     expect({ code, printed }).toEqual({ code: 0, printed: ['delivered'] });
-    expect(asked).toEqual(['a POST tocsin/deadletters/replay', 'b DELETE']);
+    expect(asked).toEqual(['a POST tocsin/deadletters/replay?replicas=all', 'b DELETE']);
   });
 
   it('deletes at all replicas, and fails if none has it', async () => {

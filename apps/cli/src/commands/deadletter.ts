@@ -15,12 +15,13 @@ import {
 import { printable, showDate, table } from '../output/table.ts';
 
 const PATH = 'tocsin/deadletters';
+const ALL = 'replicas=all';
 /** How many characters of an ID are shown. Commands accept the beginning of an ID. */
 const ID_SHOWN = 12;
 
 const flags: FlagSpecs = { url: { ...urlFlag, isList: true } };
 const details = [
-  'You can repeat --url. Replicas without a shared database each store their own dead letters, and equal ones are shown once.',
+  'Replicas without a shared database each store their own dead letters. The replica at --url asks the others. Repeat --url if they do not exchange alerts.',
 ];
 
 const clientsOf = (args: Arguments, deps: CommandDeps): readonly AlertmanagerClient[] =>
@@ -35,7 +36,7 @@ export const deadLetterList: Command = {
   ],
   flags,
   run: async (args, deps) => {
-    const answers = await Promise.all(clientsOf(args, deps).map((client) => client.get(PATH)));
+    const answers = await Promise.all(clientsOf(args, deps).map((client) => client.get(`${PATH}?${ALL}`)));
     const letters = [
       ...new Map((answers.flat() as DeadLetterSummary[]).map((letter) => [letter.id, letter])).values(),
     ];
@@ -63,7 +64,9 @@ export const deadLetterShow: Command = {
   flags,
   run: async (args, deps) => {
     const id = idOf(args);
-    const { answer } = await firstThatHas(clientsOf(args, deps), (client) => client.get(`${PATH}?id=${id}`));
+    const { answer } = await firstThatHas(clientsOf(args, deps), (client) =>
+      client.get(`${PATH}?id=${id}&${ALL}`),
+    );
     const [letter] = answer as readonly [DeadLetterDetails];
     if (outputOf(args) === 'json') return printJson(deps, letter);
     const layout = args.text('date.format');
@@ -97,7 +100,9 @@ export const deadLetterReplay: Command = {
   run: async (args, deps) => {
     const id = idOf(args);
     const clients = clientsOf(args, deps);
-    const { client, answer } = await firstThatHas(clients, (each) => each.post(`${PATH}/replay`, { id }));
+    const { client, answer } = await firstThatHas(clients, (each) =>
+      each.post(`${PATH}/replay?${ALL}`, { id }),
+    );
     const outcome = answer as OnDemandOutcome;
     if (outputOf(args) === 'json') printJson(deps, outcome);
     if (outcome.status !== 'delivered') throw new CommandFailure(`not delivered: ${outcome.error}`);
@@ -143,7 +148,7 @@ async function firstThatHas(
 
 async function dropAt(client: AlertmanagerClient, id: string): Promise<boolean> {
   try {
-    await client.delete(`${PATH}?id=${id}`);
+    await client.delete(`${PATH}?id=${id}&${ALL}`);
     return true;
   } catch (error) {
     if (isUnknown(error)) return false;
