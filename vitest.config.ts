@@ -23,6 +23,7 @@ const patient = [
   'demo',
   'deploy',
   'doctor',
+  'doctor-repairs',
   'emptied-database',
   'mixed-cluster',
   'mixin',

@@ -33,6 +33,14 @@ it.concurrent(
       (await notified('AlwaysFiring')).length > 0 ? true : undefined,
     );
 
+    const doctor = await stage.tocsin(
+      'doctor',
+      '--strict',
+      '--wait=1m',
+      `--url=http://${HOST}:${3_000 + offset}`,
+    );
+    expect(doctor.out).toMatch(/schedulers and 3 cluster ports: the cluster is healthy/);
+
     const pid = Number(/kill -9 (\d+)/.exec(demo.log())?.[1]);
     process.kill(pid, 'SIGKILL');
     await until('a notification about the missing replica arrives', async () =>

@@ -11,6 +11,7 @@ it.skipIf(!has('prometheus') || !hasCondaPrograms())(
     const stage = stageOfTest(context);
     const { code, output } = await verifySetUp(stage, 'memberlist', readSetUp('memberlist', stage.dir));
     expect(output).toContain('PASS memberlist: exactly one notification of each alert');
+    expect(output).toContain('the cluster is healthy');
     expect(code).toBe(0);
   },
 );

@@ -1,7 +1,7 @@
 /**
  * Goal: `tocsin doctor` says of real processes and sockets what is so.
  * Method: a healthy cluster with a real Alertmanager in it, then beside it what people mistake for a peer.
- * The ways in which clusters are set up wrong have a test of their own, in virtual time (libs/simulation).
+ * Faults and their repair are in doctor-repairs.test.ts, and network faults in libs/simulation.
  */
 import { createServer } from 'node:tls';
 import type { Diagnosis } from '@tocsin/cluster';
@@ -21,7 +21,10 @@ it.skipIf(!has('alertmanager'))(
     const urls = replicas.map(({ url }) => `--alertmanager.url=${url}`);
 
     const healthy = await stage.tocsin('doctor', ...urls);
-    expect(healthy.out).toContain('checked 3 alertmanagers and 3 cluster ports: the cluster is healthy');
+    expect(healthy.out).toContain(
+      'checked 3 alertmanagers and 3 cluster ports: no problem found, but not everything',
+    );
+    expect(healthy.out).toMatch(/^NOT CHECKED\n {2}- configuration and notifications of \w+: Prometheus/m);
     expect(healthy.out).toMatch(
       /^NOTICE foreign-member\n {2}- \S+ \(127\.0\.0\.1:\d+\) is another Alertmanager$/m,
     );
@@ -41,6 +44,7 @@ it.skipIf(!has('alertmanager'))(
     const web = replicas[0]?.url.replace('http://', '') ?? '';
     const wrong = await stage.tocsin(
       'doctor',
+      '--wait=0s',
       ...urls,
       ...[web, secure, nobody].map((address) => `--cluster.peer=${address}`),
     );

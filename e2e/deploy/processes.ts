@@ -94,11 +94,14 @@ export async function verifySetUp(
   for (const instance of inOrder) running.set(instance, await start(stage, instance, network));
   for (const instance of instances) await untilHealthy(stage, instance);
   const victim = running.get(instances.find(({ kind }) => kind === 'alertmanager') as Instance);
+  const consoleUrl = `http://${network.addresses('console', 3000)[0]}`;
+  // The cluster is complete until the script kills a replica, so `tocsin doctor` must find nothing at that moment.
+  const doctor = `'${process.execPath}' '${stage.script('cli')}' doctor --wait=1m --url=${consoleUrl} >&2`;
   return stage.call('env', [
     `SINK=http://${network.addresses('sink', 9080)[0]}`,
-    `CONSOLE=http://${network.addresses('console', 3000)[0]}`,
+    `CONSOLE=${consoleUrl}`,
     `PROMETHEUS=http://${network.addresses('prometheus', 9090)[0]}`,
-    `KILL_ONE=kill -9 ${victim?.pid}`,
+    `KILL_ONE=${doctor} && kill -9 ${victim?.pid}`,
     'sh',
     join(composeDir, 'verify.sh'),
     name,

@@ -230,7 +230,9 @@ async function writeChecks(): Promise<void> {
   const lines = [
     '# Checks of the cluster',
     '',
-    '`tocsin doctor` runs these checks and prints the details, with names and addresses. Each replica also runs them and reports problems in the metric `tocsin_cluster_findings`, with the name of the check in the label `check`.',
+    '`tocsin doctor` runs these checks and prints the details, with names and addresses. [Troubleshooting](../operations/troubleshoot.md) explains its answer.',
+    '',
+    'Each alertmanager also runs them and reports problems on the page _Cluster_ and in the metric `tocsin_cluster_findings`, with the name of the check in the label `check`. It cannot see schedulers, or replicas outside its cluster and database.',
     '',
     '| Check | Severity | What to do |',
     '| --- | --- | --- |',

@@ -15,6 +15,7 @@ const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 /** How many characters of an error from the server are shown. */
 const SAID_MAX = 500;
 
+/** Paths are relative to `/api/v2/`, unless they begin with a slash. */
 export interface AlertmanagerClient {
   get(path: string): Promise<unknown>;
   post(path: string, body: unknown): Promise<unknown>;
@@ -62,7 +63,7 @@ class Client {
   constructor(url: string, connection: Connection, parts: ClientParts) {
     if (!/^https?:\/\/[^/]/i.test(url))
       throw AppError.invalid(`--url ${withoutPassword(url)}: expected a URL like http://host:9093`);
-    this.#base = `${url.replace(/\/+$/, '')}/api/v2/`;
+    this.#base = url.replace(/\/+$/, '');
     this.#connection = connection;
     this.#parts = parts;
     this.#deadline = parts.clock.mono() + connection.timeoutMs;
@@ -75,8 +76,12 @@ class Client {
     return answer;
   }
 
+  #urlOf(path: string): string {
+    return this.#base + (path.startsWith('/') ? path : `/api/v2/${path}`);
+  }
+
   async #exchange(method: Method, path: string, body: unknown): Promise<unknown> {
-    const place = `${method} ${withoutPassword(this.#base)}${path}`;
+    const place = `${method} ${withoutPassword(this.#urlOf(path))}`;
     const { status, text } = await this.#send(method, path, body, place);
     if (status < 200 || status >= 300) {
       const code = status === 404 ? 'not-found' : status >= 500 ? 'unavailable' : 'invalid';
@@ -85,7 +90,7 @@ class Client {
         code,
         `${place}: ${status} ${printable(said(text).slice(0, SAID_MAX))}${hint}`.trim(),
         {
-          facts: { isAnswer: true },
+          facts: { isAnswer: true, status },
         },
       );
     }
@@ -111,7 +116,7 @@ class Client {
       const answer = await sender.send(
         {
           method,
-          url: this.#base + path,
+          url: this.#urlOf(path),
           headers: {
             Accept: 'application/json',
             'User-Agent': `tocsin/${build.version}`,
@@ -168,7 +173,7 @@ class Client {
   }
 }
 
-const withoutPassword = (url: string): string => url.replace(/^(\w+:\/\/)[^/?#]*@/, '$1');
+export const withoutPassword = (url: string): string => url.replace(/^(\w+:\/\/)[^/?#]*@/, '$1');
 
 function said(text: string): string {
   try {

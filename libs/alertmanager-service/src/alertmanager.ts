@@ -16,7 +16,7 @@ import {
   type RpcHandler,
   type Timers,
 } from '@tocsin/kernel';
-import type { Alert, EventSink, Tenant } from '@tocsin/model';
+import type { EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alert-relabelling.ts';
 import { ClusterCheck } from './cluster-check/cluster-check.ts';
 import { MissingMembers } from './cluster-check/missing-members.ts';
@@ -59,7 +59,10 @@ const LATE_TENANT_MS = 1_000;
 const SILENCE_REMINDERS_MS = 60_000;
 
 export interface Alertmanager {
-  /** The parts that were passed in. Reading secret files has a time limit, and stored routings replace files. */
+  /**
+   * The parts that were passed in, except that reading secret files has a time limit, stored routings replace files,
+   * and `receivers` includes those in DNS.
+   */
   readonly parts: AlertmanagerParts;
   /** Handlers for alerts that arrive over gRPC. */
   readonly rpc: readonly RpcHandler[];
@@ -233,12 +236,17 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const missingMembers = new MissingMembers(tenant.records, clock);
   const clusterCheck = new ClusterCheck({
     parts,
-    alerts: () => alertsOf(tenants),
+    tenants: () =>
+      tenants.names.map((name) => ({
+        name,
+        status: tenants.statusOf(name) ?? loader.status,
+        running: tenants.find(name),
+      })),
     unappliedSilences: () => [...tenants.all()].flatMap(({ log }) => log.unappliedSilences()),
     receivers: () => [...tenants.all()].flatMap((each) => each.configuration.receivers),
     configurationHash: () => loader.status.hash,
     missingMembers,
-    receiversReplicas: () => receivers.states,
+    receiversClient: receivers,
   });
   await clusterCheck.findDatabasePeers();
   await cluster.start({
@@ -282,13 +290,13 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     const next = await loader.load();
     recorder?.apply(next.eventRecorder);
     tenant.reload(next);
-    clusterCheck.announceStatus();
     logger.info('Completed loading of configuration file');
     return next.problems;
   };
   // An invalid file does not keep the others from being loaded. All errors are reported at the end.
   const reloadAll = async (): Promise<void> => {
     const done = await Promise.allSettled([reloadDefault(), tenants.load(), relabelling.load()]);
+    clusterCheck.announceStatus();
     void routing?.importFiles();
     const mistakes = done.flatMap((each) =>
       each.status === 'fulfilled' ? (each.value ?? []) : [messageOf(each.reason)],
@@ -306,6 +314,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       else if (!isFull) await reloadDefault().catch(() => undefined);
     }
     if (isFull) await reloadAll();
+    else clusterCheck.announceStatus();
   });
   const reload = (): Promise<void> => {
     isFullReloadDue = true;
@@ -319,7 +328,12 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     checkLimits: (name, text) => tenants.checkLimits(name, text),
   });
   return {
-    parts,
+    parts: {
+      ...parts,
+      get receivers() {
+        return receivers.links;
+      },
+    },
     rpc: ingestHandlers({
       tenantOf,
       tracer: parts.tracer,
@@ -450,8 +464,4 @@ function serialised(run: () => Promise<void>): () => Promise<void> {
         return (current = run().finally(() => (current = undefined)));
       }));
   };
-}
-
-function* alertsOf(tenants: Tenants): Iterable<Alert> {
-  for (const { alerts } of tenants.all()) yield* alerts.alerts();
 }

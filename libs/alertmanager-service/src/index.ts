@@ -13,6 +13,7 @@ export { routingDocument, type Routing } from './routing/routing.ts';
 export type { StoredRouting } from './routing/stored-routing.ts';
 export { alertmanagerMetrics } from './metrics.ts';
 export { destinationMetrics } from './notification/destination-metrics.ts';
+export { lastDeliveries, recordOnDemand } from './notification/last-deliveries.ts';
 export { parseReceiversName } from './notification/receivers-discovery.ts';
 export type { Group } from './dispatcher.ts';
 export { exchangeMetrics } from './exchange/exchange-metrics.ts';

@@ -98,11 +98,13 @@ describe('a file that cannot be read', () => {
         .findings;
     expect(await findings()).toMatchObject([
       { check: 'secret-file', severity: 'error', seen: [expect.stringContaining(PLACE)] },
+      { check: 'dead-letters' },
     ]);
     files.set('/run/url', 'http://sink/one');
-    expect(await findings()).toEqual([]);
+    expect(await findings()).toMatchObject([{ check: 'dead-letters' }]);
     await alertmanager.run(MINUTE);
     expect(alertmanager.notified).toHaveLength(1);
+    expect(await findings()).toEqual([]);
   });
 
   it('leads to a notification of the fallback at once', async () => {

@@ -8,6 +8,7 @@ import {
 } from '@tocsin/kernel';
 import { json } from './answers.ts';
 import { backendList, type Cluster } from './backends/cluster.ts';
+import { BACKEND_PATHS, readBackend } from './backends/read-backend.ts';
 import type { ConsoleParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 import { ruleRoutes } from './rules/routes.ts';
@@ -35,6 +36,15 @@ export const ownRoutes: readonly OwnRoute[] = [
     scope: 'unrelated',
     summary: 'The alertmanagers and schedulers of this cluster, with their health and version',
     answer: (_, { clusters, parts, proxy }) => json(backendList(proxy.cluster, clusters, parts.version)),
+  },
+  {
+    method: 'GET',
+    path: '/api/v2/tocsin/backends/read',
+    right: 'view',
+    scope: 'checked',
+    summary: 'The answer of one backend; further query parameters are passed on',
+    query: { address: 'The address of the backend.', path: `One of ${BACKEND_PATHS.join(', ')}.` },
+    answer: (request, { proxy }) => readBackend(request, proxy.cluster),
   },
   {
     method: 'GET',

@@ -96,11 +96,17 @@ export function bidi<Req, Res>(method: RpcMethod<Req, Res>, handle: StreamHandle
   return { kind: 'bidi', method, handle };
 }
 
+export const LOOPBACK_TARGET = 'in-process';
+
 /**
  * Connects to handlers in the same process, with the given role. Messages are passed without encoding them.
  * Calls settle in a later microtask.
  */
-export function loopback(handlers: readonly RpcHandler[], target = 'in-process', role?: string): RpcLink {
+export function loopback(
+  handlers: readonly RpcHandler[],
+  target: string = LOOPBACK_TARGET,
+  role?: string,
+): RpcLink {
   const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]));
   const find = <K extends RpcHandler['kind']>(path: string, kind: K): Extract<RpcHandler, { kind: K }> => {
     const handler = byPath.get(path);

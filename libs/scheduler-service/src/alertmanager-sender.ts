@@ -14,8 +14,8 @@
  *
  * Why: docs/adr/0051-one-sender-for-grpc-and-http.md
  */
-import { messageOf, noSpan, serverAttributes, spans } from '@tocsin/kernel';
-import type { AppError, Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer } from '@tocsin/kernel';
+import { AppError, messageOf, noSpan, serverAttributes, spans } from '@tocsin/kernel';
+import type { Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer } from '@tocsin/kernel';
 import type { AlertBatch, AlertBatchAck } from '@tocsin/contracts';
 import type { Fingerprint } from '@tocsin/model';
 import { AlertQueue } from './alert-queue.ts';
@@ -50,6 +50,13 @@ export interface SenderDeps extends Seams {
   readonly settings: SchedulerSettings;
 }
 
+/** `isUntried` means that the protocol has no probe, and that no alert has arrived since the start or the last failure. */
+export interface AlertmanagerState {
+  readonly address: string;
+  readonly error?: string;
+  readonly isUntried?: true;
+}
+
 interface Batch {
   readonly alerts: readonly OutgoingAlert[];
   readonly sentAt: MonoMs;
@@ -79,6 +86,8 @@ export class AlertmanagerSender {
   #isDropping = false;
   #lastResyncAt: MonoMs | undefined;
   #failures = 0;
+  #error: string | undefined;
+  #hasDelivered = false;
   #retry: Cancel | undefined;
   #ackTimer: Cancel | undefined;
   #onIdle: (() => void) | undefined;
@@ -110,6 +119,23 @@ export class AlertmanagerSender {
     let unacknowledged = 0;
     for (const { alerts } of this.#unacknowledged.values()) unacknowledged += alerts.length;
     return this.#queue.size + unacknowledged;
+  }
+
+  /** Finds out whether the alertmanager would accept alerts now, as far as its protocol allows. Never rejects. */
+  async probe(): Promise<AlertmanagerState> {
+    const address = this.target;
+    try {
+      await this.#link.listRouting?.(this.#deps.settings.tenant);
+    } catch (cause) {
+      // An older release does not have this method.
+      const isOld =
+        cause instanceof AppError && cause.code === 'not-found' && !cause.message.includes('tenant');
+      if (!isOld) return { address, error: messageOf(cause) };
+    }
+    if (this.#error !== undefined && this.queueLength > 0) return { address, error: this.#error };
+    return this.#hasDelivered || this.#link.listRouting !== undefined
+      ? { address }
+      : { address, isUntried: true };
   }
 
   /** The waiting alerts, including unacknowledged ones. Also works after the stop. */
@@ -256,6 +282,8 @@ export class AlertmanagerSender {
     if (this.#failures > 0)
       logger.info('The alertmanager accepts alerts again', { failures: this.#failures });
     this.#failures = 0;
+    this.#error = undefined;
+    this.#hasDelivered = true;
     this.#startAckTimer();
     this.#resyncIfIdle();
     this.#sendBatches();
@@ -302,6 +330,8 @@ export class AlertmanagerSender {
     if (this.#failures > 0) logger.debug('The alertmanager still does not accept alerts', facts);
     else logger.warn('The alertmanager does not accept alerts; retrying. Check that it is running', facts);
     this.#failures++;
+    this.#error = reason;
+    this.#hasDelivered = false;
     this.#retry?.();
     this.#retry = timers.after(delayMs, () => {
       this.#retry = undefined;

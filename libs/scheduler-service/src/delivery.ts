@@ -7,7 +7,7 @@
 import type { Cancel } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { AlertmanagerSender } from './alertmanager-sender.ts';
-import type { SenderDeps } from './alertmanager-sender.ts';
+import type { AlertmanagerState, SenderDeps } from './alertmanager-sender.ts';
 import { chosenLinks } from './alertmanagers/alertmanager-link.ts';
 import type { AlertmanagerDirectory } from './alertmanagers/alertmanager-link.ts';
 import type { ShownAlertmanagers } from './alertmanagers/alertmanagers-json.ts';
@@ -51,6 +51,10 @@ export class Delivery {
       dropped: this.#directory.dropped(),
       choice,
     };
+  }
+
+  probe(): Promise<readonly AlertmanagerState[]> {
+    return Promise.all([...this.#senders.values()].map((sender) => sender.probe()));
   }
 
   push(alerts: readonly OutgoingAlert[]): void {

@@ -18,6 +18,7 @@ import type { ShownGroup } from './rules/group-runner.ts';
 import type { ShownRule } from './rules/rule-runner.ts';
 import { alertsJson, rulesJson } from './rules-json.ts';
 import { parseRulesQuery, selectRules } from './rules-query.ts';
+import { statusJson, type SchedulerStatus } from './scheduler-status.ts';
 import { ruleApiPolicy, type SchedulerSettings } from './settings.ts';
 
 interface HttpSource {
@@ -25,6 +26,8 @@ interface HttpSource {
   readonly groups: readonly ShownGroup[];
   /** Which scheduler evaluates which groups, as JSON. */
   ownership(): AsyncIterable<string>;
+  /** Asks the alertmanagers whether they would accept alerts, which takes up to two seconds. */
+  status(): Promise<SchedulerStatus>;
   readonly alertmanagers: ShownAlertmanagers;
   /** Returns undefined for unknown paths. */
   ruleApi(request: HttpRequest): Promise<HttpResponse | undefined>;
@@ -82,6 +85,14 @@ export const httpRoutes: readonly HttpRoute[] = [
     right: 'view',
     scope: 'unrelated',
     answer: (_, source) => json(200, source.ownership()),
+  },
+  {
+    method: GET,
+    path: '/api/v1/tocsin/status',
+    right: 'view',
+    scope: 'checked',
+    answer: async (request, source) =>
+      json(200, statusJson(await source.status(), groupsFor(request, source), request.scope !== undefined)),
   },
   {
     method: GET,

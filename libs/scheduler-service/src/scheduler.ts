@@ -54,6 +54,7 @@ import type {
   RuleSet,
 } from './rules/rule-set.ts';
 import { schedulerHttp } from './scheduler-http.ts';
+import type { SchedulerStatus } from './scheduler-status.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards } from './sources/source-guard.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
@@ -165,6 +166,8 @@ class RunningScheduler {
   /** Average number of Grafana rules that are due in one tick. */
   #rulesPerTick = 0;
   #isReady = false;
+  /** Why the last reload could not read the files. */
+  #reloadErrors: readonly string[] = [];
   readonly #answer: HttpHandler = schedulerHttp(this);
   #starting: Promise<void> = Promise.resolve();
   #reloading: Promise<void> = Promise.resolve();
@@ -234,6 +237,16 @@ class RunningScheduler {
 
   ownership(): AsyncIterable<string> {
     return ownershipJson(this.#parts.settings.replica, [...this.#runners.values()], this.#ownership);
+  }
+
+  async status(): Promise<SchedulerStatus> {
+    return {
+      name: this.#parts.settings.replica,
+      isReady: this.#isReady,
+      invalidFiles: [...this.#reloadErrors, ...this.#ruleSet.problems],
+      alertmanagers: await this.#delivery.probe(),
+      databaseTrouble: this.#parts.store.unreachable,
+    };
   }
 
   readonly http: HttpHandler = async (request) => {
@@ -392,7 +405,9 @@ class RunningScheduler {
       meter.observe(tickMetrics.loadDuration, (clock.mono() - startedAt) / 1000, {});
       useAlertmanagers = await this.#parts.alertmanagers.reload();
       this.#files = files;
+      this.#reloadErrors = [];
     } catch (cause) {
+      this.#reloadErrors = [messageOf(cause)];
       meter.set(reloadMetrics.successful, 0, {});
       logger.error('Cannot read the rule files; keeping the current rules. Fix the files and reload', {
         err: messageOf(cause),

@@ -6,24 +6,25 @@
  * test calls their API and examines them from another machine.
  */
 import {
+  checkNames,
   diagnose,
   outsider,
   type CheckName,
-  type ClusterReport,
   type Diagnosis,
+  type FreshReport,
   type LinkSealing,
   type Resolver,
+  type Server,
 } from '@tocsin/cluster';
 import { VirtualThread } from '@tocsin/cluster/testing';
-import { AppError, type ByteStream, type HostPort } from '@tocsin/kernel';
+import { AppError, withTimeout, type ByteStream, type HostPort } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import { expect, it } from 'vitest';
 import type { SetUp } from './world/alertmanager-process.ts';
 import { withoutRealWorld } from './world/real-world.ts';
-import { Universe } from './world/universe.ts';
+import { Universe, type Topology } from './world/universe.ts';
 
 const REPLICAS = 3;
-const HERE = '10.0.9.9:40000';
 const address = (index: number): HostPort => `10.0.0.${index + 1}:9094`;
 const allAddresses = Array.from({ length: REPLICAS }, (_, index) => address(index));
 
@@ -31,7 +32,7 @@ interface Case {
   readonly expected: CheckName | undefined;
   /** Settings for each replica. */
   readonly setUps?: readonly SetUp[];
-  readonly isStoreShared?: boolean;
+  readonly topology?: Partial<Topology>;
   /** Called before the start. */
   readonly prepare?: (universe: Universe) => void;
   /** Called after all replicas have settled. */
@@ -55,7 +56,31 @@ const only = (index: number, setUp: SetUp): readonly SetUp[] =>
   allAddresses.map((_, each) => (each === index ? setUp : {}));
 
 const AGO = new Date(1_795_300_000_000 - 3_600_000).toISOString();
-const alert = { labels: { alertname: 'DiskFull' }, startsAt: AGO };
+const LATER = new Date(1_795_300_000_000 + 3_600_000).toISOString();
+const alert = { labels: { alertname: 'DiskFull' }, startsAt: AGO, endsAt: LATER };
+const OTHER_CONFIGURATION = 'route: {receiver: x}\nreceivers: [{name: x}]\n';
+const withTenants = (files: Readonly<Record<string, string>>): SetUp => ({
+  tenants: {
+    folder: '/tenants',
+    readTemplates: () => Promise.resolve([]),
+    list: () =>
+      Promise.resolve(
+        Object.entries(files).map(([tenant, text]) => ({
+          tenant,
+          path: `${tenant}.yml`,
+          read: () => Promise.resolve(text),
+        })),
+      ),
+  },
+});
+/** Two clusters of two. The second one still lists an address that now belongs to the first. */
+const twoClusters = (configuration: string | undefined): readonly SetUp[] => [
+  ...[0, 1].map(() => ({ cluster: { peers: [0, 1].map(address) } })),
+  ...[2, 3].map(() => ({
+    cluster: { peers: [1, 2, 3].map(address) },
+    ...(configuration && { configuration }),
+  })),
+];
 /** A server that answers every connection with this text. */
 const speaker =
   (at: HostPort, words: string | undefined) =>
@@ -126,7 +151,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
   'a healthy cluster with one database': {
     expected: undefined,
-    isStoreShared: true,
+    topology: { isStoreShared: true },
   },
   'a peer whose name does not resolve': {
     expected: 'peer-unresolved',
@@ -195,7 +220,7 @@ const cases: Readonly<Record<string, Case>> = {
   'a replica that advertises the address of its container': {
     expected: 'advertise-address',
     setUps: only(1, { cluster: { advertiseAddress: '172.17.0.2:9094' } }),
-    seen: /the member that answers at 10.0.0.2:9094 advertises am-1 \(172.17.0.2:9094\)/,
+    seen: /(?:advertises|cannot reach) am-1 \(172.17.0.2:9094\)/,
   },
   'UDP blocked in one direction': {
     expected: 'udp-blocked',
@@ -220,7 +245,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
   'a replica with another configuration': {
     expected: 'configuration',
-    setUps: only(1, { configuration: 'route: {receiver: x}\nreceivers: [{name: x}]\n' }),
+    setUps: only(1, { configuration: OTHER_CONFIGURATION }),
     seen: /am-0, am-2: configuration \w+\nam-1: configuration \w+/,
   },
   'a Prometheus that sends to one replica only': {
@@ -236,11 +261,11 @@ const cases: Readonly<Record<string, Case>> = {
     expected: 'alerts',
     setUps: all({ cluster: { exchangesAlerts: false } }),
     disturb: ({ alertmanagers }) => void alertmanagers[0]?.post('/api/v2/alerts', [alert]),
-    seen: /am-0: 1 alerts .*\nam-1, am-2: 0 alerts/,
+    seen: /am-0: 1 alert .*\nam-1, am-2: 0 alerts/,
   },
   'two replicas that share a database and cannot reach each other': {
     expected: 'unseen-replica',
-    isStoreShared: true,
+    topology: { isStoreShared: true },
     setUps: all({ cluster: { peers: [] } }),
     prepare: ({ network }) => network.partition([address(0)], [address(1), address(2)]),
     asked: [0],
@@ -248,9 +273,83 @@ const cases: Readonly<Record<string, Case>> = {
   },
   'a database that rejects rows': {
     expected: 'database',
-    isStoreShared: true,
+    topology: { isStoreShared: true },
     disturb: ({ database }) => void (database.mode = 'refuses'),
     seen: /^am-0 cannot use its database: .+\nam-1 /,
+  },
+  'a healthy cluster with receivers and tenants, asked through one replica': {
+    expected: undefined,
+    topology: { receivers: 2 },
+    setUps: all(withTenants({ shop: OTHER_CONFIGURATION })),
+    asked: [1],
+  },
+  'a receivers replica that was never used and does not run': {
+    expected: 'receivers-unreachable',
+    topology: { receivers: 2 },
+    disturb: ({ receivers }) => receivers[1]?.crash(),
+    seen: /^am-0, am-1, am-2: cannot reach 10.0.1.2:9098: /,
+  },
+  'a name for the receivers that has no address': {
+    expected: 'receivers-unreachable',
+    setUps: all({ resolveReceivers: () => Promise.resolve([]) }),
+    seen: /no receivers replica was found in DNS$/,
+  },
+  'a rate limit that holds notifications back': {
+    expected: 'notifications-waiting',
+    setUps: all({
+      configuration: `route: {receiver: x, group_by: [alertname], group_wait: 1s, group_interval: 2h}
+receivers: [{name: x, rate_limit: 1/1h, webhook_configs: [{url: 'http://sink/notes'}]}]`,
+    }),
+    disturb: ({ alertmanagers }) =>
+      void alertmanagers[0]?.post(
+        '/api/v2/alerts',
+        ['a', 'b', 'c', 'd', 'e'].map((alertname) => ({ labels: { alertname } })),
+      ),
+    seen: /am-0.*: x\/webhook\[0\] has \d notifications in its queue/,
+  },
+  'a tenant whose file is missing on a replica that is not asked': {
+    expected: 'tenants',
+    setUps: [0, 1, 2].map((index) => withTenants(index === 2 ? {} : { shop: OTHER_CONFIGURATION })),
+    asked: [0],
+    seen: /^tenant shop on am-0, am-1: configuration \w+\ntenant shop on am-2: does not exist$/,
+  },
+  'a tenant with an invalid file': {
+    expected: 'configuration-invalid',
+    setUps: all(withTenants({ shop: 'route: {}' })),
+    seen: /^am-0, am-1, am-2: tenant shop: /,
+  },
+  'containers with the same address behind the published ports of two hosts': {
+    expected: 'shared-address',
+    topology: { alertmanagers: 2 },
+    setUps: all({ cluster: { advertiseAddress: '172.17.0.2:9094' } }),
+    asked: [0],
+    seen: /^am-0 and am-1 advertise 172.17.0.2:9094$/,
+  },
+  'two clusters that have merged': {
+    expected: 'two-clusters',
+    topology: { alertmanagers: 4 },
+    setUps: twoClusters(OTHER_CONFIGURATION),
+    asked: [0],
+    seen: /^am-0, am-1 list the same peers .*\nam-2, am-3 list the same peers /,
+  },
+  'a healthy cluster whose replicas list only some of their peers': {
+    expected: undefined,
+    topology: { alertmanagers: 4 },
+    setUps: twoClusters(undefined),
+  },
+  'new replicas with another configuration that the old ones do not list yet': {
+    expected: 'configuration',
+    topology: { alertmanagers: 4 },
+    setUps: twoClusters(undefined).map((each, index) =>
+      index < 2 ? each : { configuration: OTHER_CONFIGURATION },
+    ),
+  },
+  'a healthy cluster on Redis': { expected: undefined, topology: { onBus: true } },
+  'a Redis that does not run': {
+    expected: 'bus-unreachable',
+    topology: { onBus: true },
+    disturb: ({ bus }) => bus?.become('away'),
+    seen: /^am-0, am-1, am-2: cannot use Redis: /,
   },
   'replicas that are not configured as peers': {
     expected: 'split',
@@ -262,9 +361,10 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 it.each(Object.entries(cases))('%s', async (_, each) => {
-  const { findings } = await withoutRealWorld(() => diagnosisOf(each));
+  const { findings, verdict } = await withoutRealWorld(() => diagnosisOf(each));
   expect(findings.map(({ check }) => check)).toEqual(each.expected === undefined ? [] : [each.expected]);
   if (each.seen !== undefined) expect(findings[0]?.seen.join('\n')).toMatch(each.seen);
+  expect(verdict).toBe(findings.every(({ severity }) => severity === 'notice') ? 'healthy' : 'unhealthy');
 });
 
 it('a running replica reports the problem in its log and its metrics until it is fixed', () =>
@@ -285,13 +385,81 @@ it('a running replica reports the problem in its log and its metrics until it is
     expect(found('udp-blocked')).toEqual([0, 0, 0]);
   }));
 
-function universeOf(each: Pick<Case, 'isStoreShared' | 'setUps'>): Universe {
+/** The checks that are above 0 in `tocsin_cluster_findings` of any running replica. */
+const reportedBy = ({ alertmanagers }: Universe): readonly CheckName[] =>
+  checkNames.filter((check) =>
+    alertmanagers.some(
+      ({ meter, state }) =>
+        state === 'up' && (meter.value({ name: 'tocsin_cluster_findings' }, { check }) ?? 0) > 0,
+    ),
+  );
+
+it.each([
+  'a Prometheus that sends to one of several replicas that do not exchange alerts',
+  'a receivers replica that was never used and does not run',
+  'a tenant whose file is missing on a replica that is not asked',
+  'containers with the same address behind the published ports of two hosts',
+  'two clusters that have merged',
+  'a Redis that does not run',
+])('a running replica finds by itself: %s', (name) =>
+  withoutRealWorld(async () => {
+    const each = cases[name];
+    const universe = await disturbed(each ?? {});
+    await universe.world.run(each?.expected === 'alerts' ? 200_000 : 15_000);
+    expect(reportedBy(universe)).toEqual([each?.expected]);
+    const page = await universe.alertmanagers[0]?.get('/api/v2/tocsin/cluster');
+    expect(page?.body).toContain(`"check":"${each?.expected}"`);
+  }),
+);
+
+it('reports nothing while alerts come and go and the replicas restart one after the other', () =>
+  withoutRealWorld(async () => {
+    const universe = await disturbed({ topology: { isStoreShared: true, receivers: 2 } });
+    const { alertmanagers, receivers, world } = universe;
+    let second = 0;
+    const run = async (seconds: number): Promise<void> => {
+      for (const end = second + seconds; second < end; second++) {
+        const endsAt = new Date(world.clock.wall() + 20_500).toISOString();
+        const posted = [{ labels: { alertname: 'Busy', number: `${second}` }, startsAt: AGO, endsAt }];
+        for (const each of alertmanagers) void each.post('/api/v2/alerts', posted);
+        await world.run(1_000);
+        expect(reportedBy(universe)).toEqual([]);
+      }
+    };
+    await run(200);
+    const diagnoses: Promise<Diagnosis>[] = [];
+    for (const process of [...alertmanagers, ...receivers]) {
+      process.crash();
+      diagnoses.push(diagnoseFrom(universe, [0, 1, 2]));
+      await run(6);
+      process.start();
+      await run(2);
+    }
+    await run(30);
+    for (const { findings } of await Promise.all(diagnoses)) expect(findings).toEqual([]);
+    await run(300);
+    const last = diagnoseFrom(universe, [0]);
+    await run(2);
+    const { unchecked, verdict } = await last;
+    expect([verdict, unchecked]).toEqual(['healthy', []]);
+  }));
+
+it('does not call a cluster healthy if a member gave no report', async () => {
+  const { unchecked, verdict } = await withoutRealWorld(() =>
+    diagnosisOf({ setUps: all({ cluster: { exchangesAlerts: false } }), asked: [0] }),
+  );
+  expect(verdict).toBe('incomplete');
+  expect(unchecked).toEqual([{ what: 'member am-1, am-2', why: expect.stringContaining('--url') }]);
+});
+
+function universeOf(each: Pick<Case, 'topology' | 'setUps'>): Universe {
   const topology = {
     alertmanagers: REPLICAS,
     receivers: 0,
     schedulers: 0,
-    isStoreShared: each.isStoreShared ?? false,
+    isStoreShared: false,
     withCodecs: false,
+    ...each.topology,
   };
   const universe = new Universe({ seed: 1, topology, troubles: [] });
   each.setUps?.forEach((setUp, index) => {
@@ -301,7 +469,7 @@ function universeOf(each: Pick<Case, 'isStoreShared' | 'setUps'>): Universe {
   return universe;
 }
 
-async function diagnosisOf(each: Case): Promise<Diagnosis> {
+async function disturbed(each: Omit<Case, 'expected'>): Promise<Universe> {
   const universe = universeOf(each);
   const { world } = universe;
   each.prepare?.(universe);
@@ -309,6 +477,12 @@ async function diagnosisOf(each: Case): Promise<Diagnosis> {
   await world.run(60_000);
   each.disturb?.(universe);
   await world.run(30_000);
+  return universe;
+}
+
+async function diagnosisOf(each: Omit<Case, 'expected'>): Promise<Diagnosis> {
+  const universe = await disturbed(each);
+  const { world } = universe;
   let diagnosis: Diagnosis | undefined;
   void diagnoseFrom(universe, each.asked ?? [0, 1, 2]).then((result) => (diagnosis = result));
   await world.runUntil(() => diagnosis !== undefined, 60_000);
@@ -322,18 +496,25 @@ function diagnoseFrom(
 ): Promise<Diagnosis> {
   const thread = new VirtualThread(world, 'doctor');
   const { clock, timers } = thread;
-  const links = { packets: network.packets(thread, HERE), streams: network.streams(thread, HERE) };
+  const here = `10.0.9.9:${40_000 + (Math.floor(world.now / 1000) % 10_000)}`;
+  const links = { packets: network.packets(thread, here), streams: network.streams(thread, here) };
+  const server = (index: number): Server<FreshReport> => ({
+    url: `http://10.0.0.${index + 1}:9093`,
+    ask: async () => {
+      // A replica that crashes never answers.
+      const request = alertmanagers[index]?.get('/api/v2/tocsin/cluster?fresh=true&replicas=all');
+      const answer = await withTimeout(timers, 15_000, 'the replica', Promise.resolve(request));
+      if (typeof answer?.body !== 'string') throw new AppError('unavailable', 'connection refused');
+      return JSON.parse(answer.body) as FreshReport;
+    },
+  });
   return diagnose(
     {
-      ask: async (url) => {
-        const answer = await alertmanagers[Number(url)]?.get('/api/v2/tocsin/cluster', [['fresh', 'true']]);
-        if (typeof answer?.body !== 'string') throw new AppError('unavailable', 'connection refused');
-        return JSON.parse(answer.body) as ClusterReport;
-      },
+      servers: () => Promise.resolve({ alertmanagers: asked.map(server), schedulers: [] }),
       examine: outsider({ clock, timers, resolver: names({}), ...links }),
       wait: (ms) => new Promise((resolve) => void timers.after(ms, resolve)),
       wall: () => clock.wall(),
     },
-    { urls: asked.map(String), peers: [], label: undefined },
+    { peers: [], label: undefined, waitMs: 10_000 },
   );
 }

@@ -29,7 +29,7 @@ const there = (address: string): PeerProbe => ({
 /** A Prometheus Alertmanager with alerts that have been firing for an hour. */
 const other = (name: string, fingerprints: readonly string[]): AlertmanagerClient =>
   served((path) => {
-    if (path === 'status')
+    if (path === '/api/v2/status')
       return Promise.resolve({
         cluster: {
           name,
@@ -41,7 +41,7 @@ const other = (name: string, fingerprints: readonly string[]): AlertmanagerClien
         },
         versionInfo: { version: '0.28.0' },
       });
-    if (path !== 'alerts') return Promise.reject(new AppError('not-found', '404'));
+    if (path !== '/api/v2/alerts') return Promise.reject(new AppError('not-found', '404'));
     const [startsAt, endsAt] = [NOW - 3_600_000, NOW + 60_000].map((ms) => new Date(ms).toISOString());
     return Promise.resolve(fingerprints.map((fingerprint) => ({ fingerprint, startsAt, endsAt })));
   });
@@ -55,7 +55,12 @@ it('doctor compares Prometheus Alertmanagers regardless of the order of their al
     clientAt,
     examine: seen(both),
   });
-  expect(printed.at(-1)).toBe('checked 2 alertmanagers and 2 cluster ports: the cluster is healthy');
+  expect(printed.join('\n')).toContain(
+    'NOT CHECKED\n  - configuration and notifications of a, b: Prometheus',
+  );
+  expect(printed.at(-1)).toBe(
+    'checked 2 alertmanagers and 2 cluster ports: no problem found, but not everything was checked',
+  );
   expect(code).toBe(0);
 });
 
@@ -67,7 +72,7 @@ it('doctor exits with 1 and prints what is wrong and what to do, wrapped for a t
   expect(printed.join('\n')).toContain(
     [
       'ERROR alerts',
-      '  - a: 1 alerts (hash 00000000000000aa)',
+      '  - a: 1 alert (hash 00000000000000aa)',
       '  - b: 0 alerts (hash 0000000000000000)',
       '  Fix: Let every Prometheus send to every replica, or encrypt gossip so that replicas exchange',
       '       alerts.',
@@ -100,11 +105,12 @@ it('doctor checks no ports of replicas that use Redis or NATS', async () => {
     version: '1',
     configurationHash: 'cafe',
     alerts: { count: 0, hash: '0' },
+    health: { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1 },
   });
   const { code, printed } = await ran(['doctor', '--url=http://a', '--url=http://b'], {
     clientAt: (url) => served(() => Promise.resolve(reportOf(url.slice(-1)))),
   });
-  expect(printed).toEqual(['checked 2 alertmanagers and 0 cluster ports: the cluster is healthy']);
+  expect(printed.at(-1)).toBe('checked 2 alertmanagers and 0 cluster ports: the cluster is healthy');
   expect(code).toBe(0);
 });
 
@@ -133,3 +139,42 @@ it.each([
     expect(code).toBe(1);
   },
 );
+
+const OLD_REPORT = {
+  name: 'a',
+  status: 'disabled',
+  members: [],
+  version: '1',
+  configurationHash: 'cafe',
+  alerts: { count: 0, hash: '' },
+};
+const answering = (answers: Readonly<Record<string, unknown>>): AlertmanagerClient =>
+  served((path) => {
+    const answer = answers[path.replace(/\?.*/, '')];
+    return answer === undefined ? Promise.reject(new AppError('not-found', '404')) : Promise.resolve(answer);
+  });
+
+it('doctor lists what older releases do not report, and fails for that only with --strict', async () => {
+  const client = answering({ '/api/v2/tocsin/cluster': OLD_REPORT, '/api/v1/alertmanagers': {} });
+  const args = ['doctor', '--url=http://a', '--scheduler.url=http://user:secret@s', '-ojson'];
+  const { code, printed } = await ran(args, { client });
+  expect(JSON.parse(printed[0] ?? '')).toMatchObject({
+    verdict: 'incomplete',
+    unchecked: [{ what: 'tenants, receivers and notifications of a' }, { what: 'scheduler http://s' }],
+  });
+  expect([code, (await ran([...args, '--strict'], { client })).code]).toEqual([0, 1]);
+});
+
+it.each([
+  ['--url', 'ERROR api-silent', { '/api/v2/tocsin/cluster': {} }],
+  ['--url', 'ERROR api-silent', { '/api/v2/status': {}, '/api/v2/alerts': {} }],
+  ['--scheduler.url', 'ERROR scheduler-unreachable', {}],
+])('doctor fails if %s leads to another program', async (flag, title, answers) => {
+  const { code, printed } = await ran(['doctor', `${flag}=http://a`], { client: answering(answers) });
+  expect([code, printed]).toEqual([1, expect.arrayContaining([title])]);
+});
+
+it('doctor refuses an invalid --wait', async () => {
+  const { code, errors } = await ran(['doctor', '--wait=soon']);
+  expect([code, errors[0]]).toEqual([2, expect.stringContaining('--wait soon: expected a duration')]);
+});

@@ -47,6 +47,7 @@ export async function ran(args: readonly string[], world: World = {}): Promise<R
   const [posted, connections]: [unknown[], (Connection | undefined)[]] = [[], []];
   const created = new Map<string, string>();
   let written = '';
+  let waitedMs = 0;
   const never = (): Promise<never> => Promise.reject(new Error('not expected'));
   const http = outboundHttp();
   const { client = {}, files = {} } = world;
@@ -57,8 +58,8 @@ export async function ran(args: readonly string[], world: World = {}): Promise<R
       : Promise.resolve(text);
   };
   const deps: CommandDeps = {
-    wall: () => world.now ?? NOW,
-    wait: () => Promise.resolve(),
+    wall: () => (world.now ?? NOW) + waitedMs,
+    wait: (ms) => Promise.resolve(void (waitedMs += ms)),
     openPorts: () =>
       Promise.resolve({
         examine: world.examine ?? never,

@@ -1,5 +1,5 @@
 #!/bin/sh
-# `helm test` runs this. It checks all alertmanagers, sends an alert to the one address and waits for its delivery.
+# `helm test` runs this. It checks all services, sends an alert to the one address and waits for its delivery.
 # The arguments are further labels of the alert.
 set -eu
 if [ -d /etc/tocsin/login ]; then
@@ -11,7 +11,7 @@ ask() { tocsin "$@" --http.config.file=/tmp/http.yml "--url=http://$SERVICE:9093
 
 getent ahosts "$SERVICE-alertmanager" |
   awk '/STREAM/ { print "--url=http://" ($1 ~ /:/ ? "[" $1 "]" : $1) ":9093" }' |
-  xargs tocsin doctor --http.config.file=/tmp/http.yml
+  xargs tocsin doctor --wait=1m --http.config.file=/tmp/http.yml "--url=http://$SERVICE:9093"
 
 run="run=$(date +%s)"
 ask alert add TocsinTest "$run" "$@" '--annotation=summary="This is a test by helm test. Nothing is broken."'

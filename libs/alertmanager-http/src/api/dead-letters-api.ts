@@ -3,13 +3,14 @@
  * request.
  */
 import {
+  recordOnDemand,
   sendOnDemand,
   type OnDemandParts,
   type Letter,
   type LetterState,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import { AppError, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { empty, Malformed, ok } from './answer.ts';
@@ -109,7 +110,7 @@ function sharedReplay(tenant: TenantAlertmanager, { id }: Letter, start: () => R
  * the same letter meanwhile gets the same result, and causes no second message.
  */
 export async function replayDeadLetter(
-  deps: LetterDeps & { readonly parts: OnDemandParts },
+  deps: LetterDeps & { readonly parts: OnDemandParts & Pick<Seams, 'clock'> },
   tenant: TenantAlertmanager,
   request: HttpRequest,
   newId: () => string,
@@ -138,7 +139,8 @@ export async function replayDeadLetter(
       notice: noticeOf(letter),
     });
     request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
-    if (outcome.status === 'delivered') await letters.drop(letter);
+    if (outcome.status === 'delivered')
+      await Promise.all([letters.drop(letter), recordOnDemand(tenant, configured, deps.parts.clock.wall())]);
     return outcome;
   });
   return withMissing(letters, ok(await replay));

@@ -5,6 +5,7 @@
  */
 import type { IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
 import {
+  recordOnDemand,
   sendOnDemand,
   type AlertmanagerParts,
   type OnDemandOutcome,
@@ -120,7 +121,7 @@ async function givenReceivers(
 
 async function tested(
   { parts, newId }: TestDeps,
-  { tenant }: TenantAlertmanager,
+  tenant: TenantAlertmanager,
   receivers: readonly ReceiverConfig[],
   alert: unknown,
 ): Promise<readonly TestedReceiver[]> {
@@ -133,7 +134,7 @@ async function tested(
   const send = (groupName: string, each: IntegrationConfig): Promise<OnDemandOutcome> =>
     sendOnDemand(parts, each, {
       notificationId: newId(),
-      tenant,
+      tenant: tenant.tenant,
       receiver: { groupName, integration: each.integration, index: each.index },
       groupKey: `test/${newId()}`,
       groupLabels: pairs(labels.filter(([name]) => name === 'alertname')),
@@ -152,11 +153,11 @@ async function tested(
     receivers.map(async ({ name, integrations }) => ({
       name,
       integrations: await Promise.all(
-        integrations.map(async (each) => ({
-          integration: each.integration,
-          index: each.index,
-          ...(await send(name, each)),
-        })),
+        integrations.map(async (each) => {
+          const outcome = await send(name, each);
+          if (outcome.status === 'delivered') await recordOnDemand(tenant, each, parts.clock.wall());
+          return { integration: each.integration, index: each.index, ...outcome };
+        }),
       ),
     })),
   );

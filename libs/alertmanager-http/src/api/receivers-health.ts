@@ -2,9 +2,9 @@
  * `GET /api/v2/tocsin/receivers/health`: which receivers work. Each replica only knows what it has sent itself, so all
  * of them are asked, and the latest attempt counts.
  */
-import type { PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-service';
+import { lastDeliveries, type PeerRequests, type TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { withTimeout, type HttpRequest, type HttpResponse, type Seams, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, msOf } from '@tocsin/model';
+import { formatMillis, instantOf } from '@tocsin/model';
 import { ok } from './answer.ts';
 import { askOthers } from './peer-answers.ts';
 
@@ -97,10 +97,10 @@ function ownHealth(
   integrations: Integrations,
   now: WallMs,
 ): readonly ReceiverHealth[] {
-  const notifiedAt = lastNotifications(tenant);
+  const notifiedAt = lastDeliveries(tenant);
   return integrations.map((each): ReceiverHealth => {
     const { index, integration, isUnreachable, pausedForMs, receiver, waiting } = each;
-    const deliveredAt = Math.max(each.lastDeliveryAt, notifiedAt.get(keyOf(each)) ?? 0);
+    const deliveredAt = Math.max(each.lastDeliveryAt, notifiedAt(each));
     // Another replica may have delivered since.
     const failure = each.failure !== undefined && each.failure.at >= deliveredAt ? each.failure : undefined;
     const state =
@@ -130,23 +130,6 @@ function ownHealth(
     };
   });
 }
-
-/** The notification log also knows what was sent before a restart, and by other replicas. */
-function lastNotifications({ log }: TenantAlertmanager): ReadonlyMap<string, WallMs> {
-  const last = new Map<string, WallMs>();
-  for (const { at, receiver } of log.nflog.entries()) {
-    const key = keyOf({ ...receiver, receiver: receiver.groupName });
-    last.set(key, Math.max(last.get(key) ?? 0, msOf(at)));
-  }
-  return last;
-}
-
-const keyOf = ({
-  index,
-  integration,
-  receiver,
-}: Pick<ReceiverHealth, 'receiver' | 'integration' | 'index'>): string =>
-  `${receiver}/${integration}/${index}`;
 
 /** The replica that tried last knows best. */
 function combined(left: ReceiverHealth, right: ReceiverHealth): ReceiverHealth {

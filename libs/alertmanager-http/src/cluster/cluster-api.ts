@@ -10,8 +10,8 @@ import type {
   PeerRequests,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { findingsOf, type ClusterReport, type Finding } from '@tocsin/cluster';
-import { hasEverywhere, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { findingsOf, type ClusterReport, type Finding, type FreshReport } from '@tocsin/cluster';
+import { hasEverywhere, withTimeout, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
 import { empty, ok } from '../api/answer.ts';
 import { callOthers, type PeerMethod } from '../api/peer-methods.ts';
@@ -19,7 +19,7 @@ import { flag, last } from '../api/query.ts';
 import { messageCounts, type MessageCounts } from './message-counts.ts';
 
 /** Clients depend on these names. Times are milliseconds since 1970, as in the rest of the report. */
-export interface WholeCluster extends ClusterReport {
+export interface WholeCluster extends FreshReport {
   readonly findings: readonly Finding[];
   readonly replicas: readonly ReplicaDetails[];
   /** Members that did not answer. */
@@ -45,15 +45,25 @@ interface ClusterDeps {
   readonly peerRequests: PeerRequests;
 }
 
+/** The replica that asks waits one second. If the examination takes longer than this, it gets the last one. */
+const FRESH_REPORT_MS = 600;
+
 export const describeReplica: PeerMethod<
   ClusterDeps,
-  null,
+  { readonly isFresh: boolean } | null,
   { report: ClusterReport; details: ReplicaDetails }
 > = {
   name: 'cluster/describe',
-  async answer(tenant, _, deps) {
+  async answer(tenant, input, deps) {
     const { clusterCheck, parts, startedAt } = deps;
-    const [report, messages] = await Promise.all([clusterCheck.report(false), messageCounts(deps, tenant)]);
+    const [report, messages] = await Promise.all([
+      input?.isFresh === true
+        ? withTimeout(parts.timers, FRESH_REPORT_MS, 'the report', clusterCheck.report(true)).catch(() =>
+            clusterCheck.report(false),
+          )
+        : clusterCheck.report(false),
+      messageCounts(deps, tenant),
+    ]);
     const { configurationHash, databaseTrouble, name, status, version } = report;
     const now = parts.clock.wall();
     let alerts = 0;
@@ -82,29 +92,46 @@ export async function getCluster(
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
-  const own = await deps.clusterCheck.report(flag(request, 'fresh', false));
-  const report = last(request, 'replicas') === 'all' ? await wholeCluster(deps, tenant) : own;
+  const isFresh = flag(request, 'fresh', false);
   const seesAllTenants = deps.tenantNames().length === 1 || hasEverywhere(request.identity?.grants, 'view');
-  if (request.scope === undefined && seesAllTenants) return ok(report);
-  // These lines quote silences of all teams and tenants.
-  const findings = report.findings.filter(({ check }) => check !== 'silence-not-applied');
-  return ok({ ...report, unappliedSilences: undefined, findings });
+  const visible = (report: ClusterReport): ClusterReport =>
+    request.scope === undefined && seesAllTenants
+      ? report
+      : limited(report, request.scope === undefined ? tenant.tenant : undefined);
+  const [report, others] = await Promise.all([
+    deps.clusterCheck.report(isFresh),
+    last(request, 'replicas') === 'all'
+      ? callOthers(deps.peerRequests, tenant, describeReplica, { isFresh })
+      : undefined,
+  ]);
+  const own = visible(report);
+  const peerReports = (others?.answers ?? []).map((answer) => visible(answer.report));
+  const findings = findingsOf({ replicas: [own, ...peerReports], unanswered: [] });
+  if (others === undefined) return ok({ ...own, findings });
+  const whole: WholeCluster = {
+    ...own,
+    ...(isFresh && { peerReports }),
+    findings,
+    replicas: [await describeReplica.answer(tenant, null, deps), ...others.answers].map(
+      ({ details }) => details,
+    ),
+    missingReplicas: others.missing,
+  };
+  return ok(whole);
 }
 
-async function wholeCluster(deps: ClusterDeps, tenant: TenantAlertmanager): Promise<WholeCluster> {
-  const [own, { answers, missing }] = await Promise.all([
-    describeReplica.answer(tenant, null, deps),
-    callOthers(deps.peerRequests, tenant, describeReplica, null),
-  ]);
-  const all = [own, ...answers];
-  const findings = findingsOf({ replicas: all.map(({ report }) => report), unanswered: [] });
-  return {
-    ...own.report,
-    // Each replica hashes its alerts once a minute at a moment of its own, so different hashes prove nothing.
-    findings: findings.filter(({ check }) => check !== 'alerts'),
-    replicas: all.map(({ details }) => details),
-    missingReplicas: missing,
-  };
+/**
+ * Removes the lines that name silences, alerts and receivers of others. `tenant` is undefined if the caller is limited
+ * by labels. Older releases add their findings to a report, and these contain the same lines.
+ */
+function limited(
+  report: ClusterReport & { readonly findings?: unknown },
+  tenant: string | undefined,
+): ClusterReport {
+  const { findings: _, unappliedSilences: _silences, health, ...rest } = report;
+  if (health === undefined) return rest;
+  const tenants = health.tenants.filter(({ name }) => name === tenant);
+  return { ...rest, health: { ...health, tenants, tenantCount: tenants.length, omitted: 'rights' } };
 }
 
 export async function dismissMember(

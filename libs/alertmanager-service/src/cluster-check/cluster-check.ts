@@ -8,35 +8,50 @@ import type { ReceiverConfig } from '@tocsin/alerting';
 import {
   checkNames,
   findingsOf,
+  lastingLines,
   type CheckName,
   type ClusterReport,
   type DatabaseReplica,
   type Examination,
   type Finding,
   type MemberReport,
+  type ReplicaHealth,
 } from '@tocsin/cluster';
-import { AppError, type Cancel, delay, type MonoMs } from '@tocsin/kernel';
-import { msOf, type Alert } from '@tocsin/model';
+import {
+  AppError,
+  type Cancel,
+  delay,
+  LOOPBACK_TARGET,
+  messageOf,
+  withTimeout,
+  type MonoMs,
+} from '@tocsin/kernel';
+import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
+import { encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
+import type { ReceiversClient } from '../notification/receivers-client.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import { unreadableFiles } from '../secret-files.ts';
+import { AlertComparison } from './alert-comparison.ts';
 import { AlertDigest } from './alert-digest.ts';
 import type { MissingMembers } from './missing-members.ts';
 import { PropagationHistory } from './propagation-history.ts';
+import { ReplicaLabels } from './replica-labels.ts';
 import { SeenSchedulers } from './seen-schedulers.ts';
 import { SignsOfLife } from './signs-of-life.ts';
+import { countLetters, tenantReport, type CheckedTenant, type LetterCounts } from './tenant-reports.ts';
 
 interface ClusterCheckDeps {
   readonly parts: AlertmanagerParts;
-  /** The alerts of all tenants. */
-  readonly alerts: () => Iterable<Alert>;
+  /** All tenants, the default one first. */
+  readonly tenants: () => readonly CheckedTenant[];
   /** Silences of all tenants that have no effect, one line each. */
   readonly unappliedSilences: () => readonly string[];
   /** The receivers of all tenants. */
   readonly receivers: () => readonly ReceiverConfig[];
   readonly configurationHash: () => number;
   readonly missingMembers: MissingMembers;
-  readonly receiversReplicas: () => Connections['receivers'];
+  readonly receiversClient: Pick<ReceiversClient, 'probe' | 'states'>;
 }
 
 /** What a replica knows about the processes that it talks to. */
@@ -56,6 +71,13 @@ const ALERTS_AT_ONCE = 10_000;
  * Counting a million alerts or reading thousands of files takes a while, so it is not part of every check.
  */
 const COUNT_INTERVAL_MS = 60_000;
+const LETTERS_TIMEOUT_MS = 5_000;
+/** A scheduler that has sent nothing for this long may have been removed. */
+const SCHEDULER_SILENT_MS = 600_000;
+/** The report must fit into one message to another replica. */
+const TENANTS_MAX = 500;
+
+const hashOf = (texts: readonly string[]): string => fnv1a64Hex(encodeUtf8(texts.toSorted().join('\n')));
 
 interface Dated<T> {
   readonly at: MonoMs;
@@ -67,13 +89,18 @@ export class ClusterCheck {
   readonly #signs: SignsOfLife | undefined;
   readonly #propagation = new PropagationHistory();
   readonly #schedulers = new SeenSchedulers();
+  readonly #comparison = new AlertComparison();
   #cancel: Cancel = () => undefined;
+  #cancelCount: Cancel = () => undefined;
   #examined: Dated<Examination> | undefined;
   #counted: Dated<ClusterReport['alerts']> | undefined;
   #unreadable: Dated<readonly string[]> | undefined;
+  #replicaLabels: ReadonlyMap<Tenant, readonly string[]> = new Map();
+  #letters: Dated<ReadonlyMap<Tenant, LetterCounts> | string> | undefined;
+  #health: ReplicaHealth | undefined;
   #database: readonly DatabaseReplica[] | undefined;
   /** The findings of the last check. One is reported only if two checks in a row have it. */
-  #last: ReadonlyMap<CheckName, Finding> = new Map();
+  #last: readonly Finding[] = [];
   #reported: ReadonlySet<CheckName> = new Set();
 
   constructor(deps: ClusterCheckDeps) {
@@ -93,22 +120,34 @@ export class ClusterCheck {
     for (const check of checkNames) this.#deps.parts.meter.set(metrics.clusterFindings, 0, { check });
     this.announceStatus();
     this.#after(FIRST_CHECK_MS);
-    return () => this.#cancel();
+    this.#countNextMinute();
+    return () => {
+      this.#cancel();
+      this.#cancelCount();
+    };
   }
 
   /** Sends the values that replicas compare with each other. Also called after each reload. */
   announceStatus(): void {
-    const { count = 0, hash = '' } = this.#counted?.value ?? {};
-    const configurationHash = this.#deps.configurationHash().toString(16);
-    this.#deps.parts.cluster.announceStatus({ configurationHash, alerts: count, alertsHash: hash });
+    const { hash, minute } = this.#comparison.own;
+    const alerts = this.#counted?.value.count ?? 0;
+    this.#deps.parts.cluster.announceStatus({
+      ...this.#hashes(),
+      alerts,
+      alertsHash: hash,
+      alertsMinute: minute,
+    });
   }
 
   /** `isFresh` examines the peers again, which takes some seconds if one of them is unreachable. */
-  async report(isFresh: boolean): Promise<ClusterReport & { readonly findings: readonly Finding[] }> {
+  async report(isFresh: boolean): Promise<ClusterReport> {
     const maxAgeMs = isFresh ? 0 : COUNT_INTERVAL_MS;
-    await Promise.all([this.#count(maxAgeMs), this.#readFiles(maxAgeMs), isFresh && this.#examine()]);
-    const report = this.#report();
-    return { ...report, findings: findingsOf({ replicas: [report], unanswered: [] }) };
+    await Promise.all([
+      this.#readFiles(maxAgeMs),
+      this.#count(maxAgeMs).then(() => (isFresh ? this.#checkHealth(0) : undefined)),
+      isFresh && this.#examine(),
+    ]);
+    return { ...this.#report(), isFresh };
   }
 
   connections(): Connections {
@@ -117,7 +156,7 @@ export class ClusterCheck {
     return {
       propagation: this.#propagation.minutes,
       schedulers: this.#schedulers.list(clock.wall()),
-      receivers: this.#deps.receiversReplicas(),
+      receivers: this.#deps.receiversClient.states,
     };
   }
 
@@ -137,6 +176,19 @@ export class ClusterCheck {
     });
   }
 
+  /** The margin keeps a timer that fires early from counting twice. */
+  #countNextMinute(): void {
+    const { clock, timers } = this.#deps.parts;
+    const minute = Math.floor((clock.wall() + 1_000) / COUNT_INTERVAL_MS) + 1;
+    this.#cancelCount = timers.after(minute * COUNT_INTERVAL_MS - clock.wall(), () => {
+      this.#countNextMinute();
+      void this.#count(0).then(({ hash, isProvisional }) => {
+        if (isProvisional !== true) this.#comparison.onCount(minute, hash);
+        this.announceStatus();
+      });
+    });
+  }
+
   async #check(): Promise<void> {
     const { missingMembers, parts } = this.#deps;
     missingMembers.collectGarbage();
@@ -144,12 +196,12 @@ export class ClusterCheck {
     await Promise.all([
       this.#examine(),
       this.#exchangeSigns(),
-      this.#count(COUNT_INTERVAL_MS),
+      this.#count(COUNT_INTERVAL_MS).then(() => this.#checkHealth(COUNT_INTERVAL_MS)),
       this.#readFiles(COUNT_INTERVAL_MS),
     ]);
     this.announceStatus();
-    const findings = findingsOf({ replicas: [this.#report()], unanswered: [] });
-    this.#logFindings(new Map(findings.map((finding) => [finding.check, finding])));
+    this.#comparison.compare(parts.cluster.facts());
+    this.#logFindings(findingsOf({ replicas: [this.#report()], unanswered: [] }));
   }
 
   // ---- what is seen ---------------------------------------------------------------------------------
@@ -177,18 +229,81 @@ export class ClusterCheck {
     }
   }
 
-  /** Does nothing if the last count is younger than `maxAgeMs`. */
-  async #count(maxAgeMs: number): Promise<void> {
+  /** Returns the last count if it is younger than `maxAgeMs`. */
+  async #count(maxAgeMs: number): Promise<ClusterReport['alerts']> {
     const { clock, timers } = this.#deps.parts;
-    const at = clock.mono();
-    if (this.#counted !== undefined && at - this.#counted.at < maxAgeMs) return;
-    const digest = new AlertDigest(clock.wall());
+    const [at, now] = [clock.mono(), clock.wall()];
+    if (this.#counted !== undefined && at - this.#counted.at < maxAgeMs) return this.#counted.value;
+    const digest = new AlertDigest(now);
+    const replicaLabels = new Map<Tenant, readonly string[]>();
     let added = 0;
-    for (const { labels, startsAt, endsAt } of this.#deps.alerts()) {
-      digest.add({ fingerprint: labels.fingerprint, startsAtMs: msOf(startsAt), endsAtMs: msOf(endsAt) });
-      if (++added % ALERTS_AT_ONCE === 0) await delay(timers, 0);
+    let isProvisional = false;
+    for (const { name, running } of this.#deps.tenants()) {
+      const pairs = new ReplicaLabels();
+      for (const copy of running?.alerts.copies() ?? []) {
+        const { alert } = copy;
+        const { labels, startsAt, endsAt } = alert;
+        digest.add({ fingerprint: labels.fingerprint, startsAtMs: msOf(startsAt), endsAtMs: msOf(endsAt) });
+        if (!isResolvedAt(alert, now)) {
+          pairs.add(alert);
+          isProvisional ||= running?.alerts.isGuess(copy) === true;
+        }
+        if (++added % ALERTS_AT_ONCE === 0) await delay(timers, 0);
+      }
+      replicaLabels.set(name, pairs.lines);
     }
-    this.#counted = { at, value: digest.value };
+    this.#replicaLabels = replicaLabels;
+    this.#counted = { at, value: { ...digest.value, ...(isProvisional && { isProvisional }) } };
+    return this.#counted.value;
+  }
+
+  /** Dead letters are not read again if that happened less than `maxAgeMs` ago. */
+  async #checkHealth(maxAgeMs: number): Promise<void> {
+    const { parts, receiversClient } = this.#deps;
+    const [receivers, letters] = await Promise.all([receiversClient.probe(), this.#readLetters(maxAgeMs)]);
+    const now = parts.clock.wall();
+    const all = this.#deps
+      .tenants()
+      .map((tenant) =>
+        tenantReport(
+          tenant,
+          typeof letters === 'string' ? undefined : letters.get(tenant.name),
+          this.#replicaLabels.get(tenant.name),
+        ),
+      );
+    // A tenant without problems has only a name and a hash.
+    const tenants =
+      all.length <= TENANTS_MAX
+        ? all
+        : all.filter((each) => each.name === '' || Object.keys(each).length > 2);
+    this.#health = {
+      hasDatabase: parts.isStoreShared === true,
+      ...(receivers[0]?.address !== LOOPBACK_TARGET && { receivers }),
+      schedulers: this.#schedulers
+        .list(now)
+        .filter(({ lastAlertAt }) => now - lastAlertAt < SCHEDULER_SILENT_MS)
+        .map(({ name }) => name),
+      tenants: tenants.slice(0, TENANTS_MAX),
+      tenantCount: all.length,
+      ...(tenants.length > TENANTS_MAX && { omitted: 'limit' }),
+      ...(typeof letters === 'string' && { deadLettersError: letters }),
+    };
+  }
+
+  /** Returns the error if the store cannot be read. Reading also shows whether the database is reachable. */
+  async #readLetters(maxAgeMs: number): Promise<ReadonlyMap<Tenant, LetterCounts> | string> {
+    const { clock, store, timers } = this.#deps.parts;
+    const at = clock.mono();
+    if (this.#letters !== undefined && at - this.#letters.at < maxAgeMs) return this.#letters.value;
+    const rows = withTimeout(
+      timers,
+      LETTERS_TIMEOUT_MS,
+      'the store',
+      store.load('dead-letter', clock.wall()),
+    );
+    const value = await rows.then(countLetters, messageOf);
+    this.#letters = { at, value };
+    return value;
   }
 
   /** Does nothing if the files were read less than `maxAgeMs` ago. */
@@ -207,8 +322,7 @@ export class ClusterCheck {
   }
 
   #report(): ClusterReport {
-    const { parts, configurationHash } = this.#deps;
-    const { cluster, clock, serviceLinks, settings, store } = parts;
+    const { cluster, clock, serviceLinks, settings, store } = this.#deps.parts;
     const { version, revision } = settings.version;
     const view = cluster.view();
     const unappliedSilences = this.#deps.unappliedSilences();
@@ -221,8 +335,9 @@ export class ClusterCheck {
       now: clock.wall(),
       // Builds of the same version can differ.
       version: revision === '' ? version : `${version} (${revision})`,
-      configurationHash: configurationHash().toString(16),
+      ...this.#hashes(),
       alerts: this.#counted?.value ?? { count: 0, hash: '' },
+      ...(this.#health && { health: this.#health }),
       ...(this.#examined && { examination: this.#examined.value }),
       ...(this.#database && { database: this.#database }),
       ...(unappliedSilences.length > 0 && { unappliedSilences }),
@@ -234,6 +349,26 @@ export class ClusterCheck {
     };
   }
 
+  #hashes(): Record<'configurationHash' | 'tenantsHash' | 'peersHash', string> {
+    const { configurationHash, parts, tenants } = this.#deps;
+    const listed = new Set([
+      ...(this.#examined?.value.lookups ?? []).flatMap(({ addresses }) => addresses),
+      ...(this.#database ?? []).map(({ name }) => name),
+    ]);
+    const { members } = parts.cluster.view();
+    const peers = members.filter(
+      ({ address, isSelf, name }) => isSelf || listed.has(address) || listed.has(name),
+    );
+    return {
+      configurationHash: configurationHash().toString(16),
+      tenantsHash: hashOf(
+        tenants().flatMap(({ name, status }) => (name === '' ? [] : [`${name} ${status.hash}`])),
+      ),
+      peersHash:
+        peers.length < 2 || peers.length === members.length ? '' : hashOf(peers.map(({ name }) => name)),
+    };
+  }
+
   #members(members: ClusterReport['members']): readonly MemberReport[] {
     const { cluster, settings } = this.#deps.parts;
     const known = new Map(cluster.facts().map((facts) => [facts.name, facts]));
@@ -242,22 +377,26 @@ export class ClusterCheck {
       return {
         ...measured,
         ...(status && { configurationHash: status.configurationHash, alerts: status.alerts }),
+        ...(status &&
+          status.tenantsHash !== '' && { tenantsHash: status.tenantsHash, peersHash: status.peersHash }),
+        ...(this.#comparison.differsFrom(member.name) && { hasOtherAlerts: true }),
         ...member,
         waitMs: position * settings.peerTimeoutMs,
       };
     });
   }
 
-  #logFindings(found: ReadonlyMap<CheckName, Finding>): void {
+  #logFindings(found: readonly Finding[]): void {
     const { logger, meter } = this.#deps.parts;
     const reported = new Set<CheckName>();
     for (const check of checkNames) {
-      const finding = this.#last.has(check) ? found.get(check) : undefined;
-      meter.set(metrics.clusterFindings, finding?.seen.length ?? 0, { check });
-      if (finding === undefined) continue;
+      const finding = found.find((each) => each.check === check);
+      const seen = finding === undefined ? [] : lastingLines(finding, this.#last);
+      meter.set(metrics.clusterFindings, seen.length, { check });
+      if (finding === undefined || seen.length === 0) continue;
       reported.add(check);
       if (this.#reported.has(check)) continue;
-      const { severity, seen, fix } = finding;
+      const { severity, fix } = finding;
       const level = severity === 'notice' ? 'info' : 'warn';
       logger[level]('Cluster check found a problem', { check, seen: seen.join('; '), fix });
     }

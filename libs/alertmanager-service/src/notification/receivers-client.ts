@@ -17,6 +17,7 @@
  *
  * This client never repeats a request that may have been sent. notify.ts decides about that.
  */
+import type { Dependency } from '@tocsin/cluster';
 import { ReceiversMethods, type NotifyOutcome, type NotifyRequest } from '@tocsin/contracts';
 import {
   AppError,
@@ -47,6 +48,7 @@ const OUTCOME_AGAIN_MS = 50;
 const ASK_MS_MIN = 500;
 const ASK_MS_MAX = 4_000;
 const BACK_DEADLINE_MS = 1_000;
+const PROBE_DEADLINE_MS = 3_000;
 const CONFIGURE_DEADLINE_MS = 5_000;
 /** If a request is not answered this long after its own deadline, the replica is considered hung. */
 const ANSWER_GRACE_MS = 2_000;
@@ -176,6 +178,24 @@ export class ReceiversClient {
 
   get states(): readonly { readonly address: string; readonly isUnreachable: boolean }[] {
     return this.#replicas.map(({ isUnreachable, link }) => ({ address: link.target, isUnreachable }));
+  }
+
+  /** The links to all replicas, the ones that get new requests first. */
+  get links(): readonly RpcLink[] {
+    return [...new Set([...this.#usable(), ...this.#replicas])].map(({ link }) => link);
+  }
+
+  /** Asks each replica that should be running whether it answers. Never rejects. */
+  probe(): Promise<readonly Dependency[]> {
+    const expected = this.#replicas.filter(({ retiredAt }) => retiredAt === undefined);
+    return Promise.all(
+      expected.map(({ link }) =>
+        ping(link, PROBE_DEADLINE_MS).then(
+          () => ({ address: link.target }),
+          (cause: unknown) => ({ address: link.target, error: messageOf(cause) }),
+        ),
+      ),
+    );
   }
 
   /** Never rejects. Errors lead to an outcome that says whether to try again. `links` are added to the span. */
@@ -349,8 +369,7 @@ export class ReceiversClient {
     const ask = async (): Promise<void> => {
       if (!this.#isInUse(replica)) return;
       try {
-        const options = { deadlineMs: BACK_DEADLINE_MS };
-        await replica.link.call(ReceiversMethods.outcome, { notificationIds: [], tenant: '' }, options);
+        await ping(replica.link, BACK_DEADLINE_MS);
         replica.isUnreachable = false;
         this.#watch(replica);
       } catch {
@@ -411,6 +430,9 @@ export class ReceiversClient {
     return delivered;
   }
 }
+
+const ping = (link: RpcLink, deadlineMs: number): Promise<unknown> =>
+  link.call(ReceiversMethods.outcome, { notificationIds: [], tenant: '' }, { deadlineMs });
 
 const newReplica = (link: RpcLink, isDiscovered: boolean): Replica => ({
   link,

@@ -14,12 +14,13 @@
  *
  * Why: docs/adr/0028-redis-or-nats-instead-of-gossip.md
  */
-import { AppError, delay, uuidV4 } from '@tocsin/kernel';
+import { AppError, delay, messageOf, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import type { TcpPing } from '../channel/own-channel.ts';
 import type { GossipConfig } from '../config.ts';
+import type { Examination } from '../doctor/report.ts';
 import { sameBytes } from '../memberlist/address.ts';
 import { startLoop } from '../memberlist/loop.ts';
 import { clusterMetrics } from '../metrics.ts';
@@ -60,6 +61,8 @@ const ANSWER_TIMEOUT_MS = 1500;
  */
 const STATE_GAP_MS = 200;
 const STATE_BYTES_PER_MS = 4000;
+/** One failure causes several errors within this time, and the last one may only say that the connection is closed. */
+const RELATED_ERRORS_MS = 3000;
 const MAX_ARRIVING = 1024;
 const MAX_ANSWERS_DUE = 256;
 const MAX_IN_FLIGHT = 4096;
@@ -99,6 +102,10 @@ class BusMembership implements Membership {
   #echoedAt: MonoMs | undefined;
   #reconnectedAt: MonoMs = -Infinity;
   #isUnreachable = true;
+  /** When the bus has last reported each error since it was reachable. */
+  readonly #errors = new Map<string, MonoMs>();
+  /** A server may pass messages on but refuse the commands for heartbeats. */
+  #heartbeatError: string | undefined;
   /** Set while messages may have been missed. */
   #mustCatchUp = true;
   #isFirstJoinDone = false;
@@ -131,12 +138,24 @@ class BusMembership implements Membership {
     this.#bus.open({
       onMessage: (channel, payload, answerTo) => this.#receive(channel, payload, answerTo),
       onOpen: () => this.#onOpen(),
-      onTrouble: (why) =>
-        this.#context.complaints.warn('Cannot use the message bus; reconnecting', {
-          bus: this.#bus.kind,
-          why,
-        }),
+      onTrouble: (why) => this.#onTrouble(why),
     });
+  }
+
+  #onTrouble(why: string): void {
+    const { clock, complaints } = this.#context;
+    complaints.warn('Cannot use the message bus; reconnecting', { bus: this.#bus.kind, why });
+    for (const [error, at] of this.#errors)
+      if (clock.mono() - at > RELATED_ERRORS_MS) this.#errors.delete(error);
+    this.#errors.set(why, clock.mono());
+  }
+
+  examine(): Promise<Examination> {
+    const errors = [...this.#errors.keys()].filter((why) => why !== 'Connection is closed.').sort();
+    const error = this.#isUnreachable ? errors.join('; ') || 'no connection' : this.#heartbeatError;
+    const bus = { kind: this.#bus.kind, ...(error !== undefined && { error }) };
+    const at = this.#context.clock.wall();
+    return Promise.resolve({ at, address: '', label: '', isEncrypted: false, lookups: [], probes: [], bus });
   }
 
   #followChannels(): void {
@@ -334,6 +353,7 @@ class BusMembership implements Membership {
     if (this.#isUnreachable) {
       this.#isUnreachable = false;
       this.#reconnectedAt = now;
+      this.#errors.clear();
       this.#context.logger.info('Connected to the message bus', { bus: this.#bus.kind });
     }
     if (!this.#mustCatchUp) return;
@@ -387,9 +407,11 @@ class BusMembership implements Membership {
         peer: `${this.#bus.kind}-server`,
       });
       this.#presence.onHeartbeatStored();
+      this.#heartbeatError = undefined;
       if (isNewcomer) await this.#bus.publish(CHANGE, NO_BYTES);
     } catch (thrown) {
       ignoreFailure(thrown);
+      this.#heartbeatError = messageOf(thrown);
       meter.add(clusterMetrics.pingsFailed, 1, {});
     }
     await this.#read();
@@ -406,6 +428,7 @@ class BusMembership implements Membership {
         this.#presence.onRead(await this.#bus.beats(), clock.wall(), clock.mono());
       } catch (thrown) {
         ignoreFailure(thrown);
+        this.#heartbeatError = messageOf(thrown);
         this.#presence.onFailure(clock.mono());
       }
       if (!this.#isStopped) this.#applyMembers();

@@ -68,6 +68,11 @@ export interface ReplicaStatus {
   readonly alerts: number;
   /** Hash of their fingerprints; does not depend on their order. */
   readonly alertsHash: string;
+  /** The minute since 1970 at whose start the alerts were counted. Older releases send 0, and '' for the hashes below. */
+  readonly alertsMinute: number;
+  /** These two have the same meaning as in `ClusterReport`. */
+  readonly tenantsHash: string;
+  readonly peersHash: string;
 }
 
 interface Claim {
@@ -163,7 +168,8 @@ function writeHeartbeat(writer: ProtoWriter, { activity, status, wallMs }: Heart
   for (const id of activity.delivered) writer.text(3, id);
   if (status !== undefined) {
     const start = writer.open(4);
-    writer.text(1, status.configurationHash).int(2, status.alerts).text(3, status.alertsHash).close(start);
+    writer.text(1, status.configurationHash).int(2, status.alerts).text(3, status.alertsHash);
+    writer.int(4, status.alertsMinute).text(5, status.tenantsHash).text(6, status.peersHash).close(start);
   }
 }
 
@@ -278,13 +284,19 @@ function readStatus(fields: ProtoReader): ReplicaStatus {
   let configurationHash = '';
   let alerts = 0;
   let alertsHash = '';
+  let alertsMinute = 0;
+  let tenantsHash = '';
+  let peersHash = '';
   while (fields.next()) {
     if (fields.field === 1) configurationHash = text(fields.view(), 'configuration hash');
     else if (fields.field === 2) alerts = fields.uint();
     else if (fields.field === 3) alertsHash = text(fields.view(), 'hash of the alerts');
+    else if (fields.field === 4) alertsMinute = fields.uint();
+    else if (fields.field === 5) tenantsHash = text(fields.view(), 'hash of the tenants');
+    else if (fields.field === 6) peersHash = text(fields.view(), 'hash of the peers');
     else fields.skip();
   }
-  return { configurationHash, alerts, alertsHash };
+  return { configurationHash, alerts, alertsHash, alertsMinute, tenantsHash, peersHash };
 }
 
 function readClaim(fields: ProtoReader): Claim {

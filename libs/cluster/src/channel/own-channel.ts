@@ -259,10 +259,12 @@ export class OwnChannel {
   }
 
   /**
-   * The status is sent with the next heartbeat if the configuration has changed, otherwise within 10 seconds.
+   * The status is sent with the next heartbeat if a configuration has changed, otherwise within 10 seconds.
    */
   setStatus(status: ReplicaStatus): void {
-    if (status.configurationHash !== this.#status?.configurationHash) this.#heartbeats = 0;
+    const { configurationHash, tenantsHash } = this.#status ?? {};
+    if (status.configurationHash !== configurationHash || status.tenantsHash !== tenantsHash)
+      this.#heartbeats = 0;
     this.#status = status;
   }
 

@@ -9,10 +9,26 @@
  * cause was found.
  */
 import { compareUtf8 } from '@tocsin/wire';
-import type { Examination, Finding, Observations, Severity } from './report.ts';
+import type {
+  Examination,
+  Finding,
+  Observations,
+  SchedulerReport,
+  Severity,
+  TenantReport,
+  Unanswered,
+} from './report.ts';
 import { list, unique, Scene } from './scene.ts';
 import type { ObservedAddress } from './scene.ts';
-import { configurationsOf, differing, partsOf, skewsOf } from './comparisons.ts';
+import {
+  differing,
+  differingAlerts,
+  differingTenants,
+  hashesOf,
+  mergedClusters,
+  partsOf,
+  skewsOf,
+} from './comparisons.ts';
 
 interface Check {
   readonly severity: Severity;
@@ -24,11 +40,21 @@ interface Check {
    * one wins.
    */
   readonly isSymptom?: true;
+  /** The check is skipped if one of these, which come before it, has found the real cause. */
+  readonly unless?: readonly CheckName[];
+  /**
+   * A restart or a reload can cause this for a moment, so `tocsin doctor` waits to see whether it lasts. With
+   * `by-address`, it must last for the same address.
+   */
+  readonly isTransient?: true | 'by-address';
   detect(scene: Scene): readonly string[];
 }
 
 export type CheckName =
   | 'api-silent'
+  | 'api-refused'
+  | 'bus-login'
+  | 'bus-unreachable'
   | 'peer-unresolved'
   | 'peer-is-self'
   | 'peer-stale'
@@ -40,19 +66,33 @@ export type CheckName =
   | 'encryption'
   | 'not-admitted'
   | 'duplicate-name'
+  | 'shared-address'
   | 'advertise-address'
   | 'virtual-address'
   | 'udp-blocked'
   | 'packet-size'
   | 'clock-skew'
   | 'secret-file'
+  | 'receivers-unreachable'
+  | 'notifications-failing'
+  | 'notifications-waiting'
+  | 'dead-letters'
+  | 'scheduler-unreachable'
+  | 'scheduler-delivery'
+  | 'rule-files'
+  | 'rules-failing'
+  | 'two-clusters'
+  | 'configuration-invalid'
   | 'configuration'
+  | 'tenants'
   | 'alerts'
+  | 'replica-label'
   | 'silence-not-applied'
   | 'database'
   | 'service-links'
   | 'grpc-insecure'
   | 'alert-exchange'
+  | 'bus-split'
   | 'unseen-replica'
   | 'split'
   | 'alone'
@@ -64,12 +104,32 @@ export type CheckName =
 export const checks: Readonly<Record<CheckName, Check>> = {
   'api-silent': {
     severity: 'error',
+    isTransient: 'by-address',
     fix: 'Start that alertmanager, or correct its URL.',
-    detect: ({ unanswered }) =>
-      unanswered.map(({ url, error }) => (error.includes(url) ? error : `${url}: ${error}`)),
+    detect: (scene) =>
+      withoutAnswer(scene, ({ kind, reason }) => kind === 'alertmanager' && reason === 'failed'),
+  },
+  'api-refused': {
+    severity: 'error',
+    fix: 'Log in with --token-file or --http.config.file. The role viewer is enough; to check everything, it must apply to all tenants and labels.',
+    detect: (scene) => withoutAnswer(scene, ({ reason }) => reason === 'refused'),
+  },
+  'bus-login': {
+    severity: 'error',
+    isSplitting: true,
+    fix: 'Correct --cluster.redis-password and --cluster.redis-username (for NATS: --cluster.nats-password, --cluster.nats-username or --cluster.nats-credentials-file) and restart that replica, or give its user the missing permission. Until then, people are notified twice.',
+    detect: (scene) => busErrors(scene, true),
+  },
+  'bus-unreachable': {
+    severity: 'error',
+    isTransient: true,
+    isSplitting: true,
+    fix: 'Start the server, or correct --cluster.redis-address or --cluster.nats-url and their TLS settings. The replicas reconnect by themselves. Until then, people may be notified twice.',
+    detect: (scene) => busErrors(scene, false),
   },
   'peer-unresolved': {
     severity: 'error',
+    isTransient: 'by-address',
     isSplitting: true,
     fix: 'Correct --cluster.peer or create the DNS record. In Kubernetes, use a headless service with publishNotReadyAddresses: true.',
     detect: ({ lookups }) =>
@@ -82,6 +142,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'peer-is-self': {
     severity: 'warning',
+    isTransient: true,
     isSplitting: true,
     fix: 'List the other replicas in --cluster.peer; in Kubernetes, use a headless service (clusterIP: None). A single replica does not need --cluster.peer.',
     detect: (scene) =>
@@ -93,6 +154,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'peer-stale': {
     severity: 'warning',
+    isTransient: 'by-address',
     fix: 'Remove the old address from DNS. If DNS records are created automatically, reduce their time to live.',
     detect: (scene) =>
       scene
@@ -104,6 +166,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'port-closed': {
     severity: 'error',
+    isTransient: 'by-address',
     isSplitting: true,
     fix: 'Start the alertmanager there, or change the port in --cluster.peer to that of its --cluster.listen-address (default 9094).',
     detect: (scene) =>
@@ -113,6 +176,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'tcp-blocked': {
     severity: 'error',
+    isTransient: 'by-address',
     isSplitting: true,
     fix: 'Allow TCP on the cluster port in both directions in firewalls, security groups and network policies, or start the machine.',
     detect: (scene) =>
@@ -177,6 +241,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'not-admitted': {
     severity: 'error',
+    isTransient: 'by-address',
     isSplitting: true,
     fix: 'Compare --cluster.label, --cluster.secret-file, --cluster.encrypt-key-file and --cluster.tcp-only of both. Members do not answer if these differ.',
     detect: (scene) =>
@@ -191,18 +256,30 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'duplicate-name': {
     severity: 'error',
+    isTransient: true,
     isSplitting: true,
     fix: 'Set a different --cluster.peer-name on each replica, or none.',
     detect: (scene) => scene.sharedNames(),
   },
+  'shared-address': {
+    severity: 'error',
+    isTransient: true,
+    isSplitting: true,
+    fix: 'Set --cluster.advertise-address on each replica to the address of its host and the port that is published there, for TCP and UDP. Containers on different hosts often have the same address.',
+    detect: (scene) => scene.sharedAddresses(),
+  },
   'advertise-address': {
     severity: 'error',
+    isTransient: true,
+    unless: ['shared-address'],
     isSplitting: true,
     fix: 'Set --cluster.advertise-address=IP:PORT on that replica to an address that the other replicas can reach.',
     detect: (scene) => [...scene.loopbackMembers(), ...scene.hiddenMembers()],
   },
   'virtual-address': {
     severity: 'warning',
+    isTransient: 'by-address',
+    unless: ['shared-address'],
     isSplitting: true,
     fix: 'Point --cluster.peer to the replicas themselves, not to a load balancer. In Kubernetes, use a headless service (clusterIP: None).',
     detect: (scene) =>
@@ -215,6 +292,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'udp-blocked': {
     severity: 'error',
+    isTransient: 'by-address',
     isSplitting: true,
     fix: 'Allow UDP as well as TCP on the cluster port in both directions, in firewalls, security groups, services and published ports.',
     detect: (scene) =>
@@ -224,6 +302,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'packet-size': {
     severity: 'error',
+    isTransient: 'by-address',
     fix: 'Increase the MTU of the network between them (VPN, overlay, tunnel) to 1450 or more, or allow fragmented packets.',
     detect: (scene) =>
       links(scene, ({ probe }) => probe.carriesLarge === false).map(
@@ -241,30 +320,112 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     detect: ({ replicas }) =>
       replicas.flatMap(({ name, unreadableFiles = [] }) => unreadableFiles.map((line) => `${name}: ${line}`)),
   },
+  'receivers-unreachable': {
+    severity: 'error',
+    isTransient: 'by-address',
+    fix: 'Start that receivers replica, or correct --receivers.address. Notifications wait while no replica is reachable.',
+    detect: ({ replicas }) =>
+      merged(replicas, ({ health }) =>
+        health?.receivers?.length === 0
+          ? ['no receivers replica was found in DNS']
+          : (health?.receivers ?? []).flatMap(({ address, error }) =>
+              error === undefined ? [] : [`cannot reach ${address}: ${causeOf(error)}`],
+            ),
+      ),
+  },
+  'notifications-failing': {
+    severity: 'error',
+    isTransient: true,
+    fix: 'Repair the destination, or correct the settings of the receiver and reload. Then confirm it with tocsin receivers test NAME. Notifications are retried as long as their alerts fire.',
+    detect: (scene) => ofTenants(scene, ({ failing }) => failing),
+  },
+  'notifications-waiting': {
+    severity: 'warning',
+    isTransient: true,
+    unless: ['notifications-failing', 'receivers-unreachable'],
+    fix: 'They are sent as soon as possible. If this lasts, raise the rate_limit of the receiver, or send fewer messages with a shorter group_by.',
+    detect: (scene) => ofTenants(scene, ({ waiting }) => waiting),
+  },
+  'dead-letters': {
+    severity: 'warning',
+    fix: 'Nobody has received these notifications. Read them with tocsin deadletter list. Then send each again with tocsin deadletter replay ID, or delete it with tocsin deadletter drop ID.',
+    detect: (scene) => ofTenants(scene, ({ deadLetters }) => deadLetters),
+  },
+  'scheduler-unreachable': {
+    severity: 'error',
+    isTransient: 'by-address',
+    fix: 'Start that scheduler, or correct --scheduler.url.',
+    detect: (scene) =>
+      withoutAnswer(scene, ({ kind, reason }) => kind === 'scheduler' && reason === 'failed'),
+  },
+  'scheduler-delivery': {
+    severity: 'error',
+    isTransient: 'by-address',
+    fix: 'Start that alertmanager, or correct --alertmanager.address (the gRPC port), --tenant and --cluster.secret-file of the scheduler. It keeps its alerts and sends them then.',
+    detect: ({ schedulers }) => merged(schedulers, deliveryErrors),
+  },
+  'rule-files': {
+    severity: 'error',
+    fix: 'Correct the files, check them with tocsin rules check, and reload the schedulers. Until then, the last valid version of a file is used, but only until the scheduler restarts.',
+    detect: ({ schedulers }) => merged(schedulers, ({ invalidFiles }) => invalidFiles),
+  },
+  'rules-failing': {
+    severity: 'error',
+    isTransient: true,
+    fix: 'Repair the data source, or correct the query. Until then, these rules cannot detect anything.',
+    detect: ({ schedulers }) => merged(schedulers, ({ failingRules }) => failingRules),
+  },
+  'two-clusters': {
+    severity: 'error',
+    isTransient: true,
+    fix: 'Two clusters have merged, and share alerts and silences. Give each its own --cluster.label, remove addresses of the other one from --cluster.peer, and restart the replicas. Then dismiss the missing members on the page Cluster, and review the silences.',
+    detect: ({ replicas }) => mergedClusters(replicas),
+  },
+  'configuration-invalid': {
+    severity: 'error',
+    fix: 'Correct the configuration, check it with tocsin check-config, and reload. Do not restart the replica before that.',
+    detect: (scene) =>
+      ofTenants(scene, ({ reloadError }) => (reloadError === undefined ? [] : [reloadError])),
+  },
   configuration: {
     severity: 'warning',
-    fix: 'Use the same configuration file on all replicas, and reload each.',
-    detect: ({ replicas }) => differing(configurationsOf(replicas), (hash) => `configuration ${hash}`),
+    isTransient: true,
+    unless: ['two-clusters'],
+    fix: 'Use the same configuration on all replicas, and reload each. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
+    detect: ({ replicas }) =>
+      differing(hashesOf(replicas, 'configurationHash'), (hash) => `configuration ${hash}`),
+  },
+  tenants: {
+    severity: 'warning',
+    isTransient: true,
+    unless: ['two-clusters'],
+    fix: 'Put the same files into --tenants.path of all replicas, and reload each.',
+    detect: ({ replicas }) => differingTenants(replicas),
   },
   alerts: {
     severity: 'error',
+    isTransient: true,
+    unless: ['two-clusters', 'tenants', 'bus-login', 'bus-unreachable', 'shared-address'],
     fix: 'Let every Prometheus send to every replica, or encrypt gossip so that replicas exchange alerts.',
-    detect: differingAlerts,
+    detect: ({ replicas }) => differingAlerts(replicas),
+  },
+  'replica-label': {
+    severity: 'warning',
+    fix: 'People get each of these alerts twice. Remove the label with the action labeldrop in alert_relabel_configs, either in every prometheus.yml or in --alerts.relabel-config-file of the alertmanagers. The finding disappears when the old alerts have ended.',
+    detect: (scene) => ofTenants(scene, ({ replicaLabels }) => replicaLabels),
   },
   'alert-exchange': {
     severity: 'notice',
     fix: 'Encrypt gossip (--cluster.secret-file), or set a password for Redis or NATS. Until then, every Prometheus must send to every replica.',
-    detect: (scene) => {
-      // Skipped when alerts already differ, since that finding is more serious.
-      if (differingAlerts(scene).length > 0) return [];
-      return scene.replicas
+    unless: ['alerts'],
+    detect: ({ replicas }) =>
+      replicas
         .filter(({ members }) => members.filter(({ isTocsin }) => isTocsin).length > 1)
         .filter(({ members }) => members.some((each) => each.isSelf && each.exchangesAlerts === false))
         .map(
           ({ name }) =>
             `${name} does not exchange alerts with other replicas: its API requires a login, but anyone could read what replicas send to each other`,
-        );
-    },
+        ),
   },
   'silence-not-applied': {
     severity: 'warning',
@@ -274,8 +435,8 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   database: {
     severity: 'error',
     fix: 'Fix the problem that the message names. In the meantime, the replica continues with its files and peers. It does not need a restart.',
-    detect: ({ replicas }) =>
-      replicas.flatMap(({ name, databaseTrouble }) =>
+    detect: ({ replicas, schedulers }) =>
+      [...replicas, ...schedulers].flatMap(({ name, databaseTrouble }) =>
         databaseTrouble === undefined ? [] : [`${name} cannot use its database: ${databaseTrouble}`],
       ),
   },
@@ -294,31 +455,33 @@ export const checks: Readonly<Record<CheckName, Check>> = {
       ...linkProblems(replicas, true),
     ],
   },
+  'bus-split': {
+    severity: 'error',
+    isTransient: true,
+    isSymptom: true,
+    fix: 'Use the same server on all replicas, with the same --cluster.redis-db and --cluster.redis-prefix, or --cluster.nats-prefix. At the moment each part notifies separately.',
+    detect: ({ replicas }) =>
+      replicas.some(({ examination }) => examination?.bus !== undefined)
+        ? [...separateClusters(replicas), ...unseenReplicas(replicas)]
+        : [],
+  },
   'unseen-replica': {
     severity: 'error',
+    isTransient: 'by-address',
     isSymptom: true,
     fix: 'Open the cluster port between the replicas, and list all or none of them in --cluster.peer. They share a database but not a cluster, so people are notified twice.',
-    detect: ({ replicas }) =>
-      replicas.flatMap(({ name, database = [] }) =>
-        database
-          .filter(({ isUnseen }) => isUnseen)
-          .map((other) => {
-            const address = other.address === '' ? '' : ` (${other.address})`;
-            return `${name} does not see ${other.name}${address}, which uses the same database`;
-          }),
-      ),
+    detect: ({ replicas }) => unseenReplicas(replicas),
   },
   split: {
     severity: 'error',
+    isTransient: true,
     isSymptom: true,
     fix: 'List the replicas in --cluster.peer of each other. At the moment each part notifies separately.',
-    detect: ({ replicas }) => {
-      const parts = partsOf(replicas);
-      return parts.length < 2 ? [] : parts.map((names) => `separate cluster: ${list(names)}`);
-    },
+    detect: ({ replicas }) => separateClusters(replicas),
   },
   alone: {
     severity: 'error',
+    isTransient: true,
     isSymptom: true,
     fix: 'Wait a minute if it has just started. Then read its log with --log.level=debug, which says why it could not join its peers.',
     detect: ({ alone }) => alone.map(({ who }) => `${who} has peers configured but is the only member`),
@@ -349,6 +512,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   outside: {
     severity: 'notice',
+    unless: ['shared-address'],
     fix: 'Run this on a machine of the cluster to check the ports from there.',
     detect: ({ isOutside }) =>
       isOutside
@@ -365,14 +529,38 @@ export function findingsOf(observations: Observations): readonly Finding[] {
   const findings: Finding[] = [];
   let isExplained = false;
   for (const check of checkNames) {
-    const { severity, fix, isSplitting, isSymptom, detect } = checks[check];
+    const { severity, fix, isSplitting, isSymptom, unless, detect } = checks[check];
+    if (findings.some((found) => unless?.includes(found.check))) continue;
     if (isSymptom === true && isExplained) continue;
     const seen = detect(scene);
     if (seen.length === 0) continue;
-    findings.push({ check, severity, seen, fix });
+    findings.push({ check, severity, seen: shortened(seen), fix });
     if (isSplitting === true || isSymptom === true) isExplained = true;
   }
   return findings;
+}
+
+const LINES_MAX = 20;
+
+/** Cuts a long list of problems, and says how many were left out. */
+export const shortened = (lines: readonly string[]): readonly string[] =>
+  lines.length <= LINES_MAX
+    ? lines
+    : [...lines.slice(0, LINES_MAX - 1), `and ${lines.length - LINES_MAX + 1} more`];
+
+/**
+ * Returns the lines of a finding that an earlier check has seen, too. During a rolling restart, one address after the
+ * other is unreachable, which is not a lasting problem. Only the first address in a line is compared, because numbers
+ * and errors change.
+ */
+export function lastingLines({ check, seen }: Finding, earlier: readonly Finding[]): readonly string[] {
+  const before = earlier.find((each) => each.check === check)?.seen;
+  if (before === undefined) return [];
+  const addressIn = (line: string): string | undefined => /[\w.\]-]+:\d+/.exec(line)?.[0];
+  const addresses = new Set(before.map(addressIn));
+  return checks[check].isTransient === 'by-address'
+    ? seen.filter((line) => addresses.has(addressIn(line)))
+    : seen;
 }
 
 /**
@@ -385,13 +573,65 @@ const linkProblems = (replicas: Scene['replicas'], isInsecure: boolean): readonl
       : [],
   );
 
-function differingAlerts({ replicas }: Scene): readonly string[] {
-  return differing(
-    new Map(replicas.map(({ name, alerts }) => [name, alerts])),
-    ({ count, hash }) => `${count} alerts (hash ${hash})`,
-    ({ hash }) => hash,
+const unseenReplicas = (replicas: Scene['replicas']): readonly string[] =>
+  replicas.flatMap(({ name, database = [] }) =>
+    database
+      .filter(({ isUnseen }) => isUnseen)
+      .map((other) => {
+        const address = other.address === '' ? '' : ` (${other.address})`;
+        return `${name} does not see ${other.name}${address}, which uses the same database`;
+      }),
+  );
+
+function separateClusters(replicas: Scene['replicas']): readonly string[] {
+  const parts = partsOf(replicas);
+  return parts.length < 2 ? [] : parts.map((names) => `separate cluster: ${list(names)}`);
+}
+
+const withoutAnswer = ({ unanswered }: Scene, matches: (server: Unanswered) => boolean): readonly string[] =>
+  unanswered.filter(matches).map(({ url, error }) => `${url}: ${error}`);
+
+/** Redis and NATS use these words when they refuse a user. */
+const REFUSED_LOGIN =
+  /WRONGPASS|NOAUTH|NOPERM|\bAUTH\b|invalid password|authori[sz]ation|authentication|permissions? violation/i;
+
+const busErrors = ({ replicas }: Scene, isLogin: boolean): readonly string[] =>
+  merged(replicas, ({ examination }) => {
+    const { kind, error } = examination?.bus ?? {};
+    if (error === undefined || REFUSED_LOGIN.test(error) !== isLogin) return [];
+    return [`cannot use ${kind === 'redis' ? 'Redis' : 'NATS'}: ${error}`];
+  });
+
+/** Removes the method and the address from the error of a gRPC call. */
+const causeOf = (error: string): string => error.replace(/^\/tocsin\S+ at \S+: (?:Error: )?/, '');
+
+function deliveryErrors({ alertmanagers, rules }: SchedulerReport): readonly string[] {
+  if (alertmanagers.length === 0 && rules > 0) return ['knows no alertmanager'];
+  return alertmanagers.flatMap(({ address, error }) =>
+    error === undefined ? [] : [`cannot send alerts to ${address}: ${causeOf(error)}`],
   );
 }
+
+/** Lists a line once, after the names of all processes that report it. */
+function merged<T extends { readonly name: string }>(
+  reports: readonly T[],
+  linesOf: (report: T) => readonly string[],
+): readonly string[] {
+  const names = new Map<string, readonly string[]>();
+  for (const report of reports)
+    for (const line of unique(linesOf(report))) names.set(line, [...(names.get(line) ?? []), report.name]);
+  return [...names].map(([line, all]) => `${list(all)}: ${line.trim().replaceAll('\n', '; ')}`);
+}
+
+const ofTenants = (
+  { replicas }: Scene,
+  linesOf: (tenant: TenantReport) => readonly string[] | undefined,
+): readonly string[] =>
+  merged(replicas, ({ health }) =>
+    (health?.tenants ?? []).flatMap((tenant) =>
+      (linesOf(tenant) ?? []).map((line) => (tenant.name === '' ? line : `tenant ${tenant.name}: ${line}`)),
+    ),
+  );
 
 const labelOf = ({ observer }: ObservedAddress): string => observer.examination.label;
 

@@ -1,20 +1,49 @@
 /**
  * @module cluster/doctor/diagnose
  *
- * Implements `tocsin doctor`: asks all given alertmanagers for a report, examines their cluster ports from
- * this machine, and runs the checks on the results.
+ * Implements `tocsin doctor`: asks alertmanagers and schedulers for their reports, examines the cluster ports from this
+ * machine, and runs the checks on the results.
+ *
+ * A restart or a reload looks like a fault for a moment. So such findings are checked again until they disappear or
+ * the time is up, and only those that were there all the time count as problems.
+ *
+ * Why: docs/adr/0095-doctor-says-what-it-has-checked.md
  */
 import { AppError } from '@tocsin/kernel';
 import type { HostPort, WallMs } from '@tocsin/kernel';
-import { findingsOf } from './checks.ts';
-import type { ClusterReport, Examination, Finding, ObservedReplica, Observations } from './report.ts';
+import { checks, findingsOf, lastingLines } from './checks.ts';
+import { coverageOf, type Coverage } from './coverage.ts';
+import type {
+  ClusterReport,
+  Examination,
+  Finding,
+  ObservedReplica,
+  Observations,
+  SchedulerReport,
+  Unanswered,
+} from './report.ts';
+
+/** The report of an alertmanager after it has examined its peers again. */
+export interface FreshReport extends ClusterReport {
+  /** The reports of the other members, which it has requested over the cluster port. */
+  readonly peerReports?: readonly ClusterReport[];
+}
+
+export interface Server<Report> {
+  /** Without user and password. */
+  readonly url: string;
+  /** Rejects with AppError: `permission` if the caller is refused, `precondition` if the release is too old. */
+  ask(): Promise<Report>;
+}
+
+export interface Servers {
+  readonly alertmanagers: readonly Server<FreshReport>[];
+  readonly schedulers: readonly Server<SchedulerReport>[];
+}
 
 export interface DiagnoseDeps {
-  /**
-   * Returns the report of the alertmanager at `url` after it has examined its peers again. Rejects with
-   * AppError.
-   */
-  ask(url: string): Promise<ClusterReport>;
+  /** Called before each round, because the replicas behind a console service may change. */
+  servers(): Promise<Servers>;
   /** Examines configured peers and addresses of members from this machine. */
   examine(peers: readonly string[], members: readonly HostPort[], label: string): Promise<Examination>;
   wait(ms: number): Promise<void>;
@@ -22,51 +51,116 @@ export interface DiagnoseDeps {
 }
 
 interface DiagnoseInput {
-  readonly urls: readonly string[];
   /** Cluster ports as `host:port`. */
   readonly peers: readonly string[];
   /** If undefined, the first label that a replica reports is used. */
   readonly label: string | undefined;
+  /** How long to wait for the end of a restart or a reload, in milliseconds. */
+  readonly waitMs: number;
 }
 
-export interface Diagnosis extends Observations {
+export interface Diagnosis extends Observations, Coverage {
+  /** `incomplete` means that no problem was found, but `unchecked` is not empty. */
+  readonly verdict: 'healthy' | 'incomplete' | 'unhealthy';
   readonly findings: readonly Finding[];
 }
 
-/** Alerts reach replicas at slightly different times. Only a difference that lasts is a problem. */
-const ALERT_TRIES = 3;
-const ALERT_PAUSE_MS = 1000;
+const PAUSE_MS = 1000;
 
-/** Rejects only if `examine` rejects. */
+const isProblem = ({ severity }: Finding): boolean => severity !== 'notice';
+const isTransient = ({ check }: Finding): boolean => checks[check].isTransient !== undefined;
+
+/** Rejects only if `servers` or `examine` rejects. */
 export async function diagnose(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Diagnosis> {
-  let answers = await askAll(deps, input.urls);
-  for (let tries = 1; tries < ALERT_TRIES && haveDifferentAlerts(answers.replicas); tries++) {
-    await deps.wait(ALERT_PAUSE_MS);
-    answers = await askAll(deps, input.urls);
+  const end = deps.wall() + input.waitMs;
+  let observations = await observe(deps, input);
+  let found = findingsOf(observations);
+  let findings = found;
+  while ((found.some(isTransient) || isAnyReplicaLate(observations)) && deps.wall() < end) {
+    await deps.wait(PAUSE_MS);
+    observations = await observe(deps, input);
+    found = findingsOf(observations);
+    findings = lasting(found, findings);
   }
-  const own = await examineFromHere(deps, input, answers.replicas);
-  const observations = { ...answers, ...(own === undefined ? {} : { own }) };
-  return { ...observations, findings: findingsOf(observations) };
+  const changing = found.filter(({ check }) => !findings.some((each) => each.check === check));
+  const coverage = coverageOf(observations, changing);
+  const isComplete = coverage.unchecked.length === 0;
+  const verdict = findings.some(isProblem) ? 'unhealthy' : isComplete ? 'healthy' : 'incomplete';
+  return { verdict, findings, ...coverage, ...observations };
 }
 
-async function askAll(
-  deps: DiagnoseDeps,
-  urls: readonly string[],
-): Promise<Pick<Observations, 'replicas' | 'unanswered'>> {
-  const replicas: ObservedReplica[] = [];
-  const unanswered: { readonly url: string; readonly error: string }[] = [];
-  const ask = async (url: string): Promise<void> => {
-    try {
-      const askedAt = deps.wall();
-      const report = await deps.ask(url);
-      replicas.push({ ...report, ...clockOf(report, askedAt, deps.wall()) });
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-      unanswered.push({ url, error: thrown.message });
-    }
+/** A replica is starting, or was too busy to answer another one in time. */
+const isAnyReplicaLate = ({ replicas }: Observations): boolean =>
+  replicas.some(
+    ({ isFresh, members, status }) =>
+      status === 'settling' ||
+      isFresh === false ||
+      members.some(
+        ({ exchangesAlerts, name }) =>
+          exchangesAlerts === true && !replicas.some((each) => each.name === name),
+      ),
+  );
+
+const lasting = (found: readonly Finding[], earlier: readonly Finding[]): readonly Finding[] =>
+  found
+    .map((finding) => (isTransient(finding) ? { ...finding, seen: lastingLines(finding, earlier) } : finding))
+    .filter(({ seen }) => seen.length > 0);
+
+async function observe(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Observations> {
+  const servers = await deps.servers();
+  const unanswered: Unanswered[] = [];
+  const askAll = async <T>(kind: Unanswered['kind'], all: readonly Server<T>[]): Promise<readonly T[]> => {
+    const answers = await Promise.all(
+      all.map(async (server) => {
+        try {
+          return [await server.ask()];
+        } catch (thrown) {
+          if (!(thrown instanceof AppError)) throw thrown;
+          unanswered.push({
+            kind,
+            url: server.url,
+            reason: REASONS[thrown.code] ?? 'failed',
+            error: thrown.message,
+          });
+          return [];
+        }
+      }),
+    );
+    return answers.flat();
   };
-  await Promise.all(urls.map(ask));
-  return { replicas, unanswered };
+  const timed = servers.alertmanagers.map((server) => ({
+    url: server.url,
+    ask: async (): Promise<FreshReport & ObservedReplica> => {
+      const askedAt = deps.wall();
+      const report = await server.ask();
+      return { ...report, isFresh: true, ...clockOf(report, askedAt, deps.wall()) };
+    },
+  }));
+  const [asked, schedulers] = await Promise.all([
+    askAll('alertmanager', timed),
+    askAll('scheduler', servers.schedulers),
+  ]);
+  const replicas = distinct([
+    ...asked.map((report) => ({ ...report, peerReports: undefined })),
+    ...asked.flatMap(({ peerReports = [] }) => peerReports),
+  ]);
+  const own = await examineFromHere(deps, input, replicas);
+  return { replicas, schedulers, unanswered, ...(own && { own }) };
+}
+
+const REASONS: Readonly<Partial<Record<AppError['code'], Unanswered['reason']>>> = {
+  permission: 'refused',
+  precondition: 'unsupported',
+};
+
+/** Keeps the first report of each replica. Two replicas may have the same name, or no name, by mistake. */
+function distinct(reports: readonly ObservedReplica[]): readonly ObservedReplica[] {
+  const idOf = ({ name, members }: ObservedReplica): string =>
+    `${name} ${members.find(({ isSelf }) => isSelf)?.address}`;
+  return reports.filter(
+    (report, index) =>
+      report.members.length === 0 || index === reports.findIndex((each) => idOf(each) === idOf(report)),
+  );
 }
 
 /** Like NTP, this assumes that the report was made halfway between request and answer. */
@@ -79,9 +173,6 @@ function clockOf(
   const uncertaintyMs = (answeredAt - askedAt) / 2;
   return { clock: { offsetMs: now - askedAt - uncertaintyMs, uncertaintyMs } };
 }
-
-const haveDifferentAlerts = (replicas: readonly ObservedReplica[]): boolean =>
-  new Set(replicas.map(({ alerts }) => alerts.hash)).size > 1;
 
 /** Looks twice, because the first answers may name members that were not known before. */
 async function examineFromHere(

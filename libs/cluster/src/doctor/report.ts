@@ -63,6 +63,14 @@ export interface Examination {
   readonly isEncrypted: boolean;
   readonly lookups: readonly PeerLookup[];
   readonly probes: readonly PeerProbe[];
+  /** Set if the replica meets its peers on a Redis or NATS server. It has no lookups and probes then. */
+  readonly bus?: BusState;
+}
+
+export interface BusState {
+  readonly kind: 'redis' | 'nats';
+  /** Why the replica cannot use the server. Absent if it can. */
+  readonly error?: string;
 }
 
 /**
@@ -79,6 +87,11 @@ export interface MemberReport extends Member {
   readonly configurationHash?: string;
   /** Number of alerts that it has. */
   readonly alerts?: number;
+  /** Its alerts have differed from those of this replica for minutes. */
+  readonly hasOtherAlerts?: true;
+  /** These two have the same meaning as in `ClusterReport`. */
+  readonly tenantsHash?: string;
+  readonly peersHash?: string;
 }
 
 /** A former member that has neither returned nor been replaced or dismissed. */
@@ -105,6 +118,64 @@ export interface ServiceLinks {
   readonly problems: readonly string[];
 }
 
+/** A service that a process depends on. */
+export interface Dependency {
+  readonly address: string;
+  /** Why it cannot be used. Absent if it can. */
+  readonly error?: string;
+}
+
+/** The state of one tenant on one replica. Lists have one line for each problem, and are absent if empty. */
+export interface TenantReport {
+  /** '' for the default tenant. */
+  readonly name: string;
+  /** Hash of the configuration in effect. */
+  readonly configurationHash: string;
+  /** Why the last reload has failed. */
+  readonly reloadError?: string;
+  /** Integrations whose last attempt has failed. */
+  readonly failing?: readonly string[];
+  /** Integrations with notifications that are overdue. */
+  readonly waiting?: readonly string[];
+  readonly deadLetters?: readonly string[];
+  /** Labels in which otherwise equal alerts differ, because they name the server that has sent the alert. */
+  readonly replicaLabels?: readonly string[];
+}
+
+/** What a replica needs for notifying people, apart from its peers. */
+export interface ReplicaHealth {
+  readonly hasDatabase: boolean;
+  /** Absent if the replica sends notifications itself. */
+  readonly receivers?: readonly Dependency[];
+  /** Names of the schedulers that have sent alerts in the last minutes. */
+  readonly schedulers: readonly string[];
+  /** If there are hundreds of tenants, only those with problems are listed. */
+  readonly tenants: readonly TenantReport[];
+  readonly tenantCount: number;
+  /** Why problems may be missing: the caller may not see all tenants, or too many have problems. */
+  readonly omitted?: 'rights' | 'limit';
+  /** Why the dead letters could not be read. */
+  readonly deadLettersError?: string;
+}
+
+/** The answer of a scheduler to `GET /api/v1/tocsin/status`. */
+export interface SchedulerReport {
+  readonly name: string;
+  readonly isReady: boolean;
+  /** Number of rules that the caller may see. */
+  readonly rules: number;
+  /** Mistakes in rule files, and why the last reload has failed. */
+  readonly invalidFiles: readonly string[];
+  /** Rules whose last evaluation has failed, one line each. */
+  readonly failingRules: readonly string[];
+  /** `isUntried` means that the protocol has no probe, and no alert was sent yet. */
+  readonly alertmanagers: readonly (Dependency & { readonly isUntried?: true })[];
+  /** Why the database accepts no writes. Absent if it does, or if there is none. */
+  readonly databaseTrouble?: string;
+  /** The caller may see only some rules. */
+  readonly isLimited?: true;
+}
+
 /** The report of one replica about its cluster. */
 export interface ClusterReport extends ClusterView {
   readonly members: readonly MemberReport[];
@@ -118,9 +189,20 @@ export interface ClusterReport extends ClusterView {
   readonly configurationHash: string;
   /**
    * Alerts that have been firing for a minute, which all replicas should have. `hash` covers their
-   * fingerprints.
+   * fingerprints. `isProvisional` means that some were restored after a restart and may have ended meanwhile.
    */
-  readonly alerts: { readonly count: number; readonly hash: string };
+  readonly alerts: { readonly count: number; readonly hash: string; readonly isProvisional?: true };
+  /** Whether the alerts were counted for this report. Otherwise they cannot be compared with others. */
+  readonly isFresh?: boolean;
+  /** Hash of the names and configurations of all tenants except the default one. */
+  readonly tenantsHash?: string;
+  /**
+   * Hash of the members that its own settings lead to, including itself. It is '' if they lead to all members or to no
+   * other one.
+   */
+  readonly peersHash?: string;
+  /** Absent for Prometheus Alertmanagers and older releases, and in the first seconds after the start. */
+  readonly health?: ReplicaHealth;
   readonly examination?: Examination;
   readonly database?: readonly DatabaseReplica[];
   /** Silences without effect, because their patterns would take too long to evaluate: one line each. */
@@ -132,10 +214,20 @@ export interface ClusterReport extends ClusterView {
   readonly serviceLinks?: ServiceLinks;
 }
 
+/** A server that gave no report. */
+export interface Unanswered {
+  readonly kind: 'alertmanager' | 'scheduler';
+  /** Without user and password. */
+  readonly url: string;
+  /** `refused`: the caller lacks a login or a right. `unsupported`: the server runs an older release. */
+  readonly reason: 'failed' | 'refused' | 'unsupported';
+  readonly error: string;
+}
+
 export interface Observations {
   readonly replicas: readonly ObservedReplica[];
-  /** Alertmanagers that did not answer over HTTP. */
-  readonly unanswered: readonly { readonly url: string; readonly error: string }[];
+  readonly schedulers?: readonly SchedulerReport[];
+  readonly unanswered: readonly Unanswered[];
   /** The examination by the machine that runs `tocsin doctor`, if there was one. */
   readonly own?: Examination;
 }

@@ -18,6 +18,7 @@ import type {
   PeerLookup,
   PeerProbe,
   ListedMember,
+  SchedulerReport,
 } from './report.ts';
 
 /** A replica, or the machine that runs `tocsin doctor`. */
@@ -43,15 +44,17 @@ const LISTED_MAX = 8;
 
 export class Scene {
   readonly replicas: readonly ObservedReplica[];
+  readonly schedulers: readonly SchedulerReport[];
   readonly unanswered: Observations['unanswered'];
   readonly observers: readonly Observer[];
   readonly all: readonly ObservedAddress[];
   /** The asking machine cannot reach any cluster port, although the replicas answer over HTTP. */
   readonly isOutside: boolean;
 
-  constructor({ replicas, unanswered, own }: Observations) {
+  constructor({ replicas, schedulers = [], unanswered, own }: Observations) {
     this.replicas = [...replicas].sort((left, right) => compareUtf8(left.name, right.name));
-    this.unanswered = unanswered;
+    this.schedulers = schedulers.toSorted((left, right) => compareUtf8(left.name, right.name));
+    this.unanswered = unanswered.toSorted((left, right) => compareUtf8(left.url, right.url));
     const observers = this.replicas.flatMap(({ name, members, examination }): Observer[] =>
       examination === undefined ? [] : [{ who: name, name, examination, members }],
     );
@@ -163,6 +166,21 @@ export class Scene {
       .map(([name, all]) => `${list([...all].sort(compareUtf8), ' and ')} use the same name: ${name}`);
   }
 
+  /**
+   * Addresses that several running replicas advertise. Members only count if they were heard at another address,
+   * because a list of members may still contain the old name of a replica that has restarted.
+   */
+  sharedAddresses(): readonly string[] {
+    const running = [
+      ...this.observers.map(({ name, examination: { address } }) => ({ name, address })),
+      ...this.all.flatMap(({ probe }) => (isElsewhere(probe) ? (probe.told ?? []) : [])),
+    ].filter(({ address }) => address !== '');
+    return unique(running.map(({ address }) => address)).flatMap((address) => {
+      const names = unique(running.filter((each) => each.address === address).map(({ name }) => name));
+      return names.length < 2 ? [] : [`${list(names.toSorted(compareUtf8), ' and ')} advertise ${address}`];
+    });
+  }
+
   #everybody(): readonly ListedMember[] {
     return [
       ...this.replicas.flatMap(({ name, members, examination }) => [
@@ -217,6 +235,8 @@ const isLiteral = (peer: string): boolean => parseIp(parseHostPort(peer, 'cluste
 const isLocal = (address: HostPort): boolean => /^(127\.|0\.0\.0\.0:|\[::1?\]:)/.test(address);
 
 export const unique = (lines: readonly string[]): readonly string[] => [...new Set(lines)];
+
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 export function list(words: readonly string[], glue = ', '): string {
   const rest = words.length - LISTED_MAX;

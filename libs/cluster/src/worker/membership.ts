@@ -53,11 +53,8 @@ export interface Membership {
    * answered.
    */
   exchange(): Promise<void>;
-  /**
-   * Examines configured peers and members for the cluster checks. Never rejects. Absent if there are no
-   * addresses to examine.
-   */
-  examine?(): Promise<Examination>;
+  /** Examines configured peers and members, or the bus, for the cluster checks. Never rejects. */
+  examine(): Promise<Examination>;
   /** Updates the gauges. Called once a second. */
   measure(): void;
   /** To be called shortly before `leave`: stops looking for members and sends waiting updates quickly. */

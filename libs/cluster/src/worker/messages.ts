@@ -102,7 +102,7 @@ export type FromWorker =
   /** The worker itself did not run for more than a second. */
   | { readonly type: 'stalled'; readonly forMs: number }
   | { readonly type: 'caught-up'; readonly id: number }
-  | { readonly type: 'examined'; readonly examination?: Examination }
+  | { readonly type: 'examined'; readonly examination: Examination }
   | { readonly type: 'metrics'; readonly samples: readonly MetricSample[] }
   | {
       readonly type: 'log';

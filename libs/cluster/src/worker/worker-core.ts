@@ -262,8 +262,8 @@ class WorkerCore implements GossipCore {
   }
 
   async #examine(): Promise<void> {
-    const examination = await this.#membership.examine?.();
-    this.#port.post({ type: 'examined', ...(examination && { examination }) });
+    const examination = await this.#membership.examine();
+    this.#port.post({ type: 'examined', examination });
   }
 
   // ---- entries --------------------------------------------------------------------------------------

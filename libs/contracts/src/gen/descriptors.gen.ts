@@ -311,6 +311,18 @@ export const tocsinDescriptor: object = {
                     "alertsHash": {
                       "type": "string",
                       "id": 3
+                    },
+                    "alertsMinute": {
+                      "type": "uint64",
+                      "id": 4
+                    },
+                    "tenantsHash": {
+                      "type": "string",
+                      "id": 5
+                    },
+                    "peersHash": {
+                      "type": "string",
+                      "id": 6
                     }
                   }
                 },

@@ -1,0 +1,156 @@
+/** Finds the alertmanagers and schedulers behind the URLs of `tocsin doctor`, and asks them for their reports. */
+import { AlertDigest } from '@tocsin/alertmanager-service';
+import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
+import { AppError } from '@tocsin/kernel';
+import { listOf, withoutPassword } from '../alertmanager-client.ts';
+import type { CommandDeps } from '../command.ts';
+
+type Deps = Pick<CommandDeps, 'client' | 'wall'>;
+
+/** Reads a path of one server, directly or through a console service. */
+type Read = (path: string, query?: string) => Promise<unknown>;
+
+interface Backend {
+  readonly kind: 'alertmanager' | 'scheduler';
+  readonly address: string;
+}
+
+const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'not-found';
+
+/** Each of `urls` is that of an alertmanager or of a console service, which stands for all of its backends. */
+export async function findServers(
+  deps: Deps,
+  urls: readonly string[],
+  schedulerUrls: readonly string[],
+): Promise<Servers> {
+  const direct = (
+    kind: Backend['kind'],
+    url: string,
+    client = deps.client(url),
+  ): Backend & { readonly read: Read } => {
+    return {
+      kind,
+      address: withoutPassword(url),
+      read: (path, query) => client.get(query === undefined ? path : `${path}?${query}`),
+    };
+  };
+  const behind = async (url: string): Promise<readonly ReturnType<typeof direct>[]> => {
+    const client = deps.client(url);
+    // If the server fails, the request for its report says so.
+    const answer = await client.get('tocsin/backends').catch((error: unknown) => {
+      if (!(error instanceof AppError)) throw error;
+    });
+    const { backends } = (answer ?? {}) as { readonly backends?: readonly Backend[] };
+    return (
+      backends?.map(({ address, kind }) => ({
+        kind,
+        address,
+        read: (path, query = '') =>
+          client.get(
+            `tocsin/backends/read?${new URLSearchParams({ address, path }).toString()}${query && '&'}${query}`,
+          ),
+      })) ?? [direct('alertmanager', url, client)]
+    );
+  };
+  const all = [
+    ...(await Promise.all(urls.map(behind))).flat(),
+    ...schedulerUrls.map((url) => direct('scheduler', url)),
+  ];
+  // Several console services have the same backends.
+  const distinct = [...new Map(all.map((each) => [each.address, each])).values()];
+  const serversOf = <T>(kind: Backend['kind'], ask: (read: Read) => Promise<T>): readonly Server<T>[] =>
+    distinct
+      .filter((each) => each.kind === kind)
+      .map(({ address, read }) => ({ url: address, ask: () => ask(read).catch(rethrow) }));
+  return {
+    alertmanagers: serversOf('alertmanager', (read) => alertmanagerReport(read, deps.wall())),
+    schedulers: serversOf('scheduler', schedulerReport),
+  };
+}
+
+/** The finding names the server, so the request is removed from the message. */
+function rethrow(error: unknown): never {
+  if (!(error instanceof AppError)) throw error;
+  const isRefused = error.facts['status'] === 401 || error.facts['status'] === 403;
+  throw new AppError(isRefused ? 'permission' : error.code, error.message.replace(/^GET \S+: /, ''));
+}
+
+/** Throws AppError if the answer is JSON of some other program. */
+function withList<T>(answer: unknown, field: keyof T & string, kind: string): T {
+  if (Array.isArray((answer as Readonly<Record<string, unknown>> | null | undefined)?.[field]))
+    return answer as T;
+  throw new AppError('unavailable', `expected the answer of ${kind}, found one without "${field}"`);
+}
+
+async function schedulerReport(read: Read): Promise<SchedulerReport> {
+  try {
+    return withList<SchedulerReport>(await read('/api/v1/tocsin/status'), 'failingRules', 'a scheduler');
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+  // This distinguishes an older scheduler from a wrong URL.
+  await read('/api/v1/alertmanagers');
+  throw new AppError('precondition', 'it does not report its status');
+}
+
+/** Works with any Alertmanager: what only Tocsin reports is replaced by data from the common API. */
+async function alertmanagerReport(read: Read, now: number): Promise<FreshReport> {
+  try {
+    return withList<FreshReport>(
+      await read('/api/v2/tocsin/cluster', 'fresh=true&replicas=all'),
+      'members',
+      'an alertmanager',
+    );
+  } catch (error) {
+    // Tocsin also answers with 404 if it does not know the tenant, and then does so again below.
+    if (!isNotFound(error)) throw error;
+  }
+  const [status, alerts] = await Promise.all([read('/api/v2/status'), read('/api/v2/alerts')]);
+  return foreignReport(status as ForeignStatus, listOf<ForeignAlert>(alerts, 'alerts'), now);
+}
+
+interface ForeignStatus {
+  readonly cluster: {
+    readonly name?: string;
+    readonly status: ClusterReport['status'];
+    readonly peers?: readonly { readonly name: string; readonly address: string }[];
+  };
+  readonly versionInfo: { readonly version: string };
+}
+interface ForeignAlert {
+  readonly fingerprint: string;
+  readonly startsAt: string;
+  readonly endsAt: string;
+}
+
+function foreignReport(
+  { cluster, versionInfo }: ForeignStatus,
+  alerts: readonly ForeignAlert[],
+  now: number,
+): ClusterReport {
+  const { name = '', status, peers = [] } = cluster;
+  const members = peers
+    .map((peer) => ({
+      ...peer,
+      isSelf: peer.name === name,
+      // This server does not know its cluster; others that were queried may.
+      isTocsin: peer.name !== name,
+      isAbsent: false,
+    }))
+    .toSorted((left, right) => (left.name < right.name ? -1 : 1));
+  const digest = new AlertDigest(now);
+  for (const { fingerprint, startsAt, endsAt } of alerts)
+    digest.add({ fingerprint, startsAtMs: Date.parse(startsAt), endsAtMs: Date.parse(endsAt) });
+  return {
+    name,
+    status,
+    members,
+    position: Math.max(
+      0,
+      members.findIndex(({ isSelf }) => isSelf),
+    ),
+    version: versionInfo.version,
+    configurationHash: '',
+    alerts: digest.value,
+  };
+}

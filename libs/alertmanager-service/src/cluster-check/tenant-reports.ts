@@ -1,0 +1,100 @@
+/** Collects the problems of tenants: invalid configurations, and notifications that have not reached anybody. */
+import { counted, shortened, type TenantReport } from '@tocsin/cluster';
+import type { StateRow } from '@tocsin/kernel';
+import type { Tenant } from '@tocsin/model';
+import type { ConfigurationStatus } from '../configuration-loader.ts';
+import { letterOfRow } from '../dead-letters/dead-letter.ts';
+import type { IntegrationHealth } from '../notification/destinations.ts';
+import { lastDeliveries } from '../notification/last-deliveries.ts';
+import type { TenantAlertmanager } from '../tenant.ts';
+
+export interface CheckedTenant {
+  readonly name: Tenant;
+  readonly status: ConfigurationStatus;
+  /** Undefined if the tenant has never had a valid configuration. */
+  readonly running: TenantAlertmanager | undefined;
+}
+
+/** The number of stored letters of a tenant, by integration. */
+export type LetterCounts = Readonly<Record<'dead' | 'waiting', Map<string, number>>>;
+
+const ERROR_CHARS_MAX = 300;
+
+const nameOf = ({
+  index,
+  integration,
+  receiver,
+}: Pick<IntegrationHealth, 'receiver' | 'integration' | 'index'>): string =>
+  `${receiver}/${integration}[${index}]`;
+
+export function countLetters(rows: readonly StateRow[]): ReadonlyMap<Tenant, LetterCounts> {
+  const byTenant = new Map<Tenant, LetterCounts>();
+  for (const row of rows) {
+    try {
+      const letter = letterOfRow(row);
+      if (letter === undefined) continue;
+      const counts = byTenant.get(row.tenant) ?? { dead: new Map(), waiting: new Map() };
+      byTenant.set(row.tenant, counts);
+      const name = nameOf({ ...letter.receiver, receiver: letter.receiver.groupName });
+      const byName = counts[letter.state === 'waiting' ? 'waiting' : 'dead'];
+      byName.set(name, (byName.get(name) ?? 0) + 1);
+    } catch {
+      // The tenant logs rows that cannot be read, and does not list them either.
+    }
+  }
+  return byTenant;
+}
+
+export function tenantReport(
+  { name, running, status: { hash, lastReload } }: CheckedTenant,
+  letters: LetterCounts | undefined,
+  replicaLabels: readonly string[] = [],
+): TenantReport {
+  const integrations = running?.integrationHealth() ?? [];
+  const lists = {
+    failing: running === undefined ? [] : failingOf(running, integrations),
+    waiting: [
+      ...integrations
+        .filter(({ waiting }) => waiting > 0)
+        .map((each) => `${nameOf(each)} has ${counted(each.waiting, 'notification')} in its queue`),
+      ...[...(letters?.waiting ?? [])].map(
+        ([integration, count]) =>
+          `${integration} will retry ${counted(count, 'notification')} at the next group_interval`,
+      ),
+    ],
+    deadLetters: [...(letters?.dead ?? [])].map(
+      ([integration, count]) => `${integration} has ${counted(count, 'dead letter')}`,
+    ),
+    replicaLabels,
+  };
+  return {
+    name,
+    configurationHash: hash.toString(16),
+    // A tenant that is being loaded for the first time has no result yet.
+    ...(!lastReload.isSuccessful &&
+      lastReload.at > 0 && { reloadError: lastReload.error.slice(0, ERROR_CHARS_MAX) }),
+    ...Object.fromEntries(
+      Object.entries(lists).flatMap(([field, lines]) =>
+        lines.length === 0 ? [] : [[field, shortened(lines)]],
+      ),
+    ),
+  };
+}
+
+/** These failures were followed by a delivery. They must not return when its entry in the log expires. */
+const ended = new WeakSet<object>();
+
+function failingOf(
+  tenant: TenantAlertmanager,
+  integrations: readonly IntegrationHealth[],
+): readonly string[] {
+  let deliveredAt: ReturnType<typeof lastDeliveries> | undefined;
+  return integrations.flatMap((each) => {
+    const { failure } = each;
+    if (failure === undefined || ended.has(failure)) return [];
+    if ((deliveredAt ??= lastDeliveries(tenant))(each) <= failure.at)
+      return [`${nameOf(each)} fails: ${failure.error.slice(0, ERROR_CHARS_MAX)}`];
+    ended.add(failure);
+    return [];
+  });
+}

@@ -1,0 +1,43 @@
+/** When each integration has last worked, according to any replica. A later delivery ends a failure. */
+import type { IntegrationConfig } from '@tocsin/alerting';
+import type { WallMs } from '@tocsin/kernel';
+import { msOf } from '@tocsin/model';
+import type { RecordTable } from '../replicated-records.ts';
+import type { TenantAlertmanager } from '../tenant.ts';
+import type { IntegrationHealth } from './destinations.ts';
+
+type Integration = Pick<IntegrationHealth, 'receiver' | 'integration' | 'index'>;
+
+const KEPT_MS = 30 * 24 * 3_600_000;
+
+const keyOf = ({ index, integration, receiver }: Integration): string =>
+  `${receiver}/${integration}/${index}`;
+
+/** Test messages and replays are not in the notification log, so their times are replicated separately. */
+const onDemandOf = ({ records }: TenantAlertmanager): RecordTable<WallMs> =>
+  records.table('delivered-on-demand', (value) => typeof value === 'number');
+
+/** To be called when a test message or a replay was delivered. Settings that are not in effect are ignored. */
+export async function recordOnDemand(
+  tenant: TenantAlertmanager,
+  config: IntegrationConfig,
+  now: WallMs,
+): Promise<void> {
+  const receiver = tenant.configuration.receivers.find(({ integrations }) => integrations.includes(config));
+  if (receiver === undefined) return;
+  await onDemandOf(tenant).put(
+    keyOf({ ...config, receiver: receiver.name }),
+    Math.ceil(now),
+    Math.ceil(now) + KEPT_MS,
+  );
+}
+
+/** Reads the whole notification log. The returned function gives 0 if no delivery is known. */
+export function lastDeliveries(tenant: TenantAlertmanager): (integration: Integration) => WallMs {
+  const last = new Map(onDemandOf(tenant).entries());
+  for (const { at, receiver } of tenant.log.nflog.entries()) {
+    const key = keyOf({ ...receiver, receiver: receiver.groupName });
+    last.set(key, Math.max(last.get(key) ?? 0, msOf(at)));
+  }
+  return (integration) => last.get(keyOf(integration)) ?? 0;
+}

@@ -1,0 +1,194 @@
+/**
+ * @module cluster/doctor/coverage
+ *
+ * Says what `tocsin doctor` has looked at, and what it knows of but could not look at. The absence of findings means
+ * "healthy" only if the second list is empty.
+ */
+import type { Finding, ObservedReplica, Observations } from './report.ts';
+import { counted, list, Scene, unique } from './scene.ts';
+
+/** The names are public: they are part of the JSON output. */
+type Area =
+  | 'alertmanagers'
+  | 'cluster ports'
+  | 'Redis'
+  | 'NATS'
+  | 'database'
+  | 'configuration'
+  | 'alerts'
+  | 'receivers'
+  | 'notifications'
+  | 'schedulers';
+
+export interface Coverage {
+  readonly checked: readonly { readonly area: Area; readonly what: string }[];
+  readonly unchecked: readonly { readonly what: string; readonly why: string }[];
+}
+
+/** `changing` are findings that appeared while the checks ran. */
+export function coverageOf(observations: Observations, changing: readonly Finding[]): Coverage {
+  const scene = new Scene(observations);
+  const gaps = [
+    ...replicaGaps(scene),
+    ...memberGaps(scene),
+    ...alertGaps(scene),
+    ...schedulerGaps(scene),
+    ...scene.unanswered.map(({ kind, url, reason }): Gap => [kind, url, UNANSWERED[reason]]),
+    ...changing.map(({ check, seen }): Gap => [
+      `whether ${check} lasts`,
+      `(${seen[0]})`,
+      'It appeared during the check, as in a rolling restart. Run the command again, or with a longer --wait.',
+    ]),
+  ];
+  const unchecked = new Map(
+    gaps.map(([what, , why]) => {
+      const names = gaps.filter((gap) => gap[0] === what && gap[2] === why).map(([, name]) => name);
+      return [what + why, { what: `${what} ${list(unique(names).toSorted())}`, why }];
+    }),
+  );
+  return { checked: checkedOf(scene), unchecked: [...unchecked.values()] };
+}
+
+const namesOf = (some: readonly { readonly name: string }[]): string =>
+  list(unique(some.map(({ name }) => name)));
+
+function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
+  const healths = replicas.flatMap(({ health }) => health ?? []);
+  const tenants = Math.max(0, ...healths.map(({ tenantCount }) => tenantCount));
+  const ofTenants = tenants > 1 ? `, in ${counted(tenants, 'tenant')}` : '';
+  const from = (some: readonly ObservedReplica[]): string =>
+    some.length === 0 ? '' : `the connection from ${namesOf(some)}`;
+  const onBus = (kind: string): string =>
+    from(replicas.filter(({ examination }) => examination?.bus?.kind === kind));
+  const receivers = unique(
+    healths.flatMap((health) => (health.receivers ?? []).map(({ address }) => address)),
+  );
+  const alerts = Math.max(0, ...replicas.map((replica) => replica.alerts.count));
+  const rules = Math.max(0, ...schedulers.map((scheduler) => scheduler.rules));
+  const areas: readonly (readonly [Area, string | false])[] = [
+    ['alertmanagers', namesOf(replicas)],
+    ['cluster ports', list(unique(all.map(({ probe }) => probe.address)).toSorted())],
+    ['Redis', onBus('redis')],
+    ['NATS', onBus('nats')],
+    ['database', from(replicas.filter(({ health }) => health?.hasDatabase))],
+    ['configuration', tenants > 0 && `the last reload, and differences between replicas${ofTenants}`],
+    [
+      'alerts',
+      replicas.length > 0 && `${alerts} that ${alerts === 1 ? 'has' : 'have'} been firing for a minute`,
+    ],
+    ['receivers', list(receivers)],
+    [
+      'notifications',
+      tenants > 0 && `the last attempt of each integration, queues and dead letters${ofTenants}`,
+    ],
+    [
+      'schedulers',
+      schedulers.length > 0 &&
+        `${namesOf(schedulers)}: rule files, ${counted(rules, 'rule')}, delivery of alerts`,
+    ],
+  ];
+  return areas.flatMap(([area, what]) => (what === false || what === '' ? [] : [{ area, what }]));
+}
+
+/** Gaps that differ only in the name are listed together. */
+type Gap = readonly [what: string, name: string, why: string];
+
+const UNANSWERED = {
+  failed: 'There was no answer.',
+  refused: 'The request was refused.',
+  unsupported: 'An older release does not report this. Finish the upgrade.',
+} as const;
+const NO_RIGHTS = 'Your login is limited to some tenants or labels. Use one that may view everything.';
+
+function replicaGaps({ replicas, unanswered }: Scene): readonly Gap[] {
+  if (replicas.length + unanswered.length === 0)
+    return [['alertmanagers', 'and their notifications', 'No alertmanager was asked. Add --url.']];
+  return replicas.flatMap(({ health, name, status, configurationHash }): readonly Gap[] => {
+    if (status === 'settling') return [['alertmanager', name, 'It is starting, and sends nothing yet.']];
+    // Only the report that is made up for a Prometheus Alertmanager has no hash.
+    if (configurationHash === '')
+      return [
+        [
+          'configuration and notifications of',
+          name,
+          'Prometheus Alertmanager does not report them. Watch alertmanager_notifications_failed_total.',
+        ],
+      ];
+    if (health === undefined)
+      return [['tenants, receivers and notifications of', name, UNANSWERED.unsupported]];
+    const { deadLettersError, omitted } = health;
+    return [
+      ...gapIf(omitted === 'rights', 'some notifications and tenants of', name, NO_RIGHTS),
+      ...gapIf(
+        omitted === 'limit',
+        'some tenants of',
+        name,
+        'Too many tenants have problems to list them all.',
+      ),
+      ...gapIf(
+        deadLettersError !== undefined,
+        'dead letters of',
+        name,
+        `They cannot be read: ${deadLettersError}.`,
+      ),
+    ];
+  });
+}
+
+function memberGaps({ replicas }: Scene): readonly Gap[] {
+  const asked = new Set(replicas.map(({ name }) => name));
+  const others = (some: readonly { readonly name: string }[] = []): readonly string[] =>
+    some.map(({ name }) => name).filter((name) => !asked.has(name));
+  return replicas.flatMap(({ members, missingMembers }) => [
+    ...others(members).map((name): Gap => [
+      'member',
+      name,
+      'It gave no report over the cluster port. Add its address with another --url.',
+    ]),
+    ...others(missingMembers).map((name): Gap => [
+      'former member',
+      name,
+      'It has left the cluster. Start it, or dismiss it on the page Cluster if it was removed on purpose.',
+    ]),
+  ]);
+}
+
+function alertGaps({ replicas }: Scene): readonly Gap[] {
+  if (unique(replicas.map(({ alerts }) => alerts.hash)).length < 2) return [];
+  return replicas.flatMap(({ alerts, isFresh, name }) => [
+    ...gapIf(
+      alerts.isProvisional === true,
+      'alerts of',
+      name,
+      'It has restarted, and not all of them were sent again yet.',
+    ),
+    ...gapIf(
+      isFresh !== true,
+      'alerts of',
+      name,
+      'It has not counted them in time. Add its address with another --url.',
+    ),
+  ]);
+}
+
+function schedulerGaps({ replicas, schedulers, unanswered }: Scene): readonly Gap[] {
+  // The names of schedulers that were replaced stay in the list for a while, so single names prove nothing.
+  const isAsked = schedulers.length > 0 || unanswered.some(({ kind }) => kind === 'scheduler');
+  const senders = isAsked ? [] : replicas.flatMap(({ health }) => health?.schedulers ?? []);
+  return [
+    ...senders.map((name): Gap => [
+      'scheduler',
+      name,
+      'Alertmanagers do not know its address. Add --scheduler.url, or use the console service as --url.',
+    ]),
+    ...schedulers.flatMap(({ alertmanagers, isLimited, isReady, name }) => [
+      ...gapIf(!isReady, 'rules of', name, 'It is starting, and evaluates nothing yet.'),
+      ...gapIf(isLimited === true, 'some rules of', name, NO_RIGHTS),
+      ...alertmanagers.flatMap(({ address, isUntried }) =>
+        gapIf(isUntried === true, `delivery from ${name} to`, address, 'No alert was sent there yet.'),
+      ),
+    ]),
+  ];
+}
+
+const gapIf = (isGap: boolean, ...gap: Gap): readonly Gap[] => (isGap ? [gap] : []);

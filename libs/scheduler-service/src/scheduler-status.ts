@@ -1,0 +1,37 @@
+/** `GET /api/v1/tocsin/status`: what `tocsin doctor` needs to know about a scheduler. */
+import type { AlertmanagerState } from './alertmanager-sender.ts';
+import type { ShownGroup } from './rules/group-runner.ts';
+
+const LINES_MAX = 1_000;
+const ERROR_CHARS_MAX = 300;
+
+/** Clients depend on these names. `SchedulerReport` in `libs/cluster` describes them. */
+export interface SchedulerStatus {
+  readonly name: string;
+  readonly isReady: boolean;
+  readonly invalidFiles: readonly string[];
+  readonly alertmanagers: readonly AlertmanagerState[];
+  readonly databaseTrouble: string | undefined;
+}
+
+/** `groups` are those that the caller may see. */
+export function statusJson(
+  status: SchedulerStatus,
+  groups: readonly ShownGroup[],
+  isLimited: boolean,
+): string {
+  const failingRules = groups.flatMap(({ name, runners }) =>
+    runners
+      .filter(({ rule, status: { health } }) => health === 'err' && rule.isPaused !== true)
+      .map(
+        ({ rule, status: { lastError } }) => `${name}/${rule.name}: ${lastError.slice(0, ERROR_CHARS_MAX)}`,
+      ),
+  );
+  return JSON.stringify({
+    ...status,
+    invalidFiles: status.invalidFiles.slice(0, LINES_MAX),
+    rules: groups.reduce((sum, { runners }) => sum + runners.length, 0),
+    failingRules: failingRules.slice(0, LINES_MAX),
+    ...(isLimited && { isLimited }),
+  });
+}
