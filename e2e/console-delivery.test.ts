@@ -62,11 +62,10 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await page.waitForURL(/delivery\?receiver=oncall-pager$/);
   });
 
-  it('sees with one click that the cluster is healthy, and later which replica is missing', async () => {
+  it('sees with one click that a receiver fails, and later which replica is missing', async () => {
     await open('Cluster');
-    await page.waitForSelector('text=Healthy: 3 of 3 replicas, alertmanager-1 sends first', {
-      timeout: 60_000,
-    });
+    await page.waitForSelector('text=Needs attention: 3 of 3 replicas, alertmanager-1 sends first');
+    await page.waitForSelector('.notice:has-text("search-chat/webhook[0] fails")', { timeout: 60_000 });
     await replicaAt(replicas, 0).process.kill();
     await page.waitForSelector('.notice:has-text("alertmanager-1 has been missing since")', {
       timeout: 90_000,

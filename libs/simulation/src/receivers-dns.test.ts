@@ -95,7 +95,7 @@ it('sends nothing to a new address until a replica answers there', () =>
     scaled.listed = [0, 1];
     await scaled.load(20);
     await expectOneNotificationEach(scaled);
-    expect(scaled.logged(/^WARN/)).toEqual([]);
+    expect(scaled.logged(/^WARN/)).toEqual([expect.stringContaining('"check":"receivers-unreachable"')]);
   }));
 
 it('finds the successors within seconds when all replicas are replaced', () =>

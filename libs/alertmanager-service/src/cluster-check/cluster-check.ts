@@ -27,7 +27,7 @@ import {
   type MonoMs,
 } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
-import { encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
+import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import type { ReceiversClient } from '../notification/receivers-client.ts';
 import type { AlertmanagerParts } from '../parts.ts';
@@ -77,7 +77,8 @@ const SCHEDULER_SILENT_MS = 600_000;
 /** The report must fit into one message to another replica. */
 const TENANTS_MAX = 500;
 
-const hashOf = (texts: readonly string[]): string => fnv1a64Hex(encodeUtf8(texts.toSorted().join('\n')));
+const hashOf = (texts: readonly string[]): string =>
+  fnv1a64Hex(encodeUtf8(texts.toSorted(compareUtf8).join('\n')));
 
 interface Dated<T> {
   readonly at: MonoMs;

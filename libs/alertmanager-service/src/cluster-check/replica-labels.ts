@@ -5,6 +5,7 @@
  */
 import { counted } from '@tocsin/cluster';
 import type { Alert } from '@tocsin/model';
+import { compareUtf8 } from '@tocsin/wire';
 
 const AMBIGUOUS = 'replica';
 /** These are the names that prometheus-operator, Thanos, Mimir and vmalert use or recommend. */
@@ -57,7 +58,7 @@ export class ReplicaLabels {
       const pairs = all.filter(
         (pair) => label !== AMBIGUOUS || isFromTwoServers(pair, rules.size, otherServers),
       );
-      const [example] = pairs.map(([{ labels }]) => labels.get('alertname') ?? '').sort();
+      const [example] = pairs.map(([{ labels }]) => labels.get('alertname') ?? '').sort(compareUtf8);
       if (example === undefined) return [];
       return [
         `${counted(pairs.length, 'pair')} of alerts, such as ${example}, with no difference but the label ${label}`,

@@ -16,7 +16,7 @@
  */
 import { AppError, delay, messageOf, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { compareUtf8, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import type { TcpPing } from '../channel/own-channel.ts';
 import type { GossipConfig } from '../config.ts';
@@ -151,7 +151,9 @@ class BusMembership implements Membership {
   }
 
   examine(): Promise<Examination> {
-    const errors = [...this.#errors.keys()].filter((why) => why !== 'Connection is closed.').sort();
+    const errors = [...this.#errors.keys()]
+      .filter((why) => why !== 'Connection is closed.')
+      .sort(compareUtf8);
     const error = this.#isUnreachable ? errors.join('; ') || 'no connection' : this.#heartbeatError;
     const bus = { kind: this.#bus.kind, ...(error !== undefined && { error }) };
     const at = this.#context.clock.wall();

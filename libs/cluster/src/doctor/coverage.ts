@@ -4,6 +4,7 @@
  * Says what `tocsin doctor` has looked at, and what it knows of but could not look at. The absence of findings means
  * "healthy" only if the second list is empty.
  */
+import { compareUtf8 } from '@tocsin/wire';
 import type { Finding, ObservedReplica, Observations } from './report.ts';
 import { counted, list, Scene, unique } from './scene.ts';
 
@@ -43,7 +44,7 @@ export function coverageOf(observations: Observations, changing: readonly Findin
   const unchecked = new Map(
     gaps.map(([what, , why]) => {
       const names = gaps.filter((gap) => gap[0] === what && gap[2] === why).map(([, name]) => name);
-      return [what + why, { what: `${what} ${list(unique(names).toSorted())}`, why }];
+      return [what + why, { what: `${what} ${list(unique(names).toSorted(compareUtf8))}`, why }];
     }),
   );
   return { checked: checkedOf(scene), unchecked: [...unchecked.values()] };
@@ -67,7 +68,7 @@ function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
   const rules = Math.max(0, ...schedulers.map((scheduler) => scheduler.rules));
   const areas: readonly (readonly [Area, string | false])[] = [
     ['alertmanagers', namesOf(replicas)],
-    ['cluster ports', list(unique(all.map(({ probe }) => probe.address)).toSorted())],
+    ['cluster ports', list(unique(all.map(({ probe }) => probe.address)).toSorted(compareUtf8))],
     ['Redis', onBus('redis')],
     ['NATS', onBus('nats')],
     ['database', from(replicas.filter(({ health }) => health?.hasDatabase))],

@@ -67,7 +67,7 @@ export interface Examination {
   readonly bus?: BusState;
 }
 
-export interface BusState {
+interface BusState {
   readonly kind: 'redis' | 'nats';
   /** Why the replica cannot use the server. Absent if it can. */
   readonly error?: string;
