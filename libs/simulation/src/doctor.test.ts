@@ -431,9 +431,8 @@ it('reports nothing while alerts come and go and the replicas restart one after 
     for (const process of [...alertmanagers, ...receivers]) {
       process.crash();
       diagnoses.push(diagnoseFrom(universe, [0, 1, 2]));
-      await run(6);
+      await run(7);
       process.start();
-      await run(2);
     }
     await run(30);
     for (const { findings } of await Promise.all(diagnoses)) expect(findings).toEqual([]);

@@ -64,7 +64,7 @@ export interface Connections {
 const FIRST_CHECK_MS = 5_000;
 const INTERVAL_MS = 15_000;
 /** A recent examination is used again, because requests are cheap but examinations are not. */
-const FRESH_MS = 5_000;
+const FRESH_MS = 1_000;
 /** After this many alerts, other work gets a turn. */
 const ALERTS_AT_ONCE = 10_000;
 /**
