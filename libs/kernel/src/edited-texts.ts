@@ -199,10 +199,14 @@ export class EditedTexts<B extends Book> {
     this.#refreshing = this.#refreshing
       .catch(() => undefined)
       .then(async () => {
-        const { logger, store, tenant } = this.#deps;
+        const { logger, store, tenant, what } = this.#deps;
         const revision = await store.revision(tenant);
         if (this.#hasRead && revision === this.book.revision) return;
         if (revision === 0) await this.#writeBack();
+        else if (revision < this.book.revision)
+          logger.warn('The database has lost the latest edits, as after a restore; make them again', {
+            of: what,
+          });
         const isFullRead = !this.#hasRead || revision < this.book.revision;
         const loaded = await store.load(tenant, isFullRead ? 0 : this.book.revision);
         const rows = isFullRead ? [...this.#missingIn(loaded), ...loaded] : loaded;
