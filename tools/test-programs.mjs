@@ -21,7 +21,6 @@ const programs = [
     skipped: 'mixed clusters and amtool',
   },
   { package: 'victoria-metrics', isThere: () => onPath('vmalert'), skipped: 'vmalert in bench:rules' },
-  { package: 'jq', isThere: () => onPath('jq'), skipped: 'commands of the manual' },
   { package: 'tini', isThere: () => onPath('tini'), skipped: 'tests of the images' },
   { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests in network namespaces' },
   { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },
