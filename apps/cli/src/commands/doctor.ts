@@ -20,12 +20,7 @@ export const doctor: Command = {
     'The exit code is 1 if there are errors or warnings. With --strict, it is also 1 if something could not be checked.',
   ],
   flags: {
-    url: {
-      ...urlFlag,
-      isList: true,
-      default: '',
-      doc: 'URL of the console service or of an alertmanager; can contain user and password',
-    },
+    url: { ...urlFlag, isList: true, default: '' },
     'scheduler.url': {
       type: 'string',
       isList: true,

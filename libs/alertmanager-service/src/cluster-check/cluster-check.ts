@@ -296,13 +296,9 @@ export class ClusterCheck {
     const { clock, store, timers } = this.#deps.parts;
     const at = clock.mono();
     if (this.#letters !== undefined && at - this.#letters.at < maxAgeMs) return this.#letters.value;
-    const rows = withTimeout(
-      timers,
-      LETTERS_TIMEOUT_MS,
-      'the store',
-      store.load('dead-letter', clock.wall()),
-    );
-    const value = await rows.then(countLetters, messageOf);
+    const read = async (): Promise<ReadonlyMap<Tenant, LetterCounts>> =>
+      countLetters(await store.load('dead-letter', clock.wall()));
+    const value = await withTimeout(timers, LETTERS_TIMEOUT_MS, 'the store', read()).catch(messageOf);
     this.#letters = { at, value };
     return value;
   }

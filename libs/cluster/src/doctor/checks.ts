@@ -391,7 +391,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'warning',
     isTransient: true,
     unless: ['two-clusters'],
-    fix: 'Use the same configuration on all replicas, and reload each. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS.',
+    fix: 'Use the same configuration on all replicas, and reload each. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS. With --config.owner=api, all need this flag, and the same database and key.',
     detect: ({ replicas }) =>
       differing(hashesOf(replicas, 'configurationHash'), (hash) => `configuration ${hash}`),
   },
