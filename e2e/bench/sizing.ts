@@ -1,9 +1,8 @@
 /**
  * Measures what each service needs in steady state, for docs/operations/sizing.md.
  *
- * A steady state with the usual timings takes minutes, so the installations of all sizes run at the same time.
- * CPU time is measured and not wall time, but the services need about one free core to do all their work. The run
- * fails if they did not get it.
+ * Each size takes about 5 minutes; `SIZE=large` selects one. CPU time is measured and not wall time, but the large
+ * installation needs two cores to do all its work. The run fails if it did not get them.
  */
 import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
@@ -45,22 +44,28 @@ const CONSOLE_POLL_MS = 5_000;
 type Figures = Map<string, number>;
 
 export async function benchSizing(): Promise<void> {
-  const stages = SIZES.map((size) => ({ size, stage: new Stage() }));
+  const wanted = process.env['SIZE'];
+  const sizes = SIZES.filter(({ name }) => wanted === undefined || name === wanted);
+  if (sizes.length === 0) throw new Error(`SIZE: expected small, medium or large, found ${wanted}`);
+  const columns: Figures[] = [];
+  for (const size of sizes) columns.push(await figuresOf(size));
+  console.log(`| | ${sizes.map(({ name }) => name).join(' | ')} |\n| --- |${' ---: |'.repeat(sizes.length)}`);
+  for (const title of columns[0]?.keys() ?? [])
+    console.log(`| ${title} | ${columns.map((figures) => shown(figures.get(title) ?? 0)).join(' | ')} |`);
+}
+
+async function figuresOf(size: Size): Promise<Figures> {
+  const stage = new Stage();
   try {
-    const installations: Installation[] = [];
-    for (const { size, stage } of stages) installations.push(await install(stage, size));
-    const columns = await Promise.all(installations.map(measure));
-    console.log(
-      `| | ${SIZES.map(({ name }) => name).join(' | ')} |\n| --- |${' ---: |'.repeat(SIZES.length)}`,
-    );
-    for (const title of columns[0]?.keys() ?? [])
-      console.log(`| ${title} | ${columns.map((figures) => shown(figures.get(title) ?? 0)).join(' | ')} |`);
-    await Promise.all(installations.map(checkKeptUp));
+    const installation = await install(stage, size);
+    const figures = await measure(installation);
+    await checkKeptUp(installation);
+    return figures;
   } catch (error) {
-    for (const { size, stage } of stages) console.error(`=== ${size.name}\n${stage.lastLines(5)}`);
+    console.error(`=== ${size.name}\n${stage.lastLines(5)}`);
     throw error;
   } finally {
-    await Promise.all(stages.map(({ stage }) => stage.end()));
+    await stage.end();
   }
 }
 
