@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { AppError } from './errors.ts';
-import { EditedTexts } from './edited-texts.ts';
+import { EditedTexts, IMPORTED_BY } from './edited-texts.ts';
 import type { Book, LocalCopy } from './edited-texts.ts';
 import { RuleTable } from './rule-store.ts';
 import type { RuleStore } from './rule-store.ts';
@@ -124,6 +124,23 @@ it('fills an empty database from a local copy that was written after the disk ha
   database.table = new RuleTable();
   await aReplica(database.store, copy);
   expect([...(await aReplica(database.store)).book.texts.values()]).toEqual(['first']);
+});
+
+it('replaces the files that a new replica has imported into an emptied database', async () => {
+  const [database, copy] = [aDatabase(), aCopy()];
+  const { edits } = await aReplica(database.store, copy);
+  await put(edits, 'routing', 'edited');
+  await put(edits, 'tenant', 'edited');
+  await edits.stop();
+
+  database.table = new RuleTable();
+  const fresh = await aReplica(database.store);
+  for (const key of ['routing', 'other'])
+    await fresh.edits.edit(IMPORTED_BY, () => ({ changes: [{ key, text: 'file' }] }));
+  const old = await aReplica(database.store, copy);
+  await fresh.look();
+  for (const { book } of [old, fresh])
+    expect(Object.fromEntries(book.texts)).toEqual({ routing: 'edited', tenant: 'edited', other: 'file' });
 });
 
 it('drops texts that are missing in a restored backup, like a replica that starts later', async () => {

@@ -53,6 +53,8 @@ const DELETED_KEPT_MS = 30 * 86_400_000;
 const FORGET_EVERY_MS = 3_600_000;
 /** How often a write is retried when others are faster. */
 const ATTEMPTS_MAX = 10;
+/** The author of texts that a replica has taken from its files, because the store had none. */
+export const IMPORTED_BY = '__import__';
 
 export class EditedTexts<B extends Book> {
   readonly book: B;
@@ -196,30 +198,37 @@ export class EditedTexts<B extends Book> {
 
   /** Loads changes into the book without applying them. Rejects with AppError `unavailable`. */
   refresh(): Promise<void> {
-    this.#refreshing = this.#refreshing
-      .catch(() => undefined)
-      .then(async () => {
-        const { logger, store, tenant, what } = this.#deps;
-        const revision = await store.revision(tenant);
-        if (this.#hasRead && revision === this.book.revision) return;
-        if (revision === 0) await this.#writeBack();
-        else if (revision < this.book.revision)
-          logger.warn('The database has lost the latest edits, as after a restore; make them again', {
-            of: what,
-          });
-        const isFullRead = !this.#hasRead || revision < this.book.revision;
-        const loaded = await store.load(tenant, isFullRead ? 0 : this.book.revision);
-        const rows = isFullRead ? [...this.#missingIn(loaded), ...loaded] : loaded;
-        for (const row of rows) {
-          if (row.isDeleted) this.#rows.delete(row.key);
-          else this.#rows.set(row.key, row);
-        }
-        this.book.take(rows, revision, logger);
-        this.#hasRead = true;
-        this.#hasUnapplied = true;
-        this.#saveCopy();
+    return (this.#refreshing = this.#refreshing.catch(() => undefined).then(() => this.#read()));
+  }
+
+  async #read(): Promise<void> {
+    const { store, tenant } = this.#deps;
+    const revision = await store.revision(tenant);
+    if (!this.#hasRead || revision < this.book.revision) await this.#readAll(revision);
+    else if (revision > this.book.revision)
+      this.#take(await store.load(tenant, this.book.revision), revision);
+  }
+
+  async #readAll(revision: number): Promise<void> {
+    const { logger, store, tenant, what } = this.#deps;
+    let stored = await store.load(tenant, 0);
+    if (await this.#writeBack(stored, revision)) stored = await store.load(tenant, 0);
+    else if ([...this.#rows.values()].some((row) => row.revision > revision))
+      logger.warn('The database has lost the latest edits, as after a restore; make them again', {
+        of: what,
       });
-    return this.#refreshing;
+    this.#take([...this.#missingIn(stored), ...stored], revision);
+  }
+
+  #take(rows: readonly StoredRule[], revision: number): void {
+    for (const row of rows) {
+      if (row.isDeleted) this.#rows.delete(row.key);
+      else this.#rows.set(row.key, row);
+    }
+    this.book.take(rows, revision, this.#deps.logger);
+    this.#hasRead = true;
+    this.#hasUnapplied = true;
+    this.#saveCopy();
   }
 
   /** Returns deletions for the texts that the store has forgotten, or has never had because it was restored. */
@@ -231,23 +240,31 @@ export class EditedTexts<B extends Book> {
   }
 
   /**
-   * Called when the database was emptied or replaced. Without this, all edited texts would be lost with the
-   * next restart.
+   * Writes the known texts to a store that was emptied or replaced, and returns true if the store has changed. Without this,
+   * they would be lost with the next restart. A store counts as empty even if a new replica has imported its files
+   * meanwhile, because these are older than any edit.
    */
-  async #writeBack(): Promise<void> {
-    if (this.#rows.size === 0) return;
+  async #writeBack(stored: readonly StoredRule[], basedOn: number): Promise<boolean> {
+    if (basedOn > 0 && (stored.length === 0 || stored.some(({ by }) => by !== IMPORTED_BY))) return false;
     const { clock, logger, store, tenant, what } = this.#deps;
-    const changes = [...this.#rows.values()].map(({ key, text }) => ({ key, text }));
+    const texts = new Map(stored.map(({ key, text }) => [key, text]));
+    const changes = [...this.#rows.values()].flatMap(({ key, text }) =>
+      texts.get(key) === text ? [] : [{ key, text }],
+    );
+    if (changes.length === 0) return false;
     try {
-      await store.write({ tenant, basedOn: 0, at: clock.wall(), by: '__restored__', changes });
+      await store.write({ tenant, basedOn, at: clock.wall(), by: '__restored__', changes });
       logger.warn('The database was emptied; writing all edits to it again', {
         of: what,
         count: changes.length,
       });
     } catch (cause) {
-      // Another replica was faster.
       if (!(cause instanceof AppError) || cause.code !== 'conflict') throw cause;
+      // Another replica was faster, but it may only have imported a file.
+      const revision = await store.revision(tenant);
+      await this.#writeBack(await store.load(tenant, 0), revision);
     }
+    return true;
   }
 
   async #readCopy(): Promise<CopiedTexts | undefined> {

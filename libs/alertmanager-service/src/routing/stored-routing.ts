@@ -15,7 +15,7 @@
  * Why: docs/adr/0093-routing-has-one-owner.md
  */
 import { templateGlobsIn, withContactPoints } from '@tocsin/alerting';
-import { AppError, EditedTexts, messageOf, type SharedEdits } from '@tocsin/kernel';
+import { AppError, EditedTexts, IMPORTED_BY, messageOf, type SharedEdits } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { formatDocument, type DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
@@ -193,7 +193,7 @@ export class StoredRouting {
       for (const tenant of this.#follower?.runningTenants() ?? []) {
         if (!isMissing(tenant) || (tenant !== '' && !this.#files.has(tenant))) continue;
         try {
-          await this.#edit(tenant, '__import__', (current) => current);
+          await this.#edit(tenant, IMPORTED_BY, (current) => current);
           this.#parts.logger.info(
             'Imported the configuration file; from now on, only the API changes the routing',
             { tenant },
