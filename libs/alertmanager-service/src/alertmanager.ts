@@ -336,6 +336,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     },
     rpc: ingestHandlers({
       tenantOf,
+      hasTenants: tenants.areMany,
       tracer: parts.tracer,
       logger,
       onBatch: (sender) => clusterCheck.onAlertsFrom(sender),

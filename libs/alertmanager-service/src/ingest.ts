@@ -17,6 +17,7 @@ import type { TenantAlertmanager } from './tenant.ts';
 
 interface Deps {
   readonly tenantOf: (tenant: string) => TenantAlertmanager;
+  readonly hasTenants: boolean;
   readonly tracer: Tracer;
   readonly logger: Logger;
   readonly onBatch: (sender: string) => void;
@@ -52,6 +53,7 @@ export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
         receivers: receivers.map(({ name }) => name),
         policies: namedPolicies(route),
         timeIntervals: timeIntervals.map(({ name }) => name),
+        hasTenants: deps.hasTenants,
       };
     }),
   ];

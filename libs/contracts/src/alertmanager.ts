@@ -39,6 +39,7 @@ export interface ListRoutingResponse {
   readonly receivers: readonly string[];
   readonly policies: readonly string[];
   readonly timeIntervals: readonly string[];
+  readonly hasTenants: boolean;
 }
 
 export const alertBatchCodec: MessageCodec<AlertBatch> = codecOf('alertmanager.v1.AlertBatch');

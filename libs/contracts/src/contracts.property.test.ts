@@ -100,6 +100,7 @@ const listRoutingResponse: fc.Arbitrary<ListRoutingResponse> = fc.record({
   receivers: fc.array(text),
   policies: fc.array(text),
   timeIntervals: fc.array(text),
+  hasTenants: fc.boolean(),
 });
 const dataValue: fc.Arbitrary<ReceiverDataValue> = fc.oneof(
   text,

@@ -130,6 +130,10 @@ export const tocsinDescriptor: object = {
                       "rule": "repeated",
                       "type": "string",
                       "id": 3
+                    },
+                    "hasTenants": {
+                      "type": "bool",
+                      "id": 4
                     }
                   }
                 }

@@ -174,12 +174,14 @@ function writeAlertmanagerListRoutingResponse(writer: ProtoWriter, message: any)
   if (message.receivers !== undefined) for (const each of message.receivers) writer.text(1, each);
   if (message.policies !== undefined) for (const each of message.policies) writer.text(2, each);
   if (message.timeIntervals !== undefined) for (const each of message.timeIntervals) writer.text(3, each);
+  if (message.hasTenants) writer.bool(4, message.hasTenants);
 }
 function readAlertmanagerListRoutingResponse(reader: ProtoReader): any {
   const message = {
     receivers: [],
     policies: [],
     timeIntervals: [],
+    hasTenants: false,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -191,6 +193,9 @@ function readAlertmanagerListRoutingResponse(reader: ProtoReader): any {
         break;
       case 3:
         message.timeIntervals.push(reader.text());
+        break;
+      case 4:
+        message.hasTenants = reader.bool();
         break;
       default:
         reader.skip();

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { AlertmanagerLink } from '../alertmanagers/alertmanager-link.ts';
 import { fixedAlertmanagers } from '../alertmanagers/alertmanager-link.ts';
 import { schedulerDefaults } from '../settings.ts';
-import { checkRouting } from './check-routing.ts';
+import { checkRouting, checkTenant } from './check-routing.ts';
 
 const rule = (settings: object): GrafanaRule => {
   const data = [{ refId: 'A', datasourceUid: 'd', relativeTimeRange: { from: 60, to: 0 }, model: {} }];
@@ -24,7 +24,7 @@ const check = (settings: object, ...answers: readonly AlertmanagerLink['listRout
 const knowing =
   (...receivers: readonly string[]): NonNullable<AlertmanagerLink['listRouting']> =>
   () =>
-    Promise.resolve({ receivers, policies: ['quiet'], timeIntervals: ['nights'] });
+    Promise.resolve({ receivers, policies: ['quiet'], timeIntervals: ['nights'], hasTenants: false });
 const failing = (): Promise<never> => Promise.reject(new Error('unreachable'));
 
 it('refuses rules that name an unknown receiver, policy or time interval', async () => {
@@ -45,3 +45,23 @@ it('accepts what any alertmanager knows, and everything if none of them answers'
   await check({ receiver: 'nobody' }, failing, undefined);
   await check({ receiver: 'nobody' });
 });
+
+it.each([
+  [false, 'payments', 'accepted'],
+  [true, 'anonymous', 'accepted'],
+  [true, 'payments', 'refused'],
+])(
+  'with hasTenants=%s, a request for %s at a scheduler of the default tenant is %s',
+  async (hasTenants, asked, outcome) => {
+    const answering = async () => ({ ...(await knowing()('')), hasTenants });
+    const links = [failing, answering].map((listRouting) => ({ listRouting }) as unknown as AlertmanagerLink);
+    const alertmanagers = { ...fixedAlertmanagers([]), links: () => links };
+    const checked = checkTenant(asked, { alertmanagers, settings: schedulerDefaults });
+    expect(
+      await checked.then(
+        () => 'accepted',
+        () => 'refused',
+      ),
+    ).toBe(outcome);
+  },
+);

@@ -1,34 +1,61 @@
-/**
- * Refuses rules whose notification settings name something that does not exist, as Grafana does. Only the alertmanagers
- * know all contact points. If none of them answers, the rule is accepted: its alerts then reach the default policy.
- */
+/** Checks that need the alertmanagers, which know all contact points and tenants. If none answers, a check passes. */
 import { AppError } from '@tocsin/kernel';
 import type { GrafanaRule } from '@tocsin/evaluation';
 import type { RuleApiDeps } from './route.ts';
 
-/** Rejects with AppError `invalid`. */
-export async function checkRouting(
-  rules: readonly GrafanaRule[],
-  { alertmanagers, settings: { tenant } }: Pick<RuleApiDeps, 'alertmanagers' | 'settings'>,
+type Deps = Pick<RuleApiDeps, 'alertmanagers' | 'settings'>;
+
+/**
+ * Rejects with AppError `invalid` if a request is for another tenant, whose `mimirtool rules sync` would replace the
+ * rules of this one. Mimir's clients always name a tenant, so any name is accepted where there are no tenants.
+ */
+export async function checkTenant(
+  asked: string,
+  { alertmanagers, settings: { tenant } }: Deps,
 ): Promise<void> {
+  if (asked === '' || asked === tenant) return;
+  if (tenant === '') {
+    const answers = alertmanagers.links().flatMap((link) => link.listRouting?.(tenant) ?? []);
+    const first = await Promise.any(answers).catch(() => undefined);
+    if (first?.hasTenants !== true || asked === DEFAULT_TENANT_ALIAS) return;
+  }
+  throw AppError.invalid(
+    `X-Scope-OrgID: expected ${JSON.stringify(tenant || DEFAULT_TENANT_ALIAS)}, the tenant of this scheduler, found ${JSON.stringify(asked.slice(0, 150))}; another tenant needs its own schedulers with --tenant`,
+  );
+}
+
+/** Mimir has this tenant if it has no others. mimirtool cannot leave out the name. */
+const DEFAULT_TENANT_ALIAS = 'anonymous';
+
+/** Rejects with AppError `invalid` if notification settings name something that does not exist, as Grafana does. */
+export async function checkRouting(rules: readonly GrafanaRule[], deps: Deps): Promise<void> {
+  const mistakes = await routingMistakes(rules, deps);
+  if (mistakes.length > 0) throw AppError.invalid(mistakes.join('\n'));
+}
+
+/** Returns a line for each unknown name. Alerts of a rule with an unknown receiver reach the default policy. */
+export async function routingMistakes(
+  rules: readonly GrafanaRule[],
+  { alertmanagers, settings: { tenant } }: Deps,
+): Promise<readonly string[]> {
   const chosen = rules.flatMap((rule) =>
     rule.kind === 'grafana-alerting' && rule.notificationSettings !== undefined
       ? [{ title: rule.name, ...rule.notificationSettings }]
       : [],
   );
-  if (chosen.length === 0) return;
+  if (chosen.length === 0) return [];
   const asked = await Promise.allSettled(
     alertmanagers.links().flatMap((link) => link.listRouting?.(tenant) ?? []),
   );
   // A contact point that was just created is not known to all replicas yet.
   const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
-  if (answers.length === 0) return;
+  if (answers.length === 0) return [];
   const known = {
     receiver: new Set(answers.flatMap(({ receivers }) => receivers)),
     'notification policy': new Set(answers.flatMap(({ policies }) => policies)),
     'time interval': new Set(answers.flatMap(({ timeIntervals }) => timeIntervals)),
   };
-  const mistakes = chosen.flatMap(({ activeTimeIntervals, muteTimeIntervals, policy, receiver, title }) => {
+  return chosen.flatMap(({ activeTimeIntervals, muteTimeIntervals, policy, receiver, title }) => {
     const unknown = (what: keyof typeof known, names: readonly string[]): readonly string[] =>
       names
         .filter((name) => !known[what].has(name))
@@ -40,5 +67,4 @@ export async function checkRouting(
         ]
       : unknown('notification policy', [policy]);
   });
-  if (mistakes.length > 0) throw AppError.invalid(mistakes.join('\n'));
 }

@@ -10,6 +10,7 @@ import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
 import { singleRuleRoutes } from '../single-rules/routes.ts';
+import { checkTenant } from './check-routing.ts';
 import { dataSourceRoutes } from './data-source-api.ts';
 import { folderRoutes } from './folders-api.ts';
 import { historyRoutes } from './history-api.ts';
@@ -73,7 +74,7 @@ export async function answerRuleApi(
     const isOpen = route.method === 'GET' && route.isQuery !== true;
     const refusal = isOpen ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
     if (refusal !== undefined) throw new AppError('permission', refusal);
-    requireOwnTenant(request, deps.settings.tenant);
+    await checkTenant(request.headers['x-scope-orgid']?.trim() ?? '', deps);
     return responseOf(
       route,
       await route.answer(new ApiCall(allowed, parameters, deps.readDocument), depsFor(allowed, deps)),
@@ -84,15 +85,6 @@ export async function answerRuleApi(
   } catch (cause) {
     return refusalOf(cause);
   }
-}
-
-/** Otherwise `mimirtool rules sync --id=OTHER` would replace the rules of this tenant. */
-function requireOwnTenant({ headers }: HttpRequest, tenant: string): void {
-  const asked = headers['x-scope-orgid']?.trim() ?? '';
-  if (tenant !== '' && asked !== '' && asked !== tenant)
-    throw AppError.invalid(
-      `X-Scope-OrgID: expected ${JSON.stringify(tenant)}, the --tenant of this scheduler, found ${JSON.stringify(asked.slice(0, 150))}`,
-    );
 }
 
 function depsFor(request: HttpRequest, deps: RuleApiDeps): RuleApiDeps {
