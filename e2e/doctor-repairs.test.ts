@@ -153,6 +153,21 @@ it.skipIf(!hasPostgres())(
       { what: 'scheduler scheduler-0', why: expect.stringContaining('--scheduler.url') },
     ]);
 
+    const idle = await planScheduler(stage, 'scheduler-1', {
+      ...files,
+      rules: [stage.file('other.yml', 'groups: [{name: Other, rules: [{alert: Other, expr: up}]}]')],
+      alertmanagers: replicas.map(({ grpc }) => grpc),
+    });
+    const other = await startScheduler(stage, {
+      ...idle,
+      args: [...idle.args, '--no-evaluation.execute-alerts'],
+    });
+    const schedulerUrls = [scheduler, other].map(({ url }) => `--scheduler.url=${url}`);
+    expect(
+      await new Doctor(stage, replicas, ...schedulerUrls).finds('evaluation-off', 'rules-differ'),
+    ).toMatch(/scheduler-1: evaluates none of its rules.*execute-alerts.*the same rule files/s);
+    await other.process.stop();
+
     stage.file('rules.yml', 'groups: [{name: Rule, rules: [{alert: Rule}]}]');
     await reload(scheduler.url);
     expect(await doctor.finds('rule-files')).toMatch(/rules.yml.*expr.*reload the schedulers/s);

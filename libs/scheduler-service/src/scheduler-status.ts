@@ -1,6 +1,8 @@
 /** `GET /api/v1/tocsin/status`: what `tocsin doctor` needs to know about a scheduler. */
+import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import type { AlertmanagerState } from './alertmanager-sender.ts';
 import type { ShownGroup } from './rules/group-runner.ts';
+import type { ConfigurationFiles } from './rules/rule-set.ts';
 
 const LINES_MAX = 1_000;
 const ERROR_CHARS_MAX = 300;
@@ -9,9 +11,20 @@ const ERROR_CHARS_MAX = 300;
 export interface SchedulerStatus {
   readonly name: string;
   readonly isReady: boolean;
+  readonly isEvaluating: boolean;
+  readonly rulesHash: string;
+  readonly unknownRouting: readonly string[];
   readonly invalidFiles: readonly string[];
   readonly alertmanagers: readonly AlertmanagerState[];
   readonly databaseTrouble: string | undefined;
+}
+
+/** Paths and data sources are left out, because they may differ between machines on purpose. */
+export function rulesHashOf({ provisioning, rules }: ConfigurationFiles, revision: number): string {
+  const hashes = [...rules, ...provisioning].map(({ text }) =>
+    typeof text === 'string' ? fnv1a64Hex(encodeUtf8(text)) : '',
+  );
+  return fnv1a64Hex(encodeUtf8([revision, ...hashes.toSorted(compareUtf8)].join()));
 }
 
 /** `groups` are those that the caller may see. */
@@ -30,6 +43,7 @@ export function statusJson(
   return JSON.stringify({
     ...status,
     invalidFiles: status.invalidFiles.slice(0, LINES_MAX),
+    unknownRouting: status.unknownRouting.slice(0, LINES_MAX),
     rules: groups.reduce((sum, { runners }) => sum + runners.length, 0),
     failingRules: failingRules.slice(0, LINES_MAX),
     ...(isLimited && { isLimited }),

@@ -29,6 +29,7 @@ import { Delivery } from './delivery.ts';
 import type { AlertmanagerDirectory } from './alertmanagers/alertmanager-link.ts';
 import type { ShownAlertmanagers } from './alertmanagers/alertmanagers-json.ts';
 import { RuleBook, type EditedRules } from './edited-rules/rule-book.ts';
+import { routingMistakes } from './rule-api/check-routing.ts';
 import { deleteRules } from './edited-rules/rule-edits.ts';
 import { emitter } from './emitter.ts';
 import type { Emit } from './emitter.ts';
@@ -54,7 +55,7 @@ import type {
   RuleSet,
 } from './rules/rule-set.ts';
 import { schedulerHttp } from './scheduler-http.ts';
-import type { SchedulerStatus } from './scheduler-status.ts';
+import { rulesHashOf, type SchedulerStatus } from './scheduler-status.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards } from './sources/source-guard.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
@@ -240,11 +241,21 @@ class RunningScheduler {
   }
 
   async status(): Promise<SchedulerStatus> {
+    const { book } = this.#edited;
+    // The alertmanagers check the rules of provisioning files themselves.
+    const edited = book.rules.map(({ definition }) => definition.rule);
+    const [alertmanagers, unknownRouting] = await Promise.all([
+      this.#delivery.probe(),
+      routingMistakes(edited, this.#parts),
+    ]);
     return {
       name: this.#parts.settings.replica,
       isReady: this.#isReady,
       invalidFiles: [...this.#reloadErrors, ...this.#ruleSet.problems],
-      alertmanagers: await this.#delivery.probe(),
+      isEvaluating: this.#parts.settings.isEvaluating,
+      rulesHash: rulesHashOf(this.#files, book.revision),
+      unknownRouting,
+      alertmanagers,
       databaseTrouble: this.#parts.store.unreachable,
     };
   }

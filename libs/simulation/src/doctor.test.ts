@@ -318,6 +318,12 @@ receivers: [{name: x, rate_limit: 1/1h, webhook_configs: [{url: 'http://sink/not
     setUps: all(withTenants({ shop: 'route: {}' })),
     seen: /^am-0, am-1, am-2: tenant shop: /,
   },
+  'alerts whose routes lead to no integration': {
+    expected: 'no-integrations',
+    setUps: all({ configuration: OTHER_CONFIGURATION }),
+    disturb: ({ alertmanagers }) => void alertmanagers[0]?.post('/api/v2/alerts', [alert]),
+    seen: /^am-0, am-1, am-2: alerts are firing/,
+  },
   'containers with the same address behind the published ports of two hosts': {
     expected: 'shared-address',
     topology: { alertmanagers: 2 },

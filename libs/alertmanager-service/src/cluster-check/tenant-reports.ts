@@ -7,6 +7,7 @@ import { letterOfRow } from '../dead-letters/dead-letter.ts';
 import type { IntegrationHealth } from '../notification/destinations.ts';
 import { lastDeliveries } from '../notification/last-deliveries.ts';
 import type { TenantAlertmanager } from '../tenant.ts';
+import { usedReceivers } from '../used-receivers.ts';
 
 export interface CheckedTenant {
   readonly name: Tenant;
@@ -73,12 +74,23 @@ export function tenantReport(
     // A tenant that is being loaded for the first time has no result yet.
     ...(!lastReload.isSuccessful &&
       lastReload.at > 0 && { reloadError: lastReload.error.slice(0, ERROR_CHARS_MAX) }),
+    ...(running !== undefined && notifiesNobody(running) && { hasNoIntegrations: true as const }),
     ...Object.fromEntries(
       Object.entries(lists).flatMap(([field, lines]) =>
         lines.length === 0 ? [] : [[field, shortened(lines)]],
       ),
     ),
   };
+}
+
+/** Alerts of Grafana rules with a contact point of their own need no route. */
+function notifiesNobody(tenant: TenantAlertmanager): boolean {
+  const { receivers, route } = tenant.configuration;
+  const hasIntegrations = new Set(
+    receivers.filter(({ integrations }) => integrations.length > 0).map(({ name }) => name),
+  );
+  if ([...usedReceivers(route)].some((name) => hasIntegrations.has(name))) return false;
+  return tenant.groups.some((group) => !hasIntegrations.has(group.route.receiver));
 }
 
 /** These failures were followed by a delivery. They must not return when its entry in the log expires. */

@@ -79,6 +79,10 @@ export type CheckName =
   | 'dead-letters'
   | 'scheduler-unreachable'
   | 'scheduler-delivery'
+  | 'no-integrations'
+  | 'evaluation-off'
+  | 'rules-differ'
+  | 'rule-routing'
   | 'rule-files'
   | 'rules-failing'
   | 'two-clusters'
@@ -363,6 +367,41 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     isTransient: 'by-address',
     fix: 'Start that alertmanager, or correct --alertmanager.address (the gRPC port), --tenant and --cluster.secret-file of the scheduler. It keeps its alerts and sends them then.',
     detect: ({ schedulers }) => merged(schedulers, deliveryErrors),
+  },
+  'no-integrations': {
+    severity: 'warning',
+    fix: 'Add an integration to a receiver that a route uses. Until then, nobody is notified of these alerts.',
+    detect: (scene) =>
+      ofTenants(scene, ({ hasNoIntegrations }) =>
+        hasNoIntegrations === true ? ['alerts are firing, but no route leads to an integration'] : [],
+      ),
+  },
+  'evaluation-off': {
+    severity: 'error',
+    fix: "Remove --no-evaluation.execute-alerts. If the scheduler reads Grafana's settings, check execute_alerts and disabled_orgs there. Then restart it.",
+    detect: ({ schedulers }) =>
+      merged(schedulers, ({ isEvaluating, rules }) =>
+        isEvaluating === false && rules > 0 ? ['evaluates none of its rules'] : [],
+      ),
+  },
+  'rules-differ': {
+    severity: 'warning',
+    isTransient: true,
+    unless: ['rule-files', 'database'],
+    fix: 'Give all schedulers the same rule files and the same --database.url, and reload each. A rule that only one of them has stops when that one does.',
+    detect: ({ schedulers }) =>
+      differing(
+        new Map(
+          schedulers.flatMap(({ name, rulesHash }) => (rulesHash === undefined ? [] : [[name, rulesHash]])),
+        ),
+        (hash) => `rules ${hash}`,
+      ),
+  },
+  'rule-routing': {
+    severity: 'warning',
+    isTransient: true,
+    fix: 'Create it again, or change the notification settings of the rule. Until then, its alerts go to the default contact point.',
+    detect: ({ schedulers }) => merged(schedulers, ({ unknownRouting = [] }) => unknownRouting),
   },
   'rule-files': {
     severity: 'error',

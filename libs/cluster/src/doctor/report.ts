@@ -138,6 +138,8 @@ export interface TenantReport {
   /** Integrations with notifications that are overdue. */
   readonly waiting?: readonly string[];
   readonly deadLetters?: readonly string[];
+  /** Alerts are firing, but no route leads to an integration. */
+  readonly hasNoIntegrations?: true;
   /** Labels in which otherwise equal alerts differ, because they name the server that has sent the alert. */
   readonly replicaLabels?: readonly string[];
 }
@@ -164,6 +166,12 @@ export interface SchedulerReport {
   readonly isReady: boolean;
   /** Number of rules that the caller may see. */
   readonly rules: number;
+  /** False if evaluation is switched off. */
+  readonly isEvaluating?: boolean;
+  /** Equal on schedulers with the same rules. */
+  readonly rulesHash?: string;
+  /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
+  readonly unknownRouting?: readonly string[];
   /** Mistakes in rule files, and why the last reload has failed. */
   readonly invalidFiles: readonly string[];
   /** Rules whose last evaluation has failed, one line each. */
