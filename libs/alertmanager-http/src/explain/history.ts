@@ -109,8 +109,14 @@ export function historyItems(
   events: readonly CountedEvent[],
   extra: readonly StoryItem[],
 ): readonly StoryItem[] {
+  // Of the configurations before the alert arrived, only the last one matters. Terraform loads dozens in one run.
+  const arrival = events.findIndex((event) => isEvent(event, 'alert-received'));
+  const inEffect = events.findLastIndex(
+    (event, index) => index < arrival && isEvent(event, 'configuration-loaded'),
+  );
   const recorded = events
     .filter((event, index) => !isRedundant(events, event, index))
+    .filter((event) => !isEvent(event, 'configuration-loaded') || event.at >= (events[inEffect]?.at ?? 0))
     .map((event): StoryItem => {
       const at = iso(event.at);
       const text = wordsOf(tenant, event);
