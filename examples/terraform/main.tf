@@ -44,6 +44,11 @@ resource "grafana_contact_point" "shop" {
     basic_auth_user     = "tocsin"
     basic_auth_password = "change me"
   }
+
+  # A new name replaces the contact point, and the policy must never be without one.
+  lifecycle {
+    create_before_destroy = true
+  }
 }
 
 resource "grafana_mute_timing" "nights" {

@@ -8,6 +8,7 @@ import {
 } from '@tocsin/alertmanager-http/testing';
 import { RuleTable, unnamed } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
+import { LabelSet } from '@tocsin/model';
 import { settingsMistake } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
@@ -103,6 +104,11 @@ describe('routing that a file owns', () => {
       const answer = await alertmanager.request(method, path, body, tenant);
       expect([answer.status, JSON.stringify(answer.body)]).toEqual([409, expect.stringMatching(words)]);
     }
+  });
+
+  it('refuses a contact point that a receiver of the file would hide', async () => {
+    const alertmanager = await started(FILE_OWNED);
+    expect((await alertmanager.request('POST', `${API}/contact-points`, pointOf('file'))).status).toBe(409);
   });
 
   it('can be read, without its secrets', async () => {
@@ -329,6 +335,18 @@ describe("Grafana's provisioning API", () => {
       routes: [{ receiver: 'squad' }],
     });
     expect((await download(alertmanager))['alertmanager_config']).toContain('password: hunter2');
+  });
+
+  it('does not fill the story of a later alert with its changes', async () => {
+    const alertmanager = await started();
+    for (const name of ['a', 'b', 'c']) {
+      await alertmanager.request('POST', `${API}/mute-timings`, { name });
+      await alertmanager.run(SECOND);
+    }
+    await alertmanager.post({ labels: { alertname: 'Down' } });
+    const { fingerprint } = LabelSet.fromObject({ alertname: 'Down' });
+    const { body } = await alertmanager.request('GET', `/api/v2/tocsin/explain?fingerprint=${fingerprint}`);
+    expect(JSON.stringify(body).match(/configuration \w+ loaded/g)).toHaveLength(1);
   });
 
   it('leaves the meaning of the rest of the configuration as it was', async () => {

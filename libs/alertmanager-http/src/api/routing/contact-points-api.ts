@@ -92,12 +92,15 @@ async function edit(
   request: HttpRequest,
   plan: (all: readonly ContactPoint[]) => ContactPointChange,
 ): Promise<void> {
+  const points = besideFile(deps, request);
   const described = (
     all: readonly ContactPoint[],
   ): ContactPointChange & Required<Omit<AuditedChange, 'tenant'>> => {
     const { point, uid } = plan(all);
     const mistake = point && deps.contactPoints?.mistakeOf(point);
     if (mistake !== undefined) throw AppError.invalid(mistake);
+    if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
+      requireNotInFile(deps, request, point.name);
     const before = all.find((each) => each.uid === uid);
     return {
       uid,
@@ -107,7 +110,6 @@ async function edit(
       after: point && audited(point, before),
     };
   };
-  const points = besideFile(deps, request);
   if (points === undefined)
     return changePart(deps, request, (document) => {
       const { point, uid, ...change } = described(contactPointsIn(document));
@@ -117,6 +119,16 @@ async function edit(
   await points.edit(userOf(request), (all) => (change = described(all)), deps.checkContactPoints);
   if (change !== undefined)
     request.audit?.({ object: change.object, before: change.before, after: change.after });
+}
+
+/** The receiver of the file would take precedence, so the contact point would have no effect. */
+function requireNotInFile(deps: HttpApiDeps, request: HttpRequest, name: string): void {
+  const { receivers } = deps.tenantOf(request).configuration;
+  if (receivers.some((each) => each.name === name && each.integrations.length > 0))
+    throw new AppError(
+      'conflict',
+      `the receiver ${goQuote(name)} is defined in ${deps.configurationPath('')}; change it there`,
+    );
 }
 
 /** Settings are stored encrypted, because even a URL can be a secret. So the trail only says which have changed. */

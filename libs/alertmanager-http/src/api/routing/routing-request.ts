@@ -159,6 +159,9 @@ export const grafanaRoutes =
         return await answer(request, id);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
+        // Terraform shows the status of a conflict, but not the message.
+        if (error.code === 'conflict')
+          deps.parts.logger.warn('Refused a change of the routing', { err: error.message });
         return json(statusOf(error), { message: error.message });
       }
     },
