@@ -26,7 +26,7 @@ interface Size {
 const SIZES: readonly Size[] = [
   { name: 'small', rules: 200, groups: 20 },
   { name: 'medium', rules: 2_000, groups: 500 },
-  { name: 'large', rules: 10_000, groups: 5_000 },
+  { name: 'large', rules: 4_000, groups: 2_000 },
 ];
 const ALERTS_PER_GROUP = 10;
 const RULES_PER_RULE_GROUP = 20;
