@@ -14,7 +14,7 @@ it.skipIf(!canInstall || !hasCondaPrograms()).concurrent(
   { timeout: 600_000 },
   async (context) => {
     const { output } = await stageOfTest(context).call('unshare', isolated('kubernetes-demo'));
-    expect(output).toContain('PASS kubernetes-demo');
+    expect(output, output).toContain('PASS kubernetes-demo');
   },
 );
 
@@ -22,7 +22,7 @@ it.skipIf(!canInstall).concurrent(
   'the Debian package installs, notifies, upgrades and is purged',
   async (context) => {
     const { output } = await stageOfTest(context).call('unshare', isolated('debian'));
-    expect(output).toContain('PASS debian');
+    expect(output, output).toContain('PASS debian');
   },
 );
 

@@ -17,5 +17,5 @@ it.skipIf(!canIsolate() || !hasPostgres() || !hasTools).concurrent.for([
   ['replaces certificates, upgrades, rolls back, and restores folders', 'manual-files'],
 ] as const)('an operator who follows the manual %s', { timeout: 600_000 }, async ([, check], context) => {
   const { output } = await stageOfTest(context).call('unshare', isolated(check));
-  expect(output).toContain(`PASS ${check}`);
+  expect(output, output).toContain(`PASS ${check}`);
 });

@@ -11,6 +11,6 @@ it.skipIf(!canRun).concurrent.for(['swarm', 'ecs', 'two-docker-hosts', 'two-kube
   'the recipe %s notifies once, also when a machine fails',
   async (recipe, context) => {
     const { output } = await stageOfTest(context).call('unshare', isolated(recipe));
-    expect(output).toContain(`PASS ${recipe}`);
+    expect(output, output).toContain(`PASS ${recipe}`);
   },
 );

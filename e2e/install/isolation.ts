@@ -59,3 +59,6 @@ export async function step(title: string, work: () => Promise<unknown> | void): 
   await work();
   console.log(`ok: ${title} (${Math.round((Date.now() - startedAt) / 1000)} s)`);
 }
+
+/** Without an address of its own, a bridge takes that of a new port, and is unreachable until ARP caches expire. */
+export const BRIDGE_MAC = '02:00:00:00:00:01';

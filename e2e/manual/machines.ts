@@ -12,7 +12,7 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from '
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { PROGRAMS, unitScript } from '../install/debian.ts';
-import { copyOfMachine, run } from '../install/isolation.ts';
+import { BRIDGE_MAC, copyOfMachine, run } from '../install/isolation.ts';
 import { until, type Stage } from '../support/processes.ts';
 
 /** The machines reach the test at this address. */
@@ -44,7 +44,11 @@ export class Network {
     this.folder = join(stage.dir, 'operator');
     mkdirSync(this.folder, { mode: 0o700 });
     chownSync(this.folder, OPERATOR, OPERATOR);
-    run('sh', '-ec', `ip link add lan up type bridge; ip address add ${TEST_IP}/24 dev lan`);
+    run(
+      'sh',
+      '-ec',
+      `ip link add lan address ${BRIDGE_MAC} up type bridge; ip address add ${TEST_IP}/24 dev lan`,
+    );
   }
 
   /** Creates a machine with the DNS name `NAME.example.org`. */

@@ -9,7 +9,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { buildImages, type Image } from '../install/image.ts';
-import { rootDir, run } from '../install/isolation.ts';
+import { BRIDGE_MAC, rootDir, run } from '../install/isolation.ts';
 import type { Texts } from '../install/kubernetes/api.ts';
 import { firing } from '../support/alerts.ts';
 import { PEER_TIMEOUT_MS, waitForAllTurns } from '../support/cluster.ts';
@@ -87,7 +87,7 @@ export class Platform {
     for (const [index, [network, address]] of Object.entries(networks).entries()) {
       if (!this.#bridges.has(network)) {
         this.#bridges.add(network);
-        ip(`link add name ${network} up type bridge`);
+        ip(`link add name ${network} address ${BRIDGE_MAC} up type bridge`);
         ip(`address add ${gatewayOf(address)}/24 dev ${network}`);
       }
       ip(`link add name ${own}.${index} master ${network} up type veth peer name eth${index} netns ${name}`);
