@@ -71,17 +71,26 @@ async function buildAll() {
   await check('build', 'nx', ['run-many', '-t', 'build', 'bundle', '--output-style=static']);
 }
 
-async function runUnit(workers = availableParallelism()) {
-  await runVitest('unit', ['--project', '!e2e*', `--maxWorkers=${workers}`]);
+async function runUnit() {
+  await runVitest('unit', ['--project', '!e2e*', `--maxWorkers=${availableParallelism()}`]);
 }
 
 async function runFaults() {
   await runVitest('e2e-faults', ['--project', 'e2e-faults']);
 }
 
-/** The tests with faults wait most of the time, so they leave all cores but one to the unit tests. */
+/**
+ * The tests with faults wait most of the time, so they leave all cores but one to the unit tests. They end first, and
+ * the tests in `tools` then take over their core and their ports.
+ */
 async function runUnitBesideFaults() {
-  await Promise.all([runUnit(Math.max(1, availableParallelism() - 1)), runFaults()]);
+  const workers = Math.max(1, availableParallelism() - 1);
+  await Promise.all([
+    runVitest('unit', ['apps/', 'libs/', '--project', '!e2e*', `--maxWorkers=${workers}`]),
+    runFaults().then(() =>
+      runVitest('tools', ['--project', 'tools', '--maxWorkers=1'], { TEST_PORT_RANGE: '0' }),
+    ),
+  ]);
 }
 
 async function runOtherEndToEnd() {
@@ -92,24 +101,25 @@ async function runOtherEndToEnd() {
 async function check(title, program, args) {
   let said = '';
   const hear = (text) => (said = (said + text).slice(-checkCharsTold));
-  if (!(await step(title, program, args, hear))) fail(`${title}\n${said}`);
+  if (!(await step(title, program, args, { hear }))) fail(`${title}\n${said}`);
 }
 
 /** Runs a program by its path, or one of node_modules/.bin, and tells whether it was good. */
-async function step(title, program, args, hear) {
+async function step(title, program, args, options) {
   const startedAt = Date.now();
   console.log(`\n== ${title}`);
-  const status = await exitOf(resolve(root, 'node_modules/.bin', program), args, hear);
+  const status = await exitOf(resolve(root, 'node_modules/.bin', program), args, options);
   const seconds = Math.round((Date.now() - startedAt) / 1000);
   console.log(`== ${title}: ${status === 0 ? 'good' : 'FAILED'} after ${seconds} s`);
   return status === 0;
 }
 
 /** In a process group of its own, so that all of it can be ended. `hear` gets what it prints, too. */
-function exitOf(program, args, hear) {
+function exitOf(program, args, { env, hear }) {
   return new Promise((done) => {
     const child = spawn(program, args, {
       cwd: root,
+      env: { ...process.env, ...env },
       stdio: ['inherit', hear === undefined ? 'inherit' : 'pipe', 'inherit'],
       detached: true,
     });
@@ -142,15 +152,14 @@ function exitOf(program, args, hear) {
   });
 }
 
-async function runVitest(title, args) {
+async function runVitest(title, args, env = {}) {
   const file = join(scratch, `${title}.json`);
-  const isGood = await step(title, 'vitest', [
-    'run',
-    ...args,
-    '--reporter=default',
-    '--reporter=json',
-    `--outputFile.json=${file}`,
-  ]);
+  const isGood = await step(
+    title,
+    'vitest',
+    ['run', ...args, '--reporter=default', '--reporter=json', `--outputFile.json=${file}`],
+    { env },
+  );
   const summary = readSummary(file);
   total.passed += summary.numPassedTests;
   total.skipped += summary.numPendingTests + summary.numTodoTests;
