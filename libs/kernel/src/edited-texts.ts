@@ -240,9 +240,9 @@ export class EditedTexts<B extends Book> {
   }
 
   /**
-   * Writes the known texts to a store that was emptied or replaced, and returns true if the store has changed. Without this,
-   * they would be lost with the next restart. A store counts as empty even if a new replica has imported its files
-   * meanwhile, because these are older than any edit.
+   * Writes the known texts to a store that was emptied or replaced, and returns true if the store has changed.
+   * Without this, they would be lost with the next restart. A store counts as empty even if a new replica has
+   * imported its files meanwhile, because these are older than any edit.
    */
   async #writeBack(stored: readonly StoredRule[], basedOn: number): Promise<boolean> {
     if (basedOn > 0 && (stored.length === 0 || stored.some(({ by }) => by !== IMPORTED_BY))) return false;
