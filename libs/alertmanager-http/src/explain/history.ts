@@ -109,7 +109,7 @@ export function historyItems(
   events: readonly CountedEvent[],
   extra: readonly StoryItem[],
 ): readonly StoryItem[] {
-  // Of the configurations before the alert arrived, only the last one matters. Terraform loads dozens in one run.
+  // Terraform loads dozens of configurations in one run. Only the last one before the alert arrived matters.
   const arrival = events.findIndex((event) => isEvent(event, 'alert-received'));
   const inEffect = events.findLastIndex(
     (event, index) => index < arrival && isEvent(event, 'configuration-loaded'),
