@@ -5,7 +5,7 @@
 import { deepEqual } from 'node:assert/strict';
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { firing, postAlerts } from './support/alerts.ts';
+import { firing, postAlerts, untilFiring } from './support/alerts.ts';
 import {
   peerTimeout,
   planCluster,
@@ -16,7 +16,7 @@ import {
   type Replica,
 } from './support/cluster.ts';
 import { hasPostgres, startDatabase } from './support/database.ts';
-import { HOST, freePort, has, stageOfTest, until, type Stage } from './support/processes.ts';
+import { HOST, freePort, has, stageOfTest, until, type Stage, sleep } from './support/processes.ts';
 import { startPrometheus } from './support/prometheus.ts';
 import { planScheduler, startReceivers, startScheduler } from './support/services.ts';
 import { startSink } from './support/sink.ts';
@@ -196,6 +196,12 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
 
     // Findings are reported after the second check of the cluster.
     await monitor.untilResult('time() - max(process_start_time_seconds{job="tocsin-alertmanager"}) > 25');
+    // A rate needs a change between two scrapes, and the notifications of the start may all precede the first one.
+    for (const name of ['First', 'Second', 'Third']) {
+      await postAlerts(replicas, [firing(name)]);
+      await untilFiring(sink, [name]);
+      await sleep(1_500);
+    }
     await monitor.untilFiring();
 
     await database.stop();
