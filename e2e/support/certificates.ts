@@ -1,9 +1,9 @@
-/** Creates certificates with openssl, and sends requests that use and check them. */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+/** Creates certificates, and sends requests that use and check them. */
+import { writeFileSync } from 'node:fs';
 import type { IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { join } from 'node:path';
+import { makeCertificate as selfSigned } from '@tocsin/transport/testing';
 import { HOST } from './processes.ts';
 
 interface Certificate {
@@ -18,12 +18,10 @@ interface Certificate {
  */
 export function makeCertificate(dir: string, name: string, subject: string = name): Certificate {
   const [certFile, keyFile] = [join(dir, `${name}.pem`), join(dir, `${name}.key`)];
-  const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];
-  const whose = ['-subj', `/CN=${subject}`, '-addext', `subjectAltName=DNS:${subject},IP:${HOST}`];
-  execFileSync('openssl', ['req', '-x509', ...kind, '-keyout', keyFile, '-out', certFile, ...whose], {
-    stdio: 'ignore',
-  });
-  return { certFile, keyFile, cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+  const { certificate: cert, key } = selfSigned(subject, HOST);
+  writeFileSync(certFile, cert);
+  writeFileSync(keyFile, key);
+  return { certFile, keyFile, cert, key };
 }
 
 interface SecureAnswer {

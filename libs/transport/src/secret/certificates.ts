@@ -8,21 +8,13 @@
  * nothing has to be stored.
  *
  * Certificates are valid from 2000 to 2099, because a service with a wrong clock must still be able to send
- * alerts. Their structure is fixed, so they are encoded here as DER. OpenSSL reads and verifies them.
+ * alerts.
  */
-import {
-  createECDH,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  randomBytes,
-  sign,
-  X509Certificate,
-  type KeyObject,
-} from 'node:crypto';
+import { createECDH, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import { serviceRoles, type ServiceRole } from '@tocsin/contracts';
 import { deriveKey, type Secrets } from './cluster-secret.ts';
+import { alternativeNames, certificate, isAuthority, type Authority } from './x509.ts';
 
 /** Certificates and key in PEM format. */
 export interface Credentials {
@@ -45,9 +37,9 @@ export function credentialsOf(secrets: Secrets, role: ServiceRole): Credentials 
   const [authority] = authorities;
   if (authority === undefined) throw new Error('at least one secret is needed');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const extension = alternativeName(`${DERIVED_PREFIX}${role}`);
+  const extensions = [alternativeNames({ uri: `${DERIVED_PREFIX}${role}` })];
   return {
-    cert: certificate({ subject: role, publicKey, authority, extension }),
+    cert: certificate({ subject: role, publicKey, authority, extensions }),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
     ca: authorities
       .map((each) =>
@@ -55,7 +47,7 @@ export function credentialsOf(secrets: Secrets, role: ServiceRole): Credentials 
           subject: each.name,
           publicKey: createPublicKey(each.key),
           authority: each,
-          extension: isAuthority,
+          extensions: [isAuthority],
         }),
       )
       .join(''),
@@ -73,11 +65,6 @@ export function roleOf(
   if (subjectaltname.includes('"')) return undefined;
   const names = subjectaltname.split(', ');
   return serviceRoles.find((role) => names.includes(`URI:${uriPrefix}${role}`));
-}
-
-interface Authority {
-  readonly name: string;
-  readonly key: KeyObject;
 }
 
 /** The order of the curve P-256. Private keys are numbers from 1 to this limit. */
@@ -102,53 +89,4 @@ function authorityOf(secret: Uint8Array): Authority {
       key: { kty: 'EC', crv: 'P-256', ...coordinates, d: scalar.toString('base64url') },
     }),
   };
-}
-
-const der = (tag: number, ...parts: readonly Uint8Array[]): Buffer => {
-  const body = Buffer.concat(parts);
-  const { length } = body;
-  const header = length < 128 ? [length] : length < 256 ? [0x81, length] : [0x82, length >> 8, length & 255];
-  return Buffer.concat([Buffer.of(tag, ...header), body]);
-};
-const sequence = (...parts: readonly Uint8Array[]): Buffer => der(0x30, ...parts);
-const octets = (bytes: Uint8Array): Buffer => der(0x04, bytes);
-const bits = (bytes: Uint8Array): Buffer => der(0x03, Buffer.of(0), bytes);
-const identifier = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'));
-const TRUE = der(0x01, Buffer.of(255));
-
-const ECDSA_SHA256 = sequence(identifier('2a8648ce3d040302'));
-const COMMON_NAME = identifier('550403');
-const nameOf = (text: string): Buffer =>
-  sequence(der(0x31, sequence(COMMON_NAME, der(0x0c, Buffer.from(text)))));
-const VALIDITY = sequence(der(0x17, Buffer.from('000101000000Z')), der(0x18, Buffer.from('20991231235959Z')));
-/** The critical extension "basic constraints", which allows signing certificates. */
-const isAuthority = sequence(identifier('551d13'), TRUE, octets(sequence(TRUE)));
-const alternativeName = (uri: string): Buffer =>
-  sequence(identifier('551d11'), octets(sequence(der(0x86, Buffer.from(uri)))));
-
-function certificate({
-  subject,
-  publicKey,
-  authority,
-  extension,
-}: {
-  readonly subject: string;
-  readonly publicKey: KeyObject;
-  readonly authority: Authority;
-  readonly extension: Uint8Array;
-}): string {
-  // A first byte of 1 keeps the number positive and without leading zeros.
-  const serial = der(0x02, Buffer.of(1), randomBytes(15));
-  const body = sequence(
-    der(0xa0, der(0x02, Buffer.of(2))),
-    serial,
-    ECDSA_SHA256,
-    nameOf(authority.name),
-    VALIDITY,
-    nameOf(subject),
-    publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, sequence(extension)),
-  );
-  const signed = sequence(body, ECDSA_SHA256, bits(sign('sha256', body, authority.key)));
-  return new X509Certificate(signed).toString();
 }

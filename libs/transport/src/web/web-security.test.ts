@@ -1,6 +1,6 @@
 /**
  * Goal: --web.config.file protects every request and every handshake, even while its files change.
- * Method: a real server on loopback, certificates created by openssl, and the clients of Node.js.
+ * Method: a real server on loopback, self-signed certificates, and the clients of Node.js.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import {
