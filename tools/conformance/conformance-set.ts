@@ -7,8 +7,6 @@ export interface ConformanceSet {
   readonly covers?: readonly string[];
   /** The folder of the data, if it is not the conformance data. If it does not exist, the set is left out. */
   readonly folder?: string;
-  /** True if it takes minutes. The tests leave it out. */
-  readonly isSlow?: boolean;
   /** `dir`: the root of the conformance data, or `folder`. */
   run(dir: string): Promise<Verdict> | Verdict;
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { conformanceDir, loadSets } from './sets.ts';
 
-const sets = (await loadSets()).filter(({ isSlow }) => isSlow !== true);
+const sets = (await loadSets()).filter(({ area }) => area !== 'corpus');
 
 describe('conformance', () => {
   it('has sets of different names', () => {

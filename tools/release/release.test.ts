@@ -1,11 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { build } from '@tocsin/runtime';
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
 
 const { version } = build;
@@ -30,14 +29,6 @@ it('has the same version in the programs, the packages, the chart and the manual
     expect(new Set(read(`docs/operations/${page}.md`).match(/(?<=tocsin[-_:.])\d+\.\d+\.\d+/g))).toEqual(
       new Set([version]),
     );
-});
-
-it.skipIf(!hasCondaPrograms())('has workflows that actionlint accepts', () => {
-  const files = ['ci', 'docs', 'release'].map((name) => `.github/workflows/${name}.yml`);
-  expect(spawnSync(condaProgram('actionlint'), files, { cwd: rootDir, encoding: 'utf8' })).toMatchObject({
-    status: 0,
-    stdout: '',
-  });
 });
 
 it('releases only the right tag, with short notes that begin with the changes', () => {

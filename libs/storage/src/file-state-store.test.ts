@@ -1,64 +1,20 @@
-import { execFileSync } from 'node:child_process';
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { cp, mkdir } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { StateKind, StateRow, StateStore, Timers } from '@tocsin/kernel';
+import { afterEach, describe, expect, it } from 'vitest';
+import type { StateKind, StateRow, Timers } from '@tocsin/kernel';
 import { fileStateStore } from './file-state-store.ts';
-import type { FileStateStoreOptions, SnapshotReport } from './file-state-store.ts';
+import type { SnapshotReport } from './file-state-store.ts';
 import { encodeRecord, readRecordFile, recordFileHeader } from './record-file.ts';
 import { aRow, comparable, kinds, withOwnBytes } from './state-store.contract.ts';
 import { faultyDisk } from './testing/faulty-disk.ts';
 import { jsonSplitter, jsonSplitters } from './testing/json-splitter.ts';
-import { listLogger, nodeClock, nodeTimers } from './testing/node-seams.ts';
+import { listLogger, nodeClock } from './testing/node-seams.ts';
+import { closeStores, newFolder, logger, openStore, afterCrash, keysOf } from './testing/file-stores.ts';
 
-const stores: StateStore[] = [];
-afterEach(async () => {
-  await Promise.all(stores.splice(0).map((store) => store.close()));
-});
+afterEach(closeStores);
 
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'tocsin-file-store-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
-let logger = listLogger();
-
-function openStore(path: string, options: Partial<FileStateStoreOptions> = {}): StateStore {
-  logger = listLogger();
-  const store = fileStateStore({
-    path,
-    splitters: jsonSplitters,
-    logger,
-    clock: nodeClock,
-    timers: nodeTimers,
-    ...options,
-  });
-  stores.push(store);
-  return store;
-}
-
-/** Copies the folder as the next start would find it if the process was killed now. */
-async function afterCrash(path: string): Promise<string> {
-  const copy = newFolder();
-  await cp(path, copy, { recursive: true });
-  return copy;
-}
-
-const keysOf = async (store: StateStore, kind: StateKind): Promise<readonly string[]> =>
-  (await store.load(kind, 0)).map(({ key }) => key).sort();
 const levels = (): readonly string[] => logger.lines.map(({ level }) => level);
 const entry = (key: string, overrides: Partial<StateRow> = {}): StateRow =>
   withOwnBytes('nflog', aRow(key, overrides));
@@ -499,70 +455,7 @@ describe('fileStateStore', () => {
   });
 });
 
-const mounted = mountSmallDisk();
-
-describe.skipIf(mounted === undefined)('fileStateStore on a real disk of 1 MiB', () => {
-  const folder = mounted ?? '';
-
-  it('rejects rows with `unavailable` while the disk is full or read-only, and recovers', async () => {
-    onTestFinished(() => unmount(folder));
-    const path = join(folder, 'data');
-    const store = openStore(path);
-    await store.merge('alert', [aRow('first')]);
-    writeFileSync(join(folder, 'ballast'), new Uint8Array(700 * 1024));
-    const large = new Uint8Array(600 * 1024).fill(7);
-    await expect(store.merge('alert', [aRow('x', { bytes: large }), aRow('y')])).rejects.toMatchObject({
-      code: 'unavailable',
-      message: expect.stringContaining('ENOSPC') as unknown,
-    });
-    expect(await keysOf(store, 'alert')).toEqual(['first']);
-    // The incomplete record was cut off, so there is space for smaller calls.
-    await store.merge('alert', [aRow('small')]);
-    expect(await keysOf(openStore(await afterCrash(path)), 'alert')).toEqual(['first', 'small']);
-    rmSync(join(folder, 'ballast'));
-    await store.merge('alert', [aRow('x', { bytes: large.subarray(0, 300 * 1024) }), aRow('y')]);
-    expect(await keysOf(openStore(await afterCrash(path)), 'alert')).toEqual(['first', 'small', 'x', 'y']);
-
-    await store.close();
-    execFileSync('mount', ['-o', 'remount,ro', folder]);
-    const reader = openStore(await afterCrash(path));
-    expect(await keysOf(reader, 'alert')).toHaveLength(4);
-    const readOnly = openStore(path);
-    expect(await keysOf(readOnly, 'alert')).toEqual(['first', 'small', 'x', 'y']);
-    await expect(readOnly.merge('alert', [aRow('z')])).rejects.toMatchObject({ code: 'unavailable' });
-    execFileSync('mount', ['-o', 'remount,rw', folder]);
-    await readOnly.merge('alert', [aRow('z')]);
-    await readOnly.close();
-    expect(await keysOf(openStore(await afterCrash(path)), 'alert')).toEqual([
-      'first',
-      'small',
-      'x',
-      'y',
-      'z',
-    ]);
-  });
-});
-
-/** Returns undefined without the permission to mount. Then only the tests with injected faults run. */
-function mountSmallDisk(): string | undefined {
-  const folder = mkdtempSync(join(tmpdir(), 'tocsin-small-disk-'));
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', folder], { stdio: 'ignore' });
-    return folder;
-  } catch {
-    rmSync(folder, { recursive: true });
-    console.warn('skipped: no permission to mount a disk of 1 MiB');
-    return undefined;
-  }
-}
-
-async function unmount(folder: string): Promise<void> {
-  await Promise.all(stores.splice(0).map((store) => store.close()));
-  execFileSync('umount', [folder]);
-  rmSync(folder, { recursive: true });
-}
-
-describe.skipIf(process.platform === 'win32')('files of the store', () => {
+describe('files of the store', () => {
   it('are only accessible to their owner, even if Alertmanager created them', async () => {
     const parent = newFolder();
     const path = join(parent, 'data');

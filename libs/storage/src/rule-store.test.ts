@@ -1,107 +1,11 @@
-/** The contract of `RuleStore`, checked for each implementation, and tests of damaged files. */
 import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RuleTable } from '@tocsin/kernel';
-import type { RuleChange, RuleStore } from '@tocsin/kernel';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { fileRuleStore } from './file-rule-store.ts';
-import { PostgresDatabase } from './postgres-database.ts';
-import { postgresRuleStoreOn } from './postgres-rule-store.ts';
-import { noDebianPostgres, startDebianPostgres } from './testing/debian-postgres.ts';
-import type { DebianPostgres } from './testing/debian-postgres.ts';
-import { listLogger, nodeRandom, nodeTimers } from './testing/node-seams.ts';
-import { newDatabase } from './testing/test-database.ts';
-
-const put = (store: RuleStore, basedOn: number, at: number, ...changes: RuleChange[]): Promise<number> =>
-  store.write({ tenant: 't', basedOn, at, by: 'ann', changes });
-const set = (key: string, text: string): RuleChange => ({ key, text });
-const drop = (key: string): RuleChange => ({ key, text: undefined });
-
-/**
- * `create` returns a function that opens the store. If `isDurable`, it can be reopened with the same rules.
- */
-function ruleStoreContract(name: string, create: () => Promise<() => RuleStore>, isDurable = true): void {
-  describe(`${name} keeps the contract of rule stores`, () => {
-    const opened: RuleStore[] = [];
-    const setUp = async (): Promise<() => RuleStore> => {
-      const open = await create();
-      return () => {
-        const store = open();
-        opened.push(store);
-        return store;
-      };
-    };
-    afterEach(async () => {
-      for (const store of opened.splice(0)) await store.close();
-    });
-
-    it('returns all versions of a rule with author and time, even after a deletion', async () => {
-      const open = await setUp();
-      let store = open();
-      expect([await store.revision('t'), await store.load('t', 0)]).toEqual([0, []]);
-      expect(await put(store, 0, 10, set('b', 'one'), set('a', '{"x":"\u00e9\\u0000"}'))).toBe(1);
-      expect(await put(store, 1, 20, set('b', 'two'))).toBe(2);
-      expect(await put(store, 2, 30, drop('b'))).toBe(3);
-      if (isDurable) {
-        await store.close();
-        store = open();
-      }
-      expect(await put(store, 3, 40, set('b', 'three'))).toBe(4);
-      const versions = await store.versions('t', 'b', 10);
-      expect(versions.map(({ at, isDeleted, text, version }) => [version, at, isDeleted, text])).toEqual([
-        [4, 40, false, 'three'],
-        [3, 30, true, 'two'],
-        [2, 20, false, 'two'],
-        [1, 10, false, 'one'],
-      ]);
-      expect(versions[0]).toMatchObject({ key: 'b', by: 'ann', revision: 4 });
-      expect(await store.versions('t', 'b', 1)).toHaveLength(1);
-      expect((await store.load('t', 0)).map(({ key, text }) => [key, text])).toEqual([
-        ['a', '{"x":"\u00e9\\u0000"}'],
-        ['b', 'three'],
-      ]);
-      expect((await store.load('t', 1)).map(({ key }) => key)).toEqual(['b']);
-      expect(await store.revision('other')).toBe(0);
-    });
-
-    it('accepts one of two simultaneous writes completely and rejects the other', async () => {
-      const store = (await setUp())();
-      await put(store, 0, 1, set('a', '0'));
-      const results = await Promise.allSettled([
-        put(store, 1, 2, set('a', '1'), set('b', '1')),
-        put(store, 1, 2, set('a', '2'), set('b', '2')),
-      ]);
-      const refused = results.flatMap((result) =>
-        result.status === 'rejected' ? [result.reason as unknown] : [],
-      );
-      expect(refused).toEqual([expect.objectContaining({ code: 'conflict' })]);
-      const texts = (await store.load('t', 0)).map(({ text }) => text);
-      expect(texts[0]).toBe(texts[1]);
-      expect(await store.revision('t')).toBe(2);
-    });
-
-    it('forgets rules that were deleted long ago, and never reuses a revision', async () => {
-      const open = await setUp();
-      let store = open();
-      await put(store, 0, 10, set('a', '1'), set('b', '1'), set('c', '1'));
-      await put(store, 1, 20, drop('a'));
-      await put(store, 2, 30, drop('b'));
-      expect(await store.forget('t', 25)).toBe(1);
-      expect(await store.forget('t', 25)).toBe(0);
-      if (isDurable) {
-        await store.close();
-        store = open();
-      }
-      expect((await store.load('t', 0)).map(({ isDeleted, key }) => [key, isDeleted])).toEqual([
-        ['b', true],
-        ['c', false],
-      ]);
-      expect(await store.versions('t', 'a', 5)).toEqual([]);
-      expect(await put(store, 3, 40, set('a', 'again'))).toBe(4);
-    });
-  });
-}
+import { listLogger } from './testing/node-seams.ts';
+import { put, set, ruleStoreContract } from './rule-store.contract.ts';
 
 ruleStoreContract('the table in memory', () => Promise.resolve(() => new RuleTable()), false);
 
@@ -137,29 +41,5 @@ describe('rules in files', () => {
     expect((await third.load('t', 0)).map(({ key }) => key)).toEqual(['b', 'c']);
     expect(await readFile(`${file}.corrupt`, 'utf8')).toContain('#');
     await third.close();
-  });
-});
-
-describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', () => {
-  let server: DebianPostgres;
-  const databases: PostgresDatabase[] = [];
-  beforeAll(async () => {
-    server = await startDebianPostgres();
-  }, 120_000);
-  afterAll(async () => {
-    await Promise.all(databases.map((database) => database.close()));
-    await server.remove();
-  });
-
-  ruleStoreContract('the store in PostgreSQL', async () => {
-    const url = await newDatabase(server.url);
-    const database = new PostgresDatabase({
-      url,
-      logger: listLogger(),
-      random: nodeRandom,
-      timers: nodeTimers,
-    });
-    databases.push(database);
-    return () => postgresRuleStoreOn(database, nodeRandom);
   });
 });

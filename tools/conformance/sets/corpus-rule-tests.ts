@@ -22,7 +22,6 @@ export const set: ConformanceSet = {
   area: 'corpus',
   name: 'rule-tests',
   folder: corpusDir,
-  isSlow: true,
   async run(dir) {
     const files = readIndex<{ readonly promtool: boolean }>(dir, 'rule-tests');
     const names = files.map(([file]) => file);

@@ -1,43 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';
+import { PLAIN_RULES, TESTS, files } from '../testing/rule-test-files.ts';
 
-const RULES = `groups:
-  - name: g
-    rules:
-      - record: job:up:sum
-        expr: sum by (job) (up)
-      - alert: JobDown
-        expr: job:up:sum == 0
-        for: 2m
-        labels: {severity: page}
-        annotations: {summary: "{{ $labels.job }} is down"}
-`;
-const PLAIN_RULES = `groups:
-  - name: g
-    rules:
-      - alert: Down
-        expr: up == 0 unless maintenance
-        for: 2m
-        labels: {severity: page}
-`;
-const TESTS = `rule_files: [rules.yml]
-evaluation_interval: 1m
-tests:
-  - name: a job goes down
-    input_series:
-      - {series: 'up{job="api", instance="a"}', values: '1 0x200'}
-      - {series: 'up{job="db", instance="b"}', values: '1x200'}
-    alert_rule_test:
-      - {eval_time: 2m, alertname: JobDown}
-      - eval_time: 3h
-        alertname: JobDown
-        exp_alerts:
-          - exp_labels: {job: api, severity: page}
-            exp_annotations: {summary: api is down}
-    promql_expr_test:
-      - {expr: 'job:up:sum', eval_time: 1m, exp_samples: [{labels: 'job:up:sum{job="db"}', value: 1}, {labels: 'job:up:sum{job="api"}', value: 0}]}
-      - {expr: 'time()', eval_time: 1m, exp_samples: [{value: 60}]}
-`;
 const GRAFANA_RULES = `apiVersion: 1
 groups:
   - name: web
@@ -67,21 +31,6 @@ tests:
           - exp_labels: {host: a, severity: page, grafana_folder: Infra}
             exp_annotations: {summary: a is at 90}
 `;
-const ALERTMANAGER = `route:
-  receiver: default
-  group_by: [alertname]
-  group_wait: 30s
-  group_interval: 5m
-  routes:
-    - {matchers: [severity="page"], receiver: pager, mute_time_intervals: [night]}
-time_intervals:
-  - {name: night, time_intervals: [{times: [{start_time: '02:00', end_time: '03:00'}]}]}
-inhibit_rules:
-  - {source_matchers: [alertname="Outage"], target_matchers: [severity="page"], equal: [job]}
-receivers:
-  - {name: default}
-  - {name: pager, slack_configs: [{api_url_file: /none, channel: x, send_resolved: true}]}
-`;
 const notifications = (start: string, more: string, expected: string): string => `rule_files: [plain.yml]
 alertmanager_config: alertmanager.yml
 tests:
@@ -94,37 +43,7 @@ ${more}
 `;
 const PAGED = '[{receiver: pager, firing: [{alertname: Down, job: api}]}]';
 
-const files = { 'rules.yml': RULES, 'plain.yml': PLAIN_RULES, 'alertmanager.yml': ALERTMANAGER };
-
 describe('rules test', () => {
-  it('evaluates recording and alerting rules with a real Prometheus, over hours', async () => {
-    const { code, errors, printed } = await ran(['rules', 'test', 't.yml'], {
-      hasPrometheus: true,
-      files: { ...files, 't.yml': TESTS },
-    });
-    expect(printed).toEqual(['t.yml', '  ok      a job goes down (4 checks)', '1 tests, 0 failed']);
-    expect([code, errors]).toEqual([0, []]);
-  }, 30_000);
-
-  it('prints expected and actual alerts', async () => {
-    const wrong = TESTS.replace('severity: page}', 'severity: warn}').replace('value: 60', 'value: 61');
-    const { code, printed } = await ran(['rules', 'test', 't.yml'], {
-      hasPrometheus: true,
-      files: { ...files, 't.yml': wrong },
-    });
-    expect(printed.slice(1)).toEqual([
-      '  FAILED  a job goes down (4 checks)',
-      '    alert JobDown at 3h',
-      '      - expected  {alertname="JobDown", job="api", severity="warn"} annotations {summary="api is down"}',
-      '      + found     {alertname="JobDown", job="api", severity="page"} annotations {summary="api is down"}',
-      '    time() at 1m',
-      '      - expected  {} 61',
-      '      + found     {} 60',
-      '1 tests, 1 failed',
-    ]);
-    expect(code).toBe(1);
-  }, 30_000);
-
   it("tests rules in Grafana's provisioning files", async () => {
     const { code, printed } = await ran(['rules', 'test', 't.yml'], {
       files: { 'cpu.yml': GRAFANA_RULES, 't.yml': GRAFANA_TESTS },
@@ -221,66 +140,4 @@ tests:
     });
     expect(printed).toEqual(['folder/t.yml', '  ok      test 1 (1 check)', '1 tests, 0 failed']);
   });
-
-  it('shows each rule what was recorded when it is evaluated, whatever the order of the rules', async () => {
-    const { printed } = await ran(['rules', 'test', 't.yml'], {
-      hasPrometheus: true,
-      files: {
-        'r.yml': `groups:
-  - name: g
-    rules:
-      - {record: before, expr: recorded}
-      - {record: recorded, expr: a}
-      - {record: after, expr: recorded}
-      - {record: counter, expr: 'counter + 1 or a * 0'}
-`,
-        't.yml': `rule_files: [r.yml]
-tests:
-  - input_series: [{series: a, values: '1+1x9'}]
-    promql_expr_test:
-      - {expr: before, eval_time: 5m, exp_samples: [{labels: before, value: 5}]}
-      - {expr: after, eval_time: 5m, exp_samples: [{labels: after, value: 6}]}
-      - {expr: counter, eval_time: 5m, exp_samples: [{labels: counter, value: 5}]}
-      - {expr: a offset -2m, eval_time: 5m, exp_samples: [{labels: a, value: 6}]}
-`,
-      },
-    });
-    expect(printed).toEqual(['t.yml', '  ok      test 1 (4 checks)', '1 tests, 0 failed']);
-  }, 30_000);
-
-  it('runs the tests of vmalert-tool, and names what only VictoriaMetrics can evaluate', async () => {
-    const { code, printed } = await ran(['rules', 'test', 't.yml'], {
-      hasPrometheus: true,
-      files: {
-        'r.yml': `groups:
-  - name: g
-    concurrency: 2
-    rules:
-      - {alert: Slow, expr: 'median_over_time(latency[5m]) > 1'}
-      - {alert: Down, expr: 'up == 0', labels: {since: '{{ $activeAt.Unix }}'}, annotations: {query: '{{ $expr }}'}}
-`,
-        't.yml': `rule_files: [r.yml]
-tests:
-  - input_series: [{series: 'up{job="a"}', values: '1 0x9'}, {series: latency, values: '2x9'}]
-    alert_rule_test:
-      - {eval_time: 5m, groupname: g, alertname: Slow, exp_alerts: [{}]}
-      - eval_time: 5m
-        groupname: g
-        alertname: Down
-        exp_alerts: [{exp_labels: {job: a, alertgroup: g, since: '60'}, exp_annotations: {query: up == 0}}]
-    metricsql_expr_test:
-      - {expr: 'sum(up) default 5', eval_time: 5m, exp_samples: [{value: 0}]}
-      - {expr: 'sum(up)', eval_time: 5m, exp_samples: [{value: 0}]}
-`,
-      },
-    });
-    expect(printed).toEqual([
-      't.yml',
-      '  ok      test 1 (2 checks)',
-      '    not checked: alert Slow at 5m: its rule is MetricsQL, which Prometheus cannot evaluate',
-      '    not checked: sum(up) default 5 at 5m: this is MetricsQL, which Prometheus cannot evaluate',
-      '1 tests, 0 failed',
-    ]);
-    expect(code).toBe(0);
-  }, 30_000);
 });

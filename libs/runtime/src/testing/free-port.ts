@@ -7,10 +7,11 @@ const HOST = '127.0.0.1';
  * The number of ports for each worker of Vitest. They need separate ranges, because a port looks free until a
  * server listens on it.
  */
-const PORTS = 2_000;
-/** Range 0 is reserved for a second run of Vitest at the same time. */
-const RANGE = Number(process.env['TEST_PORT_RANGE'] ?? 1 + (Number(process.env['VITEST_POOL_ID'] ?? 0) % 8));
-const PORT_FIRST = 13_000 + PORTS * RANGE;
+const PORTS = 1_000;
+/** The end-to-end tests run beside the unit tests, and take the upper eight of the 16 ranges. */
+const RANGE =
+  (process.env['TEST_PORT_RANGES'] === 'upper' ? 8 : 0) + (Number(process.env['VITEST_POOL_ID'] ?? 0) % 8);
+const PORT_FIRST = 15_000 + PORTS * RANGE;
 const PORT_LAST = PORT_FIRST + PORTS - 1;
 let nextPort = PORT_FIRST + Math.floor(Math.random() * PORTS);
 

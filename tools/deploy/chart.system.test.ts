@@ -1,4 +1,4 @@
-/** What the Helm chart renders and refuses. `e2e/install.test.ts` runs it. */
+/** What the Helm chart renders and refuses. `e2e/install/install.system.test.ts` runs it. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,6 +37,13 @@ function render(values: object, release = 'tocsin'): Readonly<Record<string, Man
 }
 
 describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
+  it('is the source of the kustomize base; run npm run gen if it is not', () => {
+    const base = join(rootDir, 'deploy/kubernetes/base/tocsin.gen.yaml');
+    const committed = readFileSync(base, 'utf8');
+    execFileSync(process.execPath, [join(rootDir, 'tools/gen-kubernetes.mjs')]);
+    expect(readFileSync(base, 'utf8')).toBe(committed);
+  });
+
   it('passes helm lint with the values of the manual, and keeps its configuration out of ConfigMaps', () => {
     const values = parse(
       /# values\.yaml.*?(?=```)/s.exec(read('docs/operations/kubernetes.md'))?.[0] ?? '',
