@@ -1,7 +1,7 @@
 /** What every bench needs: both servers on the same configuration, load, and their CPU time. */
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
-import { HOST, freePort, programs, sleep, type Running, type Stage } from '../support/processes.ts';
+import { HOST, freePort, programs, pace, type Running, type Stage } from '../support/processes.ts';
 
 /** Senders at once. */
 const CONNECTIONS = 4;
@@ -102,7 +102,7 @@ export const batches = (
 /** Until the server has done what came before: first writes of new alerts are not the cost of re-sends. */
 export async function untilIdle({ process }: Pick<Server, 'process'>): Promise<void> {
   for (let before = cpuSeconds(process.pid); ;) {
-    await sleep(1_000);
+    await pace(1_000);
     const now = cpuSeconds(process.pid);
     if (now - before <= 0.05) return;
     before = now;
@@ -114,7 +114,7 @@ export async function cpuOf(server: Server, run: () => Promise<void>): Promise<n
   await untilIdle(server);
   const before = cpuSeconds(server.process.pid);
   await run();
-  await sleep(200);
+  await pace(200);
   return cpuSeconds(server.process.pid) - before;
 }
 

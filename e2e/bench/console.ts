@@ -3,7 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { openTab, startBrowser } from '../support/browser.ts';
 import type { Replica } from '../support/cluster.ts';
 import { floodAlert, startFlood } from '../support/flood.ts';
-import { sleep, type Stage } from '../support/processes.ts';
+import { pace, type Stage } from '../support/processes.ts';
 import { untilIdle, type RowOf } from './bench-stage.ts';
 
 const SIZES = [3_000, 100_000];
@@ -26,7 +26,7 @@ export async function benchConsole(stage: Stage, row: RowOf): Promise<void> {
       const ms = await median(async () => {
         await addAlerts();
         // An earlier request could get the previous result.
-        await sleep(1_100);
+        await pace(1_100);
         return timed(() => replica.api(`tocsin/${path}?facets=severity,team,service`));
       });
       report(`GET ${path} after a change`, 20, ms);

@@ -1,5 +1,5 @@
 /** Re-sends, and the memory of what is held. */
-import { sleep, type Stage } from '../support/processes.ts';
+import { pace, type Stage } from '../support/processes.ts';
 import {
   batches,
   configuration,
@@ -46,7 +46,7 @@ export async function benchIntake(stage: Stage, row: RowOf): Promise<void> {
         (count * rounds) / cpu,
       );
     }
-    await sleep(REST_MS);
+    await pace(REST_MS);
     memory('after all re-sends', memoryMiB(server.process.pid));
     memory('peak', peakMemoryMiB(server.process.pid));
     await server.process.stop();

@@ -9,7 +9,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { planCluster, startReplica, untilReady, webhookConfig } from '../support/cluster.ts';
 import { startDatabase } from '../support/database.ts';
-import { HOST, Stage, freePort, sleep, type Running } from '../support/processes.ts';
+import { HOST, Stage, freePort, pace, type Running } from '../support/processes.ts';
 import { planScheduler, startReceivers, startScheduler } from '../support/services.ts';
 import { cpuSeconds, peakMemoryMiB } from './bench-stage.ts';
 import { Destination } from './notify/destination.ts';
@@ -206,7 +206,7 @@ async function watchConsole({ consoleUrl }: Installation, durationMs: number): P
     await fetch(`${consoleUrl}/api/v2/tocsin/problems`, { signal: AbortSignal.timeout(CONSOLE_POLL_MS) })
       .then((answer) => answer.text())
       .catch(() => undefined);
-    await sleep(Math.max(0, Math.min(CONSOLE_POLL_MS, end - performance.now())));
+    await pace(Math.max(0, Math.min(CONSOLE_POLL_MS, end - performance.now())));
   }
 }
 

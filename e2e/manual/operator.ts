@@ -10,7 +10,8 @@ import { createServer } from 'node:http';
 import { basename, join } from 'node:path';
 import { pack } from '../install/isolation.ts';
 import { countsOf, firing, sameCounts, untilFiring, type PostedAlert } from '../support/alerts.ts';
-import { PEER_TIMEOUT_MS, waitForAllTurns } from '../support/cluster.ts';
+import { PEER_TIMEOUT_MS } from '../support/cluster.ts';
+import { untilAllDecided } from '../support/decisions.ts';
 import { until, type Stage } from '../support/processes.ts';
 import { startSink, type SinkProcess } from '../support/sink.ts';
 import { Network, TEST_IP, type Machine } from './machines.ts';
@@ -221,7 +222,10 @@ export class Operator {
   async expectOneNotificationEach(mayRepeat: readonly string[] = []): Promise<void> {
     this.#isGrowing = false;
     await untilFiring(this.sink, this.names);
-    await waitForAllTurns(this.machines.length);
+    await untilAllDecided(
+      this.machines.map(({ ip }) => ({ url: `http://${ip}:9093` })),
+      { Authorization: `Bearer ${this.#adminToken}` },
+    );
     const once = '1 firing, 0 resolved';
     const counts = { ...countsOf(await this.sink.seen(), this.names) };
     for (const name of mayRepeat) if (counts[name] === '2 firing, 0 resolved') counts[name] = once;

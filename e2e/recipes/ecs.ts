@@ -57,7 +57,7 @@ export async function checkEcs(stage: Stage): Promise<void> {
     await Promise.all(Array.from({ length: desiredCount }, (_, index) => startTask(index + 1)));
     await Promise.all([platform.post('AtTheStart', healthy), platform.raiseAlarm(1)]);
     await platform.untilDoctorPasses(healthy);
-    await platform.expectNoDuplicates(desiredCount);
+    await platform.expectNoDuplicates(healthy);
   });
   await step('the first task fails, and a load balancer passes an alert to one of the others', async () => {
     const first = await platform.untilMembers(healthy);
@@ -69,6 +69,6 @@ export async function checkEcs(stage: Stage): Promise<void> {
     await startTask(desiredCount + 1);
     await platform.untilMembers(healthy);
     await platform.post('WithANewTask', healthy);
-    await platform.expectNoDuplicates(desiredCount);
+    await platform.expectNoDuplicates(healthy);
   });
 }

@@ -12,7 +12,8 @@ import { buildImages, type Image } from '../install/image.ts';
 import { BRIDGE_MAC, rootDir, run } from '../install/isolation.ts';
 import type { Texts } from '../install/kubernetes/api.ts';
 import { firing } from '../support/alerts.ts';
-import { PEER_TIMEOUT_MS, waitForAllTurns } from '../support/cluster.ts';
+import { PEER_TIMEOUT_MS } from '../support/cluster.ts';
+import { untilAllDecided } from '../support/decisions.ts';
 import { programs, until, type Stage } from '../support/processes.ts';
 import type { Seen } from '../support/sink.ts';
 
@@ -229,9 +230,10 @@ export class Platform {
     await this.#untilNotified(`AlarmSeenByScheduler{alarm=${alarm}}`, 1);
   }
 
-  /** Waits until each of `replicas` alertmanagers has had its turn, then counts the notifications of all alerts. */
-  async expectNoDuplicates(replicas: number): Promise<void> {
-    await waitForAllTurns(replicas);
+  /** Waits until these alertmanagers have had their turn, unless they have failed, and then counts the notifications of all alerts. */
+  async expectNoDuplicates(alertmanagers: readonly Machine[]): Promise<void> {
+    const running = alertmanagers.filter((machine) => this.machines.has(machine));
+    await untilAllDecided(running.map(({ address }) => ({ url: `http://${address}:9093` })));
     deepEqual(await countNotifications(), this.#expected);
   }
 

@@ -83,7 +83,7 @@ export async function checkSwarm(stage: Stage): Promise<void> {
   await step('the node of the first alertmanager fails', async () => {
     const first = await platform.untilMembers(machinesOf('alertmanager'));
     await platform.untilDoctorPasses(machinesOf('alertmanager'));
-    await platform.expectNoDuplicates(3);
+    await platform.expectNoDuplicates(machinesOf('alertmanager'));
     const failing = tasks.filter(({ node }) => node === tasks.find(({ machine }) => machine === first)?.node);
     platform.fail(...failing.map(({ machine }) => machine));
     // DNS keeps the tasks of a failed node for a while.
@@ -92,6 +92,6 @@ export async function checkSwarm(stage: Stage): Promise<void> {
       platform.post('WithoutANode', consoles.slice(0, 1), { port: 3000 }),
       platform.raiseAlarm(2),
     ]);
-    await platform.expectNoDuplicates(3);
+    await platform.expectNoDuplicates(machinesOf('alertmanager'));
   });
 }

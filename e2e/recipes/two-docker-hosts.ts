@@ -34,7 +34,7 @@ export async function checkTwoDockerHosts(stage: Stage): Promise<void> {
     await platform.untilMembers(hosts);
     await Promise.all([platform.post('WithBoth', hosts), platform.raiseAlarm(1)]);
     await platform.untilDoctorPasses(hosts);
-    await platform.expectNoDuplicates(2);
+    await platform.expectNoDuplicates(hosts);
   });
   await step('each notifies while they cannot reach each other', async () => {
     platform.setIsolated(hosts, true, 1);
@@ -47,6 +47,6 @@ export async function checkTwoDockerHosts(stage: Stage): Promise<void> {
       platform.post('WithOne', [...platform.machines], { port: 3000 }),
       platform.raiseAlarm(2),
     ]);
-    await platform.expectNoDuplicates(2);
+    await platform.expectNoDuplicates(hosts);
   });
 }

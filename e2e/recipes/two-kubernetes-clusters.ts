@@ -93,7 +93,7 @@ export async function checkTwoKubernetesClusters(stage: Stage): Promise<void> {
       ...CLUSTERS.map((cluster) => platform.post(`In${cluster}`, alertmanagers(cluster))),
     ]);
     await platform.untilDoctorPasses(alertmanagers('east'));
-    await platform.expectNoDuplicates(all.length);
+    await platform.expectNoDuplicates(all);
   });
   await step('each notifies once while they cannot reach each other', async () => {
     const servers = CLUSTERS.flatMap((cluster) => pods(`${cluster}-nats`));
@@ -105,12 +105,12 @@ export async function checkTwoKubernetesClusters(stage: Stage): Promise<void> {
   await step('each notifies once without the NATS server of the first alertmanager', async () => {
     platform.fail(...pods(`${first}-nats`));
     await platform.post('WithoutNats', all, { count: 2 });
-    await platform.expectNoDuplicates(all.length);
+    await platform.expectNoDuplicates(all);
   });
   await step('its whole cluster fails', async () => {
     platform.fail(...pods(first));
     await platform.post('WithOne', CLUSTERS.flatMap(alertmanagers));
-    await platform.expectNoDuplicates(all.length);
+    await platform.expectNoDuplicates(all);
   });
 }
 

@@ -1,5 +1,5 @@
 /** Starts clusters of alertmanagers, both Tocsin's and real ones. */
-import { HOST, freePort, programs, sleep, until, type Running, type Stage } from './processes.ts';
+import { HOST, freePort, programs, until, type Running, type Stage } from './processes.ts';
 
 export interface Replica {
   readonly name: string;
@@ -139,9 +139,6 @@ receivers:
 /** --cluster.peer-timeout of the clusters here. */
 export const PEER_TIMEOUT_MS = 2_000;
 export const peerTimeout = `--cluster.peer-timeout=${PEER_TIMEOUT_MS}ms`;
-
-/** Waits until each replica has had its turn for everything that was flushed by now. */
-export const waitForAllTurns = (replicas: number): Promise<void> => sleep(PEER_TIMEOUT_MS * replicas + 1_000);
 
 /** Starts Tocsin alertmanagers that notify the same sink. */
 export async function startCluster(

@@ -51,13 +51,18 @@ export function has(program: keyof typeof programs): boolean {
   return isThere || process.env['CI'] === 'true';
 }
 
-export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+/**
+ * Shapes the input of a test: the rate of a load, or how long a fault lasts. To wait for a result, use `until` or
+ * `untilAllDecided`, because no fixed time is right on every machine.
+ */
+export const pace = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Polls until `probe` returns something. The limit is only for tests that hang. */
 export async function until<T>(
   what: string,
   probe: () => Promise<T | undefined> | T | undefined,
   limitMs = 60_000,
+  intervalMs = 50,
 ): Promise<T> {
   const end = Date.now() + limitMs;
   let last: unknown;
@@ -69,7 +74,7 @@ export async function until<T>(
       last = error;
     }
     if (Date.now() > end) throw new Error(`not seen within ${limitMs} ms: ${what}`, { cause: last });
-    await sleep(50);
+    await pace(intervalMs);
   }
 }
 
@@ -78,6 +83,7 @@ export interface Running {
   readonly pid: number;
   /** The output so far. */
   log(): string;
+  isRunning(): boolean;
   signal(signal: NodeJS.Signals): void;
   readonly exited: Promise<number | NodeJS.Signals>;
   /** Sends SIGTERM and waits. */
@@ -221,6 +227,7 @@ export class Stage {
       name,
       pid: child.pid ?? 0,
       log: () => output,
+      isRunning: () => this.#running.has(running),
       signal: (signal) => void child.kill(signal),
       exited,
       stop: () => {

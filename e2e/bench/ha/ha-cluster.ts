@@ -7,7 +7,7 @@ import {
   type Replica,
   type ReplicaPlan,
 } from '../../support/cluster.ts';
-import { HOST, sleep, until, type Stage } from '../../support/processes.ts';
+import { HOST, pace, until, type Stage } from '../../support/processes.ts';
 import { Relay } from '../../support/relay.ts';
 import { startReceivers } from '../../support/services.ts';
 import { startSink, type Seen, type SinkProcess } from '../../support/sink.ts';
@@ -165,7 +165,7 @@ export class HaCluster {
     const expected: News[] = [];
     const size = Math.ceil(this.shape.groups / batches);
     for (let from = 0; from < this.shape.groups; from += size) {
-      if (from > 0) await sleep(STAGGER_MS);
+      if (from > 0) await pace(STAGGER_MS);
       const changed: PostedAlert[] = [];
       for (let group = from; group < Math.min(from + size, this.shape.groups); group++) {
         const labels = { alertname: `Group${group}`, step };
@@ -193,7 +193,7 @@ export class HaCluster {
         if (share === 1) this.#lost += missing;
         return;
       }
-      await sleep(POLL_MS);
+      await pace(POLL_MS);
     }
   }
 
@@ -209,7 +209,7 @@ export class HaCluster {
 
   /** Everything that has arrived, once every replica had its turn of one more flush. */
   async afterAll(extraMs = 0): Promise<readonly Seen[]> {
-    await sleep(this.shape.intervalMs + this.allTurnsMs + extraMs);
+    await pace(this.shape.intervalMs + this.allTurnsMs + extraMs);
     this.#isOver = true;
     return this.seen();
   }
@@ -225,7 +225,7 @@ export class HaCluster {
 
   async #resend(): Promise<void> {
     while (!this.#isOver) {
-      await sleep(RESEND_MS);
+      await pace(RESEND_MS);
       if (this.#alerts.size > 0) void this.#post([...this.#alerts.values()]);
     }
   }

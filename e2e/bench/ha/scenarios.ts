@@ -1,7 +1,7 @@
 /** What is done to the clusters, and which figures come of it. */
 import { silence } from '../../support/alerts.ts';
 import { replicaAt, type Replica } from '../../support/cluster.ts';
-import { sleep, until } from '../../support/processes.ts';
+import { pace, until } from '../../support/processes.ts';
 import { cpuSeconds } from '../bench-stage.ts';
 import { repeatsOf, splitRepeats, type Fault, type Repeat } from './count.ts';
 import { untilHealed, type HaCluster, type Shape, type Side } from './ha-cluster.ts';
@@ -136,7 +136,7 @@ const failing: HaScenario = {
     await cluster.toldChange();
     await cluster.sink.setBehaviour({ fail: 503 });
     const expected = await cluster.change();
-    await sleep(OUTAGE_MS);
+    await pace(OUTAGE_MS);
     await cluster.sink.setBehaviour({ fail: 0 });
     await cluster.untilTold(expected);
     await cluster.toldChange();
@@ -177,7 +177,7 @@ const kill: HaScenario = {
     faultsOfThree(cluster, async (replica, index) => {
       await replica.process.kill();
       // Others take over before it is back.
-      await sleep(cluster.allTurnsMs);
+      await pace(cluster.allTurnsMs);
       await cluster.startAgain(index);
     }),
 };
@@ -189,7 +189,7 @@ const pause: HaScenario = {
   run: (cluster) =>
     faultsOfThree(cluster, async ({ process }) => {
       process.signal('SIGSTOP');
-      await sleep(PAUSE_MS);
+      await pace(PAUSE_MS);
       process.signal('SIGCONT');
     }),
 };
@@ -201,9 +201,9 @@ function starve({ replicas }: HaCluster, longestMs: number): { end(): Promise<vo
     while (!isOver) {
       const forMs = 50 + Math.random() * (longestMs - 50);
       process.signal('SIGSTOP');
-      await sleep(forMs);
+      await pace(forMs);
       process.signal('SIGCONT');
-      await sleep(20 + Math.random() * longestMs);
+      await pace(20 + Math.random() * longestMs);
     }
   });
   return {
@@ -232,7 +232,7 @@ const starved = (name: string, longestMs: number): HaScenario => ({
     const starvation = starve(cluster, longestMs);
     await cluster.sink.setBehaviour({ fail: 503 });
     const expected = await cluster.change();
-    await sleep(OUTAGE_MS);
+    await pace(OUTAGE_MS);
     await cluster.sink.setBehaviour({ fail: 0, slowMs: SINK_MS });
     await cluster.untilTold(expected);
     for (let change = 0; change < CHANGES; change++) await cluster.toldChange();
@@ -271,7 +271,7 @@ const partition: HaScenario = {
     const expected = await cluster.change();
     await cluster.untilTold(expected);
     // The other side has its say.
-    await sleep(cluster.allTurnsMs + cluster.shape.intervalMs);
+    await pace(cluster.allTurnsMs + cluster.shape.intervalMs);
     cluster.relay?.heal();
     await untilHealed(cluster, HEAL_LIMIT_MS);
     await cluster.toldChange();
@@ -296,9 +296,9 @@ const healthy: HaScenario = {
   isAboutReceivers: false,
   run: async (cluster) => {
     const expected = await cluster.change(1);
-    await sleep(defaultTiming.waitMs);
+    await pace(defaultTiming.waitMs);
     await cluster.untilTold(expected);
-    await sleep(cluster.allTurnsMs);
+    await pace(cluster.allTurnsMs);
     const repeated = repeatsOf(await cluster.seen()).length;
     return [lost(cluster), { what: 'repeated', unit: 'of 300 notifications', value: repeated, goal: 0 }];
   },
@@ -337,7 +337,7 @@ const silences: HaScenario = {
           known.add(id);
           spread.set(id, Math.max(spread.get(id) ?? 0, atMs - made));
         }
-        await sleep(SILENCE_POLL_MS);
+        await pace(SILENCE_POLL_MS);
       }
       for (const id of missing) spread.set(id, SILENCE_LIMIT_MS);
     };
@@ -345,7 +345,7 @@ const silences: HaScenario = {
     for (let number = 0; number < SILENCES; number++) {
       const before = Date.now();
       madeAt.set(await silence(replicaAt(replicas, number % replicas.length), `Quiet${number}`), before);
-      await sleep(SILENCE_GAP_MS);
+      await pace(SILENCE_GAP_MS);
     }
     isMaking = false;
     await watching;
@@ -370,7 +370,7 @@ const deadFirst: HaScenario = {
     const dueMs = Date.now() + DEAD_WAIT_MS;
     const expected = await cluster.change(1);
     // At the last moment: nobody has had time to miss it.
-    await sleep(dueMs - Date.now() - 100);
+    await pace(dueMs - Date.now() - 100);
     await replicaAt(cluster.replicas, 0).process.kill();
     await cluster.untilTold(expected);
     const latest = Math.max(...(await cluster.seen()).map(({ atMs }) => atMs));
@@ -415,9 +415,9 @@ const idle: HaScenario = {
   isAboutReceivers: false,
   run: async ({ replicas }) => {
     const used = (): number => replicas.reduce((sum, { process }) => sum + cpuSeconds(process.pid), 0);
-    await sleep(SETTLED_MS);
+    await pace(SETTLED_MS);
     const before = used();
-    await sleep(IDLE_MS);
+    await pace(IDLE_MS);
     const share = (used() - before) / replicas.length / (IDLE_MS / 1000);
     return [{ what: 'CPU of a replica', unit: '% of a core', value: share * 100, goal: 1 }];
   },

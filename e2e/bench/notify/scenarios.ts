@@ -1,6 +1,6 @@
 /** Measures notifications between the flush and the webhook. */
 import { planCluster, replicaAt, startReplica, untilReady, type Replica } from '../../support/cluster.ts';
-import { sleep, until, type Running, type Stage } from '../../support/processes.ts';
+import { pace, until, type Running, type Stage } from '../../support/processes.ts';
 import { startReceivers } from '../../support/services.ts';
 import { batches, configuration, cpuSeconds, post } from '../bench-stage.ts';
 import { Destination } from './destination.ts';
@@ -70,7 +70,7 @@ async function throughput(stage: Stage, scale: number): Promise<readonly Figure[
         batches(0, WARM_UP, BATCH, () => 'WarmUp'),
       );
       await notified(WARM_UP);
-      await sleep(QUIET_MS);
+      await pace(QUIET_MS);
       const [startedAt, idle] = [Date.now(), cpuOfAll(processes)];
       // Old alerts would not wait.
       const now = new Date().toISOString();
@@ -80,10 +80,10 @@ async function throughput(stage: Stage, scale: number): Promise<readonly Figure[
       );
       if (Date.now() - startedAt > waitMs - QUIET_MS)
         throw new Error(`${plan.kind} was still taking in alerts when the first notifications were due`);
-      await sleep(startedAt + waitMs - QUIET_MS / 2 - Date.now());
+      await pace(startedAt + waitMs - QUIET_MS / 2 - Date.now());
       const [takenIn, ownTakenIn] = [cpuOfAll(processes), cpuSeconds(replica.process.pid)];
       await notified(WARM_UP + notifications);
-      await sleep(QUIET_MS);
+      await pace(QUIET_MS);
       const [all, own] = [cpuOfAll(processes), cpuSeconds(replica.process.pid)];
       await Promise.all(processes.map((each) => each.stop()));
       return {
@@ -147,7 +147,7 @@ async function slowDestination(stage: Stage, scale: number): Promise<readonly Fi
           batches(number, number + 1, 1, () => group, new Date().toISOString()),
         );
       }
-      await sleep(1000 / PER_SECOND);
+      await pace(1000 / PER_SECOND);
     }
     const { first } = destination.at('/quick');
     await until(
@@ -215,7 +215,7 @@ async function survival(stage: Stage, scale: number): Promise<readonly Figure[]>
   // Whatever is still missing when nothing has come for so long is lost.
   for (let before = -1; notified() < pending && notified() > before;) {
     before = notified();
-    await sleep(SILENCE_MS);
+    await pace(SILENCE_MS);
   }
   const lastAt = [...destination.at('/hook').first.values()].at(-1) ?? killedAt;
   return [

@@ -1,5 +1,5 @@
 /** What is measured, for each evaluator. */
-import { has, sleep, until, type Stage } from '../../support/processes.ts';
+import { has, pace, until, type Stage } from '../../support/processes.ts';
 import { cpuSeconds, memoryMiB } from '../bench-stage.ts';
 import { metricSum, SIDES, startEvaluator, startProbedPrometheus, type Side } from './evaluators.ts';
 import { ruleFile, SERIES, startPage, startSink } from './world.ts';
@@ -55,9 +55,9 @@ async function steady(stage: Stage, side: Side, scale: number): Promise<readonly
     return [own, isAlone ? own : own + cpuSeconds(source.process.pid)];
   };
   const [before, [ownBefore, allBefore]] = [await evaluator.counts(), cpu()];
-  await sleep(MEASURED_MS / 2);
+  await pace(MEASURED_MS / 2);
   page.switchOn();
-  await sleep(MEASURED_MS / 2);
+  await pace(MEASURED_MS / 2);
   const [after, [own, all]] = [await evaluator.counts(), cpu()];
   const evaluations = after.evaluations - before.evaluations;
   const latencies = await until('all alerts have arrived', () =>
@@ -107,7 +107,7 @@ async function instances(stage: Stage, side: Side, scale: number): Promise<reado
   const count = rules * SERIES;
   await until('all instances are stored', async () => ((await rows()) >= count ? true : undefined), 120_000);
   const stored = await rows();
-  await sleep(30_000);
+  await pace(30_000);
   const written = (await rows()) - stored;
   const stoppedAt = Date.now();
   await first.process.stop();

@@ -3,14 +3,13 @@ import { equal, match, rejects } from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startReachableDatabase } from '../../support/database.ts';
-import { sleep, until, type Stage } from '../../support/processes.ts';
+import { untilAllDecided } from '../../support/decisions.ts';
+import { until, type Stage } from '../../support/processes.ts';
 import { rootDir, step } from '../isolation.ts';
 import { helm, kubectl, NODE_ADDRESS } from './api.ts';
 import { COMPONENTS, DEMO, forAll, Release, WAIT } from './release.ts';
 
 const STRICT_DRY_RUN = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
-/** After this time, the last of three replicas has had its turn to send a duplicate. */
-const ALL_TURNS_MS = 45_000;
 
 const textOf = async (url: string): Promise<string> => (await fetch(url)).text();
 
@@ -169,7 +168,9 @@ export async function checkLifeCycle(stage: Stage): Promise<void> {
   });
   await step('rules still fire, and no duplicate follows', async () => {
     await release.raiseAlarm();
-    await sleep(ALL_TURNS_MS);
+    await untilAllDecided(
+      release.node.running('tocsin-alertmanager').map(({ address }) => ({ url: `http://${address}:9093` })),
+    );
     await release.expectOneNotificationEach();
     await release.test();
   });

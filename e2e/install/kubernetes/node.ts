@@ -12,7 +12,7 @@
 import { equal, ok } from 'node:assert/strict';
 import { chmodSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { sleep, type Stage } from '../../support/processes.ts';
+import { pace, type Stage } from '../../support/processes.ts';
 import type { Image } from '../image.ts';
 import { list, request, type Resource } from './api.ts';
 import { Network } from './network.ts';
@@ -52,7 +52,7 @@ export class KubernetesNode {
       this.#write('configmap', await list('configmaps'), 'utf8');
       for (const pod of wanted) await this.#sync(pod);
       await this.#network.update(this.running());
-      await sleep(SYNC_INTERVAL_MS);
+      await pace(SYNC_INTERVAL_MS);
     }
   }
 
@@ -96,7 +96,7 @@ export class KubernetesNode {
   async #stop(pod: Pod): Promise<void> {
     pod.state = 'stopping';
     const { metadata, spec } = pod;
-    const deadline = sleep(spec.terminationGracePeriodSeconds * 1_000).then(() => 'late');
+    const deadline = pace(spec.terminationGracePeriodSeconds * 1_000).then(() => 'late');
     const [hook, ...args] = spec.containers[0].lifecycle?.preStop.exec.command ?? [];
     if (hook !== undefined) await this.#stage.call(hook, args);
     ok(

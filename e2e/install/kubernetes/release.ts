@@ -1,7 +1,7 @@
 /** Drives the Helm release `tocsin` with its demo, and counts what the demo's sink receives. */
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { join } from 'node:path';
-import { sleep, until, type Stage } from '../../support/processes.ts';
+import { pace, until, type Stage } from '../../support/processes.ts';
 import type { Seen } from '../../support/sink.ts';
 import { buildImages } from '../image.ts';
 import { rootDir } from '../isolation.ts';
@@ -84,7 +84,7 @@ export class Release {
   async underLoad(work: () => Promise<unknown>): Promise<void> {
     const done = work().then(() => true);
     do await this.post();
-    while ((await Promise.race([done, sleep(1_000)])) !== true);
+    while ((await Promise.race([done, pace(1_000)])) !== true);
     await this.expectOneNotificationEach();
   }
 

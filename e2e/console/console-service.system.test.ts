@@ -1,0 +1,242 @@
+/** The console service in front of real alertmanagers and schedulers, and the pages for rules in Chromium. */
+import { randomBytes } from 'node:crypto';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import {
+  planCluster,
+  replicaAt,
+  startCluster,
+  startReplica,
+  untilReady,
+  type Replica,
+} from '../support/cluster.ts';
+import { hasPostgres, startDatabase } from '../support/database.ts';
+import { freePort, has, HOST, Stage, until, type Running } from '../support/processes.ts';
+import {
+  planScheduler,
+  startBrokenSource,
+  startScheduler,
+  type SchedulerProcess,
+} from '../support/services.ts';
+import { editedGroup, shopRules } from '../support/shop-rules.ts';
+
+const HASH = '$2b$10$8Mdqq5roaLqCLGO.xtcnr.2EWj.aOnbIyfQ6RRs4fXnbn2B2ZfnIy';
+const ALICE = { authorization: `Basic ${btoa('alice:correct horse battery')}` };
+const GROUPS = '/prometheus/config/v1/rules/shop';
+
+const post = (url: string, body: unknown, headers: object = ALICE): Promise<Response> =>
+  fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', ...headers },
+    body: JSON.stringify(body),
+  });
+
+const silence = (): object => ({
+  matchers: [{ name: 'job', value: 'batch', isRegex: false }],
+  startsAt: new Date(),
+  endsAt: new Date(Date.now() + 3_600_000),
+  createdBy: 'somebody',
+  comment: 'deploy',
+});
+
+describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') || !hasPostgres())(
+  'the console service',
+  () => {
+    let stage: Stage;
+    let replicas: readonly Replica[];
+    let schedulers: readonly SchedulerProcess[];
+    /** This one has the cluster secret and asks for a password. */
+    let front: Running & { readonly url: string };
+    /** This one has neither, and also serves a Prometheus Alertmanager. */
+    let open: typeof front;
+    let page: Page;
+    let pageErrors: readonly string[];
+
+    async function startConsole(name: string, args: readonly string[]): Promise<typeof front> {
+      const address = `${HOST}:${await freePort()}`;
+      const backends = [
+        ...replicas.map(({ url }) => `--alertmanager.url=shop=${url}`),
+        ...schedulers.map(({ url }) => `--scheduler.url=shop=dns+${url}`),
+      ];
+      return {
+        url: `http://${address}`,
+        ...(await stage.app(name, 'console', [`--web.listen-address=${address}`, ...backends, ...args])),
+      };
+    }
+
+    beforeAll(async () => {
+      stage = new Stage();
+      const secret = `--cluster.secret-file=${stage.file('secret', randomBytes(32).toString('base64'))}`;
+      const [database, files, browser, webhook] = await Promise.all([
+        startDatabase(stage),
+        shopRules(stage),
+        startBrowser(stage),
+        startBrokenSource(stage),
+      ]);
+      replicas = await startCluster(stage, 2, webhook, [secret]);
+      schedulers = await Promise.all(
+        ['scheduler-1', 'scheduler-2'].map(async (name) => {
+          const plan = await planScheduler(stage, name, {
+            ...files,
+            alertmanagers: replicas.map(({ grpc }) => grpc),
+            databaseUrl: database.url,
+          });
+          return startScheduler(stage, { ...plan, args: [...plan.args, secret] });
+        }),
+      );
+      const real = await Promise.all(
+        (await planCluster(['real'])).map((plan) =>
+          startReplica(stage, { ...plan, name: 'real', gossip: 0 }, [], `${stage.dir}/alertmanager.yml`),
+        ),
+      );
+      await untilReady(replicas);
+      [front, open] = await Promise.all([
+        startConsole('front', [
+          secret,
+          `--web.config.file=${stage.file('web.yml', `basic_auth_users: {alice: '${HASH}'}`)}`,
+        ]),
+        startConsole(
+          'open',
+          real.map(({ url }) => `--alertmanager.url=legacy=${url}`),
+        ),
+      ]);
+      ({ page, pageErrors } = await openTab(browser, { extraHTTPHeaders: ALICE }));
+    });
+    beforeEach(({ onTestFailed }) => onTestFailed(() => console.error(stage.lastLines(5))));
+    afterAll(() => stage.end());
+
+    it('answers a write when the replicas have it, in the name of the user', async () => {
+      const saved = await post(`${front.url}/api/v2/silences`, silence());
+      const { silenceID } = (await saved.json()) as { silenceID: string };
+      expect(saved.headers.get('tocsin-not-applied')).toBeNull();
+      for (const replica of replicas)
+        expect(await replica.api(`silence/${silenceID}`)).toMatchObject({ createdBy: 'alice' });
+      expect((await post(front.url + GROUPS, editedGroup)).status).toBe(202);
+      for (const { url } of [...schedulers, front])
+        expect((await fetch(`${url}${GROUPS}/errors%2Fhttp`, { headers: ALICE })).status).toBe(200);
+    });
+
+    it('does not lend the rights of loopback to a caller for whom it cannot vouch', async () => {
+      const refused = await post(open.url + GROUPS, editedGroup, {});
+      expect([refused.status, await refused.text()]).toEqual([
+        403,
+        expect.stringContaining('requires a login'),
+      ]);
+      expect(
+        (await post(front.url + GROUPS, editedGroup, { ...ALICE, origin: 'https://evil.example' })).status,
+      ).toBe(403);
+    });
+
+    it('shows failing rules with one click, and how each scheduler evaluates a rule', async () => {
+      await page.goto(front.url);
+      await page.click('.places >> text=Rules');
+      await page.waitForSelector('tr:has-text("HighErrorRate") .is-firing');
+      await page.waitForSelector('text=Several series have the same labels:');
+      expect(await page.innerText('tbody tr')).toMatch(/failing\s+ErrorBudgetBurn[^]*all 2/);
+      expect(await screenProblems(page, 'rules')).toEqual([]);
+      await page.click('text=ElevatedErrorRate');
+      await page.waitForSelector('text=shop.yml. It can only be changed there.');
+      expect(await page.locator('.page-head button').allInnerTexts()).toEqual(['Silence', 'Copy as YAML']);
+      await page.goBack();
+      await page.click('text=HighErrorRate');
+      await page.waitForSelector('.rule-plot canvas');
+      expect(await page.innerText('.rule-chart h2')).toContain('5 series, threshold 0.05');
+      expect(await page.innerText('.rule-instances')).toMatch(
+        /scheduler-1[^]*scheduler-2[^]*service=checkout\s+firing [\d.]+\s+firing/,
+      );
+    });
+
+    it('shows the health of the schedulers, and finds a rule with Ctrl+K', async () => {
+      await page.click('.places >> text=Cluster');
+      expect(
+        await page.innerText('.cluster-services li:has-text("scheduler-2"):has-text("version")'),
+      ).toMatch(/\sreachable/);
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type('higherror');
+      await page.click('[role=option]:has-text("HighErrorRate")');
+      await page.waitForSelector('.rule-plot canvas');
+    });
+
+    it('edits a rule under the content security policy, and restores its last version', async () => {
+      await page.click('button:text-is("Edit")');
+      await page.fill('.cm-content', 'http_error_ratio >');
+      await page.click('button:text-is("Save")');
+      await page.waitForSelector('text=/Cannot save.*unexpected end of input/');
+      await page.fill('.cm-content', 'http_error_ratio{cluster="eu-1"} ');
+      await page.keyboard.type('/ 1 > 0.1');
+      await page.click('button:text-is("Preview")');
+      await page.waitForSelector('text=threshold 0.1');
+      expect(await screenProblems(page, 'rule-editor')).toEqual([]);
+      await page.click('button:text-is("Save")');
+      await page.waitForSelector('.rule-versions li:has-text("by alice"):has-text("/ 1 > 0.1")');
+      await page.click('button:text-is("Restore")');
+      await page.click('dialog button:text-is("Restore")');
+      await page.waitForSelector('.rule-definition:has-text("> 0.05")');
+      expect(await screenProblems(page, 'rule')).toEqual([]);
+      expect(pageErrors).toEqual([]);
+    });
+
+    it('is named by an alertmanager that is asked for rules', async () => {
+      await page.goto(`${replicaAt(replicas, 0).url}/rules`);
+      expect(await page.innerText('.rules-none')).toContain(
+        `--alertmanager.url=${replicaAt(replicas, 0).url}`,
+      );
+      expect(await screenProblems(page, 'rules-none')).toEqual([]);
+    });
+
+    it('shows and silences the problems of a Prometheus Alertmanager in a second cluster', async () => {
+      const alerts = ['web-1', 'web-2'].map((instance) => ({
+        labels: { alertname: 'NodeDown', severity: 'critical', instance },
+      }));
+      expect((await post(`${open.url}/clusters/legacy/api/v2/alerts`, alerts, {})).status).toBe(200);
+      await page.goto(open.url);
+      await page.selectOption('.cluster-choice', 'legacy');
+      await page.click('.row:has-text("NodeDown"):has(.unknown)');
+      await page.waitForSelector('.alert-list >> text=web-2');
+      expect(await screenProblems(page, 'plain-now')).toEqual([]);
+      await page.click('.details >> text=Silence');
+      await page.getByLabel('why').fill('maintenance');
+      await page.getByLabel('Owner').fill('nina');
+      await page.click('dialog button:has-text("Silence until")');
+      await page.waitForSelector('text=Nothing is firing');
+      await page.click('.places >> text=Silences');
+      await page.waitForSelector('tr:has-text("maintenance")');
+      await page.click('.places >> text=Cluster');
+      await page.waitForSelector('text=One alertmanager without a cluster');
+    });
+
+    it('works on while an alertmanager hangs and a scheduler is dead, and pauses a rule with three clicks', async () => {
+      const hung = replicaAt(replicas, 0);
+      hung.process.signal('SIGSTOP');
+      await schedulers[0]?.process.kill();
+      const saved = await post(`${front.url}/api/v2/silences`, silence());
+      expect([saved.status, saved.headers.get('tocsin-not-applied')]).toEqual([200, hung.name]);
+      await page.goto(front.url);
+      expect((await post(`${front.url}/api/v2/alerts`, [{ labels: { alertname: 'Posted' } }])).status).toBe(
+        200,
+      );
+      await page.waitForSelector('.row:has-text("Posted")');
+      await page.click('.places >> text=Rules');
+      await page.waitForSelector('.notice:has-text("scheduler-1 did not answer")');
+      await page.click('text=HighErrorRate');
+      await page.click('button:text-is("Pause")');
+      await page.waitForSelector('text=This rule is paused.');
+      await until('its alerts end', async () =>
+        JSON.stringify(await replicaAt(replicas, 1).api('alerts')).includes('HighErrorRate')
+          ? undefined
+          : true,
+      );
+      hung.process.signal('SIGCONT');
+    });
+
+    it('passes an event stream on, and ends it when it stops', async () => {
+      expect(await (await fetch(`${open.url}/metrics`)).text()).toMatch(/backend_up\{.*scheduler.*\} 0/);
+      const stream = await fetch(`${open.url}/api/v2/tocsin/watch`);
+      const events = stream.body?.pipeThrough(new TextDecoderStream()).getReader();
+      expect((await events?.read())?.value).toContain('retry:');
+      expect(await open.stop()).toBe(0);
+      await until('the stream ends', async () => (await events?.read())?.done || undefined);
+    });
+  },
+);

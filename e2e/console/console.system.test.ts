@@ -1,0 +1,159 @@
+/** The console in Debian's Chromium, during an incident in a cluster of three replicas. */
+import { describe, expect, it } from 'vitest';
+import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
+import { replicaAt } from '../support/cluster.ts';
+import { beginIncident, startShop } from '../support/incident.ts';
+import { HOST, freePort, has, stageOfTest, until } from '../support/processes.ts';
+
+const SCRIPT_BYTES_MAX = 180_000;
+const DOCUMENT_BYTES_MAX = 40_000;
+
+describe.skipIf(!has('chromium'))('the console', () => {
+  it('answers the questions of an on-call engineer, also when a replica is missing', async (context) => {
+    const stage = stageOfTest(context);
+    const replicas = await startShop(stage);
+    const { url } = replicaAt(replicas, 0);
+    const browser = await startBrowser(stage);
+    const { page, pageErrors } = await openTab(browser);
+
+    await page.goto(url);
+    await page.waitForSelector('h1:has-text("No alert has arrived yet")');
+    await beginIncident(replicas);
+    // The open page updates itself.
+    await page.waitForSelector('text=Likely cause');
+    await page.waitForSelector('.row .failed');
+
+    // What is broken and why: no click.
+    await page.reload();
+    expect(await page.innerText('.headline')).toMatch(
+      /PostgresPrimaryDown[^]*inhibits 160 other alerts[^]*was notified at/,
+    );
+    expect(await page.title()).toBe('(3) Now · Tocsin');
+    expect(await page.innerText('.trouble')).toMatch(
+      /search-chat rejecting messages since .*404 channel_not_found/,
+    );
+    expect(await page.locator('.row .name').allInnerTexts()).toEqual([
+      'PostgresPrimaryDown',
+      'HighErrorRate',
+      'HighErrorRate',
+      'CertificateExpiresSoon',
+      'BackupMissing',
+    ]);
+
+    // Why was the team not notified: one key, or two clicks.
+    await page.click('.row:has-text("search-api")');
+    await page.click('.details >> text=Who was notified?');
+    await page.waitForSelector('.answer');
+    expect(await page.innerText('.answer')).toBe(
+      'search-chat was not notified: 404 channel_not_found. oncall-pager was.',
+    );
+    expect(await page.innerText('.routes .matched >> nth=1')).toContain('search-chat');
+    await page.selectOption('.why-not select', 'platform-chat');
+    await page.waitForSelector('.why-not p');
+    // A search leaves the story, and Back returns to it.
+    await page.keyboard.press('/');
+    await page.keyboard.type('disk');
+    await page.waitForURL(/q=disk$/);
+    await page.goBack();
+    await page.waitForSelector('.answer');
+    expect(await page.inputValue('.find input')).toBe('');
+    await page.keyboard.press('Escape');
+    await page.keyboard.press('Escape');
+    await page.waitForSelector('.headline');
+
+    // The list without a filter is still loading, so nobody can know yet that all is quiet.
+    await page.goto(`${url}/?filter=team%3D"nobody"`);
+    await page.waitForSelector('text=Nothing that fires matches');
+    await page.route(/problems\?/, () => undefined);
+    await page.click('.chips button');
+    await page.waitForSelector('text=Loading');
+    expect(await page.innerText('main')).not.toContain('All quiet');
+    await page.unroute(/problems\?/);
+    await page.reload();
+    await page.waitForSelector('text=Likely cause');
+
+    await replicaAt(replicas, 2).process.kill();
+    await page.waitForSelector('.pill:has-text("2 of 3 replicas")', { timeout: 60_000 });
+    await page.waitForSelector('.trouble:has-text("alertmanager-3 is missing")');
+    expect(pageErrors).toEqual([]);
+  });
+
+  it('is quick to load, accessible in light and dark mode, and fits on a phone', async (context) => {
+    const stage = stageOfTest(context);
+    const replicas = await startShop(stage);
+    const { url } = replicaAt(replicas, 0);
+    await beginIncident(replicas);
+    const more = Array.from({ length: 1_000 }, (_, index) => ({
+      labels: {
+        alertname: `Noise${index % 100}`,
+        service: `service-${index % 100}`,
+        instance: String(index),
+      },
+      annotations: { summary: `Something is noisy in service-${index % 100}` },
+    }));
+    await Promise.all(replicas.map((replica) => replica.post('alerts', more)));
+    await until('somebody was notified', async () => {
+      const page = await (await fetch(`${url}/api/v2/tocsin/problems`)).text();
+      return page.includes('"verdict":"notified"') && page.includes('"verdict":"failed"') ? true : undefined;
+    });
+    const browser = await startBrowser(stage);
+    const key = /"key":"(\w+)"/.exec(await (await fetch(`${url}/api/v2/tocsin/problems`)).text())?.[1];
+    const { page, pageErrors } = await openTab(browser);
+    let scriptBytes = 0;
+    page.on('response', (response) => {
+      if (response.url().endsWith('.js')) scriptBytes += Number(response.headers()['content-length']);
+    });
+    const document = await page.goto(url);
+    await page.waitForSelector('main h1');
+    expect(Number(document?.headers()['content-length'])).toBeLessThan(DOCUMENT_BYTES_MAX);
+    expect(scriptBytes).toBeGreaterThan(0);
+    expect(scriptBytes).toBeLessThan(SCRIPT_BYTES_MAX);
+    await page.click('.row');
+    expect(await screenProblems(page, 'now')).toEqual([]);
+    for (const [name, path] of Object.entries({
+      filtered: '/?filter=team%3D"search"',
+      story: `/problems/${key}`,
+    })) {
+      await page.goto(url + path);
+      await page.waitForSelector('main h1');
+      expect(await screenProblems(page, name)).toEqual([]);
+    }
+    expect(pageErrors).toEqual([]);
+  });
+
+  it.for(['', '/some/prefix'])(
+    'opens links to Alertmanager’s page, with the prefix %j',
+    async (prefix, context) => {
+      const stage = stageOfTest(context);
+      const port = await freePort();
+      await stage.app('alertmanager', 'alertmanager', [
+        `--config.file=${stage.file('alertmanager.yml', 'route: { receiver: a }\nreceivers: [{ name: a }]\n')}`,
+        `--storage.path=${stage.dir}/data`,
+        `--web.listen-address=${HOST}:${port}`,
+        '--cluster.listen-address=',
+        `--web.route-prefix=${prefix}/`,
+      ]);
+      const url = `http://${HOST}:${port}${prefix}/`;
+      const { page, pageErrors } = await openTab(await startBrowser(stage));
+      const landed = async (hash: string): Promise<string> => {
+        await page.goto('about:blank');
+        await page.goto(`${url}${hash}`);
+        await page.waitForURL((at) => at.hash === '');
+        return decodeURIComponent(page.url().slice(url.length));
+      };
+      expect(await landed('#/alerts?silenced=false&filter=%7Bteam%3D%22db%22%7D&receiver=a')).toContain(
+        'receiver=a',
+      );
+      expect(await page.innerText('.chips')).toContain('team="db"');
+      expect(await landed('#/silences/new?filter=%7Balertname%3D"Disk"%7D')).toContain('silences?silence=');
+      expect(await page.innerText('.silence-chip')).toContain('alertname="Disk"');
+      expect(await landed('#/silences')).toBe('silences');
+      expect(await landed('#/status')).toBe('plain/status');
+      expect(await landed('#/settings')).toBe('');
+      // From a page that is open, as when a hash is typed.
+      await page.evaluate("location.hash = '#/silences'");
+      await page.waitForURL(`${url}silences`);
+      expect(pageErrors).toEqual([]);
+    },
+  );
+});

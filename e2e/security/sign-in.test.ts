@@ -1,0 +1,125 @@
+/** Signs in at a real OpenID provider, with the requests that a browser would make. It starts no process. */
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { newSecret } from '../libs/transport/src/secret/cluster-secret.ts';
+import { CLIENT_SECRET, startOpenIdServer, type OpenIdServer } from '../support/openid-server.ts';
+import {
+  EXTERNAL_URL,
+  startSecuredServer,
+  type SecuredServer,
+} from '../libs/transport/src/testing/secured-server.ts';
+
+let provider: OpenIdServer;
+beforeAll(async () => void (provider = await startOpenIdServer(EXTERNAL_URL)));
+afterAll(() => provider.stop());
+
+const HOST = { host: new URL(EXTERNAL_URL).host };
+const ANN = '200 oidc ann@example.org {team="db"}';
+
+async function start(more: Record<string, string> = {}, { issuer } = provider): Promise<SecuredServer> {
+  const security = `oidc: {issuer: '${issuer}', client_id: tocsin, client_secret_file: client}
+grants: [{groups: [db], role: viewer, matchers: [team=db]}, {users: [boss@example.org], role: admin}]`;
+  const server = await startSecuredServer({ security, client: `${CLIENT_SECRET}\n`, ...more });
+  onTestFinished(() => server.stop());
+  return server;
+}
+
+const pairOf = (line: unknown): string => String(line).split(';')[0] ?? '';
+
+/** Returns the path to which the provider sends the browser, and the cookie of the attempt. */
+async function logIn(
+  server: SecuredServer,
+  login: string,
+  next = '',
+): Promise<{ path: string; cookie: string }> {
+  const { headers } = await server.send(`/auth/sign-in?next=${encodeURIComponent(next)}`, HOST);
+  let url = new URL(String(headers['location']));
+  const cookies: string[] = [];
+  while (url.origin !== EXTERNAL_URL) {
+    url.searchParams.set('login', login);
+    const answer = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } });
+    expect(answer.status).toBe(303);
+    cookies.unshift(...answer.headers.getSetCookie().map(pairOf));
+    url = new URL(answer.headers.get('location') ?? '', url);
+  }
+  return { path: url.pathname + url.search, cookie: pairOf(headers['set-cookie']) };
+}
+
+async function sessionOf(server: SecuredServer, login = 'ann+db'): Promise<{ cookie: string }> {
+  const { cookie, path } = await logIn(server, login);
+  return { cookie: pairOf((await server.send(path, { cookie })).headers['set-cookie']) };
+}
+
+it('finishes a sign-in on another replica, with a session that is valid on all of them for 8 hours', async () => {
+  const [first, second] = [await start(), await start()];
+  const { cookie, path } = await logIn(first, 'ann+db', 'problems/a?q=b');
+  const { headers } = await second.send(path, { cookie });
+  expect(headers['location']).toBe(`${EXTERNAL_URL}/problems/a?q=b`);
+  expect(headers['set-cookie']).toMatch(/; Max-Age=28800; Secure; HttpOnly; SameSite=Lax$/);
+  expect(second.audited()).toMatchObject([{ action: 'sign-in', caller: 'ann@example.org', result: 'done' }]);
+  const session = { cookie: pairOf(headers['set-cookie']) };
+  expect(await first.ask(session)).toBe(ANN);
+  first.skip(8 * 3_600_000);
+  expect(await first.ask(session)).toMatch(/^401/);
+});
+
+it('keeps sessions while the cluster secret is replaced, and ends them with the old secret', async () => {
+  const [old, next] = [newSecret(), newSecret()];
+  const session = await sessionOf(await start({ secret: old }));
+  expect(await (await start({ secret: next + old })).ask(session)).toBe(ANN);
+  expect(await (await start({ secret: next })).ask(session)).toMatch(/^401/);
+});
+
+it('refuses a changed session, and the cookie of an attempt as a session', async () => {
+  const server = await start();
+  const forged = (await sessionOf(server)).cookie.replace(/(?<==)[^.]+/, (payload) =>
+    Buffer.from(Buffer.from(payload, 'base64url').toString().replace('ann@', 'boss@')).toString('base64url'),
+  );
+  const attempt = (await logIn(server, 'ann+db')).cookie.replace('sign_in', 'session');
+  for (const cookie of [forged, attempt, 'tocsin_session=.'])
+    expect(await server.ask({ cookie })).toMatch(/^401/);
+});
+
+it('accepts a code only once and only from the browser that asked, and never leads to another site', async () => {
+  const server = await start();
+  const { cookie, path } = await logIn(server, 'ann+db', '//evil.example');
+  const target = async (given: string): Promise<string> =>
+    String((await server.send(path, { cookie: given })).headers['location']);
+  expect(await target('')).toBe('../?sign-in-error=expired');
+  expect(await target((await logIn(server, 'bob+db')).cookie)).toBe('../?sign-in-error=expired');
+  expect(new URL(await target(cookie)).origin).toBe(EXTERNAL_URL);
+  expect(await target(cookie)).toBe('../?sign-in-error=refused');
+  expect(server.audited().at(-1)?.['reason']).toMatch(/^invalid_grant/);
+});
+
+it('signs in somebody who is in hundreds of groups', async () => {
+  const server = await start();
+  const session = await sessionOf(server, 'joiner+db');
+  expect(session.cookie.length).toBeLessThan(4_000);
+  expect(await server.ask(session)).toMatch(/^200/);
+});
+
+it('accepts tokens of the provider only if they are current and meant for Tocsin', async () => {
+  const server = await start();
+  const ask = async (claims: object): Promise<string> =>
+    server.ask({ authorization: `Bearer ${await provider.token(claims)}` });
+  expect(await ask({ groups: ['db'] })).toBe('200 oidc robot {team="db"}');
+  expect(await ask({ email: 'boss@example.org' })).toBe('200 oidc boss@example.org');
+  expect(await ask({ email: 'boss@example.org', email_verified: false })).toMatch(/^403 robot/);
+  for (const wrong of [{ aud: 'wiki' }, { iss: 'https://other.example' }, { exp: 1 }, { exp: undefined }])
+    expect(await ask(wrong)).toMatch(/^401 invalid token/);
+  const [, payload = ''] = (await provider.token({ groups: ['db'] })).split('.');
+  const unsigned = `${Buffer.from('{"alg":"none"}').toString('base64url')}.${payload}.`;
+  expect(await server.ask({ authorization: `Bearer ${unsigned}` })).toMatch(/^401/);
+});
+
+it('starts and keeps people signed in while the provider is unreachable', async () => {
+  const failing = await startOpenIdServer(EXTERNAL_URL);
+  const session = await sessionOf(await start({}, failing));
+  failing.stop();
+  const server = await start({}, failing);
+  expect(await server.ask(session)).toBe(ANN);
+  expect((await server.send('/auth/sign-in', HOST)).headers['location']).toBe(
+    '../?sign-in-error=unreachable',
+  );
+  expect(await server.ask({ authorization: `Bearer ${await failing.token({})}` })).toMatch(/^503/);
+});

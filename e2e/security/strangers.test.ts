@@ -1,0 +1,93 @@
+/**
+ * Goal: anybody who reaches the HTTP ports over a network cannot change rules, run queries or have messages sent,
+ * unless the operator wants it; what has no password still finds out whether a service is alive.
+ * Method: real processes that listen on every address, and the health check of the image.
+ */
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { makeCertificate } from '../support/certificates.ts';
+import { HOST, freePort, stageOfTest, type Stage } from '../support/processes.ts';
+
+const HASH = '$2b$10$8Mdqq5roaLqCLGO.xtcnr.2EWj.aOnbIyfQ6RRs4fXnbn2B2ZfnIy';
+const healthCheck = fileURLToPath(new URL('../../deploy/healthy.mjs', import.meta.url));
+
+/** On every address of the machine; gives the port. */
+async function start(
+  stage: Stage,
+  app: 'alertmanager' | 'scheduler',
+  more: readonly string[] = [],
+): Promise<number> {
+  const port = await freePort();
+  const name = `${app}-${port}`;
+  const own =
+    app === 'scheduler'
+      ? [
+          `--http.listen-address=:${port}`,
+          `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: made-up, type: testdata}]\n')}`,
+        ]
+      : [
+          `--web.listen-address=:${port}`,
+          '--cluster.listen-address=',
+          `--config.file=${stage.file('am.yml', 'route: {receiver: a}\nreceivers: [{name: a}]\n')}`,
+        ];
+  await stage.app(name, app, [`--storage.path=${stage.dir}/${name}`, ...own, ...more]);
+  return port;
+}
+
+async function post(port: number, path: string, body: unknown): Promise<readonly [number, string]> {
+  const answer = await fetch(`http://${HOST}:${port}${path}`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  });
+  return [answer.status, await answer.text()];
+}
+
+const refused = (flag: string): unknown => [403, expect.stringContaining(flag)];
+
+it('a scheduler on a network address accepts changes and tests of rules only with a login or --web.enable-rule-api', async (context) => {
+  const stage = stageOfTest(context);
+  const rule = { alert: 'Hot', expr: 'up' };
+  const [closed, open] = await Promise.all([
+    start(stage, 'scheduler'),
+    start(stage, 'scheduler', ['--web.enable-rule-api']),
+  ]);
+  for (const path of ['/api/v1/rule/test/prometheus', '/prometheus/config/v1/rules/a', '/-/reload'])
+    expect(await post(closed, path, rule)).toEqual(refused('--web.enable-rule-api'));
+  expect((await fetch(`http://${HOST}:${closed}/api/v1/rules`)).status).toBe(200);
+  expect((await post(open, '/-/reload', {}))[0]).toBe(200);
+});
+
+it('an alertmanager on a network address accepts alerts from anyone, but sends test messages only with a login', async (context) => {
+  const stage = stageOfTest(context);
+  const [closed, open] = await Promise.all([
+    start(stage, 'alertmanager', ['--web.test-given-receivers']),
+    start(stage, 'alertmanager', ['--web.enable-admin-api']),
+  ]);
+  const test = { receiver: 'a' };
+  expect(await post(closed, '/api/v2/tocsin/receivers/test', test)).toEqual(
+    refused('--web.enable-admin-api'),
+  );
+  expect(await post(open, '/api/v2/tocsin/receivers/test', test)).not.toEqual(refused(''));
+  expect((await post(closed, '/api/v2/alerts', [{ labels: { alertname: 'A' } }]))[0]).toBe(200);
+});
+
+it('the health check of the image works with a login, TLS, a path prefix and client certificates', async (context) => {
+  const stage = stageOfTest(context);
+  makeCertificate(stage.dir, 'localhost');
+  const users = `basic_auth_users: {alice: '${HASH}'}\n`;
+  const tls = 'tls_server_config:\n  cert_file: localhost.pem\n  key_file: localhost.key\n';
+  const clients = '  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: localhost.pem\n';
+  const ports = await Promise.all([
+    start(stage, 'scheduler', [`--web.config.file=${stage.file('login.yml', users)}`]),
+    start(stage, 'alertmanager', [
+      `--web.config.file=${stage.file('tls.yml', tls + users)}`,
+      '--web.external-url=https://alerts.test/am/',
+    ]),
+    start(stage, 'alertmanager', [`--web.config.file=${stage.file('clients.yml', tls + clients)}`]),
+  ]);
+  for (const port of ports)
+    expect(await stage.call(process.execPath, [healthCheck, String(port)])).toMatchObject({ code: 0 });
+  const nobody = await stage.call(process.execPath, [healthCheck, String(await freePort())]);
+  expect(nobody).toMatchObject({ code: 1, output: expect.stringContaining('ECONNREFUSED') as string });
+});
