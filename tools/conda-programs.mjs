@@ -43,7 +43,7 @@ export function ensureCondaPrograms() {
     );
     return true;
   }
-  console.log(`Installing ${packages.join(', ')} from conda-forge into ${folder}`);
+  console.log(`Installing ${packages.join(', ')} (1.2 GB) from conda-forge into ${folder}`);
   rmSync(folder, { recursive: true, force: true });
   const args = ['create', '-y', '-q', '-p', folder, '--override-channels', '-c', 'conda-forge', ...packages];
   const { status } = spawnSync(tool, args, { stdio: ['ignore', 'ignore', 'inherit'] });

@@ -42,7 +42,8 @@ const before = hashes();
 if (existsSync(join(root, 'tools/gen-contracts.mjs'))) run('tools/gen-contracts.mjs');
 run('tools/gen-integrations.mjs');
 run('tools/run.mjs', 'tools/gen/mixin.ts');
-run('tools/gen-kubernetes.mjs');
+// This needs Helm, so the system tests check it.
+if (!isCheck) run('tools/gen-kubernetes.mjs');
 run('tools/run.mjs', 'tools/gen/reference.ts');
 const changed = [...hashes()].filter(([path, hash]) => before.get(path) !== hash).map(([path]) => path);
 for (const path of changed) console.log(`changed: ${path}`);

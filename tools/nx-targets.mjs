@@ -5,13 +5,14 @@ import { dirname, join } from 'node:path';
 
 const tsc = 'node ../../node_modules/typescript-native/bin/tsc -b';
 const oxlint = (root, paths) => `oxlint -c ${root}.oxlintrc.json --type-aware --deny-warnings ${paths}`;
+const testsIn = (root) => `vitest run ${root}/ --project '!system*' --passWithNoTests`;
 const inPackage = (command) => ({ command, options: { cwd: '{projectRoot}' } });
 
 function librarySuite(root) {
   return {
     build: inPackage(tsc),
     lint: inPackage(oxlint('../../', 'src')),
-    test: { command: `vitest run ${root}/ --passWithNoTests` },
+    test: { command: testsIn(root) },
   };
 }
 
@@ -19,7 +20,7 @@ function appSuite(root, hasMain) {
   return {
     build: inPackage(tsc),
     lint: inPackage(oxlint('../../', 'src')),
-    test: { command: `vitest run ${root}/ --passWithNoTests` },
+    test: { command: testsIn(root) },
     ...(hasMain && {
       bundle: {
         ...inPackage('node ../../tools/bundle.mjs'),
@@ -32,7 +33,10 @@ function appSuite(root, hasMain) {
 function testSuite(root) {
   return {
     lint: inPackage(oxlint('../', '.')),
-    [root === 'e2e' ? 'e2e' : 'test']: { command: `vitest run --project '${root}*'` },
+    test: {
+      command: testsIn(root),
+      ...(root === 'e2e' && { dependsOn: [{ target: 'bundle', projects: ['tag:type:app'] }] }),
+    },
   };
 }
 

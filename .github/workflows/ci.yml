@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix: { node: [20, 24] }
     container:
-      # The tests install Debian's packages and create network namespaces.
+      # The system tests install Debian's packages and create network namespaces.
       image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     steps:
@@ -28,10 +28,13 @@ jobs:
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci && npm test
+      - run: npm run test:system
+        # The corpus of other people's files is not part of the repository.
+        env: { CORPUS_DIR: none }
       - if: matrix.node == 24 && github.event_name != 'pull_request'
         run: npm run deploy:verify -- kubernetes && npm run deploy:verify -- kubernetes-options
 
-  # This job covers what npm test cannot, because it needs a container engine.
+  # This job covers what the system tests cannot, because it needs a container engine.
   containers:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
