@@ -154,6 +154,16 @@ describe('a write', () => {
     expect(received()).toEqual([1, 1, 0]);
   });
 
+  it.each(['GET', 'POST'])(
+    'that asks for a chart with %s finds the scheduler that has the samples',
+    async (method) => {
+      await front.start(['http://am:1'], THREE);
+      a.answer = () => json('this scheduler does not evaluate the rule', 409);
+      expect((await front.request(method, '/api/v1/tocsin/rules/hot/chart')).status).toBe(200);
+      expect(received()).toEqual([1, 1, 0]);
+    },
+  );
+
   it('is never repeated if it may have arrived', async () => {
     await start();
     a.answer = () => Promise.reject(new Error('socket hang up'));

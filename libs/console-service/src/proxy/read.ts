@@ -6,6 +6,7 @@ import { messageOf, type Cancel, type HttpRequest, type HttpResponse, type Meter
 import { failure } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
 import { consoleMetrics } from '../metrics.ts';
+import { isForOtherReplica } from './paths.ts';
 
 const READ_TIMEOUT_MS = 60_000;
 /** Another replica may do better after these. */
@@ -20,11 +21,12 @@ export async function readFromAny(
   let refusal: HttpResponse | undefined;
   for (const [index, backend] of backends.entries()) {
     if (refusal !== undefined && !backend.isReachable) continue;
-    if (index > 0)
+    const isRedirected = refusal !== undefined && isForOtherReplica(request, refusal);
+    if (index > 0 && !isRedirected)
       meter.add(consoleMetrics.failovers, 1, { cluster: backend.url.cluster, kind: backend.url.kind });
     try {
       const response = await readFrom(backend, request, backends.slice(index + 1));
-      if (!RETRIED.has(response.status)) return response;
+      if (!RETRIED.has(response.status) && !isForOtherReplica(request, response)) return response;
       refusal = response;
     } catch (error) {
       errors.push(`${backend.name}: ${messageOf(error)}`);
