@@ -386,6 +386,17 @@ describe('a metrics page as a data source', () => {
     expect((await get(scheduler, '/api/v1/rules')).text.match(/data source page: line 1: /g)).toHaveLength(2);
   });
 
+  it('fires although a series below the threshold has a label that is too long for the pattern', async () => {
+    const world = page();
+    world.setGroups(groupOf({ alert: 'Low', expr: 'free{disk=~"(a|b.*c){1,20}"} < 10' }));
+    const alertmanager = world.alertmanager('am');
+    const body = `free{disk="a"} 5\nfree{disk="${'b'.repeat(1_000_000)}"} 50\n`;
+    world.sources.overrides.set('http://app:8080/metrics', () => Promise.resolve({ status: 200, body }));
+    await world.start();
+    await world.time.pass(MINUTE);
+    expect(alertmanager.alerts.map(labelsOf)).toEqual([{ alertname: 'Low', disk: 'a' }]);
+  });
+
   it('rejects unsupported expressions when rules are loaded', async () => {
     const world = page();
     world.setGroups(groupOf({ alert: 'A', expr: 'rate(up[5m]) > 1' }), {

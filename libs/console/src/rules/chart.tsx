@@ -3,13 +3,15 @@ import type { RuleChart, RulePatch } from '@tocsin/console-service';
 import { lazy, Suspense, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { read, write } from '../shared/server.ts';
-import { formatCount } from '../shared/words.ts';
+import { formatCount, formatTime } from '../shared/words.ts';
 import { OWN_PACE, schedulerPath } from './parts.tsx';
 
 const Plot = lazy(async () => ({ default: (await import('./plot.tsx')).Plot }));
 
 const RANGES = { 5: '5m', 60: '1h', 360: '6h', 1440: '1d', 10080: '7d' } as const;
 const EVERY_MS = 60_000;
+/** Recorded samples cost no query, and may only cover a few seconds so far. */
+const RECORDED_EVERY_MS = 5_000;
 
 /** With `preview`, the chart shows the rule as it would be after this change. */
 export function ChartOfRule({
@@ -25,7 +27,8 @@ export function ChartOfRule({
   const { data, error } = useQuery({
     queryKey: [path, preview],
     queryFn: () => (preview === undefined ? read<RuleChart>(path) : write<RuleChart>('POST', path, preview)),
-    refetchInterval: preview === undefined && EVERY_MS,
+    refetchInterval: ({ state }) =>
+      preview === undefined && (state.data?.recorded === undefined ? EVERY_MS : RECORDED_EVERY_MS),
     // A preview is recorded in the audit trail, so it only runs on request.
     staleTime: preview === undefined ? EVERY_MS : 'static',
     ...OWN_PACE,
@@ -57,6 +60,7 @@ export function ChartOfRule({
           <Series chart={data} />
         )}
       </div>
+      {data !== undefined && error === null && <RecordedNote chart={data} />}
     </section>
   );
 }
@@ -64,12 +68,35 @@ export function ChartOfRule({
 function Series({ chart }: { readonly chart: RuleChart }): ReactElement {
   if (!chart.hasHistory)
     return <Blank title="No chart">The data source returns only current values for this rule.</Blank>;
+  if (chart.recorded?.since === null)
+    return (
+      <Blank title="No samples yet">
+        The scheduler keeps the samples of a metrics page once a saved rule has selected them.
+      </Blank>
+    );
   if (chart.times.length === 0)
     return <Blank title="No series">The query returns nothing in this period.</Blank>;
   return (
     <Suspense>
       <Plot chart={chart} />
     </Suspense>
+  );
+}
+
+function RecordedNote({ chart: { recorded, to } }: { readonly chart: RuleChart }): ReactElement | false {
+  if (recorded === undefined || recorded.since === null) return false;
+  const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString();
+  return (
+    <p className="rule-recorded dim">
+      The scheduler has samples of this metrics page since{' '}
+      {formatTime(isoOf(recorded.since), isoOf(to), true)}.
+      {recorded.isIncomplete && (
+        <span className="warn-text">
+          {' '}
+          Some series are missing: there are too many, or their labels are too long.
+        </span>
+      )}
+    </p>
   );
 }
 

@@ -10,13 +10,16 @@ import {
 } from '@tocsin/evaluation';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import type { RuleApiDeps } from '../rule-api/route.ts';
-import type { LoadedGroup, LoadedSource } from '../rules/rule-set.ts';
+import { groupKeyOf, type LoadedGroup, type LoadedSource } from '../rules/rule-set.ts';
+import type { RangeResult, RecordedRange, Span } from '../sources/data-source.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
 import type { LoadedRule } from './find-rule.ts';
 import { inputOf, sourceOf, thresholdsOf } from './rule-steps.ts';
 
 const STEPS = 240;
 const SERIES_MAX = 20;
+/** A chart of recorded samples is narrowed to the time that they cover, but not below this. */
+const RANGE_MIN_MS = 60_000;
 /** The console waits 8 seconds for an answer. */
 const OPTIONS = { timeoutMs: 7_000, traceparent: '' };
 
@@ -34,12 +37,13 @@ export interface RuleChart {
   }[];
   readonly seriesCount: number;
   readonly thresholds: readonly number[];
-}
-
-interface Span {
-  readonly from: WallMs;
-  readonly to: WallMs;
-  readonly stepMs: number;
+  /** It is set if the series come from the memory of this scheduler, and not from the data source. */
+  readonly recorded?: {
+    /** The time of the oldest sample, or null if the expression has not been evaluated. */
+    readonly since: number | null;
+    /** Whether a limit has left series out. */
+    readonly isIncomplete: boolean;
+  };
 }
 
 type Line = Pick<Series, 'labels' | 'points'>;
@@ -47,6 +51,9 @@ type Line = Pick<Series, 'labels' | 'points'>;
 interface Plot {
   readonly lines: readonly Line[] | undefined;
   readonly thresholds: readonly number[];
+  readonly recorded?: RuleChart['recorded'];
+  /** It replaces the span that was asked for. */
+  readonly span?: Span;
 }
 
 /** Uses the connections and limits of rule tests, so that charts cannot delay evaluations. Rejects with AppError. */
@@ -55,12 +62,16 @@ export async function ruleChart(
   rangeMs: number,
   deps: RuleApiDeps,
 ): Promise<RuleChart> {
-  const stepMs = Math.ceil(rangeMs / STEPS / 1000) * 1000;
-  const to = deps.clock.wall();
-  const span = { from: to - Math.floor(rangeMs / stepMs) * stepMs, to, stepMs };
+  const asked = spanOf(rangeMs, deps.clock.wall());
   const plotting =
-    'data' in rule ? grafanaPlot(rule, loaded, span, deps) : prometheusPlot(rule, loaded, span, deps);
-  const { lines, thresholds } = await plotting.catch((error: unknown) => {
+    'data' in rule ? grafanaPlot(rule, loaded, asked, deps) : prometheusPlot(rule, loaded, asked, deps);
+  const {
+    lines,
+    recorded,
+    span = asked,
+    thresholds,
+  } = await plotting.catch((error: unknown) => {
+    if (error instanceof AppError && error.code === 'conflict') throw error;
     // After a 503, the console service would let each of the other schedulers run the same costly query.
     if (error instanceof AppError && error.code === 'deadline')
       throw AppError.invalid('the query takes too long; choose a shorter period');
@@ -71,10 +82,33 @@ export async function ruleChart(
   return {
     hasHistory: lines !== undefined,
     from: span.from / 1000,
-    to: to / 1000,
+    to: span.to / 1000,
     seriesCount: visible.length,
     thresholds,
-    ...tableOf(extremesOf(visible), span),
+    ...(recorded && { recorded }),
+    ...tableOf(extremesOf(visible), span, recorded !== undefined),
+  };
+}
+
+function spanOf(rangeMs: number, to: WallMs): Span {
+  const stepMs = Math.ceil(rangeMs / STEPS / 1000) * 1000;
+  return { from: to - Math.floor(rangeMs / stepMs) * stepMs, to, stepMs };
+}
+
+function recordedPlot(
+  { isIncomplete, range, since }: RecordedRange,
+  loaded: LoadedGroup,
+  { from, to }: Span,
+  deps: RuleApiDeps,
+): Omit<Plot, 'thresholds'> {
+  // After this answer, the console service asks the next scheduler.
+  if (!deps.isEvaluating(groupKeyOf(loaded)))
+    throw new AppError('conflict', 'this scheduler does not evaluate the rule, so it has no current samples');
+  const span = spanOf(Math.min(to - from, Math.max(to - (since ?? to), RANGE_MIN_MS)), to);
+  return {
+    lines: linesOf(range(span, 2 * loaded.group.intervalMs)),
+    recorded: { since: since === undefined ? null : since / 1000, isIncomplete },
+    span,
   };
 }
 
@@ -90,32 +124,43 @@ async function prometheusPlot(
   deps: RuleApiDeps,
 ): Promise<Plot> {
   const split = splitThreshold(expr);
+  const thresholds = split === undefined ? [] : [split.threshold];
+  const recorded = sourceOf(loaded)?.query.recorded?.(expr);
+  if (recorded !== undefined) return { thresholds, ...recordedPlot(recorded, loaded, span, deps) };
   const request = loaded.kind === 'prometheus' ? loaded.group.request : undefined;
   const result = await isolated(sourceOf(loaded), deps).query.range?.(split?.query ?? expr, span, {
     request,
     ...OPTIONS,
   });
+  return { lines: result && linesOf(result), thresholds };
+}
+
+function linesOf(result: RangeResult): readonly Line[] {
   const lines = new Map<string, Pick<Line, 'labels'> & { readonly points: Point[] }>();
-  for (const [at, samples] of [...(result ?? [])].sort(([left], [right]) => left - right)) {
+  for (const [at, samples] of [...result].sort(([left], [right]) => left - right)) {
     for (const { labels, value } of samples) {
       const line = lines.get(labels.fingerprint) ?? { labels, points: [] };
       lines.set(labels.fingerprint, line);
       line.points.push({ at, value });
     }
   }
-  return { lines: result && [...lines.values()], thresholds: split === undefined ? [] : [split.threshold] };
+  return [...lines.values()];
 }
 
 async function grafanaPlot(
   rule: GrafanaRule,
   loaded: LoadedGroup,
-  { from, stepMs, to }: Span,
+  span: Span,
   deps: RuleApiDeps,
 ): Promise<Plot> {
-  const { query, thresholds } = comparedQuery(rule);
-  if (query === undefined) return { lines: undefined, thresholds };
+  const { from, stepMs, to } = span;
+  const { query, thresholds: compared } = comparedQuery(rule);
+  if (query === undefined) return { lines: undefined, thresholds: compared };
   const { expr } = query.model;
-  const split = thresholds.length === 0 && typeof expr === 'string' ? splitThreshold(expr) : undefined;
+  const split = compared.length === 0 && typeof expr === 'string' ? splitThreshold(expr) : undefined;
+  const thresholds = split === undefined ? compared : [split.threshold];
+  const recorded = sourceOf(loaded, query)?.query.recorded?.(typeof expr === 'string' ? expr : '');
+  if (recorded !== undefined) return { thresholds, ...recordedPlot(recorded, loaded, span, deps) };
   // Prometheus and Loki have different fields that ask for a range.
   const asRange = { expr: split?.query ?? expr, instant: false, range: true, queryType: 'range' };
   const model = {
@@ -135,7 +180,7 @@ async function grafanaPlot(
     lines: values.some(({ kind }) => kind === 'number')
       ? undefined
       : values.filter((value) => value.kind === 'series'),
-    thresholds: split === undefined ? thresholds : [split.threshold],
+    thresholds,
   };
 }
 
@@ -162,8 +207,15 @@ function extremesOf(lines: readonly Line[]): readonly Line[] {
     .toSpliced(SERIES_MAX / 2, lines.length - SERIES_MAX);
 }
 
-/** Keeps one point for each step. Steps without any point are left out, unless they begin a gap. */
-function tableOf(lines: readonly Line[], { from, stepMs }: Span): Pick<RuleChart, 'series' | 'times'> {
+/**
+ * Keeps one point for each step. Steps without any point are left out, unless they begin a gap. With `isDense`,
+ * every step should have a point, so a single missing one is a gap.
+ */
+function tableOf(
+  lines: readonly Line[],
+  { from, stepMs }: Span,
+  isDense: boolean,
+): Pick<RuleChart, 'series' | 'times'> {
   const byStep = lines.map(
     ({ points }) => new Map(points.map(({ at, value }) => [Math.round((at - from) / stepMs), value])),
   );
@@ -171,9 +223,9 @@ function tableOf(lines: readonly Line[], { from, stepMs }: Span): Pick<RuleChart
     .filter((step) => step >= 0 && step <= STEPS)
     .sort((left, right) => left - right);
   const distances = filled.map((step, index) => (filled[index + 1] ?? Infinity) - step);
-  const usual = Math.min(...distances);
+  const longestWithoutGap = isDense ? 1 : 2 * Math.min(...distances);
   const steps = filled.flatMap((step, index) =>
-    (filled[index + 1] ?? step) - step > 2 * usual ? [step, step + 1] : [step],
+    (filled[index + 1] ?? step) - step > longestWithoutGap ? [step, step + 1] : [step],
   );
   return {
     times: steps.map((step) => (from + step * stepMs) / 1000),

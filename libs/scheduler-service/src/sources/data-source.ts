@@ -21,8 +21,24 @@ export interface QueryResult {
   readonly warnings: readonly string[];
 }
 
+export interface Span {
+  readonly from: WallMs;
+  readonly to: WallMs;
+  readonly stepMs: number;
+}
+
 /** The samples at each time. Times without samples are missing. */
 export type RangeResult = ReadonlyMap<WallMs, readonly Sample[]>;
+
+/** The samples that this scheduler has kept from the evaluations of an expression, without its threshold. */
+export interface RecordedRange {
+  /** The time of the oldest evaluation that is kept. Undefined if there is none. */
+  readonly since: WallMs | undefined;
+  /** Whether a limit has left series out. */
+  readonly isIncomplete: boolean;
+  /** A gap begins if no evaluation follows within `validForMs`. */
+  readonly range: (span: Span, validForMs: number) => RangeResult;
+}
 
 /**
  * All queries reject with AppError: `invalid` (the data source rejected the query), `unavailable`, `deadline`
@@ -37,11 +53,9 @@ export interface DataSource {
    * Runs `instant` at `from` and then every `stepMs` until `to`. Missing if the data source cannot do this in one
    * request.
    */
-  readonly range?: (
-    expr: string,
-    span: { readonly from: WallMs; readonly to: WallMs; readonly stepMs: number },
-    options: QueryOptions,
-  ) => Promise<RangeResult>;
+  readonly range?: (expr: string, span: Span, options: QueryOptions) => Promise<RangeResult>;
+  /** Replaces `range` in charts if the data source only knows the present. It sends no request. */
+  readonly recorded?: (expr: string) => RecordedRange;
   /**
    * Runs a query of a Grafana rule for the time from `at - range.fromMs` to `at - range.toMs`. Without data,
    * it returns a single `no-data`.

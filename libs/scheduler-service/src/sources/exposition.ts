@@ -8,6 +8,7 @@ import { parseExposition, parseSelector, select } from '@tocsin/evaluation';
 import type { Exposition, Sample, Selector } from '@tocsin/evaluation';
 import type { DataSource, QueryOptions } from './data-source.ts';
 import { requiredText } from './query-window.ts';
+import { SampleHistory } from './sample-history.ts';
 import { httpSettings, linkBase, SourceHttp } from './source-http.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
@@ -18,12 +19,20 @@ import type { SourceType } from './source-type.ts';
 const PAGES_KEPT = 16;
 
 export const exposition: SourceType = sourceType({
-  doc: 'A `/metrics` page, without a Prometheus. Expressions are selectors with a comparison, such as `up{job="x"} == 0`.',
+  doc: 'A `/metrics` page, without a Prometheus. Expressions are selectors with a comparison, such as `up{job="x"} == 0`. For charts, the scheduler [keeps the samples of the last hour](console.md#charts-of-rules-on-a-metrics-page).',
   settings: httpSettings,
-  open(values, { concurrentMax, name, samplesMax }, deps): DataSource {
+  open(values, { concurrentMax, isIsolated, name, samplesMax }, deps): DataSource {
     const pages = new Pages(new SourceHttp(name, concurrentMax, values, deps));
+    // Rule tests use an isolated data source, and no chart shows their samples.
+    const history = isIsolated === true ? undefined : new SampleHistory(deps.clock);
     const samplesOf = async (expr: string, at: WallMs, options: QueryOptions): Promise<readonly Sample[]> => {
-      const samples = selectFrom(await pages.at(at, options), parseSelector(expr));
+      const page = await pages.at(at, options).catch((error: unknown) => {
+        history?.record(expr, at, () => []);
+        throw error;
+      });
+      const selector = parseSelector(expr);
+      history?.record(expr, at, () => selectForChart(page, selector));
+      const samples = selectFrom(page, selector);
       if (samples.length <= samplesMax) return samples;
       throw new AppError('limit', `the query gave ${samples.length} samples, expected at most ${samplesMax}`);
     };
@@ -39,6 +48,7 @@ export const exposition: SourceType = sourceType({
       // No page shows a single expression, so this links to the metrics page.
       link: () => linkBase(values),
       instant: async (expr, at, options) => ({ samples: await samplesOf(expr, at, options), warnings: [] }),
+      ...(history && { recorded: (expr) => history.read(expr) }),
       async size(at, options) {
         let size = 0;
         for (const samples of (await pages.at(at, options)).values()) size += samples.length;
@@ -57,6 +67,16 @@ export const exposition: SourceType = sourceType({
 function selectFrom(page: Exposition, selector: Selector): readonly Sample[] {
   if (selector.metric !== undefined) return select(selector, page.get(selector.metric) ?? []);
   return [...page.values()].flatMap((samples) => select(selector, samples));
+}
+
+/** Ignores the comparison. A label that is too long for a pattern leaves a gap, and does not fail the rule. */
+function selectForChart(page: Exposition, selector: Selector): readonly Sample[] {
+  try {
+    return selectFrom(page, { ...selector, comparison: undefined });
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'limit') return [];
+    throw error;
+  }
 }
 
 class Pages {
