@@ -16,8 +16,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { AppError } from '@tocsin/kernel';
 import { freePort } from '@tocsin/runtime/testing';
 import { startLocalPostgres } from './local-postgres.ts';
-import { installPostgres } from './postgres-programs.ts';
-import { startPostgresServer } from './postgres-server.ts';
 import { postgresStateStore } from './postgres-state-store.ts';
 import type { PostgresServer } from './postgres-server.ts';
 import { serverAccount } from './server-account.ts';
@@ -224,33 +222,6 @@ describe.skipIf(noDebianPostgres() !== undefined)('startLocalPostgres', () => {
     });
   });
 });
-
-describe.skipIf(!hasMicromamba())('without an installed PostgreSQL', () => {
-  // The download may fail temporarily.
-  const options = { timeout: 10 * timeoutMs, retry: 2 };
-  it('installs one from conda-forge, which is reused later', options, async () => {
-    const cacheDir = newFolder();
-    const logger = listLogger();
-    const programs = await installPostgres(logger, cacheDir);
-    expect(await installPostgres(logger, cacheDir)).toEqual(programs);
-    expect(logger.lines).toMatchObject([
-      { message: 'Installing PostgreSQL from conda-forge; this happens only once' },
-    ]);
-    if (programs === undefined) throw new Error('it was not installed');
-    const account = await serverAccount();
-    const dataDir = join(newFolder(), 'data');
-    const server = await startPostgresServer({ programs, account, dataDir, port: 0, logger });
-    onTestFinished(() => server.stop());
-    expect(await sql(server.url, 'SELECT 1 AS one')).toEqual([{ one: 1 }]);
-  });
-});
-
-/** The test needs micromamba, which is available in CI. */
-function hasMicromamba(): boolean {
-  const isThere = (process.env['PATH'] ?? '').split(':').some((dir) => existsSync(join(dir, 'micromamba')));
-  if (!isThere) console.warn('skipped: PostgreSQL from conda-forge; install micromamba');
-  return isThere;
-}
 
 function isAlive(pid: number): boolean {
   try {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Logger } from '@tocsin/kernel';
-import { installPostgres, findPostgres } from './postgres-programs.ts';
+import { findPostgres } from './postgres-programs.ts';
 import { startPostgresServer } from './postgres-server.ts';
 import type { PostgresServer } from './postgres-server.ts';
 import { serverAccount } from './server-account.ts';
@@ -18,16 +18,15 @@ interface LocalPostgresOptions {
 
 /**
  * Starts a PostgreSQL server for the services of one host. It uses the programs that are installed on this
- * machine, or installs them. As root it runs as user `postgres` or, if there is none, `nobody`. It ends
- * with this process, even when that is killed. Returns undefined when PostgreSQL is neither installed nor
- * installable.
+ * machine. As root it runs as user `postgres` or, if there is none, `nobody`. It ends with this process, even
+ * when that is killed. Returns undefined when PostgreSQL is not installed.
  *
  * Rejects with AppError `precondition` (no suitable user, or a data folder that is in use, inaccessible or
  * of another version) or `unavailable` (the server does not start).
  */
 export async function startLocalPostgres(options: LocalPostgresOptions): Promise<PostgresServer | undefined> {
   const { logger, port = 0 } = options;
-  const programs = findPostgres() ?? (await installPostgres(logger));
+  const programs = findPostgres();
   if (programs === undefined) return undefined;
   const account = await serverAccount();
   return startPostgresServer({ programs, account, dataDir: resolve(options.dataDir), port, logger });
