@@ -37,14 +37,14 @@ it.concurrent('the demo of the npm package notifies, on Node.js 24 if that is in
     'demo',
     join(stage.dir, 'node_modules/.bin/tocsin'),
     ['demo', '--replicas=1', '--port-offset=4000', `--folder=${stage.dir}/demo`],
-    'Try, in another terminal',
+    'Try: ',
     { PATH: `${dirname(condaProgram('node'))}:${process.env['PATH']}` },
   );
   try {
-    await until('the first notification arrives', async () => {
-      const seen = await (await fetch('http://127.0.0.1:13080/notifications')).text();
-      return seen.includes('AlwaysFiring') || undefined;
-    });
+    await until(
+      'the first notification arrives',
+      () => /firing +BackupMissing/.test(demo.log()) || undefined,
+    );
     expect(demo.log()).toContain('npx tocsin why');
   } finally {
     expect(await demo.stop()).toBe(0);

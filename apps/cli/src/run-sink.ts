@@ -2,10 +2,13 @@
 import { delay, Lifecycle } from '@tocsin/kernel';
 import { logger as openLogger, nodeClock, nodeTimers, superviseProcess } from '@tocsin/runtime';
 import { serveHttp } from '@tocsin/transport';
-import { notificationLine } from './demo/screen.ts';
-import { notificationSink } from './sink.ts';
+import { notificationSink, type SinkNotification } from './sink.ts';
 
 const SINK_BODY_BYTES_MAX = 16 * 1024 * 1024;
+const RED = '\u001b[31m';
+const GREEN = '\u001b[32m';
+const YELLOW = '\u001b[33m';
+const RESET = '\u001b[0m';
 
 export async function runSink(address: string): Promise<void> {
   const logger = openLogger({ level: 'info', format: 'logfmt' });
@@ -28,4 +31,14 @@ export async function runSink(address: string): Promise<void> {
   for (const listening of server.addresses) logger.info('Listening on', { address: listening });
   superviseProcess({ lifecycle: life, logger });
   await new Promise<never>(() => undefined);
+}
+
+function notificationLine(each: SinkNotification): string {
+  const time = new Date(each.atMs).toISOString().slice(11, 23);
+  const colour = each.isDuplicate ? RED : each.status === 'firing' ? YELLOW : GREEN;
+  const what = [...each.firing.map((name) => `+${name}`), ...each.resolved.map((name) => `-${name}`)].join(
+    ' ',
+  );
+  const mark = each.isDuplicate ? ' DUPLICATE' : '';
+  return `${time}  ${colour}${each.status.padEnd(8)}${RESET}  ${each.notificationId.slice(0, 8)}${mark}  ${each.reason}  ${what}`;
 }

@@ -2,7 +2,7 @@
  * @module cli/sink
  *
  * `tocsin sink`: a webhook receiver that records notifications and marks duplicates by notification ID
- * (the Idempotency-Key header). The demo shows its list, and the end-to-end tests check it.
+ * (the Idempotency-Key header). The examples in `deploy/` and the end-to-end tests use it.
  */
 import type { HttpHandler, HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
@@ -27,8 +27,6 @@ export interface SinkNotification {
 
 /** If there are more, the oldest are deleted. */
 const NOTIFICATIONS_MAX = 100_000;
-/** Period of `tocsin_demo_square_wave`, half of it at 1. */
-const WAVE_PERIOD_MS = 90_000;
 
 interface Payload {
   readonly status?: string;
@@ -100,7 +98,7 @@ export function notificationSink(
   };
 
   const handler: HttpHandler = async (request) => {
-    if (request.method === 'GET') return show(request, notifications, { count, alarm, now: wall() });
+    if (request.method === 'GET') return show(request, notifications, { count, alarm });
     if (control(request.path)) return answer(200, 'text/plain; charset=utf-8', 'OK\n');
     if (delayMs > 0) await wait(delayMs);
     if (failWith !== 0) return answer(failWith, 'text/plain; charset=utf-8', 'failing as requested\n');
@@ -127,7 +125,7 @@ function nameOf(labels: Readonly<Record<string, string>>): string {
 function show(
   request: HttpRequest,
   notifications: readonly SinkNotification[],
-  { count, alarm, now }: { readonly count: number; readonly alarm: number; readonly now: number },
+  { count, alarm }: { readonly count: number; readonly alarm: number },
 ): HttpResponse {
   if (request.path === '/notifications') {
     const after = Number(request.query.find(([name]) => name === 'after')?.[1] ?? 0);
@@ -136,8 +134,7 @@ function show(
   }
   if (request.path === '/metrics') {
     const duplicates = notifications.filter((each) => each.isDuplicate).length;
-    const wave = now % WAVE_PERIOD_MS < WAVE_PERIOD_MS / 2 ? 1 : 0;
-    return answer(200, 'text/plain; version=0.0.4', metricsText({ count, duplicates, wave, alarm }));
+    return answer(200, 'text/plain; version=0.0.4', metricsText({ count, duplicates, alarm }));
   }
   return answer(
     200,
@@ -149,18 +146,14 @@ function show(
 const metricsText = ({
   count,
   duplicates,
-  wave,
   alarm,
-}: Readonly<Record<'count' | 'duplicates' | 'wave' | 'alarm', number>>): string =>
+}: Readonly<Record<'count' | 'duplicates' | 'alarm', number>>): string =>
   `# HELP tocsin_sink_notifications_total Notifications that have arrived.
 # TYPE tocsin_sink_notifications_total counter
 tocsin_sink_notifications_total ${count}
 # HELP tocsin_sink_duplicates Kept notifications whose id had arrived before.
 # TYPE tocsin_sink_duplicates gauge
 tocsin_sink_duplicates ${duplicates}
-# HELP tocsin_demo_square_wave 1 for the first half of every ${WAVE_PERIOD_MS / 1000} s, then 0.
-# TYPE tocsin_demo_square_wave gauge
-tocsin_demo_square_wave ${wave}
 # HELP tocsin_sink_alarm The number of the last POST /alarm/N.
 # TYPE tocsin_sink_alarm gauge
 tocsin_sink_alarm ${alarm}

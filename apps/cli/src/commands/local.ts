@@ -1,5 +1,5 @@
 /** `tocsin sink` and `tocsin demo`, which run on this machine until they are stopped. */
-import type { Command } from '../command.ts';
+import { featuresOf, type Command } from '../command.ts';
 
 export const sink: Command = {
   words: '',
@@ -17,7 +17,7 @@ export const sink: Command = {
 
 export const demo: Command = {
   words: '',
-  summary: 'runs a whole cluster on this machine with a live view (npm start)',
+  summary: 'runs a whole cluster and a made-up shop on this machine, with a live view (npm start)',
   flags: {
     replicas: { type: 'string', default: '3', doc: 'number of schedulers and of alertmanagers, 1 to 9' },
     prometheus: {
@@ -35,6 +35,12 @@ export const demo: Command = {
       default: '',
       doc: 'your own Alertmanager configuration; its routes are used, but messages only go to the screen',
     },
+    database: {
+      type: 'string',
+      default: 'auto',
+      values: ['auto', 'files'],
+      doc: 'where the state is kept; auto uses PostgreSQL if it is installed',
+    },
     'port-offset': { type: 'string', default: '0', doc: 'added to every port' },
     folder: { type: 'string', default: '.tocsin/demo', doc: 'folder for files, logs and the database' },
   },
@@ -46,5 +52,11 @@ export const demo: Command = {
       prometheusUrl: args.text('prometheus'),
       rules: args.text('rules'),
       configFile: args.text('config'),
+      mayUsePostgres: args.text('database') === 'auto',
+      checkRouting: async (file, text) => {
+        const { checkText } = await import('../configuration-check.ts');
+        const { mistakes } = await checkText(file, text, featuresOf(args), deps);
+        return mistakes.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+      },
     }),
 };

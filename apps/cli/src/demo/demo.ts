@@ -1,27 +1,33 @@
 /**
  * @module cli/demo
  *
- * `npm start`: runs a whole cluster on loopback, as separate processes with one database,
- * and shows what happens to notifications when a replica is killed.
+ * `npm start`: runs a whole cluster on loopback, as separate processes. This process plays a shop: the schedulers
+ * read its `/metrics` page, and the receivers deliver to its webhook. It never sends an alert itself.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
-import { AppError, messageOf, type OutboundHttp, type Logger } from '@tocsin/kernel';
-import { createPrivateFile, readTextFile, readYaml } from '@tocsin/runtime';
+import { join, relative, resolve, sep } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { AppError, messageOf, type Logger, type OutboundHttp } from '@tocsin/kernel';
+import { createPrivateFile } from '@tocsin/runtime';
 import { startLocalPostgres } from '@tocsin/storage';
-import { newSecret } from '@tocsin/transport';
-import { decodeUtf8 } from '@tocsin/wire';
-import type { SinkNotification } from '../sink.ts';
+import { newSecret, serveHttp } from '@tocsin/transport';
+import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { databaseFolder } from './database-folder.ts';
-import { demoPlan, replicasMax, SECRET_FILE, type DemoOptions, type DemoPlan } from './plan.ts';
+import { keyHelp, noteDeath, press, type Controls } from './keys.ts';
+import { harmlessRouting, OwnFiles, type CheckRouting } from './own-files.ts';
+import { DATABASE_URL_FILE, demoPlan, replicasMax, SECRET_FILE, type DemoPlan } from './plan.ts';
 import { assertFree } from './ports.ts';
 import { DemoProcesses } from './processes.ts';
-import { notificationLine, screenText, type ScreenMember } from './screen.ts';
+import { RunningShop, type Silence } from './running-shop.ts';
+import { countsLine, type ScreenState } from './screen.ts';
+import { CHAT, DATABASE, shopRouting, shopSilence } from './shop.ts';
+import { Terminal } from './terminal.ts';
 
-const REFRESH_MS = 500;
-const CALL_MS = 1_000;
-const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
-const NOTIFICATIONS_SHOWN_MAX = 200;
+const REFRESH_MS = 250;
+const POLL_MS = 1_000;
+const CALL_MS = 30_000;
+const BODY_BYTES_MAX = 16 * 1024 * 1024;
+const DATABASE_FAILS_AFTER_MS = 15_000;
 
 export interface DemoInput {
   readonly replicas: string;
@@ -30,11 +36,13 @@ export interface DemoInput {
   readonly prometheusUrl: string;
   readonly rules: string;
   readonly configFile: string;
+  readonly mayUsePostgres: boolean;
+  readonly checkRouting: CheckRouting;
 }
 
 /**
- * `apps`: the folder of the bundled programs.
- * Resolves when everything was stopped by a signal. Rejects with AppError when the start fails; nothing runs on then.
+ * `apps` is the folder of the bundled programs. Resolves when the user has stopped the demo. Rejects with AppError
+ * when the start fails. In both cases no process is left.
  */
 export async function runDemo(
   input: DemoInput,
@@ -42,62 +50,202 @@ export async function runDemo(
   http: OutboundHttp,
   logger: Logger,
 ): Promise<void> {
-  const replicas = whole('replicas', input.replicas, 1, replicasMax);
-  const portOffset = whole('port-offset', input.portOffset, -2_000, 50_000);
   const folder = resolve(input.folder);
-  mkdirSync(folder, { recursive: true });
-  const options = {
-    replicas,
-    portOffset,
+  const plan = demoPlan({
+    replicas: whole('replicas', input.replicas, 1, replicasMax),
+    portOffset: whole('port-offset', input.portOffset, -2_000, 50_000),
     folder,
     apps,
     prometheusUrl: input.prometheusUrl,
     rules: input.rules === '' ? [] : input.rules.split(','),
-    configuration: await configurationOf(input.configFile),
-  };
-  const draft = demoPlan({ ...options, databaseUrl: '' });
-  await assertFree(draft.processes.flatMap(({ ports }) => ports));
-  process.stdout.write(`Tocsin starts at ${draft.consoleUrl}\n`);
-  process.stdout.write('Starting the database ...\n');
-  const database = await startLocalPostgres({ dataDir: databaseFolder(folder), logger });
-  if (database === undefined)
-    process.stdout.write('PostgreSQL is not installed. Each replica stores its state in files\n');
-  const plan = demoPlan({ ...options, databaseUrl: database?.url ?? '' });
-  // One of them contains the password of the database.
-  for (const { name, text } of plan.files) {
-    rmSync(join(folder, name), { force: true });
-    writeFileSync(join(folder, name), text, { mode: 0o600 });
-  }
-  await createPrivateFile(join(folder, SECRET_FILE), newSecret());
-  const said: string[] = [];
-  const isTerminal = process.stdout.isTTY;
-  const processes = new DemoProcesses(plan.processes, folder, (line) => {
-    said.push(line);
-    if (!isTerminal) process.stdout.write(`${line}\n`);
   });
-  const stopped = signalled();
+  const routing =
+    input.configFile === ''
+      ? shopRouting(plan.shopUrl)
+      : await harmlessRouting(input.configFile, plan.shopUrl);
+  await assertFree(plan.ports);
+  mkdirSync(folder, { recursive: true });
+  const terminal = new Terminal();
+  const demo = new Demo(input, plan, terminal, new OwnFiles(folder, routing, input.checkRouting), http);
+  terminal.print(`Tocsin starts at ${plan.consoleUrl}`);
+  const server = await serveHttp({
+    addresses: [new URL(plan.shopUrl).host],
+    handler: demo.shop.handler,
+    maxBodyBytes: BODY_BYTES_MAX,
+    logger,
+  });
+  let database: Awaited<ReturnType<typeof startLocalPostgres>>;
   try {
-    const startedAt = Date.now();
-    process.stdout.write(
-      `Starting ${plan.processes.length} processes; their logs are in ${join(folder, 'logs')}\n`,
+    if (input.mayUsePostgres)
+      database = await startLocalPostgres({ dataDir: databaseFolder(folder), logger });
+    for (const { name, text } of [
+      ...plan.files,
+      { name: DATABASE_URL_FILE, text: `${database?.url ?? ''}\n` },
+    ]) {
+      rmSync(join(folder, name), { force: true });
+      // The URL of the database contains its password.
+      writeFileSync(join(folder, name), text, { mode: 0o600 });
+    }
+    await createPrivateFile(join(folder, SECRET_FILE), newSecret());
+    terminal.print(
+      `Starting ${plan.processes.length} processes; their logs are in ${join(input.folder, 'logs')}`,
     );
-    await Promise.race([processes.start(), stopped]);
-    const view = new View(plan, processes, http, startedAt, said);
-    if (!isTerminal) process.stdout.write(`${hints(plan, processes).join('\n')}\n`);
-    await view.run(stopped, isTerminal);
+    terminal.print(`They keep their state in ${database === undefined ? 'files' : 'PostgreSQL'}`);
+    if (!terminal.isStopped) await Promise.race([demo.start(), terminal.stopped]);
+    if (!terminal.isStopped) await demo.run();
+  } catch (error) {
+    // Ctrl-C also ends the program that prepares the database.
+    if (!terminal.isStopped) throw error;
   } finally {
-    process.stdout.write(
-      `\nStopping in order: console, schedulers, alertmanagers, receivers, sink, database\n`,
-    );
-    await processes.stop();
-    await database?.stop();
+    terminal.close();
+    terminal.print('Stopping all processes');
+    await demo.processes.stop();
+    await Promise.all([server.stop(0), database?.stop()]);
   }
 }
 
-async function configurationOf(file: string): Promise<DemoOptions['configuration']> {
-  if (file === '') return undefined;
-  const path = resolve(file);
-  return { content: readYaml(await readTextFile(path)), folder: dirname(path) };
+class Demo implements Controls {
+  readonly shop: RunningShop;
+  readonly processes: DemoProcesses;
+  readonly hasShopRoutes: boolean;
+  readonly #input: DemoInput;
+  readonly #plan: DemoPlan;
+  readonly #terminal: Terminal;
+  readonly #files: OwnFiles;
+  readonly #http: OutboundHttp;
+  #notice = '';
+  #mistakes: readonly string[] = [];
+  #isStarted = false;
+
+  constructor(input: DemoInput, plan: DemoPlan, terminal: Terminal, files: OwnFiles, http: OutboundHttp) {
+    this.#input = input;
+    this.#plan = plan;
+    this.#terminal = terminal;
+    this.#files = files;
+    this.#http = http;
+    this.hasShopRoutes = input.configFile === '';
+    const names = plan.processes.map(({ name }) => name);
+    this.shop = new RunningShop(join(input.folder, 'shop.json'), names);
+    this.processes = new DemoProcesses(plan.processes, resolve(input.folder), (dead) => {
+      if (this.#isStarted) noteDeath(dead, this);
+    });
+  }
+
+  readonly say = (notice: string): void => {
+    this.#notice = notice;
+    this.#terminal.print(notice);
+  };
+
+  /** The schedulers start last, because the silence must exist before its alert fires. */
+  async start(): Promise<void> {
+    const { processes } = this.#plan;
+    if (this.hasShopRoutes) await this.#files.addRoutes();
+    await this.processes.start(processes.filter(({ role }) => role !== 'scheduler'));
+    await this.#readSilences();
+    const isSilenced = this.shop.silences.some(
+      ({ comment, endsAt }) => comment === shopSilence.comment && Date.parse(endsAt) > Date.now(),
+    );
+    if (!isSilenced) await this.#call('POST', `${this.#alertmanagerUrl}/api/v2/tocsin/silences`, shopSilence);
+    await this.processes.start(processes.filter(({ role }) => role === 'scheduler'));
+    await this.#readSilences();
+  }
+
+  async run(): Promise<void> {
+    const terminal = this.#terminal;
+    this.#isStarted = true;
+    this.shop.open();
+    const incident = this.shop.isBroken(DATABASE)
+      ? undefined
+      : setTimeout(() => press('d', this), DATABASE_FAILS_AFTER_MS);
+    terminal.open((key) => {
+      if (key === 'd') clearTimeout(incident);
+      press(key, this);
+    });
+    this.say(
+      incident === undefined
+        ? "The shop's database is still down, as you left it. Expect no message to be sent again."
+        : `The shop has two small problems. In ${DATABASE_FAILS_AFTER_MS / 1000} seconds, its database will fail.`,
+    );
+    void this.#poll();
+    while (!terminal.isStopped) {
+      terminal.show(this.#state());
+      await pause(REFRESH_MS);
+    }
+    clearTimeout(incident);
+    terminal.close();
+    terminal.print(countsLine(this.#state()));
+  }
+
+  /** This runs beside the screen, so that a replica that hangs does not freeze it. */
+  async #poll(): Promise<void> {
+    for (let isFirst = true; !this.#terminal.isStopped; isFirst = false) {
+      if (this.#files.haveChanged()) {
+        this.#mistakes = await this.#loadOwnFiles();
+        if (!isFirst && this.#mistakes.length === 0) this.say('Your rules and routes are loaded.');
+      }
+      await this.#readSilences().catch(() => undefined);
+      await pause(POLL_MS, undefined, { ref: false });
+    }
+  }
+
+  /** Returns the mistakes. Alertmanagers load first, so that the alerts of a new rule find their new route. */
+  async #loadOwnFiles(): Promise<readonly string[]> {
+    const mistakes = new Set(this.hasShopRoutes ? await this.#files.addRoutes() : []);
+    for (const role of ['alertmanager', 'scheduler'] as const) {
+      const reloads = this.processes.running(role).map(({ url }) => this.#call('POST', `${url}/-/reload`));
+      for (const result of await Promise.allSettled(reloads))
+        if (result.status === 'rejected')
+          mistakes.add(messageOf(result.reason).replaceAll(resolve(this.#input.folder) + sep, ''));
+    }
+    return [...mistakes];
+  }
+
+  get #alertmanagerUrl(): string {
+    // The key `a` kills the first one, which may then be starting again.
+    return this.processes.running('alertmanager').at(-1)?.url ?? this.#plan.consoleUrl;
+  }
+
+  async #readSilences(): Promise<void> {
+    const text = await this.#call('GET', `${this.#alertmanagerUrl}/api/v2/silences`);
+    this.shop.silences = JSON.parse(text) as Silence[];
+  }
+
+  async #call(method: 'GET' | 'POST', url: string, body?: object): Promise<string> {
+    const response = await this.#http.send({
+      method,
+      url,
+      headers: { 'Content-Type': 'application/json' },
+      ...(body === undefined ? {} : { body: encodeUtf8(JSON.stringify(body)) }),
+      timeoutMs: CALL_MS,
+      maxBytes: BODY_BYTES_MAX,
+    });
+    const text = decodeUtf8(response.body);
+    if (response.status >= 300) throw new AppError('unavailable', text.trim());
+    return text;
+  }
+
+  #state(): ScreenState {
+    const { shop, hasShopRoutes } = this;
+    const { consoleUrl, processes } = this.#plan;
+    return {
+      consoleUrl,
+      shop: (hasShopRoutes ? [DATABASE, CHAT] : [DATABASE]).map((name) => ({
+        text: `${name === CHAT ? 'receiver' : 'database'} ${name} ${shop.isBroken(name) ? 'is BROKEN' : 'works'}`,
+        isGood: !shop.isBroken(name),
+      })),
+      cluster: (['scheduler', 'alertmanager', 'receivers', 'console'] as const).map((role) => {
+        const running = this.processes.running(role).length;
+        const planned = processes.filter((each) => each.role === role).length;
+        return { text: `${role} ${running} of ${planned}`, isGood: running === planned };
+      }),
+      messages: shop.messages,
+      tally: shop.tally(hasShopRoutes),
+      isCountingLosses: hasShopRoutes,
+      notice: this.#notice,
+      mistakes: this.#mistakes,
+      help: [...keyHelp(shop), `Try: ${ownCommand()} why BackupMissing --url=${consoleUrl}`],
+    };
+  }
 }
 
 function whole(name: string, text: string, min: number, max: number): number {
@@ -108,156 +256,9 @@ function whole(name: string, text: string, min: number, max: number): number {
   return value;
 }
 
-function signalled(): Promise<void> {
-  return new Promise((done) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => done());
-  });
-}
-
 /** Returns what people type to run this program, which depends on how it was installed. */
 function ownCommand(): string {
   const [, script = ''] = process.argv;
   if (script.includes('node_modules')) return 'npx tocsin';
   return script.endsWith('.js') ? `node ${relative('.', script)}` : 'tocsin';
-}
-
-function hints(plan: DemoPlan, processes: DemoProcesses): readonly string[] {
-  const last = plan.alertmanagers.at(-1);
-  const pid = processes.states.find((state) => state.plan.name === last?.name)?.pid;
-  return [
-    `Open ${plan.consoleUrl} to see what is broken and who was notified.`,
-    'Try, in another terminal:',
-    `  kill -9 ${pid ?? 'PID'}    sends one notification, ClusterMembersMissing, and one when the replica is back`,
-    `  amtool --alertmanager.url=${plan.consoleUrl} silence add alertname=Flapping -c demo -a you -d 10m`,
-    `  ${ownCommand()} silence list --url=${plan.consoleUrl}    answered by any replica`,
-    `  ${ownCommand()} why AlwaysFiring --url=${plan.consoleUrl}    who was notified, and why only once`,
-    '  Ctrl-C, then start the demo again: nothing is repeated, nothing forgotten',
-  ];
-}
-
-class View {
-  readonly #plan: DemoPlan;
-  readonly #processes: DemoProcesses;
-  readonly #http: OutboundHttp;
-  readonly #startedAt: number;
-  readonly #said: readonly string[];
-  readonly #notifications: SinkNotification[] = [];
-  #total = 0;
-  #duplicates = 0;
-  #last = 0;
-
-  constructor(
-    plan: DemoPlan,
-    processes: DemoProcesses,
-    http: OutboundHttp,
-    startedAt: number,
-    said: readonly string[],
-  ) {
-    this.#plan = plan;
-    this.#processes = processes;
-    this.#http = http;
-    this.#startedAt = startedAt;
-    this.#said = said;
-  }
-
-  async run(stopped: Promise<void>, isTerminal: boolean): Promise<void> {
-    let isOver = false;
-    void stopped.then(() => (isOver = true));
-    while (!isOver) {
-      const fresh = await this.#fetchNotifications();
-      if (isTerminal) await this.#draw();
-      else for (const each of fresh) process.stdout.write(`${notificationLine(each)}\n`);
-      await Promise.race([stopped, new Promise((next) => setTimeout(next, REFRESH_MS))]);
-    }
-  }
-
-  async #fetchNotifications(): Promise<readonly SinkNotification[]> {
-    const text = await this.#get(`${this.#plan.sinkUrl}/notifications?after=${this.#last}`);
-    const all = text === undefined ? [] : (JSON.parse(text) as SinkNotification[]);
-    // After a restart, the sink starts again with 1.
-    const newest = all.at(-1)?.number ?? this.#last;
-    this.#last = Math.max(newest, this.#last);
-    this.#total += all.length;
-    this.#duplicates += all.filter((each) => each.isDuplicate).length;
-    this.#notifications.push(...all);
-    this.#notifications.splice(0, this.#notifications.length - NOTIFICATIONS_SHOWN_MAX);
-    return all;
-  }
-
-  async #draw(): Promise<void> {
-    const now = Date.now();
-    const states = this.#processes.states;
-    const members = await Promise.all(
-      states
-        .filter(({ plan }) => plan.role === 'alertmanager')
-        .map((state) => this.#member(state.plan.url, state.plan.name, state.pid, state.diedAt, now)),
-    );
-    const text = screenText(
-      {
-        consoleUrl: this.#plan.consoleUrl,
-        sinceStartS: (now - this.#startedAt) / 1000,
-        members,
-        others: states
-          .filter(({ plan }) => plan.role !== 'alertmanager')
-          .map(({ plan, pid }) => ({ name: plan.name, pid })),
-        notifications: this.#notifications,
-        duplicates: this.#duplicates,
-        total: this.#total,
-        said: this.#said,
-        rows: process.stdout.rows,
-        columns: process.stdout.columns,
-      },
-      hints(this.#plan, this.#processes),
-    );
-    process.stdout.write(`\u001b[H\u001b[2J${text}`);
-  }
-
-  async #member(
-    url: string,
-    name: string,
-    pid: number | undefined,
-    diedAt: number | undefined,
-    now: number,
-  ): Promise<ScreenMember> {
-    const none = { active: 0, suppressed: 0, unprocessed: 0 };
-    const base = { name, pid, deadForS: diedAt === undefined ? undefined : (now - diedAt) / 1000 };
-    const [view, metrics] = await Promise.all([
-      this.#get(`${url}/api/v2/tocsin/cluster`),
-      this.#get(`${url}/metrics`),
-    ]);
-    if (view === undefined) return { ...base, status: '', position: 0, members: 0, alerts: none };
-    const cluster = JSON.parse(view) as {
-      readonly status: string;
-      readonly position: number;
-      readonly members: readonly unknown[];
-    };
-    const count = (state: string): number =>
-      Number(
-        new RegExp(`^alertmanager_alerts\\{state="${state}"\\} (\\S+)$`, 'm').exec(metrics ?? '')?.[1] ?? 0,
-      );
-    return {
-      ...base,
-      status: cluster.status,
-      position: cluster.position,
-      members: cluster.members.length,
-      alerts: { active: count('active'), suppressed: count('suppressed'), unprocessed: count('unprocessed') },
-    };
-  }
-
-  /** Undefined while nobody answers. */
-  async #get(url: string): Promise<string | undefined> {
-    try {
-      const answer = await this.#http.send({
-        method: 'GET',
-        url,
-        headers: {},
-        timeoutMs: CALL_MS,
-        maxBytes: ANSWER_BYTES_MAX,
-      });
-      return answer.status === 200 ? decodeUtf8(answer.body) : undefined;
-    } catch (error) {
-      if (error instanceof AppError) return undefined;
-      throw new Error(messageOf(error), { cause: error });
-    }
-  }
 }

@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
+import { harmlessRouting, OWN_RULES } from './own-files.ts';
 import { demoPlan, type DemoOptions } from './plan.ts';
 
 const options: DemoOptions = {
@@ -7,10 +11,8 @@ const options: DemoOptions = {
   portOffset: 0,
   folder: '/f',
   apps: '/a',
-  databaseUrl: 'postgres://u:p@h/d',
   prometheusUrl: '',
   rules: [],
-  configuration: undefined,
 };
 
 describe('the plan of the demo', () => {
@@ -35,8 +37,8 @@ describe('the plan of the demo', () => {
   });
 
   it('gives all services the same secret', () => {
-    for (const { role, args } of demoPlan(options).processes)
-      expect(args.includes('--cluster.secret-file=/f/cluster.secret')).toBe(role !== 'sink');
+    for (const { args } of demoPlan(options).processes)
+      expect(args.includes('--cluster.secret-file=/f/cluster.secret')).toBe(true);
   });
 
   it('writes valid YAML files, and passes every rule file to the schedulers', () => {
@@ -48,40 +50,42 @@ describe('the plan of the demo', () => {
     for (const { name, text } of files) if (name.endsWith('.yml')) expect(readYaml(text).kind).toBe('map');
     const scheduler = processes.find(({ role }) => role === 'scheduler')?.args ?? [];
     const named = scheduler.flatMap((arg) => /^--rules=[^=]+=\/f\/(.+)$/.exec(arg)?.[1] ?? []);
-    expect(named.length).toBe(4);
-    for (const name of named) expect(files.map((file) => file.name)).toContain(name);
+    expect(named.length).toBe(2);
+    for (const name of named) expect([...files.map((file) => file.name), OWN_RULES]).toContain(name);
     expect(scheduler).toContain('--rules=prometheus=mine.yml');
   });
 
   it('passes the database password in a file, not on a command line', () => {
-    const { files, processes } = demoPlan(options);
-    expect(processes.flatMap(({ args }) => args).join(' ')).not.toContain('u:p@h');
+    const { processes } = demoPlan(options);
     const named = new Set(processes.map(({ env }) => env['TOCSIN_DATABASE_URL__FILE']));
     expect(named).toEqual(new Set([undefined, '/f/database-url']));
-    expect(files.find(({ name }) => name === 'database-url')?.text).toBe('postgres://u:p@h/d\n');
   });
 
   it('refuses rules without a data source', () => {
     expect(() => demoPlan({ ...options, rules: ['mine.yml'] })).toThrow('--rules needs --prometheus');
   });
 
-  it('uses the routes of a given configuration, but never its receivers', () => {
-    const content = readYaml(`
+  it('uses the routes of a given configuration, but never its receivers', async ({ onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), 'tocsin-demo-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'alertmanager.yml');
+    writeFileSync(
+      file,
+      `
 global: {slack_api_url: https://hooks.slack.com/secret}
 route: {receiver: page, routes: [{receiver: nobody, matchers: [a="b"]}]}
 receivers: [{name: page, slack_configs: [{channel: x}], pagerduty_configs: [{}]}, {name: nobody}]
 templates: [mine/*.tmpl]
-`);
-    const { files } = demoPlan({ ...options, configuration: { content, folder: '/etc/am' } });
-    const text = files.find(({ name }) => name === 'alertmanager.yml')?.text ?? '';
-    expect(JSON.parse(text)).toEqual({
+`,
+    );
+    expect(await harmlessRouting(file, 'http://127.0.0.1:9080')).toEqual({
       global: { resolve_timeout: '5m' },
       route: { receiver: 'page', routes: [{ receiver: 'nobody', matchers: ['a="b"'] }] },
       receivers: [
         { name: 'page', webhook_configs: [{ url: 'http://127.0.0.1:9080/hook' }] },
         { name: 'nobody' },
       ],
-      templates: ['/etc/am/mine/*.tmpl'],
+      templates: [join(folder, 'mine/*.tmpl')],
     });
   });
 });

@@ -4,9 +4,9 @@
  * What `npm start` runs: which processes, with which arguments, ports and files. Pure, so that a
  * test can read it.
  */
-import { resolve } from 'node:path';
 import { AppError } from '@tocsin/kernel';
-import { jsonOf, type DocNode, type JsonValue } from '@tocsin/settings';
+import { OWN_RULES } from './own-files.ts';
+import { shopRules } from './shop.ts';
 
 export interface DemoOptions {
   readonly replicas: number;
@@ -15,12 +15,9 @@ export interface DemoOptions {
   readonly folder: string;
   /** Folder that holds the bundled apps, `<app>/main.js`. */
   readonly apps: string;
-  readonly databaseUrl: string;
   /** '' when none. */
   readonly prometheusUrl: string;
   readonly rules: readonly string[];
-  /** An Alertmanager configuration of the user, and its folder. Undefined for the demo's own. */
-  readonly configuration: { readonly content: DocNode; readonly folder: string } | undefined;
 }
 
 export interface PlannedPort {
@@ -29,7 +26,7 @@ export interface PlannedPort {
   readonly isUdpToo: boolean;
 }
 
-export type Role = 'sink' | 'receivers' | 'alertmanager' | 'scheduler' | 'console';
+export type Role = 'receivers' | 'alertmanager' | 'scheduler' | 'console';
 
 export interface PlannedProcess {
   readonly name: string;
@@ -43,20 +40,19 @@ export interface PlannedProcess {
 }
 
 export interface DemoPlan {
-  /** In the order in which they start. They stop in reverse order. */
   readonly processes: readonly PlannedProcess[];
   readonly files: readonly { readonly name: string; readonly text: string }[];
-  readonly sinkUrl: string;
+  readonly ports: readonly PlannedPort[];
+  readonly shopUrl: string;
   /** The one address that people open. */
   readonly consoleUrl: string;
-  readonly alertmanagers: readonly PlannedProcess[];
 }
 
 /** In the folder of the demo; created at the first start. */
 export const SECRET_FILE = 'cluster.secret';
 export const replicasMax = 9;
 const HOST = '127.0.0.1';
-const DATABASE_URL_FILE = 'database-url';
+export const DATABASE_URL_FILE = 'database-url';
 const RECEIVERS = 2;
 const CONSOLE_PORT = 3000;
 /** Between the ports of two replicas. */
@@ -71,32 +67,26 @@ export function demoPlan(options: DemoOptions): DemoPlan {
   }
   const port = (base: number, index: number): number => base + options.portOffset + index * STEP;
   const numbers = Array.from({ length: options.replicas }, (_, index) => index);
-  const sinkPort = port(9080, 0);
-  const sinkUrl = `http://${HOST}:${sinkPort}`;
-  const sink: PlannedProcess = {
-    name: 'sink',
-    role: 'sink',
-    script: `${options.apps}/cli/main.js`,
-    args: ['sink', `--listen=${HOST}:${sinkPort}`],
-    env: {},
-    ports: [{ port: sinkPort, what: 'sink', isUdpToo: false }],
-    url: sinkUrl,
-  };
+  const shopPort = port(9080, 0);
+  const shopUrl = `http://${HOST}:${shopPort}`;
   const receivers = Array.from({ length: RECEIVERS }, (_, index) => receiversProcess(options, index, port));
   const alertmanagers = numbers.map((index) => alertmanagerProcess(options, index, port, numbers.length));
   const schedulers = numbers.map((index) => schedulerProcess(options, index, port, numbers.length));
+  const backends = [...alertmanagers, ...schedulers];
+  const processes = [...receivers, ...backends, consoleProcess(options, backends)];
+  const sources = [
+    source('shop', 'exposition', `${shopUrl}/metrics`),
+    ...(options.prometheusUrl === '' ? [] : [source('prometheus', 'prometheus', options.prometheusUrl)]),
+  ];
   return {
-    processes: [
-      sink,
-      ...receivers,
-      ...alertmanagers,
-      ...schedulers,
-      consoleProcess(options, [...alertmanagers, ...schedulers]),
+    processes,
+    files: [
+      { name: 'datasources.yml', text: `datasources:\n${sources.join('')}` },
+      { name: 'shop-rules.yml', text: shopRules },
     ],
-    files: files(options, alertmanagers, sinkUrl),
-    sinkUrl,
+    ports: [{ port: shopPort, what: 'shop', isUdpToo: false }, ...processes.flatMap(({ ports }) => ports)],
+    shopUrl,
     consoleUrl: consoleUrlOf(options),
-    alertmanagers,
   };
 }
 
@@ -184,9 +174,6 @@ function alertmanagerProcess(
 function schedulerProcess(options: DemoOptions, index: number, port: PortOf, count: number): PlannedProcess {
   const name = `scheduler-${index + 1}`;
   const http = port(9096, index);
-  const demoRules = [...Array.from({ length: count }, (_, each) => `alertmanager-${each + 1}`), 'sink'].map(
-    (source) => `--rules=${source}=${options.folder}/rules-${source}.yml`,
-  );
   return {
     name,
     role: 'scheduler',
@@ -200,7 +187,7 @@ function schedulerProcess(options: DemoOptions, index: number, port: PortOf, cou
       `--storage.path=${options.folder}/${name}`,
       '--rules.alert.resend-delay=15s',
       ...Array.from({ length: count }, (_, each) => `--alertmanager.address=${HOST}:${port(9095, each)}`),
-      ...demoRules,
+      ...['shop-rules.yml', OWN_RULES].map((file) => `--rules=shop=${options.folder}/${file}`),
       ...options.rules.map((rules) => `--rules=prometheus=${rules}`),
     ],
     env: databaseOf(options),
@@ -215,118 +202,5 @@ const databaseOf = ({ folder }: DemoOptions): PlannedProcess['env'] => ({
   TOCSIN_DATABASE_URL__FILE: `${folder}/${DATABASE_URL_FILE}`,
 });
 
-function files(
-  options: DemoOptions,
-  alertmanagers: readonly PlannedProcess[],
-  sinkUrl: string,
-): readonly { readonly name: string; readonly text: string }[] {
-  const sources = [
-    ...alertmanagers.map(({ name, url }) => source(name, 'exposition', `${url}/metrics`)),
-    source('sink', 'exposition', `${sinkUrl}/metrics`),
-    ...(options.prometheusUrl === '' ? [] : [source('prometheus', 'prometheus', options.prometheusUrl)]),
-  ];
-  return [
-    {
-      name: 'alertmanager.yml',
-      text:
-        options.configuration === undefined
-          ? alertmanagerYaml(sinkUrl)
-          : `${JSON.stringify(withSink(options.configuration, sinkUrl), null, 2)}\n`,
-    },
-    { name: 'datasources.yml', text: `datasources:\n${sources.join('')}` },
-    ...alertmanagers.map(({ name }) => ({
-      name: `rules-${name}.yml`,
-      text: clusterRules(name, alertmanagers.length),
-    })),
-    { name: 'rules-sink.yml', text: sinkRules },
-    { name: DATABASE_URL_FILE, text: `${options.databaseUrl}\n` },
-  ];
-}
-
 const source = (name: string, type: string, url: string): string =>
   `  - name: ${name}\n    type: ${type}\n    url: ${JSON.stringify(url)}\n`;
-
-const alertmanagerYaml = (
-  sinkUrl: string,
-): string => `# Intervals are short so that you see results quickly. The defaults are 30s, 5m and 4h.
-route:
-  receiver: sink
-  group_by: [alertname]
-  group_wait: 3s
-  group_interval: 15s
-  repeat_interval: 1h
-  routes:
-    # The remaining replicas notice a dead one at slightly different times. Wait for all of them.
-    - matchers: [alertname=ClusterMembersMissing]
-      group_wait: 10s
-receivers:
-  - name: sink
-    webhook_configs:
-      - url: ${sinkUrl}/hook
-`;
-
-/**
- * The routes of the user with receivers that only write to the screen. The alerts of the demo are invented, so nobody
- * may be paged for them.
- */
-function withSink(
-  { content, folder }: NonNullable<DemoOptions['configuration']>,
-  sinkUrl: string,
-): JsonValue {
-  const written = objectOf(jsonOf(content));
-  const { global, receivers, templates } = written;
-  const kept = ['route', 'inhibit_rules', 'time_intervals', 'mute_time_intervals', 'watchdogs'];
-  const { resolve_timeout = '5m' } = objectOf(global);
-  return {
-    ...Object.fromEntries(Object.entries(written).filter(([name]) => kept.includes(name))),
-    global: { resolve_timeout },
-    templates: listOf(templates).flatMap((path) => (typeof path === 'string' ? resolve(folder, path) : [])),
-    receivers: listOf(receivers).map((receiver) => {
-      const settings = Object.entries(objectOf(receiver));
-      const isNotifying = settings.some(([name]) => name.endsWith('_configs'));
-      return {
-        ...Object.fromEntries(settings.filter(([name]) => !name.endsWith('_configs'))),
-        ...(isNotifying ? { webhook_configs: [{ url: `${sinkUrl}/hook` }] } : {}),
-      };
-    }),
-  };
-}
-
-const objectOf = (value: JsonValue | undefined): Readonly<Record<string, JsonValue>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Readonly<Record<string, JsonValue>>)
-    : {};
-const listOf = (value: JsonValue | undefined): readonly JsonValue[] =>
-  Array.isArray(value) ? (value as readonly JsonValue[]) : [];
-
-const clusterRules = (name: string, count: number): string => `groups:
-  - name: cluster seen by ${name}
-    interval: 5s
-    rules:
-      - alert: ClusterMembersMissing
-        expr: alertmanager_cluster_members < ${count}
-        for: 5s
-        labels:
-          seen_by: ${name}
-          severity: critical
-        annotations:
-          summary: '{{ $labels.seen_by }} sees {{ $value | humanize }} of ${count} cluster members'
-`;
-
-const sinkRules = `groups:
-  - name: demo
-    interval: 5s
-    rules:
-      - alert: AlwaysFiring
-        expr: tocsin_sink_notifications_total >= 0
-        labels:
-          severity: none
-        annotations:
-          summary: 'Fires always: when it stops arriving, alerting is broken'
-      - alert: Flapping
-        expr: tocsin_demo_square_wave == 1
-        labels:
-          severity: warning
-        annotations:
-          summary: Fires for 45 s of every 90 s
-`;

@@ -1,128 +1,103 @@
-/**
- * @module cli/demo/processes
- *
- * Starts the processes of the demo in order, restarts them some time after they died (as a supervisor
- * would), and stops them in reverse order.
- */
+/** Starts, kills and restarts the processes of the demo, and stops them in order. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { createWriteStream, mkdirSync } from 'node:fs';
+import { createWriteStream, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError } from '@tocsin/kernel';
 import type { PlannedProcess, Role } from './plan.ts';
 
-/** Long enough to see the cluster without the replica, and the alert about it. */
-const RESTART_AFTER_MS = 40_000;
-const STOP_ORDER: readonly Role[] = ['console', 'scheduler', 'alertmanager', 'receivers', 'sink'];
-/** For all processes of a role together, so that everything stops within 10 seconds. */
-const STOP_MS: Readonly<Record<Role, number>> = {
-  console: 1_000,
-  scheduler: 2_500,
-  alertmanager: 4_000,
-  receivers: 1_500,
-  sink: 500,
-};
-/** Ten processes that start at the same time take long on a busy machine. A process that ends is noticed immediately. */
-const START_MS = 60_000;
-
-interface ProcessState {
-  readonly plan: PlannedProcess;
-  readonly pid: number | undefined;
-  readonly diedAt: number | undefined;
-}
-
-interface Held {
-  readonly plan: PlannedProcess;
-  child: ChildProcess | undefined;
-  diedAt: number | undefined;
-  restart: NodeJS.Timeout | undefined;
-}
+/** The roles stop in this order. Each has this much time, so that everything stops within 10 seconds. */
+const STOP_MS: readonly (readonly [Role, number])[] = [
+  ['console', 1_000],
+  ['scheduler', 2_500],
+  ['alertmanager', 4_000],
+  ['receivers', 1_500],
+];
+/** Many processes that start at the same time take long on a busy machine. One that ends is noticed immediately. */
+const START_MS = 120_000;
+/**
+ * Each process loads this first. Its standard input closes when the demo ends, even by kill -9, and then it ends,
+ * too. Worker threads load it as well, but have no standard input.
+ */
+const END_WITH_DEMO = `if (require('node:worker_threads').isMainThread)
+  process.stdin.on('close', () => process.exit(1)).resume().unref();
+`;
 
 export class DemoProcesses {
-  readonly #held: readonly Held[];
-  readonly #logs: string;
-  readonly #say: (line: string) => void;
+  readonly #plans: readonly PlannedProcess[];
+  readonly #folder: string;
+  readonly #running = new Map<PlannedProcess, ChildProcess>();
+  readonly #onDeath: (plan: PlannedProcess) => void;
   #isStopping = false;
 
-  constructor(plan: readonly PlannedProcess[], folder: string, say: (line: string) => void) {
-    this.#held = plan.map((each) => ({
-      plan: each,
-      child: undefined,
-      diedAt: undefined,
-      restart: undefined,
-    }));
-    this.#logs = join(folder, 'logs');
-    this.#say = say;
-    mkdirSync(this.#logs, { recursive: true });
+  constructor(plans: readonly PlannedProcess[], folder: string, onDeath: (plan: PlannedProcess) => void) {
+    this.#plans = plans;
+    this.#folder = folder;
+    this.#onDeath = onDeath;
+    mkdirSync(join(folder, 'logs'), { recursive: true });
+    writeFileSync(join(folder, 'end-with-demo.cjs'), END_WITH_DEMO);
   }
 
-  get states(): readonly ProcessState[] {
-    return this.#held.map(({ plan, child, diedAt }) => ({ plan, pid: child?.pid, diedAt }));
+  /** Returns the processes of this role that run and were not killed. */
+  running(role: Role): readonly PlannedProcess[] {
+    return this.#plans.filter((plan) => plan.role === role && this.#running.get(plan)?.killed === false);
   }
 
-  /** Resolves when all say that they listen. Rejects with AppError that names the one that did not and its log. */
-  async start(): Promise<void> {
-    await Promise.all(this.#held.map((held) => this.#start(held)));
+  get dead(): readonly PlannedProcess[] {
+    return this.#plans.filter((plan) => !this.#running.has(plan));
   }
 
-  #start(held: Held): Promise<void> {
-    const log = join(this.#logs, `${held.plan.name}.log`);
-    const child = spawn(process.execPath, [held.plan.script, ...held.plan.args], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...held.plan.env },
+  /** Resolves when all say that they listen. Rejects with AppError that names the one that did not, and its log. */
+  async start(plans: readonly PlannedProcess[]): Promise<void> {
+    if (!this.#isStopping) await Promise.all(plans.map((plan) => this.#start(plan)));
+  }
+
+  #start(plan: PlannedProcess): Promise<void> {
+    const log = join(this.#folder, 'logs', `${plan.name}.log`);
+    const pidFile = join(this.#folder, `${plan.name}.pid`);
+    const preload = `--require=${join(this.#folder, 'end-with-demo.cjs')}`;
+    const child = spawn(process.execPath, [preload, plan.script, ...plan.args], {
+      env: { ...process.env, ...plan.env },
+      // Otherwise Ctrl-C in the terminal would stop all processes at once.
+      detached: process.platform !== 'win32',
     });
-    held.child = child;
-    held.diedAt = undefined;
+    this.#running.set(plan, child);
+    writeFileSync(pidFile, `${child.pid}\n`);
     const file = createWriteStream(log, { flags: 'a' });
     child.stdout.pipe(file, { end: false });
     child.stderr.pipe(file, { end: false });
-    child.once('exit', (code, signal) => this.#died(held, signal ?? `code ${code ?? 0}`));
+    child.once('close', () => file.end());
+    child.once('exit', () => {
+      this.#running.delete(plan);
+      rmSync(pidFile, { force: true });
+      if (!this.#isStopping) this.#onDeath(plan);
+    });
     return new Promise((resolve, reject) => {
-      let said = '';
+      let output = '';
       const fail = (why: string): void => {
         clearTimeout(timer);
-        reject(
-          new AppError(
-            'unavailable',
-            `${held.plan.name} ${why}; its log is ${log}\n${said.trim().split('\n').slice(-3).join('\n')}`,
-          ),
-        );
+        const lastLines = output.trim().split('\n').slice(-3).join('\n');
+        reject(new AppError('unavailable', `${plan.name} ${why}; its log is ${log}\n${lastLines}`));
       };
       const timer = setTimeout(() => fail(`did not start within ${START_MS / 1000} seconds`), START_MS);
-      child.once('exit', () => fail('stopped during the start'));
+      child.once('close', () => fail('stopped during the start'));
       child.stderr.on('data', (chunk: Buffer) => {
-        said = (said + chunk.toString()).slice(-4_000);
-        if (!said.includes('msg="Listening on"')) return;
+        output = (output + chunk.toString()).slice(-4_000);
+        if (!output.includes(`msg="Listening on" address=${new URL(plan.url).host}`)) return;
         clearTimeout(timer);
         resolve();
       });
     });
   }
 
-  #died(held: Held, how: string): void {
-    held.child = undefined;
-    held.diedAt = Date.now();
-    if (this.#isStopping) return;
-    this.#say(`${held.plan.name} died (${how}); it will be restarted in ${RESTART_AFTER_MS / 1000} seconds`);
-    held.restart = setTimeout(() => {
-      this.#start(held).then(
-        () => this.#say(`${held.plan.name} is back`),
-        (error: Error) => this.#say(error.message),
-      );
-    }, RESTART_AFTER_MS);
-  }
-
-  /** kill -9 of the process with this name, if it runs. */
-  kill(name: string): void {
-    this.#held.find((held) => held.plan.name === name)?.child?.kill('SIGKILL');
+  kill(plan: PlannedProcess): void {
+    this.#running.get(plan)?.kill('SIGKILL');
   }
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    for (const role of STOP_ORDER) {
-      const ofRole = this.#held.filter((held) => held.plan.role === role);
-      for (const held of ofRole) clearTimeout(held.restart);
-      const children = ofRole.flatMap((held) => held.child ?? []);
-      await Promise.all(children.map((child) => stopChild(child, STOP_MS[role])));
+    for (const [role, budgetMs] of STOP_MS) {
+      const children = [...this.#running].filter(([plan]) => plan.role === role);
+      await Promise.all(children.map(([, child]) => stopChild(child, budgetMs)));
     }
   }
 }

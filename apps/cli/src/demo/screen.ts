@@ -1,91 +1,113 @@
-/** Renders the live view of the demo. */
-import type { SinkNotification } from '../sink.ts';
+/** Renders the live view of the demo. All that matters fits into 80 columns and 24 rows. */
+import type { Message, Outcome, Tally } from './tally.ts';
 
-export interface ScreenMember {
-  readonly name: string;
-  readonly pid: number | undefined;
-  /** Seconds since it died; undefined while it runs. */
-  readonly deadForS: number | undefined;
-  /** '' while it does not answer. */
-  readonly status: string;
-  readonly position: number;
-  readonly members: number;
-  readonly alerts: { readonly active: number; readonly suppressed: number; readonly unprocessed: number };
+export interface Status {
+  readonly text: string;
+  readonly isGood: boolean;
 }
 
-interface ScreenState {
+export interface ScreenState {
   readonly consoleUrl: string;
-  readonly sinceStartS: number;
-  readonly members: readonly ScreenMember[];
-  readonly others: readonly { readonly name: string; readonly pid: number | undefined }[];
-  readonly notifications: readonly SinkNotification[];
-  readonly duplicates: number;
-  readonly total: number;
-  readonly said: readonly string[];
-  readonly rows: number;
-  readonly columns: number;
+  readonly shop: readonly Status[];
+  readonly cluster: readonly Status[];
+  readonly messages: readonly Message[];
+  readonly tally: Tally;
+  readonly isCountingLosses: boolean;
+  /** Says what happened last, and what to expect. */
+  readonly notice: string;
+  /** The mistakes in the user's own files. */
+  readonly mistakes: readonly string[];
+  readonly help: readonly string[];
 }
 
-const BOLD = '\u001b[1m';
-const DIM = '\u001b[2m';
-const RED = '\u001b[31m';
-const GREEN = '\u001b[32m';
-const YELLOW = '\u001b[33m';
-const RESET = '\u001b[0m';
+const COLOURS = { plain: 0, bold: 1, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
+type Part = readonly [colour: keyof typeof COLOURS, text: string];
 
-export function screenText(state: ScreenState, hints: readonly string[]): string {
-  const head = [
-    `${BOLD}Tocsin  ${state.consoleUrl}${RESET}  ${Math.floor(state.sinceStartS)} s  ${DIM}Ctrl-C stops everything${RESET}`,
-    '',
-    `${DIM}REPLICA          PID      STATUS    POSITION  MEMBERS  ACTIVE  SUPPRESSED  UNPROCESSED${RESET}`,
-    ...state.members.map(memberLine),
-    `${DIM}${state.others.map(({ name, pid }) => `${name} ${pid ?? 'dead'}`).join('   ')}${RESET}`,
-    '',
-    `${BOLD}Notifications${RESET}  ${state.total} so far, ${state.duplicates === 0 ? `${GREEN}0 duplicates${RESET}` : `${RED}${state.duplicates} DUPLICATES${RESET}`}`,
+const MISTAKE_ROWS_MAX = 4;
+
+export function screenText(state: ScreenState, columns: number, rows: number): string {
+  const { tally } = state;
+  const statuses = (title: string, all: readonly Status[]): readonly Part[] => [
+    ['plain', title.padEnd(7)],
+    ...all.map(({ text, isGood }): Part => [isGood ? 'green' : 'red', `  ${text}`]),
   ];
-  const tail = ['', ...state.said.slice(-3).map((line) => `${YELLOW}${line}${RESET}`), '', ...hints];
-  const room = Math.max(3, state.rows - head.length - tail.length - 1);
-  const lines = [...head, ...state.notifications.slice(-room).map(notificationLine), ...tail];
-  return lines.map((line) => cut(line, state.columns)).join('\n');
+  const paragraph = (colour: Part[0], text: string): Part[][] =>
+    wrap(text, columns).map((line) => [[colour, line]]);
+  const head: readonly (readonly Part[])[] = [
+    [['bold', `Tocsin watches a made-up shop. Open ${state.consoleUrl}`]],
+    statuses('Shop', state.shop),
+    statuses('Tocsin', state.cluster),
+    [],
+    [[tally.duplicates.length + lostLines(tally).length > 0 ? 'red' : 'bold', countsLine(state)]],
+  ];
+  const mistakes = state.mistakes.flatMap((text) => paragraph('red', text)).slice(0, MISTAKE_ROWS_MAX);
+  const tail = [
+    ...lostLines(tally)
+      .slice(-2)
+      .map((line): Part[] => [['red', line]]),
+    [],
+    ...mistakes,
+    ...paragraph('cyan', state.notice),
+    [],
+    ...state.help.flatMap((line) => paragraph('plain', line)),
+  ];
+  const free = Math.max(1, rows - head.length - tail.length);
+  const messages = state.messages.slice(-free).map((message): Part[] => {
+    const isBad = message.isRefused || tally.duplicates.includes(message);
+    return [[isBad ? 'red' : message.firing > 0 ? 'yellow' : 'green', messageLine(message, tally)]];
+  });
+  const blank = Array.from({ length: free - messages.length }, () => []);
+  return [...head, ...messages, ...blank, ...tail]
+    .slice(0, rows)
+    .map((parts) => paint(parts, columns))
+    .join('\n');
 }
 
-function memberLine(member: ScreenMember): string {
-  const name = member.name.padEnd(15);
-  if (member.deadForS !== undefined)
-    return `${RED}${name}  dead for ${Math.floor(member.deadForS)} s${RESET}`;
+export function countsLine({ tally, isCountingLosses }: ScreenState): string {
+  const count = (outcome: Outcome): number => tally.missing.filter((each) => each.outcome === outcome).length;
+  const plural = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
+  const outcomes = (['lost', 'waiting', 'refused', 'late'] as const)
+    .filter((outcome) => outcome === 'lost' || count(outcome) > 0)
+    .map((outcome) => `${count(outcome)} ${outcome}`);
+  return [
+    plural(tally.messages, 'message'),
+    plural(tally.duplicates.length, 'duplicate'),
+    ...(isCountingLosses ? outcomes : ['losses are not counted with --config']),
+  ].join(', ');
+}
+
+export const lostLines = ({ missing }: Tally): readonly string[] =>
+  missing
+    .filter(({ outcome }) => outcome === 'lost')
+    .map(({ expectation }) => `LOST: a message to ${expectation.receiver} about ${expectation.problem}`);
+
+export function messageLine(message: Message, { duplicates }: Tally): string {
+  const { atMs, receiver, firing, problem, isRefused, kind } = message;
+  const mark = isRefused ? 'REFUSED' : duplicates.includes(message) ? 'DUPLICATE' : kind;
   const cells = [
-    String(member.pid ?? '').padEnd(7),
-    (member.status === '' ? 'starting' : member.status).padEnd(8),
-    String(member.position).padStart(8),
-    String(member.members).padStart(7),
-    String(member.alerts.active).padStart(6),
-    String(member.alerts.suppressed).padStart(10),
-    String(member.alerts.unprocessed).padStart(11),
+    new Date(atMs).toTimeString().slice(0, 8),
+    receiver.padEnd(13),
+    firing === 0 ? 'resolved' : 'firing  ',
+    firing > 1 ? `${problem} (${firing})` : problem,
+    mark,
   ];
-  return `${name}  ${cells.join('  ')}`;
+  return printable(cells.join('  ').trimEnd());
 }
 
-/** One line for each notification, also used without a terminal. */
-export function notificationLine(each: SinkNotification): string {
-  const time = new Date(each.atMs).toISOString().slice(11, 23);
-  const colour = each.isDuplicate ? RED : each.status === 'firing' ? YELLOW : GREEN;
-  const what = [...each.firing.map((name) => `+${name}`), ...each.resolved.map((name) => `-${name}`)].join(
-    ' ',
-  );
-  const mark = each.isDuplicate ? ' DUPLICATE' : '';
-  return `${time}  ${colour}${each.status.padEnd(8)}${RESET}  ${each.notificationId.slice(0, 8)}${mark}  ${each.reason}  ${what}`;
-}
+/** Labels and error messages could otherwise control the terminal. */
+const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, ' ');
 
-// Escape sequences have no width, and the reset at the end must not be cut off.
-function cut(line: string, columns: number): string {
-  let width = 0;
-  let out = '';
-  for (const part of line.split(/(\u001b\[\d+m)/)) {
-    if (part.startsWith('\u001b')) out += part;
-    else {
-      out += part.slice(0, Math.max(0, columns - width));
-      width += part.length;
-    }
-  }
-  return out;
+const wrap = (text: string, columns: number): readonly string[] =>
+  printable(text)
+    .match(new RegExp(`\\S.{0,${columns - 1}}(?= |$)|\\S{${columns}}`, 'g'))
+    ?.map((line) => line.trimEnd()) ?? [];
+
+function paint(parts: readonly Part[], columns: number): string {
+  let left = columns;
+  const painted = parts.map(([colour, text]) => {
+    const shown = text.slice(0, left);
+    left -= shown.length;
+    return `\u001b[${COLOURS[colour]}m${shown}\u001b[0m`;
+  });
+  return painted.join('');
 }
