@@ -10,6 +10,7 @@ export const root = fileURLToPath(new URL('../../', import.meta.url));
 export const read = (path) => readFileSync(root + path, 'utf8');
 
 export const HOME = 'docs/README.md';
+const TUTORIAL = 'docs/tutorial.md';
 /** Pages outside `docs/`, with their names on the site. */
 export const OUTSIDE = {
   'README.md': 'getting-started.md',
@@ -110,10 +111,11 @@ export function navigation() {
   const folders = [...new Set(pages.map(posix.dirname))].filter((folder) => folder.startsWith('docs/'));
   const entryOf = (folder) => ({ text: nameOfFolder(folder), link: addressOf(folder) });
   const start = itemOf('README.md');
+  const tutorial = itemOf(TUTORIAL);
   const inTopBar = Object.keys(TOP_BAR).filter((folder) => folders.includes(folder));
   const project = [
     ...pagesIn('docs')
-      .filter((page) => page !== HOME)
+      .filter((page) => page !== HOME && page !== TUTORIAL)
       .map(itemOf),
     ...folders.filter((folder) => !inTopBar.includes(folder)).map(entryOf),
     ...pagesIn('.')
@@ -123,11 +125,12 @@ export function navigation() {
   return {
     nav: [
       start,
+      tutorial,
       ...inTopBar.map((folder) => ({ ...entryOf(folder), activeMatch: `^/${nameOf(folder)}/[^/]*$` })),
       { text: 'Project', items: project },
     ],
     sidebar: {
-      '/': [{ items: [start, ...inTopBar.map(entryOf)] }, { text: 'Project', items: project }],
+      '/': [{ items: [start, tutorial, ...inTopBar.map(entryOf)] }, { text: 'Project', items: project }],
       ...Object.fromEntries(folders.map((folder) => [`/${nameOf(folder)}/`, sidebarOf(folder)])),
     },
   };
