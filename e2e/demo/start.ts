@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { until, type Stage } from '../support/processes.ts';
 
-export interface Demo {
+interface Demo {
   log(): string;
   press(keys: string): void;
   /** Waits until the output matches. */

@@ -1,7 +1,7 @@
 /** Renders the live view of the demo. All that matters fits into 80 columns and 24 rows. */
 import type { Message, Outcome, Tally } from './tally.ts';
 
-export interface Status {
+interface Status {
   readonly text: string;
   readonly isGood: boolean;
 }

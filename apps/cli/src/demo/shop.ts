@@ -146,7 +146,7 @@ export function shopRouting(shopUrl: string): JsonValue {
   };
 }
 
-export interface ShopProblem {
+interface ShopProblem {
   /** The alerts fire while this is broken. Without a cause, they always fire. */
   readonly cause: string | undefined;
   readonly alerts: readonly Labels[];
