@@ -125,7 +125,6 @@ export function navigation() {
   return {
     nav: [
       start,
-      tutorial,
       ...inTopBar.map((folder) => ({ ...entryOf(folder), activeMatch: `^/${nameOf(folder)}/[^/]*$` })),
       { text: 'Project', items: project },
     ],
