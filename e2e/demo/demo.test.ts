@@ -12,6 +12,8 @@ it('notifies once of an incident and a killed replica, restarts, and leaves no p
   await demo.sees(/5 messages, 0 duplicates, 0 lost, 1 refused/);
   const doctor = await stage.tocsin('doctor', `--url=${url}`);
   expect(doctor.output).toContain('search-chat');
+  for (const path of ['/', '/api/v1/rules'])
+    expect(await (await fetch(`${url}${path}`)).text()).toContain('PostgresPrimaryDown');
   demo.press('ac');
   await demo.sees(/oncall-pager +firing +ReplicaDown alertmanager-1/);
   await demo.sees(/7 messages, 0 duplicates, 0 lost\n/);
