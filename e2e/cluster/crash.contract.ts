@@ -5,8 +5,9 @@
  */
 import { expect, it } from 'vitest';
 import { firing, postAlertsToReachable, untilFiring } from '../support/alerts.ts';
-import { waitForAllTurns, replicaAt, startCluster, untilReady, type Replica } from '../support/cluster.ts';
-import { sleep, stageOfTest, until, type Stage } from '../support/processes.ts';
+import { replicaAt, startCluster, untilReady, type Replica } from '../support/cluster.ts';
+import { untilAllDecided } from '../support/decisions.ts';
+import { pace, stageOfTest, until, type Stage } from '../support/processes.ts';
 import { startReceivers, type ReceiversProcess } from '../support/services.ts';
 import type { Storage } from '../support/storage.ts';
 import { startSink, type Seen, type SinkProcess } from '../support/sink.ts';
@@ -47,7 +48,7 @@ const names = Array.from({ length: GROUPS }, (_, index) => `Group${index}`);
 async function postAll(replicas: readonly Replica[]): Promise<void> {
   for (const name of names) {
     await postAlertsToReachable(replicas, [firing(name)]);
-    await sleep(STAGGER_MS);
+    await pace(STAGGER_MS);
   }
 }
 
@@ -96,7 +97,7 @@ function repeatsOf(seen: readonly Seen[], { atMs, delivered }: Fault): Repeats {
 /** Everything arrives in spite of the fault; says how the repeats are spread. */
 async function expectNoLoss(what: string, world: World, fault: Fault): Promise<void> {
   await untilFiring(world.sink, names);
-  await waitForAllTurns(world.replicas.length);
+  await untilAllDecided(world.replicas);
   const seen = await world.sink.seen();
   const repeats = repeatsOf(seen, fault);
   console.log(

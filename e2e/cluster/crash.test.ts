@@ -2,4 +2,6 @@ import { describe } from 'vitest';
 import { inFiles } from '../support/storage.ts';
 import { crashTests } from './crash.contract.ts';
 
-describe('with files', () => crashTests(inFiles));
+describe('with files', () => {
+  crashTests(inFiles);
+});

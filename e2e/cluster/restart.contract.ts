@@ -13,7 +13,6 @@ import {
   type PostedAlert,
 } from '../support/alerts.ts';
 import {
-  waitForAllTurns,
   peerTimeout,
   planCluster,
   replicaAt,
@@ -22,7 +21,8 @@ import {
   webhookConfig,
   type Replica,
 } from '../support/cluster.ts';
-import { sleep, stageOfTest, type Stage } from '../support/processes.ts';
+import { untilAllDecided } from '../support/decisions.ts';
+import { pace, stageOfTest, type Stage } from '../support/processes.ts';
 import type { Storage } from '../support/storage.ts';
 import { startSink, type SinkProcess } from '../support/sink.ts';
 
@@ -77,7 +77,7 @@ function steadyLoad(world: World): { readonly names: readonly string[]; stop(): 
   const resend = async (): Promise<void> => {
     while (!isOver) {
       await postAlertsToReachable(world.replicas, alerts);
-      await sleep(RESEND_MS);
+      await pace(RESEND_MS);
     }
   };
   const add = async (): Promise<void> => {
@@ -85,7 +85,7 @@ function steadyLoad(world: World): { readonly names: readonly string[]; stop(): 
       const name = `New${names.length}`;
       names.push(name);
       alerts.push(firing(name));
-      await sleep(NEW_ALERT_MS);
+      await pace(NEW_ALERT_MS);
     }
   };
   const running = Promise.all([resend(), add()]);

@@ -3,4 +3,6 @@ import { hasPostgres } from '../support/database.ts';
 import { inPostgres } from '../support/storage.ts';
 import { restartTests } from './restart.contract.ts';
 
-describe.skipIf(!hasPostgres())('with PostgreSQL', () => restartTests(inPostgres));
+describe.skipIf(!hasPostgres())('with PostgreSQL', () => {
+  restartTests(inPostgres);
+});

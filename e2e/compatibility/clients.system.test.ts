@@ -10,7 +10,7 @@ import { jsonOf } from '@tocsin/settings';
 import { readYaml } from '@tocsin/runtime';
 import { describe, it, type TestContext } from 'vitest';
 import { untilAllDecided } from '../support/decisions.ts';
-import { condaProgram, hasCondaPrograms } from '../tools/conda-programs.mjs';
+import { condaProgram, hasCondaPrograms } from '../../tools/conda-programs.mjs';
 import { firing } from '../support/alerts.ts';
 import { startCapture } from '../support/capture.ts';
 import { peerTimeout, planCluster, startReplica, webhookConfig } from '../support/cluster.ts';

@@ -2,7 +2,7 @@
 import { createServer } from 'node:http';
 import { expect, it } from 'vitest';
 import { untilFiring, firing, postAlertsToReachable } from '../support/alerts.ts';
-import { replicaAt, peerTimeout, planCluster, startReplica, untilReady } from '../support/cluster.ts';
+import { peerTimeout, planCluster, startReplica, untilReady } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
 import { metricOf } from '../support/metrics.ts';
 import { freePort, HOST, stageOfTest, until, type Stage } from '../support/processes.ts';
@@ -47,12 +47,15 @@ receivers:
     replicas,
     names.map((name) => firing(name)),
   );
-  await until(
-    'all notifications wait for the chat',
-    async () =>
-      (await metricOf(replicaAt(replicas, 0).url, 'tocsin_destination_waiting_notifications')) >=
-        ALERTS - 1 || undefined,
-  );
+  // A replica that has not seen the outage would send its notifications one by one.
+  for (const { name, url } of replicas)
+    await until(`all notifications of ${name} wait for the chat`, async () => {
+      const isUnreachable = (await metricOf(url, 'tocsin_destination_away')) === 1;
+      return (
+        (isUnreachable && (await metricOf(url, 'tocsin_destination_waiting_notifications')) >= ALERTS - 1) ||
+        undefined
+      );
+    });
 
   const messages: string[] = [];
   const chat = createServer((request, response) => {

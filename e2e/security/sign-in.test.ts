@@ -1,12 +1,12 @@
 /** Signs in at a real OpenID provider, with the requests that a browser would make. It starts no process. */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { newSecret } from '../libs/transport/src/secret/cluster-secret.ts';
+import { newSecret } from '../../libs/transport/src/secret/cluster-secret.ts';
 import { CLIENT_SECRET, startOpenIdServer, type OpenIdServer } from '../support/openid-server.ts';
 import {
   EXTERNAL_URL,
   startSecuredServer,
   type SecuredServer,
-} from '../libs/transport/src/testing/secured-server.ts';
+} from '../../libs/transport/src/testing/secured-server.ts';
 
 let provider: OpenIdServer;
 beforeAll(async () => void (provider = await startOpenIdServer(EXTERNAL_URL)));

@@ -77,10 +77,12 @@ async function watchAlertmanager(url: string): Promise<() => Promise<boolean>> {
   const groups = async (filter: string): Promise<number> =>
     (await get<readonly unknown[]>(url, `alerts/groups${filter}`)).length;
   const before = await queries();
-  return async () =>
-    // The API leaves out groups that only wait to notify of their end.
-    (await metricOf(url, 'alertmanager_dispatcher_aggregation_groups')) === (await groups('')) &&
-    (await queries()) - before >= 2 * (await groups('?silenced=false&inhibited=false'));
+  return async () => {
+    // The API leaves out groups that only wait to notify of their end, so the metric counts all groups.
+    const all = await metricOf(url, 'alertmanager_dispatcher_aggregation_groups');
+    const muted = (await groups('')) - (await groups('?silenced=false&inhibited=false'));
+    return (await queries()) - before >= 2 * (all - muted);
+  };
 }
 
 async function get<T>(url: string, path: string, headers: Headers = {}): Promise<T> {

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { readProject, servicesOf, setUps } from '../../e2e/deploy/compose.ts';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
-import { read, commandMistakes } from './command-lines.ts';
+import { read, commandMistakes } from './command-lines.contract.ts';
 
 describe.skipIf(!hasCondaPrograms())('the compose files', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tocsin-compose-'));

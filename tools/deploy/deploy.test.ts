@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { validate as validateDockerfile } from 'dockerfile-utils';
 import { describe, expect, it } from 'vitest';
 import { rootDir } from '../tidy/house.ts';
-import { read, commandMistakes } from './command-lines.ts';
+import { read, commandMistakes } from './command-lines.contract.ts';
 
 describe('the Dockerfile', () => {
   const text = read('deploy/Dockerfile');

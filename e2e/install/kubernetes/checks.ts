@@ -16,7 +16,7 @@ const textOf = async (url: string): Promise<string> => (await fetch(url)).text()
 const untilText = (url: string, pattern: RegExp): Promise<unknown> =>
   until(`${url} matches ${pattern}`, async () => pattern.exec(await textOf(url)) ?? undefined);
 
-/** This short check is a part of `npm test`. */
+/** This short check is a part of `npm run test:system`. */
 export async function checkDemo(stage: Stage): Promise<void> {
   const release = await Release.startCluster(stage);
   await step('the namespace refuses a pod that is not restricted', () =>

@@ -53,4 +53,8 @@ receivers:
   - {name: pager, slack_configs: [{api_url_file: /none, channel: x, send_resolved: true}]}
 `;
 
-export const files = { 'rules.yml': RULES, 'plain.yml': PLAIN_RULES, 'alertmanager.yml': ALERTMANAGER };
+export const files: Readonly<Record<string, string>> = {
+  'rules.yml': RULES,
+  'plain.yml': PLAIN_RULES,
+  'alertmanager.yml': ALERTMANAGER,
+};
