@@ -36,8 +36,17 @@ const units = [
     include: ['{apps,libs}/*/src/**/*.test.ts'],
     exclude: [SYSTEM, ...separate.map((name) => `libs/${name}/**`)],
   },
-  ...separate.map((name) => ({ name, include: [`libs/${name}/src/**/*.test.ts`], exclude: [SYSTEM] })),
-  { name: 'tools', include: ['tools/**/*.test.ts'], exclude: [SYSTEM, '**/node_modules/**'], isolate: true },
+  ...separate.map((name) => ({
+    name: `unit-${name}`,
+    include: [`libs/${name}/src/**/*.test.ts`],
+    exclude: [SYSTEM],
+  })),
+  {
+    name: 'unit-tools',
+    include: ['tools/**/*.test.ts'],
+    exclude: [SYSTEM, '**/node_modules/**'],
+    isolate: true,
+  },
 ];
 /** Tests with real processes wait most of the time, so there are more workers than cores. */
 const withProcesses = [

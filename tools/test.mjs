@@ -6,7 +6,7 @@
 //   system        the tests that need other programs, root or a quiet machine
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { availableParallelism, constants, setPriority, tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensurePrograms, pathOf } from './test-programs.mjs';
@@ -79,18 +79,16 @@ function changedFiles() {
   ].filter((path) => path !== '');
 }
 
-/** The end-to-end tests wait most of the time. Everything else runs meanwhile, and yields the cores to them. */
+/** The end-to-end tests wait most of the time. So everything else runs meanwhile. */
 async function runMain() {
   await nx('bundles', ['run-many'], ['bundle']);
-  const env = { PATH: folderOfBasicPrograms() };
+  const options = { env: { PATH: folderOfBasicPrograms() } };
   const runOthers = async () => {
-    const options = { env, isBackground: true };
     await nx('checks', ['run-many'], ['format', 'boundaries', 'lint', 'build', 'typecheck-tests'], options);
     await check('generated files', process.execPath, ['tools/gen.mjs', '--check'], options);
-    const projects = ['--project=!e2e', '--project=!system*'];
-    await runVitest('unit', [...projects, `--maxWorkers=${availableParallelism()}`], options);
+    await runVitest('unit', ['--project=unit*', `--maxWorkers=${availableParallelism()}`], options);
   };
-  await Promise.all([runVitest('e2e', ['--project=e2e'], { env }), runOthers()]);
+  await Promise.all([runVitest('e2e', ['--project=e2e'], options), runOthers()]);
 }
 
 function folderOfBasicPrograms() {
@@ -122,7 +120,7 @@ async function check(title, program, args, options) {
   if (!(await step(title, program, args, { hear, ...options }))) fail(`${title}\n${said}`);
 }
 
-/** Runs a program by its path, or one of node_modules/.bin, and tells whether it was good. */
+/** Runs a program by its path, or one of node_modules/.bin, and returns whether it succeeded. */
 async function step(title, program, args, options) {
   const startedAt = Date.now();
   console.log(`\n== ${title}`);
@@ -133,7 +131,7 @@ async function step(title, program, args, options) {
 }
 
 /** In a process group of its own, so that all of it can be ended. `hear` gets what it prints, too. */
-function exitOf(program, args, { env, hear, isBackground }) {
+function exitOf(program, args, { env, hear }) {
   return new Promise((done) => {
     const child = spawn(program, args, {
       cwd: root,
@@ -141,8 +139,6 @@ function exitOf(program, args, { env, hear, isBackground }) {
       stdio: ['ignore', hear === undefined ? 'inherit' : 'pipe', 'inherit'],
       detached: true,
     });
-    if (isBackground && child.pid !== undefined)
-      setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
     child.stdout?.setEncoding('utf8').on('data', (chunk) => {
       process.stdout.write(chunk);
       hear(chunk);
