@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import type { StateKind, StateStore } from '@tocsin/kernel';
 import { fileStateStore } from '../file-state-store.ts';
 import type { FileStateStoreOptions } from '../file-state-store.ts';
@@ -11,14 +10,17 @@ import { jsonSplitters } from './json-splitter.ts';
 import { listLogger, nodeClock, nodeTimers } from './node-seams.ts';
 
 const stores: StateStore[] = [];
+const folders: string[] = [];
 
+/** Closes all stores, and removes the folders of `newFolder`. */
 export async function closeStores(): Promise<void> {
   await Promise.all(stores.splice(0).map((store) => store.close()));
+  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 }
 
 export function newFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'tocsin-file-store-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  folders.push(folder);
   return folder;
 }
 
