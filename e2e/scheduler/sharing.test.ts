@@ -129,7 +129,8 @@ it('takes over the groups and alerts of schedulers that were killed or stopped',
   const stoppedAt = Date.now();
   await until('every group is evaluated by the last one', () => {
     const recent = source.asked.filter(({ at }) => at > stoppedAt);
-    return new Set(recent.map(({ group }) => group)).size === GROUPS.length || undefined;
+    // Every 15 seconds the scheduler also checks the data source, with a query that belongs to no group.
+    return GROUPS.every((name) => recent.some(({ group }) => group === name)) || undefined;
   });
   await expectAllFiring(last);
 
