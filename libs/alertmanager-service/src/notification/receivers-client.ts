@@ -47,7 +47,6 @@ const OUTCOME_AGAIN_MS = 50;
 /** Interval for checking whether a lost replica has returned. */
 const ASK_MS_MIN = 500;
 const ASK_MS_MAX = 4_000;
-const BACK_DEADLINE_MS = 1_000;
 const PROBE_DEADLINE_MS = 3_000;
 const CONFIGURE_DEADLINE_MS = 5_000;
 /** If a request is not answered this long after its own deadline, the replica is considered hung. */
@@ -369,7 +368,8 @@ export class ReceiversClient {
     const ask = async (): Promise<void> => {
       if (!this.#isInUse(replica)) return;
       try {
-        await ping(replica.link, BACK_DEADLINE_MS);
+        // The deadline grows, because a replica that is short of CPU may never answer within the first one.
+        await ping(replica.link, 2 * pauseMs);
         replica.isUnreachable = false;
         this.#watch(replica);
       } catch {
