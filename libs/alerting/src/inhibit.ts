@@ -86,6 +86,11 @@ export class Inhibitor {
     return answer?.inhibition;
   }
 
+  /** Whether any rule could inhibit the alert. */
+  isTarget(labels: LabelSet): boolean {
+    return this.#targetsOf(labels).length > 0;
+  }
+
   /** Removes sources that are resolved at `now`. Once every 15 minutes is enough. */
   gc(now: WallMs): void {
     for (const equal of this.#equals.values()) equal.gc(now);

@@ -57,6 +57,8 @@ export interface Group {
   flushes: number;
   lastFlushAt: WallMs | undefined;
   nextFlushAt: WallMs;
+  /** When the timer of the current or waiting flush should have fired. Undefined if no timer started it. */
+  dueAt: WallMs | undefined;
   /** When the current flush started; undefined between flushes. */
   flushingSince: WallMs | undefined;
   isGone: boolean;
@@ -358,6 +360,7 @@ export class Dispatcher {
       flushes: stored?.flushes ?? 0,
       lastFlushAt: stored?.lastFlushAt,
       nextFlushAt,
+      dueAt: undefined,
       flushingSince: undefined,
       isGone: false,
     };
@@ -402,6 +405,7 @@ export class Dispatcher {
   #tick(runner: ScheduledGroup): void {
     const { group } = runner;
     const now = this.#deps.clock.wall();
+    if (runner.currentFlush === undefined) group.dueAt ??= Math.min(now, group.nextFlushAt);
     const interval = group.route.groupIntervalMs;
     const next =
       runner.scheduleAt === undefined
@@ -475,6 +479,7 @@ export class Dispatcher {
     const coveredUntil = await this.#deps.flush(group, snapshot, now);
     runner.currentFlush = undefined;
     runner.isEnding = false;
+    group.dueAt = undefined;
     group.flushingSince = undefined;
     // A stopped dispatcher was replaced, or its state is being saved, so it must not change anything.
     if (this.#isStopped) return coveredUntil;

@@ -207,6 +207,12 @@ export const alertmanagerMetrics = {
     type: 'counter',
     labels: [],
   },
+  overdue: {
+    name: 'tocsin_notifications_overdue_total',
+    help: 'Notifications that were sent at their latest start, without the consent of all replicas. They may be duplicates.',
+    type: 'counter',
+    labels: [],
+  },
   receiversUnavailable: {
     name: 'tocsin_receivers_unavailable_total',
     help: 'Notification requests for which no receivers replica was reachable.',

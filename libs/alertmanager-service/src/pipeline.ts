@@ -19,7 +19,7 @@ import {
 } from '@tocsin/alerting';
 import type { ClusterPort } from '@tocsin/cluster';
 import { AppError, type Cancel, messageOf, type Seams, type Tracer, type WallMs } from '@tocsin/kernel';
-import type { Fingerprint, NamedTimeInterval, Tenant } from '@tocsin/model';
+import { isResolvedAt, msOf, type Fingerprint, type NamedTimeInterval, type Tenant } from '@tocsin/model';
 import { withEscalations, type EscalateDeps } from './acks/escalate.ts';
 import { keepHeldEntries } from './acks/held-entries.ts';
 import { CancelSignal } from './cancel.ts';
@@ -72,10 +72,13 @@ export async function runPipeline(
     });
     const muting = new Muting(deps, { configuration, inhibitor, group });
     const atStart = batchOf(alerts, muting.left(alerts));
+    const dueAt = group.dueAt ?? now;
     const context = {
       group,
       now,
       flushedAt: deps.clock.mono(),
+      dueAt,
+      wasDue: dueAlerts(atStart, inhibitor, dueAt),
       position,
       deadline: () => deadline.at,
       allowUntil: (at: WallMs) => deadline.allowUntil(at),
@@ -173,6 +176,19 @@ function batchOf(alerts: readonly FlushAlert[], unsuppressed: readonly FlushAler
   if (unsuppressed.length === alerts.length) return { unsuppressed, suppressed: [] };
   const left = new Set(unsuppressed);
   return { unsuppressed, suppressed: alerts.filter((alert) => !left.has(alert)) };
+}
+
+/**
+ * If the flush began late, alerts may have ended before it. Their inhibition at that time is no longer known, so
+ * they only count if no rule could have inhibited them.
+ */
+function dueAlerts({ unsuppressed }: Batch, inhibitor: Inhibitor, dueAt: WallMs): FlushContext['wasDue'] {
+  const wasFiring = ({ alert, isResolved }: FlushAlert): boolean =>
+    !isResolved ||
+    (msOf(alert.startsAt) <= dueAt && !isResolvedAt(alert, dueAt) && !inhibitor.isTarget(alert.labels));
+  let due: ReadonlySet<Fingerprint> | undefined;
+  return ({ labels }) =>
+    (due ??= new Set(unsuppressed.filter(wasFiring).map(fingerprintOf))).has(labels.fingerprint);
 }
 
 function receiverOf(configuration: Configuration, name: string): ReceiverConfig {

@@ -85,7 +85,7 @@ describe('catching up after a stall', () => {
   const catchUps = (toWorker: readonly ToWorker[]): number[] =>
     toWorker.flatMap((message) => (message.type === 'catch-up' ? [message.id] : []));
 
-  it('starts again after another stall, because earlier answers may be outdated', async () => {
+  it('catches up once more after further stalls, because earlier answers may be outdated', async () => {
     const { world, cluster, toWorker, post, start } = testClient();
     void start();
     post({ type: 'started', address: 'x' });
@@ -94,35 +94,38 @@ describe('catching up after a stall', () => {
     await world.run(100);
     post({ type: 'stalled', forMs: 1500 });
     await world.run(100);
-    const [first = 0, second = 0] = catchUps(toWorker);
-    expect(second).toBe(first + 1);
-    post({ type: 'caught-up', id: first });
+    post({ type: 'stalled', forMs: 1500 });
+    await world.run(100);
+    expect(catchUps(toWorker)).toEqual([1]);
+    post({ type: 'caught-up', id: 1 });
     await world.run(10);
     expect(cluster.barrier()).toBeDefined();
-    post({ type: 'caught-up', id: second });
+    expect(catchUps(toWorker)).toEqual([1, 2]);
+    post({ type: 'caught-up', id: 2 });
     await world.run(10);
     expect(cluster.barrier()).toBeUndefined();
   });
 
-  it('ignores its own deadline if the process was paused until then', async () => {
+  it('ends each wait after 2 seconds, but reports a pause that lasted until then', async () => {
     const { world, main, cluster, toWorker, post, start } = testClient();
     void start();
     post({ type: 'started', address: 'x' });
     await world.run(100);
     post({ type: 'stalled', forMs: 1500 });
     await world.run(100);
-    let isDecided = false;
-    void cluster.barrier()?.then(() => (isDecided = true));
+    let hasEnded = false;
+    void cluster.barrier()?.then(() => (hasEnded = true));
     // The deadline comes before the tick that notices the stall, since ticks come every 100 ms.
     await world.run(1850);
     main.pause();
     await world.run(60_000);
     main.resume();
     await world.run(0);
-    expect(isDecided).toBe(false);
-    expect(catchUps(toWorker).length).toBeGreaterThan(1);
+    expect(hasEnded).toBe(true);
+    expect(cluster.barrier()).toBeDefined();
     await world.run(2000);
-    expect(isDecided).toBe(true);
+    expect(cluster.barrier()).toBeUndefined();
+    expect(catchUps(toWorker)).toEqual([1, 2]);
   });
 });
 

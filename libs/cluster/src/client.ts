@@ -10,7 +10,7 @@
  * Invariants
  *  - Entries are acknowledged after `onEntries` has returned, never before.
  *  - `barrier()` delivers all messages of the worker before it checks for a stall.
- *  - After a stall, timers fire late. Each of them first checks whether there was one.
+ *  - There is one catch-up at a time, and `barrier()` returns undefined only if it began after the last stall.
  */
 import { AppError } from '@tocsin/kernel';
 import type { Cancel, HostPort, MetricSpec, MonoMs, Seams } from '@tocsin/kernel';
@@ -199,16 +199,20 @@ class ClusterClient implements ClusterPort {
     this.#startCatchUp();
   }
 
-  /** Starts again if one is in progress, since that may have read data from before the stall. */
+  /**
+   * A catch-up in progress may have read its data before the stall, so one more follows. It is never started again,
+   * because on a replica that stalls often it would never end.
+   */
   #startCatchUp(): void {
+    if (this.#catchUp !== undefined) {
+      this.#catchUp.isOutdated = true;
+      return;
+    }
     const id = ++this.#catchUps;
-    const waiting = this.#catchUp ?? newCatchUp();
-    waiting.cancel();
-    waiting.cancel = this.#deps.timers.after(CATCH_UP_MS, () => {
-      this.#lookForStall();
-      if (this.#catchUps === id) this.#finishCatchUp();
-    });
-    this.#catchUp = waiting;
+    let resolve = (): void => undefined;
+    const done = new Promise<void>((settle) => (resolve = settle));
+    const cancel = this.#deps.timers.after(CATCH_UP_MS, () => this.#finishCatchUp());
+    this.#catchUp = { done, resolve, cancel, isOutdated: false };
     this.#deps.port.post({ type: 'catch-up', id });
   }
 
@@ -217,6 +221,7 @@ class ClusterClient implements ClusterPort {
     this.#catchUp = undefined;
     finished?.cancel();
     finished?.resolve();
+    if (finished?.isOutdated === true && this.#phase === 'running') this.#startCatchUp();
   }
 
   #finishExamining(examination: Examination | undefined): void {
@@ -316,13 +321,7 @@ interface Examining {
 interface CatchUp {
   readonly done: Promise<void>;
   readonly resolve: () => void;
-  cancel: Cancel;
-}
-
-function newCatchUp(): CatchUp {
-  let resolve = (): void => undefined;
-  const done = new Promise<void>((settle) => {
-    resolve = settle;
-  });
-  return { done, resolve, cancel: () => undefined };
+  readonly cancel: Cancel;
+  /** There was another stall since it began. */
+  isOutdated: boolean;
 }

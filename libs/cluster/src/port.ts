@@ -139,8 +139,8 @@ export interface ClusterPort {
   /**
    * Must be called before every decision to send. It delivers, synchronously, everything that the worker has
    * received. If it returns undefined, decide in the same turn. If it returns a promise, this replica had
-   * stalled and its log may be outdated: wait for the promise, call again, and then decide in any case. The
-   * promise takes at most 2 seconds and never rejects.
+   * stalled and its log may be outdated: wait for the promise and call again. The promise takes at most 2
+   * seconds and never rejects, but the next call may return another one, so the caller needs a limit of its own.
    */
   barrier(): Promise<void> | undefined;
   /**

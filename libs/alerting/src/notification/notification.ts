@@ -20,7 +20,8 @@
  * Invariants
  *  - A request is sent only as the effect of `decide`, and `decide` is only possible while this replica
  *    holds the lease. The service reads the notification log and reports `decide` without an await between.
- *  - Every state ends, because each wait of the service has a time limit.
+ *  - Every state ends, because each wait of the service has a time limit. The ways back to `claiming` share one
+ *    limit (allowance.ts).
  *  - A notification that was not delivered has no `coveredUntil`, so the next flush tries again.
  */
 import { assert, type MonoMs } from '@tocsin/kernel';
@@ -29,8 +30,6 @@ import { assert, type MonoMs } from '@tocsin/kernel';
 const BACK_OFF_FIRST_MS = 500;
 const BACK_OFF_FACTOR = 1.5;
 const BACK_OFF_MAX_MS = 60_000;
-/** A replica that is stalled before each claim must still send: a duplicate is better than a lost notification. */
-const CLAIMS_MAX = 3;
 
 export interface Notification {
   readonly state: keyof EventOf | 'done';
@@ -39,8 +38,6 @@ export interface Notification {
   /** When the log and the alerts were last read to decide what to send. */
   readonly decidedAt: MonoMs;
   readonly attempts: number;
-  /** How often this replica has claimed for the current attempt: again whenever it stalled before the request. */
-  readonly claims: number;
   /** Pause before the next attempt, before it is varied by ± 50 %. */
   readonly backOffMs: number;
   /**
@@ -116,7 +113,6 @@ export const startNotification = (flushedAt: MonoMs): Notification => ({
   flushedAt,
   decidedAt: flushedAt,
   attempts: 0,
-  claims: 0,
   backOffMs: BACK_OFF_FIRST_MS,
   coveredUntil: undefined,
 });
@@ -136,14 +132,14 @@ const transitions: Transitions = {
 
   'awaiting-destination': (from, event, now) => {
     if (event.type === 'refused') return refused(from, event, now);
-    return event.type === 'admitted' ? claim({ ...from, claims: 0 }) : go(from, 'in-digest');
+    return go(from, event.type === 'admitted' ? 'claiming' : 'in-digest');
   },
 
   'in-digest': (from, event) =>
     event.type === 'covered' ? done(from, event.at) : go(from, 'awaiting-destination'),
 
   claiming: (from, event, now) => {
-    if (event.type === 'stalled') return claim(from, 'release-lease');
+    if (event.type === 'stalled') return go(from, 'claiming', 'release-lease');
     if (event.finding === 'nothing') return done(from, now);
     if (event.finding === 'log-end') return done(from, now, 'log-end');
     const attempted = { ...from, attempts: from.attempts + 1, decidedAt: now };
@@ -154,7 +150,7 @@ const transitions: Transitions = {
     if (type === 'delivered') return done(from, from.decidedAt, 'log-delivery');
     if (type === 'failed') return done(from, undefined, 'give-up');
     // The request was never sent, so it does not count as an attempt.
-    if (type === 'outdated') return claim({ ...from, attempts: from.attempts - 1 }, 'release-lease');
+    if (type === 'outdated') return go({ ...from, attempts: from.attempts - 1 }, 'claiming', 'release-lease');
     return go(from, 'backing-off', 'release-lease');
   },
 
@@ -176,16 +172,10 @@ export function step<State extends keyof EventOf>(
   return transitions[state](from, event, now);
 }
 
-/** A replica that was stalled before each of its claims sends after the last one, whatever happens. */
-export const isLastClaim = ({ claims }: Notification): boolean => claims >= CLAIMS_MAX;
-
 const go = (from: Notification, state: keyof EventOf, ...effects: readonly Effect[]): Step => ({
   notification: { ...from, state },
   effects,
 });
-
-const claim = (from: Notification, ...effects: readonly Effect[]): Step =>
-  go({ ...from, claims: from.claims + 1 }, 'claiming', ...effects);
 
 const done = (from: Notification, coveredUntil: MonoMs | undefined, ...effects: readonly Effect[]): Step => ({
   notification: { ...from, state: 'done', coveredUntil },

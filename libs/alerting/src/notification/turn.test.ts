@@ -16,12 +16,19 @@ const asked = (earlier: readonly EarlierReplica[], more: Partial<TurnQuestion> =
   earlier,
   positionAtFlush: earlier.length,
   heldSince: undefined,
+  waitingSince: FLUSH,
+  peers: 2,
   peerTimeoutMs: 15 * SECOND,
   extensionMaxMs: 60 * SECOND,
   ...more,
 });
 
 describe('the turn of a replica', () => {
+  it('comes although peers take the lease again and again', () => {
+    const now = FLUSH + 130 * SECOND;
+    expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + (15 + 2 * 60) * SECOND);
+  });
+
   it.each<[string, TurnQuestion, number]>([
     ['the first replica sends at once', asked([]), 0],
     ['a replica waits one peer timeout for each one before it', asked([there, there]), 30],

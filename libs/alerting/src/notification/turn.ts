@@ -50,6 +50,10 @@ export interface TurnQuestion {
   readonly positionAtFlush: number;
   /** Since when another replica, at any position, has been sending this notification. */
   readonly heldSince: MonoMs | undefined;
+  /** When this replica began to wait: at the flush, or before a later attempt. */
+  readonly waitingSince: MonoMs;
+  /** Number of other members. */
+  readonly peers: number;
   readonly peerTimeoutMs: number;
   readonly extensionMaxMs: number;
 }
@@ -74,7 +78,10 @@ export function turnOf(question: TurnQuestion): Turn {
   const position = willNoneSend ? 0 : Math.min(earlier.length, question.positionAtFlush);
   const ownAt = flushedAt + turnDelayMs(position, peerTimeoutMs);
   if (heldSince !== undefined) {
-    const at = Math.max(ownAt, heldSince) + extensionMs;
+    // Peers that take the lease again and again must not extend the wait without end. There is time for each once.
+    const lastLeaseAt =
+      Math.max(ownAt, question.waitingSince) + Math.max(0, question.peers - 1) * extensionMs;
+    const at = Math.min(Math.max(ownAt, heldSince), lastLeaseAt) + extensionMs;
     if (now < at) return { at, reason: 'lease' };
   }
   // A pause that the destination asked of one replica applies to all of them.

@@ -187,6 +187,13 @@ export class TestAlertmanager {
     await this.#again(downMs);
   }
 
+  /** Like SIGSTOP and SIGCONT. */
+  async pause(ms: number): Promise<void> {
+    this.#thread.pause();
+    await this.run(ms);
+    this.#thread.resume();
+  }
+
   run(ms: number): Promise<void> {
     return this.world.run(ms);
   }

@@ -95,6 +95,8 @@ export class Destination {
   #digestNotBefore: MonoMs = -Infinity;
   /** When the destination last accepted a notification, or refused one for good. */
   #answeredAt: MonoMs = -Infinity;
+  /** When an attempt last failed for a reason that may pass. */
+  failedAt: MonoMs = -Infinity;
   lastDeliveryAt: WallMs = 0;
   /** Set from the first failure after a delivery until the next delivery. */
   failure: DestinationFailure | undefined;
@@ -190,6 +192,7 @@ export class Destination {
     if (outcome === undefined) this.#breaker.leave(slot);
     else if (outcome.status === 'retry') {
       this.#breaker.failed(slot, now);
+      this.failedAt = now;
       if (outcome.retryAfterMs > 0) this.pause(now + Math.min(outcome.retryAfterMs, pauseMaxMs));
     } else {
       this.#breaker.answered(slot, now);

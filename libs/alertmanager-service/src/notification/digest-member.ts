@@ -1,16 +1,18 @@
 /** A notification that waits for its destination, as a member of a digest (send-digest.ts). */
 import { assert, AppError, type MonoMs, type Span } from '@tocsin/kernel';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
+import type { Coordination } from './coordination.ts';
 import { Draft, requestFor, type PendingNotification } from './draft.ts';
 import type { NotifyDeps } from './notify.ts';
 import { adoptDelivery, recordDelivery } from './outcome.ts';
 import type { IntegrationSettings } from './receivers-client.ts';
 import type { DigestMember } from './send-digest.ts';
-import { catchUp, isAnyoneAbsent } from './turns.ts';
+import { isAnyoneAbsent } from './turns.ts';
 
 interface Membership {
   /** Number of attempts before the digest. */
   readonly attempts: number;
+  readonly coordination: Coordination;
   /** Resolves with an AppError that names the file if one cannot be read. */
   readonly readSettings: () => Promise<IntegrationSettings | AppError>;
   /** Returns the span of the notification. */
@@ -25,10 +27,10 @@ interface Membership {
 export function digestMember(
   deps: NotifyDeps,
   pending: PendingNotification,
-  { attempts, readSettings, spanOf, release, onCovered, onLeftOut }: Membership,
+  { attempts, coordination, readSettings, spanOf, release, onCovered, onLeftOut }: Membership,
 ): DigestMember {
-  const { context, integration, lease, receiver } = pending;
-  const { cluster, clock, figures, meter, receivers } = deps;
+  const { context, integration, receiver } = pending;
+  const { clock, figures, meter, receivers } = deps;
   let draft: Draft | undefined;
   let draftedAt: MonoMs = 0;
   let settings: IntegrationSettings | undefined;
@@ -44,11 +46,11 @@ export function digestMember(
       if (read instanceof AppError) return false;
       settings = read;
       release();
-      if (!(await cluster.leases.claim(lease))) return false;
+      if (!(await coordination.claim())) return false;
       const due = isAnyoneAbsent(deps) ? draftNow() : undefined;
       if (due !== undefined) {
         const outcome = (await receivers.outcomes(deps.tenant, [due.id])).get(due.id);
-        await catchUp(deps);
+        await coordination.catchUp();
         if (outcome !== undefined) adoptDelivery(deps, due, outcome);
       }
       return true;
@@ -78,7 +80,7 @@ export function digestMember(
       release();
       onLeftOut();
     },
-    barrier: () => cluster.barrier(),
+    barrier: () => coordination.barrier(),
     send: async (digest, links) => {
       const startedAt = clock.mono();
       figures.notification(receiver);

@@ -1,5 +1,6 @@
 import type { Batch, EscalationAnswer, FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
 import type { MonoMs, WallMs } from '@tocsin/kernel';
+import type { Alert } from '@tocsin/model';
 import type { CancelSignal } from '../cancel.ts';
 import type { Group } from '../dispatcher.ts';
 import type { FlushTrace } from './flush-trace.ts';
@@ -24,7 +25,11 @@ export interface FlushContext {
   readonly now: WallMs;
   /** The same moment on the monotonic clock. */
   readonly flushedAt: MonoMs;
-  /** The position of this replica at that moment. */
+  /** When the timer should have fired. On a replica that is short of CPU, this can be much earlier. */
+  readonly dueAt: WallMs;
+  /** Whether an alert that has ended since was firing and not suppressed at that time. */
+  readonly wasDue: (alert: Alert) => boolean;
+  /** The position of this replica when the flush began. */
   readonly position: number;
   /** Nothing waits any longer than this. */
   readonly deadline: () => WallMs;

@@ -480,14 +480,16 @@ describe('a replica in position p', () => {
 
   it('notifies of the state after its wait, not of that before', async () => {
     const alertmanager = await started({ cluster: () => new FakeCluster({ position: 2 }) });
-    await alertmanager.post(
-      down('a', { endsAt: alertmanager.time(HOUR) }),
-      down('b', { endsAt: alertmanager.time(HOUR) }),
-    );
+    await alertmanager.post(down('a', { endsAt: alertmanager.time(HOUR) }));
+    await alertmanager.run(MINUTE);
+    await alertmanager.post(down('b', { endsAt: alertmanager.time(HOUR) }));
     await alertmanager.run(20 * SECOND);
     await alertmanager.post(down('a', { endsAt: alertmanager.time() }));
     await alertmanager.run(30 * SECOND);
-    expect(alertmanager.notified.map(({ firing, resolved }) => [firing, resolved])).toEqual([[['b'], ['a']]]);
+    expect(alertmanager.notified.map(({ firing, resolved }) => [firing, resolved])).toEqual([
+      [['a'], []],
+      [['b'], ['a']],
+    ]);
   });
 
   it('leaves later changes to the next flush if a peer has sent this notification', async () => {
@@ -554,11 +556,11 @@ describe('a replica in position p', () => {
     let caughtUp = (): void => undefined;
     cluster.stalled = new Promise((resolve) => (caughtUp = resolve));
     await alertmanager.post(down('a'));
-    await alertmanager.run(15 * SECOND);
+    await alertmanager.run(12 * SECOND);
     expect(alertmanager.notified).toEqual([]);
     caughtUp();
     await alertmanager.run(0);
-    expect(alertmanager.notified.map(({ at }) => at)).toEqual([15 * SECOND]);
+    expect(alertmanager.notified.map(({ at }) => at)).toEqual([12 * SECOND]);
   });
 
   it('sends nothing before the readiness gate opens, and everything that is due right after', async () => {

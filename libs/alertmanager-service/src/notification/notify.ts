@@ -11,10 +11,10 @@
  */
 import {
   escalationRef,
-  isLastClaim,
   leaseKey,
   startNotification,
   step,
+  withMissedAlerts,
   type Batch,
   type Effect,
   type EventOf,
@@ -35,6 +35,7 @@ import {
 } from '@tocsin/kernel';
 import { sleep } from '../cancel.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
+import { Coordination } from './coordination.ts';
 import type { Destinations } from './destinations.ts';
 import { digestMember } from './digest-member.ts';
 import { aboutNotification, Draft, explainNotSent, requestFor, type PendingNotification } from './draft.ts';
@@ -44,6 +45,7 @@ import {
   recordAttempt,
   recordDelivery,
   recordGivingUp,
+  recordMissed,
   writeLogEntry,
   type OutcomeDeps,
 } from './outcome.ts';
@@ -54,7 +56,7 @@ import {
   type ReceiversClient,
 } from './receivers-client.ts';
 import type { DigestMember } from './send-digest.ts';
-import { catchUp, claimLease, isAnyoneAbsent, waitForTurn } from './turns.ts';
+import { claimLease, isAnyoneAbsent, waitForTurn } from './turns.ts';
 
 export interface NotifyDeps extends OutcomeDeps {
   readonly replica: string;
@@ -72,7 +74,7 @@ export interface NotifyDeps extends OutcomeDeps {
  * Resolves when the integration was notified, or cannot be notified in this flush. Rejects when the flush is
  * cancelled.
  */
-export function notifyIntegration(
+export async function notifyIntegration(
   deps: NotifyDeps,
   context: FlushContext,
   { name: groupName }: ReceiverConfig,
@@ -82,7 +84,13 @@ export function notifyIntegration(
   const loggedAs = context.escalation === undefined ? receiver : escalationRef(receiver);
   const lease = leaseKey(deps.tenant, context.group.key, loggedAs);
   const destination = deps.destinations.of(integration);
-  return new NotificationRun(deps, { context, integration, receiver, loggedAs, lease, destination }).run();
+  const pending = { context, integration, receiver, loggedAs, lease, destination };
+  const first = new NotificationRun(deps, pending);
+  const coveredUntil = await first.run();
+  if (!first.hasMissedAlerts || coveredUntil === undefined) return coveredUntil;
+  // People now believe that these alerts fire, so their end must not wait for the next flush.
+  const ends = { ...context, alertsDue: context.alertsNow, wasDue: () => false };
+  return new NotificationRun(deps, { ...pending, context: ends }).run();
 }
 
 /** Whether this replica may send without asking the others, and why. */
@@ -99,9 +107,13 @@ type Permission =
 class NotificationRun {
   readonly #deps: NotifyDeps;
   readonly #pending: PendingNotification;
+  readonly #coordination: Coordination;
+  /** Whether the last draft showed alerts as firing that have ended during coordination. */
+  hasMissedAlerts = false;
   #notification: Notification;
   /** The slot at the destination for the next attempt. */
   #slot: Slot | undefined;
+  #admittedAt: MonoMs = 0;
   #permission: Permission = 'must-claim';
   #settings: IntegrationSettings | AppError | undefined;
   /** What this replica wanted to send when it last read the log. */
@@ -115,6 +127,7 @@ class NotificationRun {
   constructor(deps: NotifyDeps, pending: PendingNotification) {
     this.#deps = deps;
     this.#pending = pending;
+    this.#coordination = new Coordination(deps, pending.context, pending.lease);
     this.#notification = startNotification(pending.context.flushedAt);
   }
 
@@ -183,7 +196,7 @@ class NotificationRun {
     const { context, destination, lease } = this.#pending;
     // Another replica may have received a `Retry-After`.
     destination.pause(await waitForTurn(this.#deps, context, lease));
-    await catchUp(this.#deps);
+    await this.#coordination.catchUp();
     // Only the alerts from the start of the flush decide whether this replica goes on. Later changes belong to the
     // next flush, which has its own turns. The message itself shows the current alerts (#decideNow).
     const draft = this.#draftOf(context.alertsDue());
@@ -193,10 +206,31 @@ class NotificationRun {
 
   /** Returns a draft, and records why nothing has to be sent if that is the case. */
   #draftOf(batch: Batch): Draft {
-    const draft = new Draft(this.#deps, this.#pending, batch);
+    const missed = this.#missedIn(batch);
+    const sendsMissed = missed !== undefined && !this.#hasWaitedForDestination;
+    const draft = sendsMissed ? missed : new Draft(this.#deps, this.#pending, batch);
+    this.hasMissedAlerts = sendsMissed;
+    if (missed !== undefined && !sendsMissed) recordMissed(this.#deps, missed, this.#outcome);
     if (draft.alerts.length > 0 && !draft.isDue) explainNotSent(this.#deps, draft);
     if (draft.heldBy !== undefined) this.#deps.meter.add(metrics.repeatsHeld, 1, {});
     return draft;
+  }
+
+  /** Returns a draft with the alerts that were due and ended before anybody was notified, if there are any. */
+  #missedIn({ unsuppressed, suppressed }: Batch): Draft | undefined {
+    const { context, loggedAs } = this.#pending;
+    const { dueAt, escalation, group, wasDue } = context;
+    if (escalation !== undefined) return undefined;
+    const entry = this.#deps.log.nflog.get(group.key, loggedAs);
+    const alerts = withMissedAlerts({ alerts: unsuppressed, entry, dueAt, wasDue });
+    return alerts && new Draft(this.#deps, this.#pending, { unsuppressed: alerts, suppressed });
+  }
+
+  /** A queue of requests to a destination that works is our own delay. */
+  get #hasWaitedForDestination(): boolean {
+    if (this.#notification.attempts > 0) return true;
+    if (this.#obstacle === undefined) return false;
+    return this.#obstacle !== 'busy' || this.#pending.destination.failedAt >= this.#pending.context.flushedAt;
   }
 
   // ---- asking-receivers ---------------------------------------------------------------------------------
@@ -205,7 +239,7 @@ class NotificationRun {
     const { receivers, tenant } = this.#deps;
     const id = this.#draft?.id ?? '';
     this.#outcome = (await receivers.outcomes(tenant, [id])).get(id);
-    await catchUp(this.#deps);
+    await this.#coordination.catchUp();
     this.#advance('asking-receivers', { wasDelivered: this.#outcome !== undefined });
   }
 
@@ -240,6 +274,7 @@ class NotificationRun {
 
   #admitted(slot: Slot, permission: Permission): void {
     this.#slot = slot;
+    this.#admittedAt = this.#deps.clock.mono();
     this.#permission = permission;
     this.#settings = undefined;
     this.#advance('awaiting-destination', { type: 'admitted' });
@@ -283,6 +318,7 @@ class NotificationRun {
     this.#advance('awaiting-destination', { type: 'digest-began' });
     return digestMember(this.#deps, this.#pending, {
       attempts: this.#notification.attempts,
+      coordination: this.#coordination,
       readSettings: () => this.#readSettings(),
       spanOf: (draft) => this.#spanOf(draft),
       release: () => {
@@ -300,7 +336,7 @@ class NotificationRun {
     const { leases } = this.#deps.cluster;
     const isReading = this.#settings === undefined && integration.files.length > 0;
     this.#settings ??= await this.#readSettings();
-    if (isReading) await catchUp(this.#deps);
+    if (isReading) await this.#coordination.catchUp();
     // Another replica may have had its turn while this one waited for the destination or a slow disk.
     const hasWaited = isReading || this.#permission === 'held';
     if (hasWaited && this.#permission !== 'must-claim' && this.#mayBeTakenOver) {
@@ -308,14 +344,14 @@ class NotificationRun {
       this.#permission = 'must-claim';
     }
     if (this.#permission === 'first-in-turn') leases.take(lease);
-    if (this.#permission === 'must-claim') await claimLease(this.#deps, context, lease);
+    if (this.#permission === 'must-claim')
+      await claimLease(this.#deps, context, lease, this.#coordination, this.#admittedAt);
     // It is valid once. After a stall the others must be asked.
     this.#permission = 'must-claim';
     const caughtUp = this.#decideNow();
     if (caughtUp === undefined) return;
-    this.#deps.meter.add(metrics.stalls, 1, {});
     await caughtUp;
-    if (isLastClaim(this.#notification)) void this.#decideNow(true);
+    if (this.#coordination.isOverdue) void this.#decideNow();
     else this.#advance('claiming', { type: 'stalled' });
   }
 
@@ -330,11 +366,11 @@ class NotificationRun {
 
   /**
    * Nothing is awaited between the barrier and the request. Only this method creates the event `decide`. If
-   * this replica had stalled, it decides nothing unless `isForced`, and returns a promise to wait for.
+   * this replica had stalled, it decides nothing unless the notification is overdue, and returns a promise to wait for.
    */
-  #decideNow(isForced = false): Promise<void> | undefined {
-    const caughtUp = this.#deps.cluster.barrier();
-    if (caughtUp !== undefined && !isForced) return caughtUp;
+  #decideNow(): Promise<void> | undefined {
+    const caughtUp = this.#coordination.barrier();
+    if (caughtUp !== undefined) return caughtUp;
     const draft = this.#draftOf(this.#pending.context.alertsNow());
     const finding = !draft.isDue ? 'nothing' : draft.alertsToSend.length > 0 ? 'send' : 'log-end';
     if (finding !== 'nothing') {
@@ -374,16 +410,17 @@ class NotificationRun {
 
   async #send(): Promise<ClientOutcome> {
     const { clock, receivers } = this.#deps;
-    const notification = this.#notification;
-    const { attempts } = notification;
+    const { attempts } = this.#notification;
     const [draft, settings] = [this.#draft, this.#settings];
     assert(draft !== undefined && settings !== undefined && !(settings instanceof AppError), 'decided');
     const startedAt = clock.mono();
-    const mustBeCurrent = !isLastClaim(notification);
+    const mustBeCurrent = this.#coordination.canAskAgain;
+    if (this.#coordination.isOverdue) this.#deps.meter.add(metrics.overdue, 1, {});
     const request = requestFor(this.#deps, draft, attempts, settings.hash, this.#span, mustBeCurrent);
     const outcome = await receivers.notify(request, settings);
-    if (outcome.status !== 'outdated')
-      recordAttempt(this.#deps, draft, outcome, attempts, clock.mono() - startedAt, this.#span);
+    const tookMs = clock.mono() - startedAt;
+    if (outcome.status === 'outdated') this.#coordination.onOutdatedRequest(tookMs);
+    else recordAttempt(this.#deps, draft, outcome, attempts, tookMs, this.#span);
     return outcome;
   }
 
@@ -426,6 +463,7 @@ class NotificationRun {
   async #backOff(): Promise<void> {
     const { clock, random, timers } = this.#deps;
     const { context, destination } = this.#pending;
+    this.#coordination.onRetry();
     const pauseMs = this.#notification.backOffMs * (0.5 + random.float());
     // An unreachable or paused destination decides itself when the next attempt may start.
     if (!destination.isUnreachable && destination.pausedForMs === 0) {

@@ -14,7 +14,7 @@ import type { Observer } from '../recorder/observer.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import { nflogChannel } from '../replicated-log.ts';
 import { type Draft, type DraftDeps, aboutNotification, explainNotSent, requestFor } from './draft.ts';
-import type { ClientOutcome } from './receivers-client.ts';
+import { notSent, type ClientOutcome } from './receivers-client.ts';
 
 export interface OutcomeDeps extends DraftDeps {
   readonly logger: Logger;
@@ -151,6 +151,16 @@ export function recordAttempt(
     attempts: attempt,
     err: outcome.error,
   });
+}
+
+/**
+ * Records that alerts ended while their notification waited for the destination. They become a dead letter,
+ * unless their group is notified after all. `outcome` is that of the last attempt, if there was one.
+ */
+export function recordMissed(deps: OutcomeDeps, draft: Draft, outcome: ClientOutcome | undefined): void {
+  const why =
+    outcome ?? notSent(draft.id, 'other', 'the alerts ended before the destination could take them');
+  if (draft.isDue) deps.deadLetters.gaveUp(draft, requestFor(deps, draft, 1, '', undefined), why);
 }
 
 /** Records that there will be no further attempt in this flush. */

@@ -2,9 +2,6 @@
 import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
 import { digestOf } from './digest.ts';
 
-/** After this many claims the replica sends in any case, even if it pauses again and again. */
-const CLAIMS_MAX = 3;
-
 /** A waiting notification that may become part of a digest. */
 export interface DigestMember {
   /** Claims the lease. Resolves with false if another replica is sending the notification. */
@@ -16,9 +13,9 @@ export interface DigestMember {
   readonly release: () => void;
   /** The digest did not contain this notification, or was not delivered. The notification waits again. */
   readonly leftOut: () => void;
-  /** The barrier of the cluster. The first member calls this and `send` for all of them. */
+  /** See `Coordination.barrier`. */
   readonly barrier: () => Promise<void> | undefined;
-  /** `links` are the trace contexts of the other notifications in the digest. */
+  /** The first member calls this for all of them. `links` are the trace contexts of the others. */
   readonly send: (request: NotifyRequest, links: readonly string[]) => Promise<NotifyOutcome>;
 }
 
@@ -52,14 +49,13 @@ export async function sendDigest(members: readonly DigestMember[], waitedMs: num
  * claims again.
  */
 async function claimAll(members: readonly DigestMember[]): Promise<readonly DigestMember[]> {
-  for (let claims = 1; ; claims++) {
+  for (;;) {
     const answers = await Promise.all(members.map((each) => each.claim()));
     const claimed = members.filter((_, index) => answers[index] === true);
-    const caughtUp = claimed[0]?.barrier();
-    if (caughtUp === undefined) return claimed;
-    await caughtUp;
-    void claimed[0]?.barrier();
-    if (claims === CLAIMS_MAX) return claimed;
+    const waits = claimed.flatMap((each) => each.barrier() ?? []);
+    // If one of them is overdue, the digest cannot wait.
+    if (waits.length < claimed.length || claimed.length === 0) return claimed;
+    await Promise.all(waits);
     for (const each of claimed) each.release();
   }
 }

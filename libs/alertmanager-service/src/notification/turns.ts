@@ -6,10 +6,10 @@
  */
 import { extensionMaxMs, flushDeadlineMs, turnOf, type Turn } from '@tocsin/alerting';
 import type { ClusterPort, LeaseKey, Member } from '@tocsin/cluster';
-import type { Clock, Meter, MonoMs, Timers } from '@tocsin/kernel';
+import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { Emit } from '../emit.ts';
-import { alertmanagerMetrics as metrics } from '../metrics.ts';
+import type { Coordination } from './coordination.ts';
 import { about, type FlushContext } from './flush-context.ts';
 
 interface TurnDeps {
@@ -18,7 +18,6 @@ interface TurnDeps {
   readonly timers: Timers;
   readonly emit: Emit;
   readonly cluster: ClusterPort;
-  readonly meter: Meter;
   readonly peerTimeoutMs: number;
 }
 
@@ -36,12 +35,12 @@ export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: Le
   let { reason } = turn;
   for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key)) {
     reason = turn.reason;
-    // The flush has its full time after the turn, however late that comes.
-    const leftMs = turn.at - deps.clock.mono();
-    context.allowUntil(deps.clock.wall() + flushDeadlineMs(context.group.route.groupIntervalMs, leftMs));
+    allowFullTime(deps, context, turn.at);
     await changeOrTime(deps, context, key, turn.at);
     pausedUntil = Math.max(pausedUntil, pausedByOthers(deps, key));
   }
+  // After a pause, the turn has come later than planned.
+  allowFullTime(deps, context, deps.clock.mono());
   if (reason === 'position') reason = turn.reason;
   const waitMs = deps.clock.mono() - startedAt;
   deps.emit(
@@ -56,33 +55,32 @@ export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: Le
  * Takes the lease as soon as no other replica is sending the notification. A replica that does not answer, or
  * that takes too long to send, does not stop this one, because a duplicate is better than no notification.
  */
-export async function claimLease(deps: TurnDeps, context: FlushContext, key: LeaseKey): Promise<void> {
-  const { leases } = deps.cluster;
-  let isTakeOver = false;
-  for (;;) {
-    const claim = leases.claim(key, isTakeOver);
-    if (claim === true || (await claim)) return;
+export async function claimLease(
+  deps: TurnDeps,
+  context: FlushContext,
+  key: LeaseKey,
+  coordination: Coordination,
+  waitingSince: MonoMs,
+): Promise<void> {
+  const { clock, cluster } = deps;
+  for (let isTakeOver = false; !(await coordination.claim(isTakeOver));) {
     for (
-      let turn = turnNow(deps, context, key);
-      turn.reason === 'lease' && turn.at > deps.clock.mono();
-      turn = turnNow(deps, context, key)
-    )
+      let turn = turnNow(deps, context, key, waitingSince);
+      turn.reason === 'lease' && turn.at > clock.mono();
+      turn = turnNow(deps, context, key, waitingSince)
+    ) {
+      if (!coordination.isRetry) allowFullTime(deps, context, turn.at);
       await changeOrTime(deps, context, key, turn.at);
+    }
     context.signal.throwIfRaised();
-    isTakeOver = leases.holderOf(key) !== undefined;
+    isTakeOver = cluster.leases.holderOf(key) !== undefined;
   }
 }
 
-/**
- * Must be called before the log is read. If this process or its worker had paused, the log may be outdated.
- * In that case it waits until the peers have been asked for changes, for at most 2 seconds.
- */
-export async function catchUp({ cluster, meter }: Pick<TurnDeps, 'cluster' | 'meter'>): Promise<void> {
-  const caughtUp = cluster.barrier();
-  if (caughtUp === undefined) return;
-  meter.add(metrics.stalls, 1, {});
-  await caughtUp;
-  void cluster.barrier();
+/** The flush has its full time after the turn, however late that comes. */
+function allowFullTime({ clock }: TurnDeps, context: FlushContext, turnAt: MonoMs): void {
+  const waitMs = turnAt - clock.mono();
+  context.allowUntil(clock.wall() + flushDeadlineMs(context.group.route.groupIntervalMs, waitMs));
 }
 
 /** An absent replica may have sent something that only the receivers know. */
@@ -97,7 +95,12 @@ const pausedByOthers = ({ cluster }: TurnDeps, key: LeaseKey): MonoMs =>
       -Infinity,
     );
 
-function turnNow({ clock, cluster, peerTimeoutMs }: TurnDeps, context: FlushContext, key: LeaseKey): Turn {
+function turnNow(
+  { clock, cluster, peerTimeoutMs }: TurnDeps,
+  context: FlushContext,
+  key: LeaseKey,
+  waitingSince = context.flushedAt,
+): Turn {
   const { members, position } = cluster.view();
   const { leases } = cluster;
   return turnOf({
@@ -109,6 +112,8 @@ function turnNow({ clock, cluster, peerTimeoutMs }: TurnDeps, context: FlushCont
     })),
     positionAtFlush: context.position,
     heldSince: leases.holderOf(key)?.since,
+    waitingSince,
+    peers: members.length - 1,
     peerTimeoutMs,
     extensionMaxMs: extensionMaxMs(context.group.route.groupIntervalMs, peerTimeoutMs),
   });

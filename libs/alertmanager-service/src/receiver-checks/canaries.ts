@@ -139,6 +139,7 @@ function groupOf(
     flushes: 0,
     lastFlushAt: undefined,
     nextFlushAt: 0,
+    dueAt: undefined,
     flushingSince: undefined,
     isGone: false,
   };
@@ -168,6 +169,8 @@ function contextOf(deps: Deps, group: Group, trace: FlushTrace, now: WallMs): Fl
     group,
     now,
     flushedAt: deps.clock.mono(),
+    dueAt: now,
+    wasDue: () => false,
     position: deps.cluster.view().position,
     deadline: () => deadline,
     allowUntil: (at) => (deadline = Math.max(deadline, at)),

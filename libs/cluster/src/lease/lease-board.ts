@@ -28,16 +28,6 @@ import type { ToWorker } from '../worker/messages.ts';
 import { Deliveries } from './deliveries.ts';
 import type { Failure, Holder, LeaseKey, Leases } from './leases.ts';
 
-/**
- * If the worker has not ended a claim after this many checks, it does not run, and the claim is won. One long timer
- * would not do, because after a stall it would fire at once.
- */
-const CLAIM_CHECKS = 10;
-const CLAIM_CHECK_MS = 500;
-/**
- * After this many void claims the next one counts, so that a replica that pauses again and again still sends.
- */
-const MAX_VOID_CLAIMS = 2;
 /** After a pause of this replica, it may take the others this long to count it as present again. */
 const RETURN_GRACE_MS = 5_000;
 /** Leases that end within this time are announced together. */
@@ -64,12 +54,9 @@ interface PendingClaim {
   readonly askedAt: MonoMs;
   /** Replicas that have been sending for too long. They are not asked. */
   readonly overdue: ReadonlySet<string>;
-  /** How many earlier claims were void because this replica had paused. */
-  readonly voided: number;
   /** Replicas that have not answered. */
   readonly waitingFor: Set<string>;
   readonly resolve: (isWon: boolean | Promise<boolean>) => void;
-  cancel: Cancel;
 }
 
 interface AwaitedAcks {
@@ -142,7 +129,7 @@ export class LeaseBoard implements Leases {
       if (!isTakeOver) return Promise.resolve(false);
       overdue.add(peer);
     }
-    return this.#askAll(key, overdue, 0);
+    return this.#askAll(key, overdue);
   }
 
   release(key: LeaseKey): void {
@@ -289,7 +276,7 @@ export class LeaseBoard implements Leases {
 
   // ---- claims -----------------------------------------------------------------------------------------
 
-  #askAll(key: LeaseKey, overdue: ReadonlySet<string>, voided: number): true | Promise<boolean> {
+  #askAll(key: LeaseKey, overdue: ReadonlySet<string>): true | Promise<boolean> {
     const id = ++this.#claims;
     const waitingFor = new Set([...this.#present].filter((name) => !overdue.has(name)));
     // Absent replicas are informed, too. One that only paused reads the claim before it decides anything.
@@ -301,20 +288,8 @@ export class LeaseBoard implements Leases {
     }
     return new Promise((resolve) => {
       const askedAt = this.#deps.clock.mono();
-      const claim = { id, askedAt, overdue, voided, waitingFor, resolve, cancel: noCancel };
+      const claim = { id, askedAt, overdue, waitingFor, resolve };
       this.#hold(key, { state: 'claiming', since: askedAt, claim });
-      this.#checkWorker(key, claim, CLAIM_CHECKS);
-    });
-  }
-
-  /**
-   * Ends the claim if the worker itself does not run. Normally the worker decides when no answer counts as consent.
-   */
-  #checkWorker(key: LeaseKey, claim: PendingClaim, checks: number): void {
-    claim.cancel = this.#deps.timers.after(CLAIM_CHECK_MS, () => {
-      if (checks > 1) return this.#checkWorker(key, claim, checks - 1);
-      this.#deps.meter.add(clusterMetrics.claimsUnanswered, 1, {});
-      this.#endClaim(key, claim, true);
     });
   }
 
@@ -326,8 +301,7 @@ export class LeaseBoard implements Leases {
   #endClaim(key: LeaseKey, claim: PendingClaim, isWon: boolean): void {
     this.#stopAsking(key, claim);
     this.#own.delete(key);
-    if (isWon && this.#isVoid(claim) && claim.voided < MAX_VOID_CLAIMS)
-      return claim.resolve(this.#askAll(key, claim.overdue, claim.voided + 1));
+    if (isWon && this.#isVoid(claim)) return claim.resolve(this.#askAll(key, claim.overdue));
     if (isWon) this.take(key);
     claim.resolve(isWon);
   }
@@ -339,8 +313,7 @@ export class LeaseBoard implements Leases {
     return this.#stalledAt >= askedAt;
   }
 
-  #stopAsking(key: LeaseKey, { id, cancel }: PendingClaim): void {
-    cancel();
+  #stopAsking(key: LeaseKey, { id }: PendingClaim): void {
     // An empty list tells the worker that the claim has ended.
     this.#deps.post({ type: 'claim', peers: [], needed: '', id, key });
   }
@@ -423,7 +396,6 @@ export class LeaseBoard implements Leases {
   }
 }
 
-const noCancel: Cancel = () => undefined;
 const noActivity: Activity = { leases: [], delivered: [] };
 const noPeerLeases: ReadonlyMap<LeaseKey, PeerLease> = new Map();
 

@@ -45,6 +45,8 @@ export interface Leases {
    * while sending. The result is false if another replica is sending, or wants to and takes precedence. It is
    * true at once if there is nobody to ask.
    *
+   * The claim has no time limit, and starts again after a pause of this replica. `take` or `release` ends it.
+   *
    * With `isTakeOver`, replicas that are known to be sending are not asked, because they have taken too long.
    * If several replicas want to take over, one of them wins.
    */
