@@ -1,5 +1,6 @@
 /** All faults that a scenario can cause, each with a start and an end. */
-import type { Random } from '@tocsin/kernel';
+import { nflogEntryFor } from '@tocsin/alerting';
+import { uuidV4, type Random } from '@tocsin/kernel';
 import type { DiskMode } from './world/disk.ts';
 import { QUICK_MS, type SinkMode } from './world/sink.ts';
 import type { AlertmanagerProcess } from './world/alertmanager-process.ts';
@@ -13,6 +14,8 @@ export type FaultKind =
   | 'stall'
   /** One pause of a process that gets too little CPU. */
   | 'starvation'
+  /** A limit of the CPU, or work that uses it up. */
+  | 'load'
   | 'partition'
   | 'loss'
   | 'clog'
@@ -159,6 +162,46 @@ export const starveReceivers = (node: string, at: number, forMs: number): Fault 
   ...pause(node, at, forMs),
   kind: 'starvation',
   text: `no CPU for ${node} for ${forMs} ms`,
+});
+
+/** Limits the process to a share of a core, from `at` until the end of the run. */
+export const cpuLimit = (node: string, cores: number, at: number): Fault => ({
+  kind: 'load',
+  at,
+  until: at,
+  nodes: [node],
+  text: `${node} is limited to ${cores} cores`,
+  begin: (universe) => void (universe.named(node).cpu.share = cores),
+  end: nothing,
+});
+
+/** Fills the notification log with entries of groups that no longer exist. */
+export const longLog = (node: string, entries: number, at: number): Fault => ({
+  kind: 'load',
+  at,
+  until: at,
+  nodes: [node],
+  text: `${node} logs ${entries} old notifications`,
+  begin: ({ alertmanagers, world }) => {
+    const random = world.random.fork('long log');
+    const hash = (): string => uuidV4(random).replaceAll('-', '').slice(-16);
+    const log = alertmanagers.find(({ name }) => name === node)?.tenant.log;
+    for (let index = 0; index < entries; index++)
+      log?.record(
+        nflogEntryFor({
+          groupKey: `{}:{alertname="Old", instance="${uuidV4(random)}"}`,
+          receiver: { groupName: 'notes', integration: 'webhook', index: 0 },
+          now: world.clock.wall(),
+          firing: Array.from({ length: 10 }, hash),
+          resolved: [],
+          receiverData: new Map(),
+          retentionMs: 3_600_000,
+          repeatIntervalMs: 3_600_000,
+          replaces: undefined,
+        }),
+      );
+  },
+  end: nothing,
 });
 
 /** Blocks both directions, or only from left to right. */

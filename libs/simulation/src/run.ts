@@ -13,6 +13,8 @@ import { counted } from './checkers/counted.ts';
 import { exactlyOnce, excuse, duplicatesIn } from './checkers/exactly-once.ts';
 import { informed } from './checkers/informed.ts';
 import { inhibited } from './checkers/inhibited.ts';
+import { latestStart } from './checkers/latest-start.ts';
+import { watchTraffic } from './checkers/quiet-again.ts';
 import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
 import { stormBound } from './checkers/storm-bound.ts';
@@ -84,6 +86,7 @@ const checkers: readonly Checker[] = [
   informed,
   counted,
   inhibited,
+  latestStart,
 ];
 
 export function run(scenario: Scenario, seed: number, options: RunOptions = {}): Promise<RunReport> {
@@ -108,6 +111,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
   for (const silence of silences) universe.world.at(silence.at, () => post(universe, silence));
   if (sabotage === 'real-chance') universe.trace.add('', `planted: ${unseeded++}`);
   const shown = watchProblems(universe, SIMULATED_MS);
+  const quietAgain = watchTraffic(universe, SIMULATED_MS);
   universe.start();
   await universe.world.run(SIMULATED_MS);
   const evidence: Evidence = {
@@ -119,7 +123,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
     lengthMs: SIMULATED_MS,
   };
   const violations: Violation[] = [];
-  for (const check of [...checkers, shown]) violations.push(...(await check(evidence)));
+  for (const check of [...checkers, shown, quietAgain]) violations.push(...(await check(evidence)));
   return {
     scenario: scenario.name,
     seed,

@@ -106,8 +106,12 @@ export class VirtualThread {
   readonly random: Random;
   readonly #world: VirtualWorld;
   #state: 'runs' | 'paused' | 'killed' = 'runs';
-  #dueTimers: { run: () => void; isCancelled: boolean }[] = [];
+  #throttledUntil: MonoMs = 0;
+  #dueTimers: (() => void)[] = [];
   #inbox: (() => void)[] = [];
+  /** What is left of the current pass of the event loop, in reverse order. */
+  #pass: (() => void)[] = [];
+  #isCatchingUp = false;
 
   /** `monoStart` is the value of the process's monotonic clock when the world starts. */
   constructor(world: VirtualWorld, label: string, monoStart: MonoMs = 0) {
@@ -134,37 +138,57 @@ export class VirtualThread {
   resume(): void {
     if (this.#state !== 'paused') return;
     this.#state = 'runs';
-    const timers = this.#dueTimers.splice(0);
-    const inbox = this.#inbox.splice(0);
-    for (const timer of timers) this.#world.at(this.#world.now, () => this.#runTimer(timer));
-    for (const deliver of inbox) this.#world.at(this.#world.now, () => this.deliver(deliver));
+    this.#catchUp();
+  }
+
+  /** The thread gets no CPU until this time of the world, whether it is paused or not. */
+  throttleUntil(time: MonoMs): void {
+    this.#throttledUntil = Math.max(this.#throttledUntil, time);
+    this.#catchUp();
   }
 
   kill(): void {
     this.#state = 'killed';
     this.#dueTimers = [];
     this.#inbox = [];
+    this.#pass = [];
   }
 
   /** Handles something from outside at once, or when the thread runs again. */
   deliver(run: () => void): void {
-    if (this.#state === 'runs') run();
-    else if (this.#state === 'paused') this.#inbox.push(run);
+    this.#runOrQueue(run, this.#inbox);
   }
 
   #after(delayMs: number, run: () => void): Cancel {
-    const timer = { run, isCancelled: false };
-    const cancel = this.#world.timers.after(delayMs, () => this.#runTimer(timer));
+    let isCancelled = false;
+    const fire = (): void => (isCancelled ? undefined : run());
+    const cancel = this.#world.timers.after(delayMs, () => this.#runOrQueue(fire, this.#dueTimers));
     return () => {
-      timer.isCancelled = true;
+      isCancelled = true;
       cancel();
     };
   }
 
-  #runTimer(timer: { run: () => void; isCancelled: boolean }): void {
-    if (timer.isCancelled) return;
-    if (this.#state === 'runs') timer.run();
-    else if (this.#state === 'paused') this.#dueTimers.push(timer);
+  #runOrQueue(run: () => void, queue: (() => void)[]): void {
+    if (this.#state === 'runs' && !this.#isCatchingUp) run();
+    else if (this.#state !== 'killed') queue.push(run);
+  }
+
+  /** Handles what has waited, each in an event of its own, so that microtasks run in between. */
+  #catchUp(): void {
+    if (this.#isCatchingUp) return;
+    this.#isCatchingUp = true;
+    this.#world.at(Math.max(this.#world.now, this.#throttledUntil), () => {
+      this.#isCatchingUp = false;
+      if (this.#state !== 'runs') return;
+      if (this.#throttledUntil > this.#world.now) return this.#catchUp();
+      if (this.#pass.length === 0)
+        this.#pass = [...this.#dueTimers.splice(0), ...this.#inbox.splice(0)].toReversed();
+      const next = this.#pass.pop();
+      if (next === undefined) return;
+      this.#catchUp();
+      next();
+    });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Proves that checkers can fail: each gets a run with a bug that was planted for it. */
 import { expect, it } from 'vitest';
-import { run, runTwice, type Scenario } from '../run.ts';
+import { longLog } from '../faults.ts';
+import { run, runTwice, SIMULATED_MS, type Scenario } from '../run.ts';
 import { alone, calm, databaseLost, destinationUnreachable, embedded } from '../scenarios/scenarios.ts';
 import type { Sabotage } from '../world/sabotage.ts';
 import type { Claim } from './checker.ts';
@@ -21,8 +22,8 @@ async function detects(
   return false;
 }
 
-it('C1, C9 and C12 fail if notifications are lost', async () => {
-  expect(await detects(['C1', 'C9', 'C12'], calm, 'lost-notifications', [2, 1, 3])).toBe(true);
+it('C1, C9, C12 and C13 fail if notifications are lost', async () => {
+  expect(await detects(['C1', 'C9', 'C12', 'C13'], calm, 'lost-notifications', [2, 1, 3])).toBe(true);
 });
 it('C1 fails if a reachable destination is not used for minutes', async () => {
   expect(await detects(['C1'], destinationUnreachable, 'patience', [5, 1, 2, 3])).toBe(true);
@@ -50,6 +51,11 @@ it('C7 fails if a limit is reached', async () => {
 });
 it('C10 fails if duplicates are not counted', async () => {
   expect(await detects(['C10'], embedded, 'uncounted', [3, 1, 2])).toBe(true);
+});
+it('C14 fails if the replicas are still busy with each other at the end', async () => {
+  const faults = [longLog('am-0', 1_000, SIMULATED_MS - 20_000)];
+  const { violations } = await run({ ...calm, plan: () => ({ faults }) }, 1);
+  expect(violations.map(({ claim }) => claim)).toContain('C14');
 });
 it('C8 fails if random numbers do not depend on the seed', async () => {
   const { violations } = await runTwice(calm, 1, { sabotage: 'real-chance' });

@@ -1,4 +1,5 @@
 /** C3: each replica sends at most one notification per flush, whatever happens outside. */
+import type { Arrival } from '../world/sink.ts';
 import type { Checker, Violation } from './checker.ts';
 
 export const stormBound: Checker = ({ universe }) =>
@@ -25,11 +26,8 @@ export const stormBound: Checker = ({ universe }) =>
  * A group flushes at most once per group interval, and once more after a start or reload. Answers may be
  * late.
  */
-function tooMany(
-  arrivals: readonly { at: number; by: string; id: string; receiver: string; groupKey: string }[],
-  by: string,
-): Violation[] {
-  const seen = new Map<string, { at: number; id: string }>();
+function tooMany(arrivals: readonly Arrival[], by: string): Violation[] {
+  const seen = new Map<string, Arrival>();
   const violations: Violation[] = [];
   for (const arrival of arrivals) {
     // Ignored, because outages are random: one may begin right when the end of the previous one is notified.
@@ -37,8 +35,9 @@ function tooMany(
     const key = `${arrival.receiver} ${arrival.groupKey}`;
     const before = seen.get(key);
     seen.set(key, arrival);
+    if (before === undefined || endsMissedAlert(before, arrival)) continue;
     // Two IDs at the same moment mean two notifications in one flush.
-    if (before !== undefined && before.id !== arrival.id && arrival.at - before.at < SAME_FLUSH_MS)
+    if (before.id !== arrival.id && arrival.at - before.at < SAME_FLUSH_MS)
       violations.push({
         claim: 'C3',
         at: arrival.at,
@@ -48,3 +47,8 @@ function tooMany(
   return violations;
 }
 const SAME_FLUSH_MS = 100;
+
+/** An alert that ended during coordination is sent as firing, and its end follows at once. */
+const endsMissedAlert = (before: Arrival, { resolved }: Arrival): boolean =>
+  ['first notification', 'new alerts added'].includes(before.reason) &&
+  resolved.some((fingerprint) => before.firing.includes(fingerprint));

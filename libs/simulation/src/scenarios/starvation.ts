@@ -8,6 +8,9 @@
 import type { Random } from '@tocsin/kernel';
 import {
   between,
+  cpuLimit,
+  longLog,
+  pause,
   pick,
   sinkFault,
   slowDisk,
@@ -96,6 +99,36 @@ const planWith =
     };
   };
 
+/** Pauses every replica in the same rhythm, each with its own phase, and sometimes irregularly. */
+function inRhythm(random: Random, { alertmanagers }: Nodes): Plan {
+  const pauseMs = between(random, 1_000, pick(random, [1_500, 1_500, 8_000]));
+  const runMs = between(random, 100, pick(random, [450, 450, 1_500]));
+  const jitter = pick(random, [0, 0.5]);
+  const vary = (ms: number): number => Math.round(ms * (1 + jitter * random.float()));
+  const faults: Fault[] = [];
+  for (const name of alertmanagers) {
+    for (let at = FIRST_MS + random.below(pauseMs + runMs); at < LAST_MS;) {
+      const forMs = vary(pauseMs);
+      faults.push(starve(name, at, forMs, forMs));
+      at += forMs + vary(runMs);
+    }
+  }
+  return { faults, slackMs: 10 * pauseMs };
+}
+
+/** The share is enough for the idle cluster, but not for exchanging the whole log after each pause. */
+function throttled(random: Random, { alertmanagers }: Nodes): Plan {
+  const cores = pick(random, [0.02, 0.03]);
+  return {
+    faults: [
+      longLog(pick(random, alertmanagers), 800, 6_000),
+      ...alertmanagers.map((name) => cpuLimit(name, cores, FIRST_MS)),
+      pause(pick(random, alertmanagers), between(random, FIRST_MS, 200_000), between(random, 2_000, 10_000)),
+    ],
+    slackMs: 10_000,
+  };
+}
+
 export const starvation: readonly Scenario[] = [
   {
     name: 'busy',
@@ -111,5 +144,19 @@ export const starvation: readonly Scenario[] = [
     isOnlyNightly: false,
     topology: threeReplicas,
     plan: planWith(LONG_MS),
+  },
+  {
+    name: 'rhythm',
+    about: 'all replicas pause again and again for more than a second, and hardly ever run at the same time',
+    isOnlyNightly: false,
+    topology: (random) => ({ ...threeReplicas(random), groupIntervalMs: pick(random, [20_000, 60_000]) }),
+    plan: inRhythm,
+  },
+  {
+    name: 'throttled',
+    about: 'the replicas have a long notification log and a few percent of a core, and one of them pauses',
+    isOnlyNightly: false,
+    topology: (random) => ({ ...threeReplicas(random), groupIntervalMs: 60_000 }),
+    plan: throttled,
   },
 ];

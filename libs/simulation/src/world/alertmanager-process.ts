@@ -43,6 +43,7 @@ import { readYaml } from '@tocsin/runtime';
 import { databaseWithFiles } from '@tocsin/storage';
 import { encodeUtf8 } from '@tocsin/wire';
 import { timings } from '../timings.ts';
+import { costs } from './cpu.ts';
 import { foreignCluster } from './foreign-cluster.ts';
 import { Process } from './process.ts';
 import { receiversParts } from './receivers-process.ts';
@@ -244,8 +245,8 @@ export class AlertmanagerProcess extends Process {
       clock: { mono: () => worker.clock.mono(), wall: () => worker.clock.wall() + this.skewMs },
       timers: worker.timers,
       random: worker.random,
-      packets: this.universe.packets(worker, address),
-      streams: network.streams(worker, address),
+      packets: this.cpu.packets(this.universe.packets(worker, address)),
+      streams: this.cpu.streams(network.streams(worker, address)),
       resolver: setUp.resolver ?? noNames,
       ...(setUp.sealing && { sealing: setUp.sealing }),
       stall: { mainStamp: () => stamps.main, stampWorker: (now) => void (stamps.worker = now) },
@@ -269,12 +270,21 @@ export class AlertmanagerProcess extends Process {
     if (bus === undefined) startGossipCore(deps, config, ports.gossip);
     else startBusCore(deps, config, bus.client(worker), ports.gossip);
     this.#ports = ports;
+    const port: ConnectedPorts['main'] = {
+      ...ports.main,
+      onMessage: (handle) =>
+        ports.main.onMessage((message) => {
+          if (message.type === 'entries')
+            for (const { entries } of message.batches) this.cpu.spend(entries.length * costs.entry);
+          handle(message);
+        }),
+    };
     return clusterClient({
       clock: main.clock,
       timers: main.timers,
       logger: this.logger,
       meter: this.universe.sabotage === 'uncounted' ? noMeter : this.meter,
-      port: ports.main,
+      port,
       name,
       stampMain: (now) => void (stamps.main = now),
       workerStamp: () => stamps.worker,

@@ -1,13 +1,14 @@
 /**
  * @module simulation/world/process
  *
- * A process in the virtual world, with threads that faults can pause, a clock that may be wrong, an address,
+ * A process in the virtual world, with threads that faults can pause, a share of a CPU, a clock that may be wrong, an address,
  * and a disk that survives it. It runs the real service with virtual ports.
  */
 import { captureMeter, type CaptureMeter } from '@tocsin/kernel/testing';
 import type { Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
 import type { DecisionEvent, EventSink } from '@tocsin/model';
 import { VirtualThread } from '@tocsin/cluster/testing';
+import { costs, Cpu } from './cpu.ts';
 import { Disk } from './disk.ts';
 import { summaryOf } from './summary.ts';
 import type { Universe } from './universe.ts';
@@ -19,7 +20,10 @@ export abstract class Process {
   readonly address: HostPort;
   readonly universe: Universe;
   readonly disk: Disk;
-  readonly events: { readonly incarnation: number; readonly event: DecisionEvent }[] = [];
+  readonly cpu: Cpu;
+  /** `at` is the time of the world. */
+  readonly events: { readonly at: number; readonly incarnation: number; readonly event: DecisionEvent }[] =
+    [];
   /** The metrics since the last start. */
   meter: CaptureMeter = captureMeter();
   /** Error of the clock. */
@@ -40,6 +44,7 @@ export abstract class Process {
     this.name = name;
     this.address = address;
     this.disk = disk;
+    this.cpu = new Cpu(universe.world, () => this.threads);
     this.main = new VirtualThread(universe.world, `${name} before its start`);
     this.main.kill();
   }
@@ -141,7 +146,8 @@ export abstract class Process {
     const { incarnation } = this;
     return {
       emit: (event) => {
-        this.events.push({ incarnation, event });
+        this.cpu.spend(costs.decision);
+        this.events.push({ at: this.universe.world.now, incarnation, event });
         this.record(summaryOf(event.decision));
       },
     };

@@ -70,6 +70,7 @@ export class Universe {
   /** The database that replicas share if `isStoreShared` is set. */
   readonly database: Disk;
   readonly configuration: string;
+  readonly groupIntervalMs: number;
   readonly rules: ConfigurationFiles = {
     dataSources: { file: 'datasources.yml', text: DATA_SOURCES },
     rules: [{ file: 'rules.yml', dataSource: '', text: RULES }],
@@ -84,6 +85,7 @@ export class Universe {
 
   constructor({ seed, topology, troubles, sabotage }: UniverseOptions) {
     this.sabotage = sabotage;
+    this.groupIntervalMs = topology.groupIntervalMs ?? timings.groupIntervalMs;
     this.configuration =
       topology.toChat === true ? CHAT_CONFIGURATION : configurationWith('', topology.groupIntervalMs);
     if (topology.prometheus !== undefined) this.configuration += INHIBIT_RULES;
