@@ -6,6 +6,16 @@
  * wall time depends on what else the machine does. `npm run bench -- NAME` runs one of them.
  *
  * `npm run bench -- sizing` measures whole installations instead, and prints the table of docs/operations/sizing.md.
+ *
+ * `npm run bench -- overload [ROW…]` shows whether people are notified by replicas that are short of CPU or memory.
+ * The rows are pauses, small-log, large-log, storm, installation, kube-prometheus and restart. Several commands may run
+ * side by side, but `restart` needs a free core.
+ *
+ *     --only tocsin|real   runs one of the programs; REAL_ALERTMANAGER=FILE names another real one
+ *     --dist FOLDER        runs the dist/apps of another build
+ *     --signals            limits CPU with SIGSTOP and SIGCONT, even if it may create cgroups
+ *
+ * It ends with 0 if all goals were met, with 1 if one was missed, and with 2 if none was missed but one was not measured.
  */
 import { Stage } from '../support/processes.ts';
 import { closeConnections, type Row, type RowOf } from './bench-stage.ts';
@@ -16,6 +26,7 @@ import { benchLatency } from './latency.ts';
 import { benchListing } from './listing.ts';
 import { benchNewAlerts } from './new-alerts.ts';
 import { benchNotifications } from './notifications.ts';
+import { benchOverload } from './overload/overload.ts';
 import { benchSilences } from './silences.ts';
 import { benchSingle } from './single.ts';
 import { benchSizing } from './sizing.ts';
@@ -70,4 +81,5 @@ async function main(): Promise<void> {
   }
 }
 
-await (process.argv[2] === 'sizing' ? benchSizing() : main());
+if (process.argv[2] === 'overload') await benchOverload(process.argv.slice(3));
+else await (process.argv[2] === 'sizing' ? benchSizing() : main());

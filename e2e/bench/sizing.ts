@@ -23,10 +23,11 @@ interface Size {
   readonly groups: number;
 }
 
+export const LARGE: Size = { name: 'large', rules: 4_000, groups: 2_000 };
 const SIZES: readonly Size[] = [
   { name: 'small', rules: 200, groups: 20 },
   { name: 'medium', rules: 2_000, groups: 500 },
-  { name: 'large', rules: 4_000, groups: 2_000 },
+  LARGE,
 ];
 const ALERTS_PER_GROUP = 10;
 const RULES_PER_RULE_GROUP = 20;
@@ -57,8 +58,9 @@ export async function benchSizing(): Promise<void> {
 async function figuresOf(size: Size): Promise<Figures> {
   const stage = new Stage();
   try {
-    const installation = await install(stage, size);
-    const figures = await measure(installation);
+    const webhook = await Destination.start(stage);
+    const installation = await install(stage, size, webhook.url);
+    const figures = await measure(installation, webhook);
     await checkKeptUp(installation);
     return figures;
   } catch (error) {
@@ -77,23 +79,21 @@ interface Installation {
   readonly stage: Stage;
   readonly services: Readonly<Record<string, readonly Running[]>>;
   readonly databaseUrl: string;
-  readonly webhook: Destination;
   readonly alertmanagerUrls: readonly string[];
   readonly schedulerUrls: readonly string[];
   readonly consoleUrl: string;
 }
 
 /** Starts as many replicas as the Helm chart does, but only one console service. */
-async function install(stage: Stage, size: Size): Promise<Installation> {
+export async function install(stage: Stage, size: Size, webhookUrl: string): Promise<Installation> {
   const env = { TOCSIN_CLUSTER_SECRET_FILE: stage.file('secret', randomBytes(32).toString('base64')) };
-  const [{ url: databaseUrl }, webhook, source, receivers, plans] = await Promise.all([
+  const [{ url: databaseUrl }, source, receivers, plans] = await Promise.all([
     startDatabase(stage),
-    Destination.start(stage),
     startSource(stage, size),
     Promise.all(['receivers-0', 'receivers-1'].map((name) => startReceivers(stage, name, env))),
     planCluster(['tocsin', 'tocsin', 'tocsin']),
   ]);
-  const config = stage.file('alertmanager.yml', webhookConfig(webhook.url, { wait: '30s', interval: '1m' }));
+  const config = stage.file('alertmanager.yml', webhookConfig(webhookUrl, { wait: '30s', interval: '1m' }));
   const flags = [
     `--database.url=${databaseUrl}`,
     ...receivers.map(({ address }) => `--receivers.address=${address}`),
@@ -131,25 +131,28 @@ async function install(stage: Stage, size: Size): Promise<Installation> {
     stage,
     services,
     databaseUrl,
-    webhook,
     alertmanagerUrls: replicas.map(({ url }) => url),
     schedulerUrls: schedulers.map(({ url }) => url),
     consoleUrl: `http://${address}`,
   };
 }
 
+/** Returns the label `instance` of each alert that a rule has at a time, in minutes since 1970. */
+export function instancesOf({ groups, rules }: Size, rule: number, minute: number): readonly string[] {
+  if (rule % (rules / groups) !== 0) return [];
+  const first = Math.floor((minute + rule / (rules / groups)) / CHANGE_MINUTES);
+  return Array.from({ length: ALERTS_PER_GROUP }, (_, index) => `web-${first + index}:9100`);
+}
+
 /** Answers like Prometheus. The answer depends on the time in the query, so that all schedulers get the same. */
-async function startSource(stage: Stage, { groups, rules }: Size): Promise<string> {
-  const seriesOf = (rule: number, minute: number): readonly object[] => {
-    if (rule % (rules / groups) !== 0) return [];
-    const first = Math.floor((minute + rule / (rules / groups)) / CHANGE_MINUTES);
-    return Array.from({ length: ALERTS_PER_GROUP }, (_, index) => ({
+async function startSource(stage: Stage, size: Size): Promise<string> {
+  const seriesOf = (rule: number, minute: number): readonly object[] =>
+    instancesOf(size, rule, minute).map((instance) => ({
       cluster: 'eu-west-1',
       namespace: `shop-${rule % 50}`,
       job: 'node',
-      instance: `web-${first + index}:9100`,
+      instance,
     }));
-  };
   const address = await serve(stage, (request, response) => {
     void textOf(request).then((body) => {
       const form = new URLSearchParams(body);
@@ -164,8 +167,8 @@ async function startSource(stage: Stage, { groups, rules }: Size): Promise<strin
   return `http://${address}`;
 }
 
-async function measure(installation: Installation): Promise<Figures> {
-  const { services, size, stage, webhook } = installation;
+async function measure(installation: Installation, webhook: Destination): Promise<Figures> {
+  const { services, size, stage } = installation;
   const read = async () => ({
     cpu: new Map(Object.values(services).flatMap((all) => all.map(({ pid }) => [pid, cpuSeconds(pid)]))),
     at: performance.now(),
@@ -200,7 +203,7 @@ async function measure(installation: Installation): Promise<Figures> {
 }
 
 /** Asks for the list of problems again and again, like a console that somebody has left open. */
-async function watchConsole({ consoleUrl }: Installation, durationMs: number): Promise<void> {
+export async function watchConsole({ consoleUrl }: Installation, durationMs: number): Promise<void> {
   for (const end = performance.now() + durationMs; performance.now() < end;) {
     // The services do the work even if a busy machine delays the answer, so the measurement goes on.
     await fetch(`${consoleUrl}/api/v2/tocsin/problems`, { signal: AbortSignal.timeout(CONSOLE_POLL_MS) })

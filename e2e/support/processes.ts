@@ -137,7 +137,7 @@ export class Stage {
     return [...logs, ...this.#notes.map((note) => note())].join('\n');
   }
 
-  file(name: string, text: string): string {
+  file(name: string, text: string | Uint8Array): string {
     const path = join(this.dir, name);
     writeFileSync(path, text);
     return path;
