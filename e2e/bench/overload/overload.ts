@@ -39,7 +39,7 @@ export async function benchOverload(args: readonly string[]): Promise<never> {
   });
 
   const canLimitCpu = !isUsingSignals && enterCgroup(cleanups);
-  const machine: Machine = { dist, canLimitCpu, canLimitMemory: canLimitCpu && (await canLimitMemory()) };
+  const machine: Machine = { dist, canLimitCpu, canLimitMemory: canLimitCpu && (await hasMemoryCgroups()) };
   const newStage = (): LimitedStage => {
     if (ending !== undefined) throw new Error('the benchmark was interrupted');
     const stage = new LimitedStage(machine);
@@ -106,7 +106,7 @@ function enterCgroup(cleanups: (() => Promise<void>)[]): boolean {
   }
 }
 
-async function canLimitMemory(): Promise<boolean> {
+async function hasMemoryCgroups(): Promise<boolean> {
   try {
     await new Cgroup(100).remove();
     return true;

@@ -44,14 +44,14 @@ export async function startReplicas(
 
 /** Returns the labels of the alerts in each group. */
 export const groupsOf = (count: number, size: number): readonly (readonly Labels[])[] =>
-  Array.from({ length: count }, (_, group) =>
+  Array.from({ length: count }, (_unused, group) =>
     Array.from({ length: size }, (_, index) => ({
       alertname: `Rule${group}`,
       instance: `web-${group * size + index}:9100`,
     })),
   );
 
-export interface Load {
+interface Load {
   readonly alerts: readonly Labels[];
   readonly perRequest: number;
   /** The time between the starts of two batches of alerts. */
@@ -126,10 +126,9 @@ export async function finalDuplicates(
     readonly max: number;
   },
 ): Promise<number | string> {
+  // The last replica waits one peer timeout less than this. The rest is for its catching up.
   let lastTurnMs = Infinity;
-  void wait.sending.then(
-    () => (lastTurnMs = Date.now() + (replicas.length - 1) * PEER_TIMEOUT_MS + QUIET_MS),
-  );
+  void wait.sending.then(() => (lastTurnMs = Date.now() + replicas.length * PEER_TIMEOUT_MS));
   while (Date.now() < wait.deadlineMs && tally.duplicates <= wait.max) {
     const isIdle = (await busiestOver(stage, replicas, QUIET_MS)) <= wait.idleMillicores;
     if (isIdle && Date.now() > Math.max(lastTurnMs, tally.lastArrivalMs + QUIET_MS)) return tally.duplicates;
@@ -147,7 +146,10 @@ export const crashesOf = (replicas: readonly { readonly process: Running }[]): F
   max: 0,
 });
 
-/** The peak is that of the resident memory of the largest process, including the code of the program. */
+/**
+ * Returns the peak of the resident memory of the largest process. It includes the code of the program, which a cgroup
+ * does not count if another process has read it first. So it can be higher than a memory limit that was kept.
+ */
 export const peakOf = (stage: LimitedStage, replicas: readonly { readonly process: Running }[]): Figure => ({
   what: 'peak memory',
   value: Math.max(...replicas.map(({ process }) => stage.usageOf(process).peakMiB)),
