@@ -188,6 +188,18 @@ describe('readYaml', () => {
     expect(mistakeOf(`- ${deep('a', 'x')}\n- ${deep('b', '*a')}`)).toContain('nested deeper than 100 levels');
   });
 
+  it.each([
+    ['values', `a: &a ${'x'.repeat(50_000)}\nb: [${'*a, '.repeat(5000)}]`],
+    ['merged values', `a: &a {k: ${'x'.repeat(50_000)}}\nb: [${'{<<: *a}, '.repeat(2000)}]`],
+    ['keys', `a: &a {? ${'x'.repeat(50_000)} : v}\nb: [${'*a, '.repeat(5000)}]`],
+  ])('limits the text that aliases add as %s', (_, text) => {
+    expect(mistakeOf(text)).toContain('aliases unfold to more than 8388608 characters');
+  });
+
+  it('refuses a long tag prefix, which every tag would repeat', () => {
+    expect(mistakeOf(`%TAG ! ${'x'.repeat(2000)}\n---\n[!a b]`)).toContain('at most 1024');
+  });
+
   it('only throws AppError, whatever the text is', () => {
     const soup = fc
       .array(

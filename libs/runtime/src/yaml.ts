@@ -28,6 +28,10 @@ export const MAX_YAML_DEPTH = 100;
  * could expand to billions.
  */
 const MAX_ALIASED_NODES = 100_000;
+/** The same for the length of their keys and values, because a single node may be a long text. */
+const MAX_ALIASED_CHARACTERS = 8 * 1024 * 1024;
+/** Each tag repeats its prefix, like an alias. */
+const MAX_TAG_PREFIX = 1024;
 
 /** Implements the port `ReadDocument`. An empty document is an empty plain scalar. */
 export const readYaml: ReadDocument = (text, { areMergesInOrder = false } = {}) => {
@@ -60,6 +64,8 @@ function checkCharacters(text: string): void {
 interface Read {
   readonly node: DocNode;
   readonly size: number;
+  /** The length of all keys and scalars. */
+  readonly characters: number;
   /** The number of nested collections, including the node itself. A scalar has none. */
   readonly depth: number;
 }
@@ -80,6 +86,7 @@ class DocumentReader {
   readonly #tagPrefixes = new Map([['!!', STANDARD_TAGS]]);
   readonly #areMergesInOrder: boolean;
   #aliased = 0;
+  #aliasedCharacters = 0;
 
   constructor(text: string, areMergesInOrder: boolean) {
     this.#tokens = new YamlScanner(text, fail);
@@ -106,6 +113,8 @@ class DocumentReader {
         hasVersion = true;
       } else if (token.type === 'tag-prefix') {
         const [handle = '', prefix = ''] = token.text.split(/[ \t]+/);
+        if (prefix.length > MAX_TAG_PREFIX)
+          fail(token, `tag prefix of ${prefix.length} characters: at most ${MAX_TAG_PREFIX} are allowed`);
         this.#tagPrefixes.set(handle, prefix);
       } else {
         const isExplicit = token.type === 'document-start';
@@ -291,6 +300,9 @@ class DocumentReader {
     if (target === undefined) fail(token, `unknown anchor ${JSON.stringify(token.text)}`);
     if (target === 'open') fail(token, `anchor ${JSON.stringify(token.text)} contains itself`);
     this.#countAliased(token, target.size);
+    this.#aliasedCharacters += target.characters;
+    if (this.#aliasedCharacters > MAX_ALIASED_CHARACTERS)
+      fail(token, `aliases unfold to more than ${MAX_ALIASED_CHARACTERS} characters`);
     checkLevels(token, levels + target.depth);
     return target;
   }
@@ -309,6 +321,7 @@ class MapReader {
   readonly #countAliased: (at: Position, nodes: number) => void;
   readonly #areMergesInOrder: boolean;
   #size = 1;
+  #characters = 0;
   #depth = 0;
 
   constructor(countAliased: (at: Position, nodes: number) => void, areMergesInOrder: boolean) {
@@ -319,6 +332,7 @@ class MapReader {
   add({ node: key }: Read, value: Read): void {
     if (key.kind !== 'scalar') fail(key, `expected a plain key, found a ${key.kind}`);
     this.#size += value.size;
+    this.#characters += key.text.length + value.characters;
     this.#depth = Math.max(this.#depth, value.depth);
     if (key.text === '<<' && key.isPlain) {
       this.#merge(value.node);
@@ -332,7 +346,7 @@ class MapReader {
 
   result(at: Position): Read {
     const node: DocNode = { kind: 'map', entries: [...this.#entries.values()], ...at };
-    return { node, size: this.#size, depth: this.#depth + 1 };
+    return { node, size: this.#size, characters: this.#characters, depth: this.#depth + 1 };
   }
 
   #merge(value: DocNode): void {
@@ -355,11 +369,17 @@ const emptyAt = ({ column, line }: Position): DocNode => ({
   column,
 });
 
-const scalar = (node: DocNode): Read => ({ node, size: 1, depth: 0 });
+const scalar = (node: DocNode): Read => ({
+  node,
+  size: 1,
+  characters: node.kind === 'scalar' ? node.text.length : 0,
+  depth: 0,
+});
 
 const listOf = (items: readonly Read[], at: Position): Read => ({
   node: { kind: 'list', items: items.map(({ node }) => node), ...at },
   size: items.reduce((sum, { size }) => sum + size, 1),
+  characters: items.reduce((sum, { characters }) => sum + characters, 0),
   depth: items.reduce((deepest, { depth }) => Math.max(deepest, depth), 0) + 1,
 });
 
