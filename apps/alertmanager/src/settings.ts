@@ -103,10 +103,10 @@ const own = {
     type: 'int',
     flag: 'silences.max-silence-size-bytes',
     grafana: 'unified_alerting.alertmanager_max_silence_size_bytes',
-    default: 0,
+    default: 131_072,
     min: 0,
     unit: 'bytes',
-    doc: 'Maximum silence size in bytes. 0: no limit.',
+    doc: 'Maximum silence size in bytes. Larger silences from peers or from the store still apply. 0: no limit, as in Prometheus Alertmanager.',
   },
   maxSilenceDuration: {
     type: 'duration',
