@@ -52,6 +52,11 @@ describe('the command line', () => {
     expect(values.grpcListenAddress).toBe('');
   });
 
+  it('limits the size of silences unless told otherwise, unlike Alertmanager', () => {
+    expect(valuesOf().maxSilenceSizeBytes).toBe(128 * 1024);
+    expect(valuesOf('--silences.max-silence-size-bytes=0').maxSilenceSizeBytes).toBe(0);
+  });
+
   it.each([
     [['--enable-feature=nonsense'], "unknown option 'nonsense'"],
     [['--enable-feature=classic-mode,utf8-strict-mode'], 'exclude each other'],

@@ -7,6 +7,7 @@ import {
   type IntegrationConfig,
   type JsonValue,
 } from '@tocsin/alerting';
+import { watchTemplateWork } from '@tocsin/templating';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AlertmanagerParts, TemplateFile } from './parts.ts';
 import type { IntegrationSettings } from './notification/receivers-client.ts';
@@ -64,6 +65,10 @@ export interface IntegrationMistake {
   readonly message: string;
 }
 
+/** The templates of a configuration are tried until they have spent this much. A usual integration needs 3,000. */
+const TRIAL_STEPS = 1_500_000;
+const NOT_TRIED = 'not tried with sample alerts, because the templates before it need too much work';
+
 /**
  * Problems that Alertmanager only notices when it notifies. One that several integrations have is reported once,
  * because it often comes from a template that all of them use.
@@ -73,10 +78,14 @@ export async function integrationWarnings(
   settingsWarnings: NonNullable<AlertmanagerParts['settingsWarnings']>,
 ): Promise<readonly IntegrationMistake[]> {
   const found = new Map<string, { readonly first: IntegrationMistake; others: number }>();
+  const isSpent = watchTemplateWork(TRIAL_STEPS);
   for (const [receiverIndex, { name, integrations }] of configuration.receivers.entries()) {
     for (const integration of integrations) {
       const { type, place, sendResolved } = integration;
-      for (const problem of await settingsWarnings(type, sampleSettings(integration), sendResolved)) {
+      const problems = isSpent()
+        ? [NOT_TRIED]
+        : await settingsWarnings(type, sampleSettings(integration), sendResolved);
+      for (const problem of problems) {
         const known = found.get(problem);
         const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${problem}`;
         if (known === undefined) found.set(problem, { first: { receiverIndex, place, message }, others: 0 });

@@ -1,5 +1,6 @@
 /** Notifications contain the labels of their route. The tests run complete alertmanagers in virtual time. */
 import { TestAlertmanager, configurationOf, HOUR, MINUTE } from '@tocsin/alertmanager-http/testing';
+import { watchTemplateWork } from '@tocsin/templating';
 import { describe, expect, it } from 'vitest';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -75,4 +76,21 @@ describe('labels of a route', () => {
     await alertmanager.post(down(alertmanager, 'a'));
     expect(await listed(alertmanager)).toEqual({});
   });
+});
+
+it('notifies all groups, with little work for each, if 200 labels of their route are endless', async () => {
+  const endless = '{{ range $i := 2000000 }}{{ $x := printf "%d" $i }}{{ end }}';
+  const labels = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`label${index}`, endless]));
+  const alertmanager = await started({ first: '{{ .Status }}', ...labels, team: 'sre' });
+  const isExcessive = watchTemplateWork(1_500_000);
+  await alertmanager.post(
+    ...Array.from({ length: 50 }, (_, index) => ({ labels: { alertname: `A${index}` } })),
+  );
+  await alertmanager.run(MINUTE);
+  expect(sentWith(alertmanager)).toEqual(
+    Array.from({ length: 50 }, () => ({ first: 'firing', team: 'sre' })),
+  );
+  expect(isExcessive()).toBe(false);
+  const warning = alertmanager.logger.lines.find(({ level, facts }) => level === 'warn' && 'label' in facts);
+  expect(String(warning?.facts['err'])).toContain('steps');
 });

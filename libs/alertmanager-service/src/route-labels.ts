@@ -3,25 +3,39 @@
  *
  * Renders the labels of routes (docs/spec/alertmanager.md 4.3). Each value is a template with the same data
  * as notification templates, and can refer to other labels of its route. If a label cannot be rendered, the
- * notification is sent without it, and the error is logged once for each configuration.
+ * notification is sent without it, and the error is logged once for each configuration. All labels of a
+ * notification share a budget.
  */
 import { flushSnapshot, type FlushAlert, type RouteNode } from '@tocsin/alerting';
-import { messageOf, type Logger, type WallMs } from '@tocsin/kernel';
+import { AppError, messageOf, type Logger, type WallMs } from '@tocsin/kernel';
 import { LabelSet, isResolvedAt, type Alert } from '@tocsin/model';
 import {
+  BUDGET_SPENT,
   notificationValue,
   quoteReceiver,
   routeLabelFunctions,
+  stepsForAlerts,
+  TemplateBudget,
   type NotificationData,
+  type Template,
+  type TemplateReserve,
   type TemplateSet,
 } from '@tocsin/templating';
 import type { Group } from './dispatcher.ts';
+
+/** What the labels of each notification may use, in addition to the steps for its alerts. */
+const STEPS = 5000;
+const STEPS_MAX = 1_000_000;
+const TEXT = 16_384;
+const TEXT_PER_ALERT = 512;
 
 interface Deps {
   /** The templates of the configuration. */
   readonly templateSet: TemplateSet;
   readonly externalUrl: string;
   readonly logger: Logger;
+  /** All groups share it. Previews have none. */
+  readonly reserve?: TemplateReserve;
 }
 
 interface Shown {
@@ -33,6 +47,7 @@ interface Shown {
 export class RouteLabels {
   readonly #deps: Deps;
   readonly #shown = new WeakMap<Group, Shown>();
+  readonly #templates = new Map<string, Template | AppError>();
   readonly #reported = new Set<string>();
 
   constructor(deps: Deps) {
@@ -43,14 +58,25 @@ export class RouteLabels {
   of(group: Pick<Group, 'route' | 'labels'>, alerts: readonly FlushAlert[], now: WallMs): LabelSet {
     const { labels } = group.route;
     if (labels === undefined || labels.size === 0) return LabelSet.empty;
-    const options = { now };
+    const allowance = {
+      // Labels rarely list the alerts, so they get less than a message.
+      steps: STEPS + stepsForAlerts(alerts.map(({ alert }) => alert)) / 4,
+      stepsMax: STEPS_MAX,
+      text: TEXT + TEXT_PER_ALERT * alerts.length,
+    };
+    const budget = TemplateBudget.of(allowance, this.#deps.reserve, now);
     const data = notificationValue(dataOf(group, alerts, this.#deps.externalUrl));
-    const functions = routeLabelFunctions(this.#deps.templateSet, labels, data, options);
+    const functions = routeLabelFunctions(labels, data);
+    let isReported = false;
     const rendered = [...labels].flatMap(([name, text]) => {
+      if (!text.includes('{{')) return [[name, text] as const];
+      if (budget.isSpent) {
+        if (!isReported) this.#failed(group.route, name, BUDGET_SPENT.message);
+        isReported = true;
+        return [];
+      }
       try {
-        const value = text.includes('{{')
-          ? this.#deps.templateSet.compile('', text).execute(data, { ...options, functions })
-          : text;
+        const value = this.#compiled(text).execute(data, { now, functions, budget });
         return [[name, value] as const];
       } catch (error) {
         this.#failed(group.route, name, messageOf(error));
@@ -71,6 +97,22 @@ export class RouteLabels {
     const labels = this.of(group, flushSnapshot(alerts, now), now);
     this.#shown.set(group, { alerts, resolved, labels });
     return labels;
+  }
+
+  /** Throws AppError for an invalid text. Each text is parsed only once, because parsing is not charged. */
+  #compiled(text: string): Template {
+    let template = this.#templates.get(text);
+    if (template === undefined) {
+      try {
+        template = this.#deps.templateSet.compile('', text);
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        template = error;
+      }
+      this.#templates.set(text, template);
+    }
+    if (template instanceof AppError) throw template;
+    return template;
   }
 
   #failed(route: RouteNode, label: string, err: string): void {

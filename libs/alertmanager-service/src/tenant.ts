@@ -34,6 +34,7 @@ import {
   type NamedTimeInterval,
   type Tenant,
 } from '@tocsin/model';
+import { TemplateReserve } from '@tocsin/templating';
 import { AckLinks, usesAckLinks } from './acks/ack-links.ts';
 import { Acks } from './acks/acks.ts';
 import { Escalations } from './acks/escalations.ts';
@@ -438,6 +439,7 @@ export class TenantAlertmanager {
     const inhibitor = new Inhibitor(configuration.inhibitRules);
     const stop = new CancelSignal();
     const routeLabels = new RouteLabels({
+      reserve: new TemplateReserve(),
       templateSet: configuration.templateSet,
       externalUrl: this.#deps.parts.settings.externalUrl,
       logger,

@@ -12,7 +12,14 @@ import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { Fingerprint, LabelPair } from '@tocsin/model';
 import { RuleTemplate } from '@tocsin/templating';
-import type { KnownQueries, RuleTemplateData, TemplateSample } from '@tocsin/templating';
+import type {
+  KnownQueries,
+  RuleTemplateData,
+  TemplateBudget,
+  TemplateReserve,
+  TemplateSample,
+} from '@tocsin/templating';
+import { EvaluationBudget } from './evaluation-budget.ts';
 import type { AlertingRule } from './rule.ts';
 
 /** One element of an instant vector. */
@@ -59,10 +66,8 @@ export class RuleExpander {
   readonly #fixedAnnotations: LabelSet | undefined;
   /** True when the result depends only on the sample, because no template queries the data source. */
   readonly #dependsOnlyOnSample: boolean;
-  /** The alerts of this evaluation and of the one before, by fingerprint of their sample. */
-  #alerts = new Map<Fingerprint, ActiveAlert>();
+  /** The alerts of the last evaluation, by fingerprint of their sample. */
   #previousAlerts: ReadonlyMap<Fingerprint, ActiveAlert> = new Map();
-  #expandedAt: WallMs = Number.NaN;
 
   constructor(rule: AlertingRule, settings: TemplateSettings, group = '') {
     this.#rule = rule;
@@ -78,34 +83,35 @@ export class RuleExpander {
 
   /**
    * `now` is the evaluation time. A sample that has not changed returns the same alert object again. `activeSince`
-   * finds the start of an alert that is already active, by the fingerprint of its labels.
+   * finds the start of an alert that is already active, by the fingerprint of its labels. The function yields from
+   * time to time, so that a rule with 50,000 alerts does not block everything else.
    */
-  expand(
+  *expand(
     samples: readonly Sample[],
     now: WallMs,
     answers: KnownQueries,
     activeSince: (fingerprint: Fingerprint) => WallMs | undefined = () => undefined,
-  ): Expanded {
-    const run = new Run(now, answers, activeSince);
-    if (!this.#dependsOnlyOnSample) {
-      const alerts = samples.map((sample) => this.#alertOf(sample, run));
-      return { alerts, missing: [...run.missing], fault: run.fault };
-    }
-    if (now !== this.#expandedAt) {
-      this.#previousAlerts = this.#alerts;
-      this.#alerts = new Map();
-      this.#expandedAt = now;
-    }
-    const alerts = samples.map((sample): ActiveAlert => {
+    reserve?: TemplateReserve,
+  ): Generator<void, Expanded> {
+    const run = new Run(now, answers, activeSince, new EvaluationBudget(this.#rule, reserve, now));
+    const reusable = new Map<Fingerprint, ActiveAlert>();
+    const alerts: ActiveAlert[] = [];
+    for (const sample of samples) {
+      yield* run.budget.pause();
+      if (!this.#dependsOnlyOnSample) {
+        alerts.push(this.#alertOf(sample, run));
+        continue;
+      }
       const { fingerprint } = sample.labels;
       const known = this.#previousAlerts.get(fingerprint);
       const isSame = known !== undefined && Object.is(known.value, sample.value);
       const alert = isSame ? known : this.#alertOf(sample, run);
       // Alerts with an error are not reused, so that the error is reported at each evaluation.
-      if (run.fault === undefined) this.#alerts.set(fingerprint, alert);
-      return alert;
-    });
-    return { alerts, missing: [], fault: run.fault };
+      if (run.fault === undefined) reusable.set(fingerprint, alert);
+      alerts.push(alert);
+    }
+    this.#previousAlerts = reusable;
+    return { alerts, missing: [...run.missing], fault: run.fault };
   }
 
   #alertOf(sample: Sample, run: Run): ActiveAlert {
@@ -123,15 +129,18 @@ export class RuleExpander {
         groupId: this.#groupId,
       }),
     };
-    const expand = ({ name, template, text }: NamedTemplate): LabelPair => [
-      name,
-      template === undefined ? text : run.expand(template, data),
-    ];
-    const labels = this.#alertLabels(sample, expand);
+    const within =
+      (budget: TemplateBudget) =>
+      ({ name, template, text }: NamedTemplate): LabelPair => [
+        name,
+        template === undefined ? text : run.expand(template, data, budget),
+      ];
+    const labels = this.#alertLabels(sample, within(run.budget.beginSeries(sample.labels)));
     activeAt = run.activeSince(labels.fingerprint) ?? run.now;
     return {
       labels,
-      annotations: this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(expand)),
+      annotations:
+        this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(within(run.budget.annotations))),
       value: sample.value,
     };
   }
@@ -171,16 +180,18 @@ class Run {
   fault: string | undefined;
   readonly now: WallMs;
   readonly activeSince: (fingerprint: Fingerprint) => WallMs | undefined;
+  readonly budget: EvaluationBudget;
   readonly #answers: KnownQueries;
 
-  constructor(now: WallMs, answers: KnownQueries, activeSince: Run['activeSince']) {
+  constructor(now: WallMs, answers: KnownQueries, activeSince: Run['activeSince'], budget: EvaluationBudget) {
+    this.budget = budget;
     this.now = now;
     this.#answers = answers;
     this.activeSince = activeSince;
   }
 
-  expand(template: RuleTemplate, data: RuleTemplateData): string {
-    const { error, missing, text } = template.expandKnowing(data, { now: this.now }, this.#answers);
+  expand(template: RuleTemplate, data: RuleTemplateData, budget: TemplateBudget): string {
+    const { error, missing, text } = template.expandKnowing(data, { now: this.now, budget }, this.#answers);
     for (const expression of missing) this.missing.add(expression);
     this.fault ??= error?.message;
     return text;

@@ -8,6 +8,7 @@ export * from './query-dialect.ts';
 export * from './schedule.ts';
 export * from './evaluation-order.ts';
 export * from './source-watch.ts';
+export { annotationReserve } from './evaluation-budget.ts';
 export * from './expand.ts';
 export * from './prometheus-state.ts';
 export * from './alert-series.ts';

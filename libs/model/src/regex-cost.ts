@@ -36,21 +36,26 @@ interface PatternBudgetOptions {
   readonly compileCost?: number;
   /** Called for matchers that exceed the budget. They are created anyway, but are undecided for every value. */
   readonly onExceeded?: (error: AppError) => void;
+  /** Called for each character that a search reads. It may throw. */
+  readonly onRead?: () => void;
 }
 
 class PatternBudget {
   #left: number;
   #readsLeft = MAX_SEARCH_READS;
   readonly #onExceeded: PatternBudgetOptions['onExceeded'];
+  readonly #onRead: PatternBudgetOptions['onRead'];
   /** Patterns that were charged already. They need not be compiled again. */
   readonly #charged = new Set<string>();
 
-  constructor({ compileCost = MAX_COMPILE_COST, onExceeded }: PatternBudgetOptions = {}) {
+  constructor({ compileCost = MAX_COMPILE_COST, onExceeded, onRead }: PatternBudgetOptions = {}) {
     this.#left = compileCost;
     this.#onExceeded = onExceeded;
+    this.#onRead = onRead;
   }
 
   read(): void {
+    this.#onRead?.();
     if (--this.#readsLeft < 0)
       throw new AppError('limit', 'searching with regular expressions takes too long');
   }

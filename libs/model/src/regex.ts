@@ -84,8 +84,19 @@ export function compileRegex(pattern: string): Regex {
   return searching.get(pattern, buildRegex);
 }
 
+/** True if `compileRegex` would not have to compile this pattern again. */
+export const isRegexCached = (pattern: string): boolean => searching.has(pattern);
+
+/** Estimates what `compileRegex` costs, in the unit of regex-cost.ts. */
+export const searchCompileCost = (pattern: string): number =>
+  engineCost(pattern) * (pattern.includes('^') ? ANCHORED_COST : 1);
+
 class PatternCache<T extends PatternWork> {
   readonly #compiled = new Map<string, T>();
+
+  has(pattern: string): boolean {
+    return this.#compiled.has(pattern);
+  }
 
   get(pattern: string, build: (pattern: string) => T): T {
     const known = this.#compiled.get(pattern);
@@ -140,7 +151,7 @@ const ANCHORED_COST = 4;
 
 function buildRegex(pattern: string): Regex {
   checkLength(pattern);
-  const compileCost = engineCost(pattern) * (pattern.includes('^') ? ANCHORED_COST : 1);
+  const compileCost = searchCompileCost(pattern);
   const { engine, names } = patternBudget().compile(pattern, compileCost, () => compileEngine(pattern));
   const findAll = (text: string, limit = -1): readonly RegexMatch[] => findMatches(engine, text, limit);
   return {

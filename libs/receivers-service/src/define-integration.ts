@@ -110,7 +110,7 @@ function read<S extends SettingRows>(
     notify: async (request, context) => {
       const shown = maxAlerts > 0 ? request.alerts.slice(0, maxAlerts) : request.alerts;
       const notification = notificationOf(request, shown);
-      const rendering = new Rendering(dialect, notification, context.clock.wall());
+      const rendering = new Rendering(dialect, notification, context.clock.wall(), context.templateReserve);
       const rendered = values(rendering);
       const timeoutMs = 'timeout' in rendered ? Number(rendered['timeout'] ?? 0) : 0;
       const sent = request.wantsMessage === true ? new SentMessage() : undefined;

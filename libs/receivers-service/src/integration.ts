@@ -5,6 +5,7 @@
 import type { FailureReason, NotifyRequest, ReceiverData } from '@tocsin/contracts';
 import type { Clock, DialRpc, OutboundHttp, OutboundMail, MaySend, OutboundMqtt } from '@tocsin/kernel';
 import type { ReadDocument } from '@tocsin/settings';
+import type { TemplateReserve } from '@tocsin/templating';
 import type { MailServer } from './mail/mail-server.ts';
 
 export type Delivery = {
@@ -52,6 +53,8 @@ export interface SendContext {
   readonly readSecret: (path: string) => Promise<string>;
   /** Asked before every request that notifies people. If missing, all may be sent. */
   readonly maySend?: MaySend | undefined;
+  /** The templates of all notifications share it. Previews and checks have none. */
+  readonly templateReserve?: TemplateReserve | undefined;
   /** The end of the notification's timeout on the monotonic clock. */
   readonly deadline: number;
   /** W3C trace context to send; '' if there is none. */

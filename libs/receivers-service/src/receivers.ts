@@ -40,6 +40,7 @@ import {
 } from '@tocsin/kernel';
 import { instantOf } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
+import { TemplateReserve } from '@tocsin/templating';
 import { Configurations } from './configurations.ts';
 import { failureOf } from './delivery.ts';
 import type { IntegrationDefinition } from './define-integration.ts';
@@ -130,6 +131,7 @@ class Service {
   readonly #parts: ReceiversParts;
   readonly #outcomes: Outcomes;
   readonly #pauses: PauseWatch;
+  readonly #templateReserve = new TemplateReserve();
   /** Keys are made by `outcomeKey`. */
   readonly #inProgress = new Map<string, Promise<NotifyOutcome>>();
   readonly #running = new Set<Promise<unknown>>();
@@ -308,6 +310,7 @@ class Service {
       mailServer,
       mqtt,
       dialer: name,
+      templateReserve: this.#templateReserve,
       readSecret,
       maySend: request.mustBeCurrent === true ? maySend : undefined,
       deadline: startedAt + timeoutMs,

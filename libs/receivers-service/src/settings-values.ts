@@ -21,7 +21,7 @@ import {
   type TextsRow,
   type ValuesRow,
 } from '@tocsin/alerting';
-import { AppError } from '@tocsin/kernel';
+import { AppError, messageOf } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { parseDuration, type ReadDocument } from '@tocsin/settings';
 import { escapeHtmlText, type TemplateSet } from '@tocsin/templating';
@@ -29,7 +29,10 @@ import { compileDeep } from './deep-template.ts';
 import type { GoJson } from './go-json.ts';
 import type { JsonValue } from './json-settings.ts';
 import type { Rendering, TemplateText } from './rendering.ts';
-import { compileText } from './template-text.ts';
+import { compileText, isOverBudget } from './template-text.ts';
+
+/** The subject replaces each string of a value that cannot be rendered, and there may be thousands. */
+const SUBJECT_LENGTH_MAX = 250;
 
 type HasDefault = { readonly default: string | number | boolean };
 
@@ -157,6 +160,7 @@ const defaultText = (
     row.default ?? '',
     pathOf(name, options),
     isHtml(row, settings) ? 'html' : 'text',
+    'default',
   );
 
 function compileRow(name: string, row: SettingRow, settings: SettingMap, options: CompileOptions): ReadValue {
@@ -225,14 +229,19 @@ function compileTextRow(
   const text = textOf(settings.get(name));
   if (row.template === undefined) return () => text;
   const mode = isHtml(row, settings) ? 'html' : 'text';
-  const render = compileText(options.templates, text, path, mode);
   const isRequired = row.isRequired === true || (row.requiredUnless !== undefined && text !== '');
   // Texts inside of objects, such as fields and buttons, are never required.
   const mustRender = isRequired && row.default === undefined && options.path === '';
   if (row.type !== 'text' || row.isSecret === true || mustRender) {
-    return addressOf(path, isRequired, render);
+    if (options.path === '')
+      return addressOf(path, isRequired, compileText(options.templates, text, path, mode, 'addresses'));
+    return emptyIfOverBudget(
+      path,
+      addressOf(path, isRequired, compileText(options.templates, text, path, mode)),
+    );
   }
-  if (!text.includes('{{')) return render;
+  const render = compileText(options.templates, text, path, mode);
+  if (!text.includes('{{') && mode === 'text') return render;
   const fallback = defaultText(name, row, settings, options);
   return (rendering) => rendering.attempt(path, render, fallback);
 }
@@ -264,6 +273,19 @@ const addressOf =
     return text;
   };
 
+/** For addresses inside of objects, such as links. There may be many, and the message is useful without them. */
+const emptyIfOverBudget =
+  (path: string, render: TemplateText): TemplateText =>
+  (rendering) => {
+    try {
+      return render(rendering);
+    } catch (error) {
+      if (!isOverBudget(error)) throw error;
+      rendering.correct(`${path} was left empty: ${messageOf(error)}`);
+      return '';
+    }
+  };
+
 function compileTexts(
   row: TextsRow,
   items: readonly Setting[],
@@ -289,7 +311,7 @@ function compileMap(
       ? withFallback(
           path,
           compileText(options.templates, text, path),
-          compileText(options.defaults, fallback, path),
+          compileText(options.defaults, fallback, path, 'text', 'default'),
         )
       : () => text;
   const defaultTexts = new Map(Object.entries(defaults).map(([name, text]) => [name.toLowerCase(), text]));
@@ -318,8 +340,9 @@ function compileValues(row: ValuesRow, setting: Setting, path: string, options: 
   }
   if (row.areNamesLiteral !== true) {
     // A text that names the alert is better than an empty one, because it may be all that people see.
-    const subject = compileText(options.defaults, '{{ template "__subject" . }}', path);
-    const fallback = (rendering: Rendering, error: string): string => `${subject(rendering)} (${error})`;
+    const subject = compileText(options.defaults, '{{ template "__subject" . }}', path, 'text', 'default');
+    const fallback = (rendering: Rendering, error: string): string =>
+      `${subject(rendering).slice(0, SUBJECT_LENGTH_MAX)} (${error})`;
     return compileDeep(toJson(setting), path, { templates, readDocument, fallback });
   }
   // Jira rejects the whole issue if one field has a wrong type, so a field that fails is left out.

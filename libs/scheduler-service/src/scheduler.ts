@@ -5,7 +5,7 @@
  * alertmanager. Several schedulers can run side by side with the same files. They evaluate at the same
  * timestamps, send equal alerts, and share the rows of the store.
  */
-import { startDelayOf } from '@tocsin/evaluation';
+import { annotationReserve, startDelayOf } from '@tocsin/evaluation';
 import { AppError, delay, EditedTexts, messageOf, withTimeout } from '@tocsin/kernel';
 import type {
   HistoryStore,
@@ -198,6 +198,7 @@ class RunningScheduler {
       ...parts,
       emit: this.#emit,
       guard: this.#guards,
+      templateReserve: annotationReserve(),
       instances: this.#instances,
       history: this.#history,
       deliver,

@@ -34,9 +34,8 @@ const text = (make: (text: string) => Value): GoFunction => ({
   call: ([value]) => make(textOf(value) ?? ''),
 });
 
-function join(separator: string, list: Value, { budget }: CallContext): string {
+export function join(separator: string, list: Value, { budget }: CallContext): string {
   const items = list instanceof GoList ? list.items.map((item) => textOf(item) ?? '') : [];
-  budget.spend(items.length);
   budget.spendText(items.reduce((sum, item) => sum + item.length + separator.length, 0));
   return items.join(separator);
 }
@@ -55,7 +54,7 @@ function dict(args: readonly Value[], { budget }: CallContext): GoMap {
 
 function append([list, ...added]: readonly Value[], { budget }: CallContext): GoList {
   const items = list instanceof GoList ? list.items : [];
-  budget.spend(items.length + added.length);
+  budget.spend(added.length);
   return listOf([...items, ...added]);
 }
 
@@ -82,8 +81,8 @@ const decode = (encoded: string): string => decodeUtf8(decodeBase64(encoded, 'ur
 
 const table: readonly (readonly [name: string, target: GoFunction])[] = [
   ...REGEX_FUNCTIONS,
-  ['toUpper', text(toUpper)],
-  ['toLower', text(toLower)],
+  ['toUpper', { ...text(toUpper), isSlow: true }],
+  ['toLower', { ...text(toLower), isSlow: true }],
   ['title', { ...text(titleWords), isSlow: true }],
   ['trimSpace', text(trimSpace)],
   [
@@ -95,7 +94,7 @@ const table: readonly (readonly [name: string, target: GoFunction])[] = [
   ],
   ['safeHtml', text((value) => new GoText(HTML, value))],
   ['safeUrl', text((value) => new GoText(URL_TEXT, value))],
-  ['urlUnescape', text(queryUnescape)],
+  ['urlUnescape', { ...text(queryUnescape), isSlow: true }],
   [
     'stringSlice',
     { params: [], variadic: STRING, call: (args) => listOfStrings(args.map((arg) => textOf(arg) ?? '')) },
@@ -111,7 +110,7 @@ const table: readonly (readonly [name: string, target: GoFunction])[] = [
       call: ([layout, time]) => (time instanceof GoTime ? time.format(textOf(layout) ?? '') : ''),
     },
   ],
-  ['tz', { params: [STRING, TIME], call: ([zone, time]) => timeIn(textOf(zone) ?? '', time) }],
+  ['tz', { params: [STRING, TIME], steps: 50, call: ([zone, time]) => timeIn(textOf(zone) ?? '', time) }],
   ['now', { params: [], call: (_, { now }) => timeOfMs(now) }],
   [
     'since',
@@ -121,12 +120,14 @@ const table: readonly (readonly [name: string, target: GoFunction])[] = [
         time instanceof GoTime ? duration(timeOfMs(now).nanos - time.nanos) : undefined,
     },
   ],
-  ['humanizeDuration', { params: [ANY], call: ([value]) => humanizeDuration(toFloat(value)) }],
+  ['humanizeDuration', { params: [ANY], steps: 20, call: ([value]) => humanizeDuration(toFloat(value)) }],
   ['toJson', { params: [ANY], call: ([value], { budget }) => toJson(value, budget) }],
   [
     'toDate',
     {
       params: [STRING, STRING],
+      isSlow: true,
+      steps: 150,
       call: ([layout, value]) => toDateOrZero(textOf(layout) ?? '', textOf(value) ?? ''),
     },
   ],
@@ -134,11 +135,13 @@ const table: readonly (readonly [name: string, target: GoFunction])[] = [
     'mustToDate',
     {
       params: [STRING, STRING],
+      isSlow: true,
+      steps: 30,
       call: ([layout, value]) => toDate(textOf(layout) ?? '', textOf(value) ?? ''),
     },
   ],
   ['base64encode', { ...text((value) => encodeBase64(encodeUtf8(value), 'url')), isSlow: true }],
-  ['base64decode', text(decode)],
+  ['base64decode', { ...text(decode), isSlow: true }],
   ['routeLabels', text(() => '')],
 ];
 

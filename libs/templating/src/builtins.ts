@@ -36,10 +36,13 @@ function length(item: Value): bigint {
   throw AppError.invalid(`len of type ${typeName(item)}`);
 }
 
-function index(item: Value, keys: readonly Value[]): Value {
+function index(item: Value, keys: readonly Value[], budget: Budget): Value {
   if (item === undefined || item === null) throw AppError.invalid('index of untyped nil');
   let at: Value = item;
-  for (const key of keys) at = indexOnce(at, key);
+  for (const key of keys) {
+    budget.spend((textOf(at)?.length ?? 0) >> 3);
+    at = indexOnce(at, key);
+  }
   return at;
 }
 
@@ -77,7 +80,7 @@ function bound(key: Value, limit: number): number {
   return Number(position);
 }
 
-function slice(item: Value, keys: readonly Value[]): Value {
+function slice(item: Value, keys: readonly Value[], budget: Budget): Value {
   if (item === undefined || item === null) throw AppError.invalid('slice of untyped nil');
   if (keys.length > 3) throw AppError.invalid(`too many slice indexes: ${keys.length}`);
   const text = textOf(item);
@@ -90,6 +93,7 @@ function slice(item: Value, keys: readonly Value[]): Value {
   const [from = 0, to = size, most = size] = bounds;
   if (from > to) throw AppError.invalid(`invalid slice index: ${from} > ${to}`);
   if (to > most) throw AppError.invalid(`invalid slice index: ${to} > ${most}`);
+  budget.spend((bytes === undefined ? to - from : size) >> 3);
   if (bytes !== undefined) return sameText(item, decodeUtf8(bytes, from, to));
   return item instanceof GoList ? new GoList(item.type, item.items.slice(from, to)) : undefined;
 }
@@ -97,15 +101,15 @@ function slice(item: Value, keys: readonly Value[]): Value {
 const sameText = (like: Value, text: string): Value =>
   like instanceof GoText ? new GoText(like.type, text) : text;
 
-/** Runs `call f arg…`. `callee` is the source text of the first argument. */
-export function callValue(values: readonly Value[], callee: string, context: CallContext): Value {
+/** Runs `call f arg…`. `callee` returns the source text of the first argument. */
+export function callValue(values: readonly Value[], callee: () => string, context: CallContext): Value {
   const [target, ...args] = values;
   if (target === undefined || target === null) throw AppError.invalid('call of nil');
   if (!(target instanceof GoFunc))
-    throw AppError.invalid(`non-function ${callee} of type ${typeName(target)}`);
+    throw AppError.invalid(`non-function ${callee()} of type ${typeName(target)}`);
   const { params, variadic } = target.target;
   if (variadic === undefined ? args.length !== params.length : args.length < params.length) {
-    throw AppError.invalid(`wrong number of args for ${callee}: got ${args.length} want ${params.length}`);
+    throw AppError.invalid(`wrong number of args for ${callee()}: got ${args.length} want ${params.length}`);
   }
   for (const [position, arg] of args.entries()) {
     const wanted = params[position] ?? variadic ?? ANY;
@@ -155,7 +159,11 @@ const escapeJs = (text: string): string =>
 const texts = (make: (text: string) => string): GoFunction => ({
   params: [],
   variadic: ANY,
-  call: (args, { budget }) => make(joined(args, budget)),
+  call: (args, { budget }) => {
+    const text = joined(args, budget);
+    budget.spend(text.length);
+    return make(text);
+  },
 });
 
 const onlyByName: GoFunction['call'] = () => {
@@ -169,8 +177,22 @@ export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunct
   ['call', { params: [REFLECTED], variadic: REFLECTED, call: onlyByName }],
   ['not', { params: [REFLECTED], call: ([value]) => !isTrue(value) }],
   ['len', { params: [REFLECTED], call: ([item]) => length(item) }],
-  ['index', { params: [REFLECTED], variadic: REFLECTED, call: ([item, ...keys]) => index(item, keys) }],
-  ['slice', { params: [REFLECTED], variadic: REFLECTED, call: ([item, ...keys]) => slice(item, keys) }],
+  [
+    'index',
+    {
+      params: [REFLECTED],
+      variadic: REFLECTED,
+      call: ([item, ...keys], { budget }) => index(item, keys, budget),
+    },
+  ],
+  [
+    'slice',
+    {
+      params: [REFLECTED],
+      variadic: REFLECTED,
+      call: ([item, ...keys], { budget }) => slice(item, keys, budget),
+    },
+  ],
   ['print', { params: [], variadic: ANY, call: (args, { budget }) => sprint(args, budget) }],
   ['println', { params: [], variadic: ANY, call: (args, { budget }) => sprintln(args, budget) }],
   [
@@ -178,10 +200,11 @@ export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunct
     {
       params: [STRING],
       variadic: ANY,
+      steps: 5,
       call: ([format, ...args], { budget }) => sprintf(textOf(format) ?? '', args, budget),
     },
   ],
   ['html', texts(escapeHtml)],
   ['js', texts(escapeJs)],
-  ['urlquery', { ...texts(queryEscape), isSlow: true }],
+  ['urlquery', texts(queryEscape)],
 ]);

@@ -41,6 +41,7 @@ import {
   isTrue,
   REFLECTED,
   STRING,
+  textOf,
   typeOf,
   zeroOf,
   type CallContext,
@@ -75,6 +76,9 @@ export function execute(definition: Definition, data: Value, options: ExecutionO
 const BLOCK_WEIGHT = 1;
 const RANGE_WEIGHT = 1;
 const PIPELINE_WEIGHT = 3;
+
+/** The cost of creating and throwing errors. */
+const STEPS_PER_FAILURE = 400;
 
 /** How a block ended: normally, or by `break` or `continue`. */
 type Outcome = 'done' | 'break' | 'continue';
@@ -347,6 +351,7 @@ class Execution {
   ): Value {
     let receiver = from;
     let type = typeOf(from);
+    this.#budget.spend(path.length);
     for (const [index, name] of path.entries()) {
       const isLast = index === path.length - 1;
       const next = this.#member(
@@ -379,6 +384,7 @@ class Execution {
     const method = typeOf(receiver)?.methods?.get(name);
     if (method !== undefined && receiver instanceof GoObject) {
       const call = (values: readonly Value[]): Value => method.call(receiver, values, this.#context);
+      if (method.isLookup !== true) this.#budget.spend(receiver.steps);
       return this.#call(dot, name, method, call, node, args, piped);
     }
     const hasArguments = args.length > 0 || piped !== NOTHING;
@@ -402,7 +408,7 @@ class Execution {
     if (name === 'and' || name === 'or') return this.#shortCircuit(dot, name, args, piped);
     const call =
       name === 'call'
-        ? (values: readonly Value[]): Value => callValue(values, calleeText(args), this.#context)
+        ? (values: readonly Value[]): Value => callValue(values, () => calleeText(args), this.#context)
         : (values: readonly Value[]): Value => target.call(values, this.#context);
     return this.#call(dot, name, target, call, at, args, piped);
   }
@@ -435,7 +441,7 @@ class Execution {
       values.push(this.#argument(dot, params[index] ?? variadic ?? ANY, arg));
     }
     if (piped !== NOTHING) values.push(this.#check(piped, params[values.length] ?? variadic ?? ANY));
-    this.#budget.spend(1 + weightOf(values, signature.isSlow === true ? 1 : UNITS_PER_STEP));
+    this.#budget.spend(stepsOf(signature, values));
     try {
       const result = call(values);
       if (typeof result === 'string') this.#budget.spendText(result.length);
@@ -459,6 +465,7 @@ class Execution {
   // Evaluates an argument for a parameter of `type`. Undefined accepts any type.
   #argument(dot: Value, type: GoType | undefined, node: Operand): Value {
     this.#at(node);
+    this.#budget.spend(1);
     switch (node.kind) {
       case 'dot':
         return this.#check(dot, type);
@@ -527,8 +534,10 @@ class Execution {
   #print(node: ActionNode, value: Value): void {
     this.#at(node);
     if (value instanceof GoFunc) this.#fail(`can't print ${nodeText(node)} of type ${value.type.name}`);
-    if (node.escape !== undefined) this.#write(node.escape(value, this.#budget));
-    else this.#write(typeof value === 'string' ? value : this.#printed(value));
+    if (node.escape === undefined)
+      return this.#write(typeof value === 'string' ? value : this.#printed(value));
+    this.#budget.spend(1 + ((textOf(value)?.length ?? 0) >> 2));
+    this.#write(node.escape(value, this.#budget));
   }
 
   #printed(value: Value): string {
@@ -546,7 +555,9 @@ class Execution {
   #find(name: string): Variable {
     for (let index = this.#variables.length - 1; index >= 0; index--) {
       const variable = this.#variables[index];
-      if (variable?.name === name) return variable;
+      if (variable?.name !== name) continue;
+      this.#budget.spend((this.#variables.length - index) >> 4);
+      return variable;
     }
     return this.#fail(`undefined variable: ${name}`);
   }
@@ -580,26 +591,36 @@ class Execution {
     const name = this.#definition?.unit.name ?? '';
     const place = placeOf(this.#definition?.unit.text ?? '', this.#node?.pos ?? 0);
     const at = quoteNode(this.#node);
+    this.#budget.addSteps(STEPS_PER_FAILURE + Math.floor((this.#node?.pos ?? 0) / UNITS_PER_STEP));
     throw new PlacedError(
       cause?.code ?? 'invalid',
-      `template: ${name}:${place.line}:${place.column}: executing ${goQuote(this.#definition?.name ?? '')} at <${at}>: ${message}`,
+      `template: ${name}:${place.line}:${place.column}: executing ${goQuote(this.#definition?.name ?? '')} at <${at}>: ${shortened(message, MAX_MESSAGE)}`,
       { facts: { ...cause?.facts, template: name, ...place }, cause },
     );
   }
 }
 
-function weightOf(values: readonly Value[], unitsPerStep: number): number {
-  let weight = 0;
-  for (const value of values) if (typeof value === 'string') weight += value.length / unitsPerStep;
-  return Math.floor(weight);
+/** The cost of a call. A function that accepts any type and goes through a list or map charges that itself. */
+function stepsOf({ isLookup, isSlow, params, steps = 1 }: Signature, values: readonly Value[]): number {
+  if (isLookup === true) return steps;
+  let sum = steps;
+  for (const [index, value] of values.entries()) {
+    const text = textOf(value);
+    if (text !== undefined) sum += text.length / (isSlow === true ? 1 : UNITS_PER_STEP);
+    else if (value instanceof GoObject && (params[index] ?? ANY).kind !== 'interface') sum += value.steps;
+  }
+  return Math.floor(sum);
 }
 
 /** Maximum length of the quoted node in an error. */
 const MAX_QUOTED_NODE = 500;
+/** Maximum length of the reason in an error, which may quote data. */
+const MAX_MESSAGE = 2000;
 
-function quoteNode(node: Node | undefined): string {
-  const text = node === undefined ? '' : nodeText(node);
-  return text.length > MAX_QUOTED_NODE ? `${text.slice(0, MAX_QUOTED_NODE)}…` : text;
-}
+const shortened = (text: string, length: number): string =>
+  text.length > length ? `${text.slice(0, length)}…` : text;
+
+const quoteNode = (node: Node | undefined): string =>
+  node === undefined ? '' : shortened(nodeText(node), MAX_QUOTED_NODE);
 
 const calleeText = (args: readonly Operand[]): string => (args[0] === undefined ? '' : nodeText(args[0]));

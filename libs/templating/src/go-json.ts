@@ -23,6 +23,8 @@ export function toJson(value: Value, budget: Budget): string {
   return writer.finish();
 }
 
+const STEPS_PER_VALUE = 4;
+
 const ESCAPED: ReadonlyMap<string, string> = new Map([
   ['<', '\\u003c'],
   ['>', '\\u003e'],
@@ -41,9 +43,10 @@ function quote(text: string): string {
 }
 
 /** Adds line breaks and indentation to a JSON text, like Go's `json.Indent`. */
-export function indentJson(json: string, indent: string): string {
+export function indentJson(json: string, indent: string, budget: Budget): string {
   let depth = 0;
   return json.replaceAll(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]/g, (token) => {
+    budget.spendText((depth + 1) * indent.length);
     switch (token) {
       case '{':
       case '[':
@@ -71,14 +74,13 @@ class Writer {
   }
 
   finish(): string {
-    this.#budget.spendText(this.#length);
     return this.#parts.join('');
   }
 
   value(value: Value, depth: number): void {
     if (depth > MAX_VALUE_DEPTH)
       throw new AppError('limit', `value is nested deeper than ${MAX_VALUE_DEPTH} levels`);
-    this.#budget.spend(1);
+    this.#budget.spend(STEPS_PER_VALUE + (value instanceof GoObject && value.type.json ? value.steps : 0));
     const text = textOf(value);
     if (text !== undefined) this.#write(quote(text));
     else if (value === undefined || value === null) this.#write('null');
@@ -136,6 +138,7 @@ class Writer {
   #write(text: string): void {
     this.#length += text.length;
     if (this.#length > this.#budget.limits.maxOutput) this.#budget.spendText(this.#length);
+    this.#budget.spend(text.length >> 3);
     this.#parts.push(text);
   }
 }

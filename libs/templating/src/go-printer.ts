@@ -54,7 +54,7 @@ export class Printer {
     this.#length += text.length;
     this.#parts.push(text);
     if (this.#length > this.#budget.limits.maxOutput) this.#budget.spendText(this.#length);
-    this.#budget.spend(text.length > 64 ? 1 + (text.length >> 5) : 0);
+    this.#budget.spend(1 + (text.length >> 5));
   }
 
   finish(): string {
@@ -107,6 +107,7 @@ export class Printer {
     const { text } = value.type;
     if (text === undefined || this.#isPrintingBadVerb || this.flags.sharpV || !'vsxXq'.includes(verb))
       return false;
+    this.#budget.spend(value.steps);
     this.#printText(value, text(value), verb);
     return true;
   }

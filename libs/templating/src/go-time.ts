@@ -48,6 +48,11 @@ export class GoTime extends Comparable {
     this.zone = zone;
   }
 
+  /** The offset of a zone with a name like `Europe/Berlin` has to be looked up. */
+  override get steps(): number {
+    return this.zone === UTC || this.zone.name === '' ? 15 : 150;
+  }
+
   get seconds(): bigint {
     return floorDivide(this.nanos, SECOND);
   }

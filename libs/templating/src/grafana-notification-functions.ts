@@ -47,7 +47,7 @@ const MAX_JSON_DEPTH = 100;
 
 /** Parses JSON. A single line of plain text is returned as it is. */
 function readJson(text: string, { budget }: CallContext): Value {
-  budget.spend(text.length);
+  budget.spend(100 + text.length);
   try {
     return valueOf(JSON.parse(text), 0);
   } catch (cause) {
@@ -112,7 +112,8 @@ export const GRAFANA_NOTIFICATION_FUNCTIONS: ReadonlyMap<string, GoFunction> = n
       ToJSON: { params: [ANY], call: ([value], { budget }) => toJson(value, budget) },
       ToJSONPretty: {
         params: [STRING, ANY],
-        call: ([indent, value], { budget }) => indentJson(toJson(value, budget), textOf(indent) ?? ''),
+        call: ([indent, value], { budget }) =>
+          indentJson(toJson(value, budget), textOf(indent) ?? '', budget),
       },
     }),
   ],
@@ -136,7 +137,15 @@ export const GRAFANA_NOTIFICATION_FUNCTIONS: ReadonlyMap<string, GoFunction> = n
   ['tenantID', { params: [], call: () => '1' }],
   [
     'grafanaExploreURL',
-    { params: [STRING, STRING, STRING, STRING, STRING], call: (args) => exploreUrl(textsOf(args)) },
+    {
+      params: [STRING, STRING, STRING, STRING, STRING],
+      isSlow: true,
+      steps: 50,
+      call: (args) => exploreUrl(textsOf(args)),
+    },
   ],
-  ['queryFromGeneratorURL', { params: [STRING], call: ([url]) => expressionOf(textOf(url) ?? '') }],
+  [
+    'queryFromGeneratorURL',
+    { params: [STRING], isSlow: true, call: ([url]) => expressionOf(textOf(url) ?? '') },
+  ],
 ]);

@@ -7,8 +7,10 @@ import { AppError } from '@tocsin/kernel';
 import { compileRegex } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { formatFloat } from './go-float.ts';
+import { STEPS_PER_PATTERN_UNIT, type Budget } from './limits.ts';
 import { hostFunctions, PROMETHEUS_FUNCTIONS } from './prometheus-functions.ts';
 import { RULE_TEMPLATE_LIMITS, type Expansion } from './rule-template.ts';
+import { BUDGET_SPENT, type TemplateBudget } from './template-budget.ts';
 import { parseTemplate, type Template } from './template.ts';
 import { queryEscape } from './url-text.ts';
 import {
@@ -84,20 +86,24 @@ function twoDigits(value: number): string {
 type Keep = (name: string) => boolean;
 
 /** Creates a function that returns the labels whose names match its argument, or those that do not. */
-const filter = (keepFor: (argument: string) => Keep): GoFunction => ({
+const filter = (keepFor: (argument: string, budget: Budget) => Keep): GoFunction => ({
   params: [MAP_OF_STRING, STRING],
   call: ([labels, argument], { budget }) => {
     const entries = labels instanceof GoMap ? [...labels.entries] : [];
     budget.spend(entries.length * STEPS_PER_LABEL);
-    const keep = keepFor(textOf(argument) ?? '');
+    const keep = keepFor(textOf(argument) ?? '', budget);
     return new GoMap(LABELS, new Map(entries.filter(([name]) => keep(name))));
   },
 });
 const STEPS_PER_LABEL = 50;
 
-const matching = (pattern: string): Keep => {
+const matching = (pattern: string, budget: Budget): Keep => {
+  budget.spendPattern(pattern);
   const regex = compileRegex(pattern);
-  return (name) => regex.test(name);
+  return (name) => {
+    budget.spend(name.length * regex.matchCost * STEPS_PER_PATTERN_UNIT);
+    return regex.test(name);
+  };
 };
 const not =
   (keep: Keep): Keep =>
@@ -118,6 +124,8 @@ function mergeLabelValues([values]: readonly Value[]): Value {
 /** Link to the Explore page of Grafana for a query like `{"expr": …, "datasource": …}`. Empty for anything else. */
 const exploreLink = (isInstant: boolean): GoFunction => ({
   params: [STRING],
+  isSlow: true,
+  steps: 100,
   call: ([text]) => {
     let query: unknown;
     try {
@@ -142,8 +150,8 @@ const GRAFANA_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<string, GoFun
   ['filterLabels', filter((wanted) => (name) => name === wanted)],
   ['filterLabelsRe', filter(matching)],
   ['removeLabels', filter((unwanted) => (name) => name !== unwanted)],
-  ['removeLabelsRe', filter((pattern) => not(matching(pattern)))],
-  ['mergeLabelValues', { params: [VALUES], call: mergeLabelValues }],
+  ['removeLabelsRe', filter((pattern, budget) => not(matching(pattern, budget)))],
+  ['mergeLabelValues', { params: [VALUES], steps: 200, call: mergeLabelValues }],
   ['graphLink', exploreLink(false)],
   ['tableLink', exploreLink(true)],
 ]);
@@ -164,10 +172,12 @@ export class GrafanaRuleTemplate {
   }
 
   /** Errors in the template or its data are returned, not thrown. `now` is the evaluation time. */
-  expand(data: GrafanaTemplateData, now: number): Expansion {
+  expand(data: GrafanaTemplateData, now: number, budget?: TemplateBudget): Expansion {
+    if (budget?.isSpent === true) return { text: this.#text, error: BUDGET_SPENT };
     try {
       const text = this.#template.execute(dataValue(data), {
         now,
+        budget,
         functions: hostFunctions({ externalURL: data.externalURL, query: () => [] }),
         limits: RULE_TEMPLATE_LIMITS,
       });

@@ -7,8 +7,10 @@ import { AppError } from '@tocsin/kernel';
 import type { ActionNode, BranchNode, CommandNode, Definition, Statement, TemplateNode } from './ast.ts';
 import { beforeAction, contextKey, joinContexts, readText, TEXT, type Context } from './html-context.ts';
 import { escaperFor, replaces, type Predefined } from './html-escapers.ts';
-import { Budget, DEFAULT_LIMITS } from './limits.ts';
+import type { Budget } from './limits.ts';
 import { placeOf } from './parser.ts';
+
+const STEPS_PER_STATEMENT = 10;
 
 export interface HtmlTemplate {
   readonly main: Definition;
@@ -16,12 +18,13 @@ export interface HtmlTemplate {
   readonly definitions: ReadonlyMap<string, Definition>;
 }
 
-/** Throws `AppError` (invalid) if the context of a value depends on the data. */
+/** Throws `AppError` with `invalid` if the context of a value depends on the data, or with `limit`. */
 export function escapeTemplate(
   main: Definition,
   lookup: (name: string) => Definition | undefined,
+  budget: Budget,
 ): HtmlTemplate {
-  const escaper = new Escaper(lookup);
+  const escaper = new Escaper(lookup, budget);
   const { definition, end } = escaper.definition(main, TEXT);
   if (end !== undefined && end.place !== 'text')
     throw AppError.invalid(`html/template:${main.unit.name}: ends in a non-text context: ${end.place}`);
@@ -41,13 +44,14 @@ class Escaper {
   readonly #ends = new Map<string, End>();
   readonly #open = new Set<string>();
   readonly #recursive = new Set<string>();
-  readonly #budget = new Budget(DEFAULT_LIMITS);
+  readonly #budget: Budget;
   #unit: Definition['unit'] = { name: '', text: '' };
   /** The contexts at `break` and `continue` in the innermost `range`. */
   #jumps: Context[] = [];
 
-  constructor(lookup: (name: string) => Definition | undefined) {
+  constructor(lookup: (name: string) => Definition | undefined, budget: Budget) {
     this.#lookup = lookup;
+    this.#budget = budget;
   }
 
   definition(definition: Definition, start: Context): { readonly definition: Definition; readonly end: End } {
@@ -67,7 +71,7 @@ class Escaper {
     if (++this.#budget.depth > this.#budget.limits.maxDepth)
       throw new AppError('limit', 'exceeded maximum template depth');
     for (const statement of statements) {
-      this.#budget.spend(1);
+      this.#budget.spend(STEPS_PER_STATEMENT);
       // Statements that are never reached are dropped.
       if (end === undefined) break;
       const next = this.#statement(statement, end);
@@ -81,7 +85,7 @@ class Escaper {
   #statement(node: Statement, context: Context): { readonly statement: Statement; readonly end: End } {
     switch (node.kind) {
       case 'text': {
-        this.#budget.spendText(node.text.length);
+        this.#budget.spend(node.text.length);
         const { context: end, text } = this.#at(node, () => readText(context, node.text));
         return { statement: { ...node, text }, end };
       }

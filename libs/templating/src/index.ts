@@ -1,4 +1,4 @@
-export { TemplateSet, type ExecuteOptions, type FunctionTable } from './template.ts';
+export { TemplateSet, type ExecuteOptions, type FunctionTable, type Template } from './template.ts';
 export {
   checkRuleTemplate,
   expandRuleTemplate,
@@ -7,6 +7,14 @@ export {
   type RuleTemplateData,
 } from './rule-template.ts';
 export { PROMETHEUS_FUNCTIONS, type TemplateSample } from './prometheus-functions.ts';
+export { watchTemplateWork } from './limits.ts';
+export {
+  BUDGET_SPENT,
+  lengthOfPairs,
+  stepsForAlerts,
+  TemplateBudget,
+  TemplateReserve,
+} from './template-budget.ts';
 export * from './values.ts';
 export { timeOf } from './go-time.ts';
 export { duration } from './go-duration.ts';

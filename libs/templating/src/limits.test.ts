@@ -1,7 +1,10 @@
 import { AppError } from '@tocsin/kernel';
 import { describe, expect, test } from 'vitest';
 import { ALERTMANAGER_FUNCTIONS } from './alertmanager-functions.ts';
+import { kvOf } from './notification-data.ts';
+import { TemplateBudget, TemplateReserve } from './template-budget.ts';
 import { parseTemplate } from './template.ts';
+import { GoMap, listOf, MAP_OF_ANY, type Value } from './values.ts';
 
 function failure(text: string): AppError {
   try {
@@ -61,7 +64,7 @@ describe('a template that needs too many resources is stopped', () => {
     [
       'a search that reads to the end of the text for each match',
       '{{ $s := reReplaceAll " " "a" (printf "%9000s" "") }}{{ reReplaceAll "[^c]*c|a" "" $s }}',
-      'searching with regular expressions takes too long',
+      'steps',
     ],
   ])('%s', (_, text, expected) => {
     const error = failure(text);
@@ -106,4 +109,57 @@ test('the allowed nesting fits on the stack: calls in calls and blocks in blocks
 test('a long error quotes only the beginning of its node', () => {
   expect(failure(`{{ len (index ${'"a" '.repeat(50_000)}) }}`).message.length).toBeLessThan(1500);
   expect(failure(`{{ ${'9'.repeat(100_000)} }}`).message.length).toBeLessThan(1500);
+});
+
+test.each([
+  ['a method of labels', '{{ $x := $.Labels.SortedPairs }}'],
+  ['many arguments', `{{ $x := and ${'1 '.repeat(2000)} }}`],
+  ['many fields', `{{ $x := $.None${'.a'.repeat(2000)} }}`],
+  ['a part of a long list', '{{ $x := slice $.List 1 }}'],
+  ['a long separator', '{{ $x := $.Labels.Names.Join (printf "%100s" "") }}'],
+])('the work of %s is counted', (_, body) => {
+  const labels = kvOf(Array.from({ length: 2000 }, (_, index) => [`name${index}`, ''] as const));
+  const list = listOf(Array.from({ length: 20_000 }, () => ''));
+  const data = new GoMap(
+    MAP_OF_ANY,
+    new Map<string, Value>([
+      ['Labels', labels],
+      ['List', list],
+    ]),
+  );
+  const template = parseTemplate('t', `{{ range 100 }}${body}{{ end }}`, ALERTMANAGER_FUNCTIONS, {
+    missingKey: 'invalid',
+  });
+  expect(() => template.execute(data, { now: 0, limits: { maxSteps: 50_000 } })).toThrow(
+    'more than 50000 steps',
+  );
+});
+
+describe('templates that share a budget', () => {
+  const allowance = { steps: 10_000, stepsMax: 1_000_000, text: 100 };
+  const run = (text: string, budget: TemplateBudget): string =>
+    parseTemplate('t', text, ALERTMANAGER_FUNCTIONS).execute(undefined, { now: 0, budget });
+  const ENDLESS = '{{ range 100000000000 }}{{ end }}';
+
+  test('are still rendered after an endless one', () => {
+    const budget = TemplateBudget.repeatable(allowance);
+    expect(() => run(ENDLESS, budget)).toThrow('more than 5000 steps');
+    expect(run('{{ 1 }}', budget)).toBe('1');
+  });
+
+  test('produce a limited text together', () => {
+    const budget = TemplateBudget.repeatable(allowance);
+    expect(run('{{ printf "%60s" "" }}', budget)).toHaveLength(60);
+    expect(() => run('{{ printf "%60s" "" }}', budget)).toThrow('too much text');
+  });
+
+  test('get their allowance while the reserve is empty, and the reserve fills up again', () => {
+    const reserve = new TemplateReserve(100_000);
+    const heavy = '{{ range 10000 }}{{ end }}done';
+    const hostile = TemplateBudget.of(allowance, reserve, 0);
+    while (!hostile.isSpent) expect(() => run(ENDLESS, hostile)).toThrow('steps');
+    expect(run('{{ range 1000 }}{{ end }}done', TemplateBudget.of(allowance, reserve, 0))).toBe('done');
+    expect(() => run(heavy, TemplateBudget.of(allowance, reserve, 0))).toThrow('steps');
+    expect(run(heavy, TemplateBudget.of(allowance, reserve, 1000))).toBe('done');
+  });
 });

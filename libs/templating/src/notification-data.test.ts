@@ -128,7 +128,7 @@ describe('route labels', () => {
   const set = TemplateSet.of(ALERTMANAGER_FUNCTIONS);
   const data = notificationValue(NOTIFICATION);
   const expand = (labels: Readonly<Record<string, string>>, name: string): string => {
-    const functions = routeLabelFunctions(set, Object.entries(labels), data, NOW);
+    const functions = routeLabelFunctions(new Map(Object.entries(labels)), data);
     return set.compile('', `{{ routeLabels "${name}" }}`).execute(data, { ...NOW, functions });
   };
 

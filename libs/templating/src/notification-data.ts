@@ -2,6 +2,7 @@
  * The data of notification templates in Alertmanager: `Data`, `Alert`, `KV` and `Pairs` with their methods, types
  * and JSON names.
  */
+import { join } from './alertmanager-functions.ts';
 import { timeOf } from './go-time.ts';
 import {
   GoList,
@@ -65,7 +66,13 @@ const STRINGS: GoType = {
   elem: STRING,
   underlying: LIST_OF_STRING,
   methods: new Map<string, Method>([
-    ['Join', { params: [STRING], call: (self, [separator]) => textsOf(self).join(textOf(separator) ?? '') }],
+    [
+      'Join',
+      {
+        params: [STRING],
+        call: (self, [separator], context) => join(textOf(separator) ?? '', self, context),
+      },
+    ],
   ]),
 };
 
@@ -172,14 +179,20 @@ const ALERT: GoType = {
 /** The type of a list of alerts with the methods `Firing` and `Resolved`. */
 export function alertsType(name: string, alert: GoType): GoType {
   const plainList: GoType = { name: `[]${alert.name}`, kind: 'slice', elem: alert };
-  const withStatus = (status: 'firing' | 'resolved'): Method =>
-    plain((self) => {
+  const withStatus = (status: 'firing' | 'resolved'): Method => {
+    // Templates often ask again for each alert.
+    const known = new WeakMap<GoObject, GoList>();
+    const call: Method['call'] = (self, _, { budget }) => {
+      let list = known.get(self);
+      if (list !== undefined) return list;
+      budget.spend(self.steps);
       const items = self instanceof GoList ? self.items : [];
-      return new GoList(
-        plainList,
-        items.filter((item) => item instanceof GoStruct && item.fields.get('Status') === status),
-      );
-    });
+      const wanted = items.filter((item) => item instanceof GoStruct && item.fields.get('Status') === status);
+      known.set(self, (list = new GoList(plainList, wanted)));
+      return list;
+    };
+    return { params: [], isLookup: true, call };
+  };
   const methods = new Map([
     ['Firing', withStatus('firing')],
     ['Resolved', withStatus('resolved')],

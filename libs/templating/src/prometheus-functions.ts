@@ -77,13 +77,20 @@ const link = (tab: 0 | 1): GoFunction => ({
 });
 const number = (make: (value: number) => Value): GoFunction => ({
   params: [ANY],
+  steps: 20,
   call: ([value]) => make(toFloat(value)),
 });
+
+/** Each alert of a rule usually gets the same result, which is converted only once. */
+const vectors = new WeakMap<readonly TemplateSample[], GoList>();
 
 function query(host: RuleHost, expression: string): GoList {
   if (host.query === undefined)
     throw new AppError('precondition', 'query is not available here: no data source is connected');
-  return new GoList(VECTOR, host.query(expression).map(sampleOf));
+  const samples = host.query(expression);
+  let vector = vectors.get(samples);
+  if (vector === undefined) vectors.set(samples, (vector = new GoList(VECTOR, samples.map(sampleOf))));
+  return vector;
 }
 
 function first(vector: Value): Value {
@@ -92,8 +99,9 @@ function first(vector: Value): Value {
   return items[0];
 }
 
-function sortByLabel(name: string, vector: Value): Value {
+function sortByLabel(name: string, vector: Value, { budget }: CallContext): Value {
   const items = vector instanceof GoList ? vector.items : [];
+  budget.spend(Math.ceil(items.length * Math.log2(1 + items.length)));
   return new GoList(
     VECTOR,
     [...items].sort((a, b) => compareUtf8(labelOf(a, name), labelOf(b, name))),
@@ -141,7 +149,7 @@ function pathOf(url: string): string {
 /** The functions that depend on the host. */
 export function hostFunctions(host: RuleHost): ReadonlyMap<string, GoFunction> {
   return new Map<string, GoFunction>([
-    ['query', string((expression) => query(host, expression))],
+    ['query', { ...string((expression) => query(host, expression)), steps: 50 }],
     ['pathPrefix', { params: [], call: () => pathOf(host.externalURL) }],
     ['externalURL', { params: [], call: () => host.externalURL }],
   ]);
@@ -150,7 +158,7 @@ export function hostFunctions(host: RuleHost): ReadonlyMap<string, GoFunction> {
 export const PROMETHEUS_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
   ...hostFunctions({ externalURL: '' }),
   ...REGEX_FUNCTIONS,
-  ['first', { params: [VECTOR], call: ([vector]) => first(vector) }],
+  ['first', { params: [VECTOR], isLookup: true, call: ([vector]) => first(vector) }],
   ['label', { params: [STRING, SAMPLE], call: ([name, sample]) => labelOf(sample, textOf(name) ?? '') }],
   [
     'value',
@@ -159,13 +167,16 @@ export const PROMETHEUS_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<str
   ['strvalue', { params: [SAMPLE], call: ([sample]) => labelOf(sample, '__value__') }],
   [
     'sortByLabel',
-    { params: [STRING, VECTOR], call: ([name, vector]) => sortByLabel(textOf(name) ?? '', vector) },
+    {
+      params: [STRING, VECTOR],
+      call: ([name, vector], context) => sortByLabel(textOf(name) ?? '', vector, context),
+    },
   ],
   ['args', { params: [], variadic: ANY, call: argumentMap }],
   ['safeHtml', string((text) => new GoText(HTML, text))],
   ['title', { ...string(titleFirstLetters), isSlow: true }],
-  ['toUpper', string(toUpper)],
-  ['toLower', string(toLower)],
+  ['toUpper', { ...string(toUpper), isSlow: true }],
+  ['toLower', { ...string(toLower), isSlow: true }],
   ['graphLink', link(0)],
   ['tableLink', link(1)],
   ['stripPort', string((address) => splitHostPort(address)?.[0] ?? address)],

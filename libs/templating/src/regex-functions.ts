@@ -10,7 +10,9 @@ import { STRING, textOf, type CallContext, type GoFunction, type Value } from '.
 const STEPS_PER_UNIT = 8;
 /** Steps per instruction of a large pattern, for each character. */
 const STEPS_PER_INSTRUCTION = 0.5;
-const STEPS_PER_PATTERN = 200;
+const STEPS_PER_PATTERN = 50;
+/** A replacement that may become longer than this is charged before it is made. */
+const UNCHECKED_LENGTH = 16_384;
 
 const searchSteps = ({ matchCost }: Regex, { length }: string): number =>
   STEPS_PER_PATTERN + length * Math.max(STEPS_PER_UNIT, matchCost * STEPS_PER_INSTRUCTION);
@@ -22,7 +24,9 @@ export const REGEX_FUNCTIONS: readonly (readonly [name: string, target: GoFuncti
 
 function match([pattern, text]: readonly Value[], { budget }: CallContext): boolean {
   const subject = textOf(text) ?? '';
-  const regex = compileRegex(textOf(pattern) ?? '');
+  const source = textOf(pattern) ?? '';
+  budget.spendPattern(source);
+  const regex = compileRegex(source);
   budget.spend(searchSteps(regex, subject));
   return regex.test(subject);
 }
@@ -31,13 +35,17 @@ function replaceAll([pattern, replacement, text]: readonly Value[], { budget }: 
   const source = textOf(pattern) ?? '';
   const template = textOf(replacement) ?? '';
   const subject = textOf(text) ?? '';
+  budget.spendPattern(source);
   const regex = compileOrPanic(source);
   budget.spend(searchSteps(regex, subject));
   // A group is part of its match, and matches do not overlap. So each reference adds at most the length of the text.
   const references = template.split('$').length;
   const grown = subject.length * references;
-  if (grown + (subject.length + 1) * template.length > budget.limits.maxOutput) {
-    budget.spendText(grown + regex.findAll(subject).length * template.length);
+  budget.spend(references * STEPS_PER_UNIT);
+  if (grown + (subject.length + 1) * template.length > UNCHECKED_LENGTH) {
+    const matches = regex.findAll(subject).length;
+    budget.spendText(grown + matches * template.length);
+    budget.spend(matches * references);
   }
   return regex.replaceAll(subject, template);
 }

@@ -13,6 +13,7 @@ import {
   PROMETHEUS_FUNCTIONS,
   type TemplateSample,
 } from './prometheus-functions.ts';
+import { BUDGET_SPENT, type TemplateBudget } from './template-budget.ts';
 import { parseTemplate, type Template } from './template.ts';
 import { GoInt, GoStruct, UINT64, type GoType, type Value } from './values.ts';
 
@@ -46,6 +47,7 @@ interface RuleTemplateOptions {
   /** Returns the result of a PromQL expression or throws `AppError`. If absent, templates that call `query` fail. */
   readonly query?: ((expression: string) => readonly TemplateSample[]) | undefined;
   readonly limits?: Partial<TemplateLimits>;
+  readonly budget?: TemplateBudget | undefined;
 }
 
 export interface Expansion {
@@ -68,6 +70,8 @@ export const RULE_TEMPLATE_LIMITS: Partial<TemplateLimits> = { maxOutput: 1024 *
 // As in Prometheus, offsets in error texts are counted from the beginning of the prologue.
 const PROLOGUE =
   '{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}{{$externalURL := .ExternalURL}}{{$value := .Value}}';
+
+const NO_SAMPLES: readonly TemplateSample[] = [];
 
 const DATA: GoType = {
   name: 'struct { Labels map[string]string; ExternalLabels map[string]string; ExternalURL string; Value interface {} }',
@@ -110,13 +114,21 @@ export class RuleTemplate {
     try {
       const text = this.#template.execute(dataValue(data, this.#usesRule ? data.rule?.() : undefined), {
         now: options.now,
+        budget: options.budget,
         functions: hostFunctions({ externalURL: data.externalURL, query: options.query }),
         limits: options.limits ?? RULE_TEMPLATE_LIMITS,
       });
       return { text };
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
-      return { text: errorText(`error executing template ${this.#name}: ${thrown.message}`), error: thrown };
+      const text = errorText(`error executing template ${this.#name}: ${thrown.message}`);
+      const { budget } = options;
+      if (budget === undefined) return { text, error: thrown };
+      // The place at which a limit is reached depends on the data, and must not change the labels of an alert.
+      if (thrown.code === 'limit' || text.length > budget.text)
+        return { text: OVER_BUDGET.text, error: thrown };
+      budget.charge(0, text.length);
+      return { text, error: thrown };
     }
   }
 
@@ -129,18 +141,25 @@ export class RuleTemplate {
     options: RuleTemplateOptions,
     known: KnownQueries,
   ): QueryingExpansion {
+    if (options.budget?.isSpent === true && this.#template !== undefined) return OVER_BUDGET;
     const missing = new Set<string>();
     const query = (expression: string): readonly TemplateSample[] => {
       const result = known.get(expression);
       if (result instanceof AppError) throw result;
       if (result === undefined) missing.add(expression);
-      return result ?? [];
+      return result ?? NO_SAMPLES;
     };
     return { ...this.expand(data, { ...options, query }), missing: [...missing] };
   }
 }
 
 const errorText = (message: string): string => `<error expanding template: ${message}>`;
+
+const OVER_BUDGET: QueryingExpansion = {
+  text: errorText(BUDGET_SPENT.message),
+  error: BUDGET_SPENT,
+  missing: [],
+};
 
 function dataValue(data: RuleTemplateData, rule: RuleFacts | undefined): GoStruct {
   return new GoStruct(

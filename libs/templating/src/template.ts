@@ -5,8 +5,9 @@ import type { Definition, Unit } from './ast.ts';
 import { BUILTINS } from './builtins.ts';
 import { execute } from './evaluator.ts';
 import { escapeTemplate, type HtmlTemplate } from './html-template.ts';
-import { Budget, DEFAULT_LIMITS, type TemplateLimits } from './limits.ts';
+import { Budget, DEFAULT_LIMITS, STEPS_PER_PATTERN_UNIT, type TemplateLimits } from './limits.ts';
 import { isEmptyBody, parseUnit } from './parser.ts';
+import { BUDGET_SPENT, type TemplateBudget } from './template-budget.ts';
 import type { CallContext, GoFunction, Value } from './values.ts';
 
 export type FunctionTable = ReadonlyMap<string, GoFunction>;
@@ -15,6 +16,8 @@ export interface ExecuteOptions {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly limits?: Partial<TemplateLimits>;
+  /** The budget that this execution shares with others. Without it, only `limits` apply. */
+  readonly budget?: TemplateBudget | undefined;
   /** Replace functions of the compiled template with the same name. Functions with other names are ignored. */
   readonly functions?: FunctionTable;
 }
@@ -26,6 +29,12 @@ interface TemplateOptions {
 
 /** How many compiled texts a set remembers. */
 const COMPILED_MAX = 1_000;
+/** The total length of these texts. The newest text is remembered even if it is longer. */
+const COMPILED_LENGTH_MAX = 1024 * 1024;
+/** The cost of preparing the data and starting an execution. */
+const STEPS_PER_EXECUTION = 20;
+/** The cost of parsing a character. */
+const STEPS_PER_PARSED_UNIT = 4;
 
 /**
  * Named definitions that can call each other. A set is immutable. Adding a text returns a new set that shares the
@@ -37,6 +46,7 @@ export class TemplateSet {
   readonly #missingKey: 'zero' | 'invalid';
   /** Thousands of receivers often have the same texts. */
   readonly #compiled = new Map<string, Template>();
+  #compiledLength = 0;
 
   private constructor(
     functions: FunctionTable,
@@ -91,13 +101,18 @@ export class TemplateSet {
     const known = this.#compiled.get(key);
     if (known !== undefined) return known;
     const template = this.#compile(name, text, mode);
-    if (this.#compiled.size >= COMPILED_MAX) this.#compiled.clear();
+    if (this.#compiled.size >= COMPILED_MAX || this.#compiledLength + key.length > COMPILED_LENGTH_MAX) {
+      this.#compiled.clear();
+      this.#compiledLength = 0;
+    }
+    this.#compiledLength += key.length;
     this.#compiled.set(key, template);
     return template;
   }
 
   #compile(name: string, text: string, mode: 'text' | 'html'): Template {
     const { main, definitions } = parseUnit(name, text, (candidate) => this.#functions.has(candidate));
+    if (definitions.size === 0) return new Template(main, this, this, mode);
     const merged = new Map(this.#definitions);
     for (const [key, definition] of definitions) {
       if (!merged.has(key) || !isEmptyBody(definition.body)) merged.set(key, definition);
@@ -108,8 +123,9 @@ export class TemplateSet {
 
   /** Renders a definition of the set. Throws `AppError` with the code `not-found`, or like `Template.execute`. */
   render(name: string, data: Value, options: ExecuteOptions): string {
-    const budget = new Budget({ ...DEFAULT_LIMITS, ...options.limits });
-    return withPatterns(() => this.execute(this.#find(name), data, options, { loaded: this, budget }));
+    return withBudget(options, (budget) =>
+      this.execute(this.#find(name), data, options, { loaded: this, budget }),
+    );
   }
 
   get(name: string): Definition | undefined {
@@ -138,8 +154,9 @@ export class TemplateSet {
     budget: Budget,
   ): string {
     const run = { loaded: this, budget };
+    budget.spend(STEPS_PER_EXECUTION);
     if ('name' in source) return this.execute(this.#find(source.name), dot, options, run);
-    budget.spend(source.text.length);
+    budget.spend(source.text.length * STEPS_PER_PARSED_UNIT + this.#definitions.size);
     const { main, set } = this.#compile('', source.text, 'text');
     return set.execute(main, dot, options, run);
   }
@@ -196,21 +213,36 @@ export class Template {
    *
    * - `invalid`: the data or a call was not suitable, or an HTML template cannot be escaped. The message and the
    *   facts contain the position.
-   * - `limit`: see `TemplateLimits`.
+   * - `limit`: see `TemplateLimits` and `TemplateBudget`.
    * - any code of an error that a function threw.
    */
   execute(data: Value, options: ExecuteOptions): string {
-    const budget = new Budget({ ...DEFAULT_LIMITS, ...options.limits });
-    const run = { loaded: this.#loaded, budget };
-    if (this.#mode === 'text') return withPatterns(() => this.set.execute(this.main, data, options, run));
-    const { main, definitions } = (this.#html ??= escapeTemplate(this.main, (name) => this.set.get(name)));
-    return withPatterns(() => this.set.execute(main, data, options, { ...run, definitions }));
+    return withBudget(options, (budget) => {
+      const loaded = this.#loaded;
+      if (this.#mode === 'text') return this.set.execute(this.main, data, options, { loaded, budget });
+      this.#html ??= escapeTemplate(this.main, (name) => this.set.get(name), budget);
+      const { main, definitions } = this.#html;
+      return this.set.execute(main, data, options, { loaded, budget, definitions });
+    });
   }
 }
 
-/** Limits the cost of all patterns in one execution to about 150 ms for compiling and 200 ms for searching. */
-const withPatterns = (run: () => string): string =>
-  sharePatternBudget(run, { compileCost: 10 * MAX_COMPILE_COST });
+/** Runs one execution, and charges the shared budget whether it succeeds or not. */
+function withBudget({ budget: shared, limits }: ExecuteOptions, run: (budget: Budget) => string): string {
+  if (shared?.isSpent === true) throw BUDGET_SPENT;
+  const budget = new Budget({ ...DEFAULT_LIMITS, ...limits }, shared);
+  const onRead = (): void => budget.spend(STEPS_PER_PATTERN_UNIT);
+  let length = 0;
+  try {
+    budget.addSteps(STEPS_PER_EXECUTION);
+    const text = sharePatternBudget(() => run(budget), { compileCost: 10 * MAX_COMPILE_COST, onRead });
+    if (shared !== undefined && text.length > shared.text) throw BUDGET_SPENT;
+    length = text.length;
+    return text;
+  } finally {
+    budget.settle(length);
+  }
+}
 
 /** Parses a single template. Throws `AppError` (invalid) with name and line. */
 export function parseTemplate(

@@ -57,6 +57,10 @@ export interface Signature {
   readonly variadic?: GoType;
   /** The function processes each character separately, so each text unit costs one step. */
   readonly isSlow?: boolean;
+  /** The cost of a call, if it is more than one step. */
+  readonly steps?: number;
+  /** The work does not depend on the size of the receiver and the arguments. */
+  readonly isLookup?: boolean;
 }
 
 export interface GoFunction extends Signature {
@@ -75,6 +79,11 @@ export abstract class GoObject {
 
   constructor(type: GoType) {
     this.type = type;
+  }
+
+  /** The steps that a function needs to go through this value once, without the values in it. */
+  get steps(): number {
+    return 0;
   }
 }
 
@@ -116,6 +125,10 @@ export class GoList extends GoObject {
     super(type);
     this.items = items;
   }
+
+  override get steps(): number {
+    return this.items.length;
+  }
 }
 
 /** A map with string keys. */
@@ -126,6 +139,10 @@ export class GoMap extends GoObject {
   constructor(type: GoType, entries: ReadonlyMap<string, Value>) {
     super(type);
     this.entries = entries;
+  }
+
+  override get steps(): number {
+    return this.entries.size * 3;
   }
 
   /** Sorted by bytes, which is the order of `range` and of printing. */

@@ -1,5 +1,6 @@
-import { settingsMistake } from '@tocsin/receivers-service';
+import { settingsMistake, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
+import { watchTemplateWork } from '@tocsin/templating';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { TestAlertmanager, textOf } from '../testing/test-alertmanager.ts';
@@ -207,4 +208,24 @@ it('checks the settings of integrations as a reload does', async () => {
   const { valid, warnings } = await verdictOf(alertmanager, bad);
   expect(valid).toBe(true);
   expect(warnings).toContainEqual(expect.stringContaining('receiver "team": webhook_configs[0]'));
+});
+
+it('stops trying templates that need too much work, and says which integrations were not tried', async () => {
+  const alertmanager = new TestAlertmanager({
+    turn,
+    configuration: good,
+    readDocument: readYaml,
+    settingsWarnings: settingsWarnings({ readDocument: readYaml }),
+  });
+  await alertmanager.start();
+  const webhooks = Array.from({ length: 200 }, (_, index) => ({
+    url: 'http://sink.test/',
+    payload: [`{{ range 2000000 }}{{ $x := printf "%9000d" ${index} }}{{ end }}`],
+  }));
+  const config = { route: { receiver: 'team' }, receivers: [{ name: 'team', webhook_configs: webhooks }] };
+  const isExcessive = watchTemplateWork(2_500_000);
+  const { valid, warnings } = await verdictOf(alertmanager, JSON.stringify(config));
+  expect(isExcessive()).toBe(false);
+  expect(valid).toBe(true);
+  expect(warnings).toContainEqual(expect.stringMatching(/not tried with sample alerts.*and 19\d more/));
 });

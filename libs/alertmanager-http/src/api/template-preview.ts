@@ -7,13 +7,17 @@ import { dataOf, type AlertmanagerParts, type TenantAlertmanager } from '@tocsin
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { LabelSet, addMs, instantOf, parseMatcher, type Alert } from '@tocsin/model';
-import { notificationValue } from '@tocsin/templating';
+import { notificationValue, stepsForAlerts, TemplateBudget } from '@tocsin/templating';
 import { Malformed, ok } from './answer.ts';
 import { parseJson } from './post-body.ts';
 import { withinWork } from './query.ts';
 
 /** Maximum number of alerts that the template gets. */
 const ALERTS_MAX = 100;
+/** Maximum length of the template, which is parsed for each request, and of its result. */
+const TEMPLATE_LENGTH_MAX = 262_144;
+const TEXT_LENGTH_MAX = 4 * 1024 * 1024;
+const STEPS_MAX = 1_000_000;
 
 export function renderTemplate(
   { clock, settings }: Pick<AlertmanagerParts, 'clock' | 'settings'>,
@@ -23,14 +27,18 @@ export function renderTemplate(
   const body = (parseJson('preview', bodyText(request)) ?? {}) as Readonly<Record<string, unknown>>;
   const { template, filter, receiver = tenant.configuration.route.receiver } = body;
   if (typeof template !== 'string') throw new Malformed(422, 602, 'template in body is required');
+  if (template.length > TEMPLATE_LENGTH_MAX)
+    throw new Malformed(422, 603, `template in body should be at most ${TEMPLATE_LENGTH_MAX} chars long`);
   if (typeof receiver !== 'string') throw new Malformed(422, 601, 'receiver in body must be of type string');
   const now = clock.wall();
   const alerts = filter === undefined ? [sample(now)] : held(tenant, filter, settings.matcherMode);
   const shown = flushSnapshot(alerts.slice(0, ALERTS_MAX), now);
   const data = dataOf({ route: { receiver }, labels: LabelSet.empty }, shown, settings.externalUrl);
+  const steps = stepsForAlerts(shown.map(({ alert }) => alert));
+  const budget = TemplateBudget.of({ steps, stepsMax: STEPS_MAX, text: TEXT_LENGTH_MAX }, undefined, now);
   const text = tenant.configuration.templateSet
     .compile('', template)
-    .execute(notificationValue(data), { now });
+    .execute(notificationValue(data), { now, budget });
   return ok({ text, alerts: shown.length });
 }
 

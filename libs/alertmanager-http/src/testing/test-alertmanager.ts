@@ -52,6 +52,7 @@ export interface TestAlertmanagerOptions {
   readonly tenants?: TenantSource;
   /** Default: accepts all settings. */
   readonly settingsMistake?: AlertmanagerParts['settingsMistake'];
+  readonly settingsWarnings?: AlertmanagerParts['settingsWarnings'];
   /** Default: there are no files. */
   readonly readSecret?: AlertmanagerParts['readSecret'];
   /** If given, contact points can be edited. */
@@ -289,6 +290,7 @@ export class TestAlertmanager {
         this.#options.readSecret ??
         ((path) => Promise.reject(new AppError('not-found', `${path}: no such file`))),
       settingsMistake: this.#options.settingsMistake ?? ((): undefined => undefined),
+      ...(this.#options.settingsWarnings && { settingsWarnings: this.#options.settingsWarnings }),
       readConfiguration: () =>
         Promise.resolve(
           typeof this.configuration === 'string' ? this.configuration : JSON.stringify(this.configuration),

@@ -10,6 +10,7 @@ import {
 } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert } from '@tocsin/model';
+import { watchTemplateWork } from '@tocsin/templating';
 import { routeFacts } from '../explain/explain.ts';
 import type { Explanation } from '../explain/explanation.ts';
 import { outlookOfNewGroup } from '../explain/outlook.ts';
@@ -20,6 +21,9 @@ const SPAN_MS = 24 * 3_600_000;
 const STEPS_MAX = 50;
 /** Further routes appear only in `routing`, because each needs its templates rendered. */
 const ROUTES_MAX = 20;
+/** Messages are built until their templates have spent this much. */
+const TEMPLATE_STEPS = 500_000;
+const NOT_BUILT = { text: '', problems: ['not built, because the messages before it need too much work'] };
 
 export interface TriedAlert {
   readonly labels: Readonly<Record<string, string>>;
@@ -59,25 +63,29 @@ interface Trial {
 export async function tryAlert(trial: Trial): Promise<TriedAlert> {
   const { labels } = trial.alert;
   const { matched, tried } = explainRoutes(trial.configuration.route, labels);
-  const routes = await Promise.all(matched.slice(0, ROUTES_MAX).map((route) => takenRoute(trial, route)));
+  const isSpent = watchTemplateWork(TEMPLATE_STEPS);
+  const routes: TakenRoute[] = [];
+  for (const route of matched.slice(0, ROUTES_MAX)) routes.push(await takenRoute(trial, route, isSpent));
   return { labels: plain(labels), routing: tried.map(routeFacts), routes };
 }
 
-async function takenRoute(trial: Trial, route: RouteNode): Promise<TakenRoute> {
+async function takenRoute(trial: Trial, route: RouteNode, isSpent: () => boolean): Promise<TakenRoute> {
   const { alert, configuration, parts } = trial;
   const integrations =
     configuration.receivers.find(({ name }) => name === route.receiver)?.integrations ?? [];
-  const messages = integrations.map(async (each) => ({
-    integration: each.integration,
-    index: each.index,
-    ...(await previewMessage(parts, { configuration, route, integration: each, alert })),
-  }));
+  const messages: TakenRoute['messages'][number][] = [];
+  for (const integration of integrations) {
+    const built = isSpent()
+      ? NOT_BUILT
+      : await previewMessage(parts, { configuration, route, integration, alert });
+    messages.push({ integration: integration.integration, index: integration.index, ...built });
+  }
   return {
     routeId: route.id,
     receiver: route.receiver,
     groupLabels: plain(groupLabels(route, alert.labels)),
     steps: integrations.length === 0 ? [] : stepsOf(trial, route),
-    messages: await Promise.all(messages),
+    messages,
   };
 }
 

@@ -10,7 +10,8 @@ import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { Fingerprint, LabelPair } from '@tocsin/model';
 import { GrafanaRuleTemplate } from '@tocsin/templating';
-import type { GrafanaTemplateData } from '@tocsin/templating';
+import type { GrafanaTemplateData, TemplateBudget, TemplateReserve } from '@tocsin/templating';
+import { EvaluationBudget } from '../evaluation-budget.ts';
 import type { ConditionResult } from '../expressions/condition-result.ts';
 import { valueText } from './alert.ts';
 import { ROUTE_LABELS } from './rule.ts';
@@ -23,14 +24,12 @@ interface ExpandedResults {
   readonly fault: string | undefined;
 }
 
-/** Number of results that are expanded before other work gets a chance. */
-const RESULTS_PER_SLICE = 1_000;
-
 /**
  * Parses the templates of a rule once for all evaluations. As in Grafana, a template that cannot be parsed is used
  * as plain text.
  */
 export class GrafanaExpander {
+  readonly #rule: GrafanaAlertRule;
   readonly #labels: readonly NamedTemplate[];
   readonly #annotations: readonly NamedTemplate[];
   /** Annotations without templates are the same for all alerts, so they share one object. */
@@ -44,6 +43,7 @@ export class GrafanaExpander {
 
   /** `folder` is the full path. */
   constructor(rule: GrafanaAlertRule, folder: string, externalUrl: string) {
+    this.#rule = rule;
     this.#labels = templatesOf(rule.labels, rule.name);
     this.#annotations = templatesOf(rule.annotations, rule.name);
     this.#fixedAnnotations = this.#annotations.every(isFixed)
@@ -64,25 +64,34 @@ export class GrafanaExpander {
    * `now` is the evaluation time. The function yields from time to time, so that a rule with 50,000 alerts does
    * not block everything else.
    */
-  *expand(results: readonly ConditionResult[], now: WallMs): Generator<void, ExpandedResults> {
+  *expand(
+    results: readonly ConditionResult[],
+    now: WallMs,
+    reserve?: TemplateReserve,
+  ): Generator<void, ExpandedResults> {
+    const budget = new EvaluationBudget(this.#rule, reserve, now);
     const known = new Map<Fingerprint, LabelSet>();
     const expanded: GrafanaResult[] = [];
     let fault = [...this.#labels, ...this.#annotations].find((each) => each.fault !== undefined)?.fault;
     for (const result of results) {
-      if (expanded.length % RESULTS_PER_SLICE === RESULTS_PER_SLICE - 1) yield;
+      yield* budget.pause();
+      const labelBudget = budget.beginSeries(result.labels);
       let data: GrafanaTemplateData | undefined;
-      const expand = ({ name, template, text }: NamedTemplate): LabelPair => {
-        if (template === undefined) return [name, text];
-        const expansion = template.expand((data ??= this.#dataOf(result)), now);
-        if (expansion.error !== undefined) fault ??= `${name}: ${expansion.error.message}`;
-        return [name, expansion.text];
-      };
+      const within =
+        (own: TemplateBudget) =>
+        ({ name, template, text }: NamedTemplate): LabelPair => {
+          if (template === undefined) return [name, text];
+          const expansion = template.expand((data ??= this.#dataOf(result)), now, own);
+          if (expansion.error !== undefined) fault ??= `${name}: ${expansion.error.message}`;
+          return [name, expansion.text];
+        };
       const resultFingerprint = result.labels.fingerprint;
-      const labels = this.#known.get(resultFingerprint) ?? this.#labelsOf(result, expand);
+      const labels = this.#known.get(resultFingerprint) ?? this.#labelsOf(result, within(labelBudget));
       if (this.#labels.every(isFixed)) known.set(resultFingerprint, labels);
       expanded.push({
         labels,
-        annotations: this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(expand)),
+        annotations:
+          this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(within(budget.annotations))),
         resultFingerprint,
         state: result.state,
         values: result.values,

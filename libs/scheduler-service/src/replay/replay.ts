@@ -4,6 +4,7 @@
  * Evaluates rules at times in the past or in a test, with the same runners as in production and as fast as
  * the data source answers. The alerts are collected instead of sent.
  */
+import { annotationReserve } from '@tocsin/evaluation';
 import { AppError, noMeter, noTracer } from '@tocsin/kernel';
 import type { Logger, Random, Timers, WallMs } from '@tocsin/kernel';
 import { InstanceStore } from '../rules/instance-store.ts';
@@ -102,6 +103,7 @@ export class Replay {
       settings,
       instances: new InstanceStore(settings.tenant, settings.outageToleranceMs, { ...shared, store }),
       emit: () => undefined,
+      templateReserve: annotationReserve(),
       history: { record: () => undefined },
       guard: { outageAnnotation: () => Promise.resolve(undefined) },
       deliver: (alerts) => {

@@ -265,7 +265,7 @@ export class GrafanaRuleRunner implements RuleRunner {
    * Works in slices, because a rule with 50,000 alerts would otherwise delay all other groups by a second.
    */
   async #expand(found: readonly ConditionResult[], slot: WallMs): Promise<readonly GrafanaResult[]> {
-    const slices = this.#expander.expand(found, slot);
+    const slices = this.#expander.expand(found, slot, this.#deps.templateReserve);
     for (;;) {
       const step = slices.next();
       if (step.done === true) {

@@ -63,14 +63,10 @@ const TEMPLATE_QUERY_ROUNDS_MAX = 5;
 /** Timeout for writing the series of alerts, including the wait for the previous write. */
 const SERIES_TIMEOUT_MS = 2_000;
 
-/** Number of samples whose templates are expanded at once. */
-const SAMPLES_PER_SLICE = 1_000;
-
-const tooManyQueries = (): AppError =>
-  new AppError(
-    'limit',
-    `expected at most ${TEMPLATE_QUERIES_MAX} queries in the templates of one evaluation`,
-  );
+const TOO_MANY_QUERIES = new AppError(
+  'invalid',
+  `expected at most ${TEMPLATE_QUERIES_MAX} queries in the templates of one evaluation`,
+);
 
 /** Whether the data source failed, and not the query. */
 const isOutage = (cause: unknown): boolean => cause instanceof AppError && cause.isRetryable;
@@ -336,7 +332,7 @@ export class PrometheusRuleRunner implements RuleRunner {
       const asked = missing.map(async (expr) => {
         const isTooMany = answers.size >= TEMPLATE_QUERIES_MAX;
         if (!isTooMany) answers.set(expr, []);
-        answers.set(expr, isTooMany ? tooManyQueries() : await this.#answer(expr, slot, span));
+        answers.set(expr, isTooMany ? TOO_MANY_QUERIES : await this.#answer(expr, slot, span));
       });
       await Promise.all(asked);
     }
@@ -351,18 +347,13 @@ export class PrometheusRuleRunner implements RuleRunner {
       const state = this.#instances.get(fingerprint)?.state;
       return state === undefined || state.kind === 'resolved' ? undefined : state.activeAt;
     };
-    if (samples.length <= SAMPLES_PER_SLICE) return expander.expand(samples, slot, answers, activeSince);
-    const alerts: ActiveAlert[] = [];
-    const missing = new Set<string>();
-    let fault: string | undefined;
-    for (let from = 0; from < samples.length && !this.#log.isStopped; from += SAMPLES_PER_SLICE) {
+    const slices = expander.expand(samples, slot, answers, activeSince, this.#deps.templateReserve);
+    for (;;) {
+      const step = slices.next();
+      if (step.done === true) return step.value;
       await delay(this.#deps.timers, 0);
-      const part = expander.expand(samples.slice(from, from + SAMPLES_PER_SLICE), slot, answers, activeSince);
-      for (const alert of part.alerts) alerts.push(alert);
-      for (const expr of part.missing) missing.add(expr);
-      fault ??= part.fault;
+      if (this.#log.isStopped) return { alerts: [], missing: [], fault: undefined };
     }
-    return { alerts, missing: [...missing], fault };
   }
 
   #answer(expr: string, slot: WallMs, span: Span): Promise<readonly TemplateSample[] | AppError> {

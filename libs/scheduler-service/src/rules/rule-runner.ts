@@ -20,6 +20,7 @@ import type {
   Rule,
 } from '@tocsin/evaluation';
 import type { LabelSet } from '@tocsin/model';
+import type { TemplateReserve } from '@tocsin/templating';
 import type { Emit } from '../emitter.ts';
 import type { GroupRunner } from './group-runner.ts';
 import type { StateHistory } from '../history/state-history.ts';
@@ -37,6 +38,8 @@ export interface RunnerDeps extends Seams {
   readonly instances: InstanceStore;
   readonly history: StateHistory;
   readonly guard: SourceGuard;
+  /** The annotations of all rules share it. */
+  readonly templateReserve: TemplateReserve;
   /** Adds alerts to the queues of all alertmanagers. Never waits. */
   readonly deliver: (alerts: readonly OutgoingAlert[]) => void;
   /** Called before the first evaluation of a group after its start. */
