@@ -148,10 +148,11 @@ function timeRange({ startsAt, endsAt }: NotificationAlert, now: number): readon
 function silenceMatchers(labels: Labels, ruleUID: string): readonly Parameter[] {
   const isRedundant = (name: string): boolean =>
     isPrivate(name) || (ruleUID !== '' && (name === 'alertname' || name === 'grafana_folder'));
+  const values = new Map(labels);
   const matchers = kvOf(labels)
     .keys.filter((name) => !isRedundant(name))
     .sort((a, b) => Number(b === 'alertname') - Number(a === 'alertname'))
-    .map((name) => [name, new Map(labels).get(name) ?? ''] as const);
+    .map((name) => [name, values.get(name) ?? ''] as const);
   const all = ruleUID === '' ? matchers : [['__alert_rule_uid__', ruleUID] as const, ...matchers];
   return all.map(([name, value]) => ['matcher', `${name}=${value}`]);
 }

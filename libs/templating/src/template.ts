@@ -42,7 +42,10 @@ const STEPS_PER_PARSED_UNIT = 4;
  */
 export class TemplateSet {
   readonly #functions: FunctionTable;
-  readonly #definitions: ReadonlyMap<string, Definition>;
+  /** The definitions that this set adds to its parent. */
+  readonly #own: ReadonlyMap<string, Definition>;
+  readonly #parent: TemplateSet | undefined;
+  #merged: ReadonlyMap<string, Definition> | undefined;
   readonly #missingKey: 'zero' | 'invalid';
   /** Thousands of receivers often have the same texts. */
   readonly #compiled = new Map<string, Template>();
@@ -52,10 +55,24 @@ export class TemplateSet {
     functions: FunctionTable,
     definitions: ReadonlyMap<string, Definition>,
     missingKey: 'zero' | 'invalid',
+    parent?: TemplateSet,
   ) {
     this.#functions = functions;
-    this.#definitions = definitions;
+    this.#own = definitions;
+    this.#parent = parent;
     this.#missingKey = missingKey;
+  }
+
+  /** Merged only when it is needed. Otherwise each of a thousand files would copy the definitions of all before it. */
+  get #definitions(): ReadonlyMap<string, Definition> {
+    if (this.#merged !== undefined) return this.#merged;
+    const layers = [this.#own];
+    for (let set = this.#parent; set !== undefined; set = set.#parent) layers.push(set.#own);
+    const merged = new Map<string, Definition>();
+    for (const layer of layers.toReversed())
+      for (const [name, definition] of layer)
+        if (!merged.has(name) || replacesOthers(definition)) merged.set(name, definition);
+    return (this.#merged = merged);
   }
 
   /** Creates an empty set whose templates can use the built-in functions and `functions`. */
@@ -69,7 +86,7 @@ export class TemplateSet {
   }
 
   has(name: string): boolean {
-    return this.#definitions.has(name);
+    return this.get(name) !== undefined;
   }
 
   /**
@@ -85,11 +102,11 @@ export class TemplateSet {
    * valid, because it is only parsed when it is used for the first time. This saves a fifth of the start.
    */
   addUnparsed(unit: string, templates: Iterable<readonly [name: string, text: string]>): TemplateSet {
-    const definitions = new Map(this.#definitions);
+    const definitions = new Map<string, Definition>();
     const hasFunction = (name: string): boolean => this.#functions.has(name);
     for (const [name, text] of templates)
       definitions.set(name, new UnparsedDefinition(name, { name: unit, text }, hasFunction));
-    return new TemplateSet(this.#functions, definitions, this.#missingKey);
+    return new TemplateSet(this.#functions, definitions, this.#missingKey, this);
   }
 
   /**
@@ -113,11 +130,7 @@ export class TemplateSet {
   #compile(name: string, text: string, mode: 'text' | 'html'): Template {
     const { main, definitions } = parseUnit(name, text, (candidate) => this.#functions.has(candidate));
     if (definitions.size === 0) return new Template(main, this, this, mode);
-    const merged = new Map(this.#definitions);
-    for (const [key, definition] of definitions) {
-      if (!merged.has(key) || !isEmptyBody(definition.body)) merged.set(key, definition);
-    }
-    const set = new TemplateSet(this.#functions, merged, this.#missingKey);
+    const set = new TemplateSet(this.#functions, definitions, this.#missingKey, this);
     return new Template(main, set, this, mode);
   }
 
@@ -129,7 +142,9 @@ export class TemplateSet {
   }
 
   get(name: string): Definition | undefined {
-    return this.#definitions.get(name);
+    const own = this.#own.get(name);
+    if (this.#parent === undefined || (own !== undefined && replacesOthers(own))) return own;
+    return this.#parent.#definitions.get(name) ?? own;
   }
 
   /** Throws the same errors as `Template.execute`. */
@@ -141,7 +156,7 @@ export class TemplateSet {
       render: (source, dot) => loaded.#renderFor(source, dot, options, budget),
       functions: this.#functions,
       overrides: options.functions,
-      lookup: (name) => definitions?.get(name) ?? this.#definitions.get(name),
+      lookup: (name) => definitions?.get(name) ?? this.get(name),
       missingKey: this.#missingKey,
     });
   }
@@ -156,16 +171,26 @@ export class TemplateSet {
     const run = { loaded: this, budget };
     budget.spend(STEPS_PER_EXECUTION);
     if ('name' in source) return this.execute(this.#find(source.name), dot, options, run);
-    budget.spend(source.text.length * STEPS_PER_PARSED_UNIT + this.#definitions.size);
+    budget.spend(source.text.length * STEPS_PER_PARSED_UNIT);
     const { main, set } = this.#compile('', source.text, 'text');
     return set.execute(main, dot, options, run);
   }
 
   #find(name: string): Definition {
-    const definition = this.#definitions.get(name);
+    const definition = this.get(name);
     if (definition === undefined) throw new AppError('not-found', `template ${goQuote(name)} not defined`);
     return definition;
   }
+}
+
+/** An empty definition replaces no other. The answer is kept, because it is needed for each call of a template. */
+const emptiness = new WeakMap<Definition, boolean>();
+
+function replacesOthers(definition: Definition): boolean {
+  if (definition instanceof UnparsedDefinition) return true;
+  let isEmpty = emptiness.get(definition);
+  if (isEmpty === undefined) emptiness.set(definition, (isEmpty = isEmptyBody(definition.body)));
+  return !isEmpty;
 }
 
 class UnparsedDefinition implements Definition {
