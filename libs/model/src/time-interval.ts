@@ -44,7 +44,15 @@ export interface TimeIntervalSpec {
 }
 
 export function createTimeInterval(name: string, specs: readonly TimeIntervalSpec[]): NamedTimeInterval {
-  return { name, contains: (nowMs) => specs.some((spec) => specContains(spec, nowMs)) };
+  let knownMinute = Number.NaN;
+  let isContained = false;
+  const containsMinute = (nowMs: number): boolean => {
+    const minute = Math.floor(nowMs / 60_000);
+    if (minute !== knownMinute) isContained = specs.some((spec) => specContains(spec, nowMs));
+    knownMinute = minute;
+    return isContained;
+  };
+  return { name, contains: containsMinute };
 }
 
 export function specContains(spec: TimeIntervalSpec, nowMs: number): boolean {
@@ -95,30 +103,74 @@ interface Zone {
   /** The minute since the epoch for which `local` was computed. All groups of a flush need the same one. */
   minute: number;
   local: LocalTime;
+  /** The day since the epoch for which `offsetMs` was computed. */
+  day: number;
+  /** Undefined if the clock changes on that day. */
+  offsetMs: number | undefined;
 }
 
 /** The time zones that were used so far. There are only about 600, and a configuration uses few of them. */
 const zones = new Map<string, Zone>();
 const UNKNOWN: LocalTime = { minuteOfDay: 0, weekday: 0, day: 0, month: 0, year: 0 };
 
-function localTime(location: string, nowMs: number): LocalTime {
-  let zone = zones.get(location);
+/** Throws RangeError for an unknown name. All spellings of a name share one zone, which takes 30 KB. */
+function zoneOf(location: string): Zone {
+  const key = location === 'Local' ? location : location.toLowerCase();
+  let zone = zones.get(key);
   if (zone === undefined) {
-    zone = { format: zoneFormat(location), minute: Number.NaN, local: UNKNOWN };
-    zones.set(location, zone);
+    zone = {
+      format: zoneFormat(location),
+      minute: Number.NaN,
+      local: UNKNOWN,
+      day: Number.NaN,
+      offsetMs: undefined,
+    };
+    zones.set(key, zone);
   }
+  return zone;
+}
+
+function localTime(location: string, nowMs: number): LocalTime {
+  const zone = zoneOf(location);
   const minute = Math.floor(nowMs / 60_000);
   if (zone.minute !== minute) {
-    zone.local = readParts(zone.format, nowMs);
+    zone.local = fromOffsetOfDay(zone, nowMs) ?? readParts(zone.format, nowMs);
     zone.minute = minute;
   }
   return zone.local;
 }
 
+const DAY_MS = 86_400_000;
+
+/** Previews go through days minute by minute, and `Intl` is too slow for that. So it is asked only twice a day. */
+function fromOffsetOfDay(zone: Zone, nowMs: number): LocalTime | undefined {
+  const today = Math.floor(nowMs / DAY_MS);
+  // Until 1972, some offsets were no whole minutes.
+  if (today < 3 * 365) return undefined;
+  if (zone.day !== today) {
+    const [first, last] = [today * DAY_MS, (today + 1) * DAY_MS - 60_000].map((at) =>
+      offsetOf(readParts(zone.format, at), at),
+    );
+    zone.day = today;
+    zone.offsetMs = first === last ? first : undefined;
+  }
+  if (zone.offsetMs === undefined) return undefined;
+  const date = new Date(nowMs + zone.offsetMs);
+  return {
+    minuteOfDay: date.getUTCHours() * 60 + date.getUTCMinutes(),
+    weekday: date.getUTCDay(),
+    day: date.getUTCDate(),
+    month: date.getUTCMonth() + 1,
+    year: date.getUTCFullYear(),
+  };
+}
+
+const offsetOf = ({ year, month, day, minuteOfDay }: LocalTime, nowMs: number): number =>
+  Date.UTC(year, month - 1, day, 0, minuteOfDay) - Math.floor(nowMs / 60_000) * 60_000;
+
 /** Returns how far the clock of the time zone is ahead of UTC at that moment, in milliseconds. */
 export function zoneOffsetMs(location: string, nowMs: number): number {
-  const { year, month, day, minuteOfDay } = localTime(location, nowMs);
-  return Date.UTC(year, month - 1, day, 0, minuteOfDay) - Math.floor(nowMs / 60_000) * 60_000;
+  return offsetOf(localTime(location, nowMs), nowMs);
 }
 
 function zoneFormat(location: string): Intl.DateTimeFormat {
@@ -158,7 +210,7 @@ export function checkLocation(location: string): void {
   if (!/^[A-Za-z][A-Za-z0-9_+/-]{0,63}$/.test(location)) throw unknown();
   let resolved: string;
   try {
-    resolved = zoneFormat(location).resolvedOptions().timeZone;
+    resolved = zoneOf(location).format.resolvedOptions().timeZone;
   } catch {
     throw unknown();
   }
