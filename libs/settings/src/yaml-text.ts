@@ -60,7 +60,11 @@ function formatBlock(value: YamlValue, indent: string): readonly string[] {
     const inline = formatInline(item);
     const head = `${indent}${formatString(key)}:`;
     if (inline !== undefined) lines.push(`${head} ${inline}`);
-    else lines.push(head, ...formatBlock(item, isList(item) ? indent : `${indent}  `));
+    else {
+      lines.push(head);
+      // A block may have more lines than a call can have arguments.
+      for (const line of formatBlock(item, isList(item) ? indent : `${indent}  `)) lines.push(line);
+    }
   }
   if (isList(value)) {
     for (const item of value) {
@@ -69,7 +73,8 @@ function formatBlock(value: YamlValue, indent: string): readonly string[] {
       else {
         // The first line of the item is on the same line as the dash.
         const [first = '', ...rest] = formatBlock(item, `${indent}  `);
-        lines.push(`${indent}- ${first.slice(indent.length + 2)}`, ...rest);
+        lines.push(`${indent}- ${first.slice(indent.length + 2)}`);
+        for (const line of rest) lines.push(line);
       }
     }
   }
