@@ -150,19 +150,35 @@ function readEscalateAfter(field: Field | undefined, fallback: string | undefine
 /** Every fallback receiver must exist, and fallbacks must not form a loop. */
 export function checkFallbacks(receivers: readonly ReadReceiver[]): void {
   const next = new Map(receivers.map(({ receiver }) => [receiver.name, receiver.fallback]));
+  const loops = loopsIn(next);
   for (const { field, receiver } of receivers) {
     const { name, fallback } = receiver;
-    if (fallback === undefined) continue;
-    if (!next.has(fallback)) {
+    if (fallback !== undefined && !next.has(fallback))
       field.fail(`undefined receiver ${goQuote(fallback)} used as fallback of ${goQuote(name)}`);
-      continue;
-    }
-    const way = [name];
-    for (let at: string | undefined = fallback; at !== undefined && !way.includes(at); at = next.get(at))
-      way.push(at);
-    if (next.get(way.at(-1) ?? '') === name)
-      field.fail(`fallback receivers form a loop: ${[...way, name].map(goQuote).join(' -> ')}`);
+    const loop = loops.get(name);
+    if (loop !== undefined) field.fail(`fallback receivers form a loop: ${loop.map(goQuote).join(' -> ')}`);
   }
+}
+
+/** A loop is reported for this many of its members, because each report lists all of them. */
+const LOOP_REPORTS_MAX = 10;
+
+/** Returns the way from a receiver back to itself, for those that are in a loop. Each is visited once. */
+function loopsIn(next: ReadonlyMap<string, string | undefined>): ReadonlyMap<string, readonly string[]> {
+  const loops = new Map<string, readonly string[]>();
+  const visited = new Set<string>();
+  for (const start of next.keys()) {
+    const way: string[] = [];
+    let at: string | undefined = start;
+    for (; at !== undefined && !visited.has(at); at = next.get(at)) {
+      visited.add(at);
+      way.push(at);
+    }
+    const loop = at !== undefined && way.includes(at) ? way.slice(way.indexOf(at)) : [];
+    for (const [index, name] of loop.slice(0, LOOP_REPORTS_MAX).entries())
+      loops.set(name, [...loop.slice(index), ...loop.slice(0, index + 1)]);
+  }
+  return loops;
 }
 
 /** Parses `30/1m`: the number of notifications and the period. */

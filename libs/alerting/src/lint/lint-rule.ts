@@ -31,7 +31,7 @@ export interface WrittenRoute {
   readonly path: string;
   /** Those of the route and of all routes above it. */
   readonly matchers: readonly Matcher[];
-  /** The siblings before it. */
+  /** The siblings before it that do not continue. Empty if the configuration has too many to compare them all. */
   readonly earlier: readonly WrittenRoute[];
   readonly children: readonly WrittenRoute[];
 }

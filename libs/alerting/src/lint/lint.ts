@@ -20,6 +20,9 @@ import { receiverRules } from './receiver-rules.ts';
 import { routeRules } from './route-rules.ts';
 import { timeIntervalRules } from './time-interval-rules.ts';
 
+/** Routes are compared with those before them until this many matchers were compared: about 2,000 routes in a list. */
+const COMPARISONS_MAX = 8_000_000;
+
 /** All rules by ID. The reference page is generated from this table. */
 export const lintRules: Readonly<Record<string, LintRule>> = {
   ...routeRules,
@@ -30,7 +33,9 @@ export const lintRules: Readonly<Record<string, LintRule>> = {
 
 /** `configuration` was loaded from `document`. Findings are sorted by position. */
 export function lintConfiguration(configuration: Configuration, document: DocNode): readonly LintFinding[] {
-  const root = written(configuration.route, valueAt(document, 'route') ?? document, 'route', [], []);
+  const root = written(configuration.route, valueAt(document, 'route') ?? document, 'route', [], [], {
+    left: COMPARISONS_MAX,
+  });
   const context: LintContext = {
     configuration,
     document,
@@ -53,13 +58,30 @@ function written(
   path: string,
   inherited: WrittenRoute['matchers'],
   earlier: readonly WrittenRoute[],
+  comparisons: { left: number },
 ): WrittenRoute {
   const matchers = [...inherited, ...route.matchers];
   const nodes = itemsAt(node, 'routes');
   const children: WrittenRoute[] = [];
+  const takers: WrittenRoute[] = [];
+  let takerMatchers = 0;
   // The routes for reminders come first and are not written in the file.
-  for (const [index, child] of route.routes.slice(route.routes.length - nodes.length).entries())
-    children.push(written(child, nodes[index] ?? node, `${path}.routes[${index}]`, matchers, [...children]));
+  for (const [index, child] of route.routes.slice(route.routes.length - nodes.length).entries()) {
+    comparisons.left -= takerMatchers * (matchers.length + child.matchers.length + 1);
+    const compared = comparisons.left < 0 ? [] : [...takers];
+    const next = written(
+      child,
+      nodes[index] ?? node,
+      `${path}.routes[${index}]`,
+      matchers,
+      compared,
+      comparisons,
+    );
+    children.push(next);
+    if (child.continue) continue;
+    takers.push(next);
+    takerMatchers += child.matchers.length + 1;
+  }
   return { route, node, path, matchers, earlier, children };
 }
 

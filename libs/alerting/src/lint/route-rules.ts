@@ -22,7 +22,7 @@ export const routeRules: Readonly<Record<string, LintRule>> = {
     - receiver: team`,
     find: ({ routes }) =>
       routes.flatMap(({ earlier, matchers, node, path }) => {
-        const taker = earlier.find(({ route }) => !route.continue && implies(matchers, route.matchers));
+        const taker = earlier.find(({ route }) => implies(matchers, route.matchers));
         if (taker === undefined) return [];
         const isCatchAll = taker.route.matchers.length === 0;
         return [
