@@ -47,6 +47,8 @@ export interface RuleDecoding {
 export const BASE_INTERVAL_MS = 10_000;
 const DEFAULT_INTERVAL_MS = 60_000;
 const NAME_MAX = 190;
+/** Checking how they depend on each other takes quadratic time. */
+const QUERIES_MAX = 1000;
 const UID = /^[a-zA-Z0-9_-]{1,40}$/;
 const METRIC = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/;
 const NO_DATA: readonly NoDataOption[] = ['NoData', 'Alerting', 'OK', 'KeepLast'];
@@ -305,6 +307,10 @@ class RuleReading {
   #data(): readonly GrafanaQuery[] | undefined {
     const items = this.#at('data')?.items() ?? [];
     if (items.length === 0) return undefined;
+    if (items.length > QUERIES_MAX) {
+      this.#fail('data', `expected at most ${QUERIES_MAX} queries and expressions, found ${items.length}`);
+      return undefined;
+    }
     const refIds = new Set<string>();
     return items.flatMap((each) => {
       const query = queryOf(each);

@@ -14,6 +14,7 @@ import type { JsonValue } from '@tocsin/settings';
 import { grafanaKey, keyOf, prometheusKey, textOf } from './definition.ts';
 import type { EditedRule, Provenance } from './definition.ts';
 import type { RuleBook, Versioned } from './rule-book.ts';
+import { checkRuleSize } from './rule-size.ts';
 
 export interface Edit {
   readonly changes: readonly RuleChange[];
@@ -58,7 +59,8 @@ export function replaceGroup(
       `group ${JSON.stringify(name)}: expected at most ${editor.groupRulesMax} rules, found ${rules.length}`,
     );
   const titles = rules.map((rule) => rule.name);
-  const repeated = titles.find((title, index) => titles.indexOf(title) !== index);
+  const seen = new Set<string>();
+  const repeated = titles.find((title) => seen.size === seen.add(title).size);
   if (repeated !== undefined)
     throw new AppError(
       'conflict',
@@ -77,6 +79,7 @@ export function replaceGroup(
       );
     // A rule that only moves because of other rules keeps its provenance.
     const isSame = before !== undefined && isSameRule(before.definition.rule, rule);
+    if (!isSame) checkRuleSize(rule);
     const provenance = isSame ? before.definition.provenance : editor.provenance;
     const definition: EditedRule = {
       kind: 'grafana',

@@ -26,6 +26,7 @@ import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { folderOf } from './grafana-rules-body.ts';
 import { changing, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
+import { checkRuleSize, RULE_LABELS_MAX } from '../edited-rules/rule-size.ts';
 
 /** One of the two variants of the API. */
 interface GroupStorage {
@@ -274,9 +275,16 @@ export function readRuleGroup(
   source: LoadedSource,
   { settings }: RuleApiDeps,
 ): RuleGroup {
+  // Decoding copies the labels of the group to each rule.
+  const labels = Object.keys((written as { readonly labels?: object } | null)?.labels ?? {}).length;
+  if (labels > RULE_LABELS_MAX)
+    throw AppError.invalid(`labels: expected at most ${RULE_LABELS_MAX} labels, found ${labels}`);
   const { groups, mistakes, warnings } = decodeEditedGroup({ namespace, group: written }, source, settings);
   const [group] = groups;
-  if (mistakes.length === 0 && group !== undefined) return group;
+  if (mistakes.length === 0 && group !== undefined) {
+    for (const rule of group.rules) checkRuleSize(rule);
+    return group;
+  }
   // In a file, a group of an unsupported type is only a warning.
   const reasons = mistakes.length > 0 ? mistakes : warnings;
   throw AppError.invalid(reasons.map(({ message, path }) => `${path}: ${message}`).join('\n'));

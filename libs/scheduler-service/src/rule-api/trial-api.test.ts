@@ -130,3 +130,21 @@ describe('an evaluation on request', () => {
     expect(world.sources.requests).toHaveLength(3);
   });
 });
+
+it('refuses rules whose alerts or queries would multiply without a limit', async () => {
+  const scheduler = await new World([]).start();
+  const labels = Object.fromEntries(Array.from({ length: 201 }, (_, index) => [`a${index}`, 'b']));
+  const [query] = grafanaRule.grafana_alert.data;
+  const more = Array.from({ length: 100 }, (_, index) => ({ ...query, refId: `Q${index}` }));
+  const grafana = { ...grafanaRule.grafana_alert, data: [...grafanaRule.grafana_alert.data, ...more] };
+  for (const [kind, body, limit] of [
+    ['prometheus', { alert: 'A', expr: 'cpu', labels }, '200 labels'],
+    ['prometheus', { alert: 'A', expr: 'cpu', annotations: { a: 'b'.repeat(40_000) } }, '32768 characters'],
+    ['grafana', { rule: { ...grafanaRule, grafana_alert: grafana }, folderUid: 'a' }, '100 queries'],
+  ] as const) {
+    expect(await post(scheduler, `/api/v1/rule/test/${kind}`, body)).toMatchObject([
+      400,
+      { message: expect.stringContaining(`expected at most ${limit}`) },
+    ]);
+  }
+});

@@ -10,6 +10,7 @@ import { formatMillis, formatNanos, instantOf } from '@tocsin/model';
 import { Field, Mistakes } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { requireTestableSources } from '../access/testable-sources.ts';
+import { checkRuleSize } from '../edited-rules/rule-size.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import { Replay } from '../replay/replay.ts';
 import { queriedSources } from '../rules/rule-set.ts';
@@ -18,6 +19,9 @@ import { trialSourceOf } from '../sources/trial-source.ts';
 import { decodingOf, folderOf } from './grafana-rules-body.ts';
 import { defaultSource, readRuleGroup } from './prometheus-api.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
+
+/** The labels and annotations of all alerts in the answer, which is built at once. */
+const ANSWER_LENGTH_MAX = 16_000_000;
 
 export const trialRoutes: readonly ApiRoute[] = [
   {
@@ -62,7 +66,16 @@ async function trial(call: ApiCall, loaded: LoadedGroup, deps: RuleApiDeps): Pro
   const attempts = { ...deps.settings.attempts, max: 1 };
   const replay = new Replay([isolated(loaded, deps)], { ...deps, settings: { ...deps.settings, attempts } });
   await replay.evaluate(deps.clock.wall());
-  return replay.sent.flatMap(({ alerts }) => alerts.map(alertJson));
+  const alerts = replay.sent.flatMap((sent) => sent.alerts);
+  let length = 0;
+  for (const { wire } of alerts) {
+    for (const { name, value } of [...wire.labels, ...wire.annotations]) length += name.length + value.length;
+    if (length > ANSWER_LENGTH_MAX)
+      throw AppError.invalid(
+        `the ${alerts.length} alerts of the rule have more than ${ANSWER_LENGTH_MAX} characters; test it with fewer series`,
+      );
+  }
+  return alerts.map(alertJson);
 }
 
 function isolated(loaded: LoadedGroup, deps: RuleApiDeps): LoadedGroup {
@@ -80,6 +93,7 @@ function grafanaTrial(body: DocNode, deps: RuleApiDeps): LoadedGroup {
   const rule = decodeGrafanaRule(fieldAt(field, 'rule') ?? field, decoding, 'rule');
   mistakes.throwIfAny();
   if (rule?.kind !== 'grafana-alerting') throw AppError.invalid('rule: expected an alerting rule');
+  checkRuleSize(rule);
   const group: GrafanaGroup = {
     folder: folder === '' ? folderOf(deps, folderUid) : folder,
     folderUid,
