@@ -96,15 +96,27 @@ export function prepareAnnotations(pairs: Iterable<LabelPair>, mode: MatcherMode
 const withoutEmpty = (pairs: Iterable<LabelPair>): LabelSet =>
   LabelSet.of([...pairs].filter(([, value]) => value !== ''));
 
-function checkPairs(what: string, set: LabelSet, mode: MatcherMode): void {
+/** Labels are hashed, matched and copied at every step, and cannot be shortened later, because they are the identity. */
+const PAIRS_MAX = 1000;
+const LABELS_LENGTH_MAX = 1024 * 1024;
+
+function checkPairs(what: 'label set' | 'annotations', set: LabelSet, mode: MatcherMode): void {
   const { names, values } = set;
+  if (names.length > PAIRS_MAX)
+    throw AppError.invalid(`invalid ${what}: expected at most ${PAIRS_MAX} names, found ${names.length}`);
+  let length = 0;
   for (let index = 0; index < names.length; index++) {
     const [name = '', value = ''] = [names[index], values[index]];
     if (!isValidLabelName(name, mode))
       throw AppError.invalid(`invalid ${what}: invalid name ${goQuote(name)}`, { label: name });
     if (!isWellFormed(value))
       throw AppError.invalid(`invalid ${what}: invalid value ${goQuote(value)}`, { label: name });
+    length += name.length + value.length;
   }
+  if (what === 'label set' && length > LABELS_LENGTH_MAX)
+    throw AppError.invalid(
+      `invalid ${what}: expected at most ${LABELS_LENGTH_MAX} characters, found ${length}`,
+    );
 }
 
 /**

@@ -22,6 +22,7 @@ import { AppError, messageOf } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { Mistakes, type DocNode, type Mistake, type Position } from '@tocsin/settings';
 import { DEFAULT_TEMPLATE_SET, type TemplateSet } from '@tocsin/templating';
+import { checkApiLimits } from './api-limits.ts';
 import {
   integrationMistakes,
   integrationWarnings,
@@ -35,6 +36,8 @@ export interface ConfigurationSeams extends Pick<
   AlertmanagerParts,
   'readDocument' | 'readTemplates' | 'settingsMistake' | 'settingsWarnings'
 > {
+  /** Set for a text that comes from a request. It has to keep the limits of `checkApiLimits`. */
+  readonly isFromApi?: boolean;
   /** If absent, secret files are not checked. */
   readonly readSecret?: AlertmanagerParts['readSecret'] | undefined;
   /** Throws AppError `invalid` for an invalid section. Absent if the event recorder is disabled. */
@@ -90,6 +93,8 @@ async function check(
   const text = writtenText(written);
   const composed = typeof written === 'string' ? undefined : written;
   const document = composed?.document ?? seams.readDocument(text, { areMergesInOrder: true });
+  if (seams.isFromApi === true)
+    checkApiLimits(document, await templatesOf(writtenGlobs(document), document, seams, new Mistakes()));
   const mistakes = new Mistakes();
   const rules = composed?.provisioned?.rules ?? [];
   const loaded = load(document, text, { ...options, rules }, mistakes);

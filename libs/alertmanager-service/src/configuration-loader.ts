@@ -114,7 +114,7 @@ export class ConfigurationLoader {
       environment,
       ...seams
     }: Pick<LoadOptions, 'environment'> &
-      Pick<ConfigurationSeams, 'readTemplates' | 'readSecret' | 'checkEventRecorder'>,
+      Pick<ConfigurationSeams, 'readTemplates' | 'readSecret' | 'checkEventRecorder' | 'isFromApi'>,
   ): Promise<CheckedConfiguration> {
     const { settings } = this.#parts;
     const options = {

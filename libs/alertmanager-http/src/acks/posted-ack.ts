@@ -2,11 +2,11 @@
 import { ACK_DURATION_MAX_MS } from '@tocsin/alerting';
 import type { AckRequest } from '@tocsin/alertmanager-service';
 import { AppError, messageOf, type HttpRequest } from '@tocsin/kernel';
-import { parseMatcher, type Matcher, type MatcherMode } from '@tocsin/model';
+import { type Matcher, type MatcherMode } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { parseJson } from '../api/post-body.ts';
-import { withinWork } from '../api/query.ts';
+import { parseFilter } from '../api/query.ts';
 import { unexpected } from '../api/unexpected.ts';
 
 export const NAME_LENGTH_MAX = 200;
@@ -33,11 +33,8 @@ export function readPostedAck(request: HttpRequest, mode: MatcherMode): PostedAc
   if (unknown !== undefined) throw unexpected('body', `only the fields ${FIELDS.join(', ')}`, unknown);
   const problem = fields['problem'] === undefined ? undefined : readText(fields, 'problem', WORD_LENGTH_MAX);
   const fingerprints = readList(fields, 'fingerprints');
-  const matchers = withinWork(
-    (readList(fields, 'filter') ?? []).map((text) =>
-      inField('filter', () => parseMatcher(text, mode).matcher),
-    ),
-  );
+  const filter = readList(fields, 'filter') ?? [];
+  const matchers = inField('filter', () => parseFilter(filter, mode));
   if (problem === undefined && fingerprints === undefined && matchers.length === 0)
     throw AppError.invalid(`expected one of ${SELECTORS.join(', ')} to select alerts, found none`);
   return { problem, fingerprints, matchers, ...readAckDetails(fields) };

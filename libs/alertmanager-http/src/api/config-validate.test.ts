@@ -229,3 +229,62 @@ it('stops trying templates that need too much work, and says which integrations 
   expect(valid).toBe(true);
   expect(warnings).toContainEqual(expect.stringMatching(/not tried with sample alerts.*and 19\d more/));
 });
+
+describe('a small configuration that multiplies when it is loaded', () => {
+  const many = <T>(count: number, make: (index: number) => T): T[] =>
+    Array.from({ length: count }, (_, index) => make(index));
+  const long = 'x'.repeat(60_000);
+  const receivers = [{ name: 'team' }];
+  const chain = many(11, (index) => ({
+    name: `r${index}`,
+    fallback: index === 10 ? 'team' : `r${index + 1}`,
+  }));
+  const withRoutes = (route: object, more: object = {}): object => ({
+    route: { receiver: 'team', ...route },
+    receivers,
+    ...more,
+  });
+  const webhooks = [{ name: 'team', webhook_configs: many(300, () => ({ url: 'http://a/{{ 1 }}' })) }];
+
+  it.each([
+    ['5000 routes', withRoutes({ routes: many(5000, () => ({ continue: true })) })],
+    [
+      'bytes in all routes',
+      withRoutes({ routes: [{ matchers: [`a="${long}"`], routes: many(100, () => ({})) }] }),
+    ],
+    ['bytes in all routes', withRoutes({ labels: { a: long }, routes: many(100, () => ({})) })],
+    [
+      'matchers in a route',
+      withRoutes({ routes: [{ matchers: [many(200, (index) => `a${index}="b"`).join()] }] }),
+    ],
+    ['bytes in all integrations', withRoutes({}, { global: { smtp_hello: long }, receivers: webhooks })],
+    ['bytes in all integrations', withRoutes({}, { templates: ['*'], receivers: webhooks })],
+    ['10 fallback receivers', withRoutes({}, { receivers: [...receivers, ...chain] })],
+    [
+      'integrations in a chain',
+      withRoutes(
+        {},
+        { receivers: [...webhooks, ...webhooks.map((each) => ({ ...each, name: 'b', fallback: 'team' }))] },
+      ),
+    ],
+    ['5000 inhibition rules', withRoutes({}, { inhibit_rules: many(5001, () => ({})) })],
+    [
+      'bytes in the time intervals',
+      withRoutes(
+        { routes: [{ mute_time_intervals: ['t'] }] },
+        { time_intervals: [{ name: 't', time_intervals: many(5000, () => ({})) }] },
+      ),
+    ],
+  ])('is refused for too many %s', async (what, config) => {
+    const body = JSON.stringify({ config: JSON.stringify(config), templates: [{ name: 't', text: long }] });
+    const { errors } = await verdictOf(await started(), body, 'application/json');
+    expect(errors).toMatchObject([{ message: expect.stringContaining(what) }]);
+  });
+
+  it('is loaded from a file', async () => {
+    const configuration = JSON.stringify(withRoutes({}, { receivers: [...receivers, ...chain] }));
+    const alertmanager = new TestAlertmanager({ turn, configuration, readDocument: readYaml });
+    await alertmanager.start();
+    expect((await alertmanager.request('GET', '/api/v2/receivers')).body).toHaveLength(12);
+  });
+});

@@ -82,7 +82,10 @@ async function verdict(
   templates: readonly TemplateFile[],
 ): Promise<unknown> {
   try {
-    const configuration = await judge(text, { readTemplates: () => Promise.resolve(templates) });
+    const configuration = await judge(text, {
+      isFromApi: true,
+      readTemplates: () => Promise.resolve(templates),
+    });
     return {
       valid: true,
       errors: [],

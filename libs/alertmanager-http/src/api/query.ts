@@ -60,7 +60,19 @@ export function oneOf<T extends string>(
 
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */
 export const filters = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
-  withinWork(all(request, 'filter').map((text) => parseMatcher(text, mode).matcher));
+  parseFilter(all(request, 'filter'), mode);
+
+/** Each matcher of a filter may have to be compared with every alert. */
+const FILTER_MATCHERS_MAX = 100;
+
+/** Throws AppError `invalid`. The matchers throw like those of `withinWork`. */
+export function parseFilter(texts: readonly string[], mode: Mode): readonly Matcher[] {
+  if (texts.length > FILTER_MATCHERS_MAX)
+    throw AppError.invalid(
+      `expected at most ${FILTER_MATCHERS_MAX} matchers in a filter, found ${texts.length}`,
+    );
+  return withinWork(texts.map((text) => parseMatcher(text, mode).matcher));
+}
 
 /** Maximum cost of all filters of a request, in the units of regex-cost.ts. It corresponds to 200 ms. */
 const REQUEST_WORK = 4_000_000;

@@ -6,11 +6,11 @@ import { flushSnapshot, matchesAll } from '@tocsin/alerting';
 import { dataOf, type AlertmanagerParts, type TenantAlertmanager } from '@tocsin/alertmanager-service';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
-import { LabelSet, addMs, instantOf, parseMatcher, type Alert } from '@tocsin/model';
+import { LabelSet, addMs, instantOf, type Alert } from '@tocsin/model';
 import { notificationValue, stepsForAlerts, TemplateBudget } from '@tocsin/templating';
 import { Malformed, ok } from './answer.ts';
 import { parseJson } from './post-body.ts';
-import { withinWork } from './query.ts';
+import { parseFilter } from './query.ts';
 
 /** Maximum number of alerts that the template gets. */
 const ALERTS_MAX = 100;
@@ -48,7 +48,7 @@ function held(
   mode: AlertmanagerParts['settings']['matcherMode'],
 ): readonly Alert[] {
   if (!Array.isArray(filter)) throw new Malformed(422, 601, 'filter in body must be of type array');
-  const matchers = withinWork(filter.map((text: unknown) => parseMatcher(String(text), mode).matcher));
+  const matchers = parseFilter(filter.map(String), mode);
   const found = alerts
     .candidates(matchers)
     .flatMap(({ alert }) => (matchesAll(matchers, alert.labels) ? alert : []));

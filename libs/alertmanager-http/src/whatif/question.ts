@@ -1,18 +1,10 @@
 /** Reads the body of `POST /api/v2/tocsin/whatif`. */
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
-import {
-  LabelSet,
-  goQuote,
-  msOf,
-  parseInstant,
-  parseMatcher,
-  type Matcher,
-  type MatcherMode,
-} from '@tocsin/model';
+import { LabelSet, goQuote, msOf, parseInstant, type Matcher, type MatcherMode } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { validateBytesMax } from '../api/config-validate.ts';
 import { parseJson } from '../api/post-body.ts';
-import { withinWork } from '../api/query.ts';
+import { parseFilter } from '../api/query.ts';
 import { labelsOf } from '../explain/target.ts';
 import { unexpected } from '../api/unexpected.ts';
 
@@ -67,7 +59,7 @@ function readLabels(value: unknown, mode: MatcherMode): LabelSet {
 function readFilter(value: unknown, mode: MatcherMode): readonly Matcher[] {
   if (!Array.isArray(value) || !value.every((each) => typeof each === 'string'))
     throw unexpected('filter', 'a list of matchers like ["team=search"]', value);
-  return withinWork(value.map((text) => parseMatcher(text, mode).matcher));
+  return parseFilter(value, mode);
 }
 
 function readTime(value: unknown): WallMs {

@@ -85,6 +85,7 @@ async function predict(context: Context, judge: Deps['judgeConfiguration']): Pro
   try {
     if (config !== undefined)
       configuration = await judge(config, {
+        isFromApi: true,
         readTemplates: () => Promise.resolve(tenant.configuration.templateFiles),
       });
   } catch (error) {

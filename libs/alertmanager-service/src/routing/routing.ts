@@ -10,6 +10,7 @@ import {
 } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
+import { checkApiLimits } from '../api-limits.ts';
 import { checkedConfiguration } from '../checked-configuration.ts';
 import { integrationMistakes } from '../integration-settings.ts';
 import type { AlertmanagerParts, TemplateFile } from '../parts.ts';
@@ -89,6 +90,7 @@ export async function checkRouting(
     if (added.size > 0) throw AppError.invalid([...added].join('\n'));
   };
 
+  checkApiLimits(written.document, written.templates);
   // Variables come first, because the message about a mistake could quote their values.
   await requireAccepted(loaded(written, options, undefined).variables);
   const seams = { ...parts, readSecret: undefined };
