@@ -85,7 +85,7 @@ class Escaper {
   #statement(node: Statement, context: Context): { readonly statement: Statement; readonly end: End } {
     switch (node.kind) {
       case 'text': {
-        this.#budget.spend(node.text.length);
+        this.#budget.spend(1 + (node.text.length >> 2));
         const { context: end, text } = this.#at(node, () => readText(context, node.text));
         return { statement: { ...node, text }, end };
       }
