@@ -117,7 +117,7 @@ test.each([
   ['many fields', `{{ $x := $.None${'.a'.repeat(2000)} }}`],
   ['a part of a long list', '{{ $x := slice $.List 1 }}'],
   ['a long separator', '{{ $x := $.Labels.Names.Join (printf "%100s" "") }}'],
-])('the work of %s is counted', (_, body) => {
+])('the work of %s is counted', (_title, body) => {
   const labels = kvOf(Array.from({ length: 2000 }, (_, index) => [`name${index}`, ''] as const));
   const list = listOf(Array.from({ length: 20_000 }, () => ''));
   const data = new GoMap(

@@ -69,7 +69,7 @@ function renderNotification(entry: Case): string {
   const escaped = labels.map(
     ([name, text]) => [name, entry.RouteLabelsRendered === true ? quote(text) : text] as const,
   );
-  const functions = routeLabelFunctions(DEFAULT_TEMPLATE_SET, escaped, value, options);
+  const functions = routeLabelFunctions(new Map(escaped), value);
   return DEFAULT_TEMPLATE_SET.compile('', entry.template, entry.type).execute(value, {
     ...options,
     functions,
