@@ -52,7 +52,7 @@ describe('the command line', () => {
     expect(values.grpcListenAddress).toBe('');
   });
 
-  it('limits the size of silences unless told otherwise, unlike Alertmanager', () => {
+  it('limits the size of silences by default, unlike Alertmanager', () => {
     expect(valuesOf().maxSilenceSizeBytes).toBe(128 * 1024);
     expect(valuesOf('--silences.max-silence-size-bytes=0').maxSilenceSizeBytes).toBe(0);
   });

@@ -21,7 +21,7 @@ const UNRESERVED_STEPS = 200_000;
 const STEPS_MIN = 500;
 
 /** What the templates of a budget may use together. */
-export interface Allowance {
+interface Allowance {
   /** See `TemplateLimits.maxSteps`. */
   readonly steps: number;
   /** The length of all results in UTF-16 units. */
