@@ -165,9 +165,7 @@ async function fanOut(
     isSuppressedEndDue(deps, configuration, context, receiver, atStart) || atStart.unsuppressed.length > 0;
   if (!hasNews) return context.flushedAt;
   const parts = await Promise.all(
-    receiver.integrations.map((integration) =>
-      notifyOrFallBack(deps, configuration, context, receiver, integration),
-    ),
+    notifyOrFallBack(deps, configuration, context, receiver, receiver.integrations),
   );
   return coveredByAll(parts);
 }

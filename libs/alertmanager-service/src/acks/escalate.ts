@@ -108,9 +108,7 @@ function sendEscalations(
   return deps.escalations.stepsOf(flush.group).flatMap((step) => {
     const notice = `Escalated: ${step.from.name} was notified, but nobody acknowledged within ${formatDuration(step.afterMs)}.`;
     const context = { notice, ...contextOf(deps, flush, step) };
-    return dueOf(deps, context, step.to, batch).map((integration) =>
-      notifyOrFallBack(deps, configuration, context, step.to, integration),
-    );
+    return notifyOrFallBack(deps, configuration, context, step.to, dueOf(deps, context, step.to, batch));
   });
 }
 

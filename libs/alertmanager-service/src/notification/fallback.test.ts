@@ -127,3 +127,19 @@ describe('the fallback of a receiver', () => {
     expect(notificationsOf('oncall')).toEqual([]);
   });
 });
+
+it('notifies a fallback once if several integrations along its chain fail', async () => {
+  const written = configuration() as { receivers: { name: string }[] };
+  const receivers = written.receivers.map((each) => ({
+    ...each,
+    webhook_configs: ['a', 'b', 'c'].map((path) => ({ url: `http://sink.test/${each.name}/${path}` })),
+  }));
+  const alertmanager = new TestAlertmanager({ turn, configuration: { ...written, receivers } });
+  await alertmanager.start();
+  alertmanager.only.answer = ({ receiver }) =>
+    receiver?.groupName === 'boss' ? {} : { status: 'failed', reason: 'authError', error: 'token revoked' };
+  await alertmanager.post({ labels: { alertname: 'Down' } });
+  await alertmanager.run(20 * SECOND);
+  const notified = alertmanager.only.requests.map(({ request }) => request.receiver?.groupName);
+  expect(notified).toEqual(['team', 'oncall', 'boss'].flatMap((name) => [name, name, name]));
+});

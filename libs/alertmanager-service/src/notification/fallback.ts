@@ -18,17 +18,21 @@ import {
 import { coveredByAll, type CoveredUntil, type FlushContext } from './flush-context.ts';
 import { notifyIntegration, type NotifyDeps } from './notify.ts';
 
-/** Like `notifyIntegration`, with the fallback of the receiver when it has one. */
+/** The notifications of fallbacks that one call of `notifyOrFallBack` has started, by integration and purpose. */
+type Started = Map<string, Promise<CoveredUntil>>;
+
+/** Like `notifyIntegration` for each of `integrations`, with the fallback of the receiver when it has one. */
 export function notifyOrFallBack(
   deps: NotifyDeps,
   configuration: Configuration,
   context: FlushContext,
   receiver: ReceiverConfig,
-  integration: IntegrationConfig,
-): Promise<CoveredUntil> {
-  const fallback = configuration.receivers.find(({ name }) => name === receiver.fallback);
-  if (fallback === undefined) return notifyIntegration(deps, context, receiver, integration);
-  return withFallback(deps, configuration, context, receiver, integration, fallback);
+  integrations: readonly IntegrationConfig[],
+): readonly Promise<CoveredUntil>[] {
+  if (receiver.fallback === undefined)
+    return integrations.map((each) => notifyIntegration(deps, context, receiver, each));
+  const started: Started = new Map();
+  return integrations.map((each) => withFallback(deps, configuration, context, receiver, each, started));
 }
 
 async function withFallback(
@@ -37,8 +41,10 @@ async function withFallback(
   context: FlushContext,
   receiver: ReceiverConfig,
   integration: IntegrationConfig,
-  fallback: ReceiverConfig,
+  started: Started,
 ): Promise<CoveredUntil> {
+  const fallback = configuration.receivers.find(({ name }) => name === receiver.fallback);
+  if (fallback === undefined) return notifyIntegration(deps, context, receiver, integration);
   let error: string | undefined;
   const leftMs = context.deadline() - deps.clock.wall();
   // Waiting for the turn does not count.
@@ -59,9 +65,12 @@ async function withFallback(
   const parts = await Promise.all(
     fallback.integrations.map(async (each) => {
       const theirs = isDone ? endOf(deps, context, fallback, each) : changed(context, { notice });
-      return theirs === undefined
-        ? coveredUntil
-        : notifyOrFallBack(deps, configuration, theirs, fallback, each);
+      if (theirs === undefined) return coveredUntil;
+      // Several integrations may fail at once. They share one notification of the fallback.
+      const key = `${isDone} ${each.integration} ${each.index} ${fallback.name}`;
+      const shared = started.get(key) ?? withFallback(deps, configuration, theirs, fallback, each, started);
+      started.set(key, shared);
+      return shared;
     }),
   );
   return coveredByAll([coveredUntil, ...parts]);
