@@ -6,10 +6,11 @@ import {
   type IntegrationConfig,
   type RouteNode,
 } from '@tocsin/alerting';
-import { emptyNotifyRequest, type Label } from '@tocsin/contracts';
-import { msOf, type Alert, type LabelSet } from '@tocsin/model';
+import { emptyNotifyRequest } from '@tocsin/contracts';
+import { msOf, type Alert } from '@tocsin/model';
 import type { CheckedConfiguration } from './checked-configuration.ts';
 import { sampleSettings } from './integration-settings.ts';
+import { labelsOf } from './notification/shorten.ts';
 import type { AlertmanagerParts, BuiltMessage } from './parts.ts';
 import { RouteLabels } from './route-labels.ts';
 
@@ -19,8 +20,6 @@ interface Subject {
   readonly integration: IntegrationConfig;
   readonly alert: Alert;
 }
-
-const listOf = ({ pairs }: LabelSet): readonly Label[] => pairs.map(([name, value]) => ({ name, value }));
 
 export async function previewMessage(
   { buildMessage, logger, settings: { externalUrl } }: AlertmanagerParts,
@@ -35,9 +34,9 @@ export async function previewMessage(
     ...emptyNotifyRequest,
     receiver: { groupName: route.receiver, integration: integration.integration, index: integration.index },
     groupKey: groupKey(route, labels),
-    groupLabels: listOf(labels),
-    routeLabels: listOf(routeLabels.of({ route, labels }, flushSnapshot([alert], at), at)),
-    alerts: [{ labels: listOf(alert.labels), annotations: listOf(annotations), startsAt, generatorUrl }],
+    groupLabels: labelsOf(labels),
+    routeLabels: labelsOf(routeLabels.of({ route, labels }, flushSnapshot([alert], at), at)),
+    alerts: [{ labels: labelsOf(alert.labels), annotations: labelsOf(annotations), startsAt, generatorUrl }],
     reason: 'first notification',
     externalUrl,
     attempt: 1,

@@ -141,6 +141,11 @@ const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
   mustBeCurrent: fc.boolean(),
   wantsMessage: fc.boolean(),
   ackUrl: fc.string(),
+  omitted: fc.option(
+    fc.record({ firing: int32, resolved: int32, commonLabels: labels, commonAnnotations: labels }),
+    { nil: undefined },
+  ),
+  truncatedAlerts: int32,
 });
 const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   notificationId: text,

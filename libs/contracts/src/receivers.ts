@@ -18,6 +18,15 @@ export interface NotifiedAlert {
   readonly generatorUrl: string;
 }
 
+/** The alerts that a notification is about, but does not list. */
+export interface OmittedAlerts {
+  readonly firing: number;
+  readonly resolved: number;
+  /** What the listed and the omitted alerts all have in common. */
+  readonly commonLabels: readonly Label[];
+  readonly commonAnnotations: readonly Label[];
+}
+
 /** These are sent as string, int64 or double. */
 export type ReceiverDataValue = string | bigint | number;
 /** Data that an integration needs again for the next notification of the group, such as the Slack thread. */
@@ -53,6 +62,10 @@ export interface NotifyRequest {
   readonly wantsMessage?: boolean | undefined;
   /** Templates get this signed link as `.AckURL`. */
   readonly ackUrl?: string | undefined;
+  /** Set if the notification was too large and was shortened. */
+  readonly omitted?: OmittedAlerts | undefined;
+  /** The number of further alerts that were already removed because of `max_alerts`. */
+  readonly truncatedAlerts?: number | undefined;
 }
 
 /** The values of the `reason` label in Alertmanager's metric of failed notifications. */
@@ -150,6 +163,8 @@ export const emptyNotifyRequest: NotifyRequest = {
   mustBeCurrent: false,
   wantsMessage: false,
   ackUrl: '',
+  omitted: undefined,
+  truncatedAlerts: 0,
 };
 
 const notifyRequestCodec: MessageCodec<NotifyRequest> = codecOf('receivers.v1.NotifyRequest');

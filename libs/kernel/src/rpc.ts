@@ -37,7 +37,10 @@ export interface CallOptions {
 
 /** The sending side of a bidirectional stream. */
 export interface RpcStream<Req> {
-  /** Returns false when the peer reads too slowly. Then wait for `onDrain` before sending more. */
+  /**
+   * Returns false when the peer reads too slowly. Then wait for `onDrain` before sending more. If the method has a
+   * batched variant, a request that is too large throws AppError `limit`, and the stream stays open.
+   */
   send(message: Req): boolean;
   /** Call this after the last message. */
   end(): void;

@@ -37,9 +37,9 @@ import { readTemplates } from './template-text.ts';
 export interface Message {
   /** Contains only the alerts to show. */
   readonly notification: Notification;
-  /** Number of alerts left out because of `max_alerts`. */
+  /** Number of alerts left out because of `max_alerts` or the size. */
   readonly truncatedAlerts: number;
-  /** The original request with all alerts. */
+  /** The request as it arrived. */
   readonly request: NotifyRequest;
   /** Hex SHA-256 of the group key, by which a receiver recognises messages about the same group. */
   readonly dedupKey: () => string;

@@ -28,7 +28,9 @@ export interface Notification {
   readonly externalURL: string;
   readonly ackURL?: string | undefined;
   readonly groupKey: string;
-  /** Number of alerts that were left out because of a limit. */
+  /** The message is also about these alerts, but is too large to list them. */
+  readonly omitted: { readonly firing: number; readonly resolved: number };
+  /** Number of alerts that were left out because of `max_alerts` or the size. */
   readonly truncatedAlerts: number;
   /** A note about the message itself, for example that it is late. Usually ''. */
   readonly notice: string;
@@ -45,19 +47,24 @@ const labelSetOf = (labels: readonly Label[]): LabelSet =>
 /** `given` contains the alerts of the request that are shown. */
 export function notificationOf(request: NotifyRequest, given: readonly NotifiedAlert[]): Notification {
   const alerts = given.map(shown);
+  const { firing = 0, resolved = 0, commonLabels, commonAnnotations } = request.omitted ?? {};
   return {
     receiver: quoteReceiver(request.receiver?.groupName ?? ''),
-    status: alerts.some((alert) => alert.status === 'firing') ? 'firing' : 'resolved',
+    status: firing > 0 || alerts.some((alert) => alert.status === 'firing') ? 'firing' : 'resolved',
     alerts,
     reason: request.reason,
     groupLabels: labelSetOf(request.groupLabels),
-    commonLabels: common(alerts.map((alert) => alert.labels)),
-    commonAnnotations: common(alerts.map((alert) => alert.annotations)),
+    commonLabels: commonLabels ? labelSetOf(commonLabels) : common(alerts.map((alert) => alert.labels)),
+    commonAnnotations: commonAnnotations
+      ? labelSetOf(commonAnnotations)
+      : common(alerts.map((alert) => alert.annotations)),
     routeLabels: labelSetOf(request.routeLabels),
     externalURL: request.externalUrl,
     ackURL: request.ackUrl,
     groupKey: request.groupKey,
-    truncatedAlerts: request.alerts.length - given.length,
+    omitted: { firing, resolved },
+    truncatedAlerts:
+      request.alerts.length - given.length + (request.truncatedAlerts ?? 0) + firing + resolved,
     notice: request.notice ?? '',
     isDigest: request.standsFor !== undefined && request.standsFor.length > 0,
   };
@@ -95,6 +102,7 @@ export const templateDataOf = (notification: Notification): NotificationData => 
     labels: alert.labels.pairs,
     annotations: alert.annotations.pairs,
   })),
+  omitted: notification.omitted,
   notificationReason: notification.reason,
   groupLabels: notification.groupLabels.pairs,
   commonLabels: notification.commonLabels.pairs,

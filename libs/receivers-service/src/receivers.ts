@@ -66,6 +66,8 @@ const TIMEOUT_MS_MAX = 3_600_000;
 /** Maximum number of IDs in one call of Outcome. */
 const OUTCOME_IDS_MAX = 1_000;
 const ID_CHARS_MAX = 256;
+/** Errors of templates may quote alerts. An outcome that is too large would end the stream. */
+const ERROR_CHARS_MAX = 64 * 1024;
 
 export interface ReceiversParts extends Seams {
   readonly http: OutboundHttp;
@@ -380,7 +382,7 @@ class Service {
 const noData: NotifyOutcome['receiverData'] = new Map();
 
 const errorOf = ({ error, templateFailures = [] }: Delivery): string =>
-  [...templateFailures, ...(error === undefined ? [] : [error])].join('; ');
+  [...templateFailures, ...(error === undefined ? [] : [error])].join('; ').slice(0, ERROR_CHARS_MAX);
 
 const outcomeOf = (request: NotifyRequest, delivery: Delivery): NotifyOutcome => ({
   notificationId: request.notificationId,

@@ -17,6 +17,7 @@ import {
   UINT8,
   intOf,
   isTrue,
+  PartialList,
   textOf,
   typeName,
   typeOf,
@@ -29,6 +30,7 @@ import {
 function length(item: Value): bigint {
   const text = textOf(item);
   if (text !== undefined) return BigInt(utf8Length(text));
+  if (item instanceof PartialList) return BigInt(item.length);
   if (item instanceof GoList) return BigInt(item.items.length);
   if (item instanceof GoMap) return BigInt(item.entries.size);
   if (item === undefined) throw AppError.invalid('reflect: call of reflect.Value.Type on zero Value');

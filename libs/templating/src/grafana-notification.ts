@@ -5,6 +5,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import {
+  alertList,
   alertsType,
   alertFields,
   kvOf,
@@ -17,7 +18,6 @@ import {
 import { extendUrl } from './url-text.ts';
 import {
   GoInt,
-  GoList,
   GoMap,
   GoStruct,
   INT64,
@@ -77,6 +77,7 @@ export function grafanaNotificationOf(
     receiver: data.receiver,
     status: data.status,
     alerts: data.alerts.map((alert) => grafanaAlertOf(alert, data.externalURL, now)),
+    omitted: data.omitted,
     groupLabels: data.groupLabels,
     commonLabels: shown(data.commonLabels),
     commonAnnotations: shown(data.commonAnnotations),
@@ -245,7 +246,7 @@ export function grafanaNotificationValue(data: GrafanaNotificationData): GoStruc
     new Map<string, Value>([
       ['Receiver', data.receiver],
       ['Status', data.status],
-      ['Alerts', new GoList(ALERTS, data.alerts.map(alertValue))],
+      ['Alerts', alertList(ALERTS, data.alerts.map(alertValue), data.omitted)],
       ['GroupLabels', kvOf(data.groupLabels)],
       ['CommonLabels', kvOf(data.commonLabels)],
       ['CommonAnnotations', kvOf(data.commonAnnotations)],

@@ -10,6 +10,7 @@ import {
   GoStruct,
   LIST_OF_STRING,
   MAP_OF_STRING,
+  PartialList,
   STRING,
   textOf,
   type GoObject,
@@ -44,6 +45,8 @@ export interface NotificationData {
   readonly receiver: string;
   readonly status: string;
   readonly alerts: readonly NotificationAlert[];
+  /** Tocsin only: the numbers of alerts that are missing in `alerts` because the message is too large. */
+  readonly omitted?: { readonly firing: number; readonly resolved: number } | undefined;
   readonly notificationReason: string;
   readonly groupLabels: Labels;
   readonly commonLabels: Labels;
@@ -187,8 +190,12 @@ export function alertsType(name: string, alert: GoType): GoType {
       if (list !== undefined) return list;
       budget.spend(self.steps);
       const items = self instanceof GoList ? self.items : [];
-      const wanted = items.filter((item) => item instanceof GoStruct && item.fields.get('Status') === status);
-      known.set(self, (list = new GoList(plainList, wanted)));
+      const found = items.filter((item) => item instanceof GoStruct && item.fields.get('Status') === status);
+      list =
+        self instanceof PartialList
+          ? new PartialList(plainList, found, new Map([[status, self.omitted.get(status) ?? 0]]))
+          : new GoList(plainList, found);
+      known.set(self, list);
       return list;
     };
     return { params: [], isLookup: true, call };
@@ -199,6 +206,16 @@ export function alertsType(name: string, alert: GoType): GoType {
   ]);
   return { name, kind: 'slice', elem: alert, underlying: plainList, methods };
 }
+
+/** The value of `.Alerts`. */
+export const alertList = (
+  type: GoType,
+  items: readonly Value[],
+  omitted: NotificationData['omitted'],
+): GoList =>
+  omitted === undefined || omitted.firing + omitted.resolved === 0
+    ? new GoList(type, items)
+    : new PartialList(type, items, new Map(Object.entries(omitted)));
 
 const ALERTS: GoType = alertsType('template.Alerts', ALERT);
 
@@ -254,7 +271,7 @@ export function notificationValue(data: NotificationData): GoStruct {
     new Map<string, Value>([
       ['Receiver', data.receiver],
       ['Status', data.status],
-      ['Alerts', new GoList(ALERTS, data.alerts.map(alertValue))],
+      ['Alerts', alertList(ALERTS, data.alerts.map(alertValue), data.omitted)],
       ['NotificationReason', data.notificationReason],
       ['GroupLabels', kvOf(data.groupLabels)],
       ['CommonLabels', kvOf(data.commonLabels)],

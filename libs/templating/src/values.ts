@@ -131,6 +131,21 @@ export class GoList extends GoObject {
   }
 }
 
+/** A list that holds only some of its elements. `len` counts all of them. */
+export class PartialList extends GoList {
+  /** The numbers of missing elements, by their status. */
+  readonly omitted: ReadonlyMap<string, number>;
+
+  constructor(type: GoType, items: readonly Value[], omitted: ReadonlyMap<string, number>) {
+    super(type, items);
+    this.omitted = omitted;
+  }
+
+  get length(): number {
+    return [...this.omitted.values()].reduce((sum, count) => sum + count, this.items.length);
+  }
+}
+
 /** A map with string keys. */
 export class GoMap extends GoObject {
   readonly entries: ReadonlyMap<string, Value>;

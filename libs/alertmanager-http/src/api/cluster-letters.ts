@@ -50,11 +50,19 @@ async function ownLetters(
 function shortened(letter: Letter, count: number): Letter {
   const { alertsLeftOut, payload } = letter;
   const alerts = payload.alerts.slice(0, count);
+  const removed = payload.alerts.slice(count);
+  const firing = removed.filter(({ endsAt }) => endsAt === undefined).length;
+  // A replay must have the right status and counts.
+  const omitted = payload.omitted && {
+    ...payload.omitted,
+    firing: payload.omitted.firing + firing,
+    resolved: payload.omitted.resolved + removed.length - firing,
+  };
   const short = {
     ...letter,
     news: [],
-    payload: { ...payload, alerts },
-    alertsLeftOut: alertsLeftOut + payload.alerts.length - alerts.length,
+    payload: { ...payload, alerts, omitted },
+    alertsLeftOut: alertsLeftOut + removed.length,
   };
   return alerts.length > 1 && JSON.stringify(short).length > PAGE_CHARS_MAX
     ? shortened(letter, alerts.length >> 1)

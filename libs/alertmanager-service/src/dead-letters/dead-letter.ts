@@ -20,7 +20,7 @@ import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 export type LetterState = 'waiting' | 'refused' | 'ended';
 
 /** The content of the notification. */
-type LetterPayload = Pick<NotifyRequest, 'groupLabels' | 'routeLabels' | 'alerts' | 'reason'>;
+type LetterPayload = Pick<NotifyRequest, 'groupLabels' | 'routeLabels' | 'alerts' | 'omitted' | 'reason'>;
 
 export interface Letter {
   /** The notification ID. It is the same on all replicas that made the same decision. */

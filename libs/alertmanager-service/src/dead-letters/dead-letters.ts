@@ -7,7 +7,7 @@
  * same row.
  */
 import { stampAfter, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
-import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
+import type { NotifyOutcome } from '@tocsin/contracts';
 import {
   messageOf,
   type Clock,
@@ -82,7 +82,7 @@ export class DeadLetters {
     }
   }
 
-  gaveUp(draft: GivenUp, request: NotifyRequest, outcome: NotifyOutcome): void {
+  gaveUp(draft: GivenUp, payload: Letter['payload'], outcome: NotifyOutcome): void {
     const { clock, meter } = this.#deps;
     const { id, entry, firing, resolved, pending } = draft;
     const { receiver, loggedAs } = pending;
@@ -110,13 +110,8 @@ export class DeadLetters {
       error: outcome.error,
       ...(entry === undefined ? {} : { against: entry.at }),
       news: news.slice(0, letterAlertsMax),
-      payload: {
-        groupLabels: request.groupLabels,
-        routeLabels: request.routeLabels,
-        alerts: request.alerts.slice(0, letterAlertsMax),
-        reason: request.reason,
-      },
-      alertsLeftOut: Math.max(0, request.alerts.length - letterAlertsMax),
+      payload,
+      alertsLeftOut: (payload.omitted?.firing ?? 0) + (payload.omitted?.resolved ?? 0),
     };
     // This letter replaces earlier ones if it contains all of their alerts.
     const said = new Set(sendResolved ? [...firing, ...resolved] : firing);

@@ -15,6 +15,7 @@ import type { Label, NotifiedAlert, NotifyRequest } from '@tocsin/contracts';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { urgencyOf } from '../severity.ts';
+import { bytesOfAlert, MESSAGE_LIMIT } from './shorten.ts';
 
 /** Up to this many notifications of one severity are sent one by one, because people can still read them. */
 export const DIGEST_ABOVE = 10;
@@ -55,6 +56,8 @@ export function digestOf(waiting: readonly NotifyRequest[], waitedMs: number): D
   for (const [at, request] of waiting.entries()) {
     // Skips notifications that update or answer an existing message.
     if (request.receiverData.size > 0 || request.alerts.length === 0) continue;
+    // A digest could not name all alerts of a shortened notification.
+    if (request.omitted !== undefined) continue;
     const key = JSON.stringify([severityOf(request), request.notice ?? '']);
     const members = alike.get(key) ?? [];
     alike.set(key, members);
@@ -87,14 +90,17 @@ function fitting(all: readonly Member[]): readonly Member[] {
   const members: Member[] = [];
   let chars = 0;
   let alerts = 0;
+  let bytes = 0;
   for (const member of all.toSorted((left, right) => Number(isOver(left)) - Number(isOver(right)))) {
     const counted = new Set(member.request.alerts.map((alert) => `${isResolved(alert)} ${nameOf(alert)}`));
     const fresh = [...counted].filter((name) => !names.has(name));
     const charsWith = fresh.reduce((sum, name) => sum + name.length + COUNT_CHARS, chars);
     const alertsWith = alerts + member.request.alerts.length;
     if (charsWith > DIGEST_NAMES_CHARS_MAX || alertsWith > DIGEST_ALERTS_MAX) continue;
+    const bytesWith = member.request.alerts.reduce((sum, alert) => sum + bytesOfAlert(alert), bytes);
+    if (bytesWith > MESSAGE_LIMIT.bytes) continue;
     for (const name of fresh) names.add(name);
-    [chars, alerts] = [charsWith, alertsWith];
+    [chars, alerts, bytes] = [charsWith, alertsWith, bytesWith];
     members.push(member);
   }
   return members;

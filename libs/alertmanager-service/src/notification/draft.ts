@@ -22,6 +22,7 @@ import type { Clock, Span } from '@tocsin/kernel';
 import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/model';
 import type { AckLinks } from '../acks/ack-links.ts';
 import type { Acks } from '../acks/acks.ts';
+import { letterAlertsMax, type Letter } from '../dead-letters/dead-letter.ts';
 import type { Emit } from '../emit.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ReplicatedLog } from '../replicated-log.ts';
@@ -29,6 +30,8 @@ import type { RouteLabels } from '../route-labels.ts';
 import type { Destination } from './destination.ts';
 import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
+import type { ReceiversClient } from './receivers-client.ts';
+import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -53,6 +56,7 @@ export interface DraftDeps {
   /** Whether a restored alert is past its stored end and has not been sent again. */
   readonly isOutdated: (hash: AlertHash) => boolean;
   readonly ledger: Pick<Ledger, 'record' | 'wantsMessages'>;
+  readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
 }
 
 /** The part of a flush that concerns one integration. */
@@ -194,9 +198,15 @@ export function requestFor(
   span: Span | undefined,
   mustBeCurrent = false,
 ): NotifyRequest {
-  const { context, receiver } = draft.pending;
+  const { context, integration, receiver } = draft.pending;
   const { group } = context;
   const now = deps.clock.wall();
+  const { alerts, omitted, truncatedAlerts } = contentFor(
+    integration,
+    draft.alertsToSend,
+    draft.entry,
+    deps.receivers.isInProcess,
+  );
   const startsAnew = draft.answer.reason === 'first notification' || draft.answer.reason === 'escalation';
   return {
     notificationId: draft.id,
@@ -204,22 +214,21 @@ export function requestFor(
     configurationHash,
     receiver,
     groupKey: group.key,
-    groupLabels: labelPairs(group.labels.pairs),
-    routeLabels: labelPairs(deps.routeLabels.of(group, draft.alerts, now).pairs),
-    alerts: draft.alertsToSend.map(({ alert, isResolved }) => ({
-      labels: labelPairs(alert.labels.pairs),
-      annotations: labelPairs(alert.annotations.pairs),
-      startsAt: alert.startsAt,
-      ...(isResolved ? { endsAt: alert.endsAt } : {}),
-      generatorUrl: alert.generatorUrl,
-    })),
+    groupLabels: labelsOf(group.labels),
+    routeLabels: labelsOf(deps.routeLabels.of(group, draft.alerts, now)),
+    alerts,
+    omitted,
+    truncatedAlerts,
     reason: draft.answer.reason,
     externalUrl: deps.externalUrl,
     timeoutMs: Math.max(ATTEMPT_MS_MIN, Math.round(context.deadline() - now)),
     attempt,
     traceparent: span?.traceparent ?? '',
     receiverData: startsAnew ? new Map() : (draft.entry?.receiverData ?? new Map()),
-    notice: context.notice,
+    notice:
+      omitted === undefined
+        ? context.notice
+        : `${context.notice ?? ''}\n${noticeOfOmitted(omitted, alerts.length)}`.trimStart(),
     ackUrl: deps.ackLinks?.urlOf(group, draft.alerts),
     askedAtMs: Math.round(now),
     mustBeCurrent,
@@ -227,9 +236,16 @@ export function requestFor(
   };
 }
 
-const labelPairs = (
-  pairs: readonly (readonly [string, string])[],
-): { readonly name: string; readonly value: string }[] => pairs.map(([name, value]) => ({ name, value }));
+/** Returns what a dead letter keeps of the notification. */
+export function letterPayloadOf(deps: DraftDeps, draft: Draft): Letter['payload'] {
+  const { group } = draft.pending.context;
+  return {
+    groupLabels: labelsOf(group.labels),
+    routeLabels: labelsOf(deps.routeLabels.of(group, draft.alerts, deps.clock.wall())),
+    reason: draft.answer.reason,
+    ...shorten(draft.alertsToSend, draft.entry, { ...MESSAGE_LIMIT, alerts: letterAlertsMax }),
+  };
+}
 
 export const aboutNotification = ({
   id,

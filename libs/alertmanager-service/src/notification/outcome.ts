@@ -13,7 +13,7 @@ import type { FeatureMeter } from '../feature-meter.ts';
 import type { Observer } from '../recorder/observer.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import { nflogChannel } from '../replicated-log.ts';
-import { type Draft, type DraftDeps, aboutNotification, explainNotSent, requestFor } from './draft.ts';
+import { type Draft, type DraftDeps, aboutNotification, explainNotSent, letterPayloadOf } from './draft.ts';
 import { notSent, type ClientOutcome } from './receivers-client.ts';
 
 export interface OutcomeDeps extends DraftDeps {
@@ -160,7 +160,7 @@ export function recordAttempt(
 export function recordMissed(deps: OutcomeDeps, draft: Draft, outcome: ClientOutcome | undefined): void {
   const why =
     outcome ?? notSent(draft.id, 'other', 'the alerts ended before the destination could take them');
-  if (draft.isDue) deps.deadLetters.gaveUp(draft, requestFor(deps, draft, 1, '', undefined), why);
+  if (draft.isDue) deps.deadLetters.gaveUp(draft, letterPayloadOf(deps, draft), why);
 }
 
 /** Records that there will be no further attempt in this flush. */
@@ -195,7 +195,7 @@ export function recordGivingUp(
     span?.traceparent,
   );
   if (!isCutShort) context.onGaveUp?.(outcome.error);
-  deps.deadLetters.gaveUp(draft, requestFor(deps, draft, attempts, '', span), outcome);
+  deps.deadLetters.gaveUp(draft, letterPayloadOf(deps, draft), outcome);
   deps.logger[isCutShort ? 'debug' : 'error']('Notify for alerts failed', {
     group_key: context.group.key,
     num_alerts: draft.alerts.length,

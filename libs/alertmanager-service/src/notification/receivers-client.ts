@@ -22,6 +22,7 @@ import { ReceiversMethods, type NotifyOutcome, type NotifyRequest } from '@tocsi
 import {
   AppError,
   delay,
+  LOOPBACK_TARGET,
   messageOf,
   serverAttributes,
   spans,
@@ -113,6 +114,11 @@ export class ReceiversClient {
   /** Whether no replica is known, or one of them is unreachable. */
   get isMissingReplicas(): boolean {
     return this.#replicas.length === 0 || this.#replicas.some(({ isUnreachable }) => isUnreachable);
+  }
+
+  /** Whether requests stay in this process, so that their size is not limited. */
+  get isInProcess(): boolean {
+    return this.#replicas.length === 1 && this.#replicas[0]?.link.target === LOOPBACK_TARGET;
   }
 
   /** To be called after every lookup, with all addresses that are in DNS. */
@@ -268,7 +274,10 @@ export class ReceiversClient {
       // The number of requests is limited already, so this does not wait for the transport.
       stream.send(request);
     } catch (error) {
-      this.#lost(replica, AppError.invalid(messageOf(error)));
+      // Nothing was sent, and the stream can still be used.
+      if (error instanceof AppError && error.code === 'limit')
+        this.#settle(replica, id, { ...failure(request, 'other', error.message), status: 'failed' });
+      else this.#lost(replica, AppError.invalid(messageOf(error)));
     }
   }
 

@@ -794,6 +794,36 @@ export const tocsinDescriptor: object = {
                     "ackUrl": {
                       "type": "string",
                       "id": 20
+                    },
+                    "omitted": {
+                      "type": "OmittedAlerts",
+                      "id": 21
+                    },
+                    "truncatedAlerts": {
+                      "type": "int32",
+                      "id": 22
+                    }
+                  }
+                },
+                "OmittedAlerts": {
+                  "fields": {
+                    "firing": {
+                      "type": "int32",
+                      "id": 1
+                    },
+                    "resolved": {
+                      "type": "int32",
+                      "id": 2
+                    },
+                    "commonLabels": {
+                      "rule": "repeated",
+                      "type": "tocsin.model.v1.Label",
+                      "id": 3
+                    },
+                    "commonAnnotations": {
+                      "rule": "repeated",
+                      "type": "tocsin.model.v1.Label",
+                      "id": 4
                     }
                   }
                 },

@@ -491,6 +491,8 @@ function writeReceiversNotifyRequest(writer: ProtoWriter, message: any): void {
   if (message.mustBeCurrent) writer.bool(18, message.mustBeCurrent);
   if (message.wantsMessage) writer.bool(19, message.wantsMessage);
   if (message.ackUrl) writer.text(20, message.ackUrl);
+  if (message.omitted !== undefined) { const start = writer.open(21); writeReceiversOmittedAlerts(writer, message.omitted); writer.close(start); }
+  if (message.truncatedAlerts) writer.int(22, message.truncatedAlerts);
 }
 function readReceiversNotifyRequest(reader: ProtoReader): any {
   const message = {
@@ -514,6 +516,8 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
     mustBeCurrent: false,
     wantsMessage: false,
     ackUrl: '',
+    omitted: undefined,
+    truncatedAlerts: 0,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -577,6 +581,12 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
       case 20:
         message.ackUrl = reader.text();
         break;
+      case 21:
+        message.omitted = reader.message(readReceiversOmittedAlerts);
+        break;
+      case 22:
+        message.truncatedAlerts = reader.int();
+        break;
       default:
         reader.skip();
     }
@@ -595,6 +605,40 @@ function readReceiversNotifyRequestBatch(reader: ProtoReader): any {
     switch (reader.field) {
       case 1:
         message.requests.push(reader.message(readReceiversNotifyRequest));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeReceiversOmittedAlerts(writer: ProtoWriter, message: any): void {
+  if (message.firing) writer.int(1, message.firing);
+  if (message.resolved) writer.int(2, message.resolved);
+  if (message.commonLabels !== undefined) for (const each of message.commonLabels) { const start = writer.open(3); writeModelLabel(writer, each); writer.close(start); }
+  if (message.commonAnnotations !== undefined) for (const each of message.commonAnnotations) { const start = writer.open(4); writeModelLabel(writer, each); writer.close(start); }
+}
+function readReceiversOmittedAlerts(reader: ProtoReader): any {
+  const message = {
+    firing: 0,
+    resolved: 0,
+    commonLabels: [],
+    commonAnnotations: [],
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.firing = reader.int();
+        break;
+      case 2:
+        message.resolved = reader.int();
+        break;
+      case 3:
+        message.commonLabels.push(reader.message(readModelLabel));
+        break;
+      case 4:
+        message.commonAnnotations.push(reader.message(readModelLabel));
         break;
       default:
         reader.skip();
@@ -917,6 +961,7 @@ export const messageTypes: ReadonlyMap<string, MessageType> = new Map<string, Me
   ['tocsin.receivers.v1.NotifyOutcomeBatch', { write: writeReceiversNotifyOutcomeBatch, read: readReceiversNotifyOutcomeBatch }],
   ['tocsin.receivers.v1.NotifyRequest', { write: writeReceiversNotifyRequest, read: readReceiversNotifyRequest }],
   ['tocsin.receivers.v1.NotifyRequestBatch', { write: writeReceiversNotifyRequestBatch, read: readReceiversNotifyRequestBatch }],
+  ['tocsin.receivers.v1.OmittedAlerts', { write: writeReceiversOmittedAlerts, read: readReceiversOmittedAlerts }],
   ['tocsin.receivers.v1.OutcomeRequest', { write: writeReceiversOutcomeRequest, read: readReceiversOutcomeRequest }],
   ['tocsin.receivers.v1.OutcomeResponse', { write: writeReceiversOutcomeResponse, read: readReceiversOutcomeResponse }],
   ['tocsin.receivers.v1.Receiver', { write: writeReceiversReceiver, read: readReceiversReceiver }],

@@ -21,6 +21,7 @@ import {
   messageOf,
   type CallOptions,
   type HttpTls,
+  type MessageCodec,
   type RpcLink,
   type RpcMethod,
   type RpcStream,
@@ -128,6 +129,19 @@ const isLocal = (target: string): boolean => {
   return isLoopbackHost(address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1'));
 };
 
+/** Refuses a message that is too large. gRPC would end the stream, and with it all other requests on it. */
+const limited = <T>(codec: MessageCodec<T>): MessageCodec<T> => ({
+  decode: (bytes) => codec.decode(bytes),
+  encode(message) {
+    const bytes = codec.encode(message);
+    if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
+    throw new AppError(
+      'limit',
+      `the request has ${bytes.length} bytes; at most ${GRPC_MESSAGE_BYTES_MAX} can be sent`,
+    );
+  },
+});
+
 interface MethodCodecs {
   readonly write: (message: unknown) => Buffer;
   readonly read: (bytes: Buffer) => unknown;
@@ -181,6 +195,7 @@ class GrpcLink implements RpcLink {
     const { batched } = method;
     if (batched !== undefined && !this.#unbatched.has(method.path))
       return this.#openBatched(method.path, batched, handlers);
+    if (batched !== undefined) return this.#openUnbatched(method, handlers);
     const { write, read } = this.#codecsOf(method);
     const call = this.#client.makeBidiStreamRequest(method.path, write, read, new Metadata());
     const stream: ClientStream<Req, Res> = new ClientStream(call, handlers, this.#what(method), () =>
@@ -209,8 +224,21 @@ class GrpcLink implements RpcLink {
       handlers.onEnd(error);
     };
     const plain = this.openStream({ path, kind, request: passThroughCodec, response }, { ...each, onEnd });
-    const stream: BatchingStream<Req> = new BatchingStream(plain, request);
+    const stream: BatchingStream<Req> = new BatchingStream(plain, limited(request));
     return stream;
+  }
+
+  #openUnbatched<Req, Res>(
+    { path, kind, request, response }: RpcMethod<Req, Res>,
+    handlers: StreamHandlers<Res>,
+  ): RpcStream<Req> {
+    const plain = this.openStream({ path, kind, request: passThroughCodec, response }, handlers);
+    const codec = limited(request);
+    return {
+      send: (message) => plain.send(codec.encode(message)),
+      end: () => plain.end(),
+      cancel: () => plain.cancel(),
+    };
   }
 
   close(): void {

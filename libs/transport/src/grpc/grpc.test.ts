@@ -279,6 +279,19 @@ describe('a stream', () => {
     expect(batches).toEqual([5, 1, 1, 1]);
   });
 
+  it('refuses a request that is too large, and keeps the stream open for others', async () => {
+    const { address } = await serve([echo]);
+    const { stream, messages, over } = collect((handlers) =>
+      dial(address).openStream(ReceiversMethods.notifyStream, handlers),
+    );
+    const large = { ...emptyNotifyRequest, groupKey: 'x'.repeat(16 * 1024 * 1024) };
+    expect(() => stream.send(large)).toThrow(expect.objectContaining({ code: 'limit' }));
+    stream.send({ ...emptyNotifyRequest, notificationId: 'n-1' });
+    stream.end();
+    expect(await over).toBeUndefined();
+    expect(messages).toMatchObject([{ notificationId: 'n-1' }]);
+  });
+
   it('falls back to single messages when the server is an older release', async () => {
     const { batched: _, ...older } = ReceiversMethods.notifyStream;
     const { address } = await serve([bidi(older, echo.handle as never)]);

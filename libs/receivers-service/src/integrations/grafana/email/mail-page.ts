@@ -19,10 +19,15 @@ export function mailPage(data: GrafanaNotificationData, { message, notice, now }
   const firing = data.alerts.filter(({ status }) => status === 'firing');
   const resolved = data.alerts.filter(({ status }) => status === 'resolved');
   const grouping = groupingOf(data.groupLabels);
-  const counts = [count(firing, 'firing alert instance'), count(resolved, 'resolved alert instance')];
+  const firingCount = firing.length + (data.omitted?.firing ?? 0);
+  const resolvedCount = resolved.length + (data.omitted?.resolved ?? 0);
+  const counts = [
+    count(firingCount, 'firing alert instance'),
+    count(resolvedCount, 'resolved alert instance'),
+  ];
   const sections = [
-    ...section('🔥', count(firing, 'firing instance'), firing, now),
-    ...section('✅', count(resolved, 'resolved instance'), resolved, now),
+    ...section('🔥', count(firingCount, 'firing instance'), firing, now),
+    ...section('✅', count(resolvedCount, 'resolved instance'), resolved, now),
   ];
   return [
     '<!DOCTYPE html>',
@@ -38,7 +43,7 @@ export function mailPage(data: GrafanaNotificationData, { message, notice, now }
   ].join('\n');
 }
 
-const count = ({ length }: readonly unknown[], what: string): string =>
+const count = (length: number, what: string): string =>
   length === 0 ? '' : `${length} ${what}${length === 1 ? '' : 's'}`;
 
 const lines = (content: string): string => text(content).replace(/\r?\n/g, '<br>\n');
