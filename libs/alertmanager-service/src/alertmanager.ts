@@ -337,6 +337,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     rpc: ingestHandlers({
       tenantOf,
       hasTenants: tenants.areMany,
+      timers,
       tracer: parts.tracer,
       logger,
       onBatch: (sender) => clusterCheck.onAlertsFrom(sender),

@@ -27,7 +27,7 @@ import {
   type FlushAlert,
   type RouteNode,
 } from '@tocsin/alerting';
-import type { Cancel, MonoMs, Seams, WallMs } from '@tocsin/kernel';
+import { runInOrder, type Cancel, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Emit } from './emit.ts';
@@ -37,8 +37,6 @@ import type { TenantHistory } from './ledger/ledger.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { Observer } from './recorder/observer.ts';
 
-/** Limit for the work that one pass of the event loop starts, in alerts. */
-const LOOP_BUDGET = 250;
 /** Cost of a flush in addition to its alerts. */
 const FLUSH_COST = 10;
 
@@ -169,8 +167,6 @@ export class Dispatcher {
   #isStopped = false;
   /** Groups whose flush is due but has to wait for a later pass of the event loop, in the order in which they fell due. */
   readonly #waiting = new Set<ScheduledGroup>();
-  /** Cost of the flushes started in this pass. */
-  #spentInLoop = 0;
 
   constructor(root: RouteNode, deps: Deps) {
     this.#root = root;
@@ -425,23 +421,21 @@ export class Dispatcher {
    * seconds.
    */
   #begin(runner: ScheduledGroup): void {
-    if (this.#waiting.size > 0 || this.#spentInLoop >= LOOP_BUDGET) this.#waiting.add(runner);
-    else this.#start(runner);
+    const isFirst = this.#waiting.size === 0;
+    this.#waiting.add(runner);
+    if (isFirst) this.#startNext(this.#waiting.values());
   }
 
-  #nextLoop(): void {
-    this.#spentInLoop = 0;
-    for (const runner of this.#waiting) {
-      if (this.#isStopped || this.#spentInLoop >= LOOP_BUDGET) return;
+  /** Only one flush of a tenant is in the queue at a time, so that its storm does not delay other tenants. */
+  #startNext(waiting: Iterator<ScheduledGroup, undefined>): void {
+    const runner = waiting.next().value;
+    if (runner === undefined) return;
+    runInOrder(this.#deps.timers, 'notifications', FLUSH_COST + runner.group.alerts.size, () => {
+      if (this.#isStopped) return;
       this.#waiting.delete(runner);
-      this.#start(runner);
-    }
-  }
-
-  #start(runner: ScheduledGroup): void {
-    if (this.#spentInLoop === 0) this.#deps.timers.after(0, () => this.#nextLoop());
-    this.#spentInLoop += FLUSH_COST + runner.group.alerts.size;
-    this.#track(runner, this.#flush(runner));
+      if (this.#waiting.size > 0) this.#startNext(waiting);
+      this.#track(runner, this.#flush(runner));
+    });
   }
 
   /** Waits for the flush of the previous group. If that did not cover everything, a new flush follows. */

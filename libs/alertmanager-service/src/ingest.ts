@@ -1,16 +1,7 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
 import { namedPolicies, type RawAlert } from '@tocsin/alerting';
 import { AlertmanagerMethods, type AlertBatch, type AlertBatchAck, type WireAlert } from '@tocsin/contracts';
-import {
-  AppError,
-  bidi,
-  messageOf,
-  spans,
-  unary,
-  type Logger,
-  type RpcHandler,
-  type Tracer,
-} from '@tocsin/kernel';
+import { AppError, bidi, messageOf, runInOrder, spans, unary, type Logger, type RpcHandler, type Timers, type Tracer } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { alertsPerBatchMax } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
@@ -18,6 +9,7 @@ import type { TenantAlertmanager } from './tenant.ts';
 interface Deps {
   readonly tenantOf: (tenant: string) => TenantAlertmanager;
   readonly hasTenants: boolean;
+  readonly timers: Timers;
   readonly tracer: Tracer;
   readonly logger: Logger;
   readonly onBatch: (sender: string) => void;
@@ -26,7 +18,7 @@ interface Deps {
 export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
   return [
     bidi(AlertmanagerMethods.streamAlerts, (reply, context) => ({
-      onMessage: (batch) => {
+      onMessage: (batch) => runInOrder(deps.timers, 'intake', batch.alerts.length, () => {
         try {
           const ack = takeBatch(deps, batch);
           const capacity = deps.tenantOf(batch.tenant).alerts.capacity();
@@ -43,8 +35,9 @@ export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
           });
           reply.cancel();
         }
-      },
-      onEnd: () => reply.end(),
+      }),
+      // Batches that are still waiting must be acknowledged first.
+      onEnd: () => runInOrder(deps.timers, 'intake', 0, () => reply.end()),
     })),
     unary(AlertmanagerMethods.postAlerts, (batch) => takeBatch(deps, batch)),
     unary(AlertmanagerMethods.listRouting, ({ tenant }) => {

@@ -26,6 +26,7 @@ export * from './rule-store.ts';
 export * from './secret-box.ts';
 export * from './edited-texts.ts';
 export * from './within.ts';
+export * from './work-order.ts';
 export * from './history-store.ts';
 export * from './ledger-store.ts';
 export * from './background-writer.ts';

@@ -6,7 +6,7 @@ import type {
   PostedAlert,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { isInScope, isTraceparent, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { isInScope, isTraceparent, runInOrder, type HttpRequest, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
 import { alertJson, receiverJson } from './alert-json.ts';
@@ -16,11 +16,17 @@ import { jsonList, jsonLists } from './json-slices.ts';
 import { isSuppressed, liveCandidates, liveTest, membersFor, statusOf, type Status } from './live-alerts.ts';
 import { filters, flag, receiverFilter, type ReceiverFilter } from './query.ts';
 
+/** The work for a request is estimated from its size. */
+const BYTES_PER_ALERT = 500;
+
 export async function postAlerts(
   tenant: TenantAlertmanager,
   reader: AlertReader,
   request: HttpRequest,
+  timers: Timers,
 ): Promise<HttpResponse> {
+  const cost = Math.ceil(request.body.length / BYTES_PER_ALERT);
+  await new Promise<void>((resume) => runInOrder(timers, 'intake', cost, resume));
   // The header is stored with each alert, so it must not be just any text.
   const { traceparent: header = '' } = request.headers;
   const traceparent = isTraceparent(header) ? header : '';
@@ -60,6 +66,7 @@ export function getAlerts(
   request: HttpRequest,
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
+  timers: Timers,
 ): HttpResponse {
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
@@ -68,7 +75,7 @@ export function getAlerts(
   const { candidates, isLive } = liveCandidates(tenant, matchers, now);
   const { dispatcher } = tenant;
   return okJson(
-    jsonList(candidates, (held) => {
+    jsonList(candidates, timers, (held) => {
       const { alert } = held;
       if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return undefined;
       if (held.routing?.key !== dispatcher.routingKey) held.routing = dispatcher.routingOf(alert);
@@ -85,6 +92,7 @@ export function getGroups(
   request: HttpRequest,
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
+  timers: Timers,
 ): HttpResponse {
   const matchers = filters(request, mode);
   const isLive = liveTest(matchers, now);
@@ -103,7 +111,7 @@ export function getGroups(
   const receiversOf = shownReceivers(tenant, isShownIn, isAnyState);
   const size = chosen.reduce((sum, { alerts }) => sum + 1 + alerts.size, 0);
   return okJson(
-    jsonLists<Group, Fingerprint>(chosen, size, (group) => ({
+    jsonLists<Group, Fingerprint>(chosen, size, timers, (group) => ({
       items: membersOf.inOrder(group),
       print: (fingerprint) => {
         const alert = group.alerts.get(fingerprint);

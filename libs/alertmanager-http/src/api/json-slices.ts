@@ -2,6 +2,7 @@
  * Prints long JSON lists in slices while they are sent, so that memory stays small and other work can run between
  * two slices. Each element shows the state at the moment when it is printed.
  */
+import { nextSlice, type Timers } from '@tocsin/kernel';
 
 /** Elements per slice. Even with the most expensive filters this takes less than 2 ms. */
 const LOOKED_AT = 500;
@@ -9,16 +10,17 @@ const LOOKED_AT = 500;
 /** Prints `items` as a JSON list and skips those for which `print` returns undefined. A short list is one string. */
 export function jsonList<T>(
   items: readonly T[],
+  timers: Timers,
   print: (item: T) => string | undefined,
 ): string | AsyncIterable<string> {
   if (items.length <= LOOKED_AT) return `[${items.flatMap((item) => print(item) ?? []).join(',')}]\n`;
-  return slicedList(items, print);
+  return inOrder(slicedList(items, print), timers);
 }
 
-async function* slicedList<T>(
+function* slicedList<T>(
   items: readonly T[],
   print: (item: T) => string | undefined,
-): AsyncGenerator<string> {
+): Generator<string> {
   let before = '[';
   for (let start = 0; start < items.length; start += LOOKED_AT) {
     const printed: string[] = [];
@@ -46,15 +48,20 @@ interface NestedList<T> {
 export function jsonLists<T, U>(
   items: readonly T[],
   size: number,
+  timers: Timers,
   open: (item: T) => NestedList<U>,
 ): string | AsyncIterable<string> {
   const slices = nestedSlices(items, open);
-  if (size > LOOKED_AT) return inTurns(slices);
+  if (size > LOOKED_AT) return inOrder(slices, timers);
   return [...slices].join('');
 }
 
-async function* inTurns(slices: Iterable<string>): AsyncGenerator<string> {
-  yield* slices;
+async function* inOrder(slices: Iterable<string>, timers: Timers): AsyncGenerator<string> {
+  await nextSlice(timers, 'history');
+  for (const slice of slices) {
+    yield slice;
+    await nextSlice(timers, 'history');
+  }
 }
 
 function* nestedSlices<T, U>(items: readonly T[], open: (item: T) => NestedList<U>): Generator<string> {

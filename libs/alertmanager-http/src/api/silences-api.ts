@@ -1,16 +1,17 @@
 /** `/api/v2/silences` and `/api/v2/silence/{id}`. */
 import { silenceState, type Silence, type SilenceState } from '@tocsin/alerting';
-import { areMatchersInScope, delay, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
+import { areMatchersInScope, nextSlice, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
 import { LabelSet, formatMillis, instantOf, type MatchType } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { hiddenBySilence } from '../page/hits.ts';
 import { empty, malformed, ok, okJson } from './answer.ts';
+import { jsonList } from './json-slices.ts';
 import { PageCollector, instantKey, readPageRequest } from './paging.ts';
 import { readSilence, type PostedMatcher } from './post-body.ts';
 import { filters, flag, last } from './query.ts';
 import { endSilences, storeSilence, type SilenceCall } from './silences/changes.ts';
 import { detailsOf, shownMatcher, type SilenceDetails } from './silences/shown.ts';
-import { inSlices, jsonList } from './slices.ts';
+import { inSlices } from './slices.ts';
 
 // Upstream also accepts ids without dashes, although no silence has one.
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
@@ -49,7 +50,7 @@ export async function getSilencePage(
   const { items, next, total } = collector.page();
   const more = next === undefined ? '' : `"next":${JSON.stringify(next)},`;
   const hidden = flag(request, 'usage', false)
-    ? await hiddenBySilence(tenant, now, () => delay(timers, 0))
+    ? await hiddenBySilence(tenant, now, () => nextSlice(timers, 'history'))
     : undefined;
   const since = hidden === undefined ? '' : `,"usageSince":"${formatMillis(instantOf(startedAt))}"`;
   const shown = items.map((silence) => silenceJson(silence, now, detailsOf(call, silence, hidden))).join(',');

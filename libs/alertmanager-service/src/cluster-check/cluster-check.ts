@@ -17,15 +17,7 @@ import {
   type MemberReport,
   type ReplicaHealth,
 } from '@tocsin/cluster';
-import {
-  AppError,
-  type Cancel,
-  delay,
-  LOOPBACK_TARGET,
-  messageOf,
-  withTimeout,
-  type MonoMs,
-} from '@tocsin/kernel';
+import { AppError, LOOPBACK_TARGET, messageOf, nextSlice, withTimeout, type Cancel, type MonoMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
@@ -249,7 +241,7 @@ export class ClusterCheck {
           pairs.add(alert);
           isProvisional ||= running?.alerts.isGuess(copy) === true;
         }
-        if (++added % ALERTS_AT_ONCE === 0) await delay(timers, 0);
+        if (++added % ALERTS_AT_ONCE === 0) await nextSlice(timers, 'repair');
       }
       replicaLabels.set(name, pairs.lines);
     }

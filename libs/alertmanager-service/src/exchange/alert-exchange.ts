@@ -30,7 +30,7 @@ import {
   type ClusterView,
   type TenantRecords,
 } from '@tocsin/cluster';
-import { AppError, type Cancel, delay, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
+import { AppError, nextSlice, runInOrder, SLICE_COST, type Cancel, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type MatcherMode, type Tenant } from '@tocsin/model';
 import type { AlertStore } from '../alert-store.ts';
 import { decodeCopy, encodeCopy, type AlertCopy } from './alert-copy.ts';
@@ -242,16 +242,20 @@ export class AlertExchange {
         return this.#compareWith(peer);
       // An absent replica gets an answer, too, since it may just have returned.
       case 'ask-ranges':
-        return this.#send(from, this.#answerRanges(body.id, body.ranges));
+        return this.#answerInOrder(() => this.#send(from, this.#answerRanges(body.id, body.ranges)));
       case 'ask-records':
         return this.#send(from, this.#answerRecords(body.id, body.tenant, body.fingerprints));
       case 'ask-copies':
-        return this.#send(from, this.#answerCopies(body.id, body.tenant, body.fingerprints));
+        return this.#answerInOrder(() => this.#send(from, this.#answerCopies(body.id, body.tenant, body.fingerprints)));
       case 'request':
         return this.requests.onRequest(from, body);
       case 'response':
         return this.requests.onResponse(from, body);
     }
+  }
+
+  #answerInOrder(answer: () => void): void {
+    runInOrder(this.#deps.timers, 'repair', SLICE_COST, answer);
   }
 
   #newPeer(name: string): Peer {
@@ -491,7 +495,7 @@ export class AlertExchange {
       for (const copy of alerts.copies()) {
         const { alert } = copy;
         if (++count % ALERTS_AT_ONCE === 0) {
-          await delay(timers, 0);
+          await nextSlice(timers, 'repair');
           now = clock.wall();
         }
         const end = msOf(alert.endsAt);

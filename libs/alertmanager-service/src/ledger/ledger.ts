@@ -6,20 +6,7 @@
  * Notifications never wait for it. Each replica records only its own attempts.
  */
 import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
-import {
-  AppError,
-  BackgroundWriter,
-  messageOf,
-  traceIdOf,
-  type Cancel,
-  type LedgerAttempt,
-  type LedgerMessage,
-  type LedgerQuery,
-  type LedgerStore,
-  type Seams,
-  type Span,
-  type WallMs,
-} from '@tocsin/kernel';
+import { AppError, BackgroundWriter, messageOf, runInOrder, SLICE_COST, traceIdOf, type Cancel, type LedgerAttempt, type LedgerMessage, type LedgerQuery, type LedgerStore, type Seams, type Span, type WallMs } from '@tocsin/kernel';
 import type { Draft } from '../notification/draft.ts';
 import type { ClientOutcome } from '../notification/receivers-client.ts';
 import { DecisionHistory } from './decision-history.ts';
@@ -194,6 +181,7 @@ export class Ledger {
   }
 
   async #append(batch: readonly Recorded[]): Promise<void> {
+    await new Promise<void>((resume) => runInOrder(this.#deps.timers, 'history', SLICE_COST, resume));
     for (const tenant of new Set(batch.map((each) => each.tenant)))
       await this.#deps.store?.append(
         tenant,

@@ -1,14 +1,5 @@
 /** Collects the records of one topic and tenant, hands them to the store in batches, and finds them again. */
-import {
-  delay,
-  type BackgroundWriter,
-  type Cancel,
-  type LedgerLines,
-  type LedgerStore,
-  type LedgerTopic,
-  type Seams,
-  type WallMs,
-} from '@tocsin/kernel';
+import { nextSlice, runInOrder, SLICE_COST, type BackgroundWriter, type Cancel, type LedgerLines, type LedgerStore, type LedgerTopic, type Seams, type WallMs } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 
 /** A crash loses the records of this period. */
@@ -50,11 +41,15 @@ export class Topic<T extends object> {
   add(record: T | string): void {
     if (this.#collected.push(record) !== COLLECTED_MAX) return this.writeSoon();
     this.#cancelWrite?.();
-    this.#cancelWrite = this.#deps.timers.after(0, () => this.write());
+    this.#cancelWrite = this.#deps.timers.after(0, () => this.#writeInOrder());
   }
 
   writeSoon(): void {
-    this.#cancelWrite ??= this.#deps.timers.after(COLLECT_MS, () => this.write());
+    this.#cancelWrite ??= this.#deps.timers.after(COLLECT_MS, () => this.#writeInOrder());
+  }
+
+  #writeInOrder(): void {
+    runInOrder(this.#deps.timers, 'history', SLICE_COST, () => this.write());
   }
 
   write(): void {
@@ -89,7 +84,7 @@ export class Topic<T extends object> {
       for (const line of lines) {
         const record = parsed(line) as T | undefined;
         if (record !== undefined && !visit(record)) return;
-        if (++count % LINES_IN_TURN === 0) await delay(timers, 0);
+        if (++count % LINES_IN_TURN === 0) await nextSlice(timers, 'history');
       }
     }
   }

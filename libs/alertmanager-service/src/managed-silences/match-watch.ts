@@ -9,7 +9,7 @@
  */
 import { QUIET_MS, type Silences } from '@tocsin/alerting';
 import type { ClusterPort } from '@tocsin/cluster';
-import { delay, type Timers, type WallMs } from '@tocsin/kernel';
+import { nextSlice, type Timers, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Fingerprint } from '@tocsin/model';
 import type { AlertStore } from '../alert-store.ts';
 import type { RecordTable } from '../replicated-records.ts';
@@ -84,7 +84,7 @@ export class MatchWatch {
       for (const id of silences.mutedBy(labels, labels.fingerprint, now))
         if (watched.has(id) && at > (this.#own.get(id)?.at ?? 0))
           this.#own.set(id, { fingerprint: labels.fingerprint, at });
-      if (++count % ALERTS_IN_TURN === 0) await delay(timers, 0);
+      if (++count % ALERTS_IN_TURN === 0) await nextSlice(timers, 'repair');
     }
   }
 

@@ -6,7 +6,7 @@ import {
   type RecurringSilence,
   type Schedule,
 } from '@tocsin/alerting';
-import { AppError, areMatchersInScope, delay, requireMatchersInScope, type Timers } from '@tocsin/kernel';
+import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope, type Timers } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { last } from '../query.ts';
 import { checkSilence, silenceSettings, withAuthor, type SilenceCall } from './changes.ts';
@@ -38,7 +38,7 @@ export async function listRecurring(
   for (const each of call.tenant.managedSilences.recurring().toSorted((a, b) => a.createdAt - b.createdAt)) {
     if (areMatchersInScope(call.request.scope, [each.matchers])) shown.push(shownRecurring(call, each));
     // Calculations with time zones are slow, and notifications must not wait for them.
-    await delay(timers, 0);
+    await nextSlice(timers, 'history');
   }
   return shown;
 }
