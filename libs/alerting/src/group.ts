@@ -55,12 +55,14 @@ export interface FlushAlert {
 
 /** Sorts by job, then by instance (alerts without the label come last), then by all labels. */
 export function flushSnapshot(alerts: Iterable<Alert>, now: WallMs): FlushAlert[] {
-  const snapshot: FlushAlert[] = [];
-  for (const alert of alerts) {
-    const isResolved = isResolvedAt(alert, now);
-    snapshot.push({ alert, isResolved, endsAt: isResolved ? alert.endsAt : zeroInstant });
-  }
-  return snapshot.sort((left, right) => compareForFlush(left.alert.labels, right.alert.labels));
+  return Array.from(alerts, (alert) => flushAlertOf(alert, now)).sort((left, right) =>
+    compareForFlush(left.alert.labels, right.alert.labels),
+  );
+}
+
+export function flushAlertOf(alert: Alert, now: WallMs): FlushAlert {
+  const isResolved = isResolvedAt(alert, now);
+  return { alert, isResolved, endsAt: isResolved ? alert.endsAt : zeroInstant };
 }
 
 /** The order of alerts in notifications and in `GET alerts/groups`. */
@@ -71,7 +73,7 @@ function compareLabel(name: string, left: LabelSet, right: LabelSet): number {
   const a = left.get(name);
   const b = right.get(name);
   if (a === undefined) return b === undefined ? 0 : 1;
-  return b === undefined ? -1 : compareUtf8(a, b);
+  return b === undefined ? -1 : a === b ? 0 : compareUtf8(a, b);
 }
 
 /**

@@ -2,6 +2,7 @@ export * from './configuration.ts';
 export * from './route.ts';
 export * from './alert-set.ts';
 export * from './replicated-alert.ts';
+export * from './flush-order.ts';
 export * from './group.ts';
 export * from './notification/turn.ts';
 export * from './notification/allowance.ts';

@@ -19,6 +19,18 @@ export interface NflogEntry {
   readonly bytes: Uint8Array;
 }
 
+/** Shorter lists are searched. */
+const INDEXED_FROM_LENGTH = 64;
+const indexes = new WeakMap<readonly AlertHash[], ReadonlySet<AlertHash>>();
+
+/** Whether the firing or resolved alerts of an entry contain this one. A long list is indexed when it is first asked. */
+export function isListed(hashes: readonly AlertHash[], hash: AlertHash): boolean {
+  if (hashes.length < INDEXED_FROM_LENGTH) return hashes.includes(hash);
+  let index = indexes.get(hashes);
+  if (index === undefined) indexes.set(hashes, (index = new Set(hashes)));
+  return index.has(hash);
+}
+
 /** `<group key>:<receiver>/<integration>/<index>`. */
 export const nflogKey = (groupKey: string, receiver: ReceiverRef): string =>
   `${groupKey}:${receiver.groupName}/${receiver.integration}/${receiver.index}`;

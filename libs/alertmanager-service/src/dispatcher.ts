@@ -19,15 +19,25 @@ import {
   compareLabelSets,
   explainRoutes,
   firstFlushDelay,
-  flushSnapshot,
+  FlushOrder,
   groupKey,
   groupLabels,
+  groupSnapshot,
   matchRoutes,
+  ORDERED_FROM_SIZE,
   restoredTimer,
   type FlushAlert,
   type RouteNode,
 } from '@tocsin/alerting';
-import { runInOrder, type Cancel, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
+import {
+  nextSlice,
+  runInOrder,
+  SLICE_LENGTH,
+  type Cancel,
+  type MonoMs,
+  type Seams,
+  type WallMs,
+} from '@tocsin/kernel';
 import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Emit } from './emit.ts';
@@ -47,8 +57,8 @@ export interface Group {
   readonly labels: LabelSet;
   readonly key: string;
   readonly alerts: Map<Fingerprint, Alert>;
-  /** Increases when an alert joins or leaves, but not when one is sent again. */
-  membersVersion: number;
+  /** Only large groups have this. `alertsInOrder` uses it. */
+  order: FlushOrder | undefined;
   /** Names of the time intervals that muted the last flush. */
   mutedBy: readonly string[];
   /** Number of flushes so far. */
@@ -312,7 +322,8 @@ export class Dispatcher {
     const { group } = runner;
     const before = group.alerts.size;
     group.alerts.set(alert.labels.fingerprint, alert);
-    if (group.alerts.size !== before) group.membersVersion++;
+    if (group.alerts.size !== before) group.order?.add(alert.labels);
+    if (group.alerts.size >= ORDERED_FROM_SIZE) group.order ??= new FlushOrder(group.alerts);
     this.#deps.observer.grouped(alert, group);
     if (!runner.isEnding || isResolvedAt(alert, now)) return;
     runner.isEnding = false;
@@ -351,7 +362,7 @@ export class Dispatcher {
       labels,
       key,
       alerts: new Map(),
-      membersVersion: 0,
+      order: undefined,
       mutedBy: [],
       flushes: stored?.flushes ?? 0,
       lastFlushAt: stored?.lastFlushAt,
@@ -461,6 +472,12 @@ export class Dispatcher {
 
   async #flush(runner: ScheduledGroup): Promise<CoveredUntil> {
     const { group } = runner;
+    // Alerts that join meanwhile do not make this longer.
+    for (let left = group.order?.unsorted ?? 0; left > SLICE_LENGTH; left -= SLICE_LENGTH) {
+      group.order?.sortIn(SLICE_LENGTH);
+      await nextSlice(this.#deps.timers, 'notifications');
+      if (this.#isStopped) return undefined;
+    }
     const closed = this.#deps.whenOpen();
     // All ticks that fell due before notifications could be sent lead to one flush with the current alerts.
     if (closed !== undefined && !(await closed)) return undefined;
@@ -468,7 +485,7 @@ export class Dispatcher {
     runner.tickAt = undefined;
     group.flushes++;
     group.flushingSince = now;
-    const snapshot = flushSnapshot([...group.alerts.values()], now);
+    const snapshot = groupSnapshot(group, now);
     runner.isEnding = snapshot.every(({ isResolved }) => isResolved);
     const coveredUntil = await this.#deps.flush(group, snapshot, now);
     runner.currentFlush = undefined;
@@ -491,7 +508,7 @@ export class Dispatcher {
   #drop(group: Group, fingerprint: Fingerprint): void {
     const alert = group.alerts.get(fingerprint);
     if (alert !== undefined) this.#deps.observer.resolved(alert, group);
-    if (group.alerts.delete(fingerprint)) group.membersVersion++;
+    group.alerts.delete(fingerprint);
     // The groups of the next alert with these labels are determined again.
     const left =
       this.#memberships.get(fingerprint)?.runners.filter((runner) => holds(runner, fingerprint)) ?? [];

@@ -1,7 +1,18 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
 import { namedPolicies, type RawAlert } from '@tocsin/alerting';
 import { AlertmanagerMethods, type AlertBatch, type AlertBatchAck, type WireAlert } from '@tocsin/contracts';
-import { AppError, bidi, messageOf, runInOrder, spans, unary, type Logger, type RpcHandler, type Timers, type Tracer } from '@tocsin/kernel';
+import {
+  AppError,
+  bidi,
+  messageOf,
+  runInOrder,
+  spans,
+  unary,
+  type Logger,
+  type RpcHandler,
+  type Timers,
+  type Tracer,
+} from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { alertsPerBatchMax } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
@@ -18,24 +29,25 @@ interface Deps {
 export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
   return [
     bidi(AlertmanagerMethods.streamAlerts, (reply, context) => ({
-      onMessage: (batch) => runInOrder(deps.timers, 'intake', batch.alerts.length, () => {
-        try {
-          const ack = takeBatch(deps, batch);
-          const capacity = deps.tenantOf(batch.tenant).alerts.capacity();
-          // Senders have a limited number of unacknowledged batches, so a late answer slows them down.
-          if (capacity === undefined) reply.send(ack);
-          else void capacity.then(() => reply.send(ack));
-        } catch (error) {
-          // If the batch cannot be accepted at all (still restoring, unknown tenant), the sender keeps it and
-          // tries again.
-          deps.logger.warn('Cannot accept a batch of alerts; its sender will try again', {
-            sender: batch.sender,
-            peer: context.peer,
-            err: messageOf(error),
-          });
-          reply.cancel();
-        }
-      }),
+      onMessage: (batch) =>
+        runInOrder(deps.timers, 'intake', batch.alerts.length, () => {
+          try {
+            const ack = takeBatch(deps, batch);
+            const capacity = deps.tenantOf(batch.tenant).alerts.capacity();
+            // Senders have a limited number of unacknowledged batches, so a late answer slows them down.
+            if (capacity === undefined) reply.send(ack);
+            else void capacity.then(() => reply.send(ack));
+          } catch (error) {
+            // If the batch cannot be accepted at all (still restoring, unknown tenant), the sender keeps it and
+            // tries again.
+            deps.logger.warn('Cannot accept a batch of alerts; its sender will try again', {
+              sender: batch.sender,
+              peer: context.peer,
+              err: messageOf(error),
+            });
+            reply.cancel();
+          }
+        }),
       // Batches that are still waiting must be acknowledged first.
       onEnd: () => runInOrder(deps.timers, 'intake', 0, () => reply.end()),
     })),

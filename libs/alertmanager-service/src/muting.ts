@@ -52,6 +52,16 @@ export class Muting {
     return this.#unsilenced(this.#inTime(this.#uninhibited(alerts, now), now), now);
   }
 
+  /** Like `left`, for a part of the alerts. A time interval mutes the whole group, so only `left` reports it. */
+  prepare(alerts: readonly FlushAlert[]): readonly FlushAlert[] {
+    const { clock, intervalsOf } = this.#deps;
+    const { group, configuration } = this.#flush;
+    const now = clock.wall();
+    const uninhibited = this.#uninhibited(alerts, now);
+    const isMuted = timeMute(group.route, intervalsOf(configuration), now) !== undefined;
+    return isMuted ? [] : this.#unsilenced(uninhibited, now);
+  }
+
   #uninhibited(alerts: readonly FlushAlert[], now: WallMs): readonly FlushAlert[] {
     const { onSuppressed, observer } = this.#deps;
     const { inhibitor, configuration, group } = this.#flush;

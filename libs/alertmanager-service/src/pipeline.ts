@@ -7,7 +7,7 @@
  */
 import {
   flushDeadlineMs,
-  flushSnapshot,
+  groupSnapshot,
   isEpisodeOver,
   turnDelayMs,
   type Batch,
@@ -18,7 +18,16 @@ import {
   type ReceiverConfig,
 } from '@tocsin/alerting';
 import type { ClusterPort } from '@tocsin/cluster';
-import { AppError, type Cancel, messageOf, type Seams, type Tracer, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  messageOf,
+  nextSlice,
+  SLICE_LENGTH,
+  type Cancel,
+  type Seams,
+  type Tracer,
+  type WallMs,
+} from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Fingerprint, type NamedTimeInterval, type Tenant } from '@tocsin/model';
 import { withEscalations, type EscalateDeps } from './acks/escalate.ts';
 import { keepHeldEntries } from './acks/held-entries.ts';
@@ -70,13 +79,15 @@ export async function runPipeline(
       flush: group.flushes,
       alerts: alerts.map(fingerprintOf),
     });
+    const flushedAt = deps.clock.mono();
     const muting = new Muting(deps, { configuration, inhibitor, group });
+    if (alerts.length > SLICE_LENGTH) await prepareInSlices(deps, muting, alerts);
     const atStart = batchOf(alerts, muting.left(alerts));
     const dueAt = group.dueAt ?? now;
     const context = {
       group,
       now,
-      flushedAt: deps.clock.mono(),
+      flushedAt,
       dueAt,
       wasDue: dueAlerts(atStart, inhibitor, dueAt),
       position,
@@ -92,7 +103,7 @@ export async function runPipeline(
           : undefined,
       alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),
       alertsNow: () => {
-        const current = flushSnapshot(group.alerts.values(), deps.clock.wall());
+        const current = groupSnapshot(group, deps.clock.wall());
         return batchOf(current, muting.left(current));
       },
     };
@@ -125,6 +136,21 @@ export async function runPipeline(
   } finally {
     deadline.cancel();
     unlisten();
+  }
+}
+
+/**
+ * A decision to send cannot be interrupted (docs/adr/0005-turn-barrier-decide-send.md). So the costly results that it
+ * needs are calculated before: the hashes of new alerts, and which silences and inhibitions match them. They are cached.
+ */
+async function prepareInSlices(
+  { timers }: PipelineDeps,
+  muting: Muting,
+  alerts: readonly FlushAlert[],
+): Promise<void> {
+  for (let start = 0; start < alerts.length; start += SLICE_LENGTH) {
+    await nextSlice(timers, 'notifications');
+    for (const { alert } of muting.prepare(alerts.slice(start, start + SLICE_LENGTH))) void alert.labels.hash;
   }
 }
 

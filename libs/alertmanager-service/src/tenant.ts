@@ -9,6 +9,7 @@ import {
   MuteHistory,
   groupKey,
   groupLabels,
+  isListed,
   matchRoutes,
   muteEnd,
   silenceReminders,
@@ -526,7 +527,7 @@ export class TenantAlertmanager {
       ...this.#entriesOf(configuration, route, key),
       ...this.escalations.entriesOf({ key, route }),
     ];
-    return entries.some(({ firing }) => firing.includes(alert.labels.hash));
+    return entries.some(({ firing }) => isListed(firing, alert.labels.hash));
   }
 
   // The inhibitor gets all alerts before the dispatcher gets any. Otherwise an inhibited alert could be

@@ -76,7 +76,11 @@ interface Lane {
 
 class WorkQueue {
   readonly #timers: Timers;
-  readonly #lanes: readonly Lane[] = (Object.keys(SHARES) as WorkKind[]).map((kind) => ({ kind, pieces: [], served: 0 }));
+  readonly #lanes: readonly Lane[] = (Object.keys(SHARES) as WorkKind[]).map((kind) => ({
+    kind,
+    pieces: [],
+    served: 0,
+  }));
   /** The value of `served` at which the last piece began. A lane that was idle continues from here. */
   #served = 0;
   #spentInPass = 0;
@@ -88,7 +92,8 @@ class WorkQueue {
   }
 
   run(kind: WorkKind, piece: Piece): void {
-    if (this.#isRunning || this.#spentInPass >= PASS_COST || this.#next() !== undefined) return this.add(kind, piece);
+    if (this.#isRunning || this.#spentInPass >= PASS_COST || this.#next() !== undefined)
+      return this.add(kind, piece);
     this.#start(piece);
   }
 

@@ -18,7 +18,7 @@ import {
   type SettingRows,
 } from '@tocsin/alerting';
 import type { NotifyRequest } from '@tocsin/contracts';
-import { AppError } from '@tocsin/kernel';
+import { AppError, SLICE_LENGTH } from '@tocsin/kernel';
 import { formatDuration } from '@tocsin/settings';
 import { FailedStep, failureOf, type HttpAnswer } from './delivery.ts';
 import { dialectOf } from './dialect.ts';
@@ -27,7 +27,7 @@ import type { OutgoingRequest } from './http/http-sender.ts';
 import { sendHttpFor } from './http/http-dialects.ts';
 import type { Delivery, Integration, ReadDeps, SendContext } from './integration.ts';
 import { JsonSettings } from './json-settings.ts';
-import { notificationOf, type Notification } from './notification.ts';
+import { mapInSlices, notificationOf, shownAlertOf, type Notification } from './notification.ts';
 import { Rendering } from './rendering.ts';
 import { secretsIn, SentMessage, spellings } from './sent-message.ts';
 import { compileSettings, type ValuesOf } from './settings-values.ts';
@@ -108,7 +108,11 @@ function read<S extends SettingRows>(
   const maxAlerts = Number(settings.get('max_alerts') ?? settings.get('maxAlerts') ?? 0);
   return {
     notify: async (request, context) => {
-      const shown = maxAlerts > 0 ? request.alerts.slice(0, maxAlerts) : request.alerts;
+      const kept = maxAlerts > 0 ? request.alerts.slice(0, maxAlerts) : request.alerts;
+      const shown =
+        kept.length > SLICE_LENGTH
+          ? await mapInSlices(kept, context.timers, shownAlertOf)
+          : kept.map(shownAlertOf);
       const notification = notificationOf(request, shown);
       const rendering = new Rendering(dialect, notification, context.clock.wall(), context.templateReserve);
       const rendered = values(rendering);

@@ -3,7 +3,15 @@
  * its own folder in `integrations/`.
  */
 import type { FailureReason, NotifyRequest, ReceiverData } from '@tocsin/contracts';
-import type { Clock, DialRpc, OutboundHttp, OutboundMail, MaySend, OutboundMqtt } from '@tocsin/kernel';
+import type {
+  Clock,
+  DialRpc,
+  OutboundHttp,
+  OutboundMail,
+  MaySend,
+  OutboundMqtt,
+  Timers,
+} from '@tocsin/kernel';
 import type { ReadDocument } from '@tocsin/settings';
 import type { TemplateReserve } from '@tocsin/templating';
 import type { MailServer } from './mail/mail-server.ts';
@@ -55,6 +63,8 @@ export interface SendContext {
   readonly maySend?: MaySend | undefined;
   /** The templates of all notifications share it. Previews and checks have none. */
   readonly templateReserve?: TemplateReserve | undefined;
+  /** Large messages are built in slices with these. If missing, they are built at once. */
+  readonly timers?: Timers | undefined;
   /** The end of the notification's timeout on the monotonic clock. */
   readonly deadline: number;
   /** W3C trace context to send; '' if there is none. */

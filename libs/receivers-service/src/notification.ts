@@ -1,5 +1,6 @@
 /** A notification as message bodies and templates see it (docs/spec/templates.md 3.1). */
 import type { Label, NotifiedAlert, NotifyRequest, Timestamp } from '@tocsin/contracts';
+import { forEachInSlices, type Timers } from '@tocsin/kernel';
 import { LabelSet, zeroInstant, type Instant } from '@tocsin/model';
 import { quoteReceiver, type NotificationData } from '@tocsin/templating';
 
@@ -44,9 +45,20 @@ export interface Notification {
 const labelSetOf = (labels: readonly Label[]): LabelSet =>
   labels.length === 0 ? LabelSet.empty : LabelSet.of(labels.map(({ name, value }) => [name, value] as const));
 
-/** `given` contains the alerts of the request that are shown. */
-export function notificationOf(request: NotifyRequest, given: readonly NotifiedAlert[]): Notification {
-  const alerts = given.map(shown);
+/** Like `items.map`. A long list is converted in slices, because this may be the main thread of an alertmanager. */
+export async function mapInSlices<T, U>(
+  items: readonly T[],
+  timers: Timers | undefined,
+  convert: (item: T) => U,
+): Promise<readonly U[]> {
+  if (timers === undefined) return items.map(convert);
+  const converted: U[] = [];
+  await forEachInSlices(timers, 'notifications', items, (item) => void converted.push(convert(item)));
+  return converted;
+}
+
+/** `alerts` are those of the request that are shown. */
+export function notificationOf(request: NotifyRequest, alerts: readonly ShownAlert[]): Notification {
   const { firing = 0, resolved = 0, commonLabels, commonAnnotations } = request.omitted ?? {};
   return {
     receiver: quoteReceiver(request.receiver?.groupName ?? ''),
@@ -64,7 +76,7 @@ export function notificationOf(request: NotifyRequest, given: readonly NotifiedA
     groupKey: request.groupKey,
     omitted: { firing, resolved },
     truncatedAlerts:
-      request.alerts.length - given.length + (request.truncatedAlerts ?? 0) + firing + resolved,
+      request.alerts.length - alerts.length + (request.truncatedAlerts ?? 0) + firing + resolved,
     notice: request.notice ?? '',
     isDigest: request.standsFor !== undefined && request.standsFor.length > 0,
   };
@@ -73,7 +85,7 @@ export function notificationOf(request: NotifyRequest, given: readonly NotifiedA
 const timeOf = (time: Timestamp | undefined): Instant =>
   time === undefined ? zeroInstant : { seconds: time.seconds, nanos: time.nanos, offsetMinutes: 0 };
 
-function shown(alert: NotifiedAlert): ShownAlert {
+export function shownAlertOf(alert: NotifiedAlert): ShownAlert {
   const labels = labelSetOf(alert.labels);
   return {
     status: alert.endsAt === undefined ? 'firing' : 'resolved',

@@ -19,13 +19,14 @@ async function bodyOf(type: string, request = requestWith({ omitted })): Promise
 
 it('counts omitted alerts in the default templates of Alertmanager', async () => {
   expect(await bodyOf('pagerduty')).toMatchObject({
-    payload: { summary: '[FIRING:50000] Down ', custom_details: { num_firing: '50000', num_resolved: '7' } },
+    payload: { summary: '[FIRING:50000] Down ', custom_details: { num_firing: 50_000, num_resolved: 7 } },
   });
 });
 
 it('counts omitted alerts in the messages of Grafana', async () => {
-  expect(await bodyOf('grafana/webhook')).toMatchObject({
-    title: '[FIRING:50000, RESOLVED:7] Down ',
+  const alerts = [...requestWith().alerts, ...resolvedRequest().alerts];
+  expect(await bodyOf('grafana/webhook', requestWith({ alerts, omitted }))).toMatchObject({
+    title: '[FIRING:50000, RESOLVED:8] Down ',
     truncatedAlerts: 50_006,
   });
 });

@@ -306,6 +306,7 @@ class Service {
     });
     const delivery = await this.#deliver(request, integration, {
       clock,
+      timers: this.#parts.timers,
       http,
       dialRpc,
       mail,

@@ -29,7 +29,7 @@
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type AlertHash, type NotificationReason } from '@tocsin/model';
 import type { FlushAlert } from '../group.ts';
-import type { NflogEntry } from '../nflog-entry.ts';
+import { isListed, type NflogEntry } from '../nflog-entry.ts';
 
 export interface DedupQuestion {
   /** The newest entry of any replica for this group and integration. */
@@ -93,7 +93,7 @@ export function newlyResolved(
       isResolved &&
       (entry === undefined ||
         compareInstants(alert.endsAt, entry.at) > 0 ||
-        entry.firing.includes(alert.labels.hash)),
+        isListed(entry.firing, alert.labels.hash)),
   );
   return new Set(ended.map(({ alert }) => alert.labels.hash));
 }
@@ -106,8 +106,7 @@ const isOlder = ({ at }: Pick<NflogEntry, 'at'>, than: WallMs): boolean =>
   compareInstants(at, instantOf(than)) < 0;
 
 function isSubset(part: ReadonlySet<AlertHash>, whole: readonly AlertHash[]): boolean {
-  if (part.size === 0) return true;
-  const known = new Set(whole);
-  for (const hash of part) if (!known.has(hash)) return false;
+  if (part.size > whole.length) return false;
+  for (const hash of part) if (!isListed(whole, hash)) return false;
   return true;
 }

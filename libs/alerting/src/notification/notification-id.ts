@@ -7,7 +7,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { AlertHash, ReceiverRef, Tenant } from '@tocsin/model';
-import { compareUtf8, utf8Length, writeUtf8, xxh64Hex } from '@tocsin/wire';
+import { utf8Length, writeUtf8, xxh64Hex } from '@tocsin/wire';
 import { nflogKey, type NflogEntry } from '../nflog-entry.ts';
 
 interface NotificationIdParts {
@@ -22,8 +22,9 @@ interface NotificationIdParts {
 
 /** Returns 64 lower-case hexadecimal digits. The order of the hashes does not matter. */
 export function notificationId(parts: NotificationIdParts): string {
-  const firing = [...parts.firing].sort(compareUtf8);
-  const resolved = [...parts.resolved].sort(compareUtf8);
+  // Hashes are ASCII, so the faster default order is the order of their bytes.
+  const firing = [...parts.firing].sort();
+  const resolved = [...parts.resolved].sort();
   return bytesToHex(
     sha256(
       lengthPrefixed([

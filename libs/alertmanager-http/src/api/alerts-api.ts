@@ -6,7 +6,15 @@ import type {
   PostedAlert,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { isInScope, isTraceparent, runInOrder, type HttpRequest, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
+import {
+  isInScope,
+  isTraceparent,
+  runInOrder,
+  type HttpRequest,
+  type HttpResponse,
+  type Timers,
+  type WallMs,
+} from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
 import { alertJson, receiverJson } from './alert-json.ts';

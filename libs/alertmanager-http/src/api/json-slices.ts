@@ -17,10 +17,7 @@ export function jsonList<T>(
   return inOrder(slicedList(items, print), timers);
 }
 
-function* slicedList<T>(
-  items: readonly T[],
-  print: (item: T) => string | undefined,
-): Generator<string> {
+function* slicedList<T>(items: readonly T[], print: (item: T) => string | undefined): Generator<string> {
   let before = '[';
   for (let start = 0; start < items.length; start += LOOKED_AT) {
     const printed: string[] = [];

@@ -1,5 +1,5 @@
 /** Which alerts a list shows, and what suppresses each of them now (not at the last flush). */
-import { compareForFlush, matchesAll } from '@tocsin/alerting';
+import { alertsInOrder, compareForFlush, matchesAll } from '@tocsin/alerting';
 import type { Group, HeldAlert, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type Alert, type Fingerprint, type Matcher } from '@tocsin/model';
@@ -49,14 +49,6 @@ function cachedMatcher(matcher: Matcher): Matcher {
   return { name, type, value, matches, toString: () => matcher.toString() };
 }
 
-interface OrderedMembers {
-  readonly version: number;
-  readonly fingerprints: readonly Fingerprint[];
-}
-const orderedMembers = new WeakMap<Group, OrderedMembers>();
-/** Smaller groups are sorted for every request. */
-const CACHED_FROM_SIZE = 64;
-
 /** The alerts that a list of groups has to examine. */
 interface Members {
   isAny(group: Group): boolean;
@@ -90,26 +82,8 @@ export function membersFor(
 const fingerprintsInOrder = (alerts: readonly Alert[]): readonly Fingerprint[] =>
   alerts.toSorted((a, b) => compareForFlush(a.labels, b.labels)).map(({ labels }) => labels.fingerprint);
 
-/**
- * The alerts of a group, sorted as in notifications. They are sorted again only after one was added or
- * removed.
- */
-function membersInOrder(group: Group): readonly Fingerprint[] {
-  const known = orderedMembers.get(group);
-  if (known?.version === group.membersVersion) return known.fingerprints;
-  // Only the new alerts at the end are out of order, so sorting is almost as fast as reading.
-  const before = new Set(known?.fingerprints ?? []);
-  const alerts: Alert[] = [];
-  for (const fingerprint of before) {
-    const alert = group.alerts.get(fingerprint);
-    if (alert !== undefined) alerts.push(alert);
-  }
-  for (const [fingerprint, alert] of group.alerts) if (!before.has(fingerprint)) alerts.push(alert);
-  const fingerprints = fingerprintsInOrder(alerts);
-  if (fingerprints.length >= CACHED_FROM_SIZE)
-    orderedMembers.set(group, { version: group.membersVersion, fingerprints });
-  return fingerprints;
-}
+const membersInOrder = (group: Group): readonly Fingerprint[] =>
+  alertsInOrder(group).map(({ labels }) => labels.fingerprint);
 
 export interface Status {
   readonly inhibitedBy: readonly string[];

@@ -5,7 +5,18 @@
  * the same data as API v2 and change silences with the same functions. Only `markup` puts data into HTML.
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, guarded, messageOf, nextSlice, Router, type HttpHandler, type HttpRequest, type HttpResponse, type Route, type RouteAccess } from '@tocsin/kernel';
+import {
+  AppError,
+  guarded,
+  messageOf,
+  nextSlice,
+  Router,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  type Route,
+  type RouteAccess,
+} from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { visibleAlert } from '../access/visible.ts';
 import { otherMethod, refusalOf } from '../api/answer.ts';

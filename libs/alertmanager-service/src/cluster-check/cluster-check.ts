@@ -17,7 +17,15 @@ import {
   type MemberReport,
   type ReplicaHealth,
 } from '@tocsin/cluster';
-import { AppError, LOOPBACK_TARGET, messageOf, nextSlice, withTimeout, type Cancel, type MonoMs } from '@tocsin/kernel';
+import {
+  AppError,
+  LOOPBACK_TARGET,
+  messageOf,
+  nextSlice,
+  withTimeout,
+  type Cancel,
+  type MonoMs,
+} from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';

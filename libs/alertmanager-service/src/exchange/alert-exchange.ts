@@ -30,7 +30,16 @@ import {
   type ClusterView,
   type TenantRecords,
 } from '@tocsin/cluster';
-import { AppError, nextSlice, runInOrder, SLICE_COST, type Cancel, type MonoMs, type Seams, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  nextSlice,
+  runInOrder,
+  SLICE_COST,
+  type Cancel,
+  type MonoMs,
+  type Seams,
+  type WallMs,
+} from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type MatcherMode, type Tenant } from '@tocsin/model';
 import type { AlertStore } from '../alert-store.ts';
 import { decodeCopy, encodeCopy, type AlertCopy } from './alert-copy.ts';
@@ -246,7 +255,9 @@ export class AlertExchange {
       case 'ask-records':
         return this.#send(from, this.#answerRecords(body.id, body.tenant, body.fingerprints));
       case 'ask-copies':
-        return this.#answerInOrder(() => this.#send(from, this.#answerCopies(body.id, body.tenant, body.fingerprints)));
+        return this.#answerInOrder(() =>
+          this.#send(from, this.#answerCopies(body.id, body.tenant, body.fingerprints)),
+        );
       case 'request':
         return this.requests.onRequest(from, body);
       case 'response':

@@ -6,7 +6,22 @@
  * Notifications never wait for it. Each replica records only its own attempts.
  */
 import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
-import { AppError, BackgroundWriter, messageOf, runInOrder, SLICE_COST, traceIdOf, type Cancel, type LedgerAttempt, type LedgerMessage, type LedgerQuery, type LedgerStore, type Seams, type Span, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  BackgroundWriter,
+  messageOf,
+  runInOrder,
+  SLICE_COST,
+  traceIdOf,
+  type Cancel,
+  type LedgerAttempt,
+  type LedgerMessage,
+  type LedgerQuery,
+  type LedgerStore,
+  type Seams,
+  type Span,
+  type WallMs,
+} from '@tocsin/kernel';
 import type { Draft } from '../notification/draft.ts';
 import type { ClientOutcome } from '../notification/receivers-client.ts';
 import { DecisionHistory } from './decision-history.ts';

@@ -1,5 +1,16 @@
 /** Collects the records of one topic and tenant, hands them to the store in batches, and finds them again. */
-import { nextSlice, runInOrder, SLICE_COST, type BackgroundWriter, type Cancel, type LedgerLines, type LedgerStore, type LedgerTopic, type Seams, type WallMs } from '@tocsin/kernel';
+import {
+  nextSlice,
+  runInOrder,
+  SLICE_COST,
+  type BackgroundWriter,
+  type Cancel,
+  type LedgerLines,
+  type LedgerStore,
+  type LedgerTopic,
+  type Seams,
+  type WallMs,
+} from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 
 /** A crash loses the records of this period. */

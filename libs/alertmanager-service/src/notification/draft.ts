@@ -6,6 +6,7 @@
  */
 import {
   decide,
+  isListed,
   newlyResolved,
   notificationId,
   withSuppressedEnds,
@@ -153,7 +154,7 @@ function alertsFor(
   return all.filter(
     ({ alert, isResolved }) =>
       // Anyone who was notified of an alert must also be notified of its end.
-      (isResolved && entry?.firing.includes(alert.labels.hash) === true) ||
+      (isResolved && isListed(entry?.firing ?? [], alert.labels.hash)) ||
       earlierRoutes.notifying(alert.labels, context.group.route, integration, context.now) === undefined,
   );
 }

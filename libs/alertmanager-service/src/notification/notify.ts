@@ -27,6 +27,8 @@ import {
 import {
   AppError,
   assert,
+  nextSlice,
+  SLICE_LENGTH,
   type MonoMs,
   type Random,
   type Span,
@@ -80,6 +82,9 @@ export async function notifyIntegration(
   { name: groupName }: ReceiverConfig,
   integration: IntegrationConfig,
 ): Promise<CoveredUntil> {
+  const { length } = context.snapshot;
+  // Each integration reads all alerts, so in a large group each starts in its own pass of the event loop.
+  if (length > SLICE_LENGTH) await nextSlice(deps.timers, 'notifications', length);
   const receiver = { groupName, integration: integration.integration, index: integration.index };
   const loggedAs = context.escalation === undefined ? receiver : escalationRef(receiver);
   const lease = leaseKey(deps.tenant, context.group.key, loggedAs);

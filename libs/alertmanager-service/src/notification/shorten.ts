@@ -11,7 +11,7 @@
  *
  * Why: docs/adr/0109-large-groups-and-the-order-of-work.md
  */
-import type { FlushAlert, IntegrationConfig, NflogEntry } from '@tocsin/alerting';
+import { isListed, type FlushAlert, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
 import type { Label, NotifiedAlert, NotifyRequest, OmittedAlerts } from '@tocsin/contracts';
 import type { LabelSet } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
@@ -108,7 +108,7 @@ function allWithin(alerts: readonly FlushAlert[], limit: SizeLimit): readonly No
 
 /** Some alerts occur twice in the result. */
 function byImportance(alerts: readonly FlushAlert[], entry: Entry): readonly FlushAlert[] {
-  const notified = new Set(entry?.firing);
+  const notified = entry?.firing ?? [];
   const [started, ended, firing, others]: [FlushAlert[], FlushAlert[], FlushAlert[], FlushAlert[]] = [
     [],
     [],
@@ -116,7 +116,7 @@ function byImportance(alerts: readonly FlushAlert[], entry: Entry): readonly Flu
     [],
   ];
   for (const each of alerts) {
-    const isNotified = notified.has(each.alert.labels.hash);
+    const isNotified = isListed(notified, each.alert.labels.hash);
     if (each.isResolved) (isNotified ? ended : others).push(each);
     else (isNotified ? firing : started).push(each);
   }

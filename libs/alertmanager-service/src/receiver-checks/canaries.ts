@@ -134,7 +134,7 @@ function groupOf(
     labels: LabelSet.of([['alertname', 'ReceiverCanary']]),
     key: 'canary',
     alerts: new Map(),
-    membersVersion: 0,
+    order: undefined,
     mutedBy: [],
     flushes: 0,
     lastFlushAt: undefined,

@@ -8,15 +8,17 @@ import type { Message } from '../../define-integration.ts';
 import type { ShownAlert } from '../../notification.ts';
 import { noticeOf } from '../../settings-values.ts';
 
+/** `alerts` are the results of `alertJson`. */
 export function webhookPayload(
   { notification, truncatedAlerts, rendering }: Message,
-  version: '1' | '4' = '4',
+  version: '1' | '4',
+  alerts: readonly string[] = notification.alerts.map(alertJson),
 ): string {
   const notice = noticeOf(rendering);
-  const { receiver, status, alerts, reason, groupLabels, commonLabels, commonAnnotations } = notification;
+  const { receiver, status, reason, groupLabels, commonLabels, commonAnnotations } = notification;
   return (
     `{"receiver":${goJsonString(receiver)},"status":"${status}"` +
-    `,"alerts":[${alerts.map(alertJson).join(',')}]` +
+    `,"alerts":[${alerts.join(',')}]` +
     `,"notification_reason":${goJsonString(reason)}` +
     `,"groupLabels":${goJsonLabels(groupLabels)}` +
     `,"commonLabels":${goJsonLabels(commonLabels)}` +
@@ -29,7 +31,7 @@ export function webhookPayload(
   );
 }
 
-const alertJson = (alert: ShownAlert): string =>
+export const alertJson = (alert: ShownAlert): string =>
   `{"status":"${alert.status}"` +
   `,"labels":${goJsonLabels(alert.labels)}` +
   `,"annotations":${goJsonLabels(alert.annotations)}` +
