@@ -16,8 +16,13 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const strictDecoder = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
+const NOT_ASCII = /[\u0080-\uffff]/;
+/** From this length on, a regular expression is faster than a loop. */
+const LONG_TEXT = 128;
+
 /** Returns the number of bytes that `text` has as UTF-8. */
 export function utf8Length(text: string): number {
+  if (text.length >= LONG_TEXT && !NOT_ASCII.test(text)) return text.length;
   let length = 0;
   for (let index = 0; index < text.length; index++) {
     const unit = text.charCodeAt(index);

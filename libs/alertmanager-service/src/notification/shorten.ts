@@ -136,16 +136,14 @@ function byImportance(alerts: readonly FlushAlert[], entry: Entry): readonly Flu
 
 /** Like Alertmanager, this treats an empty annotation as missing. */
 function common(sets: readonly LabelSet[]): readonly Label[] {
-  let [shared] = sets;
-  if (shared === undefined) return [];
+  let shared = sets[0] === undefined ? [] : labelsOf(sets[0]);
   for (const set of sets) {
-    if (shared.size === 0) break;
-    const { names, values } = shared;
-    if (names.some((name, index) => (set.get(name) ?? '') !== values[index]))
-      shared = shared.filter((name, value) => (set.get(name) ?? '') === value);
+    if (shared.length === 0) break;
+    // Annotations are parsed whenever their values are read, so this reads them once.
+    const { names, values } = set;
+    shared = shared.filter(({ name, value }) => (values[names.indexOf(name)] ?? '') === value);
   }
-  const labels = labelsOf(shared);
-  return bytesOfLabels(labels) > ALERT_BYTES_MAX ? cutLabels(labels) : labels;
+  return bytesOfLabels(shared) > ALERT_BYTES_MAX ? cutLabels(shared) : shared;
 }
 
 export function labelsOf({ names, values }: LabelSet): readonly Label[] {
