@@ -20,11 +20,14 @@ interface NotificationIdParts {
   readonly resolved: Iterable<AlertHash>;
 }
 
+/** Hashes are ASCII, so this is the order of `compareUtf8`, only faster. */
+const compareHashes = (left: AlertHash, right: AlertHash): number =>
+  left < right ? -1 : left > right ? 1 : 0;
+
 /** Returns 64 lower-case hexadecimal digits. The order of the hashes does not matter. */
 export function notificationId(parts: NotificationIdParts): string {
-  // Hashes are ASCII, so the faster default order is the order of their bytes.
-  const firing = [...parts.firing].sort();
-  const resolved = [...parts.resolved].sort();
+  const firing = [...parts.firing].sort(compareHashes);
+  const resolved = [...parts.resolved].sort(compareHashes);
   return bytesToHex(
     sha256(
       lengthPrefixed([

@@ -17,7 +17,7 @@ import type { LabelSet } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
 import { urgencyOf } from '../severity.ts';
 
-export interface SizeLimit {
+interface SizeLimit {
   readonly alerts: number;
   /** The size of the encoded alerts. */
   readonly bytes: number;
