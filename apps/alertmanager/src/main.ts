@@ -252,7 +252,13 @@ async function main(): Promise<void> {
     logger.info('Listening on', { address: grpc.address, protocol: 'grpc' });
   }
   life.onStop('write the last audit records', 2_000, () => trail.stop());
-  const http = await serveHttp({ ...front, access, handler: withMetrics(service.http, meter), meter });
+  const http = await serveHttp({
+    ...front,
+    access,
+    handler: withMetrics(service.http, meter),
+    routeOf: service.routeOf,
+    meter,
+  });
   life.onStop('stop HTTP', 6_000, () => http.stop(5_000));
   life.onStop('end the streams of watchers', 1_000, () => Promise.resolve(service.endWatches()));
   for (const address of http.addresses) logger.info('Listening on', { address });

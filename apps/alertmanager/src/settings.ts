@@ -248,7 +248,7 @@ const own = {
     type: 'int',
     flag: 'web.get-concurrency',
     default: 0,
-    doc: 'Maximum number of GET requests processed concurrently. If negative or zero, the limit is the number of cores or 8, whichever is larger. Open event streams do not count.',
+    doc: 'Maximum number of GET requests processed concurrently. If negative or zero, the limit is the number of cores or 8, whichever is larger. When it is reached, the caller with the most requests gets status 503, and others may exceed it up to twice the number. Open event streams, health checks and /metrics do not count.',
   },
   webTimeout: {
     type: 'duration',
@@ -263,7 +263,7 @@ const own = {
     default: 67_108_864,
     min: 1024,
     unit: 'bytes',
-    doc: 'Largest accepted request body. Larger ones get status 413. All bodies that are read at the same time can have four times this size; beyond that, large ones get status 503.',
+    doc: 'Largest accepted request body. Larger ones get status 413. Only alerts may use all of it; other routes have smaller limits. The alerts that are read at the same time can have up to four times this size; beyond that, the sender with the most gets status 503.',
   },
   grpcListenAddress: {
     type: 'address',

@@ -102,6 +102,7 @@ async function main(): Promise<void> {
     addresses: [values.webListenAddress],
     routePrefix: (values.webRoutePrefix || new URL(externalUrl).pathname).replace(/^\/*/, '/'),
     handler: withMetrics(service.http, seams.meter),
+    routeOf: service.routeOf,
     maxBodyBytes: values.webMaxBodyBytes,
     access,
     logger,

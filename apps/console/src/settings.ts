@@ -57,7 +57,7 @@ const own = {
     default: 67_108_864,
     min: 1024,
     unit: 'bytes',
-    doc: 'Maximum size of the body of a request.',
+    doc: 'Maximum size of the body of a request. Only alerts may use all of it; other routes have smaller limits.',
   },
 } as const;
 

@@ -31,7 +31,12 @@ import {
   WatchedFiles,
   withMetrics,
 } from '@tocsin/runtime';
-import { rowHistoryStore, startScheduler, type SchedulerSettings } from '@tocsin/scheduler-service';
+import {
+  rowHistoryStore,
+  schedulerRouteOf,
+  startScheduler,
+  type SchedulerSettings,
+} from '@tocsin/scheduler-service';
 import {
   databaseWithFiles,
   fileRuleStore,
@@ -246,6 +251,7 @@ async function main(): Promise<void> {
       withReplicaReport(handler, { name: replica, version: build.version, edits: service.edits }),
       meter,
     ),
+    routeOf: schedulerRouteOf,
     maxBodyBytes: BODY_BYTES_MAX,
     logger,
   });

@@ -5,7 +5,14 @@
  * prefix and `/metrics` are added by the app.
  */
 import { startAlertmanager, type Alertmanager, type AlertmanagerParts } from '@tocsin/alertmanager-service';
-import { combinedEdits, uuidV4, withReplicaReport, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
+import {
+  combinedEdits,
+  uuidV4,
+  withReplicaReport,
+  type HttpHandler,
+  type HttpRequest,
+  type RouteFinder,
+} from '@tocsin/kernel';
 import { httpApi } from './api/http-api.ts';
 import { peerAnswers } from './api/peer-answers.ts';
 import { withPeerMethods } from './api/peer-methods.ts';
@@ -18,6 +25,7 @@ import { tracedHttp } from './traced-http.ts';
 
 export interface AlertmanagerWithHttp extends Alertmanager {
   readonly http: HttpHandler;
+  readonly routeOf: RouteFinder;
   /** Ends all event streams. An HTTP server cannot stop while one is open. */
   endWatches(): void;
 }
@@ -38,7 +46,7 @@ export async function startAlertmanagerWithHttp(
   const newId = (): string => uuidV4(parts.random);
   // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.
   const tenantNameOf = (request: HttpRequest): string => (hasTenants ? tenantOfRequest(request) : '');
-  const http = httpApi({
+  const { http, routeOf } = httpApi({
     parts,
     tenantNameOf,
     tenantNames: alertmanager.tenantNames,
@@ -77,6 +85,7 @@ export async function startAlertmanagerWithHttp(
       edits: combinedEdits([contactPoints?.edits, routing?.edits]),
       confirmed: (change) => alertmanager.confirmedChanges.run(change),
     }),
+    routeOf,
     endWatches: () => watches.close(),
     stop: async () => {
       watches.close();

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { unnamed, type Identity } from '@tocsin/kernel';
+import { BODY_BYTES, unnamed, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { expect, it } from 'vitest';
 import { textOf } from './answers.ts';
@@ -19,6 +19,22 @@ it('refuses its own routes without a login and to senders, and offers them to li
     await expect(askAs(annWith(grantOf('sender'))), path).rejects.toMatchObject({ code: 'permission' });
     expect(scope, path).toBeDefined();
   }
+});
+
+it('refuses alerts itself if the caller may not send them, and allows bodies by role', async () => {
+  const front = new TestConsole(turn);
+  await front.start(['http://a:1']);
+  const viewer = annWith(grantOf('viewer'));
+  expect((await front.request('POST', '/api/v2/alerts', { identity: viewer })).status).toBe(403);
+  expect((await front.request('POST', '/api/v2/alerts', { identity: nobody })).status).toBe(401);
+  const routeOf = (path: string, identity: Identity): unknown =>
+    front.service.routeOf({ method: 'POST', path, identity, query: [], headers: {}, body: new Uint8Array() });
+  expect(routeOf('/clusters/eu/alertmanager/api/v2/alerts', viewer)).toMatchObject({ right: 'send' });
+  expect(routeOf('/api/v2/silences', nobody)).toBeUndefined();
+  expect(routeOf('/api/v2/silences', viewer)).toMatchObject({ bodyBytesMax: BODY_BYTES.form });
+  expect(routeOf('/api/v1/alerts', annWith(grantOf('editor')))).toMatchObject({
+    bodyBytesMax: BODY_BYTES.document,
+  });
 });
 
 it('offers the sign-in while all alertmanagers are unreachable', async () => {

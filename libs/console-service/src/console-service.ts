@@ -5,17 +5,19 @@
  * backends, so any number of replicas can run. The first cluster is served at the root, and every cluster below
  * `/clusters/NAME/`. The route prefix, the login and `/metrics` are added by the app.
  */
-import { last, tracedHttp } from '@tocsin/alertmanager-http';
-import type { HttpHandler, HttpRequest, HttpResponse, MonoMs } from '@tocsin/kernel';
+import { fromMimirLayout, last, tracedHttp } from '@tocsin/alertmanager-http';
+import type { HttpHandler, HttpRequest, HttpResponse, MonoMs, RouteFinder } from '@tocsin/kernel';
 import { failure } from './answers.ts';
 import { backendsOf, clustersOf, type Cluster } from './backends/cluster.ts';
 import { clusterHttp } from './cluster-http.ts';
 import { consoleMetrics } from './metrics.ts';
 import type { ConsoleParts } from './parts.ts';
 import { ClusterProxy } from './proxy/cluster-proxy.ts';
+import { forwardedRouteOf } from './proxy/forwarded-route.ts';
 
 export interface ConsoleService {
   readonly http: HttpHandler;
+  readonly routeOf: RouteFinder;
   /** Finishes posting the alerts that were accepted, which takes 10 seconds at most, and ends the health checks. */
   stop(): Promise<void>;
 }
@@ -49,6 +51,10 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
       if (path === '') return redirect(`${name}/`);
       if (path !== request.path && SIGN_IN.test(path)) return toSignIn(name, path, request);
       return handler({ ...request, path });
+    },
+    routeOf(request) {
+      const path = IN_CLUSTER.exec(request.path)?.[2] ?? request.path;
+      return forwardedRouteOf(fromMimirLayout({ ...request, path }));
     },
     async stop() {
       await Promise.all(proxies.map(({ alerts }) => alerts.drain()));

@@ -34,6 +34,10 @@ const UNOWNED_HOST = /^(?:[\d.]+|\[[\da-f:.]+\]|[^.:]*|(?:[^:]+\.)?localhost)(?:
 /** Tells whether a `Host` header has a name that no attacker can own. */
 export const isUnownedHost = (host: string): boolean => UNOWNED_HOST.test(host);
 
+/** Names the caller whose share of a limit a request uses: the one who is signed in, or else the address. */
+export const callerKeyOf = ({ address = '', identity }: Pick<HttpRequest, 'address' | 'identity'>): string =>
+  identity === undefined || identity.name === '' ? address : `${identity.method} ${identity.name}`;
+
 export interface AdminApiPolicy {
   /** True if the operator allows these APIs without a login. */
   readonly isEnabled: boolean;

@@ -2,6 +2,7 @@ import type { AuditTrail } from './access/audit-trail.ts';
 import type { LabelScope } from './access/label-scope.ts';
 import { AppError } from './errors.ts';
 import type { Identity } from './identity.ts';
+import type { RouteAccess } from './router.ts';
 
 /** HTTP for the services: complete requests and responses. `libs/transport` manages the connections. */
 export interface HttpRequest {
@@ -48,6 +49,13 @@ export interface HttpResponse {
 }
 
 export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
+
+/**
+ * Finds the route of a request before its body is read, so `body` is empty. The server reads no body for a caller who
+ * lacks the right of this route: the handler gets an empty one and must refuse the caller, which `guarded` does.
+ * Without a route, anybody may send a small body.
+ */
+export type RouteFinder = (request: HttpRequest) => RouteAccess | undefined;
 
 /** Settings for targets that need a proxy or special TLS settings. */
 export interface HttpConnection {

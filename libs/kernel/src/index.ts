@@ -16,6 +16,7 @@ export type * from './access/me.ts';
 export * from './router.ts';
 export * from './encoded-path.ts';
 export * from './callers.ts';
+export * from './shares.ts';
 export * from './forwarding.ts';
 export * from './replica-report.ts';
 export * from './mail.ts';

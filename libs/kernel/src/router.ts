@@ -27,7 +27,20 @@ export interface RouteAccess {
   readonly action?: string;
   /** The handler only runs after the audit trail has stored a record. Never set this for anything urgent. */
   readonly isAuditedFirst?: boolean;
+  /** A larger body gets status 413. The default is `BODY_BYTES.small`, and the limit of the server applies, too. */
+  readonly bodyBytesMax?: number;
 }
+
+/** The usual limits for the body of a request. */
+export const BODY_BYTES: Readonly<Record<'small' | 'form' | 'list' | 'document', number>> = {
+  small: 64 * 1024,
+  /** One object that may have long texts, such as a query, a template or a rule. */
+  form: 1024 * 1024,
+  /** Many objects, such as 1,000 silences. */
+  list: 4 * 1024 * 1024,
+  /** A whole configuration, or a file of rules. */
+  document: 16 * 1024 * 1024,
+};
 
 export interface RouteMatch<R> {
   readonly route: R;

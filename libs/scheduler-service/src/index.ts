@@ -1,6 +1,7 @@
 export * from './settings.ts';
 export * from './scheduler.ts';
 export * from './metrics.ts';
+export { schedulerRouteOf } from './scheduler-http.ts';
 export { parseRulesFlag } from './rules/rules-flag.ts';
 export { commonSettings, decodeDataSources, openDataSource } from './sources/source-file.ts';
 export type { SourceSettings } from './sources/source-settings.ts';

@@ -5,7 +5,7 @@
  * Grafana's list of rules work with a scheduler. It also has the usual three paths below `/-/`.
  */
 import { adminApiRefusal, AppError, guarded, messageOf, Router } from '@tocsin/kernel';
-import type { HttpHandler, HttpRequest, HttpResponse, Route, RouteMatch } from '@tocsin/kernel';
+import type { HttpHandler, HttpRequest, HttpResponse, Route, RouteFinder, RouteMatch } from '@tocsin/kernel';
 import { labelTestOf, visibleGroups } from './access/visible-rules.ts';
 import {
   alertingStatusJson,
@@ -14,6 +14,7 @@ import {
 } from './alertmanagers/alertmanagers-json.ts';
 import type { ShownAlertmanagers } from './alertmanagers/alertmanagers-json.ts';
 import { refusalOf } from './rule-api/route.ts';
+import { ruleRouteOf } from './rule-api/rule-api.ts';
 import type { ShownGroup } from './rules/group-runner.ts';
 import type { ShownRule } from './rules/rule-runner.ts';
 import { alertsJson, rulesJson } from './rules-json.ts';
@@ -112,6 +113,8 @@ export const httpRoutes: readonly HttpRoute[] = [
 ];
 
 const router = new Router(httpRoutes);
+
+export const schedulerRouteOf: RouteFinder = (request) => router.find(request)?.route ?? ruleRouteOf(request);
 
 export function schedulerHttp(source: HttpSource): HttpHandler {
   return async (request) => {

@@ -121,6 +121,27 @@ it('refuses every route without a login, with too low a role, and with a role in
   }
 });
 
+it('tells the server the route of every request before its body is read', async () => {
+  const ids = await knownIds();
+  const routeOf = (line: string, identity = admin): unknown => {
+    const [method = '', path = ''] = line.split(' ');
+    return alertmanager.service.routeOf({
+      method,
+      path,
+      identity,
+      query: [],
+      headers: {},
+      body: new Uint8Array(),
+    });
+  };
+  for (const [key, route] of routes)
+    if (route.right !== 'public') expect(routeOf(linesOf(key, ids)[0] ?? ''), key).toBe(route);
+  for (const path of ['//api/v2/alerts/', '/alertmanager/api/v2/alerts', '/mimir/alertmanager/api/v2/alerts'])
+    expect(routeOf(`POST ${path}`), path).toBe(routes.get('POST /api/v2/alerts'));
+  expect(routeOf('POST /api/v1/alerts')).toBe(routes.get('POST /mimir/api/v1/alerts'));
+  expect(routeOf('POST /api/v1/alerts', nobody)).toMatchObject({ right: 'public' });
+});
+
 it('has only these exceptions: routes without a login, without a record, and closed to limited responders', () => {
   expect({
     public: keysWhere(

@@ -3,6 +3,7 @@ import { problemLabels, type Ack } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-service';
 import {
   AppError,
+  BODY_BYTES,
   authorOf,
   isInScope,
   requireInScope,
@@ -55,6 +56,7 @@ export const ackRoutes = (parts: AlertmanagerParts): readonly V2Route[] => [
     right: 'respond',
     scope: 'checked',
     action: 'ack.create',
+    bodyBytesMax: BODY_BYTES.form,
     isAdminApi: false,
     answer: (request, tenant) => createAck(parts, tenant, request),
   },

@@ -14,17 +14,24 @@ import type {
   PeerRequests,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { AppError, messageOf, type HttpHandler, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import {
+  AppError,
+  messageOf,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  type RouteFinder,
+} from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
-import { consoleHandler, type ConsoleFiles } from '../console/console.ts';
-import { pageHandler } from '../page/page.ts';
+import { consoleHandler, PLAIN, type ConsoleFiles } from '../console/console.ts';
+import { pageHandler, pageRouter } from '../page/page.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
 import { apiMetrics } from './api-metrics.ts';
 import { cleanPath } from './clean-path.ts';
 import { corsHeaders, isCorsRequest, preflightOf } from './cors.ts';
-import { otherApi } from './other-routes.ts';
-import { fromMimirLayout } from './routing/mimir-api.ts';
-import { v2Api } from './v2-routes.ts';
+import { otherApi, otherRouter } from './other-routes.ts';
+import { fromMimirLayout, pathBeforeBody } from './routing/mimir-api.ts';
+import { v2Api, v2Router } from './v2-routes.ts';
 import type { WatchHub } from './watch.ts';
 
 export interface HttpApiDeps extends Pick<
@@ -55,10 +62,11 @@ export interface HttpApiDeps extends Pick<
 
 export type Answer = HttpResponse | Promise<HttpResponse>;
 
-export function httpApi(deps: HttpApiDeps): HttpHandler {
+export function httpApi(deps: HttpApiDeps): { readonly http: HttpHandler; readonly routeOf: RouteFinder } {
   deps.parts.meter.declare(apiMetrics);
-  const v2 = v2Api(deps);
-  const other = otherApi(deps);
+  const routers = { v2: v2Router(deps), other: otherRouter(deps), pages: pageRouter(deps) };
+  const v2 = v2Api(deps, routers.v2);
+  const other = otherApi(deps, routers.other);
   const failed = (request: HttpRequest, error: unknown): HttpResponse => {
     if (error instanceof Malformed) return error.response;
     if (error instanceof AppError) return refusalOf(error);
@@ -80,7 +88,7 @@ export function httpApi(deps: HttpApiDeps): HttpHandler {
   const page = consoleHandler({
     files: deps.consoleFiles,
     api: (request) => safely(request, () => v2(request, request.path)),
-    plainPage: pageHandler(deps),
+    plainPage: pageHandler(routers.pages),
     timers: deps.parts.timers,
     random: deps.parts.random,
   });
@@ -96,7 +104,14 @@ export function httpApi(deps: HttpApiDeps): HttpHandler {
     }
     return safely(request, () => other(request, path) ?? page(request) ?? notFound);
   };
-  return (request) => sharePatternBudget(() => respond(fromMimirLayout(request)));
+  const routeOf: RouteFinder = (request) => {
+    const { method, path } = request;
+    const target = { method, path: cleanPath(pathBeforeBody(request)) };
+    const match = routers.v2.find(target) ?? routers.other.find(target);
+    if (match !== undefined || !path.startsWith(`${PLAIN}/`)) return match?.route;
+    return routers.pages.find({ method, path: path.slice(PLAIN.length) })?.route;
+  };
+  return { http: (request) => sharePatternBudget(() => respond(fromMimirLayout(request))), routeOf };
 }
 
 const notFound = text(404, '404 page not found\n', { 'X-Content-Type-Options': 'nosniff' });

@@ -4,6 +4,7 @@
  * Routes outside of API v2: health checks, reload, and the parts of Grafana's and Mimir's APIs that Tocsin supports.
  */
 import {
+  BODY_BYTES,
   guarded,
   messageOf,
   Router,
@@ -56,6 +57,7 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
       method: 'POST',
       path: '/api/alertmanager/grafana/config/api/v1/receivers/test',
       right: 'edit',
+      bodyBytesMax: BODY_BYTES.form,
       action: 'receiver.test',
       answer: (request) => {
         const refusal = refusedCaller(deps, request);
@@ -102,9 +104,13 @@ async function reloaded(deps: HttpApiDeps): Promise<HttpResponse> {
   }
 }
 
+export const otherRouter = (deps: HttpApiDeps): Router<OtherRoute> => new Router(otherRoutes(deps));
+
 /** Undefined when no route has this path. */
-export function otherApi(deps: HttpApiDeps): (request: HttpRequest, path: string) => Answer | undefined {
-  const router = new Router(otherRoutes(deps));
+export function otherApi(
+  deps: HttpApiDeps,
+  router: Router<OtherRoute>,
+): (request: HttpRequest, path: string) => Answer | undefined {
   return (request, path) => {
     const { method } = request;
     const match = router.find({ method, path });

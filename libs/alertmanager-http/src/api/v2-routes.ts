@@ -13,9 +13,11 @@ import {
 } from '@tocsin/alertmanager-service';
 import {
   AppError,
+  BODY_BYTES,
   Router,
   adminApiRefusal,
   assert,
+  callerKeyOf,
   guarded,
   type HttpRequest,
   type HttpResponse,
@@ -104,6 +106,8 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/alerts',
       right: 'send',
+      // Only --web.max-body-bytes limits alerts.
+      bodyBytesMax: Infinity,
       answer: (request, tenant) => postAlerts(tenant, reader, request, timers),
     },
     {
@@ -119,6 +123,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/config/validate',
       right: 'edit',
+      bodyBytesMax: BODY_BYTES.form,
       answer: (request) => validateConfiguration(turns, deps.judgeConfiguration, request),
     },
     {
@@ -203,6 +208,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/tocsin/whatif',
       right: 'view',
+      bodyBytesMax: BODY_BYTES.form,
       scope: 'checked',
       isAdminApi: false,
       answer: (request, tenant) => whatIf(deps, turns, tenant, request),
@@ -225,6 +231,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/tocsin/receivers/test',
       right: 'edit',
+      bodyBytesMax: BODY_BYTES.form,
       action: 'receiver.test',
       answer: (request, tenant) => testReceivers(deps, tenant, request),
     },
@@ -232,6 +239,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       method: 'POST',
       path: '/api/v2/tocsin/templates/render',
       right: 'edit',
+      bodyBytesMax: BODY_BYTES.form,
       answer: (request, tenant) => turns.take(() => Promise.resolve(renderTemplate(parts, tenant, request))),
     },
     {
@@ -324,12 +332,18 @@ function endpointOf(route: V2Route): Endpoint {
   };
 }
 
-/** Answers requests below `/api/v2/`. `path` is the clean path of the request. */
-export function v2Api(deps: HttpApiDeps): (request: HttpRequest, path: string) => Answer {
+export function v2Router(deps: HttpApiDeps): Router<Endpoint> {
   const endpoints = v2Routes(deps).map(endpointOf);
   const described = Object.values(operations).flatMap((methods) => Object.keys(methods));
   assert(endpoints.length === described.length, 'an operation of openapi/operations.ts has no route');
-  const router = new Router(endpoints);
+  return new Router(endpoints);
+}
+
+/** Answers requests below `/api/v2/`. `path` is the clean path of the request. */
+export function v2Api(
+  deps: HttpApiDeps,
+  router: Router<Endpoint>,
+): (request: HttpRequest, path: string) => Answer {
   return (request, path) => {
     // Relative, because the route prefix is not known here.
     if (request.path === '/api/v2') return { ...text(301, ''), headers: { Location: 'v2/' } };
@@ -418,7 +432,7 @@ function watch(
   const seen = request.headers['last-event-id'] ?? last(request, 'lastEventId') ?? '';
   const after = seen === '' ? undefined : seen.slice(0, EVENT_ID_LENGTH_MAX);
   const problems = view.wantsProblems ? new ProblemFeed(views, tenant, request) : undefined;
-  return eventStream(watches.open(tenant, view, after, problems));
+  return eventStream(watches.open(callerKeyOf(request), tenant, view, after, problems));
 }
 
 function status({ parts, startedAt }: HttpApiDeps, tenant: TenantAlertmanager): unknown {

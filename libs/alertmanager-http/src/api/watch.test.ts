@@ -295,6 +295,24 @@ describe('watchers', () => {
     expect((await watchResponse(alertmanager)).status).toBe(200);
   });
 
+  it('of the caller who has all streams give way to another caller', async () => {
+    const alertmanager = await started();
+    const clients: Client[] = [];
+    for (let count = 0; count < watchersMax; count++) clients.push(await watching(alertmanager));
+    const request = {
+      method: 'GET',
+      path: '/api/v2/tocsin/watch',
+      query: [],
+      headers: {},
+      body: new Uint8Array(),
+    };
+    const other = new Client(await alertmanager.service.http({ ...request, address: '10.0.0.2' }));
+    void other.read();
+    await alertmanager.run(1);
+    expect([other, ...clients].filter(({ isOver }) => isOver)).toEqual([clients[0]]);
+    expect(open(alertmanager)).toBe(watchersMax);
+  });
+
   it('do not count towards the limit while nobody reads the body', async () => {
     const alertmanager = await started();
     for (let count = 0; count < 2 * watchersMax; count++)

@@ -14,13 +14,13 @@
  *  - A watcher counts towards the limit from its first `next()`, so a body that nobody reads takes no place.
  */
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-service';
-import { AppError, type Cancel, type MonoMs, type WallMs } from '@tocsin/kernel';
+import { AppError, Shares, type Cancel, type Claim, type MonoMs, type WallMs } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
 import type { ProblemFeed, Snapshots } from '../problems/problem-feed.ts';
 import { apiMetrics, type ApiLimit } from './api-metrics.ts';
 import { changesByTime, type Change, type WatchView } from './watch-view.ts';
 
-/** Maximum number of open streams. */
+/** Maximum number of open streams. When it is reached, the caller with the most streams gives way to others. */
 export const watchersMax = 100;
 export const heartbeatMs = 15_000;
 /** A stream is closed when its client has read nothing for this long. */
@@ -43,6 +43,7 @@ export class WatchHub {
   readonly events: EventLog;
   readonly #parts: Parts;
   readonly #watchers = new Set<Watcher>();
+  readonly #shares = new Shares(watchersMax);
   #cancelWake: Cancel | undefined;
   #cancelBeat: Cancel | undefined;
   #isComparing = false;
@@ -66,14 +67,15 @@ export class WatchHub {
 
   /** `afterId` is the last event that the client has seen. Throws AppError `unavailable` when too many streams are open. */
   open(
+    caller: string,
     tenant: TenantAlertmanager,
     view: WatchView,
     afterId: string | undefined,
     problems?: ProblemFeed,
   ): Watcher {
-    this.check();
+    this.#check(caller);
     const position = afterId ?? this.newestId();
-    const watcher = new Watcher(this, this.#parts, tenant, view, position, problems);
+    const watcher = new Watcher(this, this.#parts, caller, tenant, view, position, problems);
     if (afterId === undefined) watcher.greet();
     return watcher;
   }
@@ -82,22 +84,27 @@ export class WatchHub {
     return this.#parts.events.query({ limit: 1 }).lastId;
   }
 
-  check(): void {
+  #check(caller: string): void {
     if (this.#isClosed) throw new AppError('unavailable', 'the alertmanager is stopping');
-    if (this.#watchers.size < watchersMax) return;
+    if (this.#shares.isEntitled(caller, 1)) return;
     this.count('watchers');
     throw new AppError('unavailable', `${watchersMax} streams are open already; try again later`);
   }
 
-  /** Returns false when too many streams are open, or when this process stops. */
-  enter(watcher: Watcher): boolean {
-    if (this.#isClosed || this.#watchers.size >= watchersMax) return false;
+  /** Returns undefined when too many streams are open, or when this process stops. */
+  enter(watcher: Watcher): Claim | undefined {
+    if (this.#isClosed) return undefined;
+    const claim = this.#shares.take(watcher.caller, 1, (holdsMore) => {
+      if (holdsMore) watcher.end();
+      return holdsMore;
+    });
+    if (claim === undefined) return undefined;
     this.#watchers.add(watcher);
     this.#measure();
     if (this.#watchers.size === 1) this.#sweptAt = this.#parts.clock.wall();
     this.#cancelBeat ??= this.#parts.timers.after(heartbeatMs, () => this.#beat());
     if (!this.#isComparing) this.#compareSoon();
-    return true;
+    return claim;
   }
 
   leave(watcher: Watcher): void {
@@ -165,6 +172,7 @@ type Result = IteratorResult<string, undefined>;
 const DONE: Result = { done: true, value: undefined };
 
 class Watcher implements AsyncIterableIterator<string, undefined> {
+  readonly caller: string;
   readonly tenant: TenantAlertmanager;
   readonly problems: ProblemFeed | undefined;
   readonly #hub: WatchHub;
@@ -176,16 +184,19 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   #changes: Change[] = [];
   #waiting: ((result: Result) => void) | undefined;
   #readAt: MonoMs;
+  #claim: Claim | undefined;
   #state: 'new' | 'open' | 'ended' = 'new';
 
   constructor(
     hub: WatchHub,
     parts: Parts,
+    caller: string,
     tenant: TenantAlertmanager,
     view: WatchView,
     position: string,
     problems: ProblemFeed | undefined,
   ) {
+    this.caller = caller;
     this.problems = problems;
     this.#hub = hub;
     this.#parts = parts;
@@ -217,7 +228,10 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   }
 
   next(): Promise<Result> {
-    if (this.#state === 'new') this.#state = this.#hub.enter(this) ? 'open' : 'ended';
+    if (this.#state === 'new') {
+      this.#claim = this.#hub.enter(this);
+      this.#state = this.#claim === undefined ? 'ended' : 'open';
+    }
     if (this.#state === 'ended') return Promise.resolve(DONE);
     this.#readAt = this.#parts.clock.mono();
     const text = this.#read();
@@ -233,6 +247,7 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   end(): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
+    this.#claim?.release();
     this.#hub.leave(this);
     this.#answer(DONE);
   }

@@ -36,7 +36,7 @@ interface Deps {
   readonly hasBackends?: boolean;
 }
 
-const PLAIN = '/plain';
+export const PLAIN = '/plain';
 /** Addresses that the plain pages had before, and that are in messages and bookmarks. */
 const MOVED = /^\/(?:silences(?:\/.*)?|status)$/;
 const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;

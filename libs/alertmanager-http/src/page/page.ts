@@ -7,6 +7,7 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-service';
 import {
   AppError,
+  BODY_BYTES,
   guarded,
   messageOf,
   nextSlice,
@@ -43,11 +44,12 @@ interface PageRoute extends Route {
 /** Maximum size of a posted form. */
 const FORM_BYTES_MAX = 256 * 1024;
 
+export const pageRouter = (deps: PageDeps): Router<PageRoute> => new Router(pageRoutes(deps));
+
 /** Undefined when there is no page with this path. */
 export function pageHandler(
-  deps: PageDeps,
+  router: Router<PageRoute>,
 ): (request: HttpRequest) => Promise<HttpResponse> | HttpResponse | undefined {
-  const router = new Router(pageRoutes(deps));
   return (request) => {
     const match = router.find(request);
     if (match !== undefined) return match.route.answer(request, match.parameters['id'] ?? '');
@@ -75,7 +77,12 @@ function pageRoutes(deps: PageDeps): readonly PageRoute[] {
   const get = (path: string, visitor: Visitor): PageRoute =>
     route(['GET', 'HEAD'], path, { right: 'view', scope: 'checked' }, visitor);
   const post = (path: string, action: string, visitor: Visitor): PageRoute =>
-    route('POST', path, { right: 'respond', scope: 'checked', action }, visitor);
+    route(
+      'POST',
+      path,
+      { right: 'respond', scope: 'checked', action, bodyBytesMax: BODY_BYTES.form },
+      visitor,
+    );
   return [
     get('/', (visit) => alertsPage(deps, visit)),
     get('/alerts', (visit) => alertsPage(deps, visit)),

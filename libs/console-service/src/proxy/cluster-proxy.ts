@@ -1,9 +1,10 @@
 /** The reverse proxy for one cluster. It decides whether a request goes to any, to one or to all replicas. */
 import { cleanPath } from '@tocsin/alertmanager-http';
-import type { HttpRequest, HttpResponse, Seams } from '@tocsin/kernel';
+import { AppError, guarded, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
 import { failure } from '../answers.ts';
 import { backendsOf, type Cluster } from '../backends/cluster.ts';
 import { AlertFanOut } from './alert-fan-out.ts';
+import { ALERTS, forwardedRouteOf } from './forwarded-route.ts';
 import { isAboutReplica, isQuery, isReading, kindOf } from './paths.ts';
 import { readFromAny } from './read.ts';
 import { stickyFirst } from './sticky-cookie.ts';
@@ -29,7 +30,7 @@ export class ClusterProxy {
     // Such a path could leave the route prefix of a backend.
     if (/\/\.\.(?:\/|$)/.test(request.path)) return failure(400, 'expected a path without ".."');
     const path = cleanPath(request.path);
-    if (request.method === 'POST' && path === '/api/v2/alerts') return this.alerts.post({ ...request, path });
+    if (forwardedRouteOf(request) === ALERTS) return this.#postAlerts({ ...request, path });
     if (request.method === 'POST' && path === '/-/reload')
       return writeToAll(backendsOf(this.cluster), request);
     const pool = this.cluster[kindOf(path)];
@@ -38,5 +39,17 @@ export class ClusterProxy {
     return isReading(request) || isQuery(path)
       ? readFromAny(backends, request, this.#seams.meter)
       : writeToOne(backends, request, this.#seams);
+  }
+
+  /** The alertmanagers check the tenant and the labels. A refusal here has the same format as theirs. */
+  async #postAlerts(request: HttpRequest): Promise<HttpResponse> {
+    try {
+      return await guarded(ALERTS, request, () => this.alerts.post(request));
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      if (error.code !== 'unauthenticated') return failure(403, error.message);
+      const refusal = failure(401, error.message);
+      return { ...refusal, headers: { ...refusal.headers, 'WWW-Authenticate': 'Bearer' } };
+    }
   }
 }

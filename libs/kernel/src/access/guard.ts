@@ -12,7 +12,7 @@
  */
 import { AppError, messageOf } from '../errors.ts';
 import type { AuditedChange, HttpHandler, HttpRequest, HttpResponse } from '../http.ts';
-import { isSignedIn, type Grant, type Identity, type Right } from '../identity.ts';
+import { isSignedIn, type Grant, type Identity, type RequiredRight, type Right } from '../identity.ts';
 import { templateOf, type RouteAccess } from '../router.ts';
 import type { AuditEntry } from './audit-trail.ts';
 import { grantsWith, namedTenants, rolesWith, scopeOf } from './grants.ts';
@@ -33,6 +33,13 @@ export function guarded(
   return isRecorded || request.identity?.grants !== undefined
     ? checked(route, request, answer, tenant)
     : answer(request);
+}
+
+/** Tells whether a caller has a right in any tenant and for any labels. If not, `guarded` refuses the caller. */
+export function hasRight(identity: Identity | undefined, right: RequiredRight): boolean {
+  const grants = identity?.grants;
+  if (grants === undefined || right === 'public') return true;
+  return (right === 'any' ? grants : grantsWith(grants, right)).length > 0;
 }
 
 type Outcome = Pick<AuditEntry, 'result' | 'reason'>;

@@ -3,7 +3,7 @@
  * its build information lists features. The rule editor sends its queries to the same address, so they are passed on
  * to the default data source, which is the one that these rules query.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, BODY_BYTES } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { requireOwnSources } from '../access/testable-sources.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
@@ -45,6 +45,7 @@ export const dataSourceRoutes: readonly ApiRoute[] = [
       // Those who can test a rule can read the same data already.
       right: 'edit',
       scope: 'checked',
+      bodyBytesMax: BODY_BYTES.form,
       isQuery: true,
       id: `${method.toLowerCase()}${id}`,
       summary: 'Is passed on to the default data source',

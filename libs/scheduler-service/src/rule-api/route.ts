@@ -4,7 +4,7 @@
  * Common parts of the APIs for rules: routes with their OpenAPI descriptions, parsed requests, and answers.
  * Errors contain the fields of both Prometheus and Grafana.
  */
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, BODY_BYTES, messageOf } from '@tocsin/kernel';
 import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
 import type { DocNode, ReadDocument, YamlValue } from '@tocsin/settings';
@@ -60,6 +60,7 @@ export const changing = (action: string): RouteAccess => ({
   scope: 'checked',
   action,
   isAuditedFirst: true,
+  bodyBytesMax: BODY_BYTES.document,
 });
 
 /** Objects are answered as JSON, and undefined as an empty body. */

@@ -5,7 +5,7 @@
  * document, which is served, too.
  */
 import { adminApiRefusal, AppError, encodedPath, guarded, Router } from '@tocsin/kernel';
-import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
+import type { HttpRequest, HttpResponse, RouteFinder } from '@tocsin/kernel';
 import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
@@ -52,6 +52,9 @@ export const ruleRoutes: readonly ApiRoute[] = [
 const router = new Router(
   ruleRoutes.map((route) => ({ ...route, path: route.path.replace(/\{group\}$/, '{group:.+}') })),
 );
+
+export const ruleRouteOf: RouteFinder = (request) =>
+  router.find({ method: request.method, path: encodedPath(request) })?.route;
 
 /** Returns undefined if there is no route with this path. */
 export async function answerRuleApi(

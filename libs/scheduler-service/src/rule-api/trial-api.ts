@@ -4,7 +4,7 @@
  */
 import { decodeGrafanaRule, fieldAt, folderUidOf, ruleFileJson } from '@tocsin/evaluation';
 import type { GrafanaGroup } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
+import { AppError, BODY_BYTES } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, formatNanos, instantOf } from '@tocsin/model';
 import { Field, Mistakes } from '@tocsin/settings';
@@ -29,6 +29,7 @@ export const trialRoutes: readonly ApiRoute[] = [
     path: '/api/v1/rule/test/grafana',
     right: 'edit',
     scope: 'checked',
+    bodyBytesMax: BODY_BYTES.form,
     action: 'rule.test',
     id: 'testGrafanaRule',
     summary: 'Returns the alerts that a rule would send now, without its pending period',
@@ -41,6 +42,7 @@ export const trialRoutes: readonly ApiRoute[] = [
     path: '/api/v1/rule/test/prometheus',
     right: 'edit',
     scope: 'checked',
+    bodyBytesMax: BODY_BYTES.form,
     action: 'rule.test',
     id: 'testPrometheusRule',
     summary: 'The same for a rule as in a rule file',

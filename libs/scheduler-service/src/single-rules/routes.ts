@@ -6,7 +6,7 @@
  *
  * Why: docs/adr/0085-rules-in-the-console.md
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, BODY_BYTES } from '@tocsin/kernel';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { changing, type ApiCall, type ApiRoute } from '../rule-api/route.ts';
 import { requireRule } from './find-rule.ts';
@@ -74,6 +74,7 @@ export const singleRuleRoutes: readonly ApiRoute[] = [
     path: `${RULES}/{uid}/chart`,
     right: 'edit',
     scope: 'checked',
+    bodyBytesMax: BODY_BYTES.form,
     action: 'rule.test',
     id: 'previewRuleChart',
     summary: 'The chart that a rule would have after a change. Nothing is saved',

@@ -16,6 +16,7 @@
 import { isIP } from 'node:net';
 import {
   AppError,
+  BODY_BYTES,
   isSignedIn,
   unnamed,
   type AuditRecord,
@@ -24,6 +25,7 @@ import {
   type HttpHandler,
   type HttpRequest,
   type Identity,
+  type RouteAccess,
   type WallMs,
 } from '@tocsin/kernel';
 import type { FreshFiles } from '../fresh-files.ts';
@@ -145,6 +147,11 @@ export class Access {
       if (!(error instanceof AppError)) throw error;
       return { address: arrival.address, refusal: error };
     }
+  }
+
+  /** Returns the route of a request if it is one below `/auth/` that has a body. */
+  routeOf({ path }: HttpRequest): RouteAccess | undefined {
+    return path === RECORDS_PATH ? { right: 'administer', bodyBytesMax: BODY_BYTES.list } : undefined;
   }
 
   /** Answers the routes below `/auth/`. Returns undefined for all others, and without an OpenID provider. */

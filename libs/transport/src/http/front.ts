@@ -4,7 +4,10 @@
  * Processes every request, whether it arrives by HTTP/1.1 or HTTP/2: authentication, route prefix, limits,
  * handler and response.
  *
- *  - The body is read completely, up to `maxBodyBytes`, before the handler runs.
+ *  - The body is read completely before the handler runs, but only if the caller has the right of the route,
+ *    and only up to the limit of the route.
+ *  - Whatever a request holds is counted for its caller (`capacity.ts`). A request counts as running only when
+ *    its body is complete.
  *  - `timeoutMs` limits the time until the response starts. A streamed response may then last as long as the
  *    client stays connected.
  *  - Streamed responses are produced as fast as the client reads. Their iterator is ended when the client
@@ -12,42 +15,48 @@
  */
 import {
   AppError,
+  BODY_BYTES,
+  callerKeyOf,
+  hasRight,
   unnamed,
+  type Claim,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
   type Identity,
   type Logger,
   type Meter,
+  type RouteAccess,
+  type RouteFinder,
+  type Shares,
 } from '@tocsin/kernel';
 import type { Access, Admission, Admitted, Arrival } from '../access/access.ts';
 import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
+import { capacityOf, EVENT_STREAMS_MAX, type Capacity, type Lane } from './capacity.ts';
 import { HttpObserver } from './http-metrics.ts';
+import { readBody } from './request-body.ts';
 import { HEALTH_PATHS, readTarget, type RouteResponse, type Target } from './target.ts';
 import type { RawHeaders, Wire } from './wire.ts';
 
-/**
- * The maximum number of open event streams. They last for hours, so they do not count as running GET
- * requests.
- */
-export const EVENT_STREAMS_MAX = 512;
-/** All request bodies together may be this many times larger than the limit of one. */
-export const BODIES_AT_ONCE = 4;
-/** Callers without a role must not use up the memory for bodies, which alerts need. */
-const STRANGER_BODY_BYTES_MAX = 8 * 1024;
+/** After this time, a read whose answer is still being sent may be cut off to let another one run. */
+const SLOW_READ_MS = 10_000;
+/** The buffers of the operating system take smaller answers at once. */
+const LARGE_ANSWER_BYTES = 64 * 1024;
 /** Callers who were refused often wait this long for the next refusal. Allowed requests never wait. */
 const SLOWED_MS = 1_000;
 const RECHECK_MS = 1_000;
 
 export interface FrontOptions {
   readonly handler: HttpHandler;
+  /** If missing, anybody with a role may send a large body to any path. */
+  readonly routeOf?: RouteFinder;
   /** A path like `/alertmanager`, outside of which nothing is served. Empty or `/` for none. */
   readonly routePrefix?: string;
   readonly maxBodyBytes: number;
   /** If a handler takes longer to start its response, the client gets 503. No limit if 0 or less. */
   readonly timeoutMs?: number;
-  /** The maximum number of simultaneous GET requests. More are rejected with 503. No limit if 0. */
+  /** The number of simultaneous reads at which the caller with the most of them gets 503. Default: 256. */
   readonly getConcurrency?: number;
   /** Authenticates requests. If missing, all requests are allowed. */
   readonly security?: WebSecurity;
@@ -69,17 +78,18 @@ interface Exchange {
   readonly extra: Verdict['headers'];
   readonly request: HttpRequest;
   readonly caller: Admitted;
-  /** Stops counting the request as a running GET. */
-  readonly release: () => void;
+  readonly lane: Lane;
+  /** Counts the body until the handler has finished. */
+  readonly bodyClaim: Claim | undefined;
+  /** Counts the request as running until the handler has finished and the answer was sent. */
+  runningClaim: Claim | undefined;
 }
 
 export class Front {
-  getsInFlight = 0;
   /** Tells whether only this machine can reach the server. */
   isLocal = false;
   readonly #eventStreams = new Map<Wire, AsyncIterator<string>>();
-  /** The total size of incomplete bodies. Bodies that arrive in a single chunk are not counted. */
-  #bodyBytes = 0;
+  readonly #capacity: Capacity;
   #isStopping = false;
   readonly #options: FrontOptions;
   readonly #prefix: string;
@@ -88,8 +98,15 @@ export class Front {
   constructor(options: FrontOptions) {
     this.#options = options;
     this.#prefix = (options.routePrefix ?? '').replace(/\/+$/, '');
+    this.#capacity = capacityOf(options.maxBodyBytes, options.getConcurrency ?? 0);
     const { meter } = options;
     if (meter !== undefined) this.#observer = new HttpObserver(meter, () => this.getsInFlight);
+  }
+
+  readonly onConnectionDisplaced: () => void = () => this.#observer?.refused('connections');
+
+  get getsInFlight(): number {
+    return this.#capacity.reads.used + this.#capacity.scrapes.used;
   }
 
   /**
@@ -109,9 +126,9 @@ export class Front {
     if (isHealthCheck(target))
       return this.#accept(wire, target, security?.headers ?? NO_HEADERS, {
         identity: this.#stranger,
-        address: '',
+        address: wire.address,
       });
-    const verdict = security?.admit(wire.headers['authorization']) ?? NO_LOGIN;
+    const verdict = security?.admit(wire.headers['authorization'], wire.address) ?? NO_LOGIN;
     if (!(verdict instanceof Promise)) return this.#onVerdict(wire, target, verdict);
     verdict.then(
       (each) => this.#onVerdict(wire, target, each),
@@ -158,92 +175,79 @@ export class Front {
   }
 
   #accept(wire: Wire, target: Target | RouteResponse, extra: Verdict['headers'], caller: Admitted): void {
-    // The client may have left while its login was checked. Its GET would then be counted forever.
+    // The client may have left while its login was checked. Its claims would then never be released.
     if (wire.isGone) return;
-    const { address, identity } = caller;
-    const startedAt = performance.now();
-    const { method } = wire;
     if ('status' in target) return this.#refuse(wire, extra, target);
-    let release = nothing;
-    if (method === 'GET' && !isHealthCheck(target)) {
-      const { getConcurrency = 0 } = this.#options;
-      if (getConcurrency > 0 && this.getsInFlight >= getConcurrency) {
-        this.#observer?.getRefused();
-        const text = `Limit of concurrent GET requests reached (${getConcurrency}), try again later.\n\n`;
-        return this.#refuse(wire, extra, plain(503, text));
-      }
-      release = this.#countGet(wire);
-    }
-    const ask = (body: Uint8Array): void => {
+    const startedAt = performance.now();
+    const { address, identity } = caller;
+    const { path, query } = target;
+    const { headers, method, url: rawUrl } = wire;
+    const trail = this.#options.access?.trail;
+    const requestWith = (body: Uint8Array): HttpRequest => {
       const text = (): string => Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8');
-      const { path, query } = target;
-      const trail = this.#options.access?.trail;
-      const { headers, url: rawUrl } = wire;
-      const request = { method, path, rawUrl, query, headers, body, text, identity, address, trail };
-      this.#handle({ wire, startedAt, extra, request, caller, release });
+      return { method, path, rawUrl, query, headers, body, text, identity, address, trail };
     };
-    if (!wire.hasBody) return ask(NO_BYTES);
-    if (identity.grants?.length !== 0 || Number(wire.headers['content-length']) <= STRANGER_BODY_BYTES_MAX)
-      return this.#readBody(wire, extra, ask);
-    // The route still runs, so that the refusal is explained and recorded like any other.
-    wire.dropBody();
-    ask(NO_BYTES);
+    const route = wire.hasBody ? this.#routeOf(requestWith(NO_BYTES)) : PUBLIC;
+    const lane = isHealthCheck(target) ? 'strangers' : laneOf(identity, route);
+    const name = callerKeyOf(caller);
+    wire.assignConnection(`${lane} ${name}`);
+    const run = (body: Uint8Array, bodyClaim?: Claim): void => {
+      const request = requestWith(body);
+      this.#run({ wire, startedAt, extra, request, caller, lane, bodyClaim, runningClaim: undefined });
+    };
+    if (!wire.hasBody) return run(NO_BYTES);
+    if (!hasRight(identity, route.right)) {
+      // The route still runs, so that the refusal is explained and recorded like any other.
+      wire.dropBody();
+      return run(NO_BYTES);
+    }
+    const memory = this.#capacity.bodies[lane];
+    const bytesMax = Math.min(
+      route.bodyBytesMax ?? BODY_BYTES.small,
+      this.#options.maxBodyBytes,
+      memory.capacity,
+    );
+    const onRefused = (reason: string): void => {
+      if (reason !== 'too-large') this.#observer?.refused('capacity');
+      const answer =
+        reason === 'too-large' ? plain(413, `request body larger than ${bytesMax} bytes\n`) : BODIES_FULL;
+      this.#refuse(wire, extra, answer);
+    };
+    readBody(wire, { bytesMax, memory, caller: name, onBody: run, onRefused });
   }
 
-  #countGet(wire: Wire): () => void {
-    let isCounted = true;
-    this.getsInFlight++;
-    const release = (): void => {
-      if (isCounted) this.getsInFlight--;
-      isCounted = false;
-    };
-    wire.onGone(release);
-    return release;
+  #routeOf(request: HttpRequest): RouteAccess {
+    const { access, routeOf = anyRoute } = this.#options;
+    return access?.routeOf(request) ?? routeOf(request) ?? PUBLIC;
   }
 
-  #readBody(wire: Wire, extra: Verdict['headers'], ask: (body: Uint8Array) => void): void {
-    const { maxBodyBytes } = this.#options;
-    if (Number(wire.headers['content-length'] ?? 0) > maxBodyBytes) return this.#tooLarge(wire, extra);
-    let first: Buffer | undefined;
-    let more: Buffer[] | undefined;
-    let length = 0;
-    let isRefused = false;
-    const forget = (): void => {
-      if (more !== undefined) this.#bodyBytes -= length;
-      [first, more, length] = [undefined, undefined, 0];
-    };
-    const refuse = (how: () => void): void => {
-      isRefused = true;
-      forget();
-      how();
-    };
-    const onChunk = (chunk: Buffer): void => {
-      if (isRefused) return;
-      if (first === undefined) {
-        first = chunk;
-      } else if (more === undefined) {
-        more = [first];
-        this.#bodyBytes += length;
-        // If the client disconnects, its bytes no longer count.
-        wire.onGone(forget);
-      }
-      more?.push(chunk);
-      length += chunk.length;
-      if (more !== undefined) this.#bodyBytes += chunk.length;
-      if (length > maxBodyBytes) refuse(() => this.#tooLarge(wire, extra));
-      else if (more !== undefined && this.#bodyBytes > maxBodyBytes * BODIES_AT_ONCE)
-        refuse(() => this.#refuse(wire, extra, BODIES_FULL));
-    };
-    wire.readBody(onChunk, () => {
-      if (isRefused) return;
-      const body = more === undefined ? (first ?? NO_BYTES) : Buffer.concat(more, length);
-      forget();
-      ask(body);
+  #run(exchange: Exchange): void {
+    const { wire, extra, caller, startedAt } = exchange;
+    const running = this.#limitOf(exchange);
+    if (running === undefined) return this.#handle(exchange);
+    exchange.runningClaim = running.take(callerKeyOf(caller), 1, () => {
+      const isSlow = wire.isHeadSent && performance.now() - startedAt > SLOW_READ_MS;
+      if (isSlow) wire.cut();
+      return isSlow;
     });
+    if (exchange.runningClaim !== undefined) return this.#handle(exchange);
+    exchange.bodyClaim?.release();
+    if (running !== this.#capacity.reads) {
+      this.#observer?.refused('capacity');
+      return this.#refuse(wire, extra, REQUESTS_FULL);
+    }
+    this.#observer?.getRefused();
+    const text = `Limit of concurrent GET requests reached (${running.capacity}), try again later.\n\n`;
+    this.#refuse(wire, extra, plain(503, text));
   }
 
-  #tooLarge(wire: Wire, extra: Verdict['headers']): void {
-    this.#refuse(wire, extra, plain(413, `request body larger than ${this.#options.maxBodyBytes} bytes\n`));
+  /** Health checks, alerts and the changes that users make never wait for other requests. */
+  #limitOf({ lane, request }: Exchange): Shares | undefined {
+    const { reads, scrapes, strangerRequests } = this.#capacity;
+    if (isHealthCheck(request)) return undefined;
+    if (lane === 'strangers') return strangerRequests;
+    if (!isRead(request)) return undefined;
+    return request.path === '/metrics' ? scrapes : reads;
   }
 
   /** Responds without reading the body. */
@@ -259,10 +263,12 @@ export class Front {
     try {
       answer = this.#options.access?.answer(exchange.request) ?? this.#options.handler(exchange.request);
     } catch (thrown) {
+      releaseClaims(exchange);
       return this.#failed(exchange, thrown);
     }
-    if (answer instanceof Promise) void this.#answerLater(exchange, answer);
-    else this.#answer(exchange, answer);
+    if (answer instanceof Promise) return void this.#answerLater(exchange, answer);
+    releaseClaims(exchange);
+    this.#answer(exchange, answer);
   }
 
   async #answerLater(exchange: Exchange, pending: Promise<HttpResponse>): Promise<void> {
@@ -271,6 +277,7 @@ export class Front {
     if (timeoutMs > 0) {
       timer = setTimeout(() => {
         const answer = plain(503, `Exceeded configured timeout of ${formatTimeout(timeoutMs)}.\n`);
+        releaseClaims(exchange);
         this.#send(exchange, answer.status, answer.headers, answer.body);
       }, timeoutMs);
     }
@@ -282,6 +289,7 @@ export class Front {
       this.#failed(exchange, thrown);
     } finally {
       clearTimeout(timer);
+      releaseClaims(exchange);
     }
   }
 
@@ -289,15 +297,25 @@ export class Front {
     const { status, headers, body } = answer;
     if (typeof body === 'string' || body instanceof Uint8Array)
       return this.#send(exchange, status, headers, body);
-    if (isEventStream(headers) && (this.#isStopping || this.#eventStreams.size >= EVENT_STREAMS_MAX)) {
+    if (isEventStream(headers) && (this.#isStopping || !this.#countEventStream(exchange))) {
       discard(body);
       return this.#send(exchange, STREAMS_FULL.status, STREAMS_FULL.headers, STREAMS_FULL.body);
     }
     void this.#stream(exchange, answer, body);
   }
 
+  #countEventStream({ wire, caller }: Exchange): boolean {
+    const claim = this.#capacity.eventStreams.take(callerKeyOf(caller), 1, (holdsMore) => {
+      if (holdsMore) wire.cut();
+      return holdsMore;
+    });
+    if (claim === undefined) this.#observer?.refused('capacity');
+    else wire.onGone(() => claim.release());
+    return claim !== undefined;
+  }
+
   async #stream(
-    { wire, extra, request, caller, startedAt, release }: Exchange,
+    { wire, extra, request, caller, startedAt, runningClaim }: Exchange,
     { status, headers }: HttpResponse,
     slices: AsyncIterable<string>,
   ): Promise<void> {
@@ -313,7 +331,7 @@ export class Front {
       if (isEvents) {
         // The first event may take minutes, so the headers are sent now. The duration of an event stream says
         // nothing about the server, so it is measured here.
-        release();
+        runningClaim?.release();
         this.#eventStreams.set(wire, iterator);
         wire.onGone(() => this.#eventStreams.delete(wire));
         endWithRights(wire, caller);
@@ -352,28 +370,48 @@ export class Front {
     headers: HttpResponse['headers'],
     body: string | Uint8Array,
   ): void {
-    const { release, request } = exchange;
+    const { request, runningClaim } = exchange;
     if ((status !== 401 && status !== 403) || request.trail?.isRefusedOften(request) !== true)
       return this.#sendNow(exchange, status, headers, body);
     // A waiting refusal must not take the place of an allowed request.
-    release();
+    runningClaim?.release();
     setTimeout(() => this.#sendNow(exchange, status, headers, body), SLOWED_MS);
   }
 
   #sendNow(
-    { wire, extra, request, startedAt }: Exchange,
+    exchange: Exchange,
     status: number,
     headers: HttpResponse['headers'],
     body: string | Uint8Array,
   ): void {
+    const { wire, extra, request, startedAt } = exchange;
     if (wire.isHeadSent || wire.isGone) return;
+    // A change has been made already, so its answer must not say otherwise.
+    if (!this.#countAnswer(exchange, body.length) && isRead(request)) {
+      this.#observer?.refused('capacity');
+      return this.#refuse(wire, extra, ANSWERS_FULL);
+    }
     if (this.#isStopping) wire.isLast();
     wire.send(status, withLength(rawHeaders(headers, extra), status, body), body);
     this.#observe(request, status, startedAt, body.length);
   }
 
-  #observe({ path, method }: HttpRequest, status: number, startedAt: number, bytes: number): void {
-    this.#observer?.answered(path, method, status, (performance.now() - startedAt) / 1000, bytes);
+  /** Returns false if there is no capacity. The only large answers for strangers are files, which are not copied. */
+  #countAnswer({ wire, caller, lane }: Exchange, bytes: number): boolean {
+    if (bytes < LARGE_ANSWER_BYTES || lane === 'strangers') return true;
+    const { answers } = this.#capacity;
+    // An answer of any size must be possible, and must leave capacity for others.
+    const claim = answers.take(callerKeyOf(caller), Math.min(bytes, Math.floor(answers.capacity / 2)), () => {
+      wire.cut();
+      return true;
+    });
+    if (claim !== undefined) wire.onGone(() => claim.release());
+    return claim !== undefined;
+  }
+
+  #observe({ identity, path, method }: HttpRequest, status: number, startedAt: number, bytes: number): void {
+    const seconds = (performance.now() - startedAt) / 1000;
+    this.#observer?.answered(path, method, status, seconds, bytes, hasRight(identity, 'any'));
   }
 
   #report(wire: Wire, thrown: unknown): void {
@@ -384,6 +422,25 @@ export class Front {
     });
   }
 }
+
+function laneOf(identity: Identity, { right }: RouteAccess): Lane {
+  if (!hasRight(identity, right === 'public' ? 'any' : right)) return 'strangers';
+  return right === 'send' ? 'alerts' : 'users';
+}
+
+/** Runs when the handler has finished. A client that disconnects earlier must not be able to start more work. */
+function releaseClaims({ wire, lane, bodyClaim, runningClaim }: Exchange): void {
+  bodyClaim?.release();
+  if (runningClaim === undefined) return;
+  // Strangers who read a file slowly must not keep others from signing in.
+  if (wire.isGone || lane === 'strangers') runningClaim.release();
+  else wire.onGone(() => runningClaim.release());
+}
+
+const isRead = ({ method }: HttpRequest): boolean => method === 'GET' || method === 'HEAD';
+
+const PUBLIC: RouteAccess = { right: 'public' };
+const anyRoute: RouteFinder = () => ({ right: 'any', bodyBytesMax: BODY_BYTES.document });
 
 /** Event streams last for hours, so their callers are checked again and again. */
 function endWithRights(wire: Wire, { identity, isStillValid }: Admitted): void {
@@ -401,7 +458,6 @@ const ANONYMOUS = unnamed('anonymous');
 const NO_BYTES = new Uint8Array(0);
 const NO_HEADERS: Verdict['headers'] = [];
 const NO_LOGIN: Verdict = { headers: NO_HEADERS };
-const nothing = (): void => undefined;
 
 const isEventStream = (headers: HttpResponse['headers']): boolean =>
   headers['Content-Type']?.startsWith('text/event-stream') === true;
@@ -427,7 +483,11 @@ const REFUSALS: Readonly<Record<Refusal, RouteResponse>> = {
 };
 
 const STREAMS_FULL = plain(503, `${EVENT_STREAMS_MAX} event streams are already open; close some of them\n`);
-const BODIES_FULL = plain(503, 'too many large requests at once, try again later\n', { 'Retry-After': '1' });
+const tooMany = (what: string): RouteResponse =>
+  plain(503, `too many ${what} at once, try again later\n`, { 'Retry-After': '1' });
+const BODIES_FULL = tooMany('large requests');
+const ANSWERS_FULL = tooMany('large answers');
+const REQUESTS_FULL = tooMany('requests');
 
 /** Adds the configured headers, unless the response has its own. */
 function rawHeaders(headers: HttpResponse['headers'], extra: Verdict['headers']): RawHeaders {

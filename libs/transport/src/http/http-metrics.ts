@@ -32,10 +32,17 @@ export const httpMetrics = {
   },
   refused: {
     name: 'tocsin_http_requests_refused_total',
-    help: 'Requests that were refused because of --web.config.file: wrong user or password, rate limit, too many password checks, or an invalid file.',
+    help: 'Requests that were refused: wrong user or password, rate limit, too many password checks (busy), an invalid --web.config.file, or the caller has used up its share of the server (capacity). The reason connections counts connections that were closed because too many were open.',
     type: 'counter',
     labels: ['reason'],
-    initial: [{ reason: 'unauthorized' }, { reason: 'rate_limit' }, { reason: 'busy' }, { reason: 'config' }],
+    initial: [
+      { reason: 'unauthorized' },
+      { reason: 'rate_limit' },
+      { reason: 'busy' },
+      { reason: 'config' },
+      { reason: 'capacity' },
+      { reason: 'connections' },
+    ],
   },
 } as const;
 
@@ -43,9 +50,11 @@ type RefusalReason = (typeof httpMetrics.refused.initial)[number]['reason'];
 
 /**
  * The maximum number of paths in the label `handler`. A path is added with its first response that is not
- * 404.
+ * 404. For a caller without a role, it must be 200.
  */
 const HANDLERS_MAX = 128;
+/** Each series repeats its path, and a client can send 64 KiB of it. */
+const HANDLER_LENGTH_MAX = 128;
 const METHODS: ReadonlyMap<string, string> = new Map(
   ['GET', 'POST', 'PUT', 'DELETE', 'HEAD', 'OPTIONS', 'PATCH', 'CONNECT', 'TRACE'].map((method) => [
     method,
@@ -70,8 +79,15 @@ export class HttpObserver {
   }
 
   /** `path` does not include the route prefix. */
-  answered(path: string, method: string, status: number, seconds: number, bytes: number): void {
-    const handler = this.#handlerOf(path, status);
+  answered(
+    path: string,
+    method: string,
+    status: number,
+    seconds: number,
+    bytes: number,
+    hasRole: boolean,
+  ): void {
+    const handler = this.#handlerOf(path, status, hasRole);
     const named = METHODS.get(method) ?? 'unknown';
     this.#meter.observe(httpMetrics.duration, seconds, { handler, method: named, code: String(status) });
     if (!path.startsWith('/api/v2'))
@@ -86,14 +102,15 @@ export class HttpObserver {
     this.#meter.add(httpMetrics.refused, 1, { reason });
   }
 
-  #handlerOf(path: string, status: number): string {
+  #handlerOf(path: string, status: number, hasRole: boolean): string {
     if (this.#handlers.has(path)) return path;
     if (path.startsWith(SILENCE)) return `${SILENCE}{silenceID}`;
     if (status === 404) return 'other';
     if (path.includes(ACK_LINK)) return `${ACK_LINK}{token}`;
     const handler = path.replace(UUID, '/{silenceID}').replace(FINGERPRINT, '/{fingerprint}');
     if (this.#handlers.has(handler)) return handler;
-    if (this.#handlers.size >= HANDLERS_MAX) return 'other';
+    if (this.#handlers.size >= HANDLERS_MAX || handler.length > HANDLER_LENGTH_MAX) return 'other';
+    if (!hasRole && status !== 200) return 'other';
     this.#handlers.add(handler);
     return handler;
   }

@@ -15,6 +15,7 @@ import { createServer as createHttp2Server, type ServerHttp2Session } from 'node
 import type { Socket } from 'node:net';
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import { messageOf, type Logger } from '@tocsin/kernel';
+import type { Connections } from '../connections.ts';
 import type { ServedTls, WebSecurity } from '../web/web-security.ts';
 import { clientRefusal } from '../web/web-tls.ts';
 import { Http2Wire, type Wire } from './wire.ts';
@@ -31,6 +32,7 @@ const PLAIN_HTTP_ANSWER = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP r
 
 interface SecureListenerOptions {
   readonly security: WebSecurity;
+  readonly connections: Connections;
   /** Handles a connection that uses HTTP/1.1. */
   readonly serveHttp1: (socket: TLSSocket) => void;
   readonly onRequest: (wire: Wire) => void;
@@ -57,7 +59,6 @@ export class SecureListener {
       ...RESETS,
     });
     this.#http2.on('session', (session) => this.#watch(session));
-    this.#http2.on('stream', (stream, headers) => options.onRequest(new Http2Wire(stream, headers)));
     this.#http2.on('sessionError', (error) => this.#debug(error));
   }
 
@@ -135,10 +136,15 @@ export class SecureListener {
 
   #watch(session: ServerHttp2Session): void {
     this.#sessions.add(session);
+    const { connections, onRequest } = this.#options;
+    const { socket } = session;
     let streams = 0;
-    session.on('stream', (stream) => {
+    session.on('stream', (stream, headers) => {
       streams++;
       stream.once('close', () => streams--);
+      const wire = new Http2Wire(stream, headers, (caller) => connections.assign(socket, caller));
+      wire.onGone(connections.addRequest(socket));
+      onRequest(wire);
     });
     session.once('close', () => this.#sessions.delete(session));
     session.on('error', (error) => this.#debug(error));

@@ -15,8 +15,8 @@ import {
 } from '@tocsin/kernel';
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
+import { EVENT_STREAMS_MAX } from './capacity.ts';
 import { inheritedSockets } from './descriptors.ts';
-import { BODIES_AT_ONCE, EVENT_STREAMS_MAX } from './front.ts';
 import { serveHttp, type HttpServing, type ServeHttpOptions } from './server.ts';
 import { readQuery, readTarget } from './target.ts';
 import { Http1Wire, STALL_MS } from './wire.ts';
@@ -150,32 +150,6 @@ describe('an HTTP request', () => {
     const answer = await ask(port, 'POST', '/', Buffer.alloc(5_000_000));
     expect(answer.status).toBe(413);
     expect(answer.headers['connection']).toBe('close');
-  });
-
-  it('gets 503 while too many large bodies are being received', async () => {
-    const { port } = await serve((request) => text(String(request.body.length)));
-    const head = 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n';
-    const halves = await Promise.all(Array.from({ length: BODIES_AT_ONCE + 1 }, () => opened(port)));
-    for (const socket of halves) {
-      socket.resume();
-      socket.write(`${head}${'x'.repeat(400)}`);
-      await new Promise((later) => setTimeout(later, 20));
-      socket.write('x'.repeat(500));
-    }
-    const late = async (): Promise<string> => {
-      const socket = await opened(port);
-      const got = heard(socket);
-      socket.write(`${head}${'x'.repeat(500)}`);
-      await new Promise((later) => setTimeout(later, 20));
-      socket.write('x'.repeat(500));
-      await expect.poll(got).toContain('HTTP/1.1');
-      return got().slice(9, 12);
-    };
-    await expect.poll(late).toBe('503');
-    for (const socket of halves) socket.destroy();
-    await expect.poll(late).toBe('200');
-    // Bodies that arrive in a single chunk are not affected.
-    expect((await ask(port, 'POST', '/', 'x')).status).toBe(200);
   });
 
   it('gets 400 for an invalid escape sequence in the path', async () => {
@@ -480,6 +454,13 @@ describe('metrics of HTTP requests', () => {
     expect(counted.join()).not.toContain('secret');
   });
 
+  it('do not contain very long paths', async () => {
+    const counted: string[] = [];
+    const { port } = await serve(() => text(''), { meter: recordingMeter(counted) });
+    await ask(port, 'GET', `/${'x'.repeat(60_000)}`);
+    expect(counted[0]).toContain('"handler":"other"');
+  });
+
   it('have a limited number of series', async () => {
     const counted: string[] = [];
     const { port } = await serve(() => text(''), { meter: recordingMeter(counted) });
@@ -493,7 +474,7 @@ describe('slow HTTP clients', () => {
   it('are disconnected when they do not read their response', async () => {
     const socket = await new Promise<Socket>((settle) => {
       const server = createServer((request, response) => {
-        new Http1Wire(request, response).send(200, [], 'x'.repeat(20_000_000));
+        new Http1Wire(request, response, () => undefined).send(200, [], 'x'.repeat(20_000_000));
         settle(request.socket);
         server.close();
       });

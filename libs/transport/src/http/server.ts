@@ -13,8 +13,10 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { HostPort } from '@tocsin/kernel';
+import { Connections } from '../connections.ts';
 import { listenError } from '../errors.ts';
 import { hostPort, isLoopbackHost, parseListenAddress } from '../listen-address.ts';
+import { connectionsMax } from './capacity.ts';
 import { Front, type FrontOptions } from './front.ts';
 import { SecureListener } from './secure-listener.ts';
 import { Http1Wire } from './wire.ts';
@@ -28,7 +30,6 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_MS = 300_000;
 /** The idle time after which TCP checks whether the other side still exists. */
 const PROBE_MS = 60_000;
-const CONNECTIONS_MAX = 20_000;
 /** How often Node.js checks for clients that take too long. */
 const TIMEOUT_CHECK_MS = 1_000;
 
@@ -58,10 +59,11 @@ export interface HttpServing {
  */
 export async function serveHttp(options: ServeHttpOptions): Promise<HttpServing> {
   const front = new Front(options);
+  const connections = new Connections(connectionsMax(), front.onConnectionDisplaced);
   const listeners: Listener[] = [];
   const addresses: HostPort[] = [];
   const open = async (how: (server: Server) => Promise<HostPort>): Promise<void> => {
-    const listener = new Listener(options, front);
+    const listener = new Listener(options, front, connections);
     addresses.push(await how(listener.server));
     listeners.push(listener);
   };
@@ -117,7 +119,7 @@ class Listener {
   /** Connections without any request yet. Node.js does not treat them as idle when the server closes. */
   readonly #newConnections = new Set<Socket>();
 
-  constructor({ security, logger }: ServeHttpOptions, front: Front) {
+  constructor({ security, logger }: ServeHttpOptions, front: Front, connections: Connections) {
     const limits = {
       maxHeaderSize: HEADER_BYTES_MAX,
       headersTimeout: HEADERS_TIMEOUT_MS,
@@ -130,10 +132,18 @@ class Listener {
       keepAliveInitialDelay: PROBE_MS,
     };
     this.server = createServer(limits, (request: IncomingMessage, response: ServerResponse) => {
-      this.#newConnections.delete(request.socket);
-      front.request(new Http1Wire(request, response));
+      const { socket } = request;
+      this.#newConnections.delete(socket);
+      const wire = new Http1Wire(request, response, (caller) => connections.assign(socket, caller));
+      if (response.socket !== null) return front.request(wire);
+      // A pipelined request waits until the one before it is answered. Until then, Node.js would not tell it that
+      // the client has disconnected, so it would never release what it holds.
+      const stopCounting = connections.addRequest(socket);
+      response.once('socket', () => {
+        stopCounting();
+        setImmediate(() => front.request(wire));
+      });
     });
-    this.server.maxConnections = CONNECTIONS_MAX;
     this.server.on('clientError', rejectBadClient);
     const keep = (socket: Socket): void => {
       this.#newConnections.add(socket);
@@ -141,6 +151,7 @@ class Listener {
     };
     if (security?.isTls !== true) {
       this.server.on('connection', keep);
+      this.server.on('connection', (socket: Socket) => connections.add(socket));
       return;
     }
     // The listeners of this server must get the decrypted connection instead of the raw one.
@@ -148,6 +159,7 @@ class Listener {
     this.server.removeAllListeners('connection');
     const secure = new SecureListener({
       security,
+      connections,
       serveHttp1: (socket) => {
         keep(socket);
         for (const serve of serveHttp1) serve.call(this.server, socket);
@@ -158,6 +170,7 @@ class Listener {
       logger,
     });
     this.server.on('connection', (socket: Socket) => secure.accept(socket));
+    this.server.on('connection', (socket: Socket) => connections.add(socket));
     this.#secure = secure;
   }
 

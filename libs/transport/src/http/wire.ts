@@ -21,6 +21,8 @@ export const STALL_MS = 30_000;
 /** Names and values in turn: name, value, name, value. */
 export type RawHeaders = string[];
 
+type AssignConnection = (caller: string) => void;
+
 export interface Wire {
   readonly method: string;
   readonly url: string;
@@ -32,6 +34,8 @@ export interface Wire {
   readonly isHeadSent: boolean;
   /** The client has disconnected, or the response is complete. */
   readonly isGone: boolean;
+  /** Counts the connection for this caller from now on. */
+  readonly assignConnection: AssignConnection;
   /** Runs once, when the client disconnects or the response is complete. */
   onGone(run: () => void): void;
   readBody(onChunk: (chunk: Buffer) => void, onEnd: () => void): void;
@@ -57,10 +61,12 @@ export interface Wire {
 }
 
 export class Http1Wire implements Wire {
+  readonly assignConnection: AssignConnection;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: IncomingMessage, response: ServerResponse, assignConnection: AssignConnection) {
+    this.assignConnection = assignConnection;
     this.#request = request;
     this.#response = response;
   }
@@ -166,9 +172,11 @@ export class Http2Wire implements Wire {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly address: string;
+  readonly assignConnection: AssignConnection;
   readonly #stream: ServerHttp2Stream;
 
-  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
+  constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, assignConnection: AssignConnection) {
+    this.assignConnection = assignConnection;
     this.#stream = stream;
     this.method = headers[':method'] ?? 'GET';
     this.url = headers[':path'] ?? '/';

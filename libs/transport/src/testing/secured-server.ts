@@ -14,6 +14,7 @@ type Texts = Readonly<Record<string, string>>;
 
 export interface SecuredServer {
   readonly access: Access;
+  readonly address: string;
   readonly dir: string;
   readonly logger: CaptureLogger;
   /** Moves the wall clock. */
@@ -67,13 +68,15 @@ export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
     clock,
     logger,
   });
-  const handler: HttpHandler = (each) => guarded({ right: 'view', scope: 'checked' }, each, answer, '');
+  const route = { right: 'view', scope: 'checked' } as const;
+  const handler: HttpHandler = (each) => guarded(route, each, answer, '');
   const server = await serveHttp({
     addresses: ['127.0.0.1:0'],
     maxBodyBytes: 1e6,
     getConcurrency: 2,
     access,
     handler,
+    routeOf: () => route,
     logger,
   });
   const send: SecuredServer['send'] = (path, headers = {}, body) =>
@@ -83,6 +86,7 @@ export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
     });
   return {
     access,
+    address: server.addresses.join(),
     dir,
     logger,
     write,

@@ -8,17 +8,20 @@
  *  - Results are stored under an HMAC of user, password and bcrypt hash, with a random key. So no password
  *    stays in memory, and a changed hash in the file invalidates old results.
  *  - Failures are stored separately, so that wrong passwords cannot displace the results of valid ones.
- *  - When the queue is full, the result is `busy` and never a guess.
+ *  - The address with the fewest waiting checks is served next. When the queue is full, the one with the most
+ *    gets the result `busy`, which is never a guess.
+ *  - A pause follows each wrong password, so that guessing takes at most half of the CPU time of one core.
  *
  * Why: docs/adr/0011-password-checks-in-a-thread.md
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { messageOf, type Logger } from '@tocsin/kernel';
+import { messageOf, Shares, type Claim, type Logger } from '@tocsin/kernel';
 
-/** The maximum length of the queue. At bcrypt's usual cost of 10, the last comparison waits 2 seconds. */
+/** The maximum length of the queue. At bcrypt's usual cost of 10, the last comparison waits up to 4 seconds. */
 export const PASSWORD_CHECKS_MAX = 32;
 const OUTCOMES_KEPT_MAX = 1_024;
+const PAUSE_MS_MAX = 1_000;
 
 type PasswordOutcome = 'right' | 'wrong' | 'busy';
 
@@ -39,7 +42,10 @@ interface PasswordsOptions {
 }
 
 interface Waiting {
+  readonly question: PasswordQuestion;
   readonly key: string;
+  readonly address: string;
+  readonly claim: Claim;
   readonly settle: (outcome: PasswordOutcome) => void;
 }
 
@@ -50,6 +56,10 @@ export class Passwords {
   readonly #wrong = new RecentKeys(OUTCOMES_KEPT_MAX);
   readonly #running = new Map<string, Promise<PasswordOutcome>>();
   readonly #waiting = new Map<number, Waiting>();
+  readonly #queue = new Shares(PASSWORD_CHECKS_MAX);
+  /** The comparison that the thread is making. */
+  #current: { readonly id: number; readonly startedAt: number } | undefined;
+  #pause: NodeJS.Timeout | undefined;
   #worker: Worker | undefined;
   #nextId = 1;
   #isStopped = false;
@@ -63,15 +73,30 @@ export class Passwords {
     this.#thread();
   }
 
-  check(user: string, password: string, hash: string): PasswordOutcome | Promise<PasswordOutcome> {
+  check(
+    user: string,
+    password: string,
+    hash: string,
+    address: string,
+  ): PasswordOutcome | Promise<PasswordOutcome> {
     const key = this.#keyOf(user, password, hash);
     if (this.#right.has(key)) return 'right';
     if (this.#wrong.has(key)) return 'wrong';
     const running = this.#running.get(key);
     if (running !== undefined) return running;
-    if (this.#isStopped || this.#waiting.size >= PASSWORD_CHECKS_MAX) return 'busy';
-    const asked = this.#ask(key, password, hash);
+    if (this.#isStopped) return 'busy';
+    const id = this.#nextId++;
+    const claim = this.#queue.take(address, 1, (holdsMore) => {
+      if (!holdsMore || id === this.#current?.id) return false;
+      this.#settle(id, 'busy');
+      return true;
+    });
+    if (claim === undefined) return 'busy';
+    const asked = new Promise<PasswordOutcome>((settle) => {
+      this.#waiting.set(id, { question: { id, password, hash }, key, address, claim, settle });
+    });
     this.#running.set(key, asked);
+    this.#askNext();
     return asked;
   }
 
@@ -93,13 +118,14 @@ export class Passwords {
       .digest('base64');
   }
 
-  #ask(key: string, password: string, hash: string): Promise<PasswordOutcome> {
-    const id = this.#nextId++;
-    return new Promise((settle) => {
-      this.#waiting.set(id, { key, settle });
-      const port = this.#thread();
-      port.postMessage({ id, password, hash } satisfies PasswordQuestion);
-    });
+  #askNext(): void {
+    if (this.#current !== undefined || this.#pause !== undefined) return;
+    const checksOf = ({ address }: Waiting): number => this.#queue.heldBy(address);
+    const [next] = [...this.#waiting.values()].sort((left, right) => checksOf(left) - checksOf(right));
+    if (next === undefined) return;
+    this.#current = { id: next.question.id, startedAt: performance.now() };
+    const port = this.#thread();
+    port.postMessage(next.question);
   }
 
   #thread(): Worker {
@@ -123,20 +149,32 @@ export class Passwords {
   }
 
   #answered({ id, isRight }: PasswordAnswer): void {
+    if (this.#current?.id !== id) return;
+    const tookMs = performance.now() - this.#current.startedAt;
+    this.#current = undefined;
+    this.#settle(id, isRight ? 'right' : 'wrong');
+    if (isRight) return this.#askNext();
+    const goOn = (): void => {
+      this.#pause = undefined;
+      this.#askNext();
+    };
+    this.#pause = setTimeout(goOn, Math.min(tookMs, PAUSE_MS_MAX)).unref();
+  }
+
+  #settle(id: number, outcome: PasswordOutcome): void {
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#waiting.delete(id);
     this.#running.delete(waiting.key);
-    (isRight ? this.#right : this.#wrong).add(waiting.key);
-    waiting.settle(isRight ? 'right' : 'wrong');
+    waiting.claim.release();
+    if (outcome !== 'busy') (outcome === 'right' ? this.#right : this.#wrong).add(waiting.key);
+    waiting.settle(outcome);
   }
 
   #failWaiting(): void {
     this.#worker = undefined;
-    const waiting = [...this.#waiting.values()];
-    this.#waiting.clear();
-    this.#running.clear();
-    for (const { settle } of waiting) settle('busy');
+    this.#current = undefined;
+    for (const id of this.#waiting.keys()) this.#settle(id, 'busy');
   }
 }
 

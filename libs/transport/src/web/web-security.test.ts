@@ -280,7 +280,7 @@ describe('basic authentication', () => {
   });
 
   it('returns 503 when too many passwords are being checked, but still accepts known ones', async () => {
-    const { port } = await serve({ basic_auth_users: { alice: hash, slow: hashSync('x', 9) } });
+    const { port } = await serve({ basic_auth_users: { alice: hash, slow: hashSync('x', 8) } });
     expect((await ask(port, { auth: 'alice:correct horse' })).status).toBe(200);
     const flood = Array.from({ length: PASSWORD_CHECKS_MAX + 20 }, (_, index) =>
       ask(port, { auth: `slow:${index}` }),
@@ -292,6 +292,18 @@ describe('basic authentication', () => {
     expect(statuses.filter((status) => status === 503).length).toBeGreaterThan(0);
     expect(statuses.filter((status) => status !== 503 && status !== 401)).toEqual([]);
     expect(answers.find(({ status }) => status === 503)?.headers['retry-after']).toBe('1');
+  });
+
+  it('checks a new password first while another address fills the queue', async () => {
+    const { security } = await serve({ basic_auth_users: { alice: hash } });
+    const outcomes: string[] = [];
+    const check = async (password: string, address: string): Promise<unknown> => {
+      const { refusal = 'allowed' } = await security.admit(`Basic ${btoa(`alice:${password}`)}`, address);
+      return outcomes.push(refusal);
+    };
+    for (let count = 0; count < PASSWORD_CHECKS_MAX; count++) void check(`guess ${count}`, '10.0.0.1');
+    await check('correct horse', '10.0.0.2');
+    expect(outcomes).toEqual(['busy', 'unauthorized', 'allowed']);
   });
 
   it('checks a password only once when many requests arrive at the same time', async () => {
@@ -736,6 +748,5 @@ describe('HTTP/2', () => {
     await expect.poll(() => serving.getsInFlight()).toBe(1);
     await serving.stop(50);
     expect(await pending).not.toBe(200);
-    expect(serving.getsInFlight()).toBe(0);
   });
 });

@@ -119,10 +119,12 @@ export class WebSecurity {
     return this.#served;
   }
 
-  /** Decides about a request by its `Authorization` header. */
-  admit(authorization: string | undefined): Verdict | Promise<Verdict> {
+  /** Decides about a request by its `Authorization` header. Its password check counts for `address`. */
+  admit(authorization: string | undefined, address: string): Verdict | Promise<Verdict> {
     const fresh = this.#refresh();
-    return fresh === undefined ? this.#decide(authorization) : fresh.then(() => this.#decide(authorization));
+    return fresh === undefined
+      ? this.#decide(authorization, address)
+      : fresh.then(() => this.#decide(authorization, address));
   }
 
   stop(): Promise<void> {
@@ -177,7 +179,7 @@ export class WebSecurity {
     this.#loggedProblem = problem;
   }
 
-  #decide(authorization: string | undefined): Verdict | Promise<Verdict> {
+  #decide(authorization: string | undefined, address: string): Verdict | Promise<Verdict> {
     const { config, configProblem } = this.#loaded;
     if (configProblem !== undefined) return refusedFor('config', []);
     if (this.#bucket?.take(performance.now()) === false) return refusedFor('rate_limit', []);
@@ -192,7 +194,7 @@ export class WebSecurity {
     const hash = users.get(user);
     // A hash is compared for unknown users, too, because the response time must not reveal which users exist.
     const standIn = this.#hashes[this.#passwords.draw(user, this.#hashes.length)] ?? '';
-    const outcome = this.#passwords.check(user, password, hash ?? standIn);
+    const outcome = this.#passwords.check(user, password, hash ?? standIn, address);
     const verdict = (is: Awaited<typeof outcome>): Verdict => {
       if (is === 'busy') return refusedFor('busy', headers);
       return is === 'right' && hash !== undefined

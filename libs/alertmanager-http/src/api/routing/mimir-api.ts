@@ -10,7 +10,7 @@
  * Why: docs/adr/0094-mimirs-paths-have-a-prefix.md
  */
 import type { Routing } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type RouteAccess } from '@tocsin/kernel';
+import { AppError, hasRight, type HttpRequest, type RouteAccess } from '@tocsin/kernel';
 import { Field, formatYaml, Mistakes, type DocNode } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../answer.ts';
@@ -35,6 +35,12 @@ export function fromMimirLayout(request: HttpRequest): HttpRequest {
   if (path === '/api/v1/alerts') return isForMimir(request) ? { ...request, path: CONFIGURATION } : request;
   return PREFIX.test(path) ? { ...request, path: path.replace(PREFIX, '') } : request;
 }
+
+/** Returns the path of the route that limits the body of a request, before that body can tell what it is for. */
+export const pathBeforeBody = (request: HttpRequest): string =>
+  request.path === '/api/v1/alerts' && hasRight(request.identity, 'edit')
+    ? CONFIGURATION
+    : fromMimirLayout(request).path;
 
 /** Prometheus lists alerts at this path, and old releases of it post a list of alerts there. */
 function isForMimir(request: HttpRequest): boolean {

@@ -8,6 +8,7 @@ import {
 import {
   adminApiRefusal,
   AppError,
+  BODY_BYTES,
   messageOf,
   type ErrorCode,
   type HttpRequest,
@@ -24,7 +25,12 @@ const PROVISIONING = '/api/v1/provisioning';
 /** Deeper values could overflow the stack. A policy needs two levels for each of its own. */
 const DEPTH_MAX = 64;
 
-export const changing = (action: string): RouteAccess => ({ right: 'edit', action, isAuditedFirst: true });
+export const changing = (action: string): RouteAccess => ({
+  right: 'edit',
+  action,
+  isAuditedFirst: true,
+  bodyBytesMax: BODY_BYTES.document,
+});
 
 /** Throws AppError `permission` if the caller would need a login. */
 export function requireAdminApi({ parts }: HttpApiDeps, request: HttpRequest): void {

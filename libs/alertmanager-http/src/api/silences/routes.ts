@@ -1,4 +1,5 @@
 /** All routes for silences. `openapi/silence-operations.ts` describes those that only Tocsin has. */
+import { BODY_BYTES } from '@tocsin/kernel';
 import { empty, ok } from '../answer.ts';
 import type { Answer, HttpApiDeps } from '../http-api.ts';
 import { getSilencePage, getSilences, postSilence, withSilence } from '../silences-api.ts';
@@ -27,6 +28,7 @@ export function silenceRoutes({
     scope: 'checked',
     // These routes allow nothing that API v2 does not allow.
     isAdminApi: false,
+    ...(method === 'POST' && { bodyBytesMax: BODY_BYTES.list }),
     ...(action !== undefined && { action }),
     answer: (request, tenant, id) => answer({ tenant, request, settings, now: clock.wall(), newId }, id),
   });
