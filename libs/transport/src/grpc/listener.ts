@@ -3,14 +3,17 @@
  *
  * Accepts connections with and without TLS on the same port; the first byte shows which it is. Connections
  * without a trusted certificate are accepted as well, but can only make health checks (see `access.ts`). That
- * way, a service with a wrong secret gets an error that explains the problem.
+ * way, a service with a wrong secret gets an error that explains the problem. The number of such connections
+ * is limited, and a server with small limits handles them.
  */
 import { createServer, type AddressInfo, type Server as TcpServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import { ServerCredentials, type Server } from '@grpc/grpc-js';
 import { messageOf, type HostPort } from '@tocsin/kernel';
+import { Connections } from '../connections.ts';
 import { listenError } from '../errors.ts';
 import { hostPort, parseListenAddress } from '../listen-address.ts';
+import { descriptorsMax } from '../process-limits.ts';
 import { TLS_OPTIONS } from './mutual-tls.ts';
 import type { GrpcSecurity } from './security.ts';
 
@@ -18,6 +21,14 @@ import type { GrpcSecurity } from './security.ts';
 const HANDSHAKE_MS = 10_000;
 /** The first byte of every TLS connection. Unencrypted HTTP/2 starts with `PRI` instead. */
 const TLS_HANDSHAKE = 0x16;
+
+export const UNTRUSTED_CONNECTIONS_MAX = 128;
+
+interface Servers {
+  readonly trusted: Server;
+  /** Handles the connections that may only make health checks. */
+  readonly untrusted: Server;
+}
 
 interface GrpcListener {
   readonly address: HostPort;
@@ -29,8 +40,12 @@ interface GrpcListener {
  * Rejects with AppError `invalid` for an invalid address, or `unavailable`, with advice, when listening
  * fails.
  */
-export async function listen(server: Server, address: string, security: GrpcSecurity): Promise<GrpcListener> {
-  const sort = acceptConnections(server, security);
+export async function listen(
+  servers: Servers,
+  address: string,
+  security: GrpcSecurity,
+): Promise<GrpcListener> {
+  const sort = acceptConnections(servers, security);
   const { host, port } = parseListenAddress(address);
   try {
     if (host !== '') {
@@ -60,11 +75,19 @@ const bound = (accept: (socket: Socket) => void, host: string, port: number): Pr
     });
   });
 
-function acceptConnections(server: Server, security: GrpcSecurity): (socket: Socket) => void {
+function acceptConnections(servers: Servers, security: GrpcSecurity): (socket: Socket) => void {
   // TLS is handled here, so grpc-js gets every connection as an unencrypted one.
-  const calls = server.createConnectionInjector(ServerCredentials.createInsecure());
-  const secured = tlsServer(security, (socket) => calls.injectConnection(socket));
+  const trusted = servers.trusted.createConnectionInjector(ServerCredentials.createInsecure());
+  const untrusted = servers.untrusted.createConnectionInjector(ServerCredentials.createInsecure());
+  const connections = new Connections(Math.min(UNTRUSTED_CONNECTIONS_MAX, descriptorsMax() / 8));
+  const serve = (socket: Socket, hasCertificate: boolean): void => {
+    if (!hasCertificate && !security.trustsEverybody) return untrusted.injectConnection(socket);
+    connections.trust(socket);
+    trusted.injectConnection(socket);
+  };
+  const secured = tlsServer(security, (socket) => serve(socket, socket.authorized));
   return (socket) => {
+    connections.add(socket);
     // Connection errors can be ignored here. Later, grpc-js notices them itself.
     socket.on('error', () => undefined);
     const tooLate = (): void => void socket.destroy();
@@ -77,7 +100,7 @@ function acceptConnections(server: Server, security: GrpcSecurity): (socket: Soc
       socket.unshift(first);
       if (first[0] !== TLS_HANDSHAKE) {
         if (security.isInsecure) security.trackUnencrypted(socket, socket.remoteAddress ?? '');
-        return calls.injectConnection(socket);
+        return serve(socket, false);
       }
       if (secured !== undefined) return void secured(socket);
       security.report(

@@ -1,5 +1,6 @@
 /** Access to the gRPC port with and without the cluster secret, and with different ones. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
@@ -17,6 +18,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { newSecret } from '../secret/cluster-secret.ts';
 import { grpcSecurity } from '../testing/grpc-security.ts';
 import { dialGrpc } from './client.ts';
+import { UNTRUSTED_CONNECTIONS_MAX } from './listener.ts';
 import type { GrpcSecurity } from './security.ts';
 import { serveGrpc } from './server.ts';
 
@@ -97,7 +99,7 @@ describe('a port protected by the cluster secret', () => {
     );
   });
 
-  it('answers health checks without a certificate', async () => {
+  it('answers health checks without a certificate, but only small ones', async () => {
     const address = await serve({ secretFile: secretFile() });
     const { path, requestSerialize, responseDeserialize } = healthService['Check'] as unknown as {
       path: string;
@@ -106,12 +108,27 @@ describe('a port protected by the cluster secret', () => {
     };
     const client = new Client(address, credentials.createInsecure());
     ends.push(() => client.close());
-    const answer = await new Promise((resolve, reject) =>
-      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, { service: '' }, (error, value) =>
-        error === null ? resolve(value) : reject(error),
-      ),
-    );
-    expect(answer).toMatchObject({ status: 'SERVING' });
+    const check = (service: string): Promise<unknown> =>
+      new Promise((resolve, reject) =>
+        client.makeUnaryRequest(path, requestSerialize, responseDeserialize, { service }, (error, value) =>
+          error === null ? resolve(value) : reject(error),
+        ),
+      );
+    expect(await check('')).toMatchObject({ status: 'SERVING' });
+    await expect(check('x'.repeat(100_000))).rejects.toThrow('RESOURCE_EXHAUSTED');
+  });
+
+  it('limits the connections without a certificate, and still accepts services', async () => {
+    const shared = { secretFile: secretFile() };
+    const address = await serve(shared);
+    const strangers = Array.from({ length: UNTRUSTED_CONNECTIONS_MAX + 10 }, () => {
+      const socket = connectTcp(Number(address.split(':')[1]), '127.0.0.1').on('error', () => undefined);
+      socket.resume().write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+      ends.push(() => void socket.destroy());
+      return socket;
+    });
+    await expect.poll(() => strangers.filter(({ closed }) => closed).length, { timeout: 9_000 }).toBe(10);
+    expect(await ask(address, shared)).toBe('alertmanager');
   });
 
   it('logs on both sides that two services have different secrets', async () => {
@@ -164,7 +181,6 @@ describe('a port protected by the cluster secret', () => {
     const shared = { secretFile: secretFile() };
     const address = await serve(shared);
     const port = Number(address.split(':')[1]);
-    const { connect: connectTcp } = await import('node:net');
     for (const bytes of ['', '\u0016', '\u0016\u0003\u0001garbage', 'GET / HTTP/1.1\r\n\r\n'])
       connectTcp(port, '127.0.0.1', function (this: { end(text: string): void }) {
         this.end(bytes);

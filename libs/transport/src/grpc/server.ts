@@ -41,6 +41,8 @@ import { PROTECT_HINT, type GrpcSecurity } from './security.ts';
 
 /** The maximum number of simultaneous calls and streams per connection. */
 const STREAMS_PER_CONNECTION_MAX = 1_000;
+/** Callers without a trusted certificate can only make health checks, which are small. */
+const UNTRUSTED_LIMITS = { 'grpc.max_receive_message_length': 1024, 'grpc.max_concurrent_streams': 16 };
 /**
  * How long the server waits until the last status codes have reached the callers, before it closes their
  * connections.
@@ -83,45 +85,50 @@ export async function serveGrpc(options: ServeGrpcOptions): Promise<GrpcServing>
   const { address, security } = options;
   assertProtected(address, security);
   const calls = new Calls(options);
-  const server = new Server({
+  const common = {
+    'grpc.keepalive_time_ms': KEEPALIVE_MS,
+    'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
+    'grpc.enable_channelz': 0,
+    interceptors: [accessControl(security, (path, code) => calls.refused(path, code))],
+  };
+  const trusted = new Server({
+    ...common,
     'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX,
     'grpc.max_send_message_length': GRPC_MESSAGE_BYTES_MAX,
     'grpc.max_concurrent_streams': STREAMS_PER_CONNECTION_MAX,
-    'grpc.keepalive_time_ms': KEEPALIVE_MS,
-    'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
     'grpc-node.flow_control_window': FLOW_CONTROL_WINDOW_BYTES,
-    'grpc.enable_channelz': 0,
-    interceptors: [accessControl(security, (path, code) => calls.refused(path, code))],
   });
+  const untrusted = new Server({ ...common, ...UNTRUSTED_LIMITS });
+  const servers = [trusted, untrusted];
   const handlers = options.handlers.flatMap(withBatches);
   const definitions = definitionsOf(handlers);
   for (const [service, definition] of definitions) {
-    server.addService(definition, implementationOf(service, handlers, calls));
+    const implementation = implementationOf(service, handlers, calls);
+    for (const server of servers) server.addService(definition, implementation);
   }
   const services = [...definitions.keys()];
   const health = new HealthImplementation({
     '': 'SERVING',
     ...Object.fromEntries(services.map((service) => [service, 'SERVING' as const])),
   });
-  health.addToServer(server);
-  new ReflectionService(packageDefinition(), { services }).addToServer(server);
+  const reflection = new ReflectionService(packageDefinition(), { services });
+  for (const server of servers) {
+    health.addToServer(server);
+    reflection.addToServer(server);
+  }
 
-  const listener = await listen(server, address, security);
+  const listener = await listen({ trusted, untrusted }, address, security);
   return {
     address: listener.address,
     async stop(graceMs) {
       listener.close();
       for (const service of ['', ...services]) health.setStatus(service, 'NOT_SERVING');
-      await new Promise<void>((stopped) => {
-        const timers = [
-          setTimeout(() => calls.abandonAll(), graceMs),
-          setTimeout(() => server.forceShutdown(), graceMs + FINAL_STATUS_MS),
-        ];
-        server.tryShutdown(() => {
-          for (const timer of timers) clearTimeout(timer);
-          stopped();
-        });
-      });
+      const timers = [
+        setTimeout(() => calls.abandonAll(), graceMs),
+        ...servers.map((server) => setTimeout(() => server.forceShutdown(), graceMs + FINAL_STATUS_MS)),
+      ];
+      await Promise.all(servers.map((server) => new Promise((stopped) => server.tryShutdown(stopped))));
+      for (const timer of timers) clearTimeout(timer);
     },
   };
 }
