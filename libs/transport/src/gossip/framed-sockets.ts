@@ -28,8 +28,10 @@ import {
   type PacketLink,
   type StreamLink,
 } from '@tocsin/kernel';
+import { Connections } from '../connections.ts';
 import type { FreshFiles } from '../fresh-files.ts';
 import { hostPort } from '../listen-address.ts';
+import { descriptorsMax } from '../process-limits.ts';
 import { clientRefusal } from '../web/web-tls.ts';
 import { PacketPipes, writeFrame } from './packet-pipes.ts';
 import { byteStream, dial, listenTcp, remoteOf, type GossipSockets } from './sockets.ts';
@@ -55,7 +57,8 @@ const CONNECTIONS_MAX = 1_536;
 export async function bindFramedSockets(options: FramedSocketsOptions): Promise<GossipSockets> {
   const { server, local } = await listenTcp(options.address);
   const sockets = new FramedSockets(options, local);
-  server.maxConnections = CONNECTIONS_MAX;
+  const incoming = new Connections(Math.min(CONNECTIONS_MAX, descriptorsMax() / 4));
+  server.on('connection', (socket) => incoming.add(socket));
   server.on('error', () => undefined);
   server.on('connection', (socket) => sockets.accept(socket));
   const stopListening = (): Promise<void> =>

@@ -15,16 +15,18 @@ import {
   type PacketLink,
   type StreamLink,
 } from '@tocsin/kernel';
+import { Connections } from '../connections.ts';
 import { hostPort } from '../listen-address.ts';
+import { descriptorsMax } from '../process-limits.ts';
 import { isAnyAddress } from './advertise.ts';
 
 /** The requested size. The operating system may provide less. */
 const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024;
 /**
  * The maximum number of incoming connections. The number of simultaneous push/pulls has a lower limit of its
- * own.
+ * own. This one is below `MAX_INCOMING_STREAMS`, at which new connections would be refused.
  */
-const STREAMS_MAX = 512;
+const STREAMS_MAX = 384;
 /** How many free TCP ports are tried until one is free for UDP as well. */
 const ANY_PORT_TRIES = 20;
 
@@ -153,8 +155,9 @@ function streamLink(server: Server, local: HostPort): StreamLink {
     socket.once('close', () => open.delete(socket));
   };
   server.on('error', () => undefined);
-  server.maxConnections = STREAMS_MAX;
+  const incoming = new Connections(Math.min(STREAMS_MAX, descriptorsMax() / 4));
   server.on('connection', (socket) => {
+    incoming.add(socket);
     track(socket);
     accept(byteStream(socket));
   });
