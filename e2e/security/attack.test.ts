@@ -1,5 +1,5 @@
 /**
- * Goal: while a stranger and a viewer do their worst, an alert is accepted and notified, and health checks,
+ * Goal: while a stranger, a viewer and an editor do their worst, an alert is accepted and notified, and health checks,
  * `/metrics` and other people get their answers.
  * Method: all four services with a security file and few file descriptors. Everybody connects from the same address.
  * The attacks stay in place while each legitimate request is sent once, without a retry.
@@ -8,7 +8,6 @@ import { connect, type Socket } from 'node:net';
 import { expect, it } from 'vitest';
 import { hashOfToken } from '../../libs/transport/src/access/tokens.ts';
 import { firing, untilFiring } from '../support/alerts.ts';
-import { webhookConfig } from '../support/cluster.ts';
 import {
   APP_IS_LISTENING,
   HOST,
@@ -22,7 +21,7 @@ import { startSink } from '../support/sink.ts';
 
 const DESCRIPTORS = 1_024;
 const MIB = 1024 * 1024;
-const ROLES = { prometheus: 'sender', colleague: 'viewer', viewer: 'viewer' } as const;
+const ROLES = { prometheus: 'sender', colleague: 'viewer', viewer: 'viewer', editor: 'editor' } as const;
 type Person = keyof typeof ROLES | 'stranger';
 
 const headersOf = (person: Person): Record<string, string> => ({
@@ -66,6 +65,20 @@ function watch(stage: Stage, port: number, person: Person): Promise<number> {
   });
 }
 
+const ENDLESS = '{{ range $i := 2000000 }}{{ $x := printf "%d" $i }}{{ end }}';
+
+/** Alerts with the name `Costly` get 200 route labels that take very long to render. */
+const routingOf = (sinkUrl: string): string => `route:
+  receiver: sink
+  group_by: [alertname]
+  group_wait: 1s
+  routes:
+  - matchers: [alertname=Costly]
+    group_wait: 0s
+    labels: {l: &t '${ENDLESS}', ${Array.from({ length: 199 }, (_, index) => `l${index}: *t`).join(', ')}}
+receivers: [{name: sink, webhook_configs: [{url: '${sinkUrl}/hook'}]}]
+`;
+
 interface Installation {
   readonly web: Readonly<Record<'alertmanager' | 'console' | 'scheduler' | 'receivers', number>>;
   readonly grpc: readonly number[];
@@ -107,7 +120,7 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
     start(
       'alertmanager',
       security,
-      `--config.file=${stage.file('alertmanager.yml', webhookConfig(sinkUrl))}`,
+      `--config.file=${stage.file('alertmanager.yml', routingOf(sinkUrl))}`,
       `--storage.path=${stage.dir}/alertmanager`,
       `--web.listen-address=${HOST}:${web.alertmanager}`,
       '--web.get-concurrency=8',
@@ -131,6 +144,30 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
     `--scheduler.url=http://${HOST}:${web.scheduler}`,
   );
   return { web, grpc: [intake, delivery], gossip, processes: [...backends, proxy] };
+}
+
+/** These requests may be accepted or refused. A server that refuses a large one may also close the connection. */
+async function attackAsEditor({ web }: Installation, sinkUrl: string): Promise<void> {
+  const post = (path: string, body: unknown): Promise<unknown> =>
+    ask(web.alertmanager, 'editor', `POST /api/v2/${path}`, body).catch(() => undefined);
+  await post('config/validate', { config: routingOf(sinkUrl) });
+  const aliases = `[&text ${'x'.repeat(40_000)}${',*text'.repeat(5_000)}]`;
+  await post('config/validate', {
+    config: `route: {receiver: a}\nreceivers: [{name: a}]\ntemplates: ${aliases}\n`,
+  });
+  const { endsAt, startsAt } = firing('');
+  const matchers = [{ name: 'alertname', value: 'Other', isRegex: false }];
+  await post('silences', {
+    matchers,
+    startsAt,
+    endsAt,
+    createdBy: 'editor',
+    comment: 'x'.repeat(20_000_000),
+  });
+  // Storing a routing through the API needs a database, so the replica has started with it.
+  expect((await ask(web.alertmanager, 'prometheus', 'POST /api/v2/alerts', [firing('Costly')])).status).toBe(
+    200,
+  );
 }
 
 async function attackAsViewer(stage: Stage, { web }: Installation): Promise<void> {
@@ -158,12 +195,13 @@ async function attackAsStranger(stage: Stage, { gossip, grpc, web }: Installatio
   for (const port of [web.alertmanager, web.console, gossip]) await hold(stage, port, DESCRIPTORS);
 }
 
-it('notifies and answers while a stranger and a viewer do their worst', async (context) => {
+it('notifies and answers while a stranger, a viewer and an editor do their worst', async (context) => {
   const stage = stageOfTest(context);
   const sink = await startSink(stage);
   const installation = await startInstallation(stage, sink.url);
   const { processes, web } = installation;
 
+  await attackAsEditor(installation, sink.url);
   await attackAsViewer(stage, installation);
   await attackAsStranger(stage, installation);
 
@@ -181,6 +219,6 @@ it('notifies and answers while a stranger and a viewer do their worst', async (c
     const { body, status } = await ask(port, 'prometheus', 'GET /metrics');
     expect.soft([status, body.length < MIB], name).toEqual([200, true]);
   }
-  await untilFiring(sink, ['alertmanager', 'console']);
+  await untilFiring(sink, ['alertmanager', 'console', 'Costly']);
   expect(processes.filter((each) => !each.isRunning()).map(({ name }) => name)).toEqual([]);
 }, 180_000);
