@@ -29,14 +29,34 @@ export interface StateRow {
   readonly bytes: Uint8Array;
 }
 
+/**
+ * Takes the rows of one kind while a store reads them, for kinds that may have more rows than fit into memory. It keeps
+ * the newest version of each row, as long as the row fits, and may replace it by an equal one that needs less memory.
+ */
+export interface RowCollector {
+  put(row: StateRow): void;
+  /** Forgets a row, unless its version is newer than the given one. */
+  remove(row: Pick<StateRow, 'tenant' | 'key' | 'seconds' | 'nanos'>): void;
+  /** Returns the rows that were kept. To be called once, at the end. */
+  finish(): readonly StateRow[];
+}
+
+/** Creates a collector for each time that a kind is read. Other kinds are read completely. */
+export type RowCollectors = Readonly<Partial<Record<StateKind, () => RowCollector>>>;
+
 export interface StateStore {
   /**
    * Stores all rows or none, and resolves when they are durable. Rejects with AppError `unavailable` when the
    * store is unreachable.
    */
   merge(kind: StateKind, rows: readonly StateRow[]): Promise<void>;
-  /** Returns all rows that have not expired at `nowMs`. */
+  /** Returns all rows that have not expired at `nowMs`, except those that a `RowCollector` of the store left out. */
   load(kind: StateKind, nowMs: number): Promise<readonly StateRow[]>;
+  /**
+   * Only for stores that do not hold their rows in memory. Returns the next few megabytes of unexpired rows, or none at
+   * the end. `after` is the last row of the previous page.
+   */
+  loadPage?(kind: StateKind, nowMs: number, after: StateRow | undefined): Promise<readonly StateRow[]>;
   /** Deletes rows, unless a newer version than the given one has been stored. */
   remove(
     kind: StateKind,

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { AppError, noMeter } from '@tocsin/kernel';
-import type { StateStore } from '@tocsin/kernel';
+import type { RowCollector, StateStore } from '@tocsin/kernel';
 import { databaseWithFiles } from './database-with-files.ts';
 import { memoryStateStore } from './memory-state-store.ts';
+import { RowTable } from './rows.ts';
 import { aRow } from './state-store.contract.ts';
 import { listLogger, nodeClock, nodeTimers } from './testing/node-seams.ts';
 
@@ -34,12 +35,23 @@ function aPart(): Part {
   return part;
 }
 
+/** Leaves out the rows whose key starts with `large`. */
+function withoutLarge(): RowCollector {
+  const table = new RowTable();
+  return {
+    put: (row) => void (row.key.startsWith('large') || table.put('alert', row)),
+    remove: (row) => table.remove('alert', row),
+    finish: () => table.all('alert'),
+  };
+}
+
 function aStore(parts = { database: aPart(), files: aPart() }, startWaitMs = 0) {
   const logger = listLogger();
   /** Every value that the metric has had. */
   const unreachable: number[] = [];
   const store = databaseWithFiles({
     ...parts,
+    collectors: { alert: withoutLarge },
     logger,
     meter: {
       ...noMeter,
@@ -65,6 +77,22 @@ it('copies rows that only the database or only the files have to the other', asy
   expect(await keys(database.rows)).toEqual(expected);
   expect(await keys(files.rows)).toEqual(expected);
   expect((await files.rows.load('silence', 0)).find(({ key }) => key === 'both')?.nanos).toBe(2);
+});
+
+it('keeps rows that a collector leaves out in the database, but not in the files', async () => {
+  const { store, database, files } = aStore();
+  await database.rows.merge('alert', [
+    aRow('of a peer'),
+    aRow('large of a peer'),
+    aRow('both', { nanos: 2 }),
+  ]);
+  await files.rows.merge('alert', [aRow('own'), aRow('large and own'), aRow('both', { nanos: 1 })]);
+  const versions = async (part: StateStore): Promise<readonly string[]> =>
+    (await part.load('alert', 0)).map(({ key, nanos }) => `${key} ${nanos}`).toSorted();
+  const kept = ['both 2', 'of a peer 0', 'own 0'];
+  expect(await versions(store)).toEqual(kept);
+  expect(await versions(files.rows)).toEqual(kept);
+  expect(await versions(database.rows)).toEqual([...kept, 'large and own 0', 'large of a peer 0'].toSorted());
 });
 
 it.each(['unreachable', 'wrong'] as const)(

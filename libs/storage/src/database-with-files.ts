@@ -18,14 +18,16 @@
  * Why: docs/adr/0034-files-beside-the-database.md
  */
 import { AppError, delay, messageOf } from '@tocsin/kernel';
-import type { Seams, StateKind, StateRow, StateStore } from '@tocsin/kernel';
+import type { RowCollector, RowCollectors, Seams, StateKind, StateRow, StateStore } from '@tocsin/kernel';
 import { databaseMetrics } from './database-metrics.ts';
-import { compareVersions, rowIdText } from './rows.ts';
+import { RowTable, compareVersions, rowIdText } from './rows.ts';
 import type { RowId, RowVersion } from './rows.ts';
 
 interface DatabaseWithFilesOptions extends Seams {
   readonly database: StateStore;
   readonly files: StateStore;
+  /** They choose the rows that `load` returns and that the files get. Other rows stay in the database. */
+  readonly collectors?: RowCollectors;
   /** How long a start waits for an unreachable database. Default: 15 seconds. */
   readonly startWaitMs?: number;
 }
@@ -39,6 +41,8 @@ const removalsMax = 100;
 const backlogChunkRows = 4_000;
 /** The maximum number of simultaneous file operations. More would pile up while a disk hangs. */
 const fileOperationsMax = 64;
+/** After this many rows of a kind that has a collector, other work gets a turn. */
+const rowsInTurn = 10_000;
 
 export function databaseWithFiles(options: DatabaseWithFilesOptions): StateStore {
   return new DatabaseWithFiles(options);
@@ -103,22 +107,87 @@ class DatabaseWithFiles implements StateStore {
     if (this.#isClosed) throw new AppError('unavailable', 'state store: closed');
     this.#kinds.add(kind);
     const inFiles = (await this.#withFiles(() => this.#options.files.load(kind, nowMs))) ?? [];
-    const inDatabase = await this.#loadFromDatabase(kind, nowMs);
+    const collector = this.#options.collectors?.[kind]?.();
+    if (collector !== undefined) return this.#loadCollected(kind, nowMs, inFiles, collector);
+    const inDatabase = await this.#askDatabase(() => this.#options.database.load(kind, nowMs));
     if (inDatabase === undefined) {
       this.#completeAt = this.#outageEnd;
       return inFiles;
     }
     const missing = await this.#fillFiles(kind, inFiles, inDatabase);
     if (missing.length === 0) return inDatabase;
-    if (this.#outageEnd === undefined) {
-      try {
-        await this.#writeBacklog();
-      } catch (cause) {
-        if (!isOutage(cause)) throw cause;
-        this.#noteOutage(cause);
-      }
-    }
+    await this.#tryWriteBacklog();
     return newest([...inDatabase, ...missing]);
+  }
+
+  /** Like `load`, but holds no more rows than the collector keeps. The files end up with the same rows. */
+  async #loadCollected(
+    kind: StateKind,
+    nowMs: number,
+    inFiles: readonly StateRow[],
+    collector: RowCollector,
+  ): Promise<readonly StateRow[]> {
+    const { files } = this.#options;
+    await this.#inTurns(inFiles, (row) => collector.put(row));
+    const isCompared = await this.#compareInPages(kind, inFiles, async (after) => {
+      const page = await this.#askDatabase(() => this.#pageOf(kind, nowMs, after));
+      for (const row of page ?? []) collector.put(row);
+      return page;
+    });
+    if (!isCompared) {
+      this.#completeAt = this.#outageEnd;
+      return inFiles;
+    }
+    await this.#tryWriteBacklog();
+    const kept = collector.finish();
+    const dropped = new Set<StateRow>();
+    const added: StateRow[] = [];
+    await this.#inTurns(inFiles, (row) => dropped.add(row));
+    await this.#inTurns(kept, (row) => dropped.delete(row) || added.push(row));
+    // The files hold their rows in memory, too. New rows come first, so that a crash in between loses nothing.
+    for (const piece of inPieces(added)) await this.#withFiles(() => files.merge(kind, piece));
+    if (this.#outageEnd === undefined)
+      for (const piece of inPieces([...dropped])) await this.#withFiles(() => files.remove(kind, piece));
+    return kept;
+  }
+
+  /** Adds the rows that the database lacks to the backlog. Returns false if `nextPage` returns undefined. */
+  async #compareInPages(
+    kind: StateKind,
+    inFiles: readonly StateRow[],
+    nextPage: (after: StateRow | undefined) => Promise<readonly StateRow[] | undefined>,
+  ): Promise<boolean> {
+    const missing = new RowTable();
+    await this.#inTurns(inFiles, (row) => missing.put(kind, row));
+    let page = await nextPage(undefined);
+    for (; page !== undefined && page.length > 0; page = await nextPage(page.at(-1)))
+      for (const row of page) missing.remove(kind, row);
+    if (page === undefined) return false;
+    await this.#inTurns(missing.all(kind), (row) => this.#addToBacklog(kind, [row]));
+    return true;
+  }
+
+  #pageOf(kind: StateKind, nowMs: number, after: StateRow | undefined): Promise<readonly StateRow[]> {
+    const { database } = this.#options;
+    if (database.loadPage !== undefined) return database.loadPage(kind, nowMs, after);
+    return after === undefined ? database.load(kind, nowMs) : Promise.resolve([]);
+  }
+
+  async #inTurns(rows: readonly StateRow[], visit: (row: StateRow) => unknown): Promise<void> {
+    for (const [index, row] of rows.entries()) {
+      if (index > 0 && index % rowsInTurn === 0) await this.#pause(0);
+      visit(row);
+    }
+  }
+
+  async #tryWriteBacklog(): Promise<void> {
+    if (this.#outageEnd !== undefined) return;
+    try {
+      await this.#writeBacklog();
+    } catch (cause) {
+      if (!isOutage(cause)) throw cause;
+      this.#noteOutage(cause);
+    }
   }
 
   async remove(kind: StateKind, rows: readonly (RowId & RowVersion)[]): Promise<void> {
@@ -160,12 +229,12 @@ class DatabaseWithFiles implements StateStore {
    * Returns undefined if the store is closed, during an outage, or if the database has not answered by the end of the
    * time that a start may wait.
    */
-  async #loadFromDatabase(kind: StateKind, nowMs: number): Promise<readonly StateRow[] | undefined> {
-    const { clock, database, startWaitMs = defaultStartWaitMs } = this.#options;
+  async #askDatabase(ask: () => Promise<readonly StateRow[]>): Promise<readonly StateRow[] | undefined> {
+    const { clock, startWaitMs = defaultStartWaitMs } = this.#options;
     this.#startDeadline ??= clock.mono() + startWaitMs;
     while (this.#outageEnd === undefined && !this.#isClosed) {
       const left = Math.max(0, this.#startDeadline - clock.mono());
-      const answer = await this.#within(Math.max(left, probeMs), database.load(kind, nowMs));
+      const answer = await this.#within(Math.max(left, probeMs), ask());
       if (!(answer instanceof AppError)) return answer;
       if (clock.mono() + probeMs >= this.#startDeadline) this.#noteOutage(answer);
       else await this.#pause(probeMs);
@@ -246,7 +315,10 @@ class DatabaseWithFiles implements StateStore {
         if (compared.has(kind)) continue;
         const now = clock.wall();
         const inFiles = (await this.#withFiles(() => files.load(kind, now))) ?? [];
-        await this.#fillFiles(kind, inFiles, await database.load(kind, now));
+        // Rows that only the database has may not fit into memory. The next start chooses among them.
+        if (this.#options.collectors?.[kind] !== undefined)
+          await this.#compareInPages(kind, inFiles, (after) => this.#pageOf(kind, now, after));
+        else await this.#fillFiles(kind, inFiles, await database.load(kind, now));
         compared.add(kind);
       }
       await this.#writeBacklog();
@@ -371,6 +443,10 @@ function missingIn(known: readonly StateRow[], rows: readonly StateRow[]): reado
 const newest = (rows: readonly StateRow[]): readonly StateRow[] => [
   ...new Map(rows.map((row) => [rowIdText(row), row])).values(),
 ];
+
+function* inPieces(rows: readonly StateRow[]): Iterable<readonly StateRow[]> {
+  for (let at = 0; at < rows.length; at += backlogChunkRows) yield rows.slice(at, at + backlogChunkRows);
+}
 
 function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
   const first: T[] = [];

@@ -27,6 +27,8 @@ export interface Disk {
   freeShare(path: string): Promise<number>;
   /** Undefined when there is no such file. */
   read(path: string): Promise<Buffer | undefined>;
+  /** Reads `length` bytes from the position `from`, or fewer if the file ends. Undefined when there is no such file. */
+  readPart(path: string, from: number, length: number): Promise<Buffer | undefined>;
   /**
    * Opens a file to append after its first `length` bytes, and cuts off the rest. Creates the file if it is
    * missing.
@@ -84,6 +86,7 @@ export const nodeDisk: Disk = {
       throw cause;
     }
   },
+  readPart,
   openAt,
   replace,
   keepCopy: async (path, as) => {
@@ -109,6 +112,24 @@ async function openPrivate(path: string, flags: string | number): Promise<FileHa
   // Only the owner may change the mode. If we are not the owner but can write, we continue anyway.
   await handle.chmod(FILE_MODE).catch(() => undefined);
   return handle;
+}
+
+async function readPart(path: string, from: number, length: number): Promise<Buffer | undefined> {
+  const handle = await open(path, 'r').catch((cause: unknown) => {
+    if (!isAbsent(cause)) throw cause;
+  });
+  if (handle === undefined) return undefined;
+  try {
+    const part = Buffer.allocUnsafe(Math.max(0, Math.min(length, (await handle.stat()).size - from)));
+    for (let done = 0; done < part.length;) {
+      const { bytesRead } = await handle.read(part, done, part.length - done, from + done);
+      if (bytesRead === 0) return part.subarray(0, done);
+      done += bytesRead;
+    }
+    return part;
+  } finally {
+    await handle.close();
+  }
 }
 
 async function openAt(path: string, length: number): Promise<DiskFile> {

@@ -479,3 +479,17 @@ describe('files of the store', () => {
     expect(modesIn(parent)).toEqual({ data: '755' });
   });
 });
+
+it('reads all intact records of a file that is read in several parts', async () => {
+  const folder = newFolder();
+  const records = [300_000, 300_000, 900_000, 100, 300_000, 900_000].map((size, index) =>
+    encodeRecord({ does: 'merge', kind: 'alert', rows: [aRow(`${index}`, { bytes: new Uint8Array(size) })] }),
+  );
+  records[3]?.fill(0xff, 0, 4);
+  writeFileSync(
+    join(folder, 'tocsin.journal'),
+    Buffer.concat([recordFileHeader, ...records]).subarray(0, -1),
+  );
+  expect(await keysOf(openStore(folder), 'alert')).toEqual(['0', '1', '2', '4']);
+  expect(levels()).toEqual(['error', 'warn']);
+});

@@ -18,7 +18,16 @@
  */
 import { join } from 'node:path';
 import { AppError, messageOf } from '@tocsin/kernel';
-import type { Cancel, Clock, Logger, StateKind, StateRow, StateStore, Timers } from '@tocsin/kernel';
+import type {
+  Cancel,
+  Clock,
+  Logger,
+  RowCollectors,
+  StateKind,
+  StateRow,
+  StateStore,
+  Timers,
+} from '@tocsin/kernel';
 import { diskError, nodeDisk } from './disk.ts';
 import type { Disk } from './disk.ts';
 import { lockFolder } from './folder-lock.ts';
@@ -41,6 +50,8 @@ export interface FileStateStoreOptions {
   /** The folder given by `--storage.path`. It is created if it is missing. */
   readonly path: string;
   readonly splitters: SnapshotSplitters;
+  /** They choose the rows that are kept when the folder is opened. Not for `nflog` and `silence`. */
+  readonly collectors?: RowCollectors;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -141,7 +152,7 @@ class FileStateStore implements StateStore {
   }
 
   async #openFolder(): Promise<OpenFolder> {
-    const { clock, logger, path, splitters } = this.#options;
+    const { clock, collectors = {}, logger, path, splitters } = this.#options;
     await this.#disk.makeFolder(path);
     const unlock = await lockFolder(path);
     try {
@@ -149,6 +160,7 @@ class FileStateStore implements StateStore {
         disk: this.#disk,
         logger,
         nowMs: clock.wall(),
+        collectors,
       });
       const folder = new OpenFolder(this.#options, this.#disk, content, unlock);
       await folder.begin();

@@ -28,7 +28,9 @@ export interface PostgresStateStore extends StateStore {
 /** The limits of one statement. A larger merge takes several statements in one transaction. */
 const chunkRowsMax = 5_000;
 const chunkBytesMax = 8 * 1024 * 1024;
-const loadPageRows = 10_000;
+/** A page ends with the row that reaches one of these limits. */
+const loadPageRows = 2_000;
+const loadPageBytes = 4 * 1024 * 1024;
 const garbageChunkRows = 5_000;
 
 export function postgresStateStore(options: PostgresOptions): PostgresStateStore {
@@ -46,6 +48,8 @@ export function postgresStateStoreOn(shared: PostgresDatabase): PostgresStateSto
     ready: () => shared.ready(),
     merge: (kind, rows) => merge(database, kind, rows),
     load: (kind, nowMs) => database.run(`loading ${kind} rows`, (session) => load(session, kind, nowMs)),
+    loadPage: (kind, nowMs, after) =>
+      database.run(`loading ${kind} rows`, (session) => loadPage(session, kind, nowMs, after)),
     remove: (kind, rows) => remove(database, kind, rows),
     collectGarbage: (kind, nowMs) =>
       database.run(`collecting expired ${kind} rows`, (session) => collectGarbage(session, kind, nowMs)),
@@ -120,15 +124,18 @@ interface StoredRow {
   readonly bytes: Buffer;
 }
 
-const loadColumns = 'SELECT tenant, key, long_key, seconds, nanos, expires_at_ms, bytes FROM tocsin_state';
-const loadFirstStatement: Statement = {
-  name: 'tocsin_state_load_first',
-  text: `${loadColumns} WHERE kind = $1 AND expires_at_ms > $2 ORDER BY tenant, key LIMIT $3`,
-};
+const pageText = (condition: string): string => `
+  SELECT tenant, key, long_key, seconds, nanos, expires_at_ms, bytes FROM (
+    SELECT *, sum(octet_length(bytes)) OVER (ORDER BY tenant, key) - octet_length(bytes) AS bytes_before FROM (
+      SELECT * FROM tocsin_state WHERE kind = $1 AND expires_at_ms > $2 ${condition}
+      ORDER BY tenant, key LIMIT ${loadPageRows}
+    ) AS page
+  ) AS measured
+  WHERE bytes_before < ${loadPageBytes} ORDER BY tenant, key`;
+const loadFirstStatement: Statement = { name: 'tocsin_state_first_page', text: pageText('') };
 const loadNextStatement: Statement = {
-  name: 'tocsin_state_load_next',
-  text: `${loadColumns} WHERE kind = $1 AND expires_at_ms > $2 AND (tenant, key) > ($4, $5)
-    ORDER BY tenant, key LIMIT $3`,
+  name: 'tocsin_state_next_page',
+  text: pageText('AND (tenant, key) > ($3, $4)'),
 };
 
 /**
@@ -137,14 +144,25 @@ const loadNextStatement: Statement = {
  */
 async function load(session: SqlSession, kind: StateKind, nowMs: number): Promise<readonly StateRow[]> {
   const loaded: StateRow[] = [];
-  const first = [kind, Math.floor(nowMs), loadPageRows];
-  let page = (await session.query<StoredRow>(loadFirstStatement, first)).rows;
   for (;;) {
-    for (const stored of page) loaded.push(asStateRow(stored));
-    const last = page.at(-1);
-    if (last === undefined || page.length < loadPageRows) return loaded;
-    page = (await session.query<StoredRow>(loadNextStatement, [...first, last.tenant, last.key])).rows;
+    const page = await loadPage(session, kind, nowMs, loaded.at(-1));
+    if (page.length === 0) return loaded;
+    loaded.push(...page);
   }
+}
+
+async function loadPage(
+  session: SqlSession,
+  kind: StateKind,
+  nowMs: number,
+  after: StateRow | undefined,
+): Promise<readonly StateRow[]> {
+  const first = [kind, Math.floor(nowMs)];
+  const last = after && keyed(after);
+  const { rows } = await (last === undefined
+    ? session.query<StoredRow>(loadFirstStatement, first)
+    : session.query<StoredRow>(loadNextStatement, [...first, last.tenant, last.key]));
+  return rows.map(asStateRow);
 }
 
 const asStateRow = (stored: StoredRow): StateRow => ({

@@ -120,13 +120,20 @@ function writeInt64(into: Buffer, value: number, at: number): number {
 export const isRecordFile = (file: Buffer): boolean =>
   recordFileHeader.subarray(0, file.length).equals(file.subarray(0, recordFileHeader.length));
 
-/** Call this only when `isRecordFile` is true. */
-export function readRecordFile(file: Buffer): RecordFileContent {
+/**
+ * Reads the records that start at or after `from` and before `until`. For a whole file, call this only when
+ * `isRecordFile` is true.
+ */
+export function readRecordFile(
+  file: Buffer,
+  from: number = recordFileHeader.length,
+  until: number = file.length,
+): RecordFileContent {
   const operations: Operation[] = [];
   let unreadable = 0;
-  let at = recordFileHeader.length;
+  let at = from;
   if (file.length < at) return { operations, validBytes: 0, isTorn: file.length > 0, unreadable };
-  while (at < file.length) {
+  while (at < until) {
     const found = nextIntact(file, at);
     if (found === undefined) return { operations, validBytes: at, isTorn: true, unreadable };
     const operation = decodePayload(found.payload);
@@ -135,6 +142,27 @@ export function readRecordFile(file: Buffer): RecordFileContent {
     at = found.at + frameBytes + found.payload.length;
   }
   return { operations, validBytes: at, isTorn: false, unreadable };
+}
+
+/** Returns the size that the first record of `part` claims to have, with its frame. */
+export const firstRecordBytes = (part: Buffer): number =>
+  part.length < frameBytes ? frameBytes : frameBytes + part.readUInt32LE(0);
+
+/** Returns where the intact records at the start of `part` end; 0 if the first one is damaged or cut off. */
+export function intactBytes(part: Buffer): number {
+  let at = 0;
+  for (let payload = payloadAt(part, at); payload !== undefined; payload = payloadAt(part, at))
+    at += frameBytes + payload.length;
+  return at;
+}
+
+/** Returns undefined if no intact record starts at this position. */
+function payloadAt(file: Buffer, at: number): Buffer | undefined {
+  if (at + frameBytes > file.length) return undefined;
+  const length = file.readUInt32LE(at);
+  if (length < payloadBytesMin || at + frameBytes + length > file.length) return undefined;
+  const payload = file.subarray(at + frameBytes, at + frameBytes + length);
+  return crc32(payload) === file.readUInt32LE(at + 4) ? payload : undefined;
 }
 
 interface FoundRecord {
@@ -148,10 +176,8 @@ interface FoundRecord {
  */
 function nextIntact(file: Buffer, from: number): FoundRecord | undefined {
   for (let at = from; at + frameBytes + payloadBytesMin <= file.length; at++) {
-    const length = file.readUInt32LE(at);
-    if (length < payloadBytesMin || at + frameBytes + length > file.length) continue;
-    const payload = file.subarray(at + frameBytes, at + frameBytes + length);
-    if (crc32(payload) === file.readUInt32LE(at + 4)) return { at, payload };
+    const payload = payloadAt(file, at);
+    if (payload !== undefined) return { at, payload };
   }
   return undefined;
 }
@@ -209,8 +235,9 @@ class Reader {
   }
 
   row(): StateRow {
+    const { tenant, key, seconds, nanos } = this.named();
     // The bytes are copied, because a view would keep the whole file in memory.
-    return { ...this.named(), expiresAtMs: this.int64(), bytes: new Uint8Array(this.sized()) };
+    return { tenant, key, seconds, nanos, expiresAtMs: this.int64(), bytes: new Uint8Array(this.sized()) };
   }
 
   #take(length: number): number {

@@ -3,11 +3,19 @@
  * that can be read is used, and the caller learns which files it has to copy before it writes.
  */
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { messageOf } from '@tocsin/kernel';
-import type { Logger, StateKind, StateRow } from '@tocsin/kernel';
+import type { Logger, RowCollector, RowCollectors, StateKind, StateRow } from '@tocsin/kernel';
 import type { Disk } from './disk.ts';
 import { journalName, oldJournalName } from './journal.ts';
-import { encodeRecord, isRecordFile, readRecordFile, recordFileHeader } from './record-file.ts';
+import {
+  encodeRecord,
+  firstRecordBytes,
+  intactBytes,
+  isRecordFile,
+  readRecordFile,
+  recordFileHeader,
+} from './record-file.ts';
 import type { Operation } from './record-file.ts';
 import { RowTable, acceptedRows, stateKinds } from './rows.ts';
 import type { StoredKind } from './rows.ts';
@@ -27,6 +35,9 @@ export interface SnapshotSplitters {
 /** Alertmanager has no tenants, so its files belong to the default tenant. */
 const defaultTenant = '';
 const writtenChunkBytes = 1024 * 1024;
+/** Record files are read in parts, because they may be larger than the memory. Other work runs between two parts. */
+const readPartBytes = 512 * 1024;
+const rowsInTurn = 20_000;
 
 export function snapshotFileOf(kind: StoredKind, tenant: string): SnapshotFile {
   if (tenant !== defaultTenant) return 'tocsin.state';
@@ -86,6 +97,7 @@ interface ReadContext {
   readonly logger: Logger;
   /** Used in the names of copies of damaged files. */
   readonly nowMs: number;
+  readonly collectors: RowCollectors;
 }
 
 /** Rejects only when an existing file cannot be read at all, because of permissions or a failing disk. */
@@ -100,6 +112,7 @@ export async function readStateFolder(
   await reading.records('tocsin.state');
   const oldJournal = await reading.records(oldJournalName);
   const journal = await reading.records(journalName);
+  await reading.finish();
   const { changed, damaged, table } = reading;
   // This release never asks for rows of kinds that it does not know, so expired ones are dropped here.
   for (const kind of table.kinds.slice(stateKinds.length)) table.collectGarbage(kind, context.nowMs);
@@ -112,10 +125,14 @@ class FolderReading {
   readonly damaged: DamagedFile[] = [];
   readonly #path: string;
   readonly #context: ReadContext;
+  readonly #collectors: ReadonlyMap<StoredKind, RowCollector>;
 
   constructor(path: string, context: ReadContext) {
     this.#path = path;
     this.#context = context;
+    this.#collectors = new Map(
+      Object.entries(context.collectors).map(([kind, create]) => [kind as StateKind, create()]),
+    );
   }
 
   async snapshot(file: 'nflog' | 'silences', kind: StateKind, split: SnapshotSplitter): Promise<void> {
@@ -131,27 +148,40 @@ class FolderReading {
   async records(
     name: 'tocsin.state' | typeof journalName | typeof oldJournalName,
   ): Promise<{ readonly isPresent: boolean; readonly validBytes: number }> {
-    const file = await this.#context.disk.read(join(this.#path, name));
-    if (file === undefined) return { isPresent: false, validBytes: 0 };
-    if (!isRecordFile(file)) {
+    const header = await this.#context.disk.readPart(join(this.#path, name), 0, recordFileHeader.length);
+    if (header === undefined) return { isPresent: false, validBytes: 0 };
+    if (!isRecordFile(header)) {
       if (name === 'tocsin.state') this.changed.add(name);
       this.#noteDamage(name, { kept_rows: 0, err: 'not a state file, or one of a newer release' });
       return { isPresent: true, validBytes: 0 };
     }
-    const { isTorn, operations, validBytes, unreadable } = readRecordFile(file);
-    for (const operation of operations) this.#apply(operation, name === 'tocsin.state');
-    const rows = operations.reduce((sum, operation) => sum + operation.rows.length, 0);
+    let validBytes = header.length < recordFileHeader.length ? 0 : header.length;
+    let tornBytes = header.length - validBytes;
+    let unreadable = 0;
+    let rows = 0;
+    while (validBytes > 0 && tornBytes === 0) {
+      const { part, until } = await this.#nextPart(name, validBytes);
+      if (part.length === 0) break;
+      const content = readRecordFile(part, 0, until);
+      for (const operation of content.operations) {
+        this.#apply(operation, name === 'tocsin.state');
+        rows += operation.rows.length;
+      }
+      validBytes += content.validBytes;
+      unreadable += content.unreadable;
+      if (content.isTorn) tornBytes = part.length - content.validBytes;
+    }
     if (unreadable > 0) {
       if (name === 'tocsin.state') this.changed.add(name);
       this.#noteDamage(name, { kept_rows: rows, err: `${unreadable} places cannot be read` });
     }
-    if (isTorn) {
+    if (tornBytes > 0) {
       this.#context.logger.warn(
         'Dropped an incomplete record at the end of a state file, which a crash leaves behind. Nothing to do',
         {
           file: join(this.#path, name),
           kept_rows: rows,
-          dropped_bytes: file.length - validBytes,
+          dropped_bytes: tornBytes,
         },
       );
       if (name === 'tocsin.state') this.changed.add(name);
@@ -159,8 +189,32 @@ class FolderReading {
     return { isPresent: true, validBytes };
   }
 
+  /** Adds the rows that the collectors have kept. The others are gone from the files after the next snapshot. */
+  async finish(): Promise<void> {
+    for (const [kind, collector] of this.#collectors) {
+      for (const [index, row] of collector.finish().entries()) {
+        if (index % rowsInTurn === 0) await setImmediate();
+        this.table.put(kind, row);
+      }
+    }
+  }
+
+  /** Returns the next bytes of a record file, and the position in them at which reading must stop. */
+  async #nextPart(name: string, from: number): Promise<{ readonly part: Buffer; readonly until: number }> {
+    const read = async (length: number): Promise<Buffer> =>
+      (await this.#context.disk.readPart(join(this.#path, name), from, length)) ?? Buffer.alloc(0);
+    let part = await read(readPartBytes);
+    if (firstRecordBytes(part) > readPartBytes) part = await read(firstRecordBytes(part));
+    const until = intactBytes(part);
+    // After damage, the next intact record may be anywhere in the rest of the file. Only that one is decoded.
+    return until > 0 ? { part, until } : { part: await read(Infinity), until: 1 };
+  }
+
   #apply(operation: Operation, isInSnapshot: boolean): void {
-    applyOperation(this.table, operation);
+    const collector = this.#collectors.get(operation.kind);
+    if (collector === undefined) applyOperation(this.table, operation);
+    else if (operation.does === 'merge') for (const row of operation.rows) collector.put(row);
+    else for (const row of operation.rows) collector.remove(row);
     if (isInSnapshot) return;
     for (const { tenant } of operation.rows) this.changed.add(snapshotFileOf(operation.kind, tenant));
   }

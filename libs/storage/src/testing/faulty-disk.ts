@@ -48,6 +48,7 @@ export function faultyDisk(): FaultyDisk {
     list: (path) => nodeDisk.list(path),
     freeShare: (path) => nodeDisk.freeShare(path),
     read: (path) => nodeDisk.read(path),
+    readPart: (path, from, length) => nodeDisk.readPart(path, from, length),
     async openAt(path, length) {
       await step();
       const file = await nodeDisk.openAt(path, length);
