@@ -33,6 +33,8 @@ RUN set -e; \
     for name in tocsin amtool; do ln -sf /opt/tocsin/bin/tocsin "/bin/$name"; done
 LABEL org.opencontainers.image.licenses=Apache-2.0
 ENV NODE_ENV=production
+# By default, the C library gives each thread a pool of memory, and free memory in one pool is lost to the others.
+ENV MALLOC_ARENA_MAX=2
 
 # This image replaces that of Prometheus Alertmanager. It has the same user, folders and default flags.
 FROM programs AS tocsin-alertmanager

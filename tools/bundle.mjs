@@ -4,7 +4,7 @@
 //
 // Code that both need, and code that is only imported when asked for (the tracing SDK), is split off into
 // chunks. Not minified: that made the start slower, and stack traces worthless.
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -73,6 +73,12 @@ const bundled = await build({
     js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);",
   },
 });
+
+// V8 keeps the source in memory, with two bytes for each character if one of them is not ASCII. esbuild escapes such
+// characters, except in comments, patterns and tagged templates.
+const main = join(outdir, 'main.js');
+const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+writeFileSync(main, readFileSync(main, 'utf8').replaceAll(/[\u0080-\uffff]/g, escaped));
 
 const sources = Object.values(bundled.metafile.outputs).flatMap((output) => Object.keys(output.inputs));
 
