@@ -121,7 +121,7 @@ spec:
         - alert: TocsinLimitReached
           expr: |-
             sum by (namespace, job, tenant, limit) (
-              rate(tocsin_tenant_limit_reached_total{job="tocsin-alertmanager", limit!="silences"}[15m])
+              rate(tocsin_tenant_limit_reached_total{job="tocsin-alertmanager", limit!~"silences|memory"}[15m])
             ) > 0
           for: 1m
           labels:
@@ -130,6 +130,15 @@ spec:
             summary: Alerts are not notified because a limit is reached.
             description: "{{ with $labels.tenant }}The tenant {{ . }}{{ else }}The default tenant{{ end }} has reached its limit of {{ $labels.limit }}. Nobody is notified of the alerts above it."
             runbook_url: docs/runbooks/TocsinLimitReached.md
+        - alert: TocsinMemoryFull
+          expr: max by (namespace, job, tenant) (tocsin_tenant_memory_full{job="tocsin-alertmanager"}) == 1
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: Alerts are not notified because the alertmanager lacks memory.
+            description: New alerts of {{ with $labels.tenant }}the tenant {{ . }}{{ else }}the default tenant{{ end }} are refused, beginning with the alert names that hold most. Nobody is notified of them.
+            runbook_url: docs/runbooks/TocsinMemoryFull.md
         - alert: TocsinReceiversUnreachable
           expr: |-
             sum by (namespace, job) (rate(tocsin_receivers_unavailable_total{job="tocsin-alertmanager"}[2m])) > 0

@@ -151,6 +151,13 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     fires: ['TocsinLimitReached{tenant="t",limit="alerts"}'],
     firesAtOnce: ['TocsinLimitReached{tenant="t",limit="alerts"}'],
   },
+  'the alerts of a tenant do not fit into memory': {
+    series: {
+      'tocsin_tenant_memory_full a0,a1 tenant="t"': raised,
+      'tocsin_tenant_limit_reached_total a0,a1 tenant="t",limit="memory"': growsWhileBroken,
+    },
+    fires: ['TocsinMemoryFull{tenant="t"}'],
+  },
   'all receivers replicas are down': {
     series: { ...withoutReceivers, 'up r0,r1': down },
     fires: ['TocsinServiceDown'],

@@ -3,6 +3,8 @@ import { dirname, join } from 'node:path';
 import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
 import { startAlertmanagerWithHttp } from '@tocsin/alertmanager-http';
 import {
+  AlertCollector,
+  AlertMemory,
   countSnapshot,
   parseReceiversName,
   type AlertmanagerParts,
@@ -31,12 +33,14 @@ import {
   startReceivers,
 } from '@tocsin/receivers-service';
 import {
+  alertBytesFor,
   auditLogger,
   configuredTracing,
   eventLog,
-  limitHeapGrowth,
+  fitIntoMemory,
   loadSettings,
   logger as openLogger,
+  memoryWarnings,
   nodeClock,
   nodeTimers,
   postponeReloads,
@@ -91,7 +95,7 @@ const program = {
 
 async function main(): Promise<void> {
   postponeReloads();
-  limitHeapGrowth();
+  const memory = fitIntoMemory();
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });
   const clock = nodeClock();
@@ -103,7 +107,8 @@ async function main(): Promise<void> {
     version: versionInfo.version,
     revision: versionInfo.revision,
   });
-  for (const warning of warnings) logger.warn(warning);
+  for (const warning of [...warnings, ...memoryWarnings(memory)]) logger.warn(warning);
+  const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));
 
   const peerName = values.clusterPeerName;
   const replica = peerName === '' ? await keptId(values.storagePath) : peerName;
@@ -142,7 +147,7 @@ async function main(): Promise<void> {
     logger,
   });
   const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
-  const store = openStore(values, database?.state, { logger, timers, meter });
+  const store = openStore(values, database?.state, alertMemory, { logger, timers, meter });
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
     logger,
@@ -180,6 +185,7 @@ async function main(): Promise<void> {
       tracer: tracing.tracer,
       prepareTracing: (section) => tracing.prepare(section),
       store,
+      alertMemory,
       ledger: database?.ledger ?? fileLedgerStore(join(values.storagePath, 'ledger')),
       isStoreShared: database !== undefined,
       ...editStorage(values, database?.rules),
@@ -314,10 +320,13 @@ function editStorage(
 function openStore(
   values: Values,
   database: StateStore | undefined,
+  alertMemory: AlertMemory,
   { meter, ...deps }: { readonly logger: Logger; readonly timers: Timers; readonly meter: Meter },
 ): StateStore {
   const clock = nodeClock();
+  const collectors = { alert: () => new AlertCollector(alertMemory) };
   const files = fileStateStore({
+    collectors,
     path: values.storagePath,
     splitters: {
       nflog: (blob) => splitNflog(blob).map(withExpiry),
@@ -332,6 +341,7 @@ function openStore(
   return databaseWithFiles({
     database,
     files,
+    collectors,
     clock,
     meter,
     ...deps,

@@ -166,6 +166,13 @@ const own = {
     default: '',
     doc: 'File with alert_relabel_configs as in Prometheus. They change or drop alerts when they arrive, for example to remove the label replica. The file is read again when the configuration is reloaded.',
   },
+  alertsMemoryBytes: {
+    type: 'int',
+    flag: 'alerts.memory-limit-bytes',
+    default: 0,
+    min: 0,
+    doc: 'Memory for the alerts and groups of all tenants. Near this limit, new alerts of the largest alert names are refused. 0: derived from the memory limit of the container and from the heap.',
+  },
   alertsPerAlertname: {
     type: 'int',
     flag: 'alerts.per-alertname-limit',

@@ -13,7 +13,7 @@ import {
   auditLogger,
   build,
   eventLog,
-  limitHeapGrowth,
+  fitIntoMemory,
   loadSettings,
   MAX_YAML_BYTES,
   logger as openLogger,
@@ -69,7 +69,7 @@ const DATABASE_WAIT_MS = 5_000;
 
 async function main(): Promise<void> {
   postponeReloads();
-  limitHeapGrowth();
+  fitIntoMemory();
   const { readAgain, values, warnings } = loadSettings(settings, program);
   const logger = openLogger({ level: values.logLevel, format: values.logFormat });
   const clock = nodeClock();

@@ -127,12 +127,22 @@
   # Anyone whose silence is refused sees the error at once.
   expr: |
     sum by (namespace, job, tenant, limit) (
-      rate(tocsin_tenant_limit_reached_total{$alertmanagers, limit!="silences"}[15m])
+      rate(tocsin_tenant_limit_reached_total{$alertmanagers, limit!~"silences|memory"}[15m])
     ) > 0
   summary: Alerts are not notified because a limit is reached.
   description: >-
     {{ with $labels.tenant }}The tenant {{ . }}{{ else }}The default tenant{{ end }} has reached its limit of
     {{ $labels.limit }}. Nobody is notified of the alerts above it.
+
+- alert: TocsinMemoryFull
+  severity: critical
+  for: 1m
+  expr: |
+    max by (namespace, job, tenant) (tocsin_tenant_memory_full{$alertmanagers}) == 1
+  summary: Alerts are not notified because the alertmanager lacks memory.
+  description: >-
+    New alerts of {{ with $labels.tenant }}the tenant {{ . }}{{ else }}the default tenant{{ end }} are refused,
+    beginning with the alert names that hold most. Nobody is notified of them.
 
 # ---- notifications
 

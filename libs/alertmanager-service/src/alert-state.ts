@@ -7,6 +7,7 @@ import {
   instantOf,
   isResolvedAt,
   msOf,
+  sharedText,
   type Alert,
   type Instant,
   type LabelPair,
@@ -40,23 +41,23 @@ const KEPT_AFTER_END_MS = 24 * 3_600_000;
  * The row of an alert. Its bytes are created on demand and not kept. A store that keeps its rows in memory
  * therefore only refers to the alert, which is there anyway.
  */
-export class AlertRow implements StateRow {
+export class AlertRow implements StateRow, RestoredAlert {
   readonly tenant: string;
-  readonly #alert: Alert;
-  readonly #resendMs: number;
-  readonly #isOver: boolean;
-  readonly #changedAt: number;
+  readonly alert: Alert;
+  readonly resendMs: number;
+  readonly isOver: boolean;
+  readonly changedAt: number;
 
   constructor(tenant: string, alert: Alert, resendMs: number, isOver: boolean, changedAt: number) {
     this.tenant = tenant;
-    this.#alert = alert;
-    this.#resendMs = resendMs;
-    this.#isOver = isOver;
-    this.#changedAt = changedAt;
+    this.alert = alert;
+    this.resendMs = resendMs;
+    this.isOver = isOver;
+    this.changedAt = changedAt;
   }
 
   get key(): string {
-    return this.#alert.labels.fingerprint;
+    return this.alert.labels.fingerprint;
   }
 
   get seconds(): number {
@@ -68,26 +69,29 @@ export class AlertRow implements StateRow {
   }
 
   get #version(): Instant {
-    return this.#isOver ? versionWhenOver(this.#alert) : this.#alert.updatedAt;
+    return this.isOver ? versionWhenOver(this.alert) : this.alert.updatedAt;
   }
 
   get expiresAtMs(): number {
-    const { endsAt, updatedAt } = this.#alert;
+    const { endsAt, updatedAt } = this.alert;
     return Math.max(msOf(endsAt), msOf(updatedAt)) + KEPT_AFTER_END_MS;
   }
 
   get bytes(): Uint8Array {
-    const alert = this.#alert;
+    const alert = this.alert;
     return encodeUtf8(
       `{"labels":${alert.labels.toJsonText()},"annotations":${alert.annotations.toJsonText()},` +
         `"startsAt":${instantJson(alert.startsAt)},"endsAt":${instantJson(alert.endsAt)},` +
         `"isTimeout":${alert.isTimeout},"updatedAt":${instantJson(alert.updatedAt)},` +
         `"generatorUrl":${JSON.stringify(alert.generatorUrl)},` +
-        `"traceparent":${JSON.stringify(alert.traceparent)},"resendMs":${this.#resendMs},"isOver":${this.#isOver},` +
-        `"changedAt":${this.#changedAt}}`,
+        `"traceparent":${JSON.stringify(alert.traceparent)},"resendMs":${this.resendMs},"isOver":${this.isOver},` +
+        `"changedAt":${this.changedAt}}`,
     );
   }
 }
+
+/** Returns when the alert of a row ends, without reading its bytes. */
+export const endOfRow = ({ expiresAtMs }: StateRow): WallMs => expiresAtMs - KEPT_AFTER_END_MS;
 
 /** An alert that timed out has no later update, but its row must replace the one that says it is firing. */
 export const versionWhenOver = ({ endsAt, updatedAt }: Alert): Instant =>
@@ -100,6 +104,18 @@ const labelSetOf = (stored: StoredLabels): LabelSet =>
   isPairs(stored) ? LabelSet.of(stored) : LabelSet.fromObject(stored);
 const isPairs = (stored: StoredLabels): stored is readonly LabelPair[] => Array.isArray(stored);
 
+/** Alerts that arrived together share their times, and are stored one after the other. They share them again. */
+function sharingInstants(): (instant: Instant) => Instant {
+  let last: Instant | undefined;
+  return (instant) =>
+    last !== undefined && compareInstants(last, instant) === 0 && last.offsetMinutes === instant.offsetMinutes
+      ? last
+      : (last = instant);
+}
+const sharedStart = sharingInstants();
+const sharedEnd = sharingInstants();
+const sharedUpdate = sharingInstants();
+
 export interface RestoredAlert {
   readonly alert: Alert;
   readonly resendMs: number;
@@ -110,20 +126,21 @@ export interface RestoredAlert {
 
 /** Throws AppError `invalid` if the row is not an alert. */
 export function alertOfRow(row: StateRow): RestoredAlert {
+  if (row instanceof AlertRow) return row;
   try {
     const stored = JSON.parse(decodeUtf8(row.bytes)) as Stored;
-    const { resendMs, labels, annotations, changedAt = 0, ...rest } = stored;
-    const { isOver = compareInstants(rest.endsAt, rest.updatedAt) <= 0 } = rest;
+    const { resendMs, labels, annotations, changedAt = 0 } = stored;
+    const { isOver = compareInstants(stored.endsAt, stored.updatedAt) <= 0 } = stored;
     return {
       alert: {
         labels: labelSetOf(labels).share(),
         annotations: labelSetOf(annotations).compact(),
-        startsAt: rest.startsAt,
-        endsAt: rest.endsAt,
-        isTimeout: rest.isTimeout,
-        updatedAt: rest.updatedAt,
-        generatorUrl: rest.generatorUrl,
-        traceparent: rest.traceparent,
+        startsAt: sharedStart(stored.startsAt),
+        endsAt: sharedEnd(stored.endsAt),
+        isTimeout: stored.isTimeout,
+        updatedAt: sharedUpdate(stored.updatedAt),
+        generatorUrl: sharedText(stored.generatorUrl),
+        traceparent: stored.traceparent,
       },
       resendMs,
       isOver,

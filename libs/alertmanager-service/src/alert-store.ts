@@ -47,12 +47,21 @@ import type { Emit } from './emit.ts';
 import type { AlertCopy, HeldCopy } from './exchange/alert-copy.ts';
 import { markOf } from './exchange/checksums.ts';
 import type { TenantHistory } from './ledger/ledger.ts';
+import {
+  alertnameOf,
+  bytesOfAlert,
+  type LeftOut,
+  type MemoryAccount,
+  type Pool,
+} from './memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { Observer } from './recorder/observer.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 
-/** Default limit for the alerts of one tenant. Further ones are refused. */
-export const alertsMax = 5_000_000;
+/** Senders repeat a refused alert within a few minutes, and comparisons with peers find it within five. */
+const PARTIAL_MS = 10 * 60_000;
+/** Alerts that a restore left out count as missing until their end, but no longer than this. */
+const LEFT_OUT_MS_MAX = 24 * 3_600_000;
 /** The reason for a rejection may quote a label of any size, and the history keeps it in memory for a day. */
 const REASON_CHARS_MAX = 1_000;
 /** Changes are collected for this long and written together. */
@@ -71,6 +80,15 @@ const CAPACITY_WAIT_MS = 3_000;
 const STUCK_MS = 10_000;
 /** Number of alerts written at the same time: one batch of the committer. */
 const WRITE_PIECE = groupCommitLimits.batchRowsMax;
+/** A batch of large alerts ends earlier, because writing copies its bytes several times. */
+const WRITE_PIECE_BYTES = 8 * 1024 * 1024;
+/** There is only one such error, because creating it takes longer than storing an alert. */
+const NO_MEMORY = new AppError(
+  'limit',
+  'not enough memory for this new alert; send fewer alerts, or give the alertmanager more memory',
+);
+/** In a flood, only this many refusals of a batch get an event and count in the log. The metric counts all. */
+const NO_MEMORY_EXPLAINED_MAX = 64;
 
 interface Rejection {
   readonly index: number;
@@ -102,8 +120,13 @@ class Held implements HeldAlert, HeldCopy {
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
   routing: Routing | undefined = undefined;
+  /** The memory that is charged for the alert, and where. */
+  bytes: number;
+  readonly pool: Pool;
 
-  constructor(alert: Alert, stored: Alert | undefined) {
+  constructor(alert: Alert, stored: Alert | undefined, bytes: number, pool: Pool) {
+    this.bytes = bytes;
+    this.pool = pool;
     this.alert = alert;
     this.mark = markOf(alert.labels.fingerprint);
     this.stored = stored;
@@ -126,6 +149,11 @@ interface Deps extends Seams {
   readonly limit: AlertnameLimit;
   /** Limit for all alerts of the tenant. */
   readonly capacity: { readonly max: () => number; readonly onFull: () => void };
+  readonly memory: MemoryAccount;
+  /** The number of groups that the alerts have, or will have when they are released. */
+  readonly groupCount: () => number;
+  /** Called when something was refused for lack of memory. */
+  readonly onMemoryFull: () => void;
   readonly committer: GroupCommitter;
   readonly mode: IntakeOptions['mode'];
   readonly resolveTimeoutMs: () => number;
@@ -161,6 +189,7 @@ export class AlertStore {
    */
   #isStoreStuck = false;
   readonly #unconfirmed = new Map<AlertHash, Unconfirmed>();
+  #partialUntil: MonoMs = -Infinity;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -168,6 +197,14 @@ export class AlertStore {
 
   get size(): number {
     return this.#held.size;
+  }
+
+  /**
+   * Whether alerts may be missing for lack of memory: one was refused in the last 10 minutes, or the restore left out
+   * some that may still be firing.
+   */
+  get isPartial(): boolean {
+    return this.#deps.clock.mono() < this.#partialUntil;
   }
 
   *alerts(): IterableIterator<Alert> {
@@ -185,21 +222,37 @@ export class AlertStore {
     return this.#held.get(fingerprint)?.alert;
   }
 
-  /** Adds restored alerts. They join their groups when they are released or sent again. */
-  restore(rows: readonly RestoredAlert[]): void {
-    const now = this.#deps.clock.wall();
-    for (const restored of rows) {
-      const alert = afterDowntime(restored, this.#deps.resolveTimeoutMs(), now);
-      this.#deps.limit.admits(alert, true, now);
-      const before = this.#held.get(alert.labels.fingerprint);
-      if (before !== undefined) this.#index.remove([before]);
-      const held = new Held(alert, restored.alert);
-      held.isStoredOver = restored.isOver;
-      held.resendMs = restored.resendMs;
-      held.changedAt = restored.changedAt;
-      this.#hold(held);
-      this.#unconfirmed.set(alert.labels.hash, { held, restored, isHeldBack: true });
-    }
+  /**
+   * Adds a restored alert, and returns it with its new end. It joins its groups when it is released or sent again.
+   * Returns undefined if there is no memory for it.
+   */
+  restore(restored: RestoredAlert, resolveTimeoutMs: number): Alert | undefined {
+    const { clock, limit, memory, groupCount } = this.#deps;
+    const known = this.get(restored.alert.labels.fingerprint);
+    if (known !== undefined) return known;
+    const bytes = bytesOfAlert(restored.alert);
+    memory.setGroups(groupCount());
+    if (!memory.canHold(bytes)) return undefined;
+    const now = clock.wall();
+    const alert = afterDowntime(restored, resolveTimeoutMs, now);
+    limit.admits(alert, true, now);
+    const held = new Held(alert, restored.alert, bytes, 'open');
+    held.isStoredOver = restored.isOver;
+    held.resendMs = restored.resendMs;
+    held.changedAt = restored.changedAt;
+    this.#hold(held);
+    this.#unconfirmed.set(alert.labels.hash, { held, restored, isHeldBack: true });
+    return alert;
+  }
+
+  /** To be called when stored alerts were not restored for lack of memory. */
+  onLeftOut({ count, endsAt }: LeftOut): void {
+    const { clock, logger } = this.#deps;
+    this.#markPartial(Math.min(Math.max(0, endsAt - clock.wall()) + PARTIAL_MS, LEFT_OUT_MS_MAX));
+    logger.error(
+      'Not enough memory to restore all alerts; left out some of the alert names that hold most. Give the alertmanager more memory',
+      { restored: this.size, left_out: count },
+    );
   }
 
   /** Alerts that may join their groups. */
@@ -290,6 +343,7 @@ export class AlertStore {
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         rejections.push({ index, reason: error.message });
+        if (error === NO_MEMORY && rejections.length > NO_MEMORY_EXPLAINED_MAX) continue;
         this.#explainRejected(raw, error.message);
         this.#deps.refused.alert(raw, error);
       }
@@ -304,6 +358,7 @@ export class AlertStore {
   #hold(held: Held): void {
     this.#held.set(held.alert.labels.fingerprint, held);
     this.#index.add(held);
+    this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
   #store(incoming: Alert, known: KnownText | undefined, now: WallMs): Alert {
@@ -317,6 +372,7 @@ export class AlertStore {
       if (this.#unconfirmed.size > 0) this.#unconfirmed.delete(before.labels.hash);
       held.isEndGuessed = false;
       held.alert = mergeAlert(before, stampedAfter(before, incoming), now);
+      this.#chargeChange(held, before);
       held.resendMs = Math.max(0, now - msOf(before.updatedAt));
       isChange =
         this.#explainChange(before, held.alert, now) ||
@@ -335,18 +391,50 @@ export class AlertStore {
     return held.alert;
   }
 
-  /** Throws AppError `limit` if the tenant has too many alerts. */
+  /** Throws AppError `limit` if the tenant has too many alerts, or if there is no memory for this one. */
   #add(incoming: Alert, isCompact: boolean): Held {
     this.#checkCapacity();
     if (!isCompact) {
       incoming.labels.share();
       incoming.annotations.compact();
     }
-    const held = new Held(incoming, undefined);
+    const { memory, groupCount } = this.#deps;
+    memory.setGroups(groupCount());
+    const bytes = bytesOfAlert(incoming);
+    const pool = memory.poolFor(alertnameOf(incoming), bytes);
+    if (pool === undefined) {
+      this.#deps.limit.forget(incoming);
+      this.#deps.onMemoryFull();
+      this.#markPartial(PARTIAL_MS);
+      throw NO_MEMORY;
+    }
+    const held = new Held(incoming, undefined, bytes, pool);
     this.#hold(held);
     this.#explain(incoming, 'new');
     this.#deps.observer.created(incoming);
     return held;
+  }
+
+  /** A held alert is never refused. If there is no memory for its longer texts, it keeps the earlier ones. */
+  #chargeChange(held: Held, before: Alert): void {
+    const { annotations, generatorUrl } = before;
+    if (held.alert.annotations === annotations && held.alert.generatorUrl === generatorUrl) return;
+    const { memory, refused, onMemoryFull } = this.#deps;
+    held.alert.annotations.compact();
+    const addedBytes = bytesOfAlert(held.alert) - held.bytes;
+    if (addedBytes <= 0 || memory.canHold(addedBytes)) {
+      held.bytes += addedBytes;
+      return memory.charge(alertnameOf(before), held.pool, addedBytes);
+    }
+    held.alert = { ...held.alert, annotations, generatorUrl };
+    if (held.known !== undefined)
+      Object.assign(held.known, { annotations, annotationsText: annotations.json, generatorUrl });
+    onMemoryFull();
+    refused.longerTexts(alertnameOf(before));
+  }
+
+  #markPartial(forMs: number): void {
+    this.#partialUntil = Math.max(this.#partialUntil, this.#deps.clock.mono() + forMs);
   }
 
   /** Returns false if the alert was only sent again. */
@@ -394,7 +482,12 @@ export class AlertStore {
     if (!this.#deps.limit.admits(copy.alert, held !== undefined, now))
       throw new AppError('limit', 'the limit of alerts with one name is reached');
     if (held === undefined) {
-      held = this.#add(copy.alert, false);
+      try {
+        held = this.#add(copy.alert, false);
+      } catch (error) {
+        if (error instanceof AppError) this.#deps.refused.alert(copy.alert, error);
+        throw error;
+      }
       held.changedAt = copy.changedAt;
     } else {
       const before = held.alert;
@@ -407,6 +500,7 @@ export class AlertStore {
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
       held.alert = { ...alert, labels: before.labels, annotations };
+      this.#chargeChange(held, before);
       held.changedAt = changedAt;
       this.#explainChange(before, held.alert, now);
     }
@@ -520,6 +614,7 @@ export class AlertStore {
   async close(): Promise<void> {
     this.#cancelLagging?.();
     this.#lagging.clear();
+    this.#deps.memory.close();
     await this.flush();
   }
 
@@ -533,8 +628,10 @@ export class AlertStore {
       if (oldest[1] > begunAt && clock.mono() - oldest[1] < WRITE_DELAY_MS) break;
       const now = this.#deps.clock.wall();
       const writes: Promise<void>[] = [];
+      let bytes = 0;
       for (const [held] of this.#dirty) {
-        if (writes.length === WRITE_PIECE) break;
+        if (writes.length === WRITE_PIECE || bytes > WRITE_PIECE_BYTES) break;
+        bytes += held.bytes;
         this.#dirty.delete(held);
         writes.push(this.#write(held, now));
       }
@@ -632,10 +729,12 @@ export class AlertStore {
       this.#lagging.delete(held);
       this.#unconfirmed.delete(held.alert.labels.hash);
       this.#deps.limit.forget(held.alert);
+      this.#deps.memory.charge(alertnameOf(held.alert), held.pool, -held.bytes);
       if (held.known !== undefined) this.texts.forget(held.known);
       gone.push(held);
     }
     this.#index.remove(gone);
+    this.#deps.memory.setGroups(this.#deps.groupCount());
     return gone.map(({ alert }) => alert);
   }
 }

@@ -32,6 +32,7 @@ import { FeatureMeter } from './feature-meter.ts';
 import { ingestHandlers } from './ingest.ts';
 import { MAINTAIN_SILENCES_MS } from './managed-silences/managed-silences.ts';
 import { MeasuredSilences } from './measured-silences.ts';
+import { AlertMemory } from './memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import { destinationMetrics } from './notification/destination-metrics.ts';
 import { ReceiversClient } from './notification/receivers-client.ts';
@@ -46,6 +47,7 @@ import { boundedReads } from './secret-files.ts';
 import { stateMetrics } from './state-metrics.ts';
 import { TenantAlertmanager } from './tenant.ts';
 import { added, addedByKey } from './tenants/added-counts.ts';
+import { StoredByTenant } from './tenants/stored-by-tenant.ts';
 import { TenantFigures } from './tenants/tenant-figures.ts';
 import { limitsOfFlags, type TenantLimits } from './tenants/tenant-limits.ts';
 import { TenantMeters } from './tenants/tenant-meters.ts';
@@ -164,6 +166,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   await discovery?.start();
   const gate = newReadinessGate();
   const confirmedChanges = new ConfirmedChanges(parts);
+  const memory = parts.alertMemory ?? new AlertMemory(Infinity);
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
     ...parts,
@@ -206,17 +209,21 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       isGateOpen: () => gate.isOpen,
       startAt: clock.wall() + delayMs,
       limits,
+      memory,
       relabel: relabelling.apply,
     });
   };
   const tenant = create('', limitsOfFlags(settings));
-  await tenant.restore(store, configuration);
+  // The store is read once, so that all tenants get their share of the memory from the same choice of alerts.
+  const stored = new StoredByTenant(store);
+  await tenant.restore(stored.of(''), configuration);
   const onGone = (gone: TenantAlertmanager): void => {
     meters.forget(gone.tenant);
     parts.onTenantGone?.(gone);
   };
   const tenants = new Tenants(tenant, { parts, emit, create, onGone });
-  await tenants.load();
+  await tenants.load(stored);
+  stored.clear();
   life.onStop('write the alerts', 5_000, () => tenants.closeAlerts());
 
   let isOpening = false;
@@ -379,6 +386,10 @@ function collectMetrics(parts: AlertmanagerParts, tenants: Tenants, figures: Fea
     if (figures.hasGroupKeys)
       figures.alertsByGroup(addedByKey(all.map((each) => each.alertCountsByGroup(now))));
     else figures.alerts(added(all.map(({ alerts }) => alerts.countByState(now))));
+    if (parts.alertMemory !== undefined) {
+      meter.set(stateMetrics.alertsMemory, parts.alertMemory.usedBytes, {});
+      meter.set(stateMetrics.alertsMemoryLimit, parts.alertMemory.limitBytes, {});
+    }
     const silences = added(all.map(({ log }) => log.silences.counts(now)));
     for (const [state, count] of Object.entries(silences)) meter.set(metrics.silences, count, { state });
     meter.set(

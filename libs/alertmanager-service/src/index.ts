@@ -11,6 +11,8 @@ export type { ClusterCheck, Connections } from './cluster-check/cluster-check.ts
 export type { ContactPointChange, ContactPoints } from './contact-points/contact-points.ts';
 export { routingDocument, type Routing } from './routing/routing.ts';
 export type { StoredRouting } from './routing/stored-routing.ts';
+export { AlertCollector } from './memory/alert-collector.ts';
+export { AlertMemory } from './memory/alert-memory.ts';
 export { alertmanagerMetrics } from './metrics.ts';
 export { destinationMetrics } from './notification/destination-metrics.ts';
 export { lastDeliveries, recordOnDemand } from './notification/last-deliveries.ts';

@@ -5,6 +5,7 @@ import type { EventLog } from '@tocsin/model';
 import type { ReadDocument } from '@tocsin/settings';
 import type { EncryptedStorage } from './contact-points/contact-points.ts';
 import type { WrittenConfiguration } from './checked-configuration.ts';
+import type { AlertMemory } from './memory/alert-memory.ts';
 import type { ReceiversDns } from './notification/receivers-discovery.ts';
 import type { RecorderPorts } from './recorder/event-recorder.ts';
 import type { RoutingStorage } from './routing/stored-routing.ts';
@@ -32,6 +33,8 @@ export interface AlertmanagerParts extends Seams {
   readonly tracer: Tracer;
   readonly settings: AlertmanagerSettings;
   readonly store: StateStore;
+  /** The limit for alerts, which the `AlertCollector` of the store must share. If absent, there is none. */
+  readonly alertMemory?: AlertMemory;
   /** Remembers every attempt to notify. If absent, they are not recorded. */
   readonly ledger?: LedgerStore;
   /** Other replicas use the same store, so each regularly writes a row to it. */

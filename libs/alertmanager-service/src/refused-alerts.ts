@@ -20,7 +20,7 @@ export class RefusedAlerts {
     this.#tenant = tenant === '' ? {} : { tenant };
   }
 
-  alert({ labels }: RawAlert, { facts, message }: AppError): void {
+  alert({ labels }: Pick<RawAlert, 'labels'>, { facts, message }: AppError): void {
     const pairs = labels instanceof LabelSet ? labels.pairs : [...labels];
     const alertname = pairs.find(([name]) => name === 'alertname')?.[1];
     // The remaining text identifies one of a few rules. Numbers in it are limits.
@@ -30,6 +30,14 @@ export class RefusedAlerts {
       label: shortened(facts['label']),
       ...this.#tenant,
     });
+  }
+
+  /** The alert itself was accepted. */
+  longerTexts(alertname: string): void {
+    this.#warnings.warn(
+      'Not enough memory for the longer annotations of an alert; keeping the earlier ones',
+      { alert: shortened(alertname), ...this.#tenant },
+    );
   }
 
   /** The whole request was refused, with all of its alerts. */

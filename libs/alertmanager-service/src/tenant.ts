@@ -22,6 +22,7 @@ import {
   delay,
   messageOf,
   type GroupCommitter,
+  type StateRow,
   type StateStore,
   type WallMs,
 } from '@tocsin/kernel';
@@ -40,9 +41,9 @@ import { AckLinks, usesAckLinks } from './acks/ack-links.ts';
 import { Acks } from './acks/acks.ts';
 import { Escalations } from './acks/escalations.ts';
 import { ExtraFlushes } from './acks/extra-flushes.ts';
-import { alertOfRow, versionWhenOver, type RestoredAlert } from './alert-state.ts';
+import { alertOfRow, endOfRow, versionWhenOver, type RestoredAlert } from './alert-state.ts';
 import type { AlertRelabelling } from './alert-relabelling.ts';
-import { AlertStore, alertsMax } from './alert-store.ts';
+import { AlertStore } from './alert-store.ts';
 import { AlertnameLimit } from './alertname-limit.ts';
 import { CancelSignal, orCancelled } from './cancel.ts';
 import type { CheckedConfiguration } from './checked-configuration.ts';
@@ -56,6 +57,7 @@ import type { AlertCounts, FeatureMeter } from './feature-meter.ts';
 import type { CoveredUntil } from './notification/flush-context.ts';
 import { FormerGroups, groupStateRow, restoredGroupStates } from './group-state.ts';
 import { ManagedSilences } from './managed-silences/managed-silences.ts';
+import { MemoryAccount, type AlertMemory } from './memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './pipeline.ts';
@@ -83,9 +85,9 @@ const GROUP_STATE_KEPT_MS = 5 * 24 * 3_600_000;
 
 /** If an alert ended longer ago, nobody is notified, even if it is unknown whether anybody was before. */
 const FORGOTTEN_AFTER_MS = 3_600_000;
-/** Limit for restored alerts that are passed to their groups in one turn. */
+/** Limit for restored alerts that are read, or passed to their groups, in one turn. */
 const RELEASED_IN_TURN = 2_000;
-const COUNTED_LIMITS = ['alerts', 'groups', 'silences'] as const;
+const COUNTED_LIMITS = ['alerts', 'groups', 'silences', 'memory'] as const;
 
 interface Deps {
   readonly tenant: Tenant;
@@ -104,6 +106,7 @@ interface Deps {
   readonly isGateOpen: () => boolean;
   readonly startAt: WallMs;
   readonly limits: TenantLimits;
+  readonly memory: AlertMemory;
   readonly relabel: AlertRelabelling['apply'];
 }
 
@@ -194,7 +197,10 @@ export class TenantAlertmanager {
         logger,
         limit: settings.alertsPerAlertname ?? 0,
       }),
-      capacity: { max: () => this.limits.alerts || alertsMax, onFull: () => this.countLimit('alerts') },
+      capacity: { max: () => this.limits.alerts || Infinity, onFull: () => this.countLimit('alerts') },
+      memory: new MemoryAccount(deps.memory),
+      groupCount: () => Math.max(this.groupCount, Math.min(this.#restored.size, this.alerts.size)),
+      onMemoryFull: () => this.countLimit('memory'),
       committer: deps.committer,
       mode: settings.matcherMode,
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
@@ -208,6 +214,9 @@ export class TenantAlertmanager {
     deps.log.onPeerNotified((entry) => this.alerts.onPeerResolved(entry.resolved, entry.at));
     for (const limit of COUNTED_LIMITS)
       deps.parts.meter.add(tenantMetrics.limitReached, 0, { tenant: this.tenant, limit });
+    meter.onCollect(() =>
+      meter.set(tenantMetrics.memoryFull, Number(this.alerts.isPartial), { tenant: this.tenant }),
+    );
   }
 
   /** To be called when something was refused because of the limit. */
@@ -295,25 +304,36 @@ export class TenantAlertmanager {
     this.records.restore(this.#own(await store.load('record', now)));
     this.log.restore(nflog, silences);
     this.#restored = new FormerGroups(restoredGroupStates(groupRows, settings.replica));
-    this.#running = this.#start(configuration);
-    const readable: RestoredAlert[] = [];
-    for (const row of alertRows) {
-      try {
-        readable.push(alertOfRow(row));
-      } catch (error) {
-        logger.error('Cannot read a stored alert; ignoring it', { key: row.key, err: messageOf(error) });
-      }
-    }
-    this.alerts.restore(readable);
-    this.#feed(this.#running);
+    this.#running = this.#start(configuration, await this.#restoreAlerts(alertRows, configuration));
     logger.info('State restored', {
-      alerts: readable.length,
+      alerts: this.alerts.size,
       groups: this.#restored.size,
       nflog: nflog.length,
       silences: this.log.silences.size,
     });
     const ownStore = this.#deps.parts.store;
     void ownStore.whenComplete?.()?.then(() => this.#restoreLate(ownStore));
+  }
+
+  /** Takes several turns, since there may be 100,000 alerts. Returns an inhibitor that knows all of them. */
+  async #restoreAlerts(rows: readonly StateRow[], configuration: Configuration): Promise<Inhibitor> {
+    const { logger, timers } = this.#deps.parts;
+    const { leftOut } = this.#deps.memory;
+    let { count, endsAt } = leftOut.get(this.tenant) ?? { count: 0, endsAt: 0 };
+    leftOut.delete(this.tenant);
+    const inhibitor = new Inhibitor(configuration.inhibitRules);
+    for (const [index, row] of rows.entries()) {
+      if (index > 0 && index % RELEASED_IN_TURN === 0) await delay(timers, 0);
+      try {
+        const alert = this.alerts.restore(alertOfRow(row), configuration.resolveTimeoutMs);
+        if (alert !== undefined) this.#toInhibitor(inhibitor, alert);
+        else [count, endsAt] = [count + 1, Math.max(endsAt, endOfRow(row))];
+      } catch (error) {
+        logger.error('Cannot read a stored alert; ignoring it', { key: row.key, err: messageOf(error) });
+      }
+    }
+    if (count > 0) this.alerts.onLeftOut({ count, endsAt });
+    return inhibitor;
   }
 
   /** Adds silences, records and log entries from a database that was unreachable at the start. */
@@ -435,9 +455,11 @@ export class TenantAlertmanager {
     return this.#running;
   }
 
-  #start(configuration: CheckedConfiguration): Running {
+  #start(
+    configuration: CheckedConfiguration,
+    inhibitor = new Inhibitor(configuration.inhibitRules),
+  ): Running {
     const { clock, timers, logger, meter } = this.#deps.parts;
-    const inhibitor = new Inhibitor(configuration.inhibitRules);
     const stop = new CancelSignal();
     const routeLabels = new RouteLabels({
       reserve: new TemplateReserve(),

@@ -45,6 +45,8 @@ export interface TestAlertmanagerOptions {
   readonly readDocument?: ReadDocument;
   readonly wallStart?: WallMs;
   readonly settings?: Partial<AlertmanagerSettings>;
+  /** Called at each start. Default: no limit. */
+  readonly alertMemory?: () => NonNullable<AlertmanagerParts['alertMemory']>;
   readonly cluster?: () => ClusterPort;
   /** If given, the event recorder is enabled. */
   readonly recorder?: RecorderPorts;
@@ -266,6 +268,7 @@ export class TestAlertmanager {
       random: thread.random,
       logger: this.logger,
       meter: this.meter,
+      ...(this.#options.alertMemory && { alertMemory: this.#options.alertMemory() }),
       tracer: this.#options.tracer ?? noTracer,
       settings: this.#settings,
       store: this.store,

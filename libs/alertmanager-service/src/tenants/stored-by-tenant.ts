@@ -14,6 +14,11 @@ export class StoredByTenant {
     return { load: async (kind, now) => (await this.#load(kind, now)).get(tenant) ?? [] };
   }
 
+  /** Lets go of the rows, which would otherwise stay in memory as long as this object. */
+  clear(): void {
+    this.#kinds.clear();
+  }
+
   #load(kind: StateKind, now: number): Promise<ReadonlyMap<Tenant, readonly StateRow[]>> {
     let rows = this.#kinds.get(kind);
     if (rows === undefined) {

@@ -39,8 +39,14 @@ export const tenantMetrics = {
   },
   limitReached: {
     name: 'tocsin_tenant_limit_reached_total',
-    help: 'Alerts, aggregation groups and silences that were refused because a tenant reached its limit. The default tenant is the empty string.',
+    help: 'Alerts, aggregation groups and silences that were refused because a tenant reached its limit, or for lack of memory. The default tenant is the empty string.',
     type: 'counter',
     labels: ['tenant', 'limit'],
+  },
+  memoryFull: {
+    name: 'tocsin_tenant_memory_full',
+    help: 'Whether alerts of a tenant are missing for lack of memory: some were refused in the last 10 minutes, or were not restored. The default tenant is the empty string.',
+    type: 'gauge',
+    labels: ['tenant'],
   },
 } as const;

@@ -123,7 +123,9 @@ export class Tenants {
    * Reads limits and configurations, and adds, changes or removes tenants accordingly. Rejects with AppError
    * if the limits or the folder cannot be read. Returns the mistakes of single tenants.
    */
-  async load(): Promise<readonly string[]> {
+  async load(
+    stored: StoredByTenant = new StoredByTenant(this.#deps.parts.store),
+  ): Promise<readonly string[]> {
     const { parts } = this.#deps;
     const source = parts.tenants;
     if (source === undefined) return [];
@@ -131,7 +133,6 @@ export class Tenants {
     const files = await source.list();
     this.#limitsOf = limitsOf;
     const mistakes: string[] = [];
-    const stored = new StoredByTenant(parts.store);
     const kept = new Set<Tenant>();
     for (const file of files) {
       if (this.#isStopping) return mistakes;
