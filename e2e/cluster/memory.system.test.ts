@@ -32,7 +32,14 @@ receivers:
 `,
   );
   const start = async (flags: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Replica> => {
-    const replica = await startReplica(stage, { ...plan, gossip: 0 }, [plan], config, flags, env);
+    const replica = await startReplica(
+      stage,
+      plan,
+      [plan],
+      config,
+      [...flags, '--cluster.settle-timeout=0s'],
+      env,
+    );
     await untilReady([replica]);
     return replica;
   };
