@@ -1,5 +1,6 @@
 import type { StateRow } from '@tocsin/kernel';
 import { LabelSet, instantOf } from '@tocsin/model';
+import { encodeUtf8 } from '@tocsin/wire';
 import { expect, it } from 'vitest';
 import { AlertRow, alertOfRow } from '../alert-state.ts';
 import { AlertCollector } from './alert-collector.ts';
@@ -70,4 +71,10 @@ it('forgets removed alerts, unless they have a newer version', () => {
   for (const row of [...rowsOf(3, 'Disk'), ...rowsOf(1, 'Disk', '', 2_000)]) collector.put(row);
   for (const row of rowsOf(3, 'Disk')) collector.remove(row);
   expect(collector.finish().map(({ seconds }) => seconds)).toEqual([2]);
+});
+
+it('passes on a row that is not an alert, so that it cannot prevent a start', () => {
+  const bytes = encodeUtf8('{"labels":{"a":"b"},"annotations":{},"generatorUrl":"","isOver":false}');
+  const rows = rowsOf(1, 'Disk').map((row) => ({ ...row, bytes }));
+  expect(collected(rows)[0]).toBe(rows[0]);
 });

@@ -5,13 +5,13 @@
  * because the process had more memory before, or because other replicas write to the same database.
  *
  * Reading everything and choosing afterwards would need the memory that is missing. Taking the first rows would give
- * all memory to whoever comes first. So rows are collected until the memory is full. Then the largest alert names of
+ * all memory to the first tenant. So rows are collected until the memory is full. Then the largest alert names of
  * the largest tenants are thinned out, and reading continues.
  *
  * A name keeps the alerts whose fingerprints lie below a bound, and this bound only falls. So an older version of a
  * dropped alert cannot come back, and replicas keep mostly the same alerts.
  */
-import { AppError, type RowCollector, type StateRow } from '@tocsin/kernel';
+import type { RowCollector, StateRow } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { AlertRow, alertOfRow, endOfRow } from '../alert-state.ts';
 import {
@@ -145,7 +145,7 @@ export class AlertCollector implements RowCollector {
 function fairShare(holders: readonly { readonly bytes: number }[], totalBytes: number): number {
   let leftBytes = totalBytes;
   let left = holders.length;
-  for (const bytes of Float64Array.from(holders, (each) => each.bytes).sort()) {
+  for (const bytes of holders.map((each) => each.bytes).sort((a, b) => a - b)) {
     if (bytes * left > leftBytes) return leftBytes / left;
     leftBytes -= bytes;
     left--;
@@ -163,14 +163,17 @@ function rankOf(key: string): number {
   return ((hash >>> 0) + 0.5) / 2 ** 32;
 }
 
-/** A row that cannot be read stays as it is, and its tenant reports it. */
+/** A row stays as it is if its compact form would differ, or if it cannot be read. Its tenant reports the latter. */
 function compacted(row: StateRow): StateRow {
   if (row instanceof AlertRow) return row;
   try {
     const { alert, resendMs, isOver, changedAt } = alertOfRow(row);
-    return new AlertRow(row.tenant, alert, resendMs, isOver, changedAt);
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
+    const compact = new AlertRow(row.tenant, alert, resendMs, isOver, changedAt);
+    const isEqual = (['key', 'seconds', 'nanos', 'expiresAtMs'] as const).every(
+      (name) => compact[name] === row[name],
+    );
+    return isEqual ? compact : row;
+  } catch {
     return row;
   }
 }
