@@ -55,6 +55,7 @@ import {
   type Pool,
 } from './memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
+import { isPostponed, PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
 import type { Observer } from './recorder/observer.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 
@@ -98,6 +99,8 @@ interface Rejection {
 /** An alert as it was posted, with the text by which it is recognised when it is sent again. */
 export interface PostedAlert extends RawAlert {
   readonly known?: KnownText;
+  /** The sender has said when it sent the alert, so an end in the past is no repeat that has expired on its way. */
+  readonly isEndCertain?: boolean;
 }
 
 /** An alert in memory. `alert` is replaced when it is sent again. */
@@ -157,6 +160,8 @@ interface Deps extends Seams {
   readonly committer: GroupCommitter;
   readonly mode: IntakeOptions['mode'];
   readonly resolveTimeoutMs: () => number;
+  /** Whether the timeout of the alert is a signal that must not be delayed. */
+  readonly isHeartbeat: (labels: LabelSet) => boolean;
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
@@ -171,6 +176,7 @@ interface Deps extends Seams {
 export class AlertStore {
   /** Texts by which alerts that are sent again are recognised. */
   readonly texts: AlertTexts = new AlertTexts();
+  readonly timeouts: PostponedTimeouts<HeldAlert>;
   readonly #deps: Deps;
   readonly #held = new Map<Fingerprint, Held>();
   readonly #index = new AlertIndex<Held>();
@@ -193,6 +199,13 @@ export class AlertStore {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.timeouts = new PostponedTimeouts({
+      ...deps,
+      all: () => this.#held.values(),
+      isExempt: (labels) =>
+        deps.isHeartbeat(labels) || this.#unconfirmed.get(labels.hash)?.isHeldBack === true,
+      replace: (held, alert) => this.#replaceEnd(held as Held, alert),
+    });
   }
 
   get size(): number {
@@ -304,6 +317,7 @@ export class AlertStore {
       if (isResolvedAt(held.alert, this.#deps.clock.wall())) continue;
       if (compareInstants(at, restored?.alert.updatedAt ?? at) <= 0) continue;
       held.alert = { ...held.alert, endsAt: instantOf(this.#deps.clock.wall()) };
+      this.timeouts.confirmEnd(held.alert);
       this.#deps.onAlert(held.alert);
     }
   }
@@ -324,6 +338,7 @@ export class AlertStore {
       resolveTimeoutMs: this.#deps.resolveTimeoutMs(),
       mode: this.#deps.mode,
     };
+    this.timeouts.check();
     const rejections: Rejection[] = [];
     let firing = 0;
     let resolved = 0;
@@ -337,7 +352,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw.known, now);
+        const alert = this.#store(intakeAlert(raw, options), raw, now);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -361,10 +376,12 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(incoming: Alert, known: KnownText | undefined, now: WallMs): Alert {
+  #store(incoming: Alert, { known, isEndCertain }: PostedAlert, now: WallMs): Alert {
     let held = known?.held instanceof Held ? known.held : this.#held.get(incoming.labels.fingerprint);
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(incoming, held !== undefined, now)) return incoming;
+    if (held !== undefined && isEndCertain !== true && this.timeouts.isExpiredRepeat(held, incoming, now))
+      return held.alert;
     let isChange = true;
     if (held === undefined) held = this.#add(incoming, known !== undefined);
     else {
@@ -462,7 +479,8 @@ export class AlertStore {
    * since.
    */
   isGuess({ isEndGuessed, alert }: HeldCopy): boolean {
-    return isEndGuessed || (this.#unconfirmed.size > 0 && this.#unconfirmed.has(alert.labels.hash));
+    if (isEndGuessed || isPostponed(alert)) return true;
+    return this.#unconfirmed.size > 0 && this.#unconfirmed.has(alert.labels.hash);
   }
 
   /** Whether a restored alert is past its stored end, and nobody has reported it since the start. */
@@ -488,18 +506,20 @@ export class AlertStore {
         if (error instanceof AppError) this.#deps.refused.alert(copy.alert, error);
         throw error;
       }
+      held.alert = this.timeouts.apply(held.alert, now);
       held.changedAt = copy.changedAt;
     } else {
       const before = held.alert;
       // The end of a restored alert is only assumed, so the stored version is compared.
       const { restored } = this.#unconfirmed.get(hash) ?? {};
-      const { alert, changedAt } = joinCopies(restored ?? held, copy);
-      if (alert === before || alert === restored?.alert) return false;
+      const stated = statedOf(before);
+      const { alert, changedAt } = joinCopies(restored ?? { alert: stated, changedAt: held.changedAt }, copy);
+      if (alert === stated || alert === restored?.alert) return false;
       this.#unconfirmed.delete(hash);
       held.isEndGuessed = false;
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
-      held.alert = { ...alert, labels: before.labels, annotations };
+      held.alert = this.timeouts.apply({ ...alert, labels: before.labels, annotations }, now);
       this.#chargeChange(held, before);
       held.changedAt = changedAt;
       this.#explainChange(before, held.alert, now);
@@ -516,15 +536,26 @@ export class AlertStore {
    */
   moveEnd(fingerprint: Fingerprint, leftMs: number, isGuess = false): void {
     const held = this.#held.get(fingerprint);
-    if (held === undefined) return;
+    this.timeouts.check();
+    if (held === undefined || (isGuess && isPostponed(held.alert))) return;
     const now = this.#deps.clock.wall();
     const before = held.alert;
     if (!isGuess) this.#unconfirmed.delete(before.labels.hash);
     held.isEndGuessed = isGuess;
-    held.alert = { ...before, endsAt: addMs(instantOf(now), leftMs) };
+    held.alert = { ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) };
+    if (!isGuess) held.alert = this.timeouts.apply(held.alert, now);
     this.#explainChange(before, held.alert, now);
     this.#storeIfWorth(held, now);
     this.#deps.onAlert(held.alert);
+  }
+
+  /** Postpones the timeout of an alert, or gives it its stated end back. */
+  #replaceEnd(held: Held, alert: Alert): void {
+    const before = held.alert;
+    held.alert = alert;
+    held.isEndGuessed = false;
+    if (isPostponed(before)) this.#explainChange(before, alert, this.#deps.clock.wall());
+    this.#deps.onAlert(alert);
   }
 
   #checkCapacity(): void {
@@ -569,7 +600,10 @@ export class AlertStore {
 
   #storeIfWorth(held: Held, now: WallMs): void {
     if (this.#dirty.has(held)) return;
-    const worth = worthStoring(held.stored, held.isStoredOver, held.alert, now);
+    const worth =
+      isPostponed(held.alert) && held.stored !== undefined
+        ? undefined
+        : worthStoring(held.stored, held.isStoredOver, held.alert, now);
     if (worth === 'soon') this.#writeSoon(held);
     if (worth !== 'sometime') return;
     this.#lagging.add(held);
@@ -644,10 +678,10 @@ export class AlertStore {
 
   #write(held: Held, now: WallMs): Promise<void> {
     const isOver = isResolvedAt(held.alert, now);
-    held.stored = held.alert;
+    held.stored = statedOf(held.alert);
     held.isStoredOver = isOver;
     return this.#deps.committer
-      .write('alert', new AlertRow(this.#deps.tenant, held.alert, held.resendMs, isOver, held.changedAt))
+      .write('alert', new AlertRow(this.#deps.tenant, held.stored, held.resendMs, isOver, held.changedAt))
       .catch((error: unknown) => {
         this.#deps.logger.warn('Cannot store alert; trying again with its next change', {
           alert: held.alert.labels.toString(),

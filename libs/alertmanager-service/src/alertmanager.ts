@@ -38,6 +38,7 @@ import { destinationMetrics } from './notification/destination-metrics.ts';
 import { ReceiversClient } from './notification/receivers-client.ts';
 import { ReceiversDiscovery } from './notification/receivers-discovery.ts';
 import type { AlertmanagerParts } from './parts.ts';
+import { TIMEOUTS_TICK_MS } from './postponed-timeouts.ts';
 import { EventRecorder } from './recorder/event-recorder.ts';
 import { Observer, noObserver } from './recorder/observer.ts';
 import { recorderMetrics } from './recorder/recorder-metrics.ts';
@@ -288,6 +289,10 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     if (gate.isOpen) for (const each of tenants.all()) void each.managedSilences.maintain();
   });
   life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
+  const endTicking = every(timers, TIMEOUTS_TICK_MS, () => {
+    for (const each of tenants.all()) each.alerts.timeouts.tick();
+  });
+  life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
   const stopChecking = clusterCheck.start();
   life.onStop('stop checking the cluster', 1_000, () => Promise.resolve(stopChecking()));
 
@@ -342,6 +347,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       },
     },
     rpc: ingestHandlers({
+      clock,
       tenantOf,
       hasTenants: tenants.areMany,
       timers,

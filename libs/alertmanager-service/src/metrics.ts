@@ -182,6 +182,12 @@ export const alertmanagerMetrics = {
     type: 'gauge',
     labels: [],
   },
+  timeoutsPostponed: {
+    name: 'tocsin_alert_timeouts_postponed_total',
+    help: 'Alerts that were kept firing beyond their end, because this replica or a scheduler was behind and their repeat may have been late.',
+    type: 'counter',
+    labels: [],
+  },
   clusterFindings: {
     name: 'tocsin_cluster_findings',
     help: 'Problems of the cluster by check, reported if they were found twice in a row. 0: none. `tocsin doctor` shows details and says what to do.',

@@ -52,6 +52,8 @@ export interface PipelineDeps extends EscalateDeps, Seams {
   readonly muteHistory: MuteHistory;
   /** Raised at reload and shutdown. It ends all waits, but not attempts that are in progress. */
   readonly stop: CancelSignal;
+  /** Must be called before the alerts of a group are read, since the process may have paused. */
+  readonly checkTimeouts: () => void;
   /** Records whether the last flush suppressed the alert, for `alertmanager_alerts`. */
   readonly onSuppressed: (fingerprint: Fingerprint, isSuppressed: boolean) => void;
 }
@@ -103,6 +105,7 @@ export async function runPipeline(
           : undefined,
       alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),
       alertsNow: () => {
+        deps.checkTimeouts();
         const current = groupSnapshot(group, deps.clock.wall());
         return batchOf(current, muting.left(current));
       },

@@ -69,7 +69,7 @@ import type { Ledger, TenantHistory } from './ledger/ledger.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 import { ReplicatedRecords } from './replicated-records.ts';
 import { startCanaries } from './receiver-checks/canaries.ts';
-import { startWatchdogs } from './receiver-checks/watchdogs.ts';
+import { isHeartbeat, startWatchdogs } from './receiver-checks/watchdogs.ts';
 import { RouteLabels } from './route-labels.ts';
 import { SettingsReader } from './secret-files.ts';
 import { groupsMax } from './settings.ts';
@@ -204,6 +204,7 @@ export class TenantAlertmanager {
       committer: deps.committer,
       mode: settings.matcherMode,
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
+      isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
       refused: this.refusedAlerts,
       relabel: deps.relabel,
       changeTime: () => deps.exchange.changeTime(),
@@ -490,6 +491,7 @@ export class TenantAlertmanager {
       flushBefore: (receiver, key) => this.#flushesBefore.get(flushId(receiver, key)),
       groupsBefore: (fingerprint) => this.#replaced?.groupsOf(fingerprint) ?? [],
       whenOpen: () => {
+        this.alerts.timeouts.check();
         const waiting = this.#deps.isGateOpen() ? this.#deps.exchange.whenCurrent() : this.#deps.gate;
         return (
           waiting &&
@@ -609,6 +611,7 @@ export class TenantAlertmanager {
       muteHistory: new MuteHistory(),
       isOwnEntry: (entry) => this.#ownEntries.has(entry),
       isOutdated: (hash) => this.alerts.isOutdated(hash),
+      checkTimeouts: () => this.alerts.timeouts.check(),
       onRecorded: (entry) => this.#ownEntries.add(entry),
       onSuppressed: (fingerprint, isSuppressed) => this.alerts.mark(fingerprint, isSuppressed),
     };

@@ -18,6 +18,8 @@ export interface AlertBatch {
   readonly alerts: readonly WireAlert[];
   readonly sender: string;
   readonly traceparent: string;
+  readonly sentAt?: Timestamp | undefined;
+  readonly isBehind?: boolean;
 }
 
 export interface Rejection {

@@ -90,6 +90,8 @@ const alertBatch: fc.Arbitrary<AlertBatch> = fc.record({
   tenant: text,
   alerts: fc.array(wireAlert, { maxLength: 4 }),
   sender: text,
+  sentAt: maybeTimestamp,
+  isBehind: fc.boolean(),
   traceparent: text,
 });
 const ack: fc.Arbitrary<AlertBatchAck> = fc.record({

@@ -15,9 +15,9 @@
  * Why: docs/adr/0051-one-sender-for-grpc-and-http.md
  */
 import { AppError, messageOf, noSpan, serverAttributes, spans } from '@tocsin/kernel';
-import type { Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer } from '@tocsin/kernel';
+import type { Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer, WallMs } from '@tocsin/kernel';
 import type { AlertBatch, AlertBatchAck } from '@tocsin/contracts';
-import type { Fingerprint } from '@tocsin/model';
+import { instantOf, type Fingerprint } from '@tocsin/model';
 import { AlertQueue } from './alert-queue.ts';
 import type { AlertmanagerLink } from './alertmanagers/alertmanager-link.ts';
 import { notifierMetrics } from './metrics.ts';
@@ -43,6 +43,9 @@ export const senderLimits: SenderLimits = {
   retryMaxMs: 10_000,
   rejectionsLoggedMax: 3,
 };
+
+/** A queue that has not been empty for this long is backed up. */
+const BACKED_UP_MS = 10_000;
 
 export interface SenderDeps extends Seams {
   readonly random: Random;
@@ -84,6 +87,9 @@ export class AlertmanagerSender {
   /** Whether the alertmanager may have missed alerts that are no longer in the queue. */
   #needsResync = false;
   #isDropping = false;
+  /** Undefined while all alerts are acknowledged. */
+  #busySince: MonoMs | undefined;
+  #areEvaluationsBehind = false;
   #lastResyncAt: MonoMs | undefined;
   #failures = 0;
   #error: string | undefined;
@@ -146,8 +152,24 @@ export class AlertmanagerSender {
 
   push(alerts: readonly OutgoingAlert[]): void {
     if (this.#isStopped || alerts.length === 0) return;
+    this.#busySince ??= this.#deps.clock.mono();
     this.#dropped(this.#queue.push(alerts));
     this.#sendSoon();
+  }
+
+  /**
+   * To be called regularly. Each batch says whether repeats are late, so that the alertmanager does not let alerts time
+   * out. If there is nothing to send, an empty batch says it.
+   */
+  reportEvaluations(areBehind: boolean): void {
+    this.#areEvaluationsBehind = areBehind;
+    const isIdle = this.#queue.size === 0 && this.#unacknowledged.size === 0 && this.#retry === undefined;
+    if (areBehind && isIdle && this.#link.kind === 'internal') this.#send([], this.#deps.clock.wall());
+  }
+
+  get #isBehind(): boolean {
+    const busyMs = this.#deps.clock.mono() - (this.#busySince ?? Infinity);
+    return this.#areEvaluationsBehind || this.#isDropping || busyMs > BACKED_UP_MS;
   }
 
   /** Continues with new connection settings for the same alertmanager, such as credentials or a timeout. */
@@ -200,17 +222,17 @@ export class AlertmanagerSender {
   #sendBatches(): void {
     while (!this.#isStopped && this.#retry === undefined && !this.#isBlocked) {
       if (this.#unacknowledged.size >= this.#limits.windowBatches) return;
-      const alerts = this.#takeBatch();
+      const now = this.#deps.clock.wall();
+      const alerts = this.#takeBatch(now);
       if (alerts.length === 0) {
         this.#resyncIfIdle();
         return;
       }
-      this.#send(alerts);
+      this.#send(alerts, now);
     }
   }
 
-  #takeBatch(): readonly OutgoingAlert[] {
-    const now = this.#deps.clock.wall();
+  #takeBatch(now: WallMs): readonly OutgoingAlert[] {
     for (;;) {
       const taken = this.#queue.take(this.#limits.alertsPerBatchMax);
       const alerts = taken.filter(({ expiresAt }) => expiresAt === undefined || expiresAt > now);
@@ -220,7 +242,7 @@ export class AlertmanagerSender {
     }
   }
 
-  #send(alerts: readonly OutgoingAlert[]): void {
+  #send(alerts: readonly OutgoingAlert[], now: WallMs): void {
     const { clock, settings, tracer } = this.#deps;
     const span = tracer.isOn
       ? tracer.start(spans.sendAlerts, {
@@ -238,6 +260,8 @@ export class AlertmanagerSender {
         alerts: alerts.map(({ wire }) => wire),
         sender: settings.replica,
         traceparent: span.traceparent,
+        sentAt: instantOf(now),
+        isBehind: this.#isBehind,
       });
       // The stream may have ended while it was opened or written to.
       if (stream === undefined || stream !== this.#stream) return;
@@ -394,6 +418,7 @@ export class AlertmanagerSender {
   /** When the queue is empty, sends all current alerts to an alertmanager that may have missed some. */
   #resyncIfIdle(): void {
     if (this.queueLength > 0) return;
+    this.#busySince = undefined;
     this.#onIdle?.();
     if (!this.#needsResync || this.#onIdle !== undefined) return;
     // Rules resend all alerts at this interval anyway. An alertmanager whose connection breaks every second

@@ -169,6 +169,19 @@ describe('delivery', () => {
     expect(of(on, 'dropped_total', 'am')).toBe(1);
   });
 
+  it('says that it is behind while its queue is backed up', async () => {
+    const on = bench();
+    const alertmanager = on.world.alertmanager('am');
+    alertmanager.mode = 'hangs';
+    on.delivery.push([alertOf('waits')]);
+    await on.world.time.pass(15_000);
+    alertmanager.mode = 'accepts';
+    await on.world.time.pass(15_000);
+    on.delivery.push([alertOf('in time')]);
+    await settled();
+    expect(alertmanager.batches.map(({ isBehind }) => isBehind)).toEqual([true, false]);
+  });
+
   it('sends all current alerts to a new alertmanager at once, and forgets a removed one', async () => {
     const on = bench();
     on.currentAlerts = [alertOf('x', 7)];

@@ -15,6 +15,8 @@ import { notifierMetrics } from './metrics.ts';
 import { relabelAlerts } from './outgoing-alert.ts';
 import type { OutgoingAlert } from './outgoing-alert.ts';
 
+const REPORT_INTERVAL_MS = 5_000;
+
 export class Delivery {
   readonly #directory: AlertmanagerDirectory;
   readonly #currentAlerts: () => readonly OutgoingAlert[];
@@ -22,6 +24,7 @@ export class Delivery {
   readonly #senders = new Map<string, AlertmanagerSender>();
   readonly #held = new Map<Fingerprint, OutgoingAlert>();
   readonly #cancel: Cancel;
+  #cancelReport: Cancel = () => undefined;
 
   constructor(
     directory: AlertmanagerDirectory,
@@ -51,6 +54,15 @@ export class Delivery {
       dropped: this.#directory.dropped(),
       choice,
     };
+  }
+
+  /** From now on until the stop, alertmanagers are informed while evaluations are behind. */
+  reportEvaluations(areBehind: () => boolean): void {
+    this.#cancelReport = this.#deps.timers.after(REPORT_INTERVAL_MS, () => {
+      this.reportEvaluations(areBehind);
+      const isBehind = areBehind();
+      for (const sender of this.#senders.values()) sender.reportEvaluations(isBehind);
+    });
   }
 
   probe(): Promise<readonly AlertmanagerState[]> {
@@ -88,6 +100,7 @@ export class Delivery {
 
   async stop(budgetMs: number): Promise<void> {
     this.#cancel();
+    this.#cancelReport();
     await Promise.all([...this.#senders.values()].map((sender) => sender.stop(budgetMs)));
   }
 

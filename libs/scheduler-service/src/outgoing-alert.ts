@@ -55,6 +55,23 @@ export function outgoingAlert(alert: SentAlert, externalLabels: LabelSet, evalua
   };
 }
 
+/**
+ * A firing alert is valid from the timestamp of its evaluation. If that took longer than an interval, the alert is made
+ * valid for as many intervals longer. Otherwise it would time out before the next evaluation, or even before it is sent.
+ */
+export function extendedIfLate(
+  alerts: readonly OutgoingAlert[],
+  lateMs: number,
+  intervalMs: number,
+): readonly OutgoingAlert[] {
+  if (lateMs < intervalMs) return alerts;
+  return alerts.map((alert) => {
+    if (alert.expiresAt === undefined) return alert;
+    const expiresAt = alert.expiresAt + lateMs - (lateMs % intervalMs);
+    return { ...alert, expiresAt, wire: { ...alert.wire, endsAt: instantOf(expiresAt) } };
+  });
+}
+
 /** Leaves out alerts that the rules drop or that lose all labels. */
 export function relabelAlerts(
   alerts: readonly OutgoingAlert[],

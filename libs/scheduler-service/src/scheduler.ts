@@ -357,6 +357,7 @@ class RunningScheduler {
       this.#guards.restore(this.#ownership.rowsOf(SOURCES));
     }
     this.#unsent.start();
+    this.#delivery.reportEvaluations(() => this.#running().some((group) => group.isBehind));
     this.#instances.startCollectingGarbage(() => this.#parts.clock.wall());
   }
 

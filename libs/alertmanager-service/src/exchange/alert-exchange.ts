@@ -47,6 +47,7 @@ import { Checksums, differingRanges, factorOf, rangeOf } from './checksums.ts';
 import { EndingAlerts, WATCHED_MS } from './ending-alerts.ts';
 import { exchangeMetrics as metrics } from './exchange-metrics.ts';
 import { PeerRequests } from '../peer-requests.ts';
+import { statedOf } from '../postponed-timeouts.ts';
 import { PeerQuestions } from './peer-questions.ts';
 
 /** Changes are collected for this long and announced together. */
@@ -87,6 +88,7 @@ const RECOVERY_MS = 3_000;
 /** If comparisons bring nothing new, they become less frequent, down to one in this many rounds. */
 const SKIPPED_ROUNDS_MAX = 30;
 
+const SLOW_ANSWER_MS = 1_000;
 const NOBODY_ASKED = 0;
 
 interface Deps extends Seams {
@@ -298,7 +300,8 @@ export class AlertExchange {
     if (pausedMs < PAUSE_MS || this.#peers.size === 0 || !this.#isCaughtUp) return;
     const now = clock.wall();
     for (const { tenant, alerts } of tenants()) {
-      for (const { alert } of alerts.copies()) {
+      for (const copy of alerts.copies()) {
+        const alert = statedOf(copy.alert);
         const end = msOf(alert.endsAt);
         if (end > now - pausedMs && end <= now) this.#ending.watch(tenant, alert);
       }
@@ -323,7 +326,7 @@ export class AlertExchange {
       for (const [fingerprint, times] of news) {
         if (left-- <= 0) break;
         const held = this.#deps.alertsOf(tenant)?.copyOf(fingerprint);
-        if (held !== undefined) records.push({ fingerprint, ...recordOf(held.alert, now) });
+        if (held !== undefined) records.push({ fingerprint, ...recordOf(statedOf(held.alert), now) });
         if (times > 1 && isSmall && held !== undefined) news.set(fingerprint, times - 1);
         else news.delete(fingerprint);
       }
@@ -369,7 +372,8 @@ export class AlertExchange {
       for (const record of records) {
         const need = this.#need(tenant, record, at);
         if (need === 'copy') peer.questions.fetch(tenant, record);
-        else if (need === 'end') {
+        // An end that has passed while the answer was on its way says nothing about later repeats.
+        else if (need === 'end' && record.leftMs > passedMs) {
           peer.fruitlessRounds = 0;
           this.#deps.alertsOf(tenant)?.moveEnd(record.fingerprint, record.leftMs - passedMs);
         }
@@ -394,13 +398,13 @@ export class AlertExchange {
     peer: Peer,
     { answerTo, answered, tenant, alerts }: AlertMessageBody & { readonly type: 'copies' },
   ): void {
-    const { meter, mode, logger } = this.#deps;
+    const { meter, logger } = this.#deps;
     const store = this.#deps.alertsOf(tenant);
     const askedAt = peer.questions.askedAt(answerTo);
     if (askedAt === undefined) return;
     for (const bytes of alerts) {
       try {
-        if (store?.takeCopy(decodeCopy(bytes, askedAt, mode)) === true) peer.fruitlessRounds = 0;
+        if (store?.takeCopy(this.#decode(bytes, askedAt)) === true) peer.fruitlessRounds = 0;
       } catch (thrown) {
         if (!(thrown instanceof AppError)) throw thrown;
         meter.add(metrics.refused, 1, {});
@@ -409,6 +413,14 @@ export class AlertExchange {
     }
     meter.add(metrics.alerts, alerts.length, { direction: 'received' });
     peer.questions.onAnswer(answerTo, answered);
+  }
+
+  /** The end counts from the question. After a slow answer, that would make a firing alert time out too early. */
+  #decode(bytes: Uint8Array, askedAt: WallMs): AlertCopy {
+    const { clock, mode } = this.#deps;
+    const copy = decodeCopy(bytes, askedAt, mode);
+    const isFiring = !isEndedBySender(copy.alert) && msOf(copy.alert.endsAt) > askedAt;
+    return isFiring && clock.wall() - askedAt > SLOW_ANSWER_MS ? decodeCopy(bytes, clock.wall(), mode) : copy;
   }
 
   // ---- answers ----------------------------------------------------------------------------------------
@@ -428,7 +440,7 @@ export class AlertExchange {
       for (const { tenant, copy } of listed) {
         const records = byTenant.get(tenant) ?? [];
         byTenant.set(tenant, records);
-        records.push({ fingerprint: copy.alert.labels.fingerprint, ...recordOf(copy.alert, now) });
+        records.push({ fingerprint: copy.alert.labels.fingerprint, ...recordOf(statedOf(copy.alert), now) });
       }
     }
     const tenants = [...byTenant].map(([tenant, records]) => ({ tenant, records }));

@@ -10,6 +10,7 @@ import { MAX_ALERT_RECORDS, type AlertMessageBody } from '@tocsin/cluster';
 import type { Cancel, Clock, Timers, WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
 import type { AlertStore } from '../alert-store.ts';
+import { statedOf } from '../postponed-timeouts.ts';
 
 /** Longer than the interval in which all alerts are checked. */
 export const WATCHED_MS = 17_000;
@@ -136,7 +137,7 @@ export class EndingAlerts {
     const fingerprints: Fingerprint[] = [];
     for (const [fingerprint, askedAbout] of watched) {
       const alert = alerts?.copyOf(fingerprint)?.alert;
-      const end = alert === undefined || isEndedBySender(alert) ? Infinity : msOf(alert.endsAt);
+      const end = alert === undefined || isEndedBySender(alert) ? Infinity : msOf(statedOf(alert).endsAt);
       const isAsked = askedAbout === end;
       if (end - now > WATCHED_MS || (isAsked && end <= now)) watched.delete(fingerprint);
       else if (!isAsked && end - now <= ASKED_BEFORE_MS && fingerprints.length < ASKED_AT_ONCE) {

@@ -33,6 +33,7 @@ import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
+import { withoutTimedOut } from './uncertain-alerts.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -92,7 +93,7 @@ export class Draft {
     const { group, now } = context;
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
-    const alerts = escalation?.alerts ?? alertsFor(deps, pending, batch, entry);
+    const alerts = escalation?.alerts ?? withoutTimedOut(alertsFor(deps, pending, batch, entry), entry);
     const ack = deps.acks.holding(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];

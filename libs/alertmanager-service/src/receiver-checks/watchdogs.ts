@@ -17,6 +17,14 @@ const CHECK_MS = 15_000;
 /** How long the alert lasts after the last check. This is longer than a restart takes. */
 const ALERT_LASTS_MS = 300_000;
 
+/** The alerts that kube-prometheus and its predecessor fire all the time. */
+const HEARTBEAT_NAMES: ReadonlySet<string | undefined> = new Set(['Watchdog', 'DeadMansSwitch']);
+
+/** Whether somebody relies on the alert to time out as soon as it is no longer sent. */
+export const isHeartbeat = (labels: LabelSet, watchdogs: readonly Watchdog[] = []): boolean =>
+  HEARTBEAT_NAMES.has(labels.get('alertname')) ||
+  watchdogs.some(({ matchers }) => matchesAll(matchers, labels));
+
 interface Deps {
   readonly clock: Clock;
   readonly timers: Timers;

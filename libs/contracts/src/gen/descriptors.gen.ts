@@ -78,6 +78,14 @@ export const tocsinDescriptor: object = {
                     "traceparent": {
                       "type": "string",
                       "id": 5
+                    },
+                    "sentAt": {
+                      "type": "google.protobuf.Timestamp",
+                      "id": 6
+                    },
+                    "isBehind": {
+                      "type": "bool",
+                      "id": 7
                     }
                   }
                 },

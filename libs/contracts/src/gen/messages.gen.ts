@@ -94,6 +94,8 @@ function writeAlertmanagerAlertBatch(writer: ProtoWriter, message: any): void {
   if (message.alerts !== undefined) for (const each of message.alerts) { const start = writer.open(3); writeAlertmanagerAlert(writer, each); writer.close(start); }
   if (message.sender) writer.text(4, message.sender);
   if (message.traceparent) writer.text(5, message.traceparent);
+  if (message.sentAt !== undefined) { const start = writer.open(6); writeTimestamp(writer, message.sentAt); writer.close(start); }
+  if (message.isBehind) writer.bool(7, message.isBehind);
 }
 function readAlertmanagerAlertBatch(reader: ProtoReader): any {
   const message = {
@@ -102,6 +104,8 @@ function readAlertmanagerAlertBatch(reader: ProtoReader): any {
     alerts: [],
     sender: '',
     traceparent: '',
+    sentAt: undefined,
+    isBehind: false,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -119,6 +123,12 @@ function readAlertmanagerAlertBatch(reader: ProtoReader): any {
         break;
       case 5:
         message.traceparent = reader.text();
+        break;
+      case 6:
+        message.sentAt = reader.message(readTimestamp);
+        break;
+      case 7:
+        message.isBehind = reader.bool();
         break;
       default:
         reader.skip();

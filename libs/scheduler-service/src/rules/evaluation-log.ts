@@ -2,7 +2,7 @@
  * Records every evaluation, for all kinds of rules: span, duration, metrics and status. Errors are logged
  * only when they change.
  */
-import { InvariantError, messageOf, spans } from '@tocsin/kernel';
+import { AppError, InvariantError, messageOf, spans } from '@tocsin/kernel';
 import type { Span } from '@tocsin/kernel';
 import { ruleMetrics } from '../metrics.ts';
 import { notEvaluated } from './rule-runner.ts';
@@ -65,12 +65,14 @@ export class EvaluationLog {
       },
     });
     let error = '';
+    let isTimedOut = false;
     let samples = 0;
     try {
       samples = await work(span);
     } catch (cause) {
       if (cause instanceof InvariantError) throw cause;
       error = messageOf(cause);
+      isTimedOut = cause instanceof AppError && cause.code === 'deadline';
     }
     span.set({ 'tocsin.rule.samples': samples });
     span.end(error === '' ? undefined : error);
@@ -86,6 +88,7 @@ export class EvaluationLog {
       lastError: error,
       evaluationSeconds: seconds,
       lastEvaluation: begun,
+      ...(isTimedOut && { isTimedOut }),
     };
     return samples;
   }

@@ -45,7 +45,7 @@ import type { HistoryRule, Transition } from '../history/state-history.ts';
 import { InstanceRows } from './instance-rows.ts';
 import type { InstanceCodec } from './instance-rows.ts';
 import type { RuleKey } from './instance-store.ts';
-import { outgoingAlert } from '../outgoing-alert.ts';
+import { extendedIfLate, outgoingAlert } from '../outgoing-alert.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import type {
   RuleSnapshot,
@@ -301,7 +301,8 @@ export class GrafanaRuleRunner implements RuleRunner {
       this.#report(transition, traceparent);
     }
     this.#log.flapScore(this.#flapping.highestScore(at));
-    this.#deps.deliver(due.map((alert) => this.#outgoing(alert, traceparent)));
+    const alerts = due.map((alert) => this.#outgoing(alert, traceparent));
+    this.#deps.deliver(extendedIfLate(alerts, this.#deps.clock.wall() - at, this.#timing.intervalMs));
   }
 
   #report({ after, before, fingerprint }: GrafanaTransition, traceparent: string): void {

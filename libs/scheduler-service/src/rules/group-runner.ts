@@ -23,6 +23,11 @@ import type { LoadedGroup } from './rule-set.ts';
  */
 const CONCURRENT_RULES_MAX = 4;
 
+/** Grafana's rules are sent again after this time, whatever the settings say. */
+const RESEND_DELAY_MAX_MS = 30_000;
+/** Alertmanagers postpone a timeout no longer than this, so a longer report would only delay other alerts. */
+const POSTPONED_MAX_MS = 15 * 60_000;
+
 interface GroupSnapshot {
   readonly rules: ReadonlyMap<RuleKey, RuleSnapshot>;
   /** Slot of the last completed evaluation. */
@@ -55,6 +60,8 @@ export class GroupRunner {
   #isStopped = false;
   /** Rules of the loops that skipped slots before their last evaluation. */
   readonly #lateLoops = new Set<readonly (readonly RuleRunner[])[]>();
+  /** The last slot of each rule whose evaluation has ended without a timeout, or else the start. */
+  readonly #answeredAt = new Map<RuleRunner, WallMs>();
   #lastEvaluation: WallMs | undefined;
   /** Undefined before the first evaluation is complete. */
   #evaluationSeconds: number | undefined;
@@ -99,6 +106,23 @@ export class GroupRunner {
     return this.#evaluationSeconds ?? 0;
   }
 
+  /**
+   * Whether alerts may time out because evaluations are late, skipped or run into their timeout. An alert is valid for
+   * four periods, and is sent again after two at the latest.
+   */
+  get isBehind(): boolean {
+    const { clock, settings } = this.#deps;
+    const now = clock.wall();
+    const overdueMs = 2 * Math.max(this.intervalMs, Math.min(settings.resendDelayMs, RESEND_DELAY_MAX_MS));
+    const lostMs = 4 * Math.max(this.intervalMs, settings.resendDelayMs) + POSTPONED_MAX_MS;
+    for (const [runner, at] of this.#answeredAt) {
+      if (now - at <= overdueMs || now - at > lostMs) continue;
+      const [alert] = runner.alerts();
+      if (alert !== undefined) return true;
+    }
+    return false;
+  }
+
   /** Restores the state from the previous runner of the group or from the store. */
   restore(snapshot: GroupSnapshot): void {
     for (const runner of this.runners) {
@@ -109,8 +133,9 @@ export class GroupRunner {
   }
 
   start(): void {
-    const { meter } = this.#deps;
+    const { clock, meter } = this.#deps;
     this.#isStarted = true;
+    for (const runner of this.runners) this.#answeredAt.set(runner, clock.wall());
     if (this.loaded.kind === 'prometheus') {
       meter.set(ruleMetrics.interval, this.intervalMs / 1000, this.#labels);
       meter.set(ruleMetrics.rules, this.runners.length, this.#labels);
@@ -200,6 +225,7 @@ export class GroupRunner {
         for (const runner of waiting) {
           const count = await runner.evaluate(slot);
           samples += count;
+          if (runner.status.isTimedOut !== true) this.#answeredAt.set(runner, slot);
           if (this.#isStopped) return;
         }
       };

@@ -42,7 +42,7 @@ import { InstanceRows } from './instance-rows.ts';
 import type { InstanceCodec } from './instance-rows.ts';
 import type { RuleKey } from './instance-store.ts';
 import { ruleMetrics } from '../metrics.ts';
-import { outgoingAlert } from '../outgoing-alert.ts';
+import { extendedIfLate, outgoingAlert } from '../outgoing-alert.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import type {
   RuleSnapshot,
@@ -285,7 +285,7 @@ export class PrometheusRuleRunner implements RuleRunner {
    * many alerts.
    */
   #apply({ changes, due, error, instances }: RuleEvaluation, slot: WallMs, span: Span): void {
-    const { meter } = this.#deps;
+    const { clock, deliver, meter } = this.#deps;
     this.#instances = instances;
     this.#rows.write(
       instances,
@@ -301,7 +301,10 @@ export class PrometheusRuleRunner implements RuleRunner {
     this.#log.flapScore(this.#flapping.highestScore(slot));
     // Errors without changes are recorded together with all other failures.
     if (error === undefined || changes.length > 0) this.#record(slot, changes, error);
-    if (due.length > 0) this.#deps.deliver(this.#outgoing(due, span.traceparent));
+    if (due.length > 0)
+      deliver(
+        extendedIfLate(this.#outgoing(due, span.traceparent), clock.wall() - slot, this.#group.intervalMs),
+      );
     if (error !== undefined && changes.length > 0) {
       meter.add(ruleMetrics.limitDrops, 1, this.#log.labels);
       this.#deps.emit(

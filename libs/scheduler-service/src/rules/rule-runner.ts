@@ -122,6 +122,8 @@ export interface RuleStatus {
   readonly health: RuleHealth;
   /** '' if the last evaluation succeeded. */
   readonly lastError: string;
+  /** The last evaluation failed because a query took too long. */
+  readonly isTimedOut?: true;
   readonly evaluationSeconds: number;
   /** Start of the last evaluation; undefined before the first. */
   readonly lastEvaluation: WallMs | undefined;

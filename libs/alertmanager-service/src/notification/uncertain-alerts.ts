@@ -1,0 +1,23 @@
+/** What a replica does not know for sure must not change what people were notified of. */
+import type { FlushAlert, NflogEntry } from '@tocsin/alerting';
+import { compareInstants } from '@tocsin/model';
+import { isPostponed, statedOf } from '../postponed-timeouts.ts';
+
+/**
+ * Leaves out postponed alerts that a notification after their stated end did not list as firing. A replica that was
+ * not behind has seen them time out, and they would be notified as new.
+ */
+export function withoutTimedOut(
+  alerts: readonly FlushAlert[],
+  entry: NflogEntry | undefined,
+): readonly FlushAlert[] {
+  if (entry === undefined || !alerts.some(({ alert }) => isPostponed(alert))) return alerts;
+  const firing = new Set(entry.firing);
+  const resolved = new Set(entry.resolved);
+  return alerts.filter(({ alert }) => {
+    const { hash } = alert.labels;
+    if (!isPostponed(alert) || firing.has(hash)) return true;
+    const { endsAt, updatedAt } = statedOf(alert);
+    return compareInstants(entry.at, resolved.has(hash) ? updatedAt : endsAt) < 0;
+  });
+}

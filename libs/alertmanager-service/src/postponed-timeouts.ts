@@ -1,0 +1,178 @@
+/**
+ * @module alertmanager-service/postponed-timeouts
+ *
+ * An alert times out when its sender stops repeating it. But a missing repeat proves nothing if it may be waiting in a
+ * socket of this process, or if the scheduler says that it is behind. People would be notified that a problem is over
+ * just because a machine is overloaded.
+ *
+ * So while repeats may be late, an alert that is about to time out is replaced by a copy that ends 15 minutes later.
+ * Groups, inhibitions and the API all see that copy. Any message about the alert replaces it. When repeats are on time
+ * again and none has come, the alert gets its stated end back.
+ *
+ * Invariants
+ *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
+ *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`.
+ *  - `check` is called before each decision, because a timer that is due runs before input is read.
+ *
+ * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md
+ */
+import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
+import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
+import { addMs, msOf, type Alert, type LabelSet } from '@tocsin/model';
+import { alertmanagerMetrics as metrics } from './metrics.ts';
+
+/** The interval in which `tick` must be called. */
+export const TIMEOUTS_TICK_MS = 1_000;
+const POSTPONED_MAX_MS = 15 * 60_000;
+/** A tick that is later than this shows that the process did not get to its input. */
+const LATE_TICK_MS = 250;
+/**
+ * After a short delay, the input only has to be read. During a long one, senders give up, and their next repeat may
+ * take minutes. So the time to recover grows with the delays.
+ */
+const RECOVERY_FACTOR = 4;
+const RECOVERY_MAX_MS = 5 * 60_000;
+/** A scheduler repeats its report every few seconds, but it may be too busy for that. */
+const SCHEDULER_REPORT_MS = 2 * 60_000;
+/** Alerts are postponed this long before their end, so that they need not be searched before every decision. */
+const LOOK_AHEAD_MS = 2 * TIMEOUTS_TICK_MS;
+/** Requests that waited during a pause are read within this time. */
+const BACKLOG_MS = 10_000;
+/** An end this close to its arrival means "resolved now". */
+const JUST_NOW_MS = 1_000;
+
+const statedVersions = new WeakMap<Alert, Alert>();
+
+/** Returns the alert with the end that its sender gave it. That is the same object unless its timeout is postponed. */
+export const statedOf = (alert: Alert): Alert => statedVersions.get(alert) ?? alert;
+export const isPostponed = (alert: Alert): boolean => statedVersions.has(alert);
+
+interface Deps<Held> extends Seams {
+  readonly all: () => Iterable<Held>;
+  /** Whether the end of the alert must stay as it is, for example because it is a heartbeat. */
+  readonly isExempt: (labels: LabelSet) => boolean;
+  readonly replace: (held: Held, alert: Alert) => void;
+}
+
+export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
+  readonly #deps: Deps<Held>;
+  /** Undefined before the first tick, since the start of the process is no delay. */
+  #tickedAt: MonoMs | undefined;
+  #recoveredAt: MonoMs = -Infinity;
+  #schedulerBehindUntil: MonoMs = -Infinity;
+  /** Since when repeats may be late; undefined while they are on time. Earlier ends are real. */
+  #since: WallMs | undefined;
+  #searchedAt: MonoMs = -Infinity;
+  #isLogged = false;
+  /** For the alerts that timed out during the last long pause: a repeat sent during the pause has a later end than this. */
+  #backlog: { readonly until: MonoMs; readonly ends: WeakMap<Held, WallMs> } | undefined;
+  readonly #confirmedEnds = new WeakSet<Alert>();
+
+  constructor(deps: Deps<Held>) {
+    this.#deps = deps;
+    deps.meter.add(metrics.timeoutsPostponed, 0, {});
+  }
+
+  tick(): void {
+    this.check();
+    this.#tickedAt = this.#deps.clock.mono();
+  }
+
+  onSchedulerBehind(): void {
+    this.#schedulerBehindUntil = this.#deps.clock.mono() + SCHEDULER_REPORT_MS;
+    this.check();
+  }
+
+  /** Postpones the timeouts that are near if repeats may be late, and ends the postponement otherwise. */
+  check(): void {
+    const { clock } = this.#deps;
+    const now = clock.mono();
+    if (this.#backlog !== undefined && now > this.#backlog.until) this.#backlog = undefined;
+    const sinceTickMs = now - (this.#tickedAt ?? now);
+    const lateMs = sinceTickMs - TIMEOUTS_TICK_MS;
+    if (lateMs > LATE_TICK_MS) {
+      this.#tickedAt = now;
+      if (lateMs > CLOCK_TOLERANCE_MS) this.#noteBacklog(sinceTickMs);
+      const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
+      this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
+    }
+    if (now < Math.max(this.#recoveredAt, this.#schedulerBehindUntil)) {
+      this.#since ??= clock.wall() - sinceTickMs;
+      if (now - this.#searchedAt >= TIMEOUTS_TICK_MS) this.#search();
+    } else if (this.#since !== undefined) {
+      this.#since = undefined;
+      this.#search();
+      this.#searchedAt = -Infinity;
+      this.#isLogged = false;
+    }
+  }
+
+  /** Returns the version to hold of an alert that is not postponed. */
+  apply(alert: Alert, now: WallMs): Alert {
+    if (this.#since === undefined) return alert;
+    const end = msOf(alert.endsAt);
+    if (end > now + LOOK_AHEAD_MS || end <= Math.max(this.#since, now - POSTPONED_MAX_MS)) return alert;
+    if (isEndedBySender(alert) || this.#confirmedEnds.has(alert) || this.#deps.isExempt(alert.labels))
+      return alert;
+    // It is marked as a timeout, so that anything that its sender says next takes precedence.
+    const postponed = { ...alert, endsAt: addMs(alert.endsAt, POSTPONED_MAX_MS), isTimeout: true };
+    statedVersions.set(postponed, alert);
+    this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
+    return postponed;
+  }
+
+  /** Keeps this version of an alert from being postponed, because people were notified of its end. */
+  confirmEnd(alert: Alert): void {
+    this.#confirmedEnds.add(alert);
+  }
+
+  /**
+   * Whether a message that looks like an end may be a repeat that has expired in a socket. The API cannot tell them
+   * apart. But a repeat can only expire during a pause that is longer than the alert is valid.
+   */
+  isExpiredRepeat(held: Held, incoming: Alert, now: WallMs): boolean {
+    if (this.#backlog === undefined) return false;
+    const end = msOf(incoming.endsAt);
+    if (incoming.isTimeout || end <= (this.#backlog.ends.get(held) ?? Infinity)) return false;
+    return end <= now + CLOCK_TOLERANCE_MS && Math.abs(end - now) > JUST_NOW_MS;
+  }
+
+  #noteBacklog(pausedMs: number): void {
+    const { all, clock, isExempt } = this.#deps;
+    const now = clock.wall();
+    const ends = new WeakMap<Held, WallMs>();
+    for (const held of all()) {
+      const stated = statedOf(held.alert);
+      const end = msOf(stated.endsAt);
+      if (end > now || isEndedBySender(stated) || isExempt(stated.labels)) continue;
+      const validMs = end - msOf(stated.updatedAt);
+      ends.set(held, Math.max(end, now - pausedMs + validMs - CLOCK_TOLERANCE_MS));
+    }
+    this.#backlog = { until: clock.mono() + BACKLOG_MS, ends };
+  }
+
+  #search(): void {
+    const { all, clock, replace } = this.#deps;
+    const now = clock.wall();
+    this.#searchedAt = clock.mono();
+    let overdue = 0;
+    for (const held of all()) {
+      const stated = statedOf(held.alert);
+      let next = held.alert;
+      if (stated === next) next = this.apply(stated, now);
+      else if (this.#since === undefined || msOf(next.endsAt) <= now) next = stated;
+      if (next !== stated && msOf(stated.endsAt) <= now) overdue++;
+      if (next !== held.alert) replace(held, next);
+    }
+    if (overdue > 0 && !this.#isLogged) this.#log(overdue);
+  }
+
+  #log(alerts: number): void {
+    const { clock, logger } = this.#deps;
+    this.#isLogged = true;
+    logger.warn(
+      'Alerts were not repeated in time; they keep firing for at most 15 minutes. Check the CPU of the service that is behind, and the duration of queries',
+      { alerts, behind: clock.mono() < this.#recoveredAt ? 'alertmanager' : 'scheduler' },
+    );
+  }
+}
