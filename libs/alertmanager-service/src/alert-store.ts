@@ -199,7 +199,7 @@ export class AlertStore {
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.timeouts = new PostponedTimeouts({
+    this.timeouts = new PostponedTimeouts<HeldAlert>({
       ...deps,
       all: () => this.#held.values(),
       isExempt: (labels) =>

@@ -254,6 +254,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     receivers: () => [...tenants.all()].flatMap((each) => each.configuration.receivers),
     configurationHash: () => loader.status.hash,
     missingMembers,
+    awaitedPeers: () => exchange.awaitedPeers,
     receiversClient: receivers,
   });
   await clusterCheck.findDatabasePeers();

@@ -86,6 +86,7 @@ export async function runPipeline(
     if (alerts.length > SLICE_LENGTH) await prepareInSlices(deps, muting, alerts);
     const atStart = batchOf(alerts, muting.left(alerts));
     const dueAt = group.dueAt ?? now;
+    let isEndWithheld = false;
     const context = {
       group,
       now,
@@ -103,6 +104,7 @@ export async function runPipeline(
         group.route.notifyAfterMute === true
           ? deps.muteHistory.endedAt(group.route, deps.intervalsOf(configuration), now)
           : undefined,
+      onEndWithheld: () => void (isEndWithheld = true),
       alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),
       alertsNow: () => {
         deps.checkTimeouts();
@@ -121,7 +123,8 @@ export async function runPipeline(
       deps.acks.endWith(alerts);
     }
     trace.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);
-    return coveredUntil;
+    // The group keeps its resolved alerts, so that a later flush can notify of them.
+    return isEndWithheld ? undefined : coveredUntil;
   } catch (error) {
     const isOurs = error instanceof AppError && (error.code === 'cancelled' || error.code === 'deadline');
     deps.logger[isOurs ? 'debug' : 'error']('Flush ended early', {

@@ -97,7 +97,7 @@ interface Deps {
   readonly figures: FeatureMeter;
   readonly committer: GroupCommitter;
   readonly log: ReplicatedLog;
-  readonly exchange: Pick<AlertExchange, 'changeTime' | 'announce' | 'whenCurrent'>;
+  readonly exchange: Pick<AlertExchange, 'changeTime' | 'announce' | 'whenCurrent' | 'isIncomplete'>;
   readonly receivers: ReceiversClient;
   readonly ledger: Ledger;
   /** Resolves when notifications may be sent. */
@@ -611,6 +611,7 @@ export class TenantAlertmanager {
       muteHistory: new MuteHistory(),
       isOwnEntry: (entry) => this.#ownEntries.has(entry),
       isOutdated: (hash) => this.alerts.isOutdated(hash),
+      mayLackAlerts: () => this.#deps.exchange.isIncomplete || this.alerts.isPartial,
       checkTimeouts: () => this.alerts.timeouts.check(),
       onRecorded: (entry) => this.#ownEntries.add(entry),
       onSuppressed: (fingerprint, isSuppressed) => this.alerts.mark(fingerprint, isSuppressed),

@@ -51,6 +51,8 @@ interface ClusterCheckDeps {
   readonly receivers: () => readonly ReceiverConfig[];
   readonly configurationHash: () => number;
   readonly missingMembers: MissingMembers;
+  /** The replicas whose alerts are still being fetched. */
+  readonly awaitedPeers: () => readonly string[];
   readonly receiversClient: Pick<ReceiversClient, 'probe' | 'states'>;
 }
 
@@ -324,6 +326,7 @@ export class ClusterCheck {
     const view = cluster.view();
     const unappliedSilences = this.#deps.unappliedSilences();
     const missingMembers = this.#deps.missingMembers.list();
+    const awaitedPeers = this.#deps.awaitedPeers();
     return {
       ...view,
       members: this.#members(view.members),
@@ -334,6 +337,7 @@ export class ClusterCheck {
       version: revision === '' ? version : `${version} (${revision})`,
       ...this.#hashes(),
       alerts: this.#counted?.value ?? { count: 0, hash: '' },
+      ...(awaitedPeers.length > 0 && { awaitedPeers }),
       ...(this.#health && { health: this.#health }),
       ...(this.#examined && { examination: this.#examined.value }),
       ...(this.#database && { database: this.#database }),

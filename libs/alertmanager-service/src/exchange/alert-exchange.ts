@@ -10,7 +10,8 @@
  * second later fetches it. In addition, replicas ask each other:
  *  - before an alert times out, whether another replica knows a later end;
  *  - every ten seconds, by comparing checksums, whether anything was lost;
- *  - at the start, which alerts the others have. Notifications wait for the answer.
+ *  - at the start, which alerts the others have. Notifications wait for the answer, but not for long. The
+ *    replica is then incomplete, and keeps asking.
  *
  * Invariants
  *  - Changes that came from a replica are not announced again, so nothing circulates.
@@ -134,7 +135,14 @@ export class AlertExchange {
   #ranAt: MonoMs;
   #recovering: Promise<void> | undefined;
   #listing: { readonly at: MonoMs; readonly ranges: readonly (readonly Listed[])[] } | undefined;
+  /** Whether notifications no longer wait for the alerts of others. */
   #isCaughtUp = false;
+  /** Replicas that were asked for all their alerts and have not sent all yet. They may be absent. */
+  readonly #fetching = new Map<string, Peer>();
+  /** Whether one replica has sent all its alerts since the start. */
+  #hasFetched = false;
+  /** The other members that exchange alerts, including absent ones. */
+  #sources: readonly string[] = [];
   /** Whether there are members that may be Tocsin replicas whose Hello was lost. */
   #hasForeignPeers = false;
   #onPeer: () => void = () => undefined;
@@ -143,6 +151,7 @@ export class AlertExchange {
     this.#deps = deps;
     this.requests = new PeerRequests({ ...deps, send: (peer, body) => this.#send(peer, body) });
     deps.meter.declare(metrics);
+    deps.meter.onCollect(() => deps.meter.set(metrics.incomplete, this.isIncomplete ? 1 : 0, {}));
     this.#ranAt = deps.clock.mono();
     this.#ending = new EndingAlerts({
       ...deps,
@@ -162,8 +171,18 @@ export class AlertExchange {
     this.#cancelPauseWatch();
     this.#cancelNews?.();
     this.#ending.stop();
-    for (const { questions } of this.#peers.values()) questions.stop();
+    for (const { questions } of [...this.#peers.values(), ...this.#fetching.values()]) questions.stop();
     this.#peers.clear();
+    this.#fetching.clear();
+  }
+
+  /** The replicas that may have alerts which this one has not fetched since its start. */
+  get awaitedPeers(): readonly string[] {
+    return this.#hasFetched ? [...this.#fetching.keys()] : this.#sources;
+  }
+
+  get isIncomplete(): boolean {
+    return this.awaitedPeers.length > 0;
   }
 
   /**
@@ -185,32 +204,45 @@ export class AlertExchange {
   }
 
   onView({ members }: ClusterView): void {
-    const there = new Set(
-      members
-        .filter(({ isSelf, isAbsent, exchangesAlerts }) => !isSelf && !isAbsent && exchangesAlerts === true)
-        .map(({ name }) => name),
-    );
+    const sources = members.filter(({ isSelf, exchangesAlerts }) => !isSelf && exchangesAlerts === true);
+    const there = new Set(sources.filter(({ isAbsent }) => !isAbsent).map(({ name }) => name));
+    this.#sources = sources.map(({ name }) => name);
     for (const [name, { questions }] of this.#peers) {
       if (there.has(name)) continue;
       this.#peers.delete(name);
-      questions.stop();
+      // A replica that is short of CPU is often absent, and the fetch would never end if it started again each time.
+      if (this.#fetching.has(name)) questions.endWaits();
+      else questions.stop();
       this.#ending.onGone(name);
     }
+    this.#dropNeedlessFetches();
     if (this.#isStopped) return;
     this.#hasForeignPeers = members.some(({ isTocsin }) => !isTocsin);
     for (const name of there) {
       if (this.#peers.has(name)) continue;
-      const peer = this.#newPeer(name);
+      const known = this.#fetching.get(name);
+      const peer = known ?? this.#newPeer(name);
       this.#peers.set(name, peer);
       // A replica that was disconnected may have alerts that no other one has.
-      if (this.#isCaughtUp) peer.questions.compare(allRanges);
+      if (this.#isCaughtUp && known === undefined) peer.questions.compare(allRanges);
       this.#onPeer();
+    }
+    this.#fetchFromAnother();
+  }
+
+  /** Gives up on replicas that have left, and on absent ones once another has sent all its alerts. */
+  #dropNeedlessFetches(): void {
+    for (const [name, { questions }] of this.#fetching) {
+      if (this.#hasFetched ? this.#peers.has(name) : this.#sources.includes(name)) continue;
+      this.#fetching.delete(name);
+      questions.stop();
     }
   }
 
   /**
    * Fetches the alerts of the other replicas once, before notifications start. It asks one after the other,
-   * since the first one usually has nearly everything. Ends after half a minute in any case.
+   * since the first one usually has nearly everything. Resolves after half a minute in any case; the fetch
+   * then goes on.
    */
   async catchUp(): Promise<void> {
     const { clock, timers } = this.#deps;
@@ -221,12 +253,27 @@ export class AlertExchange {
       });
     const until = clock.mono() + CATCH_UP_MS;
     let asked = 0;
-    for (const { questions } of this.#peers.values()) {
+    for (const peer of this.#peers.values()) {
       if (asked++ === CATCH_UP_PEERS) break;
-      questions.compare(allRanges);
-      await questions.whenDone(until - clock.mono());
+      this.#fetchAll(peer);
+      await peer.questions.whenDone(until - clock.mono());
     }
     this.#isCaughtUp = true;
+    this.#fetchFromAnother();
+  }
+
+  #fetchAll(peer: Peer): void {
+    if (this.#fetching.has(peer.name)) return;
+    this.#fetching.set(peer.name, peer);
+    peer.questions.compare(allRanges);
+  }
+
+  /** If no replica has sent all its alerts yet and none of those that were asked is present, another one is asked. */
+  #fetchFromAnother(): void {
+    if (!this.#isCaughtUp || this.#hasFetched) return;
+    const present = [...this.#peers.values()];
+    if (present[0] !== undefined && !present.some(({ name }) => this.#fetching.has(name)))
+      this.#fetchAll(present[0]);
   }
 
   /**
@@ -241,7 +288,7 @@ export class AlertExchange {
   onMessage(from: string, { time, body }: AlertMessage): void {
     const leadMs = time - Math.floor(this.#deps.clock.wall());
     if (leadMs < LEAD_MAX_MS) this.#leadMs = Math.max(this.#leadMs, leadMs);
-    const peer = this.#peers.get(from);
+    const peer = this.#peers.get(from) ?? this.#fetching.get(from);
     switch (body.type) {
       case 'held':
         return peer && this.#onHeld(peer, body);
@@ -271,11 +318,21 @@ export class AlertExchange {
     runInOrder(this.#deps.timers, 'repair', SLICE_COST, answer);
   }
 
+  get #isStarting(): boolean {
+    return !this.#isCaughtUp || this.#fetching.size > 0;
+  }
+
   #newPeer(name: string): Peer {
     const questions = new PeerQuestions({
       ...this.#deps,
       ask: (body) => this.#send(name, body),
       isNeeded: (tenant, record) => this.#need(tenant, record, this.#deps.clock.wall()) === 'copy',
+      isPersistent: () => this.#fetching.has(name),
+      onAnswered: () => {
+        if (!this.#fetching.delete(name)) return;
+        this.#hasFetched = true;
+        this.#dropNeedlessFetches();
+      },
     });
     return { name, questions, checksums: undefined, fruitlessRounds: 0, nextRound: 0 };
   }
@@ -352,7 +409,7 @@ export class AlertExchange {
     // every exchange, forever.
     const at = askedAt ?? this.#deps.clock.wall();
     // Urgent if an alert is about to end, or if this replica is starting and lacks everything.
-    const isUrgent = endAskedAt !== undefined || (answerTo !== NOBODY_ASKED && !this.#isCaughtUp);
+    const isUrgent = endAskedAt !== undefined || (answerTo !== NOBODY_ASKED && this.#isStarting);
     if (isUrgent) this.#compareRecords(peer, tenants, at);
     else if (this.#waitingRecords + count <= WAITING_RECORDS_MAX) {
       this.#waitingRecords += count;
@@ -388,7 +445,7 @@ export class AlertExchange {
     const held = alerts.copyOf(record.fingerprint);
     // People may not know yet that the alert has ended. Without the ended alert, this replica would only
     // notify of the others in the group, and nobody would report the end.
-    if (held === undefined && !this.#isCaughtUp) return 'copy';
+    if (held === undefined && this.#isStarting) return 'copy';
     const need = missingFrom(held?.alert, record, now);
     const isEndAssumed = held !== undefined && alerts.isGuess(held) && !record.isOver && record.leftMs > 0;
     return need ?? (isEndAssumed ? 'end' : undefined);

@@ -13,6 +13,12 @@ export const exchangeMetrics = {
     labels: ['direction'],
     initial: [{ direction: 'sent' }, { direction: 'received' }],
   },
+  incomplete: {
+    name: 'tocsin_cluster_alerts_incomplete',
+    help: '1 while this replica has not fetched all alerts of the others since its start. It may already send notifications.',
+    type: 'gauge',
+    labels: [],
+  },
   refused: {
     name: 'tocsin_cluster_refused_alerts_total',
     help: 'Alerts from other replicas that were refused because of a limit or because they were invalid.',

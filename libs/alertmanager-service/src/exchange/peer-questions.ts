@@ -4,7 +4,7 @@
  * The questions of this replica to another one: which alerts it has in some ranges, and copies of those that
  * are missing here. There is one question at a time. It is repeated if no answer comes. After the last
  * attempt all remaining questions are dropped; the next comparison of checksums finds the same differences
- * again.
+ * again. Only a replica that is still fetching all alerts never gives up, and waits longer each time.
  */
 import type { AlertMessageBody, AlertRecord } from '@tocsin/cluster';
 import type { Cancel, Clock, Timers, WallMs } from '@tocsin/kernel';
@@ -16,6 +16,8 @@ const WANTED_MAX = 200_000;
 /** Time until an unanswered question is repeated. It doubles each time. */
 const REPEAT_MS = 500;
 const ATTEMPTS = 4;
+/** With this first wait, the answer to a question may take two minutes. */
+const PATIENT_REPEAT_MAX_MS = 8_000;
 
 type Question = Extract<AlertMessageBody, { readonly type: `ask-${string}` }>;
 
@@ -25,6 +27,10 @@ interface Deps {
   readonly ask: (body: AlertMessageBody) => void;
   /** Whether the alert is still missing. A sender or another replica may have delivered it meanwhile. */
   readonly isNeeded: (tenant: Tenant, record: AlertRecord) => boolean;
+  /** Whether unanswered questions must be kept. */
+  readonly isPersistent: () => boolean;
+  /** Called when all questions were answered. */
+  readonly onAnswered: () => void;
 }
 
 export class PeerQuestions {
@@ -34,6 +40,7 @@ export class PeerQuestions {
   #wantedCount = 0;
   #underWay: { readonly question: Question; readonly at: WallMs } | undefined;
   #lastId = 0;
+  #repeatMs = REPEAT_MS;
   #cancelRepeat: Cancel = () => undefined;
   #onDone: (() => void)[] = [];
 
@@ -61,10 +68,12 @@ export class PeerQuestions {
     if (this.#underWay !== undefined) return;
     const question = this.#nextCopies() ?? this.#nextRanges();
     if (question !== undefined) return this.#ask(question, this.#deps.clock.wall(), 1);
-    for (const done of this.#onDone.splice(0)) done();
+    this.#repeatMs = REPEAT_MS;
+    this.#deps.onAnswered();
+    this.endWaits();
   }
 
-  /** Resolves when no questions are left, or after `limitMs`. */
+  /** Resolves when no questions are left, when one stays unanswered, or after `limitMs`. */
   whenDone(limitMs: number): Promise<void> {
     if (this.#underWay === undefined) return Promise.resolve();
     return new Promise((resolve) => {
@@ -74,6 +83,11 @@ export class PeerQuestions {
         resolve();
       });
     });
+  }
+
+  /** Resolves the promises of `whenDone`. The questions stay. */
+  endWaits(): void {
+    for (const done of this.#onDone.splice(0)) done();
   }
 
   /** Returns when the question was first asked, or undefined if it is not waiting for an answer. */
@@ -102,16 +116,25 @@ export class PeerQuestions {
     this.#ranges.clear();
     this.#wanted.clear();
     this.#wantedCount = 0;
-    for (const done of this.#onDone.splice(0)) done();
+    this.endWaits();
   }
 
   #ask(question: Question, at: WallMs, attempt: number): void {
     this.#underWay = { question, at };
     this.#deps.ask(question);
-    this.#cancelRepeat = this.#deps.timers.after(REPEAT_MS * 2 ** (attempt - 1), () => {
+    this.#cancelRepeat = this.#deps.timers.after(this.#repeatMs * 2 ** (attempt - 1), () => {
       if (attempt < ATTEMPTS) this.#ask(question, at, attempt + 1);
+      else if (this.#deps.isPersistent()) this.#askAnew();
       else this.stop();
     });
+  }
+
+  /** The question gets a new ID, since the ends in an answer count from the time of the question. */
+  #askAnew(): void {
+    this.#underWay = undefined;
+    this.#repeatMs = Math.min(2 * this.#repeatMs, PATIENT_REPEAT_MAX_MS);
+    this.endWaits();
+    this.next();
   }
 
   #nextCopies(): Question | undefined {

@@ -33,7 +33,7 @@ import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
-import { withoutTimedOut } from './uncertain-alerts.ts';
+import { lackingAlerts, withoutTimedOut } from './uncertain-alerts.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -57,6 +57,8 @@ export interface DraftDeps {
   readonly isOwnEntry: (entry: NflogEntry) => boolean;
   /** Whether a restored alert is past its stored end and has not been sent again. */
   readonly isOutdated: (hash: AlertHash) => boolean;
+  /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
+  readonly mayLackAlerts: () => boolean;
   readonly ledger: Pick<Ledger, 'record' | 'wantsMessages'>;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
 }
@@ -81,6 +83,8 @@ export class Draft {
   readonly resolved: readonly AlertHash[];
   /** What people were notified of last, according to the log when this draft was created. */
   readonly entry: NflogEntry | undefined;
+  /** Alerts that the log lists as firing and that this replica may just not have got. The next entry keeps them. */
+  readonly lacking: readonly AlertHash[];
   readonly answer: DedupAnswer;
   /** This acknowledgement holds back a repeat that is due. */
   readonly heldBy: Ack | undefined;
@@ -104,6 +108,8 @@ export class Draft {
     this.firing = firing;
     this.resolved = resolved;
     this.entry = entry;
+    // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
+    this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
     this.answer =
       escalation ??
       decide({
@@ -117,11 +123,17 @@ export class Draft {
         isOutdated: firing.every(deps.isOutdated),
         nowMs: now,
       });
+    if (this.#isEndInDoubt) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? ack : undefined;
   }
 
   get isDue(): boolean {
-    return this.alerts.length > 0 && this.answer.send;
+    return this.alerts.length > 0 && this.answer.send && !this.#isEndInDoubt;
+  }
+
+  /** The message would say that the whole group is resolved, although alerts are lacking. */
+  get #isEndInDoubt(): boolean {
+    return this.lacking.length > 0 && this.firing.length === 0;
   }
 
   /** A hash of all alerts. It is calculated on demand, since most drafts do not need it. */

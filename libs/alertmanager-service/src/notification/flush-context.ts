@@ -61,6 +61,8 @@ export interface FlushContext {
   ) => EscalationAnswer;
   /** An additional text in the message. */
   readonly notice?: string;
+  /** Called when the end of the group is not sent, because this replica lacks some of its alerts. */
+  readonly onEndWithheld?: () => void;
   /** Called when an integration could not be notified in this flush. */
   readonly onGaveUp?: (error: string) => void;
 }

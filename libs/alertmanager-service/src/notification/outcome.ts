@@ -46,7 +46,7 @@ export function writeLogEntry(
     groupKey: group.key,
     receiver,
     now: askedAtMs === 0 ? deps.clock.wall() : askedAtMs,
-    firing: draft.firing,
+    firing: draft.firing.concat(draft.lacking),
     resolved: draft.resolved,
     receiverData,
     retentionMs: deps.retentionMs,

@@ -1,6 +1,6 @@
 /** What a replica does not know for sure must not change what people were notified of. */
-import type { FlushAlert, NflogEntry } from '@tocsin/alerting';
-import { compareInstants } from '@tocsin/model';
+import type { Batch, FlushAlert, NflogEntry } from '@tocsin/alerting';
+import { compareInstants, type AlertHash } from '@tocsin/model';
 import { isPostponed, statedOf } from '../postponed-timeouts.ts';
 
 /**
@@ -20,4 +20,14 @@ export function withoutTimedOut(
     const { endsAt, updatedAt } = statedOf(alert);
     return compareInstants(entry.at, resolved.has(hash) ? updatedAt : endsAt) < 0;
   });
+}
+
+/** Returns the alerts that people were notified of as firing, and that the group does not have on this replica. */
+export function lackingAlerts(
+  { suppressed, unsuppressed }: Batch,
+  entry: NflogEntry | undefined,
+): readonly AlertHash[] {
+  if (entry === undefined) return [];
+  const held = new Set([...unsuppressed, ...suppressed].map(({ alert }) => alert.labels.hash));
+  return entry.firing.filter((hash) => !held.has(hash));
 }

@@ -89,6 +89,7 @@ export type CheckName =
   | 'configuration-invalid'
   | 'configuration'
   | 'tenants'
+  | 'alerts-incomplete'
   | 'alerts'
   | 'replica-label'
   | 'silence-not-applied'
@@ -441,10 +442,28 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'Put the same files into --tenants.path of all replicas, and reload each.',
     detect: ({ replicas }) => differingTenants(replicas),
   },
+  'alerts-incomplete': {
+    severity: 'warning',
+    isTransient: true,
+    fix: 'Wait, since it keeps fetching them. If this lasts, give both replicas more CPU, and check the network between them. Until then, its notifications may lack alerts, and it may notify of alerts that a missing one inhibits.',
+    detect: ({ replicas }) =>
+      replicas.flatMap(({ name, awaitedPeers }) =>
+        awaitedPeers === undefined
+          ? []
+          : [`${name} has not yet fetched all alerts from ${list(awaitedPeers)}`],
+      ),
+  },
   alerts: {
     severity: 'error',
     isTransient: true,
-    unless: ['two-clusters', 'tenants', 'bus-login', 'bus-unreachable', 'shared-address'],
+    unless: [
+      'alerts-incomplete',
+      'two-clusters',
+      'tenants',
+      'bus-login',
+      'bus-unreachable',
+      'shared-address',
+    ],
     fix: 'Let every Prometheus send to every replica, or encrypt gossip so that replicas exchange alerts.',
     detect: ({ replicas }) => differingAlerts(replicas),
   },

@@ -200,6 +200,8 @@ export interface ClusterReport extends ClusterView {
    * fingerprints. `isProvisional` means that some were restored after a restart and may have ended meanwhile.
    */
   readonly alerts: { readonly count: number; readonly hash: string; readonly isProvisional?: true };
+  /** The replicas whose alerts it has not fetched completely since its start. Absent if there are none. */
+  readonly awaitedPeers?: readonly string[];
   /** Whether the alerts were counted for this report. Otherwise they cannot be compared with others. */
   readonly isFresh?: boolean;
   /** Hash of the names and configurations of all tenants except the default one. */

@@ -233,6 +233,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       },
       serviceLinks: object({ isInsecure: flag, problems: listOf(text) }),
       database: listOf(object({ replica: text, name: text, address: text, isUnseen: flag })),
+      awaitedPeers: listOf(text),
       unappliedSilences: listOf(text),
       unreadableFiles: listOf(text),
       findings: listOf(
@@ -252,6 +253,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       'peerReports',
       'examination',
       'database',
+      'awaitedPeers',
       'unappliedSilences',
       'unreadableFiles',
       'serviceLinks',
