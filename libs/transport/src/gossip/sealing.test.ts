@@ -132,6 +132,11 @@ describe('an encrypted gossip stream', () => {
         heard: ['all of it'],
         refused: [],
       });
+    // A lasting connection carries many messages, and a piece may end anywhere.
+    for (const pieceBytes of [1, 7, 50, 1_000])
+      expect(opened(Buffer.concat([bytes, bytes, bytes]), pieceBytes, [key(32, 1)]).heard).toEqual(
+        Array.from({ length: 3 }, () => 'all of it'),
+      );
     expect(opened(bytes, 10, [key(32, 2)])).toEqual({ heard: [], refused: ['encryption'] });
     expect(opened(Buffer.from('in clear'), 10, [key(32, 1)])).toEqual({ heard: [], refused: ['encryption'] });
     expect(opened(Buffer.of(0x0a, 0xff, 0xff, 0xff, 0xff), 10, [key(32, 1)]).refused).toEqual(['limit']);

@@ -27,6 +27,8 @@ const MESSAGE_BYTES_MAX = 40 * 1024 * 1024 + OVERHEAD_BYTES;
 /** The maximum size of incomplete messages on all connections together. */
 const HELD_BYTES_MAX = 96 * 1024 * 1024;
 
+const NO_BYTES: Uint8Array = new Uint8Array(0);
+
 const cipherOf = (key: Uint8Array): CipherGCMTypes => `aes-${key.length * 8}-gcm` as CipherGCMTypes;
 
 function seal(plain: Uint8Array, key: Uint8Array, authenticated: Uint8Array): Buffer {
@@ -81,14 +83,19 @@ export function linkSealing(keys: () => Keys, clusterLabel: string, isOptional =
       on: ({ onBytes, onEnd }) => {
         const opening = new StreamDecryptor(keys, label, usage);
         let isPlain = false;
+        let hasOpened = false;
         stream.on({
           onBytes: (bytes) => {
             if (isPlain) return onBytes(bytes);
-            const opened = opening.push(bytes);
+            let opened = opening.push(bytes);
+            for (; opened instanceof Uint8Array; opened = opening.push(NO_BYTES)) {
+              isSealing = true;
+              hasOpened = true;
+              onBytes(opened);
+            }
             if (opened === 'more') return;
             isSealing = opened !== 'plain';
-            if (opened instanceof Uint8Array) return onBytes(opened);
-            if (opened === 'plain' && isOptional) {
+            if (opened === 'plain' && isOptional && !hasOpened) {
               // The first byte shows whether a stream is encrypted, so no earlier bytes are waiting.
               isPlain = true;
               opening.forget();
@@ -145,7 +152,7 @@ function firstOf(keys: Keys): Uint8Array {
   return first;
 }
 
-/** Collects and decrypts the only message that each side of a stream sends. */
+/** Collects and decrypts the messages of a stream. Bytes after a message are kept for the next `push`. */
 class StreamDecryptor {
   readonly #keys: () => Keys;
   readonly #label: Uint8Array;
@@ -160,11 +167,9 @@ class StreamDecryptor {
   }
 
   push(chunk: Uint8Array): Uint8Array | 'more' | keyof typeof REASONS {
-    this.#chunks.push(chunk);
-    this.#length += chunk.length;
-    this.#usage.held += chunk.length;
+    this.#hold(chunk);
     if (this.#usage.held > HELD_BYTES_MAX) return 'limit';
-    const first = this.#chunks.find(({ length }) => length > 0)?.[0];
+    const first = this.#chunks[0]?.[0];
     if (first !== undefined && first !== ENCRYPTED) return 'plain';
     if (this.#length < HEADER_BYTES) return 'more';
     // Small chunks are joined only twice: when the header is complete, and at the end.
@@ -173,10 +178,18 @@ class StreamDecryptor {
     const length = Buffer.from(header).readUInt32BE(1);
     if (length > MESSAGE_BYTES_MAX) return 'limit';
     if (this.#length < HEADER_BYTES + length) return 'more';
-    const whole = Buffer.concat(this.#chunks);
+    const whole = this.#chunks.length === 1 ? (this.#chunks[0] ?? chunk) : Buffer.concat(this.#chunks);
     this.forget();
+    this.#hold(whole.subarray(HEADER_BYTES + length));
     const sealed = whole.subarray(HEADER_BYTES, HEADER_BYTES + length);
     return unseal(sealed, this.#keys(), Buffer.concat([header, this.#label])) ?? 'locked';
+  }
+
+  #hold(chunk: Uint8Array): void {
+    if (chunk.length === 0) return;
+    this.#chunks.push(chunk);
+    this.#length += chunk.length;
+    this.#usage.held += chunk.length;
   }
 
   forget(): void {
