@@ -473,13 +473,11 @@ describe('entries', () => {
     expect(has(third as VirtualReplica, 'left')).toBe(true);
   });
 
-  it('lost in packets are delivered by push/pull', async () => {
+  it('that were never sent are delivered by push/pull', async () => {
     const at = testCluster(45);
     const [first, second] = await trio(at);
     await at.world.run(3000);
-    // Packets from a to b and c are lost, as if UDP was blocked. Small entries are sent only in packets.
-    at.network.loss = 1;
-    first?.cluster.broadcast('nfl', entryNow(at, 'k'));
+    first?.cluster.seed('nfl', [entryNow(at, 'k')]);
     await at.world.run(500);
     expect(has(second as VirtualReplica, 'k')).toBe(false);
     await at.world.run(130_000);

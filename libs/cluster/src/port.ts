@@ -50,7 +50,7 @@ export interface Member {
   readonly isSelf: boolean;
   /** Whether it has sent a Hello on the own channel. All other members are foreign peers. */
   readonly isTocsin: boolean;
-  /** A Tocsin replica that was silent for 2.5 s or refused a connection. It is still a member. */
+  /** A Tocsin replica that was silent for 2.5 s (up to 10 s if it is slow) or refused a connection. */
   readonly isAbsent: boolean;
   /**
    * Whether this replica exchanges alerts with it. For this replica itself, whether it exchanges alerts at

@@ -23,6 +23,7 @@ export type EnvelopeBody =
   | Acknowledgement
   | Claim
   | ClaimAnswer
+  | ClaimBatch
   | { readonly type: 'stalled' }
   /** An encoded `AlertMessage`. The main thread decodes it. */
   | { readonly type: 'alerts'; readonly message: Uint8Array };
@@ -41,6 +42,10 @@ export interface Heartbeat {
   readonly wallMs: number;
   readonly activity: Activity;
   readonly status?: ReplicaStatus;
+  /** The longest recent gap between the heartbeats of a sender that is short of CPU; absent otherwise. */
+  readonly gapMs?: number;
+  /** Only a sign of life: `activity` is empty, and the leases of the last list still count. */
+  readonly isSign?: true;
 }
 
 /** What a replica is doing. A lease that is no longer listed has ended. */
@@ -75,17 +80,29 @@ export interface ReplicaStatus {
   readonly peersHash: string;
 }
 
-interface Claim {
-  readonly type: 'claim';
+export interface Question {
   readonly key: string;
   /** Chosen by the sender and repeated in the answer. */
   readonly id: number;
 }
 
-interface ClaimAnswer {
-  readonly type: 'claim-answer';
+export interface Answer {
   readonly id: number;
   readonly isHeld: boolean;
+}
+
+interface Claim extends Question {
+  readonly type: 'claim';
+}
+
+interface ClaimAnswer extends Answer {
+  readonly type: 'claim-answer';
+}
+
+interface ClaimBatch {
+  readonly type: 'claims';
+  readonly questions: readonly Question[];
+  readonly answers: readonly Answer[];
 }
 
 interface Entries {
@@ -108,7 +125,8 @@ const VERSION = 1;
 const MAX_TEXT_BYTES = 1024;
 const MAX_CAPABILITIES = 64;
 const MAX_BATCHES = 4096;
-const MAX_SEQS = 4096;
+/** Limit for the acknowledgements, the questions and the answers of one envelope. */
+export const MAX_LIST = 4096;
 /** The sender lists at most this many in one heartbeat. */
 export const MAX_LEASES = 4096;
 export const MAX_DELIVERED = 4096;
@@ -123,6 +141,7 @@ const FIELDS: Readonly<Record<EnvelopeBody['type'], number>> = {
   'claim-answer': 9,
   stalled: 10,
   alerts: 11,
+  claims: 12,
 };
 
 export function encodeEnvelope({ from, seq, body }: Envelope): Uint8Array {
@@ -143,11 +162,11 @@ function writeBody(writer: ProtoWriter, body: EnvelopeBody): void {
     case 'ack':
       return writeAck(writer, body);
     case 'claim':
-      return void writer.text(1, body.key).int(2, body.id);
+      return writeQuestion(writer, body);
     case 'claim-answer':
-      writer.int(1, body.id);
-      if (body.isHeld) writer.bool(2, true);
-      return;
+      return writeAnswer(writer, body);
+    case 'claims':
+      return writeClaims(writer, body);
     case 'stalled':
       return;
     case 'alerts':
@@ -155,7 +174,29 @@ function writeBody(writer: ProtoWriter, body: EnvelopeBody): void {
   }
 }
 
-function writeHeartbeat(writer: ProtoWriter, { activity, status, wallMs }: Heartbeat): void {
+function writeQuestion(writer: ProtoWriter, { key, id }: Question): void {
+  writer.text(1, key).int(2, id);
+}
+
+function writeAnswer(writer: ProtoWriter, { id, isHeld }: Answer): void {
+  writer.int(1, id);
+  if (isHeld) writer.bool(2, true);
+}
+
+function writeClaims(writer: ProtoWriter, { questions, answers }: ClaimBatch): void {
+  for (const question of questions) {
+    const start = writer.open(1);
+    writeQuestion(writer, question);
+    writer.close(start);
+  }
+  for (const answer of answers) {
+    const start = writer.open(2);
+    writeAnswer(writer, answer);
+    writer.close(start);
+  }
+}
+
+function writeHeartbeat(writer: ProtoWriter, { activity, gapMs, isSign, status, wallMs }: Heartbeat): void {
   writer.int(1, Math.floor(wallMs));
   for (const { ageMs, hasFailed, key, pauseMs } of activity.leases) {
     const lease = writer.open(2);
@@ -166,6 +207,8 @@ function writeHeartbeat(writer: ProtoWriter, { activity, status, wallMs }: Heart
     writer.close(lease);
   }
   for (const id of activity.delivered) writer.text(3, id);
+  if (isSign === true) writer.bool(6, true);
+  if (gapMs !== undefined) writer.int(5, Math.ceil(gapMs));
   if (status !== undefined) {
     const start = writer.open(4);
     writer.text(1, status.configurationHash).int(2, status.alerts).text(3, status.alertsHash);
@@ -211,6 +254,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
     else if (fields.field === FIELDS.ack) body = fields.message(readAck);
     else if (fields.field === FIELDS.claim) body = fields.message(readClaim);
     else if (fields.field === FIELDS['claim-answer']) body = fields.message(readClaimAnswer);
+    else if (fields.field === FIELDS.claims) body = fields.message(readClaims);
     else if (fields.field === FIELDS.alerts) body = { type: 'alerts', message: fields.view() };
     else {
       if (fields.field === FIELDS.stalled) body = { type: 'stalled' };
@@ -248,6 +292,8 @@ function readHello(fields: ProtoReader): Hello {
 
 function readHeartbeat(fields: ProtoReader): Heartbeat {
   let wallMs = 0;
+  let gapMs = 0;
+  let isSign = false;
   let status: ReplicaStatus | undefined;
   const leases: LeaseReport[] = [];
   const delivered: string[] = [];
@@ -260,9 +306,18 @@ function readHeartbeat(fields: ProtoReader): Heartbeat {
       checkCount(delivered.length, MAX_DELIVERED, 'delivered notifications');
       delivered.push(text(fields.view(), 'delivered notification'));
     } else if (fields.field === 4) status = fields.message(readStatus);
+    else if (fields.field === 5) gapMs = fields.uint();
+    else if (fields.field === 6) isSign = fields.uint() !== 0;
     else fields.skip();
   }
-  return { type: 'heartbeat', wallMs, activity: { leases, delivered }, ...(status && { status }) };
+  return {
+    type: 'heartbeat',
+    wallMs,
+    activity: { leases, delivered },
+    ...(status && { status }),
+    ...(gapMs > 0 && { gapMs }),
+    ...(isSign && { isSign }),
+  };
 }
 
 function readLease(fields: ProtoReader): LeaseReport {
@@ -321,6 +376,21 @@ function readClaimAnswer(fields: ProtoReader): ClaimAnswer {
   return { type: 'claim-answer', id, isHeld };
 }
 
+function readClaims(fields: ProtoReader): ClaimBatch {
+  const questions: Question[] = [];
+  const answers: Answer[] = [];
+  while (fields.next()) {
+    if (fields.field === 1) {
+      checkCount(questions.length, MAX_LIST, 'claims');
+      questions.push(fields.message(readClaim));
+    } else if (fields.field === 2) {
+      checkCount(answers.length, MAX_LIST, 'answers');
+      answers.push(fields.message(readClaimAnswer));
+    } else fields.skip();
+  }
+  return { type: 'claims', questions, answers };
+}
+
 function readEntries(fields: ProtoReader): Entries {
   const batches: BlobBatch[] = [];
   while (fields.next()) {
@@ -353,7 +423,7 @@ function readAck(fields: ProtoReader): Acknowledgement {
       continue;
     }
     fields.packed((numbers) => {
-      checkCount(seqs.length, MAX_SEQS, 'acknowledgements');
+      checkCount(seqs.length, MAX_LIST, 'acknowledgements');
       seqs.push(numbers.uint());
     });
   }

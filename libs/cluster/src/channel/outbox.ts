@@ -2,8 +2,11 @@
  * @module cluster/channel/outbox
  *
  * Entries of this replica that one other Tocsin replica has not acknowledged yet. They are packed into
- * envelopes and sent again after 200 ms, then at growing intervals of up to 2 s, until the main thread of
- * that replica has merged them. There are no timers here: the channel passes `now` and asks what is due.
+ * envelopes and sent until the main thread of that replica has merged them. There are no timers here: the
+ * channel passes `now` and asks what is due.
+ *
+ * A lasting connection takes large batches, and loses them only when it breaks. Without one, envelopes have
+ * the size of a packet, and are sent again after 200 ms, then at growing intervals of up to 2 s.
  *
  * Invariants
  *  - At most `MAX_UNACKNOWLEDGED` entries are kept. The oldest are dropped first; push/pull still delivers
@@ -24,6 +27,14 @@ const MAX_RESEND_MS = 2000;
 const SMALL_BYTES = 520;
 /** Larger entries share an envelope that is sent over TCP. */
 const LARGE_BYTES = 256 * 1024;
+
+const BATCH_BYTES = 64 * 1024;
+/** While this many batches are unacknowledged, new entries wait for `BATCH_GAP_MS` to share a batch. */
+const EAGER_BATCHES = 2;
+const BATCH_GAP_MS = 100;
+/** A batch can arrive and still be ignored, by a replica that does not count this one as a member. */
+const FIRST_BATCH_RESEND_MS = 5000;
+const MAX_BATCH_RESEND_MS = 30_000;
 
 export interface OutboxItem {
   readonly channel: ChannelName;
@@ -54,6 +65,7 @@ export class Outbox {
   readonly #newest = new Map<string, ChannelEntry>();
   #fresh: OutboxItem[] = [];
   #size = 0;
+  #batchedAt: MonoMs = -Infinity;
 
   constructor(nextSeq: () => number) {
     this.#nextSeq = nextSeq;
@@ -104,6 +116,40 @@ export class Outbox {
       if (pending.isLarge) canStream = false;
     }
     return due;
+  }
+
+  /** Like `nextDueAt`, for a lasting connection. */
+  nextBatchAt(now: MonoMs): MonoMs | undefined {
+    if (this.#fresh.length === 0) return this.nextDueAt(now, true);
+    return this.#pending.size < EAGER_BATCHES ? now : this.#batchedAt + BATCH_GAP_MS;
+  }
+
+  /** Like `takeDue`, for a lasting connection. The last batch may exceed `limitBytes`. */
+  takeBatches(now: MonoMs, wall: WallMs, limitBytes: number): OutgoingEntries[] {
+    this.#batchedAt = now;
+    for (const items of packed(this.#fresh.splice(0), BATCH_BYTES))
+      this.#addPending(items, bytesOf(items) > SMALL_BYTES, now);
+    const due: OutgoingEntries[] = [];
+    let freeBytes = limitBytes;
+    for (const pending of this.#pending.values()) {
+      if (freeBytes <= 0) break;
+      if (pending.dueAt > now) continue;
+      this.#keepWorthwhile(pending, wall);
+      if (pending.items.length === 0) continue;
+      due.push({ seq: pending.seq, items: pending.items, attempt: ++pending.attempts });
+      pending.delayMs = Math.min(Math.max(2 * pending.delayMs, FIRST_BATCH_RESEND_MS), MAX_BATCH_RESEND_MS);
+      pending.dueAt = now + pending.delayMs;
+      freeBytes -= bytesOf(pending.items);
+    }
+    return due;
+  }
+
+  /** Makes everything due, because it may have been lost. */
+  resendAll(now: MonoMs): void {
+    for (const pending of this.#pending.values()) {
+      pending.dueAt = now;
+      pending.delayMs = FIRST_RESEND_MS;
+    }
   }
 
   /** When the envelope was first sent; undefined if it is not waiting for an acknowledgement. */
@@ -170,12 +216,18 @@ export class Outbox {
 
 const idOf = ({ channel, entry }: OutboxItem): string => `${channel}\0${entry.key}`;
 
+/** Only the first entry of a channel needs a header. Counting one for each is simpler and safe. */
+const lengthOf = ({ channel, entry }: OutboxItem): number =>
+  delimitedLength(entry.bytes.length) + channel.length + 8;
+
+const bytesOf = (items: readonly OutboxItem[]): number =>
+  items.reduce((sum, item) => sum + lengthOf(item), 0);
+
 function* packed(items: readonly OutboxItem[], limit: number): Generator<OutboxItem[]> {
   let pack: OutboxItem[] = [];
   let size = 0;
   for (const item of items) {
-    // Only the first entry of a channel needs a header. Counting one for each is simpler and safe.
-    const length = delimitedLength(item.entry.bytes.length) + item.channel.length + 8;
+    const length = lengthOf(item);
     if (pack.length > 0 && size + length > limit) {
       yield pack;
       pack = [];

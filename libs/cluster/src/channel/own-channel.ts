@@ -12,26 +12,38 @@
  *  - UDP may be blocked in one or both directions. A replica that receives nothing although a TCP connection
  *    works asks the other one to use TCP for a while. An entry that two packets did not deliver goes over TCP
  *    in any case.
+ *  - Silence is measured by the time in which this thread has read its sockets (`read-progress.ts`).
+ *  - Replicas that announce flow control keep lasting connections (`peer-link.ts`) and batch their claims.
+ *    Without such a connection, each message is a packet or has a connection of its own.
  */
 import { AppError } from '@tocsin/kernel';
-import type { Cancel, Clock, Logger, MonoMs, Timers } from '@tocsin/kernel';
-import { joinDelimited } from '@tocsin/wire';
+import type { ByteStream, Cancel, Clock, Logger, MonoMs, Timers } from '@tocsin/kernel';
+import { compareUtf8, joinDelimited } from '@tocsin/wire';
+import type { ConnectionPing } from '../memberlist/prober.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { encodePart } from '../peer/part.ts';
 import type { ChannelEntry, ChannelName, PeerFacts } from '../port.ts';
-import { decodeEnvelope, encodeEnvelope, OWN_CHANNEL } from './envelope.ts';
+import type { ReadProgress } from '../worker/read-progress.ts';
+import { Claims } from './claims.ts';
+import type { ClaimRequest } from './claims.ts';
+import { Connection, MAX_MESSAGE_BYTES } from './connection.ts';
+import { decodeEnvelope, encodeEnvelope, MAX_LIST, OWN_CHANNEL } from './envelope.ts';
 import type {
   Acknowledgement,
   Activity,
+  Answer,
   BlobBatch,
   Envelope,
   EnvelopeBody,
   Heartbeat,
   Hello,
+  Question,
   ReplicaStatus,
 } from './envelope.ts';
+import { HeartbeatPace } from './heartbeat-pace.ts';
 import { Outbox } from './outbox.ts';
 import type { OutboxItem } from './outbox.ts';
+import { PeerLink } from './peer-link.ts';
 
 /** Larger messages go over TCP. Like in Alertmanager, this is half of a packet. */
 const MAX_PACKET_PART_BYTES = 700;
@@ -40,6 +52,15 @@ const ABSENT_MS = 2500;
  * Used instead for a replica that answers over TCP, since its heartbeats are about to be sent over TCP, too.
  */
 const ABSENT_DESPITE_TCP_MS = 2 * ABSENT_MS;
+/**
+ * A replica that is short of CPU reports the gaps between its heartbeats, and may be silent for a multiple of
+ * them. Each time it counted as absent, the others would claim its notifications and compare all alerts with
+ * it, which would cost all of them more CPU.
+ */
+const GAPS_UNTIL_ABSENT = 4;
+const ABSENT_WHEN_SLOW_MS = 10_000;
+const MIN_REPORTED_GAP_MS = 1000;
+const GAP_REPORTED_FOR_MS = 30_000;
 /** A replica that is silent for this long gets a ping over TCP. */
 const TCP_PING_AFTER_MS = 1200;
 /** Pings an absent replica this often, since it may be alive and only its packets may be lost. */
@@ -48,21 +69,27 @@ const TCP_PING_ABSENT_MS = 5000;
 const OVER_TCP = 'over-tcp';
 /** Capability in a Hello: "I exchange alerts". */
 const ALERTS = 'alerts';
+/** Capability in a Hello: "I understand lasting connections, batches of claims and comparisons of logs". */
+const FLOW_CONTROL = 'flow-control';
 /** For how long TCP is used. If packets are still lost afterwards, the other replica asks again in time. */
 const OVER_TCP_MS = 10_000;
 const OVER_TCP_MAX_MS = 600_000;
 const ASK_AGAIN_MS = 1_000;
-/** Small messages being sent to one replica over TCP. Further ones are dropped, as packets would be. */
+/** Urgent messages with a connection of their own to one replica. Further ones are dropped like packets. */
 const SMALL_STREAMS_MAX = 8;
 /** The same for messages about alerts. Lost ones are repaired by later exchanges. */
 const ALERT_STREAMS_MAX = 8;
 /** From this attempt on, an entry is sent over TCP. */
 const STREAM_ATTEMPT = 3;
-const CLAIM_INTERVAL_MS = 120;
-/** After this many unanswered questions, silence counts as consent. */
-const CLAIM_ROUNDS = 4;
-/** A replica whose heartbeats arrive during this many questions is running and does not receive them. */
-const CLAIM_HEARTBEATS = 2;
+/** Claims, answers and acknowledgements that follow others within this time wait, and share a message. */
+const URGENT_GAP_MS = 25;
+/** This many questions, answers or acknowledgements fit into a packet. */
+const PACKET_LIST = 20;
+/** Claims of one replica that are remembered until the main thread has answered them. */
+const MAX_UNANSWERED = 65_536;
+/** Lasting connections that no member has introduced itself on. The oldest is closed for a further one. */
+const MAX_ANONYMOUS = 32;
+const ANONYMOUS_MS = 10_000;
 /** Delays between Hellos to a member that does not answer. The last one repeats. */
 const HELLO_RETRY_MS: readonly number[] = [1000, 10_000];
 
@@ -70,6 +97,7 @@ const HELLO_RETRY_MS: readonly number[] = [1000, 10_000];
 const STATUS_EVERY = 20;
 /** The clock skew is the highest value of this many heartbeats, because the fastest one is the most exact. */
 const SKEW_SAMPLES = 20;
+const NO_ACTIVITY: Activity = { leases: [], delivered: [] };
 
 export interface TcpPing {
   readonly outcome: 'answered' | 'refused' | 'silent';
@@ -80,6 +108,7 @@ interface OwnChannelDeps {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly complaints: ThrottledWarnings;
+  readonly reading: ReadProgress;
   name(): string;
   /** Sequence numbers start here; any number below 2^50. */
   readonly firstSeq: number;
@@ -87,6 +116,13 @@ interface OwnChannelDeps {
   send(peer: string, payload: Uint8Array): void;
   sendReliably(peer: string, payload: Uint8Array): Promise<void>;
   pingOverTcp(peer: string): Promise<TcpPing['outcome']>;
+  /** Dials a lasting connection. Undefined on a message bus. */
+  readonly connect: ((peer: string) => Promise<ByteStream>) | undefined;
+  /** The first lasting connection to a replica has opened. Each may have missed entries of the other. */
+  onConnected(peer: string): void;
+  /** Handles a `Part` from a lasting connection. An accepted `connection` must be passed on to `receive`. */
+  onMessage(part: Uint8Array, connection?: Connection): void;
+  onRelayed(part: Uint8Array): void;
   /**
    * Must merge the entries, pass them to the main thread, and call `acknowledge` when that has merged them.
    */
@@ -105,36 +141,29 @@ interface OwnChannelDeps {
   onEntriesDropped(entries: number): void;
 }
 
-interface ClaimRequest {
-  readonly id: number;
-  readonly key: string;
-  /** Empty when the claim has ended. */
-  readonly peers: readonly string[];
-  /** The replica whose silence does not count as consent. */
-  readonly needed: string;
-}
-
-interface Claim {
-  readonly id: number;
-  readonly key: string;
-  rounds: number;
-  /** Replicas that have not answered, by name. */
-  readonly waitingFor: Map<string, { readonly isNeeded: boolean; heartbeats: number; roundsHeard: number }>;
-  cancel: Cancel;
-}
-
 interface Peer {
   readonly name: string;
   heartbeats: number;
   readonly outbox: Outbox;
+  readonly link: PeerLink;
+  readonly pace: HeartbeatPace;
+  /** What waits to be sent together. */
+  readonly urgent: { questions: Question[]; answers: Answer[]; acks: number[]; isRepeated: boolean };
+  /** The keys of its claims that the main thread has not answered yet, by their IDs. */
+  readonly unanswered: Map<number, string>;
   isTocsin: boolean;
+  hasFlowControl: boolean;
+  hasConnected: boolean;
   exchangesAlerts: boolean;
   alertStreams: number;
   hellos: number;
   cancelHello: Cancel;
-  heardAt: MonoMs | undefined;
+  /** By the clock of `ReadProgress.listenedMs`. */
+  heardAt: number | undefined;
+  /** It is absent after this much silence. */
+  absentAfterMs: number;
   isAbsent: boolean;
-  hasRefused: boolean;
+  refusedAt: MonoMs | undefined;
   /** It has answered a ping over TCP since its last heartbeat. */
   hasAnswered: boolean;
   isPinging: boolean;
@@ -157,17 +186,57 @@ interface Peer {
 export class OwnChannel {
   readonly #deps: OwnChannelDeps;
   readonly #peers = new Map<string, Peer>();
-  readonly #claims = new Map<number, Claim>();
+  readonly #claims: Claims;
+  /** With the time at which they were accepted. */
+  readonly #anonymous = new Map<Connection, number>();
+  /** All peers by name, beginning after this replica. */
+  #ring: readonly Peer[] = [];
   #lastSeq: number;
-  /** Silence before this moment proves nothing, because this thread did not run. */
-  #listeningSince: MonoMs;
+  /** Silence before this moment proves nothing, because this replica could not receive anything. */
+  #listeningSince = -Infinity;
   #status: ReplicaStatus | undefined;
   #heartbeats = 0;
+  #heartbeatAt: MonoMs | undefined;
+  /** The recent gaps between our own heartbeats that are worth reporting. */
+  #gaps: { readonly ms: number; readonly endedAt: MonoMs }[] = [];
+  #flushedAt: MonoMs = -Infinity;
+  #cancelFlush: Cancel | undefined;
 
   constructor(deps: OwnChannelDeps) {
     this.#deps = deps;
     this.#lastSeq = deps.firstSeq;
-    this.#listeningSince = deps.clock.mono();
+    this.#claims = new Claims({
+      timers: deps.timers,
+      afterReading: (run) => deps.reading.afterReading(run),
+      peer: (name) => this.#peers.get(name),
+      ask: (name, question, isRepeated) => {
+        const urgent = this.#urgentTo(name);
+        urgent?.questions.push(question);
+        if (urgent !== undefined) urgent.isRepeated ||= isRepeated;
+      },
+      onAnswer: deps.onClaimAnswer,
+      onUnanswered: deps.onClaimUnanswered,
+    });
+  }
+
+  /** Undefined for a member that has only just joined and may still say Hello. */
+  hasFlowControl(name: string): boolean | undefined {
+    const peer = this.#peers.get(name);
+    if (peer === undefined || (!peer.isTocsin && peer.hellos <= HELLO_RETRY_MS.length)) return undefined;
+    return peer.hasFlowControl;
+  }
+
+  isConnected(name: string): boolean {
+    return this.#peers.get(name)?.link.isOpen ?? false;
+  }
+
+  pingByConnection(name: string): ConnectionPing | undefined {
+    return this.#peers.get(name)?.link.ping();
+  }
+
+  /** Whether there is a lasting connection to every other member, so that updates need no gossip. */
+  isConnectedToAll(): boolean {
+    return this.#ring.length > 0 && this.#ring.every(({ link }) => link.isOpen);
   }
 
   isTocsin(name: string): boolean {
@@ -196,14 +265,21 @@ export class OwnChannel {
       name,
       heartbeats: 0,
       outbox: new Outbox(() => ++this.#lastSeq),
+      link: this.#newLink(name, () => peer),
+      pace: new HeartbeatPace(),
+      urgent: { questions: [], answers: [], acks: [], isRepeated: false },
+      unanswered: new Map(),
       isTocsin: false,
+      hasFlowControl: false,
+      hasConnected: false,
       exchangesAlerts: false,
       alertStreams: 0,
       hellos: 0,
       cancelHello: () => undefined,
       heardAt: undefined,
+      absentAfterMs: ABSENT_MS,
       isAbsent: false,
-      hasRefused: false,
+      refusedAt: undefined,
       hasAnswered: false,
       isPinging: false,
       pingedAt: -Infinity,
@@ -220,20 +296,64 @@ export class OwnChannel {
       status: undefined,
     };
     this.#peers.set(name, peer);
+    this.#sortRing();
     this.#sayHello(peer);
   }
 
   onLeave(name: string): void {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
+    peer.link.close();
     peer.cancelHello();
     peer.dueTimer?.cancel();
     this.#peers.delete(name);
+    this.#sortRing();
+  }
+
+  #sortRing(): void {
+    const own = this.#deps.name();
+    const isBefore = ({ name }: Peer): number => Number(compareUtf8(name, own) < 0);
+    this.#ring = [...this.#peers.values()].sort(
+      (left, right) => isBefore(left) - isBefore(right) || compareUtf8(left.name, right.name),
+    );
   }
 
   stop(): void {
-    for (const id of this.#claims.keys()) this.#endClaim(id);
+    this.#claims.stop();
+    this.#cancelFlush?.();
+    for (const connection of this.#anonymous.keys()) connection.close();
     for (const name of this.#peers.keys()) this.onLeave(name);
+  }
+
+  /** Another replica has dialled a lasting connection. Its first message says who it is. */
+  onConnection(stream: ByteStream): void {
+    const { reading } = this.#deps;
+    const [oldest] = this.#anonymous.keys();
+    if (this.#anonymous.size >= MAX_ANONYMOUS) oldest?.close();
+    const accepted = new Connection(stream, {
+      listenedMs: () => reading.listenedMs(),
+      onMessage: (part, connection) => this.#deps.onMessage(part, connection),
+      onConfirmed: () => undefined,
+      onClosed: (connection) => {
+        this.#anonymous.delete(connection);
+        for (const { link } of this.#ring) link.onAcceptedClosed(connection);
+      },
+    });
+    this.#anonymous.set(accepted, reading.listenedMs());
+  }
+
+  /**
+   * Forwards an update over lasting connections to the next `count` present replicas, and to absent ones in
+   * between. It is sent with the next tick, and may be lost.
+   */
+  relay(part: Uint8Array, count: number, from?: string): void {
+    let left = count;
+    for (const { name, link, isAbsent } of this.#ring) {
+      if (left === 0) return;
+      if (name === from || !link.enqueue(part)) continue;
+      this.#deps.onRelayed(part);
+      if (!isAbsent) left--;
+    }
   }
 
   /** Sends an entry of this replica to all others until they acknowledge it. */
@@ -248,14 +368,34 @@ export class OwnChannel {
 
   /** To be called while the main thread of this replica runs. */
   heartbeat(activity: Activity): void {
+    // Peers order leases by sequence numbers, so earlier claims and answers must get lower ones.
+    this.#flushUrgent();
     const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
     const wallMs = Math.max(0, this.#deps.clock.wall());
-    this.#sendToAll({ type: 'heartbeat', wallMs, activity, ...(status && { status }) });
+    const gapMs = this.#longestGapMs();
+    const rest = { wallMs, ...(status && { status }), ...(gapMs > 0 && { gapMs }) };
+    for (const peer of this.#peers.values()) {
+      if (!peer.isTocsin) continue;
+      const next = peer.link.isOpen ? peer.pace.next(activity, this.#deps.clock.mono()) : activity;
+      if (typeof next === 'object') this.#send(peer, { type: 'heartbeat', activity: next, ...rest });
+      else if (next === 'sign' || status !== undefined)
+        this.#send(peer, { type: 'heartbeat', activity: NO_ACTIVITY, isSign: true, ...rest });
+    }
+  }
+
+  /** To be called for each own heartbeat. A gap that nobody would wait for is an outage and is not reported. */
+  #longestGapMs(): number {
+    const now = this.#deps.clock.mono();
+    const ms = now - (this.#heartbeatAt ?? now);
+    this.#heartbeatAt = now;
+    this.#gaps = this.#gaps.filter(({ endedAt }) => now - endedAt < GAP_REPORTED_FOR_MS);
+    if (ms > MIN_REPORTED_GAP_MS && ms < ABSENT_WHEN_SLOW_MS) this.#gaps.push({ ms, endedAt: now });
+    return Math.max(0, ...this.#gaps.map((gap) => gap.ms));
   }
 
   /** To be called when the main thread of this replica has stopped responding. */
   stalled(): void {
-    this.#sendToAll({ type: 'stalled' });
+    for (const peer of this.#peers.values()) if (peer.isTocsin) this.#send(peer, { type: 'stalled' });
   }
 
   /**
@@ -268,64 +408,14 @@ export class OwnChannel {
     this.#status = status;
   }
 
-  /**
-   * Asks until all replicas have answered. Half a second of silence counts as consent, except from the
-   * replica that is `needed`: it may have paused while it is sending. That one consents when it becomes
-   * absent, or when its heartbeats arrive although it does not answer.
-   *
-   * This counts rounds, not time. After a pause of this thread, its timers run before it reads the answers
-   * that have arrived meanwhile.
-   */
-  claim({ peers, needed, id, key }: ClaimRequest): void {
-    this.#endClaim(id);
-    if (peers.length === 0) return;
-    const waitingFor = new Map(
-      peers.map((name) => {
-        const heartbeats = this.#peers.get(name)?.heartbeats ?? 0;
-        return [name, { isNeeded: name === needed, heartbeats, roundsHeard: 0 }];
-      }),
-    );
-    const claim: Claim = { id, key, rounds: 0, waitingFor, cancel: () => undefined };
-    this.#claims.set(id, claim);
-    this.#ask(claim);
-  }
-
-  #ask(claim: Claim): void {
-    const { id, key, waitingFor } = claim;
-    for (const [name, asked] of waitingFor) {
-      const peer = this.#peers.get(name);
-      if (peer !== undefined) this.#send(peer, { type: 'claim', id, key });
-      if (peer === undefined || peer.isAbsent) {
-        this.#onClaimAnswer(name, 0, id, false);
-        continue;
-      }
-      if (peer.heartbeats > asked.heartbeats) asked.roundsHeard++;
-      asked.heartbeats = peer.heartbeats;
-      const isUnreached = peer.heardAt === undefined || asked.roundsHeard >= CLAIM_HEARTBEATS;
-      if (claim.rounds < CLAIM_ROUNDS || (asked.isNeeded && !isUnreached)) continue;
-      this.#deps.onClaimUnanswered();
-      this.#onClaimAnswer(name, 0, id, false);
-    }
-    claim.rounds++;
-    if (waitingFor.size > 0)
-      claim.cancel = this.#deps.timers.after(CLAIM_INTERVAL_MS, () => this.#ask(claim));
-  }
-
-  #onClaimAnswer(peer: string, seq: number, id: number, isHeld: boolean): void {
-    const claim = this.#claims.get(id);
-    claim?.waitingFor.delete(peer);
-    if (claim?.waitingFor.size === 0) this.#endClaim(id);
-    this.#deps.onClaimAnswer(peer, seq, id, isHeld);
-  }
-
-  #endClaim(id: number): void {
-    this.#claims.get(id)?.cancel();
-    this.#claims.delete(id);
+  /** See `claims.ts`. */
+  claim(request: ClaimRequest): void {
+    this.#claims.claim(request);
   }
 
   answerClaim(peerName: string, id: number, isHeld: boolean): void {
-    const peer = this.#peers.get(peerName);
-    if (peer !== undefined) this.#send(peer, { type: 'claim-answer', id, isHeld });
+    this.#peers.get(peerName)?.unanswered.delete(id);
+    this.#urgentTo(peerName)?.answers.push({ id, isHeld });
   }
 
   /** The message may be lost. Nothing is sent to a replica that does not exchange alerts. */
@@ -335,6 +425,7 @@ export class OwnChannel {
     const part = this.#wrap(++this.#lastSeq, { type: 'alerts', message });
     const isPacket = mayBePacket && part.length <= MAX_PACKET_PART_BYTES;
     if (isPacket && this.#deps.clock.mono() >= peer.overTcpUntil) return this.#deps.send(peer.name, part);
+    if (peer.link.enqueue(part)) return peer.link.flush();
     // Messages about alerts have streams of their own, so that heartbeats and leases do not wait for them.
     if (peer.alertStreams >= ALERT_STREAMS_MAX) return;
     peer.alertStreams++;
@@ -356,36 +447,52 @@ export class OwnChannel {
     }));
   }
 
-  /** Tells a replica that our main thread has merged its envelopes. */
-  acknowledge(peerName: string, seqs: readonly number[]): void {
-    const peer = this.#peers.get(peerName);
-    if (peer !== undefined) this.#send(peer, { type: 'ack', seqs });
+  /** Tells a replica that our main thread has merged one of its envelopes. */
+  acknowledge(peerName: string, seq: number): void {
+    this.#urgentTo(peerName)?.acks.push(seq);
   }
 
   /** `data` is the content of a message with the key `OWN_CHANNEL`. Throws AppError `invalid`. */
-  receive(data: Uint8Array): void {
+  receive(data: Uint8Array, connection?: Connection): void {
     const envelope = decodeEnvelope(data);
     if (envelope === undefined || envelope.from === this.#deps.name()) return;
     const peer = this.#peers.get(envelope.from);
     // If the sender is not a member yet, gossip introduces it soon. It then sends its Hello and entries
     // again.
-    if (peer !== undefined) this.#handle(peer, envelope);
+    if (peer === undefined) return;
+    if (connection !== undefined && this.#anonymous.delete(connection)) peer.link.accept(connection);
+    this.#handle(peer, envelope);
   }
 
-  /** Checks for silent replicas. To be called several times a second. */
-  tick(now: MonoMs): void {
+  /** Looks after the connections and checks for silent replicas. To be called every 250 ms. */
+  tick(): void {
+    const { reading } = this.#deps;
+    for (const { link } of this.#ring) link.tick();
+    for (const [connection, acceptedAt] of this.#anonymous) {
+      if (reading.listenedMs() - acceptedAt > ANONYMOUS_MS) connection.close();
+      else connection.confirm();
+    }
+    reading.tick(this.#checkSilence);
+  }
+
+  /** This replica cannot receive anything at the moment, so silence until now proves nothing. */
+  forgetSilence(): void {
+    this.#listeningSince = this.#deps.reading.listenedMs();
+  }
+
+  readonly #checkSilence = (): void => {
     for (const peer of this.#peers.values()) {
       if (!peer.isTocsin || peer.heardAt === undefined) continue;
-      const silentMs = now - Math.max(peer.heardAt, this.#listeningSince);
-      const mustPing = !peer.isAbsent || now - peer.pingedAt > TCP_PING_ABSENT_MS;
+      const silentMs = this.#silentMs(peer);
+      const mustPing = !peer.isAbsent || this.#deps.clock.mono() - peer.pingedAt > TCP_PING_ABSENT_MS;
       if (silentMs > TCP_PING_AFTER_MS && !peer.isPinging && mustPing) this.#pingOverTcp(peer);
       this.#updatePresence(peer, silentMs);
     }
-  }
+  };
 
-  /** This thread did not run for a while, so silence during that time proves nothing. */
-  resume(now: MonoMs): void {
-    this.#listeningSince = now;
+  #silentMs({ heardAt }: Peer): number {
+    if (heardAt === undefined) return 0;
+    return this.#deps.reading.listenedMs() - Math.max(heardAt, this.#listeningSince);
   }
 
   #handle(peer: Peer, { seq, body }: Envelope): void {
@@ -397,11 +504,13 @@ export class OwnChannel {
       case 'stalled':
         return this.#onStalled(peer);
       case 'claim':
-        peer.isIdle = false;
-        return this.#deps.onClaim(peer.name, seq, body.id, body.key);
+        return this.#onQuestion(peer, seq, body);
       case 'claim-answer':
-        peer.isIdle &&= !body.isHeld;
-        return this.#onClaimAnswer(peer.name, seq, body.id, body.isHeld);
+        return this.#onAnswer(peer, seq, body);
+      case 'claims':
+        for (const question of body.questions) this.#onQuestion(peer, seq, question);
+        for (const answer of body.answers) this.#onAnswer(peer, seq, answer);
+        return;
       case 'entries':
         return this.#deps.onEntries(peer.name, seq, body.batches);
       case 'ack':
@@ -412,10 +521,31 @@ export class OwnChannel {
     }
   }
 
+  /** A repeated question must not add to the work of a main thread that is too busy to answer the first. */
+  #onQuestion(peer: Peer, seq: number, { id, key }: Question): void {
+    peer.isIdle = false;
+    if (peer.unanswered.get(id) === key) return;
+    if (peer.unanswered.size < MAX_UNANSWERED) peer.unanswered.set(id, key);
+    this.#deps.onClaim(peer.name, seq, id, key);
+  }
+
+  #onAnswer(peer: Peer, seq: number, { id, isHeld }: Answer): void {
+    peer.isIdle &&= !isHeld;
+    this.#claims.onAnswer(peer.name, seq, id, isHeld);
+  }
+
   #onHello(peer: Peer, hello: Hello): void {
     peer.cancelHello();
+    this.#setFlowControl(peer, hello.capabilities.includes(FLOW_CONTROL));
     if (hello.capabilities.includes(OVER_TCP)) this.#switchToTcp(peer);
+    else if (!hello.isAnswer && peer.link.isOpen) {
+      // The replica has only now counted this one as a member, and has ignored what came before.
+      peer.link.greet();
+      this.#resendAll(peer);
+    }
     if (!hello.isAnswer) this.#send(peer, this.#hello(true));
+    else if (peer.link.isOpen && !peer.isAbsent && this.#silentMs(peer) > TCP_PING_AFTER_MS)
+      peer.hasAnswered = true;
     this.#compareConfiguration(peer, hello.configurationHash);
     const exchangesAlerts = this.#deps.exchangesAlerts && hello.capabilities.includes(ALERTS);
     if (peer.isTocsin && peer.exchangesAlerts === exchangesAlerts) return;
@@ -424,6 +554,35 @@ export class OwnChannel {
     peer.isTocsin = true;
     this.#deps.logger.info('Found a Tocsin replica', { peer: peer.name });
     this.#deps.onChange();
+  }
+
+  #setFlowControl(peer: Peer, hasFlowControl: boolean): void {
+    peer.hasFlowControl = hasFlowControl;
+    if (hasFlowControl && this.#deps.connect !== undefined) peer.link.open();
+    else peer.link.close();
+  }
+
+  #newLink(name: string, peerOf: () => Peer): PeerLink {
+    const { clock, reading, connect } = this.#deps;
+    return new PeerLink({
+      clock,
+      listenedMs: () => reading.listenedMs(),
+      dial: () => connect?.(name) ?? Promise.reject(new AppError('unavailable', 'there are no connections')),
+      greeting: () => this.#wrap(++this.#lastSeq, this.#hello(true)),
+      onMessage: (part) => this.#deps.onMessage(part),
+      onChange: () => {
+        const peer = peerOf();
+        this.#resendAll(peer);
+        if (peer.hasConnected || !peer.link.isOpen) return;
+        peer.hasConnected = true;
+        this.#deps.onConnected(name);
+      },
+      onCapacity: () => this.#armOutbox(peerOf()),
+      onRejected: () => {
+        this.#setFlowControl(peerOf(), false);
+        this.#sayHello(peerOf());
+      },
+    });
   }
 
   /** Doubles the time when packets fail again, because each return to UDP costs seconds of silence. */
@@ -444,28 +603,45 @@ export class OwnChannel {
     );
   }
 
-  #onHeartbeat(peer: Peer, seq: number, { wallMs, activity, status }: Heartbeat): void {
-    peer.heardAt = this.#deps.clock.mono();
-    peer.heartbeats++;
-    peer.hasRefused = false;
-    peer.hasAnswered = false;
-    this.#updatePresence(peer, 0);
-    peer.skews = [...peer.skews.slice(1 - SKEW_SAMPLES), wallMs - this.#deps.clock.wall()];
+  #onHeartbeat(peer: Peer, seq: number, { wallMs, activity, status, gapMs = 0, isSign }: Heartbeat): void {
+    const ageMs = this.#ageOf(peer, wallMs);
+    const listenedMs = this.#deps.reading.listenedMs();
+    peer.heardAt = Math.max(peer.heardAt ?? listenedMs, listenedMs - ageMs);
+    if (ageMs === 0) peer.heartbeats++;
+    peer.absentAfterMs = Math.min(Math.max(GAPS_UNTIL_ABSENT * gapMs, ABSENT_MS), ABSENT_WHEN_SLOW_MS);
+    if (ageMs < peer.absentAfterMs && this.#deps.clock.mono() - ageMs >= (peer.refusedAt ?? -Infinity)) {
+      peer.refusedAt = undefined;
+      peer.hasAnswered = false;
+      this.#updatePresence(peer, ageMs);
+    }
     if (status !== undefined) {
       peer.status = status;
       this.#compareConfiguration(peer, status.configurationHash);
     }
+    if (isSign === true) return;
     const isIdle = activity.leases.length === 0 && activity.delivered.length === 0;
-    if (!isIdle || !peer.isIdle) this.#deps.onActivity(peer.name, seq, activity);
+    if (!isIdle || !peer.isIdle) this.#deps.onActivity(peer.name, seq, aged(activity, ageMs));
     peer.isIdle = isIdle;
     // The replica knows us, but its Hello was lost.
     if (!peer.isTocsin && peer.hellos >= HELLO_RETRY_MS.length) this.#sayHello(peer);
   }
 
-  /** The other replica's worker reports that its main thread does not run. */
+  /**
+   * For how long a heartbeat has waited in our socket. Only while this thread is behind does the clock of the
+   * sender matter: it is compared with heartbeats that were read at once.
+   */
+  #ageOf(peer: Peer, wallMs: number): number {
+    const skewMs = wallMs - this.#deps.clock.wall();
+    const lagMs = this.#deps.reading.lagMs();
+    if (lagMs === 0) peer.skews = [...peer.skews.slice(1 - SKEW_SAMPLES), skewMs];
+    if (lagMs === 0 || peer.skews.length === 0) return lagMs;
+    return Math.min(lagMs, Math.max(0, Math.max(...peer.skews) - skewMs));
+  }
+
+  /** The other replica's worker reports that its main thread does not run. That is no news if it is slow. */
   #onStalled(peer: Peer): void {
-    if (peer.heardAt === undefined) return;
-    peer.heardAt = this.#deps.clock.mono() - ABSENT_MS - 1;
+    if (peer.heardAt === undefined || peer.absentAfterMs > ABSENT_MS) return;
+    peer.heardAt = this.#deps.reading.listenedMs() - ABSENT_MS - 1;
     peer.hasAnswered = false;
     this.#updatePresence(peer, Infinity);
   }
@@ -478,28 +654,33 @@ export class OwnChannel {
       peer.propagationMs = this.#deps.clock.mono() - sentAt;
       this.#deps.onAcknowledged(peer.name, items, peer.propagationMs);
     }
+    if (peer.link.isOpen) this.#armOutbox(peer);
   }
 
   #updatePresence(peer: Peer, silentMs: number): void {
-    const limitMs = peer.hasAnswered ? ABSENT_DESPITE_TCP_MS : ABSENT_MS;
-    const isAbsent = peer.hasRefused || silentMs > limitMs;
+    const limitMs = Math.max(peer.hasAnswered ? ABSENT_DESPITE_TCP_MS : 0, peer.absentAfterMs);
+    const hasRefused = peer.refusedAt !== undefined;
+    const isAbsent = hasRefused || silentMs > limitMs;
     if (isAbsent === peer.isAbsent) return;
     peer.isAbsent = isAbsent;
     this.#deps.logger.info(isAbsent ? 'Replica is absent' : 'Replica is back', {
       peer: peer.name,
-      refused: peer.hasRefused,
+      refused: hasRefused,
     });
     this.#deps.onChange();
   }
 
   #pingOverTcp(peer: Peer): void {
-    peer.isPinging = true;
     peer.pingedAt = this.#deps.clock.mono();
+    if (peer.link.isOpen) {
+      // The process has not ended, or it would have closed the connection. The answer to a Hello says the rest.
+      if (this.#silentMs(peer) > peer.absentAfterMs - ABSENT_MS + TCP_PING_AFTER_MS) this.#requestTcp(peer);
+      return;
+    }
+    peer.isPinging = true;
     void this.#deps.pingOverTcp(peer.name).then((outcome) => {
       peer.isPinging = false;
-      const isSilent =
-        peer.heardAt !== undefined && this.#deps.clock.mono() - peer.heardAt > TCP_PING_AFTER_MS;
-      if (!isSilent || this.#peers.get(peer.name) !== peer) return;
+      if (this.#silentMs(peer) <= TCP_PING_AFTER_MS || this.#peers.get(peer.name) !== peer) return;
       if (outcome === 'refused') this.#refused(peer);
       if (outcome !== 'answered') return;
       if (!peer.isAbsent) peer.hasAnswered = true;
@@ -516,7 +697,7 @@ export class OwnChannel {
   }
 
   #refused(peer: Peer): void {
-    peer.hasRefused = true;
+    peer.refusedAt = this.#deps.clock.mono();
     this.#updatePresence(peer, 0);
   }
 
@@ -535,7 +716,7 @@ export class OwnChannel {
     const { clock } = this.#deps;
     return {
       type: 'hello',
-      capabilities: this.#deps.exchangesAlerts ? [...capabilities, ALERTS] : capabilities,
+      capabilities: [...capabilities, FLOW_CONTROL, ...(this.#deps.exchangesAlerts ? [ALERTS] : [])],
       configurationHash: this.#status?.configurationHash ?? '',
       wallMs: Math.max(0, clock.wall()),
       monoMs: Math.max(0, clock.mono()),
@@ -543,23 +724,61 @@ export class OwnChannel {
     };
   }
 
-  #sendToAll(body: EnvelopeBody): void {
-    for (const peer of this.#peers.values()) if (peer.isTocsin) this.#send(peer, body);
+  /** Returns the lists that are sent to the replica next. */
+  #urgentTo(name: string): Peer['urgent'] | undefined {
+    const { clock, timers } = this.#deps;
+    this.#cancelFlush ??= timers.after(Math.max(0, this.#flushedAt + URGENT_GAP_MS - clock.mono()), () =>
+      this.#flushUrgent(),
+    );
+    return this.#peers.get(name)?.urgent;
   }
 
-  #send(peer: Peer, body: EnvelopeBody): void {
+  #flushUrgent(): void {
+    if (this.#cancelFlush === undefined) return;
+    this.#cancelFlush();
+    this.#cancelFlush = undefined;
+    this.#flushedAt = this.#deps.clock.mono();
+    for (const peer of this.#ring) {
+      const { questions, answers, acks, isRepeated } = peer.urgent;
+      const size = peer.link.isOpen ? MAX_LIST : PACKET_LIST;
+      peer.urgent.isRepeated = false;
+      if (!peer.hasFlowControl) {
+        for (const { id, key } of questions.splice(0)) this.#send(peer, { type: 'claim', id, key });
+        for (const { id, isHeld } of answers.splice(0))
+          this.#send(peer, { type: 'claim-answer', id, isHeld });
+      }
+      while (questions.length + answers.length > 0) {
+        const some = questions.splice(0, size);
+        const body = { questions: some, answers: answers.splice(0, size - some.length) };
+        this.#sendUrgent(peer, { type: 'claims', ...body }, isRepeated);
+      }
+      while (acks.length > 0) this.#sendUrgent(peer, { type: 'ack', seqs: acks.splice(0, size) }, false);
+    }
+  }
+
+  /** Prefers the lasting connection. If that may be interrupted, a small message is sent as a packet, too. */
+  #sendUrgent(peer: Peer, body: EnvelopeBody, isRepeated: boolean): void {
     const part = this.#wrap(++this.#lastSeq, body);
-    if (part.length <= MAX_PACKET_PART_BYTES) this.#sendSmall(peer, part, false);
-    else void this.#stream(peer, part);
+    if (!peer.link.sendUrgent(part)) this.#sendPart(peer, part, false);
+    else if (part.length <= MAX_PACKET_PART_BYTES && (isRepeated || !peer.link.isWorking))
+      this.#deps.send(peer.name, part);
   }
 
-  #sendSmall(peer: Peer, part: Uint8Array, mustStream: boolean): void {
-    if (mustStream || this.#deps.clock.mono() < peer.overTcpUntil) this.#streamSmall(peer, part);
-    else this.#deps.send(peer.name, part);
+  /** Prefers a packet. */
+  #send(peer: Peer, body: EnvelopeBody): void {
+    this.#sendPart(peer, this.#wrap(++this.#lastSeq, body), false);
+  }
+
+  #sendPart(peer: Peer, part: Uint8Array, mustStream: boolean): void {
+    const isSmall = part.length <= MAX_PACKET_PART_BYTES;
+    const isStreamed = !isSmall || mustStream || this.#deps.clock.mono() < peer.overTcpUntil;
+    if (isStreamed) this.#streamSmall(peer, part);
+    if (!isStreamed || (isSmall && peer.link.isOpen && !peer.link.isWorking))
+      this.#deps.send(peer.name, part);
   }
 
   #streamSmall(peer: Peer, part: Uint8Array): void {
-    if (peer.smallStreams >= SMALL_STREAMS_MAX) return;
+    if (peer.link.sendUrgent(part) || peer.smallStreams >= SMALL_STREAMS_MAX) return;
     peer.smallStreams++;
     void this.#stream(peer, part).finally(() => peer.smallStreams--);
   }
@@ -570,6 +789,7 @@ export class OwnChannel {
 
   #sendDue(peer: Peer): void {
     peer.dueTimer = undefined;
+    if (peer.link.isOpen) return this.#sendBatches(peer);
     const { clock } = this.#deps;
     for (const { seq, items, attempt } of peer.outbox.takeDue(
       clock.mono(),
@@ -578,9 +798,31 @@ export class OwnChannel {
     )) {
       if (attempt > 1) this.#deps.onResent();
       const part = this.#wrap(seq, { type: 'entries', batches: batchesOf(items) });
-      if (part.length <= MAX_PACKET_PART_BYTES) this.#sendSmall(peer, part, attempt >= STREAM_ATTEMPT);
+      if (part.length <= MAX_PACKET_PART_BYTES) this.#sendPart(peer, part, attempt >= STREAM_ATTEMPT);
       else void this.#streamEntries(peer, part);
     }
+    this.#armOutbox(peer);
+  }
+
+  #sendBatches(peer: Peer): void {
+    const { clock } = this.#deps;
+    const parts: Uint8Array[] = [];
+    for (const { seq, items, attempt } of peer.outbox.takeBatches(
+      clock.mono(),
+      clock.wall(),
+      peer.link.capacity,
+    )) {
+      if (attempt > 1) this.#deps.onResent();
+      const part = this.#wrap(seq, { type: 'entries', batches: batchesOf(items) });
+      if (part.length <= MAX_MESSAGE_BYTES) parts.push(part);
+      else void this.#stream(peer, part);
+    }
+    peer.link.sendBatches(parts);
+    this.#armOutbox(peer);
+  }
+
+  #resendAll(peer: Peer): void {
+    peer.outbox.resendAll(this.#deps.clock.mono());
     this.#armOutbox(peer);
   }
 
@@ -604,12 +846,26 @@ export class OwnChannel {
   /** The timer fires after the current turn, so that all entries of one flush share a packet. */
   #armOutbox(peer: Peer): void {
     const now = this.#deps.clock.mono();
-    const dueAt = peer.outbox.nextDueAt(now, !peer.isStreaming);
+    const { link, outbox } = peer;
+    if (link.isOpen && link.capacity === 0) return;
+    const dueAt = link.isOpen ? outbox.nextBatchAt(now) : outbox.nextDueAt(now, !peer.isStreaming);
     if (dueAt === undefined || (peer.dueTimer !== undefined && peer.dueTimer.at <= dueAt)) return;
     peer.dueTimer?.cancel();
     const cancel = this.#deps.timers.after(Math.max(0, dueAt - now), () => this.#sendDue(peer));
     peer.dueTimer = { at: dueAt, cancel };
   }
+}
+
+/** Corrects the times in the leases of a heartbeat that is `byMs` old. */
+function aged(activity: Activity, byMs: number): Activity {
+  if (byMs === 0) return activity;
+  const leases = activity.leases.map(({ key, hasFailed, ageMs, pauseMs }) => ({
+    key,
+    hasFailed,
+    ageMs: ageMs + byMs,
+    pauseMs: Math.max(0, pauseMs - byMs),
+  }));
+  return { leases, delivered: activity.delivered };
 }
 
 function batchesOf(items: readonly OutboxItem[]): BlobBatch[] {

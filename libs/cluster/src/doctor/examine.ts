@@ -13,6 +13,7 @@ import { PACKET_BYTES } from '../memberlist/limits.ts';
 import { messageType } from '../memberlist/messages.ts';
 import { encodeStreamMessage } from '../memberlist/stream-message.ts';
 import type { PushPull, StreamMessage } from '../memberlist/stream-message.ts';
+import { requestForNothing } from '../peer/differences.ts';
 import { resolvePeer } from '../peer/resolve-peer.ts';
 import type { Resolver } from '../worker/seams.ts';
 import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './report.ts';
@@ -109,8 +110,11 @@ async function roundTrip(deps: ExamineDeps, to: HostPort, bytes: number): Promis
 type StreamResult = Omit<PeerProbe, 'address' | 'packetMs' | 'carriesLarge'>;
 
 const nothing: Uint8Array = new Uint8Array(0);
-/** Members answer this with their state. It names no node, so the sender does not become a member. */
-const stateRequest: PushPull = { type: 'push-pull', join: false, nodes: [], userState: nothing };
+/**
+ * Members answer this with their state, Tocsin replicas without their entries. It names no node, so the sender
+ * does not become a member.
+ */
+const stateRequest: PushPull = { type: 'push-pull', join: false, nodes: [], userState: requestForNothing() };
 const pingOf = (node: string): StreamMessage => ({
   type: 'ping',
   node,

@@ -6,6 +6,7 @@
  *
  * Invariants: there are limits for all peers together on connections, on incomplete messages and on answers
  * that are being sent. Whatever a peer does or fails to do, its connection is closed after the deadline.
+ * Only a lasting connection between Tocsin replicas is handed on after its first byte, with its own deadlines.
  */
 import { AppError } from '@tocsin/kernel';
 import type { ByteStream, HostPort, StreamLink, Timers } from '@tocsin/kernel';
@@ -82,6 +83,16 @@ export async function sendMessage(deps: ExchangeDeps, to: HostPort, message: Str
   });
 }
 
+/** Memberlist has no message of this type. */
+const LASTING = 0x54;
+
+/** Rejects with AppError `unavailable`. */
+export async function dialLasting(streams: StreamLink, to: HostPort, timeoutMs: number): Promise<ByteStream> {
+  const stream = await streams.dial(to, timeoutMs);
+  stream.write(Uint8Array.of(LASTING));
+  return stream;
+}
+
 const tooLate = (to: HostPort, timeoutMs: number): AppError =>
   new AppError('deadline', `peer ${to}: did not answer within ${timeoutMs} ms`);
 
@@ -105,6 +116,8 @@ interface StreamHandlers {
   onMessage(message: StreamMessage, from: HostPort): StreamMessage | undefined;
   /** Called after the answer was passed to the socket. */
   afterAnswer(message: StreamMessage, from: HostPort): void;
+  /** Takes over a connection from `dialLasting`. */
+  readonly onLasting?: ((stream: ByteStream) => void) | undefined;
   readonly onDropped: OnRefused;
 }
 
@@ -137,6 +150,7 @@ class Incoming {
   readonly #stream: ByteStream;
   readonly #reader = new StreamMessageReader();
   #phase: 'reading' | 'answered' | 'closed' = 'reading';
+  #lasting: Parameters<ByteStream['on']>[0] | undefined;
   #isPushPull = false;
   #buffered = 0;
   #answer = 0;
@@ -155,13 +169,32 @@ class Incoming {
     );
     this.#stream.on({
       onBytes: (bytes) => {
-        if (this.#phase === 'reading') this.#receive(bytes);
+        if (this.#lasting !== undefined) return this.#lasting.onBytes(bytes);
+        if (this.#phase !== 'reading') return;
+        const { onLasting } = this.#handlers;
+        if (this.#buffered > 0 || bytes[0] !== LASTING || onLasting === undefined)
+          return this.#receive(bytes);
+        cancel();
+        this.#handOver(onLasting, bytes.subarray(1));
       },
-      onEnd: () => {
+      onEnd: (error) => {
         cancel();
         this.#close();
+        this.#lasting?.onEnd(error);
       },
     });
+  }
+
+  #handOver(onLasting: (stream: ByteStream) => void, rest: Uint8Array): void {
+    const stream = this.#stream;
+    onLasting({
+      remote: stream.remote,
+      write: (bytes) => stream.write(bytes),
+      end: () => stream.end(),
+      destroy: () => stream.destroy(),
+      on: (handlers) => void (this.#lasting = handlers),
+    });
+    this.#lasting?.onBytes(rest);
   }
 
   #receive(bytes: Uint8Array): void {

@@ -10,13 +10,23 @@
  * Compared with hashicorp/memberlist 0.5 to 0.6 (`state.go`, `net.go`).
  */
 import { AppError, messageOf } from '@tocsin/kernel';
-import type { Cancel, Clock, HostPort, Logger, PacketLink, Random, StreamLink, Timers } from '@tocsin/kernel';
+import type {
+  ByteStream,
+  Cancel,
+  Clock,
+  HostPort,
+  Logger,
+  PacketLink,
+  Random,
+  StreamLink,
+  Timers,
+} from '@tocsin/kernel';
 import { hostPortOf } from './address.ts';
 import { pingerOver } from '../doctor/pinger.ts';
 import type { PingAddress } from '../doctor/pinger.ts';
 import { AwaitedAcks } from './awaited-acks.ts';
 import { ThrottledWarnings } from './throttled-warnings.ts';
-import { sendMessage, sendRequest, serveStreams } from './exchange.ts';
+import { dialLasting, sendMessage, sendRequest, serveStreams } from './exchange.ts';
 import type { ExchangeDeps } from './exchange.ts';
 import { pushPullScale } from './formulas.ts';
 import { startLoop } from './loop.ts';
@@ -26,6 +36,7 @@ import { OldSelf } from './old-self.ts';
 import { PacketSide } from './packet-side.ts';
 import { removePhantoms } from './phantoms.ts';
 import { Prober } from './prober.ts';
+import type { ConnectionPing } from './prober.ts';
 import type { RefusalReason } from './refusals.ts';
 import { Roster } from './roster.ts';
 import type { RosterEvents } from './roster.ts';
@@ -57,9 +68,22 @@ interface MemberlistDeps {
 
 /** The layer above. All calls are synchronous, and it may call methods of the memberlist in return. */
 export interface MemberlistDelegate extends RosterEvents {
-  /** Returns the user state for a push/pull. */
-  localState(): Uint8Array;
+  /** Returns the user state for a push/pull. `request` is the user state that it answers. */
+  localState(request?: Uint8Array): Uint8Array;
   mergeState(state: Uint8Array): void;
+  /**
+   * May replace the push/pull with a member by any number of its own. `name` is undefined when joining an
+   * address. `pushPull` sends a user state, and resolves with the answer after merging it. Resolves with false
+   * if an ordinary push/pull is needed.
+   */
+  exchangeDifferences?(
+    name: string | undefined,
+    pushPull: (state: Uint8Array) => Promise<Uint8Array>,
+  ): Promise<boolean>;
+  /** Returns undefined if there is no lasting connection to the member. */
+  pingByConnection?(name: string): ConnectionPing | undefined;
+  /** A member has called `connect`. If absent, such connections are invalid. */
+  onConnection?(stream: ByteStream): void;
   /** Must not throw for invalid bytes. */
   onUserMessage(payload: Uint8Array, from: HostPort): void;
   /** Returns waiting user messages that fit into `limit` bytes, counting `overhead` for each. */
@@ -75,6 +99,8 @@ export interface MemberlistDelegate extends RosterEvents {
 
 type Pinged = Pick<NodeRecord, 'name' | 'hostPort'>;
 
+/** Short, so that a new connection works soon after an interruption has ended. */
+const CONNECT_MS = 2000;
 /** Interval of gossip while somebody waits for the queues to empty. */
 const HURRIED_GOSSIP_MS = 40;
 
@@ -92,6 +118,8 @@ export class Memberlist {
   readonly #prober: Prober;
   readonly #oldSelf: OldSelf;
   readonly #loops: Cancel[] = [];
+  /** By the name of the member. */
+  readonly #pushPulls = new Map<string, { readonly running: Promise<unknown>; next?: Promise<unknown> }>();
   #hurries = 0;
   #cancelGossip: Cancel = () => undefined;
   #isGossiping = false;
@@ -128,6 +156,7 @@ export class Memberlist {
     this.#packets.listen();
     serveStreams(this.#exchange, {
       onMessage: (message, from) => this.#answer(message, from),
+      onLasting: this.#delegate.onConnection,
       afterAnswer: (message) => void (message.type === 'push-pull' && this.#merge(message)),
       onDropped: (reason, from, why) => {
         this.#delegate.onDroppedStream(reason);
@@ -173,17 +202,46 @@ export class Memberlist {
    * Exchanges state with the member at `address` and merges the answer. Resolves with the number of other
    * living nodes in the answer; 0 means that the address is our own.
    */
-  async join(address: HostPort, isJoin = true): Promise<number> {
-    const answer = await sendRequest(this.#exchange, address, this.#ownState(isJoin));
+  async join(address: HostPort, isJoin = true, member?: string): Promise<number> {
+    let nodes: readonly PushNode[] | undefined;
+    const pushPull = async (state: Uint8Array): Promise<Uint8Array> => {
+      const answer = await this.#pushPull(address, isJoin && nodes === undefined, state);
+      nodes ??= answer.nodes;
+      return answer.userState;
+    };
+    const isDone = (await this.#delegate.exchangeDifferences?.(member, pushPull)) ?? false;
+    if (!isDone) await pushPull(this.#delegate.localState());
+    const isOther = ({ name, addr, port, state }: PushNode): boolean =>
+      !this.#isSelf(name, addr, port) && (state === 'alive' || state === 'suspect');
+    return nodes?.filter(isOther).length ?? 0;
+  }
+
+  /**
+   * Only one push/pull with a member runs at a time. Callers that come meanwhile share the next one, because
+   * the running one may have read its state too early for them.
+   */
+  pushPullWith(node: NodeRecord): Promise<unknown> {
+    const { name, hostPort } = node;
+    const busy = this.#pushPulls.get(name);
+    if (busy !== undefined) {
+      const again = (): Promise<unknown> => this.pushPullWith(node);
+      return (busy.next ??= busy.running.then(again, again));
+    }
+    if (this.#isStopped) return Promise.resolve();
+    const running = this.join(hostPort, false, name).finally(() => this.#pushPulls.delete(name));
+    this.#pushPulls.set(name, { running });
+    return running;
+  }
+
+  async #pushPull(address: HostPort, isJoin: boolean, userState: Uint8Array): Promise<PushPull> {
+    const answer = await sendRequest(this.#exchange, address, this.#ownState(isJoin, userState));
     if (answer.type === 'err') throw AppError.invalid(`peer ${address}: refused: ${answer.error}`);
     if (answer.type !== 'push-pull')
       throw AppError.invalid(`peer ${address}: answered a push/pull with a message of type ${answer.type}`);
     if (this.#isStopped) throw new AppError('cancelled', `peer ${address}: the cluster was left meanwhile`);
     if (!this.#merge(answer))
       throw AppError.invalid(`peer ${address}: speaks a protocol version that does not fit`);
-    const isOther = ({ name, addr, port, state }: PushNode): boolean =>
-      !this.#isSelf(name, addr, port) && (state === 'alive' || state === 'suspect');
-    return answer.nodes.filter(isOther).length;
+    return answer;
   }
 
   /**
@@ -193,7 +251,7 @@ export class Memberlist {
   async pushPullWithAny(count: number): Promise<boolean> {
     const nodes = this.#roster.sampleAlive(count);
     if (nodes.length === 0) return false;
-    await firstOf(nodes.map((node) => this.join(node.hostPort, false)));
+    await firstOf(nodes.map((node) => this.pushPullWith(node)));
     return true;
   }
 
@@ -216,6 +274,11 @@ export class Memberlist {
   /** Sends the message over TCP. Rejects if that fails. */
   sendReliably(node: NodeRecord, payload: Uint8Array): Promise<void> {
     return sendMessage(this.#exchange, node.hostPort, { type: 'user', payload });
+  }
+
+  /** Dials a lasting connection, which only Tocsin replicas accept. Rejects with AppError `unavailable`. */
+  connect(node: NodeRecord): Promise<ByteStream> {
+    return dialLasting(this.#deps.streams, node.hostPort, CONNECT_MS);
   }
 
   /** To be called when the delegate has a new message to broadcast. */
@@ -299,6 +362,7 @@ export class Memberlist {
       ping: (target, seqNo) => this.#packets.ping(target, seqNo),
       pingThrough: (...request) => this.#packets.pingThrough(...request),
       pingByStream: (target, seqNo, timeoutMs) => this.#pingByStream(target, seqNo, timeoutMs),
+      pingByConnection: (target) => this.#delegate.pingByConnection?.(target.name),
       onRoundTrip: (target, rttMs) => this.#delegate.onRoundTrip(target.name, rttMs),
       onOnlyTcp: (target, address) =>
         this.#complaints.warn('Member answers over TCP but not over UDP; open the cluster port for UDP', {
@@ -403,19 +467,19 @@ export class Memberlist {
     }
   }
 
-  #ownState(join: boolean): PushPull {
+  #ownState(join: boolean, userState: Uint8Array): PushPull {
     return {
       type: 'push-pull',
       join,
       nodes: this.#roster.all().map((node) => node.toPushNode()),
-      userState: this.#delegate.localState(),
+      userState,
     };
   }
 
   #answer(message: StreamMessage, from: HostPort): StreamMessage | undefined {
     switch (message.type) {
       case 'push-pull':
-        return this.#ownState(message.join);
+        return this.#ownState(message.join, this.#delegate.localState(message.userState));
       case 'user':
         this.#delegate.onUserMessage(message.payload, from);
         return undefined;

@@ -19,6 +19,9 @@ const INDIRECT_CHECKS = 3;
 const NACK_PROTOCOL = 4;
 const TCP_PING_PROTOCOL = 3;
 
+/** Says how a ping over a lasting connection has fared so far. `pending`: an answer may still be on its way. */
+export type ConnectionPing = () => 'answered' | 'pending' | 'silent';
+
 interface ProberDeps {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -32,6 +35,8 @@ interface ProberDeps {
   pingThrough(helper: NodeRecord, target: NodeRecord, seqNo: number, wantsNack: boolean): void;
   /** Whether the target answered over TCP. Never rejects. */
   pingByStream(target: NodeRecord, seqNo: number, timeoutMs: number): Promise<boolean>;
+  /** Returns undefined if there is no lasting connection to the target. */
+  pingByConnection(target: NodeRecord): ConnectionPing | undefined;
   onRoundTrip(target: NodeRecord, rttMs: number): void;
   onOnlyTcp(target: NodeRecord, address: HostPort): void;
   onFailed(target: NodeRecord): void;
@@ -84,6 +89,7 @@ class Probe {
   #expectedNacks = 0;
   #nacks = 0;
   #isReachedByTcp = false;
+  #connectionPing: ConnectionPing | undefined;
   #isIndirect = false;
   #cancelIndirect: Cancel = () => undefined;
 
@@ -133,7 +139,8 @@ class Probe {
       if (wantsNack) this.#expectedNacks++;
       this.#deps.pingThrough(helper, this.#target, seqNo, wantsNack);
     }
-    if (this.#target.protocolMax < TCP_PING_PROTOCOL) return;
+    this.#connectionPing = this.#deps.pingByConnection(this.#target);
+    if (this.#connectionPing !== undefined || this.#target.protocolMax < TCP_PING_PROTOCOL) return;
     const timeoutMs = this.#intervalMs - this.#deps.probeTimeoutMs;
     void this.#deps.pingByStream(this.#target, seqNo, timeoutMs).then((isReached) => {
       this.#isReachedByTcp = isReached;
@@ -142,8 +149,9 @@ class Probe {
 
   #onTimeout(): void {
     this.#cancelIndirect();
-    if (this.#isLate(this.#intervalMs)) return this.#onDone(0);
-    if (this.#isReachedByTcp) {
+    const overConnection = this.#connectionPing?.();
+    if (this.#isLate(this.#intervalMs) || overConnection === 'pending') return this.#onDone(0);
+    if (this.#isReachedByTcp || overConnection === 'answered') {
       this.#deps.onOnlyTcp(this.#target, this.#target.hostPort);
       return this.#onDone(-1);
     }

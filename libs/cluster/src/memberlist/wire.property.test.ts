@@ -408,6 +408,13 @@ describe('cluster messages', () => {
     ),
     fc.record({ type: fc.constant('claim' as const), key: name, id: fc.maxSafeNat() }),
     fc.record({ type: fc.constant('claim-answer' as const), id: fc.maxSafeNat(), isHeld: fc.boolean() }),
+    fc.record({
+      type: fc.constant('claims' as const),
+      questions: fc.array(fc.record({ type: fc.constant('claim'), key: name, id: fc.maxSafeNat() })),
+      answers: fc.array(
+        fc.record({ type: fc.constant('claim-answer'), id: fc.maxSafeNat(), isHeld: fc.boolean() }),
+      ),
+    }),
     fc.constant({ type: 'stalled' as const }),
     fc.record({ type: fc.constant('alerts' as const), message: bytes(500) }),
     fc.record({
@@ -440,7 +447,7 @@ describe('cluster messages', () => {
     expect(
       decodeEnvelope(Uint8Array.from(stalled, (byte, index) => (index === 1 ? 2 : byte))),
     ).toBeUndefined();
-    // Field 12 instead of 10.
-    expect(decodeEnvelope(Uint8Array.from(stalled, (byte) => (byte === 0x52 ? 0x62 : byte)))).toBeUndefined();
+    // Field 15 instead of 10.
+    expect(decodeEnvelope(Uint8Array.from(stalled, (byte) => (byte === 0x52 ? 0x7a : byte)))).toBeUndefined();
   });
 });

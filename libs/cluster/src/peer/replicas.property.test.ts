@@ -119,7 +119,7 @@ describe('a channel that is not used here', () => {
     const replicas = new Replicas(['sil']);
     replicas.merge('silences:7', [one], NOW);
     expect(stateOf(replicas)).toEqual([one]);
-    expect(replicas.use('silences:7')).toEqual([one]);
+    expect(replicas.use('silences:7')).toMatchObject([one]);
     expect(replicas.collectGarbage(NOW)).toEqual(
       new Map([
         ['sil', 0],
@@ -137,7 +137,7 @@ describe('a channel that is not used here', () => {
     expect(refused).toBe(5);
     const many = Array.from({ length: MAX_UNUSED_ENTRIES }, (_, index) => ({ ...one, key: String(index) }));
     expect(replicas.merge('silences:0', many, NOW).refused).toBe(MAX_UNUSED_CHANNELS);
-    expect(replicas.merge('sil', [one], NOW)).toEqual({ changed: [one], refused: 0 });
+    expect(replicas.merge('sil', [one], NOW)).toMatchObject({ changed: [one], refused: 0 });
     replicas.use('silences:late');
     expect(replicas.merge('silences:late', [one], NOW).refused).toBe(0);
   });

@@ -15,7 +15,7 @@ import type { ChannelEntry, ChannelName } from '../port.ts';
 import { chooseEntry, isExpired, isNewer } from './entry-rules.ts';
 import { delimitedLength, encodeFullState } from './part.ts';
 
-const MAX_REPLICA_ENTRIES: number = 1024 * 1024;
+export const MAX_REPLICA_ENTRIES: number = 1024 * 1024;
 const MAX_REPLICA_BYTES: number = 512 * 1024 * 1024;
 /** Limits for all unused channels together. */
 export const MAX_UNUSED_CHANNELS = 4096;
@@ -26,6 +26,14 @@ const MAX_STATE_ENTRIES_BYTES: number = MAX_USER_STATE_BYTES - 256 * 1024;
 /** Estimated memory for an entry in addition to its bytes. */
 const ENTRY_OVERHEAD_BYTES = 200;
 
+export const BUCKETS = 256;
+export const bucketOf = (id: number): number => id % BUCKETS;
+
+export interface HeldEntry extends ChannelEntry {
+  /** A hash of 48 bits of channel, key and timestamp. It is the same on all replicas. */
+  readonly id: number;
+}
+
 interface MergeResult {
   readonly changed: readonly ChannelEntry[];
   /** Number of entries that were not kept because the copy is full. */
@@ -33,7 +41,7 @@ interface MergeResult {
 }
 
 interface Channel {
-  readonly held: Map<string, ChannelEntry>;
+  readonly held: Map<string, HeldEntry>;
   /** Shared by all used channels, or by all unused ones. */
   readonly total: Total;
 }
@@ -46,11 +54,17 @@ export class Replicas {
   readonly #channels = new Map<ChannelName, Channel>();
   readonly #used: Total = { entries: 0, bytes: 0 };
   readonly #unused: Total = { entries: 0, bytes: 0 };
+  readonly #checksums = new Uint32Array(BUCKETS);
   #usedChannels = 0;
   #cached: Uint8Array | undefined;
 
   constructor(channels: readonly ChannelName[]) {
     for (const channel of channels) this.use(channel);
+  }
+
+  /** Estimated memory of all entries. */
+  get bytes(): number {
+    return this.#used.bytes + this.#unused.bytes;
   }
 
   isUsed(channel: ChannelName): boolean {
@@ -70,7 +84,7 @@ export class Replicas {
       count(this.#unused, entry, -1);
       count(this.#used, entry, 1);
     }
-    this.#channels.set(channel, { held: known?.held ?? new Map<string, ChannelEntry>(), total: this.#used });
+    this.#channels.set(channel, { held: known?.held ?? new Map<string, HeldEntry>(), total: this.#used });
     this.#cached = undefined;
     return entries;
   }
@@ -82,7 +96,7 @@ export class Replicas {
   /** Returns the entries that were new. They are copies, so that the packet they came in can be freed. */
   merge(channel: ChannelName, incoming: readonly ChannelEntry[], now: WallMs): MergeResult {
     const into = this.#channels.get(channel) ?? {
-      held: new Map<string, ChannelEntry>(),
+      held: new Map<string, HeldEntry>(),
       total: this.#unused,
     };
     const changed: ChannelEntry[] = [];
@@ -94,7 +108,9 @@ export class Replicas {
         refused++;
         continue;
       }
-      const kept = { ...entry, bytes: new Uint8Array(entry.bytes) };
+      const { key, seconds, nanos, expirySeconds, expiryNanos } = entry;
+      const bytes = new Uint8Array(entry.bytes);
+      const kept = { key, seconds, nanos, expirySeconds, expiryNanos, bytes, id: idOf(channel, entry) };
       this.#put(into, kept, before);
       changed.push(kept);
     }
@@ -114,12 +130,27 @@ export class Replicas {
         if (!isExpired(entry, now)) continue;
         held.delete(entry.key);
         count(total, entry, -1);
+        this.#toggle(entry);
         this.#cached = undefined;
       }
       if (total === this.#used) left.set(channel, held.size);
       else if (held.size === 0) this.#channels.delete(channel);
     }
     return left.set('other', this.#unused.entries);
+  }
+
+  /** One number of 32 bits for each bucket. Replicas with the same entries in a bucket have the same number. */
+  checksums(): number[] {
+    return [...this.#checksums];
+  }
+
+  /** Returns the entries with these IDs that have not expired. */
+  select(isWanted: (id: number) => boolean, now: WallMs): (readonly [ChannelName, HeldEntry])[] {
+    const found: (readonly [ChannelName, HeldEntry])[] = [];
+    for (const [channel, { held }] of this.#channels)
+      for (const entry of held.values())
+        if (isWanted(entry.id) && !isExpired(entry, now)) found.push([channel, entry]);
+    return found;
   }
 
   /**
@@ -131,7 +162,7 @@ export class Replicas {
   }
 
   #encode(): Uint8Array {
-    const isWhole = this.#used.bytes + this.#unused.bytes <= MAX_STATE_ENTRIES_BYTES;
+    const isWhole = this.bytes <= MAX_STATE_ENTRIES_BYTES;
     const chosen = isWhole ? undefined : this.#newestThatFit();
     const parts = [...this.#channels].map(([key, { held }]) => {
       const entries = [...held.values()].filter((entry) => chosen === undefined || chosen.has(entry));
@@ -163,11 +194,38 @@ export class Replicas {
     return total.entries + entries > MAX_UNUSED_ENTRIES || total.bytes + bytes > MAX_UNUSED_BYTES;
   }
 
-  #put({ held, total }: Channel, entry: ChannelEntry, before: ChannelEntry | undefined): void {
-    if (before !== undefined) count(total, before, -1);
+  #put({ held, total }: Channel, entry: HeldEntry, before: HeldEntry | undefined): void {
+    if (before !== undefined) {
+      count(total, before, -1);
+      this.#toggle(before);
+    }
     held.set(entry.key, entry);
     count(total, entry, 1);
+    this.#toggle(entry);
   }
+
+  /** Adds the entry to the checksum of its bucket, or removes it. */
+  #toggle({ id }: HeldEntry): void {
+    const bucket = bucketOf(id);
+    this.#checksums[bucket] = (this.#checksums[bucket] ?? 0) ^ Math.floor(id / BUCKETS);
+  }
+}
+
+/** Replicas compare these IDs. If the formula changed, they would exchange their whole logs every time. */
+function idOf(channel: ChannelName, { key, seconds, nanos }: ChannelEntry): number {
+  const text = `${channel}\0${key}\0${seconds}.${nanos}`;
+  let [low, high] = [0x811c9dc5, 0x9e3779b9];
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    low = mix(low ^ code, 0x85ebca6b);
+    high = mix(high ^ code, 0xc2b2ae35);
+  }
+  return (mix(high ^ low, 0x85ebca6b) >>> 16) * 2 ** 32 + (mix(low, 0xc2b2ae35) >>> 0);
+}
+
+function mix(value: number, factor: number): number {
+  const product = Math.imul(value, factor);
+  return product ^ (product >>> 15);
 }
 
 function count(total: Total, entry: ChannelEntry, sign: 1 | -1): void {

@@ -20,6 +20,7 @@ import { joinDelimited } from '@tocsin/wire';
 import type { BlobBatch } from '../channel/envelope.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { clusterMetrics } from '../metrics.ts';
+import { answerComparison, exchangeDifferences } from '../peer/differences.ts';
 import { isNewer } from '../peer/entry-rules.ts';
 import { decodeFullState, decodePart, encodePart } from '../peer/part.ts';
 import type { Part } from '../peer/part.ts';
@@ -37,14 +38,16 @@ interface EntryFlowDeps {
   codecFor(channel: ChannelName): ChannelCodec | undefined;
   /** Sends an entry of this replica to all Tocsin replicas until they acknowledge it. */
   sendDirectly(channel: ChannelName, entry: ChannelEntry): void;
-  /** Sends an update of this replica to all members. */
-  broadcast(channel: ChannelName, part: Uint8Array): void;
-  /** Forwards an update of another member that was new here. */
-  relay(part: Uint8Array): void;
+  /** Sends an update to all members. `isSentDirectly`: it was also passed to `sendDirectly`. */
+  broadcast(channel: ChannelName, part: Uint8Array, isSentDirectly: boolean): void;
+  /** Forwards an update of another member that was new here. `from` is the sender, if it is known. */
+  relay(part: Uint8Array, from?: string): void;
 }
 
 /** Half of a packet. Larger updates are not gossiped. */
 export const MAX_GOSSIP_BYTES = 700;
+
+const LARGE_STATE_BYTES = 256 * 1024;
 
 /** Minimum time between two answers with the same entry. */
 const ANSWER_PAUSE_MS = 60_000;
@@ -53,6 +56,7 @@ export class EntryFlow {
   readonly #deps: EntryFlowDeps;
   readonly #replicas: Replicas;
   readonly #answeredAt = new WeakMap<ChannelEntry, WallMs>();
+  #exchangedBytes = 0;
 
   constructor(deps: EntryFlowDeps) {
     this.#deps = deps;
@@ -73,16 +77,35 @@ export class EntryFlow {
     const [kept] = this.#merge(channel, [entry]);
     if (kept === undefined) return;
     this.#deps.sendDirectly(channel, kept);
-    this.#deps.broadcast(channel, partOf(channel, [kept]));
+    this.#deps.broadcast(channel, partOf(channel, [kept]), true);
   }
 
   // ---- to members -----------------------------------------------------------------------------------
 
-  /** The user state of a push/pull. */
-  localState(): Uint8Array {
-    const state = this.#replicas.fullState();
-    this.#deps.meter.countMessages('Sent', 'full_state', [state]);
-    return state;
+  /** Bytes of all states that were sent and received since the start. */
+  get exchangedBytes(): number {
+    return this.#exchangedBytes;
+  }
+
+  /** The user state of a push/pull. If the state in `request` asks for differences, it contains only these. */
+  localState(request?: Uint8Array): Uint8Array {
+    let answer: Uint8Array | undefined;
+    if (request !== undefined)
+      this.#use('full state', () => {
+        answer = answerComparison(this.#replicas, request, this.#deps.now());
+      });
+    return this.#counted('Sent', answer ?? this.#replicas.fullState());
+  }
+
+  get isLarge(): boolean {
+    return this.#replicas.bytes > LARGE_STATE_BYTES;
+  }
+
+  /** See `differences.ts`. `pushPull` must pass the answer to `onState` before it resolves with it. */
+  exchangeDifferences(pushPull: (state: Uint8Array) => Promise<Uint8Array>): Promise<boolean> {
+    return exchangeDifferences(this.#replicas, this.#deps.now, (state) =>
+      pushPull(this.#counted('Sent', state)),
+    );
   }
 
   // ---- from members ---------------------------------------------------------------------------------
@@ -103,7 +126,7 @@ export class EntryFlow {
 
   /** An invalid part stops the processing of later parts, but earlier ones are used. */
   onState(state: Uint8Array): void {
-    this.#deps.meter.countMessages('Received', 'full_state', [state]);
+    this.#counted('Received', state);
     const batches: EntryBatch[] = [];
     this.#use('full state', () => {
       for (const { key, data } of decodeFullState(state)) {
@@ -134,8 +157,8 @@ export class EntryFlow {
         this.#answerOlder(channel, entries);
         if (changed.length === 0) continue;
         batches.push({ channel, entries: changed });
-        // Foreign peers get the entry from the first replica that has it, which may be this one.
-        for (const entry of changed) this.#relayEntry(channel, entry);
+        // Members that the sender does not reach get the entry from this replica.
+        for (const entry of changed) this.#relayEntry(channel, entry, receipt.peer);
       }
     });
     // Posted even if nothing was new: the main thread may not have merged earlier copies of the entries yet.
@@ -166,9 +189,15 @@ export class EntryFlow {
     port.post(receipt === undefined ? { type: 'entries', batches } : { type: 'entries', batches, receipt });
   }
 
-  #relayEntry(channel: ChannelName, entry: ChannelEntry): void {
+  #counted(direction: 'Sent' | 'Received', state: Uint8Array): Uint8Array {
+    this.#deps.meter.countMessages(direction, 'full_state', [state]);
+    this.#exchangedBytes += state.length;
+    return state;
+  }
+
+  #relayEntry(channel: ChannelName, entry: ChannelEntry, from: string): void {
     const part = partOf(channel, [entry]);
-    if (part.length <= MAX_GOSSIP_BYTES) this.#deps.relay(part);
+    if (part.length <= MAX_GOSSIP_BYTES) this.#deps.relay(part, from);
   }
 
   /** Returns undefined if the channel is unknown here. Throws AppError `invalid` if any entry is invalid. */
@@ -184,7 +213,7 @@ export class EntryFlow {
       // Older updates arrive many times, sometimes only because a newer one overtook them.
       if (now < (this.#answeredAt.get(held) ?? -Infinity) + ANSWER_PAUSE_MS) continue;
       this.#answeredAt.set(held, now);
-      this.#deps.broadcast(channel, partOf(channel, [held]));
+      this.#deps.broadcast(channel, partOf(channel, [held]), false);
     }
   }
 

@@ -4,7 +4,8 @@
  * A cluster that is compatible with Alertmanager. It combines memberlist, the joiner that finds other
  * members, and the queues of updates to send.
  */
-import type { Cancel, HostPort } from '@tocsin/kernel';
+import { AppError } from '@tocsin/kernel';
+import type { ByteStream, Cancel, HostPort } from '@tocsin/kernel';
 import type { TcpPing } from '../channel/own-channel.ts';
 import type { GossipConfig } from '../config.ts';
 import { examine } from '../doctor/examine.ts';
@@ -60,7 +61,7 @@ class GossipMembership implements Membership {
     this.#deps = deps;
     this.#config = config;
     this.#context = context;
-    this.#links = wrapLinks(deps, config, refusals(context.meter, context.complaints));
+    this.#links = wrapLinks(deps, config, refusals(context.meter, context.complaints), context.onPacket);
     this.#queue = new GossipQueue({
       meter: context.meter,
       retransmitMultiplier: config.gossipNodes,
@@ -118,6 +119,12 @@ class GossipMembership implements Membership {
     if (node !== undefined) await this.#memberlist.sendReliably(node, payload);
   }
 
+  async connect(peer: string): Promise<ByteStream> {
+    const node = this.#memberlist.node(peer);
+    if (node === undefined) throw new AppError('unavailable', `peer ${peer}: is not a member`);
+    return this.#memberlist.connect(node);
+  }
+
   async pingOverTcp(peer: string): Promise<TcpPing['outcome']> {
     const node = this.#memberlist.node(peer);
     return node === undefined ? 'silent' : this.#memberlist.pingOverTcp(node);
@@ -142,6 +149,14 @@ class GossipMembership implements Membership {
 
   async exchange(): Promise<void> {
     await this.#memberlist.pushPullWithAny(EXCHANGE_MEMBERS);
+  }
+
+  exchangeWith(peer: string): void {
+    const node = this.#memberlist.node(peer);
+    if (node === undefined) return;
+    this.#memberlist.pushPullWith(node).catch((thrown: unknown) => {
+      if (!(thrown instanceof AppError)) throw thrown;
+    });
   }
 
   examine(): Promise<Examination> {
@@ -182,7 +197,10 @@ class GossipMembership implements Membership {
     const { meter } = context;
     return {
       ...(this.#config.mayRename && { rename: () => context.rename() }),
-      localState: () => context.localState(),
+      localState: (request) => context.localState(request),
+      exchangeDifferences: (peer, pushPull) => context.exchangeDifferences(peer, pushPull),
+      pingByConnection: (peer) => context.pingByConnection(peer),
+      onConnection: (stream) => context.onConnection(stream),
       mergeState: (state) => context.onState(state),
       onUserMessage: (payload) => context.onMessage(payload),
       takeBroadcasts: (overhead, limit) => this.#queue.take(overhead, limit),
@@ -228,7 +246,10 @@ class GossipMembership implements Membership {
     const { clock, meter } = this.#context;
     return new OversizeSender<NodeRecord>({
       clock,
-      targets: () => this.#memberlist.members().filter((node) => node.name !== this.#memberlist.name),
+      targets: () =>
+        this.#memberlist
+          .members()
+          .filter(({ name }) => name !== this.#memberlist.name && !this.#context.isConnected(name)),
       send: (node, payload) => this.#memberlist.sendReliably(node, payload),
       onSent: (key, tookMs) => {
         meter.add(clusterMetrics.oversizedSent, 1, { key });

@@ -4,9 +4,10 @@
  * A way to form a cluster: who its members are, and how messages reach them. Memberlist is the default, a
  * message bus the alternative. The worker core is the same for both.
  */
-import type { Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
+import type { ByteStream, Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
 import type { TcpPing } from '../channel/own-channel.ts';
 import type { Examination } from '../doctor/report.ts';
+import type { ConnectionPing } from '../memberlist/prober.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import type { FirstJoin } from '../peer/readiness-gate.ts';
 import type { ChannelName } from '../port.ts';
@@ -36,6 +37,8 @@ export interface Membership {
    * listens there.
    */
   sendReliably(peer: string, payload: Uint8Array): Promise<void>;
+  /** Dials a lasting connection to a Tocsin replica. Rejects with an AppError. Absent on a message bus. */
+  connect?(peer: string): Promise<ByteStream>;
   /** Whether the member still answers connections. Never rejects. */
   pingOverTcp(peer: string): Promise<TcpPing['outcome']>;
   /** This replica uses the channel from now on. */
@@ -49,10 +52,11 @@ export interface Membership {
   /** This replica cannot receive anything at the moment, so the silence of others proves nothing. */
   readonly isCutOff: boolean;
   /**
-   * Exchanges the full state with a living member, if there is one. Rejects with an AppError if none
-   * answered.
+   * Exchanges the state with a living member, if there is one. Rejects with an AppError if none answered.
    */
   exchange(): Promise<void>;
+  /** Starts an exchange with this member. A failure is ignored. Absent on a message bus. */
+  exchangeWith?(peer: string): void;
   /** Examines configured peers and members, or the bus, for the cluster checks. Never rejects. */
   examine(): Promise<Examination>;
   /** Updates the gauges. Called once a second. */
@@ -73,9 +77,22 @@ export interface MembershipContext {
   readonly logger: Logger;
   readonly complaints: ThrottledWarnings;
   readonly meter: WorkerMeter;
-  /** The entries of this replica as an encoded `FullState`. */
-  localState(): Uint8Array;
+  /** The entries of this replica as an encoded `FullState`. `request` is the state that it answers. */
+  localState(request?: Uint8Array): Uint8Array;
   onState(state: Uint8Array): void;
+  /** See `MemberlistDelegate`. Rejects with an AppError. */
+  exchangeDifferences(
+    peer: string | undefined,
+    pushPull: (state: Uint8Array) => Promise<Uint8Array>,
+  ): Promise<boolean>;
+  /** Whether the member gets the updates of this replica over a lasting connection. */
+  isConnected(peer: string): boolean;
+  /** Returns undefined if there is no lasting connection to the member. */
+  pingByConnection(peer: string): ConnectionPing | undefined;
+  /** Another replica has dialled a lasting connection. */
+  onConnection(stream: ByteStream): void;
+  /** To be called for each packet, even an invalid one. */
+  onPacket(): void;
   /** Handles a `Part`: an update, or a message between Tocsin replicas. */
   onMessage(part: Uint8Array): void;
   /** Also called for this replica. */

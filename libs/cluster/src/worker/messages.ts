@@ -50,7 +50,7 @@ export type ToWorker =
   | { readonly type: 'ack'; readonly acks: readonly EntriesReceipt[] }
   /**
    * After a stall: read what waits in the sockets, do a push/pull with a living member, then answer
-   * `caught-up`.
+   * `caught-up`. Requests that arrive meanwhile share the next catch-up, and only the newest is answered.
    */
   | { readonly type: 'catch-up'; readonly id: number }
   /** The answer is `examined`. */

@@ -12,6 +12,7 @@
 import { AppError, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, HostPort, Logger } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
+import type { Connection } from '../channel/connection.ts';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import { OwnChannel } from '../channel/own-channel.ts';
 import type { OutboxItem } from '../channel/outbox.ts';
@@ -22,10 +23,12 @@ import { clusterMetrics } from '../metrics.ts';
 import { readinessGateOpensAt } from '../peer/readiness-gate.ts';
 import type { FirstJoin } from '../peer/readiness-gate.ts';
 import type { ClusterView, Member } from '../port.ts';
+import { CatchUps } from './catch-ups.ts';
 import { EntryFlow } from './entry-flow.ts';
 import type { Membership, MembershipContext, Peer } from './membership.ts';
 import type { GossipPort, ToWorker } from './messages.ts';
 import { portLogger } from './port-logger.ts';
+import { ReadProgress } from './read-progress.ts';
 import type { CoreDeps, GossipCore } from './seams.ts';
 import { StallWatch, TICK_MS } from './stall-watch.ts';
 import { WorkerMeter } from './worker-meter.ts';
@@ -38,8 +41,9 @@ const DRAIN_MS = 5000;
 const DRAIN_CHECK_MS = 20;
 const LEAVE_MS = 10_000;
 const LEAVE_WHEN_DEAD_MS = 3000;
-const CATCH_UP_ATTEMPTS = 3;
 const SUFFIX_CHARS = 6;
+/** An update is forwarded to this many replicas, because its sender may have died or may not reach all. */
+const RELAY_REPLICAS = 3;
 
 type CoreConfig = Pick<GossipConfig, 'name' | 'channels' | 'settleTimeoutMs' | 'exchangesAlerts'>;
 
@@ -66,6 +70,8 @@ class WorkerCore implements GossipCore {
   readonly #membership: Membership;
   readonly #channel: OwnChannel;
   readonly #stalls: StallWatch;
+  readonly #reading: ReadProgress;
+  readonly #catchUps: CatchUps;
   readonly #loops: Cancel[] = [];
   #name: string;
   #ticks = 0;
@@ -90,6 +96,8 @@ class WorkerCore implements GossipCore {
     this.#logger = portLogger(port);
     this.#meter = deps.meter ?? new WorkerMeter();
     this.#complaints = new ThrottledWarnings(deps.clock, this.#logger);
+    this.#reading = new ReadProgress(deps);
+    this.#catchUps = this.#newCatchUps();
     this.#entries = this.#newEntryFlow();
     this.#membership = newMembership(this.#context());
     this.address = this.#membership.address;
@@ -119,7 +127,18 @@ class WorkerCore implements GossipCore {
       logger: this.#logger,
       complaints: this.#complaints,
       meter: this.#meter,
-      localState: () => this.#entries.localState(),
+      localState: (request) => this.#entries.localState(request),
+      exchangeDifferences: (peer, pushPull) => {
+        const hasFlowControl = peer === undefined ? undefined : this.#channel.hasFlowControl(peer);
+        // Trying it with a foreign peer costs one more push/pull, which is only worth it for a large state.
+        return (hasFlowControl ?? this.#entries.isLarge)
+          ? this.#entries.exchangeDifferences(pushPull)
+          : Promise.resolve(false);
+      },
+      isConnected: (peer) => this.#channel.isConnected(peer),
+      pingByConnection: (peer) => this.#channel.pingByConnection(peer),
+      onConnection: (stream) => this.#channel.onConnection(stream),
+      onPacket: () => this.#reading.onRead(),
       onState: (state) => this.#entries.onState(state),
       onMessage: (part) => this.#onMessage(part),
       onJoin: (peer) => this.#onJoin(peer),
@@ -140,8 +159,26 @@ class WorkerCore implements GossipCore {
       now: () => this.#deps.clock.wall(),
       codecFor: (channel) => this.#deps.codecFor(channel),
       sendDirectly: (channel, entry) => this.#channel.broadcast(channel, entry),
-      broadcast: (channel, part) => this.#membership.broadcast(channel, part),
-      relay: (part) => this.#membership.relay(part),
+      broadcast: (channel, part, isSentDirectly) => {
+        if (!isSentDirectly) this.#channel.relay(part, Infinity);
+        if (!this.#channel.isConnectedToAll()) this.#membership.broadcast(channel, part);
+      },
+      relay: (part, from) => {
+        if (this.#channel.isConnectedToAll()) this.#channel.relay(part, RELAY_REPLICAS, from);
+        else this.#membership.relay(part);
+      },
+    });
+  }
+
+  #newCatchUps(): CatchUps {
+    return new CatchUps({
+      clock: this.#deps.clock,
+      timers: this.#deps.timers,
+      isRunning: () => this.#phase === 'running',
+      afterReading: (run) => this.#reading.afterReading(run),
+      exchange: () => this.#membership.exchange(),
+      exchangedBytes: () => this.#entries.exchangedBytes,
+      onCaughtUp: (id) => this.#port.post({ type: 'caught-up', id }),
     });
   }
 
@@ -152,12 +189,17 @@ class WorkerCore implements GossipCore {
       timers,
       logger: this.#logger,
       complaints: this.#complaints,
+      reading: this.#reading,
       name: () => this.#name,
       firstSeq: random.below(2 ** 31) * 2 ** 16,
       exchangesAlerts: this.#config.exchangesAlerts,
       send: (peer, payload) => this.#membership.send(peer, payload),
       sendReliably: (peer, payload) => this.#membership.sendReliably(peer, payload),
       pingOverTcp: (peer) => this.#membership.pingOverTcp(peer),
+      connect: this.#membership.connect?.bind(this.#membership),
+      onConnected: (peer) => this.#membership.exchangeWith?.(peer),
+      onMessage: (part, connection) => this.#onMessage(part, connection),
+      onRelayed: (part) => this.#meter.countMessages('Sent', 'update', [part]),
       onEntries: (peer, seq, batches) => this.#entries.onDirect({ peer, seq }, batches),
       onAcknowledged: (peer, items, tookMs) => {
         this.#meter.observe(clusterMetrics.propagation, tookMs / 1000, { peer });
@@ -205,10 +247,10 @@ class WorkerCore implements GossipCore {
       case 'alerts':
         return this.#channel.sendAlerts(message.peer, message.message, message.isRepeated);
       case 'ack':
-        for (const { peer, seq } of message.acks) this.#channel.acknowledge(peer, [seq]);
+        for (const { peer, seq } of message.acks) this.#channel.acknowledge(peer, seq);
         return;
       case 'catch-up':
-        return this.#catchUp(message.id);
+        return this.#catchUps.request(message.id);
       case 'examine':
         void this.#examine();
         return;
@@ -241,26 +283,6 @@ class WorkerCore implements GossipCore {
     loop(GARBAGE_INTERVAL_MS, () => this.#entries.collectGarbage());
   }
 
-  /** Two timers in a row ensure that Node.js has read the sockets in between. */
-  #catchUp(id: number): void {
-    const { timers } = this.#deps;
-    timers.after(0, () =>
-      timers.after(0, () => void this.#exchangeOnce().then(() => this.#port.post({ type: 'caught-up', id }))),
-    );
-  }
-
-  /** Never rejects, because the main thread decides after 2 s in any case. */
-  async #exchangeOnce(): Promise<void> {
-    for (let attempt = 0; attempt < CATCH_UP_ATTEMPTS && this.#phase === 'running'; attempt++) {
-      try {
-        await this.#membership.exchange();
-        return;
-      } catch (thrown) {
-        if (!(thrown instanceof AppError)) throw thrown;
-      }
-    }
-  }
-
   async #examine(): Promise<void> {
     const examination = await this.#membership.examine();
     this.#port.post({ type: 'examined', examination });
@@ -268,12 +290,13 @@ class WorkerCore implements GossipCore {
 
   // ---- entries --------------------------------------------------------------------------------------
 
-  #onMessage(payload: Uint8Array): void {
+  #onMessage(payload: Uint8Array, connection?: Connection): void {
+    if (connection === undefined) this.#reading.onRead();
     const part = this.#entries.readPart(payload);
     if (part === undefined) return;
     if (part.key !== OWN_CHANNEL) return this.#entries.onUpdate(part, payload);
     try {
-      this.#channel.receive(part.data);
+      this.#channel.receive(part.data, connection);
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
       this.#complaints.warn(
@@ -397,13 +420,10 @@ class WorkerCore implements GossipCore {
     const now = this.#deps.clock.mono();
     this.#deps.stall.stampWorker(now);
     const { workerStalledMs, main, mainBefore } = this.#stalls.tick(now, this.#deps.stall.mainStamp());
-    if (workerStalledMs > 0) {
-      this.#channel.resume(now);
-      this.#port.post({ type: 'stalled', forMs: workerStalledMs });
-    }
+    if (workerStalledMs > 0) this.#port.post({ type: 'stalled', forMs: workerStalledMs });
     if (main !== mainBefore) this.#onMainChange(main);
-    if (this.#membership.isCutOff) this.#channel.resume(now);
-    this.#channel.tick(now);
+    if (this.#membership.isCutOff) this.#channel.forgetSilence();
+    this.#channel.tick();
     if (this.#ticks++ % TICKS_PER_FLUSH === 0) this.#flushMetrics();
   }
 

@@ -15,9 +15,18 @@ export interface WrappedLinks {
 }
 
 /** Applies the layers in the order in which peers remove them. */
-export function wrapLinks(deps: GossipCoreDeps, { label }: GossipConfig, refused: Refusals): WrappedLinks {
+export function wrapLinks(
+  deps: GossipCoreDeps,
+  { label }: GossipConfig,
+  refused: Refusals,
+  onPacket: () => void,
+): WrappedLinks {
   const { clock, sealing } = deps;
-  const packets = labelPackets(guardPackets(deps.packets, clock, refused.packet), label, refused.packet);
+  const packets = labelPackets(
+    guardPackets(counted(deps.packets, onPacket), clock, refused.packet),
+    label,
+    refused.packet,
+  );
   const streams = labelStreams(guardStreams(deps.streams, clock, refused.stream), label, refused.stream);
   if (sealing === undefined) return { packets, streams };
   return {
@@ -25,6 +34,17 @@ export function wrapLinks(deps: GossipCoreDeps, { label }: GossipConfig, refused
     streams: sealing.streams(streams, refused.stream),
   };
 }
+
+const counted = (link: PacketLink, onPacket: () => void): PacketLink => ({
+  local: link.local,
+  send: (to, packet) => link.send(to, packet),
+  onPacket: (receive) =>
+    link.onPacket((packet, from) => {
+      onPacket();
+      receive(packet, from);
+    }),
+  close: () => link.close(),
+});
 
 const ADVICE: Readonly<Partial<Record<RefusalReason, string>>> = {
   rate: 'Too much traffic to the cluster port from one address, more than a replica would send; check what it is',

@@ -1,0 +1,87 @@
+/**
+ * @module cluster/worker/catch-ups
+ *
+ * After a stall, the main thread asks the worker to catch up with the cluster. That takes CPU time, and the
+ * stall has shown that there is too little of it. So only one catch-up runs at a time, and all requests that
+ * arrive meanwhile share the next one. It starts after a pause, which grows while catch-ups follow each other
+ * and with the bytes that were exchanged.
+ */
+import { AppError, delay } from '@tocsin/kernel';
+import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
+
+interface CatchUpsDeps {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  isRunning(): boolean;
+  afterReading(run: () => void): void;
+  /** Rejects with an AppError if no member answered. */
+  exchange(): Promise<void>;
+  /** Bytes of all states that were sent and received since the start. */
+  exchangedBytes(): number;
+  /** The exchange began after the request with this ID, and has succeeded or was given up. */
+  onCaughtUp(id: number): void;
+}
+
+const ATTEMPTS = 3;
+const FIRST_PAUSE_MS = 50;
+const MAX_PAUSE_MS = 1000;
+/** After this time without a catch-up, the pauses begin anew. */
+const CALM_MS = 5000;
+/** Foreign peers, older releases and message buses exchange the whole log. */
+const BYTES_PER_MS = 250;
+const MAX_PAUSE_FOR_BYTES_MS = 30_000;
+
+export class CatchUps {
+  readonly #deps: CatchUpsDeps;
+  #requested: number | undefined;
+  #isBusy = false;
+  #endedAt: MonoMs = -Infinity;
+  #pauseMs = 0;
+  #bytesBefore = 0;
+
+  constructor(deps: CatchUpsDeps) {
+    this.#deps = deps;
+  }
+
+  request(id: number): void {
+    this.#requested = id;
+    if (!this.#isBusy) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    const deps = this.#deps;
+    this.#isBusy = true;
+    while (this.#requested !== undefined) {
+      await delay(deps.timers, this.#nextPauseMs());
+      await new Promise<void>((resolve) => deps.afterReading(resolve));
+      const id = this.#requested;
+      this.#requested = undefined;
+      this.#bytesBefore = deps.exchangedBytes();
+      await this.#exchange();
+      this.#endedAt = deps.clock.mono();
+      deps.onCaughtUp(id);
+    }
+    this.#isBusy = false;
+  }
+
+  #nextPauseMs(): number {
+    const sinceMs = this.#deps.clock.mono() - this.#endedAt;
+    this.#pauseMs =
+      sinceMs > CALM_MS ? 0 : Math.min(Math.max(2 * this.#pauseMs, FIRST_PAUSE_MS), MAX_PAUSE_MS);
+    const forBytesMs = (this.#deps.exchangedBytes() - this.#bytesBefore) / BYTES_PER_MS;
+    return Math.max(0, Math.max(this.#pauseMs, Math.min(forBytesMs, MAX_PAUSE_FOR_BYTES_MS)) - sinceMs);
+  }
+
+  /** Never rejects, because the main thread decides after its own time limit in any case. */
+  async #exchange(): Promise<void> {
+    for (let attempt = 1; this.#deps.isRunning(); attempt++) {
+      try {
+        return await this.#deps.exchange();
+      } catch (thrown) {
+        if (!(thrown instanceof AppError)) throw thrown;
+      }
+      if (attempt === ATTEMPTS || this.#requested !== undefined) return;
+      await delay(this.#deps.timers, FIRST_PAUSE_MS * attempt);
+    }
+  }
+}
