@@ -19,6 +19,7 @@
 import { AppError } from '@tocsin/kernel';
 import type { ByteStream, Cancel, Clock, Logger, MonoMs, Timers } from '@tocsin/kernel';
 import { compareUtf8, joinDelimited } from '@tocsin/wire';
+import { GOSSIP_TO_THE_DEAD_MS } from '../memberlist/node-table.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { encodePart } from '../peer/part.ts';
@@ -199,6 +200,8 @@ export class OwnChannel {
   #heartbeatAt: MonoMs | undefined;
   /** The recent gaps between our own heartbeats that are worth reporting. */
   #gaps: { readonly ms: number; readonly endedAt: MonoMs }[] = [];
+  /** A foreign peer that was declared dead may only be paused. It still gets gossip, and does not catch up. */
+  #foreignLeftAt: MonoMs = -Infinity;
   #flushedAt: MonoMs = -Infinity;
   #cancelFlush: Cancel | undefined;
 
@@ -236,6 +239,7 @@ export class OwnChannel {
 
   /** Whether there is a lasting connection to every other member, so that updates need no gossip. */
   isConnectedToAll(): boolean {
+    if (this.#deps.clock.mono() - this.#foreignLeftAt < GOSSIP_TO_THE_DEAD_MS) return false;
     return this.#ring.length > 0 && this.#ring.every(({ link }) => link.isOpen);
   }
 
@@ -303,6 +307,7 @@ export class OwnChannel {
   onLeave(name: string): void {
     const peer = this.#peers.get(name);
     if (peer === undefined) return;
+    if (!peer.hasFlowControl) this.#foreignLeftAt = this.#deps.clock.mono();
     peer.link.close();
     peer.cancelHello();
     peer.dueTimer?.cancel();
@@ -831,7 +836,7 @@ export class OwnChannel {
     peer.isStreaming = true;
     await this.#stream(peer, part);
     peer.isStreaming = false;
-    if (this.#peers.get(peer.name) === peer) this.#armOutbox(peer);
+    this.#armOutbox(peer);
   }
 
   async #stream(peer: Peer, part: Uint8Array): Promise<void> {
@@ -847,7 +852,7 @@ export class OwnChannel {
   #armOutbox(peer: Peer): void {
     const now = this.#deps.clock.mono();
     const { link, outbox } = peer;
-    if (link.isOpen && link.capacity === 0) return;
+    if ((link.isOpen && link.capacity === 0) || this.#peers.get(peer.name) !== peer) return;
     const dueAt = link.isOpen ? outbox.nextBatchAt(now) : outbox.nextDueAt(now, !peer.isStreaming);
     if (dueAt === undefined || (peer.dueTimer !== undefined && peer.dueTimer.at <= dueAt)) return;
     peer.dueTimer?.cancel();
