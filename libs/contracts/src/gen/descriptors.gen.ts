@@ -184,7 +184,8 @@ export const tocsinDescriptor: object = {
                         "claim",
                         "claimAnswer",
                         "stalled",
-                        "alerts"
+                        "alerts",
+                        "claims"
                       ]
                     }
                   },
@@ -232,6 +233,10 @@ export const tocsinDescriptor: object = {
                     "alerts": {
                       "type": "AlertMessage",
                       "id": 11
+                    },
+                    "claims": {
+                      "type": "Claims",
+                      "id": 12
                     }
                   }
                 },
@@ -279,6 +284,14 @@ export const tocsinDescriptor: object = {
                     "status": {
                       "type": "Status",
                       "id": 4
+                    },
+                    "gapMs": {
+                      "type": "uint64",
+                      "id": 5
+                    },
+                    "isSign": {
+                      "type": "bool",
+                      "id": 6
                     }
                   }
                 },
@@ -359,6 +372,48 @@ export const tocsinDescriptor: object = {
                     "isHeld": {
                       "type": "bool",
                       "id": 2
+                    }
+                  }
+                },
+                "Claims": {
+                  "fields": {
+                    "questions": {
+                      "rule": "repeated",
+                      "type": "Claim",
+                      "id": 1
+                    },
+                    "answers": {
+                      "rule": "repeated",
+                      "type": "ClaimAnswer",
+                      "id": 2
+                    }
+                  }
+                },
+                "Comparison": {
+                  "fields": {
+                    "checksums": {
+                      "rule": "repeated",
+                      "type": "uint32",
+                      "id": 1
+                    },
+                    "buckets": {
+                      "rule": "repeated",
+                      "type": "uint32",
+                      "id": 2
+                    },
+                    "held": {
+                      "rule": "repeated",
+                      "type": "uint64",
+                      "id": 3
+                    },
+                    "wanted": {
+                      "rule": "repeated",
+                      "type": "uint64",
+                      "id": 4
+                    },
+                    "served": {
+                      "type": "uint32",
+                      "id": 5
                     }
                   }
                 },
