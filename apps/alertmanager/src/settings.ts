@@ -171,7 +171,7 @@ const own = {
     flag: 'alerts.memory-limit-bytes',
     default: 0,
     min: 0,
-    doc: 'Memory for the alerts and groups of all tenants. Near this limit, new alerts of the largest alert names are refused. 0: derived from the memory limit of the container and from the heap.',
+    doc: 'Memory for the alerts and groups of all tenants. Near this limit, new alerts of the largest alert names are refused. Silences and acknowledgements may use half as much in addition. 0: derived from the memory limit of the container and from the heap.',
   },
   alertsPerAlertname: {
     type: 'int',

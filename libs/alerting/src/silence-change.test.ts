@@ -225,6 +225,15 @@ describe('setSilence with an invalid request', () => {
       `limit: silence exceeded maximum size: ${size} bytes (limit: ${size - 1} bytes)`,
     );
   });
+  it('shortens a silence that is too large, but does not extend it', () => {
+    const changed = (seconds: number): string =>
+      errorOf(
+        { ...active, endsAt: { ...active.endsAt, seconds: active.endsAt.seconds + seconds } },
+        { maxSilenceSizeBytes: 10 },
+      );
+    expect(changed(-1)).toBe('accepted');
+    expect(changed(1)).toMatch(/^limit: silence exceeded maximum size: /);
+  });
 });
 
 describe('expireSilence', () => {

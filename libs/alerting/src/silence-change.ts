@@ -101,7 +101,8 @@ export function setSilence(
     checkSilencePolicy(wanted, settings.policy ?? NO_SILENCE_POLICY, now);
   if (isInPlace) {
     const updated = silenceVersion({ ...known, ...contentOf(wanted) }, stampAfter(known, now), settings);
-    checkSize(updated, settings);
+    // A silence that is too large, because it came from a peer or from the store, can still be shortened.
+    if (isLonger(wanted, known) || hasMoreText(updated, known)) checkSize(updated, settings);
     return { id: updated.id, changed: [updated] };
   }
   return replace(state, known, wanted, now, newId, settings);
@@ -203,6 +204,21 @@ function isUpdateInPlace(known: Silence, wanted: TimedRequest, now: WallMs): boo
 
 const isLonger = (wanted: TimedRequest, known: Silence): boolean =>
   wanted.startsAt.seconds < known.startsAt.seconds || wanted.endsAt.seconds > known.endsAt.seconds;
+
+/** Anyone who changes a silence becomes its author, so names of a usual length do not count. */
+export const hasMoreText = (after: Silence, before: Silence): boolean =>
+  textLength(after) > textLength(before);
+
+const NAMES_LENGTH = 256;
+
+function textLength({ annotations, comment, createdBy }: Silence): number {
+  let [length, names] = [comment.length, createdBy.length];
+  for (const [name, value] of annotations.pairs) {
+    if (name === 'onBehalfOf') names += value.length;
+    else length += name.length + value.length;
+  }
+  return length + Math.max(names, NAMES_LENGTH);
+}
 
 function replace(
   state: SilenceLookup,

@@ -74,3 +74,7 @@ const sameMatcherSet = (left: MatcherSet, right: MatcherSet): boolean =>
 /** Compares the text: `a=~"b"` and `a="b"` differ although they match the same values. */
 export const sameMatcher = (left: SilenceMatcher, right: SilenceMatcher): boolean =>
   left.name === right.name && left.type === right.type && left.value === right.value;
+
+/** Estimates the memory that a held silence needs. Its texts are also kept encoded, for the store and for peers. */
+export const bytesOfSilence = ({ annotations, bytes, matcherSets }: Silence): number =>
+  matcherSets.reduce((sum, set) => sum + 400 * set.length, 1_500 + 4 * bytes.length + 100 * annotations.size);

@@ -25,6 +25,7 @@ import type { CompileMatcher } from './silence-change.ts';
 import { listSilences, type SilenceQuery } from './silence-listing.ts';
 import { newestVersion } from './silence-versions.ts';
 import {
+  bytesOfSilence,
   sameMatcherSets,
   silenceState,
   type MatcherSet,
@@ -114,6 +115,7 @@ export class Silences {
   /** No silence in the index ends before this time. */
   #firstEnd: WallMs = Infinity;
   #bytes = 0;
+  #memoryBytes = 0;
   #refused = 0;
   readonly #counts = { queries: 0, scanned: 0, skipped: 0 };
   readonly #compileErrors = { index: 0, load_snapshot: 0 };
@@ -145,6 +147,11 @@ export class Silences {
   /** Size of all records, as they are stored and gossiped. */
   get stateBytes(): number {
     return this.#bytes;
+  }
+
+  /** The sum of `bytesOfSilence` for all listed silences. */
+  get memoryBytes(): number {
+    return this.#memoryBytes;
   }
 
   get totals(): SilenceCounts {
@@ -287,15 +294,20 @@ export class Silences {
     this.#counts.skipped += Math.max(0, this.#byId.size - scanned);
   }
 
+  #charge(silence: Silence, sign: 1 | -1): void {
+    this.#bytes += sign * silence.bytes.length;
+    this.#memoryBytes += sign * bytesOfSilence(silence);
+  }
+
   #put(silence: Silence, stored: Stored | undefined, stage: CompileStage): void {
-    this.#bytes += silence.bytes.length;
+    this.#charge(silence, 1);
     if (stored === undefined) {
       this.#store(silence, this.#compiled(silence, stage, 0));
       return;
     }
     const isSame = sameMatcherSets(stored.silence.matcherSets, silence.matcherSets);
     if (isSame && this.#isIndexed(stored) && !this.#hasEnded(silence)) {
-      this.#bytes -= stored.silence.bytes.length;
+      this.#charge(stored.silence, -1);
       stored.silence = silence;
       this.#firstEnd = Math.min(this.#firstEnd, endOf(silence));
       return;
@@ -326,7 +338,7 @@ export class Silences {
   }
 
   #drop(stored: Stored): void {
-    this.#bytes -= stored.silence.bytes.length;
+    this.#charge(stored.silence, -1);
     this.#index.delete(stored);
     this.#unapplied.delete(stored);
     this.#compileCost -= stored.compiled.cost;
@@ -434,7 +446,7 @@ export class Silences {
       worst.silence,
       withoutSets('its regular expressions need too much work for the alerts held here; use simpler ones'),
     );
-    this.#bytes += worst.silence.bytes.length;
+    this.#charge(worst.silence, 1);
   }
 
   // Returns silences with a version after `since` that may match: the last few, or the candidates of the index.

@@ -211,6 +211,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       startAt: clock.wall() + delayMs,
       limits,
       memory,
+      allTenants: () => tenants.all(),
       relabel: relabelling.apply,
     });
   };

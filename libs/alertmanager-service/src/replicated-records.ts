@@ -31,10 +31,15 @@ import { addMs, compareInstants, instantOf, laterOf, msOf, type Tenant } from '@
 const RECORD_BYTES_MAX = 1_000_000;
 const STORE_WAIT_MS = 1_000;
 
+/** Estimates the memory of records whose values have `chars` characters of JSON together. */
+export const bytesOfRecords = (count: number, chars: number): number => 500 * count + 6 * chars;
+
 /** The records of one kind. Expired and deleted ones are left out. */
 export interface RecordTable<T> {
   /** This is a cheap upper bound: it includes deleted records, and expired ones until they are collected. */
   readonly size: number;
+  /** The characters of JSON in the values of the records that `size` counts. */
+  readonly chars: number;
   get(key: string): T | undefined;
   entries(): Iterable<readonly [key: string, value: T]>;
   /** Distinguishes a record that was deleted from one that has not arrived yet. */
@@ -62,11 +67,13 @@ interface Deps extends Pick<Seams, 'clock' | 'timers' | 'logger'> {
 interface Version extends Pick<ReplicatedRecord, 'updatedAt' | 'expiresAt'> {
   /** The value is undefined if the record was deleted. */
   readonly value: unknown;
+  readonly chars: number;
   /** The check of the value runs once, when it is first read. */
   isValid: boolean | undefined;
 }
 
 interface Kind {
+  chars: number;
   readonly versions: Map<string, Version>;
   readonly listeners: ((key: string) => void)[];
 }
@@ -83,7 +90,8 @@ export class ReplicatedRecords {
 
   /** `kind` must not contain a slash. Values that `isValue` refuses are treated as absent. */
   table<T>(kind: string, isValue: (value: unknown) => value is T): RecordTable<T> {
-    const { versions, listeners } = this.#kind(kind);
+    const ofKind = this.#kind(kind);
+    const { versions, listeners } = ofKind;
     const get = (key: string): T | undefined => {
       const held = versions.get(key);
       if (held?.value === undefined || this.#isExpired(held)) return undefined;
@@ -93,6 +101,9 @@ export class ReplicatedRecords {
     return {
       get size(): number {
         return versions.size;
+      },
+      get chars(): number {
+        return ofKind.chars;
       },
       get,
       *entries(): Generator<readonly [string, T]> {
@@ -129,8 +140,12 @@ export class ReplicatedRecords {
 
   /** Removes expired records from memory. */
   collectGarbage(): void {
-    for (const { versions } of this.#kinds.values())
-      for (const [key, held] of versions) if (this.#isExpired(held)) versions.delete(key);
+    for (const kind of this.#kinds.values())
+      for (const [key, held] of kind.versions) {
+        if (!this.#isExpired(held)) continue;
+        kind.versions.delete(key);
+        kind.chars -= held.chars;
+      }
   }
 
   #write(kind: string, key: string, json: string, expiresAtMs: WallMs): Promise<void> {
@@ -164,6 +179,7 @@ export class ReplicatedRecords {
     const held = versions.get(key);
     if (held !== undefined && compareInstants(version.updatedAt, held.updatedAt) <= 0) return false;
     versions.set(key, version);
+    this.#kind(kind).chars += version.chars - (held?.chars ?? 0);
     for (const listener of listeners) listener(key);
     return true;
   }
@@ -173,7 +189,7 @@ export class ReplicatedRecords {
       const record = decodeRecordEntry(bytes);
       const { json, updatedAt, expiresAt } = record;
       const value: unknown = json === '' ? undefined : JSON.parse(json);
-      return [record, { value, updatedAt, expiresAt, isValid: undefined }];
+      return [record, { value, chars: json.length, updatedAt, expiresAt, isValid: undefined }];
     } catch (error) {
       this.#deps.logger.error('Cannot read a record; ignoring it', { key, err: messageOf(error) });
       return undefined;
@@ -195,7 +211,7 @@ export class ReplicatedRecords {
 
   #kind(name: string): Kind {
     let kind = this.#kinds.get(name);
-    if (kind === undefined) this.#kinds.set(name, (kind = { versions: new Map(), listeners: [] }));
+    if (kind === undefined) this.#kinds.set(name, (kind = { chars: 0, versions: new Map(), listeners: [] }));
     return kind;
   }
 

@@ -58,6 +58,7 @@ import type { CoveredUntil } from './notification/flush-context.ts';
 import { FormerGroups, groupStateRow, restoredGroupStates } from './group-state.ts';
 import { ManagedSilences } from './managed-silences/managed-silences.ts';
 import { MemoryAccount, type AlertMemory } from './memory/alert-memory.ts';
+import { requireSilenceMemory, type RequireMemory, type SilenceUsage } from './memory/silence-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './pipeline.ts';
@@ -107,6 +108,7 @@ interface Deps {
   readonly startAt: WallMs;
   readonly limits: TenantLimits;
   readonly memory: AlertMemory;
+  readonly allTenants: () => Iterable<TenantAlertmanager>;
   readonly relabel: AlertRelabelling['apply'];
 }
 
@@ -167,7 +169,7 @@ export class TenantAlertmanager {
     this.history = deps.ledger.historyOf(deps.tenant);
     this.records = new ReplicatedRecords({ ...deps.parts, ...deps });
     this.#intake = new IntakeFigures(deps.parts);
-    const ackDeps = { ...deps.parts, ...deps, records: this.records };
+    const ackDeps = { ...deps.parts, ...deps, records: this.records, requireMemory: this.requireMemory };
     this.ackLinks = new AckLinks(ackDeps);
     this.acks = new Acks({ ...ackDeps, alertOf: (fingerprint) => this.alerts.get(fingerprint) });
     this.acks.onChange((ack) => this.#running?.extraFlushes.onAckChanged(ack));
@@ -219,6 +221,19 @@ export class TenantAlertmanager {
       meter.set(tenantMetrics.memoryFull, Number(this.alerts.isPartial), { tenant: this.tenant }),
     );
   }
+
+  get silenceUsage(): SilenceUsage {
+    return { ...this.managedSilences.usage, acknowledgements: this.acks.memoryBytes };
+  }
+
+  readonly requireMemory: RequireMemory = (kind, bytes) =>
+    requireSilenceMemory(
+      this.#deps.memory.limitBytes,
+      this.#deps.allTenants(),
+      this.silenceUsage,
+      kind,
+      bytes,
+    );
 
   /** To be called when something was refused because of the limit. */
   countLimit(limit: (typeof COUNTED_LIMITS)[number]): void {

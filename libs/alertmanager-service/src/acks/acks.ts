@@ -3,8 +3,9 @@ import { isAck, isCoveredBy, latestStartOf, type Ack, type FlushAlert } from '@t
 import { AppError, uuidV4, type Clock, type Meter, type Random } from '@tocsin/kernel';
 import { isResolvedAt, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
 import type { Emit } from '../emit.ts';
+import type { RequireMemory } from '../memory/silence-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
-import type { RecordTable, ReplicatedRecords } from '../replicated-records.ts';
+import { bytesOfRecords, type RecordTable, type ReplicatedRecords } from '../replicated-records.ts';
 
 /** More alerts do not fit into one record. */
 const ALERTS_MAX = 25_000;
@@ -17,6 +18,7 @@ interface Deps {
   readonly meter: Meter;
   readonly emit: Emit;
   readonly records: ReplicatedRecords;
+  readonly requireMemory: RequireMemory;
   readonly alertOf: (fingerprint: Fingerprint) => Alert | undefined;
 }
 
@@ -44,6 +46,10 @@ export class Acks {
 
   get isEmpty(): boolean {
     return this.#indexed.size === 0;
+  }
+
+  get memoryBytes(): number {
+    return bytesOfRecords(this.#table.size, this.#table.chars);
   }
 
   /** This increases whenever an acknowledgement is created or ended. */
@@ -107,6 +113,7 @@ export class Acks {
       ),
       ...given,
     };
+    this.#deps.requireMemory('acknowledgements', bytesOfRecords(1, JSON.stringify(ack).length));
     const replaced = this.#listing(alerts).filter((earlier) =>
       this.firingOf(earlier).every((alert) => isCoveredBy(ack, alert)),
     );

@@ -28,9 +28,10 @@ import {
 import { AppError, messageOf, type WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import type { AlertStore } from '../alert-store.ts';
+import type { RequireMemory, SilenceUsage } from '../memory/silence-memory.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import type { ReplicatedLog } from '../replicated-log.ts';
-import type { ReplicatedRecords } from '../replicated-records.ts';
+import { bytesOfRecords, type ReplicatedRecords } from '../replicated-records.ts';
 import { MatchWatch } from './match-watch.ts';
 import { silenceTables, type SilenceTables, type StoredBehaviour } from './tables.ts';
 
@@ -50,17 +51,20 @@ interface Tenant {
   readonly log: ReplicatedLog;
   readonly records: ReplicatedRecords;
   readonly alerts: AlertStore;
+  readonly requireMemory: RequireMemory;
 }
 
 export class ManagedSilences {
   readonly #parts: AlertmanagerParts;
   readonly #log: ReplicatedLog;
   readonly #tables: SilenceTables;
+  readonly #requireMemory: RequireMemory;
   readonly #watch: MatchWatch;
   readonly #plannedAt = new WeakMap<RecurringSilence, WallMs>();
   #isMaintaining = false;
 
-  constructor(parts: AlertmanagerParts, { log, records, alerts }: Tenant) {
+  constructor(parts: AlertmanagerParts, { log, records, alerts, requireMemory }: Tenant) {
+    this.#requireMemory = requireMemory;
     this.#parts = parts;
     this.#log = log;
     this.#tables = silenceTables(records);
@@ -74,6 +78,21 @@ export class ManagedSilences {
     });
     log.onPeerSilence((id) => this.#enforceExpiry(id));
     this.#tables.behaviours.onChange((id) => this.#enforceExpiry(id));
+  }
+
+  /** Includes ordinary silences. */
+  get usage(): Omit<SilenceUsage, 'acknowledgements'> {
+    const { behaviours, expiries, matches, recurring } = this.#tables;
+    const records = bytesOfRecords(behaviours.size + expiries.size + matches.size, behaviours.chars);
+    return {
+      silences: this.#log.silences.memoryBytes + records,
+      'recurring silences': this.#bytesOfRecurring(recurring.size, recurring.chars),
+    };
+  }
+
+  /** Occurrences are never refused, so a recurring silence pays in advance for all that can be held at once. */
+  #bytesOfRecurring(count: number, chars: number): number {
+    return bytesOfRecords(count, chars * (3 + Math.ceil(this.#parts.settings.retentionMs / DAY_MS)));
   }
 
   /** The result is empty for an ordinary silence. */
@@ -124,6 +143,9 @@ export class ManagedSilences {
         'limit',
         `there are ${RECURRING_MAX} recurring silences, which is the limit; delete one`,
       );
+    const chars = JSON.stringify(recurring).length;
+    if (replaced === undefined || chars > JSON.stringify(replaced).length)
+      this.#requireMemory('recurring silences', this.#bytesOfRecurring(1, chars));
     const now = recurring.createdAt;
     const stored = this.#tables.recurring.put(recurring.id, recurring, now + FOR_EVER_MS);
     this.#plan(recurring, now);

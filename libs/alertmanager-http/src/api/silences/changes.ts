@@ -6,9 +6,11 @@
  * several changes, all are checked before the first is applied.
  */
 import {
+  bytesOfSilence,
   compileMatcher,
   expireSilence,
   formatMatcherSets,
+  hasMoreText,
   NO_SILENCE_POLICY,
   setSilence,
   type Silence,
@@ -42,10 +44,14 @@ export function withAuthor<T extends Pick<SilenceRequest, 'createdBy' | 'annotat
 }
 
 /**
- * Returns what the wish would change, without changing it. `added` counts the silences that the same request creates
+ * Returns what the wish would change, without changing it. `added` are the silences that the same request creates
  * before this one. Throws AppError `permission`, `invalid`, `not-found` or `limit`.
  */
-export function checkSilence(call: SilenceCall, wish: SilenceRequest, added = 0): SilenceChange {
+export function checkSilence(
+  call: SilenceCall,
+  wish: SilenceRequest,
+  added: readonly SilenceChange[] = [],
+): SilenceChange {
   const { tenant, request, now, newId } = call;
   const { silences } = tenant.log;
   requireMatchersInScope(request.scope, [
@@ -53,15 +59,30 @@ export function checkSilence(call: SilenceCall, wish: SilenceRequest, added = 0)
     ...(silences.get(wish.id ?? '')?.matcherSets ?? []),
   ]);
   try {
-    const lookup = { size: silences.size + added, get: (id: string) => silences.get(id) };
+    const lookup = { size: silences.size + added.length, get: (id: string) => silences.get(id) };
     const change = setSilence(lookup, wish, now, newId, silenceSettings(call));
     const excess = silences.unappliedReasonFor(wish.matcherSets);
     if (excess !== undefined) throw AppError.invalid(`invalid silence: ${excess}`);
+    const bytes = growthOf(call, change);
+    if (bytes > 0)
+      tenant.requireMemory(
+        'silences',
+        added.reduce((sum, each) => sum + growthOf(call, each), bytes),
+      );
     return change;
   } catch (error) {
     if (error instanceof AppError && error.code === 'limit') tenant.countLimit('silences');
     throw error;
   }
+}
+
+/** Returns the bytes of memory that a change needs. Other times or another author need none. */
+function growthOf({ tenant }: SilenceCall, { id, changed }: SilenceChange): number {
+  const [before, after] = [tenant.log.silences.get(id), changed.at(-1)];
+  if (after === undefined) return 0;
+  if (before === undefined) return bytesOfSilence(after);
+  // Growth is judged by the whole size, so that many small steps cannot take the reserve for small silences.
+  return hasMoreText(after, before) ? bytesOfSilence(after) : 0;
 }
 
 /** Stores a checked change and sends it to the peers. Without `behaviour`, an updated silence keeps its own. */

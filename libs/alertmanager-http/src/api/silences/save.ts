@@ -44,9 +44,9 @@ export async function saveSilences(call: SilenceCall): Promise<ChangedSilences> 
     endsAt: readEnd(fields, from, behaviour),
     ...fields.description(),
   });
-  const changes = fields
-    .matcherSets(call.settings.matcherMode, known === undefined ? CREATED_MAX : 1)
-    .map((set, index) => checkSilence(call, { matcherSets: [set], ...wish }, index));
+  const changes: SilenceChange[] = [];
+  for (const set of fields.matcherSets(call.settings.matcherMode, known === undefined ? CREATED_MAX : 1))
+    changes.push(checkSilence(call, { matcherSets: [set], ...wish }, changes));
   return { silenceIDs: await Promise.all(changes.map((change) => applyChange(call, change, behaviour))) };
 }
 

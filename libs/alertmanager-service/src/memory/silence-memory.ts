@@ -1,0 +1,50 @@
+/**
+ * @module alertmanager-service/memory/silence-memory
+ *
+ * Keeps callers of the API from filling the memory with silences and acknowledgements. Every replica holds all of
+ * them and restores them at its start, so the only safe moment to refuse one is before it exists. Entries from peers
+ * and from the store count, but are never refused.
+ *
+ * All tenants share one limit. Each kind of each tenant may grow to a multiple of what is still free, so it always
+ * leaves something for the others. The multiple is higher for small entries, so that the person on call can still
+ * silence an alert when a script has posted large silences.
+ */
+import { AppError } from '@tocsin/kernel';
+
+/** The limit is this share of the memory for alerts, and comes on top of it. */
+const SHARE_OF_ALERT_MEMORY = 1 / 2;
+/** A silence with a few matchers and a comment of 1,000 characters is small. */
+const SMALL_BYTES = 10_000;
+const SMALL_MULTIPLE = 4;
+
+const ADVICE = {
+  silences:
+    'use a shorter comment and fewer matchers, or shorten the comments of other silences. Expired silences count until --data.retention has passed',
+  'recurring silences': 'use a shorter comment, or delete other recurring silences',
+  acknowledgements: 'select fewer alerts, or withdraw other acknowledgements',
+} as const;
+
+/** Estimated bytes that one tenant holds. */
+export type SilenceUsage = Readonly<Record<keyof typeof ADVICE, number>>;
+
+/** Throws AppError `limit` if `bytes` more do not fit. */
+export type RequireMemory = (kind: keyof SilenceUsage, bytes: number) => void;
+
+/** `all` includes `own`. Throws like `RequireMemory`. */
+export function requireSilenceMemory(
+  alertLimitBytes: number,
+  all: Iterable<{ readonly silenceUsage: SilenceUsage }>,
+  own: SilenceUsage,
+  kind: keyof SilenceUsage,
+  bytes: number,
+): void {
+  const limitBytes = Math.floor(alertLimitBytes * SHARE_OF_ALERT_MEMORY);
+  let usedBytes = 0;
+  for (const { silenceUsage } of all) for (const each of Object.values(silenceUsage)) usedBytes += each;
+  const multiple = bytes <= SMALL_BYTES ? SMALL_MULTIPLE : 1;
+  if (own[kind] + bytes <= (limitBytes - usedBytes - bytes) * multiple) return;
+  throw new AppError(
+    'limit',
+    `not enough memory for more ${kind}: this needs ${bytes} bytes, ${usedBytes} of ${limitBytes} are used, and the rest is a reserve; ${ADVICE[kind]}. The limit grows with the memory of the process, or with --alerts.memory-limit-bytes`,
+  );
+}
