@@ -18,6 +18,7 @@ import {
   BODY_BYTES,
   callerKeyOf,
   hasRight,
+  isSignedIn,
   unnamed,
   type Claim,
   type HttpHandler,
@@ -152,26 +153,40 @@ export class Front {
     const { address, method } = wire;
     const lacksPassword = refusal === 'unauthorized';
     const isUndecided = lacksPassword || (refusal === undefined && access?.isNeeded(wire.headers) === true);
-    if (access !== undefined && isUndecided) {
-      if ('status' in target) return this.#refuse(wire, headers, target);
+    if (access !== undefined && isUndecided && !('status' in target)) {
       const arrival = { address, identity, lacksPassword, method, headers: wire.headers, ...target };
       return void access.admit(arrival).then(
         (admission) => this.#onAdmission(wire, arrival, headers, admission),
         (thrown: unknown) => this.#loginFailed(wire, thrown),
       );
     }
+    if (refusal !== 'config' && this.#isOverRate(identity))
+      return this.#refuse(wire, NO_HEADERS, REFUSALS.rate_limit);
+    if (access !== undefined && isUndecided && 'status' in target) return this.#refuse(wire, headers, target);
     if (refusal === undefined) return this.#accept(wire, target, headers, { identity, address });
     this.#observer?.refused(refusal);
     this.#refuse(wire, headers, REFUSALS[refusal]);
   }
 
   #onAdmission(wire: Wire, arrival: Arrival, extra: Verdict['headers'], admission: Admission): void {
+    if (this.#isOverRate('refusal' in admission ? ANONYMOUS : admission.identity)) {
+      const refuse = (): void => this.#refuse(wire, NO_HEADERS, REFUSALS.rate_limit);
+      return 'refusal' in admission && admission.isSlowed ? void setTimeout(refuse, SLOWED_MS) : refuse();
+    }
     if (!('refusal' in admission)) return this.#accept(wire, arrival, extra, admission);
     const { isSlowed, refusal } = admission;
     const answer = refusal === 'password' ? REFUSALS.unauthorized : answerOf(refusal);
     this.#observer?.refused('unauthorized');
     if (isSlowed) setTimeout(() => this.#refuse(wire, extra, answer), SLOWED_MS);
     else this.#refuse(wire, extra, answer);
+  }
+
+  /** Counts a request. Somebody who has signed in but has no role is a stranger, too. */
+  #isOverRate(identity: Identity): boolean {
+    const isOver =
+      this.#options.security?.takeRate(isSignedIn(identity) && hasRight(identity, 'any')) === false;
+    if (isOver) this.#observer?.refused('rate_limit');
+    return isOver;
   }
 
   #accept(wire: Wire, target: Target | RouteResponse, extra: Verdict['headers'], caller: Admitted): void {

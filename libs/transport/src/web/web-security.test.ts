@@ -20,9 +20,11 @@ import type { HttpResponse, LogFacts, Logger } from '@tocsin/kernel';
 import { hashSync } from 'bcryptjs';
 import { build } from 'esbuild';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { hashOfToken } from '../access/tokens.ts';
 import { serveHttp, type HttpServing, type ServeHttpOptions } from '../http/server.ts';
 import { makeCertificate } from '../testing/certificate.ts';
 import { readJson } from '../testing/document.ts';
+import { startSecuredServer } from '../testing/secured-server.ts';
 import { PASSWORD_CHECKS_MAX } from './passwords.ts';
 import { openWebSecurity, type WebSecurity } from './web-security.ts';
 
@@ -129,12 +131,16 @@ interface Answer {
 }
 interface Asked {
   readonly auth?: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly method?: string;
   readonly path?: string;
   readonly body?: string;
   readonly tls?: ConnectionOptions;
 }
-function ask(port: number, { auth, method = 'GET', path = '/', body, tls }: Asked = {}): Promise<Answer> {
+function ask(
+  port: number,
+  { auth, headers = {}, method = 'GET', path = '/', body, tls }: Asked = {},
+): Promise<Answer> {
   const send = tls === undefined ? httpRequest : httpsRequest;
   return new Promise((settle, fail) => {
     const request = send(
@@ -144,6 +150,7 @@ function ask(port: number, { auth, method = 'GET', path = '/', body, tls }: Aske
         port,
         method,
         path,
+        headers,
         agent: false,
         ...(auth === undefined ? {} : { auth }),
         ...tls,
@@ -370,7 +377,7 @@ describe('configured headers and rate limit', () => {
     expect(page.headers['content-security-policy']).toBe('none');
   });
 
-  it('applies the rate limit before any other check', async () => {
+  it('applies the rate limit separately to callers with and without a login', async () => {
     const { port } = await serve({
       rate_limit: { interval: '1h', burst: 2 },
       http_server_config: { headers: { 'X-Frame-Options': 'deny' } },
@@ -379,9 +386,26 @@ describe('configured headers and rate limit', () => {
     const statuses: number[] = [];
     for (let count = 0; count < 4; count++) statuses.push((await ask(port)).status);
     expect(statuses).toEqual([401, 401, 429, 429]);
+    expect((await ask(port, { auth: 'alice:guess' })).status).toBe(429);
+    for (let count = 0; count < 2; count++)
+      expect((await ask(port, { auth: 'alice:correct horse' })).status).toBe(200);
     const refused = await ask(port, { auth: 'alice:correct horse' });
     expect([refused.status, refused.body]).toEqual([429, 'Too Many Requests\n']);
     expect(refused.headers['x-frame-options']).toBeUndefined();
+  });
+
+  it('keeps the rate of callers with a token from strangers', async () => {
+    const secured = await startSecuredServer({
+      security: 'tokens: [{name: bot, hash_file: hash, role: viewer}]\n',
+      hash: hashOfToken('tocsin_right'),
+    });
+    endings.push(() => secured.stop());
+    const config = { rate_limit: { interval: '1h', burst: 2 } };
+    const { port } = await serve(config, show, { access: secured.access });
+    const statuses: number[] = [];
+    for (const token of ['wrong', 'wrong', 'wrong', 'right', 'right', 'right'])
+      statuses.push((await ask(port, { headers: { authorization: `Bearer tocsin_${token}` } })).status);
+    expect(statuses).toEqual([401, 401, 429, 200, 200, 429]);
   });
 });
 

@@ -13,7 +13,8 @@
  *  - if TLS was turned on or off, that requires a restart, so that an encrypted port never becomes
  *    unencrypted.
  *
- * The order of checks is the same as in Prometheus: rate limit, headers, user and password.
+ * Prometheus applies the rate limit before the login, so that anybody can use it up. Here it is applied afterwards,
+ * and callers with and without a login each have the whole rate.
  */
 import { AppError, messageOf, unnamed, type Identity, type Logger } from '@tocsin/kernel';
 import type { ReadDocument } from '@tocsin/settings';
@@ -77,7 +78,7 @@ export class WebSecurity {
   #loaded: LoadedFiles;
   #checkedAt = performance.now();
   #checking: Promise<void> | undefined;
-  #bucket: TokenBucket | undefined;
+  #buckets: { readonly users: TokenBucket; readonly strangers: TokenBucket } | undefined;
   #hashes: readonly string[] = [];
   #loggedProblem: string | undefined;
   #served: ServedTls | undefined;
@@ -127,6 +128,11 @@ export class WebSecurity {
       : fresh.then(() => this.#decide(authorization, address));
   }
 
+  /** Counts a request, and returns false if it exceeds `rate_limit`. */
+  takeRate(hasLogin: boolean): boolean {
+    return this.#buckets?.[hasLogin ? 'users' : 'strangers'].take(performance.now()) ?? true;
+  }
+
   stop(): Promise<void> {
     return this.#passwords.stop();
   }
@@ -153,10 +159,13 @@ export class WebSecurity {
   #use({ config, tls }: LoadedFiles): void {
     const { rateLimit } = config;
     this.#hashes = [...config.users.values()];
-    const before = this.#bucket?.limit;
-    if (rateLimit === undefined) this.#bucket = undefined;
+    const before = this.#buckets?.users.limit;
+    if (rateLimit === undefined) this.#buckets = undefined;
     else if (rateLimit.burst !== before?.burst || rateLimit.intervalMs !== before.intervalMs)
-      this.#bucket = new TokenBucket(rateLimit, performance.now());
+      this.#buckets = {
+        users: new TokenBucket(rateLimit, performance.now()),
+        strangers: new TokenBucket(rateLimit, performance.now()),
+      };
     if (tls === undefined || !this.#isTls) return;
     if (tls.options !== this.#served?.options || config.isHttp2 !== this.#served.isHttp2)
       this.#served = { ...tls, isHttp2: config.isHttp2 };
@@ -182,7 +191,6 @@ export class WebSecurity {
   #decide(authorization: string | undefined, address: string): Verdict | Promise<Verdict> {
     const { config, configProblem } = this.#loaded;
     if (configProblem !== undefined) return refusedFor('config', []);
-    if (this.#bucket?.take(performance.now()) === false) return refusedFor('rate_limit', []);
     const { headers, tls, users } = config;
     if (users.size === 0) {
       const { isRequired, isVerified } = tls?.clientAuth ?? NO_CLIENT_AUTH;
