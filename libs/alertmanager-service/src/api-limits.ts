@@ -18,6 +18,8 @@ const MATCHERS_MAX = 100;
 const INTERVALS_PER_ROUTE_MAX = 50;
 const FALLBACKS_MAX = 10;
 const FALLBACK_WAYS_MAX = 1000;
+/** Each route that matches an alert creates a group, and each of its integrations a notification. */
+const NOTIFICATIONS_MAX = 200;
 const TIME_ZONES_MAX = 50;
 /** The following are sizes as `sizeOf` counts them. The time intervals of a route are checked at each flush. */
 const INTERVALS_SIZE_MAX = 65_536;
@@ -36,6 +38,7 @@ export function checkApiLimits(document: DocNode, templates: readonly TemplateFi
     const parts = entriesOf(rule).flatMap(({ key, value }) => (key === 'name' ? [] : value));
     limit(rule, 'matchers and labels in an inhibition rule', sumOf(parts, matchersIn), MATCHERS_MAX);
   }
+  checkNotifications(document);
 }
 
 function checkRoutes(document: DocNode): void {
@@ -98,13 +101,10 @@ function checkReceivers(document: DocNode, templates: readonly TemplateFile[]): 
 function checkFallbacks(receivers: readonly DocNode[]): void {
   const byName = new Map(
     receivers.map((each) => {
-      const integrations = sumOf(entriesOf(each), ({ value }) =>
-        value.kind === 'list' ? value.items.length : 0,
-      );
       const facts = {
         at: each,
         fallback: textOf(valueOf(each, 'fallback')),
-        ways: Math.max(1, integrations),
+        ways: waysOf(each),
       };
       return [textOf(valueOf(each, 'name')), facts];
     }),
@@ -118,6 +118,59 @@ function checkFallbacks(receivers: readonly DocNode[]): void {
       limit(first.at, 'as the product of the integrations in a chain of fallbacks', ways, FALLBACK_WAYS_MAX);
     }
   }
+}
+
+const waysOf = (receiver: DocNode): number =>
+  Math.max(
+    1,
+    sumOf(entriesOf(receiver), ({ value }) => (value.kind === 'list' ? value.items.length : 0)),
+  );
+
+/**
+ * Counts the worst case, in which an alert matches all routes that continue. Routes that need different values of
+ * one label exclude each other: Prometheus Operator writes one such route for each namespace.
+ */
+function checkNotifications(document: DocNode): void {
+  const what = 'notifications for one alert (integrations of all routes that can match together)';
+  const ways = new Map<string, number>();
+  for (const receiver of itemsOf(document, 'receivers')) {
+    // A rule can name any receiver, even one without a route.
+    limit(receiver, what, waysOf(receiver), NOTIFICATIONS_MAX);
+    ways.set(textOf(valueOf(receiver, 'name')), waysOf(receiver));
+  }
+  const countOf = (route: DocNode, inherited: number): number => {
+    const own = ways.get(textOf(valueOf(route, 'receiver'))) ?? inherited;
+    const byLabel = new Map<string, number>();
+    const byValue = new Map<string, number>();
+    let [continuing, last] = [0, 0];
+    for (const child of itemsOf(route, 'routes')) {
+      const count = countOf(child, own);
+      if (['', 'false'].includes(textOf(valueOf(child, 'continue')))) last = Math.max(last, count);
+      else {
+        const [label, value] = requiredLabelOf(child) ?? ['', ''];
+        const ofValue = (byValue.get(`${label}=${value}`) ?? 0) + count;
+        const ofLabel = byLabel.get(label) ?? 0;
+        byValue.set(`${label}=${value}`, ofValue);
+        byLabel.set(label, Math.max(ofLabel, ofValue));
+        continuing += Math.max(0, ofValue - ofLabel);
+      }
+      limit(child, what, continuing + last, NOTIFICATIONS_MAX);
+    }
+    return Math.max(own, continuing + last);
+  };
+  countOf(valueOf(document, 'route') ?? document, 1);
+}
+
+/** Returns the first plain `label="value"` that a route requires. */
+function requiredLabelOf(route: DocNode): readonly [label: string, value: string] | undefined {
+  const match = valueOf(route, 'match');
+  const entry = match && entriesOf(match)[0];
+  if (entry !== undefined) return [entry.key, textOf(entry.value)];
+  for (const matcher of itemsOf(route, 'matchers')) {
+    const [, label, quoted, plain] = /^(\w+) ?= ?(?:"([^"\\]+)"|([\w.-]+))$/.exec(textOf(matcher)) ?? [];
+    if (label !== undefined) return [label, quoted ?? plain ?? ''];
+  }
+  return undefined;
 }
 
 function limit(at: DocNode, what: string, found: number, max: number): void {

@@ -3,8 +3,10 @@
  * events and the status API report a failed reload, so that nobody learns about it only when a route is
  * missing.
  */
-import type { ContactPoint, LoadOptions } from '@tocsin/alerting';
+import { withContactPoints, type ContactPoint, type LoadOptions } from '@tocsin/alerting';
 import { AppError, messageOf, type WallMs } from '@tocsin/kernel';
+import { documentOf } from '@tocsin/settings';
+import { checkApiLimits } from './api-limits.ts';
 import {
   checkedConfiguration,
   type CheckedConfiguration,
@@ -84,9 +86,12 @@ export class ConfigurationLoader {
 
   /**
    * Rejects with AppError if the configuration would be invalid with these contact points, or if a policy or rule
-   * would lose its receiver.
+   * would lose its receiver. The limits of the API apply to the contact points without the file, and not to a deletion.
    */
   async checkContactPoints(points: readonly ContactPoint[]): Promise<void> {
+    const stored = new Set(this.#contactPoints?.all);
+    if (points.some((point) => !stored.has(point)))
+      checkApiLimits(withContactPoints(documentOf({}), points), this.#running?.templateFiles ?? []);
     const { problems } = await this.#judgeFile(points, {});
     const added = problems.filter((problem) => this.#running?.problems.includes(problem) !== true);
     if (added.length > 0) throw AppError.invalid(added.join('\n'));

@@ -184,3 +184,16 @@ it('keeps alerts for contact points until their store is reachable', async () =>
 it('still reports a route to an undefined receiver', async () => {
   await expect(replica(new RuleTable(), ROUTED).start()).rejects.toThrow('undefined receiver "team a"');
 });
+
+it('refuses a contact point beyond the limits of the API, and still deletes one', async () => {
+  const store = new RuleTable();
+  const alertmanager = replica(store);
+  await alertmanager.start();
+  const settings = { ...POINT.settings, password: 'x'.repeat(8_000_000) };
+  expect((await alertmanager.request('POST', PATH, { ...POINT, settings })).status).toBe(202);
+  const { status, body } = await alertmanager.request('POST', PATH, { ...POINT, uid: 'b', settings });
+  expect(status).toBe(400);
+  expect(JSON.stringify(body)).toContain('at most 16000000 bytes in all integrations');
+  expect((await alertmanager.request('DELETE', `${PATH}/a`)).status).toBe(202);
+  await alertmanager.settled(alertmanager.service.stop());
+});
