@@ -100,10 +100,24 @@ const withoutEmpty = (pairs: Iterable<LabelPair>): LabelSet =>
 const PAIRS_MAX = 1000;
 const LABELS_LENGTH_MAX = 1024 * 1024;
 
+const tooManyPairs = (what: 'label set' | 'annotations', count: number): AppError =>
+  AppError.invalid(`invalid ${what}: expected at most ${PAIRS_MAX} names, found ${count}`);
+
+/**
+ * Returns the error for an alert that is far too large, without reading its labels: sorting and hashing them would
+ * take seconds. The margin is for labels that are empty, or that relabelling drops.
+ */
+export function earlyRefusalOf({ labels, annotations }: RawAlert): AppError | undefined {
+  if (Array.isArray(labels) && labels.length > 10 * PAIRS_MAX)
+    return tooManyPairs('label set', labels.length);
+  if (Array.isArray(annotations) && annotations.length > 10 * PAIRS_MAX)
+    return tooManyPairs('annotations', annotations.length);
+  return undefined;
+}
+
 function checkPairs(what: 'label set' | 'annotations', set: LabelSet, mode: MatcherMode): void {
   const { names, values } = set;
-  if (names.length > PAIRS_MAX)
-    throw AppError.invalid(`invalid ${what}: expected at most ${PAIRS_MAX} names, found ${names.length}`);
+  if (names.length > PAIRS_MAX) throw tooManyPairs(what, names.length);
   let length = 0;
   for (let index = 0; index < names.length; index++) {
     const [name = '', value = ''] = [names[index], values[index]];

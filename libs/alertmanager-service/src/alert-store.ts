@@ -5,6 +5,7 @@
  * in which it is stored here. Changes are written to the state store in batches, normally within a second.
  */
 import {
+  earlyRefusalOf,
   intakeAlert,
   isEndedBySender,
   joinCopies,
@@ -345,6 +346,12 @@ export class AlertStore {
     let index = -1;
     for (const posted of batch) {
       index++;
+      const refusal = earlyRefusalOf(posted);
+      if (refusal !== undefined) {
+        rejections.push({ index, reason: refusal.message });
+        this.#deps.refused.alert(posted, refusal);
+        continue;
+      }
       const raw = relabelled(posted);
       if (raw === undefined) {
         this.#deps.meter.add(metrics.droppedByRelabelling, 1, {});

@@ -37,6 +37,9 @@ interface Pieces {
   generatorUrl: string;
 }
 
+/** Longer texts are left to `readAlerts`, so that an alert with too many labels is parsed once and never sorted. */
+const PIECE_LENGTH_MAX = 128 * 1024;
+
 const QUOTE = 0x22;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
@@ -153,6 +156,7 @@ function cut(text: string, start: number, pieces: Pieces): number {
     // An object whose strings hold a brace ends too early here, and then is no JSON.
     const to = isObject ? text.indexOf('}', from) : text.indexOf('"', from + 1);
     if (to < 0 || text.charCodeAt(from) !== (isObject ? OPEN : QUOTE) || pieces[key] !== '') return -1;
+    if (to - from > PIECE_LENGTH_MAX) return -1;
     // Here '' stands for a field that is not given; an empty string is something else.
     if (to === from + 1 && !isObject) return -1;
     pieces[key] = isObject ? text.slice(from, to + 1) : text.slice(from + 1, to);

@@ -39,3 +39,16 @@ it.each([
   expect(status).toBe(400);
   expect(JSON.stringify(body)).toContain('at most 100 matchers');
 });
+
+it.each(['labels', 'annotations'])('refuses an alert with 300,000 %s without reading them', async (field) => {
+  const { alerts } = (await started()).service.tenantOf('');
+  let reads = 0;
+  const pair = new Proxy(['a', 'b'] as const, {
+    get: (target, key): unknown => (reads++, Reflect.get(target, key)),
+  });
+  const first = ['alertname', 'Down'] as const;
+  const pairs = [first, ...Array.from({ length: 299_999 }, () => pair)];
+  const alert = { labels: [first], annotations: [], generatorUrl: '', traceparent: '', [field]: pairs };
+  expect(alerts.receive([alert])[0]?.reason).toContain('expected at most 1000 names, found 300000');
+  expect(reads).toBe(0);
+});
