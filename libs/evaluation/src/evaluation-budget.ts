@@ -8,7 +8,7 @@
  * same. Annotations share one budget, to which each series adds its allowance.
  */
 import type { WallMs } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import { LabelSet, type LabelPair } from '@tocsin/model';
 import { lengthOfPairs, TemplateBudget, TemplateReserve, watchTemplateWork } from '@tocsin/templating';
 
 const LABEL_STEPS = 100_000;
@@ -19,6 +19,11 @@ const ANNOTATION_STEPS_PER_SERIES = 2000;
 const ANNOTATION_TEXT_PER_SERIES = 1024;
 /** Each alert may also repeat the text of the templates, up to this length. */
 const WRITTEN_TEXT_MAX = 16_384;
+
+/** The annotations of all alerts together, with or without templates. Each alert may always have the minimum. */
+const ALL_ANNOTATIONS_TEXT = 16_000_000;
+const ALERT_ANNOTATIONS_TEXT_MIN = 4096;
+const LEFT_OUT: LabelPair = ['annotations_left_out', 'The annotations are too long for so many alerts.'];
 
 /** Templates may search each character of the series with a pattern, and repeat it a few times. */
 const STEPS_PER_CHARACTER = 20;
@@ -38,12 +43,18 @@ interface TemplatedRule {
 
 export class EvaluationBudget {
   readonly annotations: TemplateBudget;
+  /** Set once `fitted` has left out an annotation. */
+  fault: string | undefined;
+  readonly #seriesCount: number;
+  /** Annotations without templates are one object for all alerts, and must stay one. */
+  #lastFitted: readonly [given: LabelSet, fitted: LabelSet] | undefined;
   readonly #writtenText: number;
   readonly #itemsPerSeries: number;
   #items = 0;
   #isSliceSpent = watchTemplateWork(SLICE_STEPS);
 
-  constructor(rule: TemplatedRule, reserve: TemplateReserve | undefined, now: WallMs) {
+  constructor(rule: TemplatedRule, seriesCount: number, reserve: TemplateReserve | undefined, now: WallMs) {
+    this.#seriesCount = seriesCount;
     this.annotations = TemplateBudget.of(ANNOTATIONS, reserve, now);
     this.#writtenText = Math.min(WRITTEN_TEXT_MAX, lengthOfPairs(rule.annotations.pairs));
     this.#itemsPerSeries = Math.max(5, rule.labels.pairs.length + rule.annotations.pairs.length);
@@ -58,6 +69,23 @@ export class EvaluationBudget {
       text: ANNOTATION_TEXT_PER_SERIES + this.#writtenText + text,
     });
     return TemplateBudget.repeatable({ steps: LABEL_STEPS + steps, text: LABEL_TEXT + text });
+  }
+
+  /** Leaves out the longest annotations of an alert if they exceed its share, and adds one that says so. */
+  fitted(annotations: LabelSet): LabelSet {
+    if (this.#lastFitted?.[0] === annotations) return this.#lastFitted[1];
+    const max = Math.max(ALERT_ANNOTATIONS_TEXT_MIN, Math.floor(ALL_ANNOTATIONS_TEXT / this.#seriesCount));
+    const { pairs } = annotations;
+    this.#lastFitted = [annotations, annotations];
+    if (lengthOfPairs(pairs) <= max) return annotations;
+    this.fault = `expected at most ${max} characters in the annotations of each of ${this.#seriesCount} alerts; leaving out the longest`;
+    const lengthOf = ([name, text]: LabelPair): number => name.length + text.length;
+    let length = 0;
+    const kept = pairs
+      .toSorted((a, b) => lengthOf(a) - lengthOf(b))
+      .filter((pair) => (length += lengthOf(pair)) <= max);
+    this.#lastFitted = [annotations, LabelSet.of([...kept, LEFT_OUT])];
+    return this.#lastFitted[1];
   }
 
   /** Must be called before each series. Yields once if it is time to let other work run. */

@@ -93,7 +93,12 @@ export class RuleExpander {
     activeSince: (fingerprint: Fingerprint) => WallMs | undefined = () => undefined,
     reserve?: TemplateReserve,
   ): Generator<void, Expanded> {
-    const run = new Run(now, answers, activeSince, new EvaluationBudget(this.#rule, reserve, now));
+    const run = new Run(
+      now,
+      answers,
+      activeSince,
+      new EvaluationBudget(this.#rule, samples.length, reserve, now),
+    );
     const reusable = new Map<Fingerprint, ActiveAlert>();
     const alerts: ActiveAlert[] = [];
     for (const sample of samples) {
@@ -137,12 +142,11 @@ export class RuleExpander {
       ];
     const labels = this.#alertLabels(sample, within(run.budget.beginSeries(sample.labels)));
     activeAt = run.activeSince(labels.fingerprint) ?? run.now;
-    return {
-      labels,
-      annotations:
-        this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(within(run.budget.annotations))),
-      value: sample.value,
-    };
+    const annotations = run.budget.fitted(
+      this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(within(run.budget.annotations))),
+    );
+    run.fault ??= run.budget.fault;
+    return { labels, annotations, value: sample.value };
   }
 
   #alertLabels(sample: Sample, expand: (template: NamedTemplate) => LabelPair): LabelSet {

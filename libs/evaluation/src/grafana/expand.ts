@@ -69,7 +69,7 @@ export class GrafanaExpander {
     now: WallMs,
     reserve?: TemplateReserve,
   ): Generator<void, ExpandedResults> {
-    const budget = new EvaluationBudget(this.#rule, reserve, now);
+    const budget = new EvaluationBudget(this.#rule, results.length, reserve, now);
     const known = new Map<Fingerprint, LabelSet>();
     const expanded: GrafanaResult[] = [];
     let fault = [...this.#labels, ...this.#annotations].find((each) => each.fault !== undefined)?.fault;
@@ -90,8 +90,9 @@ export class GrafanaExpander {
       if (this.#labels.every(isFixed)) known.set(resultFingerprint, labels);
       expanded.push({
         labels,
-        annotations:
+        annotations: budget.fitted(
           this.#fixedAnnotations ?? withoutEmpty(this.#annotations.map(within(budget.annotations))),
+        ),
         resultFingerprint,
         state: result.state,
         values: result.values,
@@ -100,7 +101,7 @@ export class GrafanaExpander {
       });
     }
     this.#known = known;
-    return { results: expanded, fault };
+    return { results: expanded, fault: fault ?? budget.fault };
   }
 
   #labelsOf({ labels }: ConditionResult, expand: (template: NamedTemplate) => LabelPair): LabelSet {
