@@ -5,11 +5,12 @@
  * meaning of the messages are defined elsewhere.
  *
  * Invariants: there are limits for all peers together on connections, on incomplete messages and on answers
- * that are being sent. Whatever a peer does or fails to do, its connection is closed after the deadline.
+ * that are being sent. If incomplete messages reach theirs, the address that holds most loses its oldest connection.
+ * Whatever a peer does or fails to do, its connection is closed after the deadline.
  * Only a lasting connection between Tocsin replicas is handed on after its first byte, with its own deadlines.
  */
-import { AppError } from '@tocsin/kernel';
-import type { ByteStream, HostPort, StreamLink, Timers } from '@tocsin/kernel';
+import { AppError, Shares } from '@tocsin/kernel';
+import type { ByteStream, Claim, HostPort, StreamLink, Timers } from '@tocsin/kernel';
 import {
   MAX_ANSWER_BYTES,
   MAX_BUFFERED_BYTES,
@@ -123,7 +124,7 @@ interface StreamHandlers {
 
 /** Accepts streams until its link is closed. */
 export function serveStreams(deps: ExchangeDeps, handlers: StreamHandlers): void {
-  const usage: Usage = { streams: 0, pushPulls: 0, buffered: 0, answers: 0 };
+  const usage: Usage = { streams: 0, pushPulls: 0, buffered: new Shares(MAX_BUFFERED_BYTES), answers: 0 };
   deps.streams.onStream((stream) => {
     if (usage.streams >= MAX_INCOMING_STREAMS) {
       stream.on({ onBytes: () => undefined, onEnd: () => undefined });
@@ -139,7 +140,7 @@ export function serveStreams(deps: ExchangeDeps, handlers: StreamHandlers): void
 interface Usage {
   streams: number;
   pushPulls: number;
-  buffered: number;
+  readonly buffered: Shares;
   answers: number;
 }
 
@@ -152,7 +153,7 @@ class Incoming {
   #phase: 'reading' | 'answered' | 'closed' = 'reading';
   #lasting: Parameters<ByteStream['on']>[0] | undefined;
   #isPushPull = false;
-  #buffered = 0;
+  #buffered: Claim | undefined;
   #answer = 0;
 
   constructor(deps: ExchangeDeps, handlers: StreamHandlers, usage: Usage, stream: ByteStream) {
@@ -172,7 +173,7 @@ class Incoming {
         if (this.#lasting !== undefined) return this.#lasting.onBytes(bytes);
         if (this.#phase !== 'reading') return;
         const { onLasting } = this.#handlers;
-        if (this.#buffered > 0 || bytes[0] !== LASTING || onLasting === undefined)
+        if (this.#buffered !== undefined || bytes[0] !== LASTING || onLasting === undefined)
           return this.#receive(bytes);
         cancel();
         this.#handOver(onLasting, bytes.subarray(1));
@@ -198,12 +199,18 @@ class Incoming {
   }
 
   #receive(bytes: Uint8Array): void {
-    if (this.#usage.buffered + bytes.length > MAX_BUFFERED_BYTES)
-      return this.#drop('limit', `${this.#usage.buffered} bytes of unfinished messages are held already`);
+    const { buffered } = this.#usage;
+    const giveWay = (): boolean => {
+      this.#drop('limit', `${buffered.used} bytes of unfinished messages are held already`);
+      return true;
+    };
+    this.#buffered ??= buffered.take(this.#stream.remote.replace(/:\d+$/, ''), 0, giveWay);
+    if (this.#buffered?.grow(bytes.length) !== true) return void giveWay();
     const message = readOrError(this.#reader, bytes);
     if (message instanceof AppError) return this.#drop(reasonOf(message), message.message);
-    this.#buffer(message === undefined ? this.#reader.bufferedBytes : 0);
-    if (message !== undefined) this.#respond(message);
+    if (message === undefined) return;
+    this.#buffered.release();
+    this.#respond(message);
   }
 
   #respond(message: StreamMessage): void {
@@ -227,11 +234,6 @@ class Incoming {
     this.#handlers.afterAnswer(message, this.#stream.remote);
   }
 
-  #buffer(bytes: number): void {
-    this.#usage.buffered += bytes - this.#buffered;
-    this.#buffered = bytes;
-  }
-
   #drop(reason: RefusalReason, why: string): void {
     if (this.#phase === 'closed') return;
     // After an answer, a peer that keeps the connection open is no reason for a warning.
@@ -244,7 +246,7 @@ class Incoming {
   #close(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
-    this.#buffer(0);
+    this.#buffered?.release();
     this.#usage.streams--;
     this.#usage.answers -= this.#answer;
     if (this.#isPushPull) this.#usage.pushPulls--;

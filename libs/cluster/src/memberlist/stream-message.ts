@@ -92,10 +92,6 @@ export class StreamMessageReader {
   #needed = 1;
   #pushPull: PushPullReader | undefined;
 
-  get bufferedBytes(): number {
-    return this.#length;
-  }
-
   /**
    * Returns the message once it is complete. Bytes after it are ignored. Throws AppError `invalid` or
    * `limit`.

@@ -141,6 +141,23 @@ describe('an encrypted gossip stream', () => {
     expect(opened(Buffer.from('in clear'), 10, [key(32, 1)])).toEqual({ heard: [], refused: ['encryption'] });
     expect(opened(Buffer.of(0x0a, 0xff, 0xff, 0xff, 0xff), 10, [key(32, 1)]).refused).toEqual(['limit']);
   });
+
+  it('of a peer stays open while a stranger fills the memory for incomplete messages', () => {
+    let accept: (stream: ByteStream) => void = none;
+    const link = { onStream: (each: typeof accept) => void (accept = each) } as unknown as StreamLink;
+    linkSealing(() => [key(32, 1)], 'x')
+      .streams(link, none)
+      .onStream((each) => each.on({ onBytes: none, onEnd: none }));
+    const closed: string[] = [];
+    const incomplete = Buffer.alloc(1024 * 1024);
+    incomplete.set([0x0a, 1]);
+    const strangers = Array.from({ length: 96 }, (_, port) => `10.0.0.66:${port}`);
+    for (const remote of [...strangers, '10.0.0.1:1']) {
+      const destroy = (): void => void closed.push(remote);
+      accept({ remote, write: none, end: none, destroy, on: ({ onBytes }) => onBytes(incomplete) });
+    }
+    expect(closed).toEqual(['10.0.0.66:0']);
+  });
 });
 
 describe('the cluster key file', () => {

@@ -14,7 +14,14 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes, type CipherGCMTypes } from 'node:crypto';
 import type { LinkSealing, OnRefused } from '@tocsin/cluster';
-import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
+import {
+  Shares,
+  type ByteStream,
+  type Claim,
+  type HostPort,
+  type PacketLink,
+  type StreamLink,
+} from '@tocsin/kernel';
 import type { Keys } from './keyring.ts';
 
 const VERSION = 1;
@@ -24,7 +31,7 @@ const OVERHEAD_BYTES = 1 + NONCE_BYTES + TAG_BYTES;
 const ENCRYPTED = 0x0a;
 const HEADER_BYTES = 5;
 const MESSAGE_BYTES_MAX = 40 * 1024 * 1024 + OVERHEAD_BYTES;
-/** The maximum size of incomplete messages on all connections together. */
+/** The maximum size of incomplete messages on all connections together. The address that holds most gives way. */
 const HELD_BYTES_MAX = 96 * 1024 * 1024;
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -63,7 +70,7 @@ function unseal(sealed: Uint8Array, keys: Keys, authenticated: Uint8Array): Uint
 /** `keys` is called for each message, so that keys can be replaced while the cluster runs. */
 export function linkSealing(keys: () => Keys, clusterLabel: string, isOptional = false): LinkSealing {
   const label = Buffer.from(clusterLabel);
-  const usage = { held: 0 };
+  const memory = new Shares(HELD_BYTES_MAX);
   /** Members whose last packet was encrypted. Only members with the right key can get into this set. */
   const encrypting = new Set<HostPort>();
   const isSealedTo = (to: HostPort): boolean => !isOptional || encrypting.has(to);
@@ -81,7 +88,16 @@ export function linkSealing(keys: () => Keys, clusterLabel: string, isOptional =
       end: () => stream.end(),
       destroy: () => stream.destroy(),
       on: ({ onBytes, onEnd }) => {
-        const opening = new StreamDecryptor(keys, label, usage);
+        const refuse = (why: keyof typeof REASONS): boolean => {
+          opening.forget();
+          onRefused(why === 'limit' ? 'limit' : 'encryption', stream.remote, REASONS[why]);
+          stream.destroy();
+          return true;
+        };
+        const address = stream.remote.replace(/:\d+$/, '');
+        const opening: StreamDecryptor = new StreamDecryptor(keys, label, () =>
+          memory.take(address, 0, () => refuse('limit')),
+        );
         let isPlain = false;
         let hasOpened = false;
         stream.on({
@@ -101,8 +117,7 @@ export function linkSealing(keys: () => Keys, clusterLabel: string, isOptional =
               opening.forget();
               return onBytes(bytes);
             }
-            onRefused(opened === 'limit' ? 'limit' : 'encryption', stream.remote, REASONS[opened]);
-            stream.destroy();
+            refuse(opened);
           },
           onEnd: (error) => {
             opening.forget();
@@ -156,19 +171,19 @@ function firstOf(keys: Keys): Uint8Array {
 class StreamDecryptor {
   readonly #keys: () => Keys;
   readonly #label: Uint8Array;
-  readonly #usage: { held: number };
+  readonly #newClaim: () => Claim | undefined;
+  #claim: Claim | undefined;
   #chunks: Uint8Array[] = [];
   #length = 0;
 
-  constructor(keys: () => Keys, label: Uint8Array, usage: { held: number }) {
+  constructor(keys: () => Keys, label: Uint8Array, newClaim: () => Claim | undefined) {
     this.#keys = keys;
     this.#label = label;
-    this.#usage = usage;
+    this.#newClaim = newClaim;
   }
 
   push(chunk: Uint8Array): Uint8Array | 'more' | keyof typeof REASONS {
-    this.#hold(chunk);
-    if (this.#usage.held > HELD_BYTES_MAX) return 'limit';
+    if (!this.#hold(chunk)) return 'limit';
     const first = this.#chunks[0]?.[0];
     if (first !== undefined && first !== ENCRYPTED) return 'plain';
     if (this.#length < HEADER_BYTES) return 'more';
@@ -180,20 +195,23 @@ class StreamDecryptor {
     if (this.#length < HEADER_BYTES + length) return 'more';
     const whole = this.#chunks.length === 1 ? (this.#chunks[0] ?? chunk) : Buffer.concat(this.#chunks);
     this.forget();
-    this.#hold(whole.subarray(HEADER_BYTES + length));
+    if (!this.#hold(whole.subarray(HEADER_BYTES + length))) return 'limit';
     const sealed = whole.subarray(HEADER_BYTES, HEADER_BYTES + length);
     return unseal(sealed, this.#keys(), Buffer.concat([header, this.#label])) ?? 'locked';
   }
 
-  #hold(chunk: Uint8Array): void {
-    if (chunk.length === 0) return;
+  #hold(chunk: Uint8Array): boolean {
+    if (chunk.length === 0) return true;
+    this.#claim ??= this.#newClaim();
+    if (this.#claim?.grow(chunk.length) !== true) return false;
     this.#chunks.push(chunk);
     this.#length += chunk.length;
-    this.#usage.held += chunk.length;
+    return true;
   }
 
   forget(): void {
-    this.#usage.held -= this.#length;
+    this.#claim?.release();
+    this.#claim = undefined;
     this.#chunks = [];
     this.#length = 0;
   }
