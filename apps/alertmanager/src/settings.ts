@@ -106,7 +106,7 @@ const own = {
     default: 131_072,
     min: 0,
     unit: 'bytes',
-    doc: 'Maximum silence size in bytes. Larger silences from peers or from the store still apply. 0: no limit, as in Prometheus Alertmanager.',
+    doc: 'Maximum silence size in bytes. Larger silences from peers or from the store still apply. 0: only the limit of 4 MiB for a request applies.',
   },
   maxSilenceDuration: {
     type: 'duration',
