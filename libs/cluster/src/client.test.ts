@@ -85,15 +85,13 @@ describe('catching up after a stall', () => {
   const catchUps = (toWorker: readonly ToWorker[]): number[] =>
     toWorker.flatMap((message) => (message.type === 'catch-up' ? [message.id] : []));
 
-  it('catches up once more after further stalls, because earlier answers may be outdated', async () => {
+  it('catches up once more after another stall, because earlier answers may be outdated', async () => {
     const { world, cluster, toWorker, post, start } = testClient();
     void start();
     post({ type: 'started', address: 'x' });
     await world.run(100);
     post({ type: 'stalled', forMs: 1500 });
-    await world.run(100);
-    post({ type: 'stalled', forMs: 1500 });
-    await world.run(100);
+    await world.run(1500);
     post({ type: 'stalled', forMs: 1500 });
     await world.run(100);
     expect(catchUps(toWorker)).toEqual([1]);

@@ -196,23 +196,19 @@ class ClusterClient implements ClusterPort {
       'Thread got no CPU time for a while; catching up with the cluster before the next decision. If this repeats, give the process more CPU',
       { thread, for_ms: Math.round(forMs) },
     );
-    this.#startCatchUp();
+    // A catch-up in progress is never started again, because on a replica that stalls often it would never end.
+    // If the stall began after it, one more follows. Otherwise both threads have reported the same pause.
+    const stalledAt = this.#deps.clock.mono() - forMs + TICK_MS;
+    if (this.#catchUp === undefined) this.#startCatchUp();
+    else this.#catchUp.isOutdated ||= stalledAt > this.#catchUp.startedAt;
   }
 
-  /**
-   * A catch-up in progress may have read its data before the stall, so one more follows. It is never started again,
-   * because on a replica that stalls often it would never end.
-   */
   #startCatchUp(): void {
-    if (this.#catchUp !== undefined) {
-      this.#catchUp.isOutdated = true;
-      return;
-    }
     const id = ++this.#catchUps;
     let resolve = (): void => undefined;
     const done = new Promise<void>((settle) => (resolve = settle));
     const cancel = this.#deps.timers.after(CATCH_UP_MS, () => this.#finishCatchUp());
-    this.#catchUp = { done, resolve, cancel, isOutdated: false };
+    this.#catchUp = { done, resolve, cancel, startedAt: this.#deps.clock.mono(), isOutdated: false };
     this.#deps.port.post({ type: 'catch-up', id });
   }
 
@@ -322,6 +318,7 @@ interface CatchUp {
   readonly done: Promise<void>;
   readonly resolve: () => void;
   readonly cancel: Cancel;
+  readonly startedAt: MonoMs;
   /** There was another stall since it began. */
   isOutdated: boolean;
 }
