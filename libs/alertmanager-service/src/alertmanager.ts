@@ -12,6 +12,7 @@ import {
   Lifecycle,
   groupCommitter,
   messageOf,
+  runInOrder,
   uuidV4,
   type RpcHandler,
   type Timers,
@@ -291,9 +292,12 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     if (gate.isOpen) for (const each of tenants.all()) void each.managedSilences.maintain();
   });
   life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
-  const endTicking = every(timers, TIMEOUTS_TICK_MS, () => {
-    for (const each of tenants.all()) each.alerts.timeouts.tick();
-  });
+  // The tick waits in line with the alerts that were received, so it is late whenever they are.
+  const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
+    runInOrder(timers, 'intake', 0, () => {
+      for (const each of tenants.all()) each.alerts.timeouts.tick();
+    }),
+  );
   life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
   const stopChecking = clusterCheck.start();
   life.onStop('stop checking the cluster', 1_000, () => Promise.resolve(stopChecking()));
