@@ -69,7 +69,9 @@ export class Rendering {
     const { alerts, groupLabels, status } = this.notification;
     text = this.#withinLimits(template, this.data);
     if (text === undefined) {
-      const few = { ...this.notification, alerts: alerts.slice(0, FEW_ALERTS) };
+      const omitted = { ...this.notification.omitted };
+      for (const alert of alerts.slice(FEW_ALERTS)) omitted[alert.status]++;
+      const few = { ...this.notification, omitted, alerts: alerts.slice(0, FEW_ALERTS) };
       text = this.#withinLimits(template, this.#dialect.dataOf(few, this.now));
       const shown = text === undefined ? 0 : few.alerts.length;
       this.#failures.set(`default of ${setting}`, `${setting} shows ${shown} of ${alerts.length} alerts`);
