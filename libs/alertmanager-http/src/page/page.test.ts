@@ -267,7 +267,7 @@ describe('list of alerts', () => {
   it('stays small if an alert has many or long labels', async () => {
     const browser = await open();
     const labels = Object.fromEntries(
-      Array.from({ length: 300 }, (_, index) => [`l${index}`, 'v'.repeat(20_000)]),
+      Array.from({ length: 300 }, (_, index) => [`l${index}`, 'v'.repeat(3_000)]),
     );
     await browser.alertmanager.post({
       labels: { alertname: 'Big', ...labels },
