@@ -161,8 +161,9 @@ export class VirtualThread {
 
   #after(delayMs: number, run: () => void): Cancel {
     let isCancelled = false;
-    const fire = (): void => (isCancelled ? undefined : run());
-    const cancel = this.#world.timers.after(delayMs, () => this.#runOrQueue(fire, this.#dueTimers));
+    const cancel = this.#world.timers.after(delayMs, () =>
+      this.#runOrQueue(() => (isCancelled ? undefined : run()), this.#dueTimers),
+    );
     return () => {
       isCancelled = true;
       cancel();

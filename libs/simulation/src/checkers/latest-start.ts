@@ -21,8 +21,6 @@ const REQUEST_MS = 1_500;
  * file, and for its request.
  */
 const PAUSES_MAX = 5;
-/** For this long, a replica may not know that an alert fires again. */
-const EPISODES_APART_MS = 3 * timings.groupIntervalMs;
 
 /** These faults end a flush, or keep it from its destination. */
 const EXCUSES: ReadonlySet<FaultKind> = new Set<FaultKind>(['crash', 'restart', 'reload', 'unreachable']);
@@ -35,10 +33,16 @@ export const latestStart: Checker = (evidence) =>
 
 function* lateFlushes(evidence: Evidence, replica: Process): Iterable<Violation> {
   const { universe, troubles, lengthMs } = evidence;
+  /** A group may still hold the end of an earlier problem, so the replica must have heard of the current one. */
+  const heardOf = new Set<Trouble>();
   for (const { at, event } of replica.events) {
-    if (event.decision.type !== 'flush-due') continue;
-    const { alerts, groupKey } = event.decision;
-    const due = troubles.find((each) => alerts.includes(each.fingerprint) && isDue(evidence, each, at));
+    const { decision } = event;
+    if (decision.type === 'alert-received' && Date.parse(decision.endsAt) > event.at)
+      for (const each of troubles)
+        if (each.fingerprint === decision.fingerprint && each.from <= at) heardOf.add(each);
+    if (decision.type !== 'flush-due') continue;
+    const { alerts, groupKey } = decision;
+    const due = [...heardOf].find((each) => alerts.includes(each.fingerprint) && isDue(evidence, each, at));
     if (due === undefined) continue;
     const first = universe.sink.arrivals.find(
       (each) => each.at >= at && (each.groupKey === groupKey || each.firing.includes(due.fingerprint)),
@@ -52,19 +56,14 @@ function* lateFlushes(evidence: Evidence, replica: Process): Iterable<Violation>
   }
 }
 
-/** Whether the alert certainly fires for every replica, is not silenced, and is news to people. */
-function isDue({ universe, troubles, silences }: Evidence, trouble: Trouble, at: number): boolean {
+/** Whether the alert fires, is not silenced, and is news to people. */
+function isDue({ universe, silences }: Evidence, trouble: Trouble, at: number): boolean {
   const { fingerprint, instance, from, until } = trouble;
-  if (at < from || at >= until || silences.some((each) => each.instance === instance)) return false;
-  const hasJustEnded = (each: Trouble): boolean =>
-    each.fingerprint === fingerprint && each.until <= from && each.until > at - EPISODES_APART_MS;
+  if (at >= until || silences.some((each) => each.instance === instance)) return false;
   const last = universe.sink.arrivals.findLast(
     (each) => each.at < at && (each.firing.includes(fingerprint) || each.resolved.includes(fingerprint)),
   );
-  return (
-    !troubles.some(hasJustEnded) &&
-    (last === undefined || (last.at < from && !last.firing.includes(fingerprint)))
-  );
+  return last === undefined || (last.at < from && !last.firing.includes(fingerprint));
 }
 
 function limitOf(evidence: Evidence, replica: Process, from: number, until: number): number {

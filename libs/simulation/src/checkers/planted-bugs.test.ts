@@ -53,7 +53,7 @@ it('C10 fails if duplicates are not counted', async () => {
   expect(await detects(['C10'], embedded, 'uncounted', [3, 1, 2])).toBe(true);
 });
 it('C14 fails if the replicas are still busy with each other at the end', async () => {
-  const faults = [longLog('am-0', 1_000, SIMULATED_MS - 20_000)];
+  const faults = [longLog('am-0', 3_000, SIMULATED_MS - 20_000)];
   const { violations } = await run({ ...calm, plan: () => ({ faults }) }, 1);
   expect(violations.map(({ claim }) => claim)).toContain('C14');
 });

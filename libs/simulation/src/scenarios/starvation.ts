@@ -48,7 +48,7 @@ const threeReplicas = (random: Random): Topology => ({
 function pausesOf(
   random: Random,
   longestMs: number,
-  pause: (at: number, mainMs: number, workerMs: number) => Fault,
+  create: (at: number, mainMs: number, workerMs: number) => Fault,
 ): Fault[] {
   const faults: Fault[] = [];
   for (let at = FIRST_MS + random.below(10_000); at < LAST_MS; at += between(random, 500, 15_000)) {
@@ -56,7 +56,7 @@ function pausesOf(
     for (let index = 0; index < row; index++) {
       const forMs = between(random, 50, row === 1 ? longestMs : IN_A_ROW_MS);
       const laterMs = random.below(Math.min(forMs, 100));
-      const fault = pause(
+      const fault = create(
         at,
         ...pick<readonly [number, number]>(random, [
           [forMs, 0],

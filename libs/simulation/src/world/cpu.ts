@@ -26,7 +26,7 @@ export const costs = {
 } as const;
 
 /** A time in which the process could not run, in milliseconds of the world. */
-export interface Pause {
+interface Pause {
   readonly at: number;
   readonly until: number;
 }
