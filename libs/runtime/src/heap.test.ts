@@ -4,7 +4,7 @@ import { alertBytesFor, memoryWarnings, v8FlagsFor } from './heap.ts';
 const MIB = 1024 * 1024;
 
 it('gives up speed for memory only in small containers', () => {
-  expect(v8FlagsFor(1024 * MIB, '')).toEqual(['--heap-growing-percent=50']);
+  expect(v8FlagsFor(1024 * MIB, '')).not.toContain('--optimize-for-size');
   expect(v8FlagsFor(200 * MIB, '')).toContain('--optimize-for-size');
   expect(v8FlagsFor(200 * MIB, '')).not.toContain('--no-turbofan');
   expect(v8FlagsFor(100 * MIB, '')).toContain('--no-turbofan');

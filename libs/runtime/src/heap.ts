@@ -46,9 +46,9 @@ export function fitIntoMemory(): Memory {
 const V8_FLAGS: readonly { readonly flag: string; readonly upTo: number; readonly setting: RegExp }[] = [
   { flag: '--no-turbofan', upTo: TINY_BYTES, setting: /turbofan|[-_]opt\b/ },
   { flag: '--no-maglev', upTo: TINY_BYTES, setting: /maglev/ },
-  // The HTTP parser of the client is WebAssembly, and optimising it takes as much.
-  { flag: '--no-wasm-tier-up', upTo: SMALL_BYTES, setting: /liftoff|wasm.tier/ },
-  { flag: '--no-wasm-dynamic-tiering', upTo: SMALL_BYTES, setting: /liftoff|wasm.dynamic/ },
+  // The HTTP parser of the client is WebAssembly, and optimising it takes as much, and CPU time during the first storm.
+  { flag: '--no-wasm-tier-up', upTo: Infinity, setting: /liftoff|wasm.tier/ },
+  { flag: '--no-wasm-dynamic-tiering', upTo: Infinity, setting: /liftoff|wasm.dynamic/ },
   // The size of the young generation can only be set from outside, but it can be kept from growing.
   { flag: '--semi-space-growth-factor=1', upTo: SMALL_BYTES, setting: /semi.space/ },
   { flag: '--optimize-for-size', upTo: SMALL_BYTES, setting: /optimize.for.size/ },
