@@ -197,10 +197,11 @@ describe('a storm', () => {
     const at = await trio();
     const { leases } = at.a.cluster;
     for (let index = 0; index < 1000; index++) leases.take(leaseKey(index));
+    await at.world.run(600);
     for (let index = 0; index < 100; index++) {
       leases.release(leaseKey(index));
       await at.world.run(30);
-      if (index > 0) expect(at.b.cluster.leases.holderOf(leaseKey(999))?.peer).toBe('a');
+      expect(at.b.cluster.leases.holderOf(leaseKey(999))?.peer).toBe('a');
     }
     await at.world.run(2500);
     expect(at.b.cluster.leases.holderOf(leaseKey(99))).toBeUndefined();

@@ -41,7 +41,6 @@ import type {
   Question,
   ReplicaStatus,
 } from './envelope.ts';
-import { HeartbeatPace } from './heartbeat-pace.ts';
 import { Outbox } from './outbox.ts';
 import type { OutboxItem } from './outbox.ts';
 import { PeerLink } from './peer-link.ts';
@@ -147,7 +146,6 @@ interface Peer {
   heartbeats: number;
   readonly outbox: Outbox;
   readonly link: PeerLink;
-  readonly pace: HeartbeatPace;
   /** What waits to be sent together. */
   readonly urgent: { questions: Question[]; answers: Answer[]; acks: number[]; isRepeated: boolean };
   /** The keys of its claims that the main thread has not answered yet, by their IDs. */
@@ -198,6 +196,8 @@ export class OwnChannel {
   #status: ReplicaStatus | undefined;
   #heartbeats = 0;
   #heartbeatAt: MonoMs | undefined;
+  /** Older releases need a list in every heartbeat. */
+  #lastList = { activity: NO_ACTIVITY, at: 0 };
   /** The recent gaps between our own heartbeats that are worth reporting. */
   #gaps: { readonly ms: number; readonly endedAt: MonoMs }[] = [];
   /** A foreign peer that was declared dead may only be paused. It still gets gossip, and does not catch up. */
@@ -270,7 +270,6 @@ export class OwnChannel {
       heartbeats: 0,
       outbox: new Outbox(() => ++this.#lastSeq),
       link: this.#newLink(name, () => peer),
-      pace: new HeartbeatPace(),
       urgent: { questions: [], answers: [], acks: [], isRepeated: false },
       unanswered: new Map(),
       isTocsin: false,
@@ -372,19 +371,22 @@ export class OwnChannel {
   }
 
   /** To be called while the main thread of this replica runs. */
-  heartbeat(activity: Activity): void {
+  heartbeat(activity: Activity | undefined): void {
     // Peers order leases by sequence numbers, so earlier claims and answers must get lower ones.
     this.#flushUrgent();
     const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
     const wallMs = Math.max(0, this.#deps.clock.wall());
     const gapMs = this.#longestGapMs();
+    const now = this.#deps.clock.mono();
+    if (activity !== undefined) this.#lastList = { activity, at: now };
     const rest = { wallMs, ...(status && { status }), ...(gapMs > 0 && { gapMs }) };
     for (const peer of this.#peers.values()) {
       if (!peer.isTocsin) continue;
-      const next = peer.link.isOpen ? peer.pace.next(activity, this.#deps.clock.mono()) : activity;
-      if (typeof next === 'object') this.#send(peer, { type: 'heartbeat', activity: next, ...rest });
-      else if (next === 'sign' || status !== undefined)
-        this.#send(peer, { type: 'heartbeat', activity: NO_ACTIVITY, isSign: true, ...rest });
+      const list =
+        activity === undefined && peer.hasFlowControl
+          ? { activity: NO_ACTIVITY, isSign: true as const }
+          : { activity: aged(this.#lastList.activity, now - this.#lastList.at) };
+      this.#send(peer, { type: 'heartbeat', ...list, ...rest });
     }
   }
 

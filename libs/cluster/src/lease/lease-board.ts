@@ -4,7 +4,7 @@
  * The main thread's side of leases: those of this replica, those of the others, and who may send first.
  * A lease says that a replica is sending a certain notification at the moment.
  *
- * Every heartbeat lists all leases of its sender. So a lost heartbeat does no harm, and a lease ends with the
+ * Heartbeats list all leases of their sender. So a lost heartbeat does no harm, and a lease ends with the
  * first heartbeat that no longer lists it. But a heartbeat may be half a second old. A replica that wants to
  * send out of turn therefore makes a claim: it asks the others directly.
  *
@@ -30,8 +30,16 @@ import type { Failure, Holder, LeaseKey, Leases } from './leases.ts';
 
 /** After a pause of this replica, it may take the others this long to count it as present again. */
 const RETURN_GRACE_MS = 5_000;
-/** Leases that end within this time are announced together. */
+/** Leases that end within this time are announced together, unless the list is long. */
 const ANNOUNCE_DELAY_MS = 20;
+/**
+ * In a storm, a replica holds thousands of leases, and reading that list twice a second would take all the CPU time
+ * of the others. So the longer a list is, the longer the next one waits. A late list causes no duplicate: a replica
+ * that does not know of a lease makes a claim, and learns of it then.
+ */
+const LONG_LIST = 20;
+const PAUSE_MS_PER_LEASE = 5;
+const MAX_LIST_PAUSE_MS = 10_000;
 /** Limit for waiting until the others have merged a log entry. */
 const ACKS_MAX_MS = 5_000;
 /** How long the others are informed that this replica gave up. */
@@ -76,7 +84,9 @@ export class LeaseBoard implements Leases {
   readonly #deps: LeaseBoardDeps;
   readonly #own = new Map<LeaseKey, OwnLease>();
   readonly #settlingByEntry = new Map<string, LeaseKey>();
-  readonly #peerLeases = new Map<string, ReadonlyMap<LeaseKey, PeerLease>>();
+  readonly #peerLeases = new Map<string, Map<LeaseKey, PeerLease>>();
+  /** The keys of the claims in progress, by their IDs. */
+  readonly #claimed = new Map<number, LeaseKey>();
   readonly #watchers = new Map<LeaseKey, Set<() => void>>();
   /** Present Tocsin replicas, without this one. */
   #present: ReadonlySet<string> = new Set();
@@ -86,6 +96,7 @@ export class LeaseBoard implements Leases {
   #claims = 0;
   #stalledAt: MonoMs = -Infinity;
   #isAnnouncing = false;
+  #nextListAt: MonoMs = -Infinity;
   readonly #deliveries = new Deliveries();
   /** When replicas became absent, by name. */
   readonly #absentSince = new Map<string, MonoMs>();
@@ -223,16 +234,15 @@ export class LeaseBoard implements Leases {
   }
 
   onClaimAnswer(peer: string, seq: number, id: number, isHeld: boolean): void {
-    for (const [key, lease] of this.#own) {
-      if (lease.state !== 'claiming' || lease.claim.id !== id) continue;
-      if (isHeld) {
-        this.#recordHolder(peer, seq, key);
-        this.#endClaim(key, lease.claim, false);
-      } else {
-        lease.claim.waitingFor.delete(peer);
-        this.#countAnswers(key, lease.claim);
-      }
-      return;
+    const key = this.#claimed.get(id);
+    const lease = key === undefined ? undefined : this.#own.get(key);
+    if (key === undefined || lease?.state !== 'claiming') return;
+    if (isHeld) {
+      this.#recordHolder(peer, seq, key);
+      this.#endClaim(key, lease.claim, false);
+    } else {
+      lease.claim.waitingFor.delete(peer);
+      this.#countAnswers(key, lease.claim);
     }
   }
 
@@ -249,10 +259,12 @@ export class LeaseBoard implements Leases {
     }
   }
 
-  /** Returns what the next heartbeat lists. */
-  activity(): Activity {
+  /** Returns what the next heartbeat lists, or undefined if it is only a sign of life. */
+  activity(): Activity | undefined {
     if (this.#own.size === 0 && !this.#deliveries.hasUnannounced) return noActivity;
     const now = this.#deps.clock.mono();
+    if (this.#own.size > LONG_LIST && now < this.#nextListAt) return undefined;
+    this.#nextListAt = now + Math.min(this.#own.size * PAUSE_MS_PER_LEASE, MAX_LIST_PAUSE_MS);
     const leases: LeaseReport[] = [];
     for (const [key, lease] of [...this.#own]) {
       const ageMs = now - lease.since;
@@ -290,6 +302,7 @@ export class LeaseBoard implements Leases {
       const askedAt = this.#deps.clock.mono();
       const claim = { id, askedAt, overdue, waitingFor, resolve };
       this.#hold(key, { state: 'claiming', since: askedAt, claim });
+      this.#claimed.set(id, key);
     });
   }
 
@@ -314,13 +327,14 @@ export class LeaseBoard implements Leases {
   }
 
   #stopAsking(key: LeaseKey, { id }: PendingClaim): void {
+    this.#claimed.delete(id);
     // An empty list tells the worker that the claim has ended.
     this.#deps.post({ type: 'claim', peers: [], needed: '', id, key });
   }
 
   /** Records that a replica holds the key, as its own message has just shown. */
   #recordHolder(peer: string, seq: number, key: LeaseKey): void {
-    const leases = new Map(this.#peerLeases.get(peer));
+    const leases = this.#peerLeases.get(peer) ?? new Map<LeaseKey, PeerLease>();
     const since = this.#deps.clock.mono();
     leases.set(key, { since, seq, failure: undefined });
     this.#peerLeases.set(peer, leases);
@@ -366,7 +380,7 @@ export class LeaseBoard implements Leases {
 
   /** Announces changes before the next heartbeat, because others may be waiting for them. */
   #announceSoon(): void {
-    if (this.#isAnnouncing || this.#present.size === 0) return;
+    if (this.#isAnnouncing || this.#present.size === 0 || this.#own.size > LONG_LIST) return;
     this.#isAnnouncing = true;
     this.#deps.timers.after(ANNOUNCE_DELAY_MS, () => {
       this.#isAnnouncing = false;

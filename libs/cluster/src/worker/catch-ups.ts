@@ -5,6 +5,9 @@
  * stall has shown that there is too little of it. So only one catch-up runs at a time, and all requests that
  * arrive meanwhile share the next one. It starts after a pause, which grows while catch-ups follow each other
  * and with the bytes that were exchanged.
+ *
+ * Over lasting connections, everything that peers have logged arrives by itself. While they stay open, a replica
+ * that stalls often therefore compares its log only now and then, and otherwise just reads its sockets.
  */
 import { AppError, delay } from '@tocsin/kernel';
 import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
@@ -14,6 +17,7 @@ interface CatchUpsDeps {
   readonly timers: Timers;
   isRunning(): boolean;
   afterReading(run: () => void): void;
+  isConnectedToAll(): boolean;
   /** Rejects with an AppError if no member answered. */
   exchange(): Promise<void>;
   /** Bytes of all states that were sent and received since the start. */
@@ -30,6 +34,7 @@ const CALM_MS = 5000;
 /** Foreign peers, older releases and message buses exchange the whole log. */
 const BYTES_PER_MS = 250;
 const MAX_PAUSE_FOR_BYTES_MS = 30_000;
+const COMPARE_EVERY_MS = 30_000;
 
 export class CatchUps {
   readonly #deps: CatchUpsDeps;
@@ -52,16 +57,22 @@ export class CatchUps {
     const deps = this.#deps;
     this.#isBusy = true;
     while (this.#requested !== undefined) {
-      await delay(deps.timers, this.#nextPauseMs());
+      if (!this.#isReadingEnough) await delay(deps.timers, this.#nextPauseMs());
       await new Promise<void>((resolve) => deps.afterReading(resolve));
       const id = this.#requested;
       this.#requested = undefined;
-      this.#bytesBefore = deps.exchangedBytes();
-      await this.#exchange();
-      this.#endedAt = deps.clock.mono();
+      if (!this.#isReadingEnough) {
+        this.#bytesBefore = deps.exchangedBytes();
+        await this.#exchange();
+        this.#endedAt = deps.clock.mono();
+      }
       deps.onCaughtUp(id);
     }
     this.#isBusy = false;
+  }
+
+  get #isReadingEnough(): boolean {
+    return this.#deps.clock.mono() < this.#endedAt + COMPARE_EVERY_MS && this.#deps.isConnectedToAll();
   }
 
   #nextPauseMs(): number {

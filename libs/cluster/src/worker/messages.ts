@@ -17,8 +17,8 @@ export type ToWorker =
   | { readonly type: 'start' }
   | { readonly type: 'database-peers'; readonly addresses: readonly HostPort[] }
   | { readonly type: 'broadcast'; readonly channel: ChannelName; readonly entry: ChannelEntry }
-  /** Sent every 500 ms while the main thread runs, and forwarded to all Tocsin replicas. */
-  | { readonly type: 'heartbeat'; readonly activity: Activity }
+  /** Sent every 500 ms while the main thread runs, and forwarded to all Tocsin replicas. Without `activity`, it is only a sign of life. */
+  | { readonly type: 'heartbeat'; readonly activity: Activity | undefined }
   /** Values that replicas compare with each other. */
   | { readonly type: 'status'; readonly status: ReplicaStatus }
   /**

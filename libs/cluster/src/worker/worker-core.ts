@@ -176,6 +176,7 @@ class WorkerCore implements GossipCore {
       timers: this.#deps.timers,
       isRunning: () => this.#phase === 'running',
       afterReading: (run) => this.#reading.afterReading(run),
+      isConnectedToAll: () => this.#channel.isConnectedToAll(),
       exchange: () => this.#membership.exchange(),
       exchangedBytes: () => this.#entries.exchangedBytes,
       onCaughtUp: (id) => this.#port.post({ type: 'caught-up', id }),
