@@ -113,6 +113,15 @@ export class CircuitBreaker {
     return slot;
   }
 
+  /** The request is sent now. The time that a replica needs until then says nothing about the destination. */
+  sending(slot: Slot, now: MonoMs): Slot {
+    if (!this.#held.delete(slot)) return slot;
+    const renewed: Slot = { since: now };
+    this.#held.add(renewed);
+    if (this.#probe === slot) this.#probe = renewed;
+    return renewed;
+  }
+
   /** Ends an attempt that says nothing about the destination, for example because nothing was sent. */
   leave(slot: Slot): void {
     this.#held.delete(slot);

@@ -19,6 +19,7 @@ const events: { readonly [Each in State]: fc.Arbitrary<EventOf[Each]> } = {
   ),
   claiming: fc.oneof(
     typed('stalled'),
+    typed('lost'),
     fc.record({
       type: fc.constant('decide' as const),
       finding: fc.constantFrom('send' as const, 'log-end' as const, 'nothing' as const),

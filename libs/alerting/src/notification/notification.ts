@@ -13,13 +13,14 @@
  *   asking-receivers       delivered → done; else → awaiting-destination
  *   awaiting-destination   admitted → claiming; digest began → in-digest; refused → done
  *   in-digest              covered → done; left out → awaiting-destination
- *   claiming               stalled → claiming; must send → sending; nothing to send, or no settings → done
+ *   claiming               stalled → claiming; lost → awaiting-turn; must send → sending;
+ *                          nothing to send, or no settings → done
  *   sending                delivered, failed → done; retry → backing-off; outdated → claiming
  *   backing-off            over → awaiting-destination; refused → done
  *
  * Invariants
- *  - A request is sent only as the effect of `decide`, and `decide` is only possible while this replica
- *    holds the lease. The service reads the notification log and reports `decide` without an await between.
+ *  - A request is sent only as the effect of `decide`, and only while this replica holds the lease.
+ *    The service reads the notification log and reports `decide` without an await between.
  *  - Every state ends, because each wait of the service has a time limit. The ways back to `claiming` share one
  *    limit (allowance.ts).
  *  - A notification that was not delivered has no `coveredUntil`, so the next flush tries again.
@@ -65,8 +66,11 @@ export interface EventOf {
   'awaiting-destination': { readonly type: 'admitted' | 'digest-began' } | Refused;
   /** One message replaces all notifications that had to wait (docs/adr/0030-digests-after-outages.md). */
   'in-digest': { readonly type: 'covered'; readonly at: MonoMs } | { readonly type: 'left-out' };
-  /** The service reads secret files and makes sure that no other replica is sending. */
-  claiming: { readonly type: 'stalled' } | Decide;
+  /**
+   * The service reads secret files and makes sure that no other replica is sending. `lost`: another one is, and
+   * this one has not tried yet.
+   */
+  claiming: { readonly type: 'stalled' } | { readonly type: 'lost' } | Decide;
   /** `outdated`: this replica was stalled before the request was sent, and others may have taken over. */
   sending: { readonly type: 'delivered' | 'failed' | 'retry' | 'outdated' };
   'backing-off': { readonly type: 'over' } | Refused;
@@ -140,6 +144,7 @@ const transitions: Transitions = {
 
   claiming: (from, event, now) => {
     if (event.type === 'stalled') return go(from, 'claiming', 'release-lease');
+    if (event.type === 'lost') return go(from, 'awaiting-turn');
     if (event.finding === 'nothing') return done(from, now);
     if (event.finding === 'log-end') return done(from, now, 'log-end');
     const attempted = { ...from, attempts: from.attempts + 1, decidedAt: now };

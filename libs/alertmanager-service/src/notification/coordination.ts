@@ -42,10 +42,6 @@ export class Coordination {
     return this.#left === 0;
   }
 
-  get isRetry(): boolean {
-    return this.#isRetry;
-  }
-
   /** Whether there is time to ask the others again if a process pauses before the request is sent. */
   get canAskAgain(): boolean {
     return !isLastPart(this.#left);

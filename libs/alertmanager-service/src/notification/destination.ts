@@ -185,6 +185,11 @@ export class Destination {
     });
   }
 
+  /** Returns the slot to use from now on, when the request is sent. */
+  sending(slot: Slot): Slot {
+    return this.#breaker.sending(slot, this.#deps.clock.mono());
+  }
+
   /** Ends an attempt. `outcome` is undefined if nothing was sent. `pauseMaxMs` limits a `Retry-After`. */
   leave(slot: Slot, outcome: NotifyOutcome | undefined, pauseMaxMs: number): void {
     const now = this.#deps.clock.mono();

@@ -349,8 +349,19 @@ class NotificationRun {
       this.#permission = 'must-claim';
     }
     if (this.#permission === 'first-in-turn') leases.take(lease);
-    if (this.#permission === 'must-claim')
-      await claimLease(this.#deps, context, lease, this.#coordination, this.#admittedAt);
+    // A peer may have sent it while this replica waited in line. Then nobody needs to be asked.
+    if (this.#permission === 'must-claim' && this.#isSentByPeer()) {
+      this.#leaveDestination(undefined);
+      return this.#advance('claiming', { type: 'decide', finding: 'nothing', canSend: true });
+    }
+    const retryingSince = this.#notification.attempts > 0 ? this.#admittedAt : undefined;
+    if (
+      this.#permission === 'must-claim' &&
+      !(await claimLease(this.#deps, context, lease, this.#coordination, retryingSince))
+    ) {
+      this.#leaveDestination(undefined);
+      return this.#advance('claiming', { type: 'lost' });
+    }
     // It is valid once. After a stall the others must be asked.
     this.#permission = 'must-claim';
     const caughtUp = this.#decideNow();
@@ -358,6 +369,12 @@ class NotificationRun {
     await caughtUp;
     if (this.#coordination.isOverdue) void this.#decideNow();
     else this.#advance('claiming', { type: 'stalled' });
+  }
+
+  #isSentByPeer(): boolean {
+    const { context, loggedAs } = this.#pending;
+    const isNewer = this.#deps.log.nflog.get(context.group.key, loggedAs) !== this.#draft?.entry;
+    return isNewer && !this.#draftOf(context.alertsNow()).isDue;
   }
 
   async #readSettings(): Promise<IntegrationSettings | AppError> {
@@ -370,7 +387,7 @@ class NotificationRun {
   }
 
   /**
-   * Nothing is awaited between the barrier and the request. Only this method creates the event `decide`. If
+   * Nothing is awaited between the barrier and the request. Only this method decides to send. If
    * this replica had stalled, it decides nothing unless the notification is overdue, and returns a promise to wait for.
    */
   #decideNow(): Promise<void> | undefined {
@@ -419,6 +436,7 @@ class NotificationRun {
     const [draft, settings] = [this.#draft, this.#settings];
     assert(draft !== undefined && settings !== undefined && !(settings instanceof AppError), 'decided');
     const startedAt = clock.mono();
+    this.#slot &&= this.#pending.destination.sending(this.#slot);
     const mustBeCurrent = this.#coordination.canAskAgain;
     if (this.#coordination.isOverdue) this.#deps.meter.add(metrics.overdue, 1, {});
     const request = requestFor(this.#deps, draft, attempts, settings.hash, this.#span, mustBeCurrent);

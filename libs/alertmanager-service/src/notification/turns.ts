@@ -54,27 +54,30 @@ export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: Le
 /**
  * Takes the lease as soon as no other replica is sending the notification. A replica that does not answer, or
  * that takes too long to send, does not stop this one, because a duplicate is better than no notification.
+ *
+ * `retryingSince` is when a retry got its slot at the destination. A first attempt does not wait here, but gets false
+ * and waits for its turn again. In a storm, all slots would otherwise wait for the queue of another replica.
  */
 export async function claimLease(
   deps: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
   coordination: Coordination,
-  waitingSince: MonoMs,
-): Promise<void> {
-  const { clock, cluster } = deps;
-  for (let isTakeOver = false; !(await coordination.claim(isTakeOver));) {
+  retryingSince: MonoMs | undefined,
+): Promise<boolean> {
+  for (let isTakeOver = false; !(await coordination.claim(isTakeOver)); ) {
     for (
-      let turn = turnNow(deps, context, key, waitingSince);
-      turn.reason === 'lease' && turn.at > clock.mono();
-      turn = turnNow(deps, context, key, waitingSince)
+      let turn = turnNow(deps, context, key, retryingSince);
+      turn.reason === 'lease' && turn.at > deps.clock.mono();
+      turn = turnNow(deps, context, key, retryingSince)
     ) {
-      if (!coordination.isRetry) allowFullTime(deps, context, turn.at);
+      if (retryingSince === undefined) return false;
       await changeOrTime(deps, context, key, turn.at);
     }
     context.signal.throwIfRaised();
-    isTakeOver = cluster.leases.holderOf(key) !== undefined;
+    isTakeOver = deps.cluster.leases.holderOf(key) !== undefined;
   }
+  return true;
 }
 
 /** The flush has its full time after the turn, however late that comes. */
