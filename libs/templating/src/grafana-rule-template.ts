@@ -8,6 +8,7 @@ import { compileRegex } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { formatFloat } from './go-float.ts';
 import { STEPS_PER_PATTERN_UNIT, type Budget } from './limits.ts';
+import { spendPattern } from './pattern-cost.ts';
 import { hostFunctions, PROMETHEUS_FUNCTIONS } from './prometheus-functions.ts';
 import { RULE_TEMPLATE_LIMITS, type Expansion } from './rule-template.ts';
 import { BUDGET_SPENT, type TemplateBudget } from './template-budget.ts';
@@ -98,7 +99,7 @@ const filter = (keepFor: (argument: string, budget: Budget) => Keep): GoFunction
 const STEPS_PER_LABEL = 50;
 
 const matching = (pattern: string, budget: Budget): Keep => {
-  budget.spendPattern(pattern);
+  spendPattern(budget, pattern);
   const regex = compileRegex(pattern);
   return (name) => {
     budget.spend(name.length * regex.matchCost * STEPS_PER_PATTERN_UNIT);

@@ -1,5 +1,4 @@
 import { AppError } from '@tocsin/kernel';
-import { isRegexCached, searchCompileCost } from '@tocsin/model';
 import type { TemplateBudget } from './template-budget.ts';
 
 /**
@@ -92,13 +91,9 @@ export class Budget {
     this.spend(1 + Math.floor(length / CREATED_UNITS_PER_STEP));
   }
 
-  /** Charges the compiling of a pattern, unless it costs no time. */
-  spendPattern(pattern: string): void {
-    const paid = this.#shared?.paidPatterns;
-    if (paid === undefined ? isRegexCached(pattern) : paid.has(pattern)) return;
-    this.spend(pattern.length);
-    this.spend(searchCompileCost(pattern) * STEPS_PER_PATTERN_UNIT);
-    paid?.add(pattern);
+  /** The patterns that were charged already, if that must not depend on the cache of the process. */
+  get paidPatterns(): Set<string> | undefined {
+    return this.#shared?.paidPatterns;
   }
 
   /** Charges work that was done already, such as describing a failure. */

@@ -4,6 +4,7 @@
  */
 import { AppError, messageOf } from '@tocsin/kernel';
 import { compileRegex, goQuote, type Regex } from '@tocsin/model';
+import { spendPattern } from './pattern-cost.ts';
 import { STRING, textOf, type CallContext, type GoFunction, type Value } from './values.ts';
 
 /** Steps per character of text, based on the cost of the regex engine compared with a node of the tree. */
@@ -25,7 +26,7 @@ export const REGEX_FUNCTIONS: readonly (readonly [name: string, target: GoFuncti
 function match([pattern, text]: readonly Value[], { budget }: CallContext): boolean {
   const subject = textOf(text) ?? '';
   const source = textOf(pattern) ?? '';
-  budget.spendPattern(source);
+  spendPattern(budget, source);
   const regex = compileRegex(source);
   budget.spend(searchSteps(regex, subject));
   return regex.test(subject);
@@ -35,7 +36,7 @@ function replaceAll([pattern, replacement, text]: readonly Value[], { budget }: 
   const source = textOf(pattern) ?? '';
   const template = textOf(replacement) ?? '';
   const subject = textOf(text) ?? '';
-  budget.spendPattern(source);
+  spendPattern(budget, source);
   const regex = compileOrPanic(source);
   budget.spend(searchSteps(regex, subject));
   // A group is part of its match, and matches do not overlap. So each reference adds at most the length of the text.
