@@ -146,6 +146,8 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
         rules: [rules],
         alertmanagers: replicas.map(({ grpc }) => grpc),
         databaseUrl: database.url,
+        // Alerts must stay valid while no scheduler runs, even on a slow machine.
+        resendDelay: '15s',
       };
       const plans = [await planScheduler(stage, 's-0', options), await planScheduler(stage, 's-1', options)];
       const start = (): Promise<SchedulerProcess[]> =>

@@ -187,6 +187,8 @@ async function startWorld(
     ...brokenRules(stage, source, RULES),
     alertmanagers: replicas.map(({ grpc }) => grpc),
     databaseUrl: database.url,
+    // The last release lets an alert time out while the schedulers reconnect, which takes seconds on a slow machine.
+    resendDelay: '10s',
   };
   const schedulers = await Promise.all(
     ['scheduler-0', 'scheduler-1'].map(async (name) => {
