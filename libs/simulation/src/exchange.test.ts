@@ -189,3 +189,21 @@ it('a replica that starts empty gets the alerts of the others before it notifies
     expect(await world.runUntil(() => first.isReady, 30_000)).toBe(true);
     expect((await listed(universe))[0]).toBe(1);
   }));
+
+it.each([0, 3_000, 6_000])(
+  'a restarted replica keeps an alert that is valid for 8 seconds and only sent to another one (phase %i ms)',
+  (phaseMs) =>
+    withUniverse({}, async (universe) => {
+      const { alertmanagers, world } = universe;
+      await world.run(phaseMs);
+      const counts: (number | undefined)[] = [];
+      for (let second = 0; second < 30; second++) {
+        await post(universe, 0, 8_000);
+        if (second === 5) alertmanagers[1]?.crash();
+        if (second === 6) alertmanagers[1]?.start();
+        await world.run(1_000);
+        if (second > 8) counts.push((await listed(universe))[1]);
+      }
+      expect(counts.join('')).toMatch(/^1+$/);
+    }),
+);

@@ -434,9 +434,17 @@ export class AlertExchange {
           peer.fruitlessRounds = 0;
           this.#deps.alertsOf(tenant)?.moveEnd(record.fingerprint, record.leftMs - passedMs);
         }
+        this.#watchEnd(tenant, record.fingerprint);
       }
     }
     peer.questions.next();
+  }
+
+  /** An end that a peer has reported may come before the next comparison, which would otherwise notice it. */
+  #watchEnd(tenant: Tenant, fingerprint: Fingerprint): void {
+    const alert = this.#deps.alertsOf(tenant)?.copyOf(fingerprint)?.alert;
+    if (alert !== undefined && msOf(alert.endsAt) > this.#deps.clock.wall())
+      this.#ending.watch(tenant, alert);
   }
 
   #need(tenant: Tenant, record: AlertRecord, now: number): 'copy' | 'end' | undefined {
@@ -461,7 +469,9 @@ export class AlertExchange {
     if (askedAt === undefined) return;
     for (const bytes of alerts) {
       try {
-        if (store?.takeCopy(this.#decode(bytes, askedAt)) === true) peer.fruitlessRounds = 0;
+        const copy = this.#decode(bytes, askedAt);
+        if (store?.takeCopy(copy) === true) peer.fruitlessRounds = 0;
+        this.#watchEnd(tenant, copy.alert.labels.fingerprint);
       } catch (thrown) {
         if (!(thrown instanceof AppError)) throw thrown;
         meter.add(metrics.refused, 1, {});
