@@ -178,7 +178,7 @@ class Deadline {
     if (at <= this.at) return;
     this.at = at;
     this.cancel();
-    this.cancel = this.#deps.timers.after(at - this.#deps.clock.wall(), () =>
+    this.cancel = this.#deps.timers.after(Math.max(0, at - this.#deps.clock.wall()), () =>
       this.#signal.raise(
         new AppError('deadline', `the flush did not finish within ${at - this.#startedAt} ms`),
       ),

@@ -7,7 +7,7 @@
  * The order of events follows Node.js. Microtasks run before the next event. After a pause, a thread first
  * runs the timers that are due, then handles what arrived on its sockets and ports.
  */
-import { seededRandom } from '@tocsin/kernel';
+import { assert, seededRandom } from '@tocsin/kernel';
 import type { Cancel, Clock, MonoMs, Random, Timers, WallMs } from '@tocsin/kernel';
 
 interface WorldOptions {
@@ -160,6 +160,8 @@ export class VirtualThread {
   }
 
   #after(delayMs: number, run: () => void): Cancel {
+    // The real timers end the process in this case.
+    if (!(delayMs >= 0)) assert(false, `a timer of ${delayMs} ms`);
     let isCancelled = false;
     const cancel = this.#world.timers.after(delayMs, () =>
       this.#runOrQueue(() => (isCancelled ? undefined : run()), this.#dueTimers),

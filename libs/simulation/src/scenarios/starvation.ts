@@ -149,7 +149,10 @@ export const starvation: readonly Scenario[] = [
     name: 'rhythm',
     about: 'all replicas pause again and again for more than a second, and hardly ever run at the same time',
     isOnlyNightly: false,
-    topology: (random) => ({ ...threeReplicas(random), groupIntervalMs: pick(random, [20_000, 60_000]) }),
+    topology: (random) => ({
+      ...threeReplicas(random),
+      groupIntervalMs: pick(random, [7_000, 20_000, 60_000]),
+    }),
     plan: inRhythm,
   },
   {
