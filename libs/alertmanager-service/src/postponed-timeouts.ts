@@ -73,6 +73,11 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
   }
 
+  /** Grows with the recent delays of this process, and is 0 if it has had enough CPU time for a while. */
+  get recoveryMs(): number {
+    return Math.max(0, this.#recoveredAt - this.#deps.clock.mono());
+  }
+
   tick(): void {
     this.check();
     this.#tickedAt = this.#deps.clock.mono();

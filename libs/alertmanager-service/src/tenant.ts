@@ -626,6 +626,7 @@ export class TenantAlertmanager {
       muteHistory: new MuteHistory(),
       isOwnEntry: (entry) => this.#ownEntries.has(entry),
       isOutdated: (hash) => this.alerts.isOutdated(hash),
+      recoveryMs: () => this.alerts.timeouts.recoveryMs,
       mayLackAlerts: () => this.#deps.exchange.isIncomplete || this.alerts.isPartial,
       checkTimeouts: () => this.alerts.timeouts.check(),
       onRecorded: (entry) => this.#ownEntries.add(entry),

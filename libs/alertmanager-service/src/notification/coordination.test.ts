@@ -50,6 +50,22 @@ describe('a notification is sent at its latest start', () => {
     expect(messages(alertmanager)).toEqual(['29.5 firing']);
   });
 
+  it('if the time of its flush ran out during pauses', async () => {
+    const cluster = new FakeCluster();
+    const alertmanager = await started(cluster, configurationOf({ route: { group_interval: '5s' } }));
+    let answers = 2;
+    cluster.barrier = () => (answers-- > 0 ? undefined : never());
+    cluster.leases = { ...noLeases, mustClaim: true };
+    alertmanager.only.answer = async () => {
+      alertmanager.only.answer = () => ({});
+      await new Promise<void>((resolve) => void alertmanager.world.timers.after(11 * SECOND, resolve));
+      return { status: 'outdated' };
+    };
+    await alertmanager.post(down(alertmanager));
+    await alertmanager.run(MINUTE);
+    expect(alertmanager.decisions('delivered')).toHaveLength(1);
+  });
+
   it('if peers take the lease again and again, after each had its time once', async () => {
     const cluster = new FakeCluster({ position: 2 });
     const alertmanager = await started(cluster);
@@ -74,6 +90,20 @@ it('a replica that wakes up after its latest start still catches up once', async
   cluster.arrived.push(...first.sent);
   await alertmanager.run(MINUTE);
   expect(messages(alertmanager)).toEqual([]);
+});
+
+it('the pauses of a starved replica do not make its attempt time out', async () => {
+  const cluster = new FakeCluster();
+  const alertmanager = await started(cluster, configurationOf({ route: { group_interval: '5s' } }));
+  cluster.barrier = never;
+  alertmanager.only.answer = () =>
+    new Promise((resolve) => void alertmanager.world.timers.after(20 * SECOND, () => resolve({})));
+  await alertmanager.post(down(alertmanager));
+  for (let round = 0; round < 8; round++) {
+    await alertmanager.pause(8 * SECOND);
+    await alertmanager.run(200);
+  }
+  expect(alertmanager.decisions('attempted').map(({ status }) => status)).toEqual(['delivered']);
 });
 
 describe('an alert that was due and ends before anybody was notified', () => {

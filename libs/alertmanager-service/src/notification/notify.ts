@@ -60,6 +60,8 @@ import {
 import type { DigestMember } from './send-digest.ts';
 import { claimLease, isAnyoneAbsent, waitForTurn } from './turns.ts';
 
+const PAUSES_IN_ATTEMPT_MAX_MS = 60_000;
+
 export interface NotifyDeps extends OutcomeDeps {
   readonly replica: string;
   readonly timers: Timers;
@@ -70,6 +72,8 @@ export interface NotifyDeps extends OutcomeDeps {
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
   readonly readSettings: (integration: IntegrationConfig) => Promise<IntegrationSettings>;
   readonly destinations: Destinations;
+  /** See `PostponedTimeouts.recoveryMs`. */
+  readonly recoveryMs: () => number;
 }
 
 /**
@@ -440,7 +444,14 @@ class NotificationRun {
     const mustBeCurrent = this.#coordination.canAskAgain;
     if (this.#coordination.isOverdue) this.#deps.meter.add(metrics.overdue, 1, {});
     const request = requestFor(this.#deps, draft, attempts, settings.hash, this.#span, mustBeCurrent);
-    const outcome = await receivers.notify(request, settings);
+    // The pauses of this process must not count as a destination that does not answer, or no attempt might ever end.
+    const extraMs = mustBeCurrent
+      ? 0
+      : Math.min(Math.round(this.#deps.recoveryMs()), PAUSES_IN_ATTEMPT_MAX_MS);
+    const outcome = await receivers.notify(
+      extraMs === 0 ? request : { ...request, timeoutMs: request.timeoutMs + extraMs },
+      settings,
+    );
     const tookMs = clock.mono() - startedAt;
     if (outcome.status === 'outdated') this.#coordination.onOutdatedRequest(tookMs);
     else recordAttempt(this.#deps, draft, outcome, attempts, tookMs, this.#span);
