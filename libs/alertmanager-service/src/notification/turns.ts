@@ -65,7 +65,7 @@ export async function claimLease(
   coordination: Coordination,
   retryingSince: MonoMs | undefined,
 ): Promise<boolean> {
-  for (let isTakeOver = false; !(await coordination.claim(isTakeOver)); ) {
+  for (let isTakeOver = false; !(await coordination.claim(isTakeOver));) {
     for (
       let turn = turnNow(deps, context, key, retryingSince);
       turn.reason === 'lease' && turn.at > deps.clock.mono();
