@@ -157,8 +157,8 @@ it('sends a notification once if a reload happens while files are read', async (
 it('sends nothing that a peer has sent while files were read', async () => {
   const files = new Map([['/run/url', 'http://sink/']]);
   const [one, two] = [new FakeCluster(), new FakeCluster()];
-  const claims: string[] = [];
-  two.leases = { ...noLeases, claim: (key) => (claims.push(key), true) };
+  // The entry of the peer arrives only if the replica asks.
+  two.leases = { ...noLeases, claim: () => (two.arrived.push(...one.sent), true) };
   const first = await started(files, { cluster: () => one });
   let pause = (): Promise<void> => Promise.resolve();
   const second = await started(files, {
@@ -173,10 +173,7 @@ it('sends nothing that a peer has sent while files were read', async () => {
   await first.post(down);
   await second.post(down);
   await first.run(11 * SECOND);
-  await second.run(11 * SECOND);
-  two.arrived.push(...one.sent);
   await second.run(MINUTE);
   expect(first.notified).toHaveLength(1);
   expect(second.notified).toEqual([]);
-  expect(claims).toHaveLength(1);
 });

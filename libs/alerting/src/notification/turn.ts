@@ -50,7 +50,7 @@ export interface TurnQuestion {
   readonly positionAtFlush: number;
   /** Since when another replica, at any position, has been sending this notification. */
   readonly heldSince: MonoMs | undefined;
-  /** When this replica began to wait: at the flush, or before a later attempt. */
+  /** The flush or the start of a retry, plus the time spent waiting for the destination since then. */
   readonly waitingSince: MonoMs;
   /** Number of other members. */
   readonly peers: number;

@@ -122,7 +122,8 @@ class NotificationRun {
   #notification: Notification;
   /** The slot at the destination for the next attempt. */
   #slot: Slot | undefined;
-  #admittedAt: MonoMs = 0;
+  /** The limit for the leases of peers counts from here. Waiting for the destination moves it. */
+  #waitingSince: MonoMs;
   #permission: Permission = 'must-claim';
   #settings: IntegrationSettings | AppError | undefined;
   /** What this replica wanted to send when it last read the log. */
@@ -136,6 +137,7 @@ class NotificationRun {
   constructor(deps: NotifyDeps, pending: PendingNotification) {
     this.#deps = deps;
     this.#pending = pending;
+    this.#waitingSince = pending.context.flushedAt;
     this.#coordination = new Coordination(deps, pending.context, pending.lease);
     this.#notification = startNotification(pending.context.flushedAt);
   }
@@ -204,7 +206,7 @@ class NotificationRun {
   async #awaitTurn(): Promise<void> {
     const { context, destination, lease } = this.#pending;
     // Another replica may have received a `Retry-After`.
-    destination.pause(await waitForTurn(this.#deps, context, lease));
+    destination.pause(await waitForTurn(this.#deps, context, lease, this.#waitingSince));
     await this.#coordination.catchUp();
     // Only the alerts from the start of the flush decide whether this replica goes on. Later changes belong to the
     // next flush, which has its own turns. The message itself shows the current alerts (#decideNow).
@@ -267,12 +269,14 @@ class NotificationRun {
     const isHeld = isFirstInTurn && (reason === 'busy' || reason === 'rate-limit');
     if (isHeld) leases.take(lease);
     let coveredUntil: CoveredUntil;
+    const enteredAt = this.#deps.clock.mono();
     try {
       const admission = await destination.wait({
         hasTried: this.#notification.attempts > 0,
         flush: context,
         joinDigest: () => this.#joinDigest(isHeld, (at) => (coveredUntil = at)),
       });
+      this.#waitingSince += this.#deps.clock.mono() - enteredAt;
       if (admission !== 'covered') return this.#admitted(admission, isHeld ? 'held' : 'must-claim');
     } catch (thrown) {
       return this.#refused('awaiting-destination', thrown);
@@ -283,7 +287,6 @@ class NotificationRun {
 
   #admitted(slot: Slot, permission: Permission): void {
     this.#slot = slot;
-    this.#admittedAt = this.#deps.clock.mono();
     this.#permission = permission;
     this.#settings = undefined;
     this.#advance('awaiting-destination', { type: 'admitted' });
@@ -358,10 +361,10 @@ class NotificationRun {
       this.#leaveDestination(undefined);
       return this.#advance('claiming', { type: 'decide', finding: 'nothing', canSend: true });
     }
-    const retryingSince = this.#notification.attempts > 0 ? this.#admittedAt : undefined;
+    const wait = { waitingSince: this.#waitingSince, isRetry: this.#notification.attempts > 0 };
     if (
       this.#permission === 'must-claim' &&
-      !(await claimLease(this.#deps, context, lease, this.#coordination, retryingSince))
+      !(await claimLease(this.#deps, context, lease, this.#coordination, wait))
     ) {
       this.#leaveDestination(undefined);
       return this.#advance('claiming', { type: 'lost' });
@@ -509,6 +512,7 @@ class NotificationRun {
         return this.#refused('backing-off', thrown);
       }
     }
+    this.#waitingSince = clock.mono();
     this.#advance('backing-off', { type: 'over' });
   }
 

@@ -25,15 +25,20 @@ interface TurnDeps {
  * Resolves when this replica may decide. The result is the time until which the destination has asked another
  * replica to wait (`Retry-After`), or -Infinity. Rejects when the flush is cancelled.
  */
-export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: LeaseKey): Promise<MonoMs> {
+export async function waitForTurn(
+  deps: TurnDeps,
+  context: FlushContext,
+  key: LeaseKey,
+  waitingSince: MonoMs,
+): Promise<MonoMs> {
   const startedAt = deps.clock.mono();
-  let turn = turnNow(deps, context, key);
+  let turn = turnNow(deps, context, key, waitingSince);
   let pausedUntil = pausedByOthers(deps, key);
   if (turn.at <= startedAt) return pausedUntil;
   const { position } = deps.cluster.view();
   // Remembers the reason of the last wait. For example, the turn came because a lease ended.
   let { reason } = turn;
-  for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key)) {
+  for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key, waitingSince)) {
     reason = turn.reason;
     allowFullTime(deps, context, turn.at);
     await changeOrTime(deps, context, key, turn.at);
@@ -55,23 +60,23 @@ export async function waitForTurn(deps: TurnDeps, context: FlushContext, key: Le
  * Takes the lease as soon as no other replica is sending the notification. A replica that does not answer, or
  * that takes too long to send, does not stop this one, because a duplicate is better than no notification.
  *
- * `retryingSince` is when a retry got its slot at the destination. A first attempt does not wait here, but gets false
- * and waits for its turn again. In a storm, all slots would otherwise wait for the queue of another replica.
+ * A first attempt does not wait here, but gets false and waits for its turn again.
+ * In a storm, all slots would otherwise wait for the queue of another replica.
  */
 export async function claimLease(
   deps: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
   coordination: Coordination,
-  retryingSince: MonoMs | undefined,
+  { waitingSince, isRetry }: { readonly waitingSince: MonoMs; readonly isRetry: boolean },
 ): Promise<boolean> {
   for (let isTakeOver = false; !(await coordination.claim(isTakeOver));) {
     for (
-      let turn = turnNow(deps, context, key, retryingSince);
+      let turn = turnNow(deps, context, key, waitingSince);
       turn.reason === 'lease' && turn.at > deps.clock.mono();
-      turn = turnNow(deps, context, key, retryingSince)
+      turn = turnNow(deps, context, key, waitingSince)
     ) {
-      if (retryingSince === undefined) return false;
+      if (!isRetry) return false;
       await changeOrTime(deps, context, key, turn.at);
     }
     context.signal.throwIfRaised();
@@ -102,7 +107,7 @@ function turnNow(
   { clock, cluster, peerTimeoutMs }: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
-  waitingSince = context.flushedAt,
+  waitingSince: MonoMs,
 ): Turn {
   const { members, position } = cluster.view();
   const { leases } = cluster;

@@ -26,6 +26,7 @@ it.each([
   ],
   ['bus', 1, 'a replica that came back notified the old end of an alert that had fired again meanwhile'],
   ['away', 36, 'a destination that came back got an outdated resolve, and the truth 10 ms later'],
+  ['digests', 2, 'a replica that had waited for the destination took over at once from one that was sending'],
   ['reload', 11, 'a replica took over from one that hung, and the next one did not wait for it'],
   [
     'reload',
