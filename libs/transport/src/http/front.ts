@@ -151,12 +151,12 @@ export class Front {
     const { headers, identity = this.#stranger, refusal } = verdict;
     const { access } = this.#options;
     const { address, method } = wire;
-    const lacksPassword = refusal === 'unauthorized';
+    const lacksPassword = refusal === 'unauthorized' || refusal === 'rate_limit';
     const isUndecided = lacksPassword || (refusal === undefined && access?.isNeeded(wire.headers) === true);
     if (access !== undefined && isUndecided && !('status' in target)) {
       const arrival = { address, identity, lacksPassword, method, headers: wire.headers, ...target };
       return void access.admit(arrival).then(
-        (admission) => this.#onAdmission(wire, arrival, headers, admission),
+        (admission) => this.#onAdmission(wire, arrival, verdict, admission),
         (thrown: unknown) => this.#loginFailed(wire, thrown),
       );
     }
@@ -168,15 +168,17 @@ export class Front {
     this.#refuse(wire, headers, REFUSALS[refusal]);
   }
 
-  #onAdmission(wire: Wire, arrival: Arrival, extra: Verdict['headers'], admission: Admission): void {
+  #onAdmission(wire: Wire, arrival: Arrival, verdict: Verdict, admission: Admission): void {
+    const { headers: extra } = verdict;
     if (this.#isOverRate('refusal' in admission ? ANONYMOUS : admission.identity)) {
       const refuse = (): void => this.#refuse(wire, NO_HEADERS, REFUSALS.rate_limit);
       return 'refusal' in admission && admission.isSlowed ? void setTimeout(refuse, SLOWED_MS) : refuse();
     }
     if (!('refusal' in admission)) return this.#accept(wire, arrival, extra, admission);
     const { isSlowed, refusal } = admission;
-    const answer = refusal === 'password' ? REFUSALS.unauthorized : answerOf(refusal);
-    this.#observer?.refused('unauthorized');
+    const reason = refusal === 'password' && verdict.refusal === 'rate_limit' ? 'rate_limit' : 'unauthorized';
+    const answer = refusal === 'password' ? REFUSALS[reason] : answerOf(refusal);
+    this.#observer?.refused(reason);
     if (isSlowed) setTimeout(() => this.#refuse(wire, extra, answer), SLOWED_MS);
     else this.#refuse(wire, extra, answer);
   }

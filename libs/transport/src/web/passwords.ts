@@ -10,6 +10,8 @@
  *  - Failures are stored separately, so that wrong passwords cannot displace the results of valid ones.
  *  - The address with the fewest waiting checks is served next. When the queue is full, the one with the most
  *    gets the result `busy`, which is never a guess.
+ *  - Every password that has not yet been accepted from its address counts as a guess. Beyond the rate of guesses,
+ *    even a right one is refused, because the answer would show that it is right.
  *  - A pause follows each wrong password, so that guessing takes at most half of the CPU time of one core.
  *
  * Why: docs/adr/0011-password-checks-in-a-thread.md
@@ -21,9 +23,10 @@ import { messageOf, Shares, type Claim, type Logger } from '@tocsin/kernel';
 /** The maximum length of the queue. At bcrypt's usual cost of 10, the last comparison waits up to 4 seconds. */
 export const PASSWORD_CHECKS_MAX = 32;
 const OUTCOMES_KEPT_MAX = 1_024;
+const SIGNED_IN_MAX = 16_384;
 const PAUSE_MS_MAX = 1_000;
 
-type PasswordOutcome = 'right' | 'wrong' | 'busy';
+type PasswordOutcome = 'right' | 'wrong' | 'busy' | 'limited';
 
 export interface PasswordQuestion {
   readonly id: number;
@@ -54,6 +57,8 @@ export class Passwords {
   readonly #secret = randomBytes(32);
   readonly #right = new RecentKeys(OUTCOMES_KEPT_MAX);
   readonly #wrong = new RecentKeys(OUTCOMES_KEPT_MAX);
+  /** Right passwords, each with an address that has used it. */
+  readonly #signedIn = new RecentKeys(SIGNED_IN_MAX);
   readonly #running = new Map<string, Promise<PasswordOutcome>>();
   readonly #waiting = new Map<number, Waiting>();
   readonly #queue = new Shares(PASSWORD_CHECKS_MAX);
@@ -73,13 +78,32 @@ export class Passwords {
     this.#thread();
   }
 
+  /** `takeGuess` counts a guess, and returns false if there were too many. */
   check(
     user: string,
     password: string,
     hash: string,
     address: string,
+    takeGuess: () => boolean,
   ): PasswordOutcome | Promise<PasswordOutcome> {
     const key = this.#keyOf(user, password, hash);
+    const signIn = `${key} ${address}`;
+    if (this.#signedIn.has(signIn)) return 'right';
+    if (!takeGuess()) return 'limited';
+    const remember = (outcome: PasswordOutcome): PasswordOutcome => {
+      if (outcome === 'right') this.#signedIn.add(signIn);
+      return outcome;
+    };
+    const outcome = this.#compare(key, password, hash, address);
+    return outcome instanceof Promise ? outcome.then(remember) : remember(outcome);
+  }
+
+  #compare(
+    key: string,
+    password: string,
+    hash: string,
+    address: string,
+  ): PasswordOutcome | Promise<PasswordOutcome> {
     if (this.#right.has(key)) return 'right';
     if (this.#wrong.has(key)) return 'wrong';
     const running = this.#running.get(key);

@@ -21,3 +21,26 @@ export class TokenBucket {
     return true;
   }
 }
+
+/** A bucket for each key. Beyond `keysMax`, the key that was not used for the longest time is forgotten. */
+export class TokenBuckets {
+  readonly #limit: RateLimit;
+  readonly #keysMax: number;
+  readonly #buckets = new Map<string, TokenBucket>();
+
+  constructor(limit: RateLimit, keysMax: number) {
+    this.#limit = limit;
+    this.#keysMax = keysMax;
+  }
+
+  take(key: string, now: number): boolean {
+    const bucket = this.#buckets.get(key) ?? new TokenBucket(this.#limit, now);
+    this.#buckets.delete(key);
+    this.#buckets.set(key, bucket);
+    if (this.#buckets.size > this.#keysMax) {
+      const [oldest = key] = this.#buckets.keys();
+      this.#buckets.delete(oldest);
+    }
+    return bucket.take(now);
+  }
+}

@@ -394,6 +394,35 @@ describe('configured headers and rate limit', () => {
     expect(refused.headers['x-frame-options']).toBeUndefined();
   });
 
+  it('limits the guessing of passwords by address, and keeps accepting those who have signed in', async () => {
+    const rate_limit = { interval: '1h', burst: 3 };
+    const { security } = await serve({ rate_limit, basic_auth_users: { alice: hash } });
+    const outcomeOf = async (password: string, address: string): Promise<string> =>
+      (await security.admit(`Basic ${btoa(`alice:${password}`)}`, address)).refusal ?? 'allowed';
+    const guess = (address: string): Promise<string[]> =>
+      Promise.all(['a', 'b', 'c', 'd'].map((password) => outcomeOf(password, address)));
+    expect(await outcomeOf('correct horse', '10.0.0.1')).toBe('allowed');
+    expect(await guess('10.6.6.6')).toEqual(['unauthorized', 'unauthorized', 'unauthorized', 'rate_limit']);
+    // Otherwise the answer would still show which guess is right.
+    expect(await outcomeOf('correct horse', '10.6.6.6')).toBe('rate_limit');
+    expect(await outcomeOf('correct horse', '10.0.0.2')).toBe('allowed');
+    expect(await guess('10.0.0.1')).toContain('rate_limit');
+    expect(await outcomeOf('correct horse', '10.0.0.1')).toBe('allowed');
+  });
+
+  it('answers 429 to a right guess beyond the rate, also with a security file, and still accepts tokens', async () => {
+    const secured = await startSecuredServer({
+      security: 'tokens: [{name: bot, hash_file: hash, role: viewer}]\n',
+      hash: hashOfToken('tocsin_right'),
+    });
+    endings.push(() => secured.stop());
+    const config = { rate_limit: { interval: '1h', burst: 2 }, basic_auth_users: { alice: hash } };
+    const { port, security } = await serve(config, show, { access: secured.access });
+    for (const guess of ['a', 'b']) await security.admit(`Basic ${btoa(`alice:${guess}`)}`, '127.0.0.1');
+    expect((await ask(port, { auth: 'alice:correct horse' })).status).toBe(429);
+    expect((await ask(port, { headers: { authorization: 'Bearer tocsin_right' } })).status).toBe(200);
+  });
+
   it('keeps the rate of callers with a token from strangers', async () => {
     const secured = await startSecuredServer({
       security: 'tokens: [{name: bot, hash_file: hash, role: viewer}]\n',

@@ -14,18 +14,22 @@
  *    unencrypted.
  *
  * Prometheus applies the rate limit before the login, so that anybody can use it up. Here it is applied afterwards,
- * and callers with and without a login each have the whole rate.
+ * and callers with and without a login each have the whole rate. Guesses of passwords have the same rate for each
+ * address and user, so that nobody can use up the guesses of another address.
  */
 import { AppError, messageOf, unnamed, type Identity, type Logger } from '@tocsin/kernel';
 import type { ReadDocument } from '@tocsin/settings';
 import { signaturesOf } from '../fresh-files.ts';
 import { Passwords } from './passwords.ts';
-import { TokenBucket } from './rate-limit.ts';
+import { TokenBucket, TokenBuckets } from './rate-limit.ts';
 import { NO_CLIENT_AUTH, readWebConfig, type WebConfig } from './web-config.ts';
 import { readTls, tlsFiles, type ReadTls } from './web-tls.ts';
 
 /** The minimum time between two checks of the files. */
 const CHECK_INTERVAL_MS = 1_000;
+/** The users of one address share this many rates, so that invented names cannot displace the rate of a real one. */
+const GUESS_RATES_PER_ADDRESS = 64;
+const GUESS_RATES_MAX = 16_384;
 
 interface WebSecurityOptions {
   readonly path: string;
@@ -78,7 +82,9 @@ export class WebSecurity {
   #loaded: LoadedFiles;
   #checkedAt = performance.now();
   #checking: Promise<void> | undefined;
-  #buckets: { readonly users: TokenBucket; readonly strangers: TokenBucket } | undefined;
+  #buckets:
+    | { readonly users: TokenBucket; readonly strangers: TokenBucket; readonly guesses: TokenBuckets }
+    | undefined;
   #hashes: readonly string[] = [];
   #loggedProblem: string | undefined;
   #served: ServedTls | undefined;
@@ -165,6 +171,7 @@ export class WebSecurity {
       this.#buckets = {
         users: new TokenBucket(rateLimit, performance.now()),
         strangers: new TokenBucket(rateLimit, performance.now()),
+        guesses: new TokenBuckets(rateLimit, GUESS_RATES_MAX),
       };
     if (tls === undefined || !this.#isTls) return;
     if (tls.options !== this.#served?.options || config.isHttp2 !== this.#served.isHttp2)
@@ -202,9 +209,14 @@ export class WebSecurity {
     const hash = users.get(user);
     // A hash is compared for unknown users, too, because the response time must not reveal which users exist.
     const standIn = this.#hashes[this.#passwords.draw(user, this.#hashes.length)] ?? '';
-    const outcome = this.#passwords.check(user, password, hash ?? standIn, address);
+    const takeGuess = (): boolean => {
+      const key = `${address} ${this.#passwords.draw(user, GUESS_RATES_PER_ADDRESS)}`;
+      return this.#buckets?.guesses.take(key, performance.now()) ?? true;
+    };
+    const outcome = this.#passwords.check(user, password, hash ?? standIn, address, takeGuess);
     const verdict = (is: Awaited<typeof outcome>): Verdict => {
       if (is === 'busy') return refusedFor('busy', headers);
+      if (is === 'limited') return refusedFor('rate_limit', headers);
       return is === 'right' && hash !== undefined
         ? { identity: { name: user, method: 'password', groups: [] }, headers }
         : refusedFor('unauthorized', headers);
