@@ -226,14 +226,8 @@ export class TenantAlertmanager {
     return { ...this.managedSilences.usage, acknowledgements: this.acks.memoryBytes };
   }
 
-  readonly requireMemory: RequireMemory = (kind, bytes) =>
-    requireSilenceMemory(
-      this.#deps.memory.limitBytes,
-      this.#deps.allTenants(),
-      this.silenceUsage,
-      kind,
-      bytes,
-    );
+  readonly requireMemory: RequireMemory = (wish) =>
+    requireSilenceMemory(this.#deps.memory.limitBytes, this.#deps.allTenants(), this.silenceUsage, wish);
 
   /** To be called when something was refused because of the limit. */
   countLimit(limit: (typeof COUNTED_LIMITS)[number]): void {

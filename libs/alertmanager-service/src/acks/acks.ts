@@ -30,6 +30,8 @@ export interface AckRequest extends Pick<Ack, 'createdBy' | 'onBehalfOf' | 'isBy
 const newestFirst = (left: Ack, right: Ack): number =>
   right.createdAt - left.createdAt || (left.id < right.id ? -1 : 1);
 
+const bytesOfAck = (ack: Ack): number => bytesOfRecords(1, JSON.stringify(ack).length);
+
 export class Acks {
   readonly #deps: Deps;
   readonly #table: RecordTable<Ack>;
@@ -113,7 +115,15 @@ export class Acks {
       ),
       ...given,
     };
-    this.#deps.requireMemory('acknowledgements', bytesOfRecords(1, JSON.stringify(ack).length));
+    this.#deps.requireMemory({
+      kind: 'acknowledgements',
+      bytes: bytesOfAck(ack),
+      heldByAuthor: () =>
+        [...this.#table.entries()].reduce(
+          (sum, [, each]) => (each.createdBy === ack.createdBy ? sum + bytesOfAck(each) : sum),
+          0,
+        ),
+    });
     const replaced = this.#listing(alerts).filter((earlier) =>
       this.firingOf(earlier).every((alert) => isCoveredBy(ack, alert)),
     );

@@ -145,7 +145,14 @@ export class ManagedSilences {
       );
     const chars = JSON.stringify(recurring).length;
     if (replaced === undefined || chars > JSON.stringify(replaced).length)
-      this.#requireMemory('recurring silences', this.#bytesOfRecurring(1, chars));
+      this.#requireMemory({
+        kind: 'recurring silences',
+        bytes: this.#bytesOfRecurring(1, chars),
+        heldByAuthor: () => {
+          const own = this.recurring().filter(({ createdBy }) => createdBy === recurring.createdBy);
+          return this.#bytesOfRecurring(own.length, JSON.stringify(own).length);
+        },
+      });
     const now = recurring.createdAt;
     const stored = this.#tables.recurring.put(recurring.id, recurring, now + FOR_EVER_MS);
     this.#plan(recurring, now);

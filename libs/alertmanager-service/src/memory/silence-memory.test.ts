@@ -38,10 +38,10 @@ async function fill(request: () => Promise<Answer>): Promise<number> {
   throw new Error('nothing was refused');
 }
 
-const acknowledge = (alertmanager: TestAlertmanager, instance: number): Promise<Answer> =>
+const acknowledge = (alertmanager: TestAlertmanager, instance: number, createdBy = 'ann'): Promise<Answer> =>
   alertmanager.request('POST', '/api/v2/tocsin/acks', {
     filter: [`instance="${instance}"`],
-    createdBy: 'ann',
+    createdBy,
     note: 'x'.repeat(1_000),
   });
 
@@ -52,6 +52,27 @@ it('refuses large silences first, and keeps memory for small ones, other tenants
   expect((await post(alertmanager, {}, 'other')).status).toBe(200);
   await alertmanager.post({ labels: { alertname: 'Down', instance: '0' } });
   expect((await acknowledge(alertmanager, 0)).status).toBeLessThan(300);
+});
+
+it('lets others silence and acknowledge when one author has taken all that it can', async () => {
+  const alertmanager = await started(() => 2 * LIMIT_BYTES);
+  let instance = 0;
+  const acknowledgeNew = async (createdBy: string): Promise<Answer> => {
+    await alertmanager.post({ labels: { alertname: 'Down', instance: `${++instance}` } });
+    return acknowledge(alertmanager, instance, createdBy);
+  };
+  await fill(() => post(alertmanager, { comment: 'x'.repeat(500) }));
+  await fill(() => post(alertmanager));
+  await fill(() => acknowledgeNew('ann'));
+  expect(await fill(() => post(alertmanager, { createdBy: 'bob' }))).toBeGreaterThan(2);
+  expect((await acknowledgeNew('bob')).status).toBeLessThan(300);
+});
+
+it('keeps memory for other tenants when a caller invents authors', async () => {
+  const alertmanager = await started();
+  let author = 0;
+  await fill(() => post(alertmanager, { createdBy: `author ${++author}` }));
+  expect((await post(alertmanager, {}, 'other')).status).toBe(200);
 });
 
 it('restores, shortens and expires silences beyond the limit, but does not let them grow', async () => {

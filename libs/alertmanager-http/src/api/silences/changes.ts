@@ -65,15 +65,22 @@ export function checkSilence(
     if (excess !== undefined) throw AppError.invalid(`invalid silence: ${excess}`);
     const bytes = growthOf(call, change);
     if (bytes > 0)
-      tenant.requireMemory(
-        'silences',
-        added.reduce((sum, each) => sum + growthOf(call, each), bytes),
-      );
+      tenant.requireMemory({
+        kind: 'silences',
+        bytes: added.reduce((sum, each) => sum + growthOf(call, each), bytes),
+        heldByAuthor: () => bytesHeldBy(wish.createdBy, silences.entries()),
+      });
     return change;
   } catch (error) {
     if (error instanceof AppError && error.code === 'limit') tenant.countLimit('silences');
     throw error;
   }
+}
+
+function bytesHeldBy(author: string, silences: Iterable<Silence>): number {
+  let bytes = 0;
+  for (const silence of silences) if (silence.createdBy === author) bytes += bytesOfSilence(silence);
+  return bytes;
 }
 
 /** Returns the bytes of memory that a change needs. Other times or another author need none. */
