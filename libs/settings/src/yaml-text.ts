@@ -86,7 +86,11 @@ const PLAIN =
 // These words are booleans or null in YAML 1.1, in upper and lower case.
 const WORDS = /^(?:y|yes|n|no|true|false|on|off|null|nan|inf)$/i;
 
-const formatString = (text: string): string => (PLAIN.test(text) && !WORDS.test(text) ? text : quote(text));
+/** Longer texts are always quoted, because `PLAIN` needs stack for each character. */
+const PLAIN_CHARS_MAX = 100_000;
+
+const formatString = (text: string): string =>
+  text.length <= PLAIN_CHARS_MAX && PLAIN.test(text) && !WORDS.test(text) ? text : quote(text);
 
 // Escapes all characters that a YAML parser may fold, remove or reject. Other Unicode characters are kept.
 const ODD =

@@ -67,6 +67,20 @@ it('creates, shows, changes and deletes contact points for Terraform, without sh
   await alertmanager.settled(alertmanager.service.stop());
 });
 
+it.each([
+  ['settings.title', { settings: { ...POINT.settings, title: 'x'.repeat(16_000_000) } }],
+  ['name', { name: 'x'.repeat(16_000_000) }],
+])('refuses a contact point whose %s is too long, and names the field and the limit', async (field, more) => {
+  const alertmanager = replica(new RuleTable());
+  await alertmanager.start();
+  const { body, status } = await alertmanager.request('POST', PATH, { ...POINT, ...more });
+  expect([status, JSON.stringify(body).slice(0, 300)]).toEqual([
+    400,
+    expect.stringContaining(`${field}: expected at most 8000000 characters`),
+  ]);
+  await alertmanager.settled(alertmanager.service.stop());
+});
+
 it('notifies contact points of the alerts that the file routes to them, on all replicas', async () => {
   const store = new RuleTable();
   const [first, second] = [replica(store), replica(store)];

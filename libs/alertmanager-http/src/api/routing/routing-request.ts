@@ -24,6 +24,8 @@ import { unexpected } from '../unexpected.ts';
 const PROVISIONING = '/api/v1/provisioning';
 /** Deeper values could overflow the stack. A policy needs two levels for each of its own. */
 const DEPTH_MAX = 64;
+/** The limits of the whole configuration would also refuse huge texts, but cannot name their field. */
+const TEXT_CHARS_MAX = 8_000_000;
 
 export const changing = (action: string): RouteAccess => ({
   right: 'edit',
@@ -188,6 +190,7 @@ export class JsonBody {
     }
     if (isTooDeep(value, DEPTH_MAX)) throw AppError.invalid(`body: expected at most ${DEPTH_MAX} levels`);
     this.fields = objectOf('body', value);
+    requireShortTexts(this.fields, []);
   }
 
   get document(): DocNode {
@@ -215,6 +218,16 @@ const isTooDeep = (value: unknown, levels: number): boolean =>
   typeof value === 'object' &&
   value !== null &&
   (levels === 0 || Object.values(value).some((each) => isTooDeep(each, levels - 1)));
+
+function requireShortTexts(fields: object, path: readonly string[]): void {
+  for (const [name, value] of Object.entries(fields) as [string, unknown][]) {
+    if (typeof value === 'object' && value !== null) requireShortTexts(value, [...path, name]);
+    else if (typeof value === 'string' && value.length > TEXT_CHARS_MAX)
+      throw AppError.invalid(
+        `${[...path, name].join('.')}: expected at most ${TEXT_CHARS_MAX} characters, found ${value.length}`,
+      );
+  }
+}
 
 function objectOf(name: string, value: unknown): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
