@@ -6,6 +6,7 @@
  *
  * Invariants: there are limits for all peers together on connections, on incomplete messages and on answers
  * that are being sent. If incomplete messages reach theirs, the address that holds most loses its oldest connection.
+ * One address cannot take all push/pulls, or all memory for answers.
  * Whatever a peer does or fails to do, its connection is closed after the deadline.
  * Only a lasting connection between Tocsin replicas is handed on after its first byte, with its own deadlines.
  */
@@ -13,9 +14,11 @@ import { AppError, Shares } from '@tocsin/kernel';
 import type { ByteStream, Claim, HostPort, StreamLink, Timers } from '@tocsin/kernel';
 import {
   MAX_ANSWER_BYTES,
+  MAX_ANSWER_BYTES_PER_ADDRESS,
   MAX_BUFFERED_BYTES,
   MAX_INCOMING_PUSH_PULLS,
   MAX_INCOMING_STREAMS,
+  MAX_PUSH_PULLS_PER_ADDRESS,
 } from './limits.ts';
 import { reasonOf } from './refusals.ts';
 import type { OnRefused, RefusalReason } from './refusals.ts';
@@ -124,7 +127,12 @@ interface StreamHandlers {
 
 /** Accepts streams until its link is closed. */
 export function serveStreams(deps: ExchangeDeps, handlers: StreamHandlers): void {
-  const usage: Usage = { streams: 0, pushPulls: 0, buffered: new Shares(MAX_BUFFERED_BYTES), answers: 0 };
+  const usage: Usage = {
+    streams: 0,
+    pushPulls: new Set(),
+    buffered: new Shares(MAX_BUFFERED_BYTES),
+    answers: 0,
+  };
   deps.streams.onStream((stream) => {
     if (usage.streams >= MAX_INCOMING_STREAMS) {
       stream.on({ onBytes: () => undefined, onEnd: () => undefined });
@@ -139,7 +147,7 @@ export function serveStreams(deps: ExchangeDeps, handlers: StreamHandlers): void
 /** Totals of all incoming streams. */
 interface Usage {
   streams: number;
-  pushPulls: number;
+  readonly pushPulls: Set<Incoming>;
   readonly buffered: Shares;
   answers: number;
 }
@@ -149,10 +157,10 @@ class Incoming {
   readonly #handlers: StreamHandlers;
   readonly #usage: Usage;
   readonly #stream: ByteStream;
+  readonly #host: string;
   readonly #reader = new StreamMessageReader();
   #phase: 'reading' | 'answered' | 'closed' = 'reading';
   #lasting: Parameters<ByteStream['on']>[0] | undefined;
-  #isPushPull = false;
   #buffered: Claim | undefined;
   #answer = 0;
 
@@ -161,6 +169,7 @@ class Incoming {
     this.#handlers = handlers;
     this.#usage = usage;
     this.#stream = stream;
+    this.#host = stream.remote.replace(/:\d+$/, '');
   }
 
   listen(): void {
@@ -204,7 +213,7 @@ class Incoming {
       this.#drop('limit', `${buffered.used} bytes of unfinished messages are held already`);
       return true;
     };
-    this.#buffered ??= buffered.take(this.#stream.remote.replace(/:\d+$/, ''), 0, giveWay);
+    this.#buffered ??= buffered.take(this.#host, 0, giveWay);
     if (this.#buffered?.grow(bytes.length) !== true) return void giveWay();
     const message = readOrError(this.#reader, bytes);
     if (message instanceof AppError) return this.#drop(reasonOf(message), message.message);
@@ -215,10 +224,9 @@ class Incoming {
 
   #respond(message: StreamMessage): void {
     if (message.type === 'push-pull') {
-      if (this.#usage.pushPulls >= MAX_INCOMING_PUSH_PULLS)
-        return this.#drop('limit', `${MAX_INCOMING_PUSH_PULLS} push/pulls are going on already`);
-      this.#isPushPull = true;
-      this.#usage.pushPulls++;
+      const refusal = this.#pushPullRefusal();
+      if (refusal !== undefined) return this.#drop('limit', refusal);
+      this.#usage.pushPulls.add(this);
     }
     this.#phase = 'answered';
     const answer = this.#handlers.onMessage(message, this.#stream.remote);
@@ -232,6 +240,15 @@ class Incoming {
     }
     this.#stream.end();
     this.#handlers.afterAnswer(message, this.#stream.remote);
+  }
+
+  #pushPullRefusal(): string | undefined {
+    const { pushPulls } = this.#usage;
+    if (pushPulls.size >= MAX_INCOMING_PUSH_PULLS) return `${pushPulls.size} push/pulls are going on already`;
+    const own = [...pushPulls].filter((each) => each.#host === this.#host);
+    const bytes = own.reduce((sum, each) => sum + each.#answer, 0);
+    if (own.length < MAX_PUSH_PULLS_PER_ADDRESS && bytes < MAX_ANSWER_BYTES_PER_ADDRESS) return undefined;
+    return `${own.length} push/pulls of this address, with answers of ${bytes} bytes, are going on already`;
   }
 
   #drop(reason: RefusalReason, why: string): void {
@@ -249,6 +266,6 @@ class Incoming {
     this.#buffered?.release();
     this.#usage.streams--;
     this.#usage.answers -= this.#answer;
-    if (this.#isPushPull) this.#usage.pushPulls--;
+    this.#usage.pushPulls.delete(this);
   }
 }

@@ -40,6 +40,9 @@ export const MAX_ERROR_BYTES = 4096;
 export const MAX_STRUCT_FIELDS = 64;
 
 export const MAX_INCOMING_PUSH_PULLS = 128;
+/** An address gets no further push/pull while it has this many, or while its answers have this size. */
+export const MAX_PUSH_PULLS_PER_ADDRESS = 32;
+export const MAX_ANSWER_BYTES_PER_ADDRESS: number = 16 * 1024 * 1024;
 /** Open incoming connections, including push/pulls. */
 export const MAX_INCOMING_STREAMS = 512;
 /** Incomplete messages of all connections together. */
