@@ -94,12 +94,13 @@ function sinOf(node: ts.Node): string | undefined {
   return undefined;
 }
 
-/** What peers hash and compare is in the order of the UTF-8 bytes. */
+/** What peers hash and compare is in the order of the UTF-8 bytes. A new typed array sorts numbers. */
 function isDefaultSort({ expression, arguments: given }: ts.CallExpression): boolean {
   return (
     given.length === 0 &&
     ts.isPropertyAccessExpression(expression) &&
-    /^(?:sort|toSorted)$/.test(expression.name.text)
+    /^(?:sort|toSorted)$/.test(expression.name.text) &&
+    !/^new \w+\dArray\(/.test(expression.expression.getText())
   );
 }
 

@@ -187,6 +187,8 @@ describe('notificationId', () => {
   });
   it('stays the same in all versions, since stored IDs and keys of receivers depend on it', () => {
     expect(notificationId(parts)).toBe(GOLDEN);
+    const firing = Array.from({ length: 1_000 }, (_, n) => LabelSet.fromObject({ n: `${n}` }).hash);
+    expect(notificationId({ ...parts, firing, resolved: firing.slice(0, 9) })).toBe(GOLDEN_OF_MANY);
   });
   it('differs when any part differs, even when text only moves from one part to the next', () => {
     const others = [
@@ -207,6 +209,7 @@ describe('notificationId', () => {
 });
 
 const GOLDEN = 'aa7812b558953dbb705446c0fdb309a122e6365b863ba6be2ca4e47ef8d74c57';
+const GOLDEN_OF_MANY = 'bd36d794e5192394846797c7e492127b58b584f6de22156ce1ba9e6f45c3add7';
 
 describe('nflogKey', () => {
   it('is the same key that Alertmanager uses', () => {

@@ -1,6 +1,6 @@
 /** The flush of a large group runs in slices, between which other things happen. */
 import { TestAlertmanager, configurationOf, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager-http/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const COUNT = 4_500;
@@ -27,6 +27,32 @@ it('notifies a small group while the flush of a large one is still being prepare
   await alertmanager.post({ labels: { alertname: 'Small' } });
   await alertmanager.run(20 * SECOND);
   expect(sizesOf(alertmanager)).toEqual([1, COUNT]);
+});
+
+it('never goes through a large group twice in one pass of the event loop', async () => {
+  const alertmanager = await withLargeGroup();
+  const { calls } = vi.spyOn(alertmanager.service.tenantOf('').log.silences, 'mutedBy').mock;
+  let [before, most] = [0, 0];
+  const isNotified = (): boolean => {
+    most = Math.max(most, calls.length - before);
+    before = calls.length;
+    return alertmanager.notified.length > 0;
+  };
+  expect(await alertmanager.world.runUntil(isNotified, MINUTE)).toBe(true);
+  expect(most).toBeGreaterThanOrEqual(COUNT);
+  expect(most).toBeLessThan(2 * COUNT);
+});
+
+it('notifies a large group once if a reload comes right before the decision', async () => {
+  const alertmanager = await withLargeGroup();
+  const tenant = alertmanager.service.tenantOf('');
+  const { calls } = vi.spyOn(tenant.log.silences, 'mutedBy').mock;
+  // The alerts are read for the preparation, at the start of the flush, and in the turn of this replica.
+  expect(await alertmanager.world.runUntil(() => calls.length >= 3 * COUNT, MINUTE)).toBe(true);
+  expect(sizesOf(alertmanager)).toEqual([]);
+  tenant.reload(tenant.configuration);
+  await alertmanager.run(MINUTE);
+  expect(sizesOf(alertmanager)).toEqual([COUNT]);
 });
 
 it.each([

@@ -41,6 +41,17 @@ function hex64(high: number, low: number): string {
   }
   return String.fromCharCode(...digits);
 }
+
+/** Returns the number that the eight lower-case hex digits from `start` stand for. It is faster than `parseInt`. */
+export function hex32At(hash: string, start: number): number {
+  let value = 0;
+  for (let at = start; at < start + 8; at++) {
+    const code = hash.charCodeAt(at);
+    value = (value << 4) | ((code & 15) + 9 * (code >> 6));
+  }
+  return value >>> 0;
+}
+
 const DIGITS = '0123456789abcdef';
 const digits: number[] = Array.from({ length: 16 }, () => 0);
 

@@ -5,6 +5,7 @@
  * Each method writes a field, even if it has its default value. The buffer is reused for the next message,
  * because allocating one is slower than filling it.
  */
+import { hex32At } from './hash64.ts';
 import { writeUtf8 } from './utf8.ts';
 
 // Every JavaScript runtime has this class, but the type definitions for platform-independent libs do not
@@ -129,8 +130,7 @@ export class ProtoWriter {
   /** Writes a `repeated uint64` field from 64-bit numbers with 16 hex digits each. */
   packedHashes(field: number, hashes: readonly string[]): this {
     const start = this.open(field);
-    for (const hash of hashes)
-      this.#halves(Number.parseInt(hash.slice(8), 16), Number.parseInt(hash.slice(0, 8), 16));
+    for (const hash of hashes) this.#halves(hex32At(hash, 8), hex32At(hash, 0));
     return this.close(start);
   }
 

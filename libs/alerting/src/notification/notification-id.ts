@@ -7,7 +7,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { AlertHash, ReceiverRef, Tenant } from '@tocsin/model';
-import { utf8Length, writeUtf8, xxh64Hex } from '@tocsin/wire';
+import { hex32At, utf8Length, writeUtf8, xxh64Hex } from '@tocsin/wire';
 import { nflogKey, type NflogEntry } from '../nflog-entry.ts';
 
 interface NotificationIdParts {
@@ -20,31 +20,21 @@ interface NotificationIdParts {
   readonly resolved: Iterable<AlertHash>;
 }
 
-/** Hashes are ASCII, so this is the order of `compareUtf8`, only faster. */
-const compareHashes = (left: AlertHash, right: AlertHash): number =>
-  left < right ? -1 : left > right ? 1 : 0;
-
 /** Returns 64 lower-case hexadecimal digits. The order of the hashes does not matter. */
 export function notificationId(parts: NotificationIdParts): string {
-  const firing = [...parts.firing].sort(compareHashes);
-  const resolved = [...parts.resolved].sort(compareHashes);
-  return bytesToHex(
-    sha256(
-      lengthPrefixed([
-        parts.tenant,
-        parts.groupKey,
-        parts.receiver.groupName,
-        parts.receiver.integration,
-        String(parts.receiver.index),
-        String(parts.entry?.at.seconds ?? 0),
-        String(parts.entry?.at.nanos ?? 0),
-        String(firing.length),
-        ...firing,
-        String(resolved.length),
-        ...resolved,
-      ]),
-    ),
-  );
+  const head = lengthPrefixed([
+    parts.tenant,
+    parts.groupKey,
+    parts.receiver.groupName,
+    parts.receiver.integration,
+    String(parts.receiver.index),
+    String(parts.entry?.at.seconds ?? 0),
+    String(parts.entry?.at.nanos ?? 0),
+  ]);
+  const hash = sha256.create().update(head);
+  for (const hashes of [[...parts.firing], [...parts.resolved]])
+    hash.update(lengthPrefixed([String(hashes.length)])).update(sortedAndPrefixed(hashes));
+  return bytesToHex(hash.digest());
 }
 
 /**
@@ -72,4 +62,30 @@ function lengthPrefixed(fields: readonly string[]): Uint8Array {
     at = end;
   }
   return bytes;
+}
+
+/** The index of the upper half of a 64-bit number in this machine's memory. */
+const UPPER = new Uint32Array(BigUint64Array.of(1n).buffer)[0] === 1 ? 1 : 0;
+const HASH_CHARS = 16;
+
+/** Returns `lengthPrefixed` of the sorted hashes. They are sorted as numbers, which is several times faster. */
+function sortedAndPrefixed(hashes: readonly AlertHash[]): Uint8Array {
+  const halves = new Uint32Array(2 * hashes.length);
+  for (const [index, hash] of hashes.entries()) {
+    halves[2 * index + UPPER] = hex32At(hash, 0);
+    halves[2 * index + 1 - UPPER] = hex32At(hash, 8);
+  }
+  new BigUint64Array(halves.buffer).sort();
+  const bytes = new Uint8Array((4 + HASH_CHARS) * hashes.length);
+  for (let index = 0, at = 0; index < hashes.length; index++, at += 4 + HASH_CHARS) {
+    bytes[at + 3] = HASH_CHARS;
+    writeHex32(halves[2 * index + UPPER] ?? 0, bytes, at + 4);
+    writeHex32(halves[2 * index + 1 - UPPER] ?? 0, bytes, at + 12);
+  }
+  return bytes;
+}
+
+function writeHex32(value: number, into: Uint8Array, at: number): void {
+  for (let digit = 0; digit < 8; digit++)
+    into[at + digit] = '0123456789abcdef'.charCodeAt((value >>> (28 - 4 * digit)) & 15);
 }

@@ -212,6 +212,9 @@ class NotificationRun {
     // next flush, which has its own turns. The message itself shows the current alerts (#decideNow).
     const draft = this.#draftOf(context.alertsDue());
     this.#draft = draft;
+    // The decision reads all alerts again, so in a large group it gets its own pass of the event loop.
+    const { length } = context.snapshot;
+    if (draft.isDue && length > SLICE_LENGTH) await nextSlice(this.#deps.timers, 'notifications', length);
     this.#advance('awaiting-turn', { isDue: draft.isDue, isAnyoneAbsent: isAnyoneAbsent(this.#deps) });
   }
 
