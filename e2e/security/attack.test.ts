@@ -21,7 +21,7 @@ import { startSink } from '../support/sink.ts';
 
 const DESCRIPTORS = 1_024;
 const MIB = 1024 * 1024;
-const ROLES = { prometheus: 'sender', colleague: 'viewer', viewer: 'viewer', editor: 'editor' } as const;
+const ROLES = { prometheus: 'sender', reader: 'viewer', viewer: 'viewer', editor: 'editor' } as const;
 type Person = keyof typeof ROLES | 'stranger';
 
 const headersOf = (person: Person): Record<string, string> => ({
@@ -54,16 +54,19 @@ async function hold(stage: Stage, port: number, count: number, ...parts: (string
   }
 }
 
-/** Resolves with the status, or with 0 if the connection is closed. The stream stays open. */
-function watch(stage: Stage, port: number, person: Person): Promise<number> {
+/** Resolves with the status, or with 0 if the connection is closed. The connection stays open. */
+function statusAfter(stage: Stage, port: number, head: string): Promise<number> {
   const socket: Socket = connect(port, HOST).on('error', () => undefined);
   stage.onEnd(() => void socket.destroy());
-  socket.write(headOf(person, 'GET /api/v2/tocsin/watch'));
+  socket.write(head);
   return new Promise((answered) => {
     socket.once('data', (head: Buffer) => answered(Number(head.toString().split(' ')[1])));
     socket.once('close', () => answered(0));
   });
 }
+
+const watch = (stage: Stage, port: number, person: Person): Promise<number> =>
+  statusAfter(stage, port, headOf(person, 'GET /api/v2/tocsin/watch'));
 
 const ENDLESS = '{{ range $i := 2000000 }}{{ $x := printf "%d" $i }}{{ end }}';
 
@@ -146,24 +149,30 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
   return { web, grpc: [intake, delivery], gossip, processes: [...backends, proxy] };
 }
 
-/** These requests may be accepted or refused. A server that refuses a large one may also close the connection. */
-async function attackAsEditor({ web }: Installation, sinkUrl: string): Promise<void> {
-  const post = (path: string, body: unknown): Promise<unknown> =>
-    ask(web.alertmanager, 'editor', `POST /api/v2/${path}`, body).catch(() => undefined);
-  await post('config/validate', { config: routingOf(sinkUrl) });
+async function attackAsEditor(stage: Stage, { web }: Installation, sinkUrl: string): Promise<void> {
+  const post = async (path: string, body: unknown): Promise<readonly [number, string]> => {
+    const answer = await ask(web.alertmanager, 'editor', `POST /api/v2/${path}`, body);
+    return [answer.status, answer.body];
+  };
+  expect(await post('config/validate', { config: routingOf(sinkUrl) })).toEqual([
+    200,
+    expect.stringContaining('"valid":true'),
+  ]);
   const aliases = `[&text ${'x'.repeat(40_000)}${',*text'.repeat(5_000)}]`;
-  await post('config/validate', {
-    config: `route: {receiver: a}\nreceivers: [{name: a}]\ntemplates: ${aliases}\n`,
-  });
+  const config = `route: {receiver: a}\nreceivers: [{name: a}]\ntemplates: ${aliases}\n`;
+  expect(await post('config/validate', { config })).toEqual([
+    200,
+    expect.stringContaining('aliases unfold to more than'),
+  ]);
   const { endsAt, startsAt } = firing('');
   const matchers = [{ name: 'alertname', value: 'Other', isRegex: false }];
-  await post('silences', {
-    matchers,
-    startsAt,
-    endsAt,
-    createdBy: 'editor',
-    comment: 'x'.repeat(20_000_000),
-  });
+  const silence = { matchers, startsAt, endsAt, createdBy: 'editor', comment: 'x'.repeat(2_000_000) };
+  expect(await post('silences', silence)).toEqual([400, expect.stringContaining('limit: 131072 bytes')]);
+  // The body is only announced, because a server may close the connection of a client that goes on sending it.
+  expect(
+    await statusAfter(stage, web.alertmanager, headOf('editor', 'POST /api/v2/silences', 20_000_000)),
+  ).toBe(413);
+  expect((await ask(web.alertmanager, 'editor', 'GET /api/v2/silences')).body.trim()).toBe('[]');
   // Storing a routing through the API needs a database, so the replica has started with it.
   expect((await ask(web.alertmanager, 'prometheus', 'POST /api/v2/alerts', [firing('Costly')])).status).toBe(
     200,
@@ -201,7 +210,7 @@ it('notifies and answers while a stranger, a viewer and an editor do their worst
   const installation = await startInstallation(stage, sink.url);
   const { processes, web } = installation;
 
-  await attackAsEditor(installation, sink.url);
+  await attackAsEditor(stage, installation, sink.url);
   await attackAsViewer(stage, installation);
   await attackAsStranger(stage, installation);
 
@@ -211,8 +220,8 @@ it('notifies and answers while a stranger, a viewer and an editor do their worst
     // Like most batches of Prometheus, this one does not arrive in one piece.
     const alerts = [{ ...firing(name), annotations: { description: 'x'.repeat(200_000) } }];
     expect.soft(await statusOf(ask(web[name], 'prometheus', 'POST /api/v2/alerts', alerts)), name).toBe(200);
-    expect.soft(await statusOf(ask(web[name], 'colleague', 'GET /api/v2/alerts')), name).toBe(200);
-    expect.soft(await watch(stage, web[name], 'colleague'), name).toBe(200);
+    expect.soft(await statusOf(ask(web[name], 'reader', 'GET /api/v2/alerts')), name).toBe(200);
+    expect.soft(await watch(stage, web[name], 'reader'), name).toBe(200);
   }
   for (const [name, port] of Object.entries(web)) {
     expect.soft(await statusOf(ask(port, 'stranger', 'GET /-/healthy')), name).toBe(200);
