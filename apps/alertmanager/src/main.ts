@@ -111,7 +111,7 @@ async function main(): Promise<void> {
   const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));
 
   const peerName = values.clusterPeerName;
-  const replica = peerName === '' ? await keptId(values.storagePath) : peerName;
+  const replica = peerName === '' ? await keptId(values.storagePath, logger) : peerName;
   const tracing = await configuredTracing({
     service: 'tocsin-alertmanager',
     sectionService: 'alertmanager',

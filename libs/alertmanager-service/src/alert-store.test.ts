@@ -93,6 +93,16 @@ describe('the alerts of a tenant', () => {
     expect(alertmanager.store.rows('alert')).toHaveLength(200);
   });
 
+  it('cause one warning, not one each, if a shutdown cannot store them', async () => {
+    const alertmanager = await aWorld();
+    alertmanager.store.isUnreachable = true;
+    await alertmanager.post(...Array.from({ length: 20 }, (_, n) => ({ labels: { alertname: `A${n}` } })));
+    await alertmanager.settled(alertmanager.service.stop());
+    expect(
+      alertmanager.logger.lines.filter(({ message }) => message.startsWith('Cannot store alert')),
+    ).toHaveLength(1);
+  });
+
   it('are recognised with their new content when they are sent again after garbage collection', async () => {
     const alertmanager = await aWorld();
     const say = (summary: string, endsInMs: number): Promise<void> =>

@@ -84,6 +84,8 @@ const STUCK_MS = 10_000;
 const WRITE_PIECE = groupCommitLimits.batchRowsMax;
 /** A batch of large alerts ends earlier, because writing copies its bytes several times. */
 const WRITE_PIECE_BYTES = 8 * 1024 * 1024;
+/** If the store fails, it usually fails for all alerts, so only one of them is logged in this time. */
+const WARNING_INTERVAL_MS = 60_000;
 /** There is only one such error, because creating it takes longer than storing an alert. */
 const NO_MEMORY = new AppError(
   'limit',
@@ -197,6 +199,7 @@ export class AlertStore {
   #isStoreStuck = false;
   readonly #unconfirmed = new Map<AlertHash, Unconfirmed>();
   #partialUntil: MonoMs = -Infinity;
+  #nextWarningAt: MonoMs = -Infinity;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -690,11 +693,14 @@ export class AlertStore {
     return this.#deps.committer
       .write('alert', new AlertRow(this.#deps.tenant, held.stored, held.resendMs, isOver, held.changedAt))
       .catch((error: unknown) => {
-        this.#deps.logger.warn('Cannot store alert; trying again with its next change', {
+        held.stored = undefined;
+        const { clock, logger } = this.#deps;
+        if (clock.mono() < this.#nextWarningAt) return;
+        this.#nextWarningAt = clock.mono() + WARNING_INTERVAL_MS;
+        logger.warn('Cannot store alert; trying again with its next change', {
           alert: held.alert.labels.toString(),
           err: messageOf(error),
         });
-        held.stored = undefined;
       });
   }
 
