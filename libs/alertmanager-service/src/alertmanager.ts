@@ -122,11 +122,13 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   meter.declare(destinationMetrics);
   const figures = new FeatureMeter(meter, settings.metricFeatures);
   const life = new Lifecycle({ clock, timers, logger });
+  const memory = parts.alertMemory ?? new AlertMemory(Infinity);
   const ledger = new Ledger({
     ...parts,
     store: parts.ledger,
     replica: settings.replica,
     hasMessages: settings.isStoringMessages !== false,
+    alertLimitBytes: memory.limitBytes,
   });
   const sink: EventSink = {
     emit: (event) => {
@@ -168,7 +170,6 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   await discovery?.start();
   const gate = newReadinessGate();
   const confirmedChanges = new ConfirmedChanges(parts);
-  const memory = parts.alertMemory ?? new AlertMemory(Infinity);
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
     ...parts,

@@ -13,6 +13,8 @@ export interface BackgroundWriterOptions<T> {
   readonly append: (batch: readonly T[]) => Promise<void>;
   /** Maximum number of records that wait. Further ones are lost. */
   readonly waitingMax: number;
+  /** For records of any size. Further ones are lost while those that wait have the size `max` together. */
+  readonly size?: { readonly of: (record: T) => number; readonly max: number };
   /** Maximum number of records in a batch. Creating them blocks everything else. */
   readonly batchMax: number;
   /**
@@ -30,6 +32,7 @@ export class BackgroundWriter<T> {
   readonly #timers: Timers;
   readonly #logger: Logger;
   readonly #waiting: T[] = [];
+  #waitingSize = 0;
   #writing: Promise<void> | undefined;
   #isStopped = false;
   #isFull = false;
@@ -50,8 +53,11 @@ export class BackgroundWriter<T> {
   }
 
   add(record: T): void {
-    if (this.#isStopped || this.#waiting.length >= this.#options.waitingMax) return this.#lose();
+    const { size, waitingMax } = this.#options;
+    const isFull = this.#waiting.length >= waitingMax || this.#waitingSize >= (size?.max ?? Infinity);
+    if (this.#isStopped || isFull) return this.#lose();
     this.#waiting.push(record);
+    this.#waitingSize += size?.of(record) ?? 0;
     if (this.#cancelCollecting === undefined || this.#isDue) this.#writeNow();
   }
 
@@ -92,7 +98,7 @@ export class BackgroundWriter<T> {
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const batch = this.#waiting.slice(0, this.#options.batchMax);
-      if (await this.#append(batch)) this.#waiting.splice(0, batch.length);
+      if (await this.#append(batch)) this.#remove(batch);
       else if (this.#isStopped) break;
       else await this.#pause();
       if (!this.#isDue) break;
@@ -102,6 +108,11 @@ export class BackgroundWriter<T> {
     const { collectMs } = this.#options;
     if (collectMs !== undefined && !this.#isStopped)
       this.#cancelCollecting = this.#timers.after(collectMs, () => this.#writeNow());
+  }
+
+  #remove(batch: readonly T[]): void {
+    this.#waiting.splice(0, batch.length);
+    for (const record of batch) this.#waitingSize -= this.#options.size?.of(record) ?? 0;
   }
 
   /** Returns false if the batch has to be written again. */

@@ -1,11 +1,13 @@
 import { configurationOf, MINUTE, SECOND, TestAlertmanager } from '@tocsin/alertmanager-http/testing';
 import { describe, expect, it, vi } from 'vitest';
+import { AlertMemory } from '../memory/alert-memory.ts';
 
-async function started(settings = {}): Promise<TestAlertmanager> {
+async function started(settings = {}, limitBytes = Infinity): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
     turn: () => new Promise((resolve) => setImmediate(resolve)),
     configuration: configurationOf(),
     settings,
+    alertMemory: () => new AlertMemory(limitBytes),
   });
   await alertmanager.start();
   return alertmanager;
@@ -34,6 +36,19 @@ describe('the ledger', () => {
     await alertmanager.run(5 * SECOND);
     const stored = alertmanager.ledger.batches.flatMap(({ lines }) => lines);
     expect(stored.filter((line) => line.includes('alert-rejected'))).toHaveLength(1_000);
+  });
+
+  it('keeps a limited amount of history in memory while the store is unreachable', async () => {
+    const alertmanager = await started({}, 32_000_000);
+    alertmanager.ledger.isUnreachable = true;
+    for (let index = 0; index < 8; index++)
+      await alertmanager.post({ labels: { alertname: `${index}`.padEnd(1_000_000, 'x') } });
+    await alertmanager.run(MINUTE);
+    alertmanager.ledger.isUnreachable = false;
+    await alertmanager.run(10 * SECOND);
+    const { length } = alertmanager.ledger.batches.flatMap(({ lines }) => lines).join('');
+    expect(length).toBeGreaterThan(1_000_000);
+    expect(length).toBeLessThan(11_000_000);
   });
 
   it('keeps only the beginning of a huge invalid label', async () => {

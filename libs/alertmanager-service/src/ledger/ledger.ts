@@ -45,6 +45,7 @@ const SETTLE_MS = 300;
 const MESSAGES_WAITING_MAX = 4_000;
 /** The message of a digest is stored with each of its notifications, of which there may be a thousand. */
 const DIGEST_CHARS_MAX = 1_000;
+const HISTORY_WAITING_CHARS_MIN = 4_000_000;
 
 interface Deps extends Seams {
   /** If missing, nothing is recorded. */
@@ -52,6 +53,8 @@ interface Deps extends Seams {
   readonly replica: string;
   /** `--ledger.messages` */
   readonly hasMessages: boolean;
+  /** The memory for alerts, which the limit for waiting history follows. */
+  readonly alertLimitBytes: number;
 }
 
 interface Recorded extends LedgerMessage {
@@ -94,8 +97,12 @@ export class Ledger {
       append: async (batches) => {
         for (const batch of batches) await deps.store?.appendLines(batch.tenant, batch);
       },
-      // A batch has up to 256 KiB.
       waitingMax: 256,
+      // The episodes of all alerts must fit, because they may end together.
+      size: {
+        of: ({ lines }) => lines.reduce((chars, line) => chars + line.length, 0),
+        max: Math.max(HISTORY_WAITING_CHARS_MIN, deps.alertLimitBytes / 4),
+      },
       batchMax: 1,
       onLost: (batches) => deps.meter.add(metrics.historyLost, batches, {}),
     });
