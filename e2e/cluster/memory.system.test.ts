@@ -80,6 +80,16 @@ it('survives more alerts than its heap can hold, and notifies of others', async 
   expect(again.process.log()).not.toContain('Not enough memory to restore');
 });
 
+it('does not keep the earlier annotations of an alert in memory', async (context) => {
+  const { start } = await prepare(stageOfTest(context));
+  const replica = await start([], SMALL_HEAP);
+  for (let version = 0; version < 70; version++) {
+    const annotations = { summary: `${version}`.padEnd(1_000_000, '.') };
+    await replica.post('alerts', [{ ...firing('Flood'), annotations }]);
+  }
+  expect(replica.process.isRunning()).toBe(true);
+});
+
 it.for(['files', 'database'])(
   'starts with more alerts in its %s than its heap can hold',
   async (store, context) => {

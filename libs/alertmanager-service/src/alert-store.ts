@@ -577,18 +577,21 @@ export class AlertStore {
 
   #explain(alert: Alert, change: 'new' | 'resolved' | 'refired' | 'changed'): void {
     this.#deps.history?.decisions.received(alert, change);
+    // The event must not use the alert itself, or it would keep every version of its annotations in memory.
+    const { endsAt, isTimeout, labels, startsAt, traceparent } = alert;
     this.#deps.emit(
       this.#deps.tenant,
       () => ({
         type: 'alert-received',
-        fingerprint: alert.labels.fingerprint,
+        fingerprint: labels.fingerprint,
         change,
-        startsAt: formatNanos(alert.startsAt),
-        endsAt: formatNanos(alert.endsAt),
-        isTimeout: alert.isTimeout,
-        labels: alert.labels.pairs,
+        startsAt: formatNanos(startsAt),
+        endsAt: formatNanos(endsAt),
+        isTimeout,
+        labels: labels.pairs,
       }),
-      alert.traceparent,
+      traceparent,
+      labels,
     );
   }
 

@@ -279,6 +279,7 @@ export class Dispatcher {
         refused: explainRoutes(root, labels).refused,
       }),
       traceparent,
+      labels,
     );
   }
 

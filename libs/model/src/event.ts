@@ -263,9 +263,12 @@ export class LazyEvent implements DecisionEvent {
   readonly tenant: Tenant;
   readonly replica: string;
   readonly traceId: string;
+  /** The length of the texts that the event keeps in memory. */
+  readonly chars: number;
   readonly #decide: () => Decision;
 
-  constructor({ id, at, tenant, replica, traceId }: EventHead, decide: () => Decision) {
+  constructor({ id, at, tenant, replica, traceId }: EventHead, decide: () => Decision, chars: number) {
+    this.chars = chars;
     this.id = id;
     this.at = at;
     this.tenant = tenant;

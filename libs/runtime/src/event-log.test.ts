@@ -1,5 +1,5 @@
 import { captureLogger } from '@tocsin/kernel/testing';
-import type { Decision, DecisionEvent } from '@tocsin/model';
+import { LazyEvent, type Decision, type DecisionEvent } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { eventLog } from './event-log.ts';
 
@@ -32,6 +32,16 @@ function filled(capacity: number, decisions: readonly Decision[]) {
 }
 
 describe('eventLog', () => {
+  const long = 'x'.repeat(1_000_000);
+  it.each([
+    ['group keys', () => event(delivered(long, 'n'))],
+    ['labels', () => new LazyEvent(event(received('a')), () => received('a'), long.length)],
+  ])('drops the oldest events when their %s are too long together', (_, newEvent) => {
+    const { ids, log } = filled(100, []);
+    for (let count = 0; count < 20; count++) log.emit(newEvent());
+    expect(ids({})).toEqual(['e12', 'e13', 'e14', 'e15', 'e16', 'e17', 'e18', 'e19']);
+  });
+
   it('keeps the newest events and drops the oldest', () => {
     const { ids } = filled(3, ['a', 'b', 'c', 'd', 'e'].map(received));
     expect(ids({})).toEqual(['e2', 'e3', 'e4']);

@@ -1,7 +1,7 @@
 /**
  * Keeps the newest decision events in memory for `/api/v2/tocsin/events`, and writes them to the log at level
- * debug. Both the number of events and the number of alerts in them are limited, because outside activity
- * determines how many there are.
+ * debug. The number of events, the number of alerts in them and the length of their texts are limited, because
+ * senders determine all three.
  */
 import { assert } from '@tocsin/kernel';
 import type { Logger } from '@tocsin/kernel';
@@ -15,6 +15,8 @@ const eventsPerAnswerMax = 1_000;
  * group, so huge groups need this limit in addition.
  */
 const listedAlertsKeptDefault = 1_000_000;
+/** The maximum length of labels, group keys and errors in all events together. Events outlive alerts and groups. */
+const charsKeptMax = 8_000_000;
 
 export function eventLog({
   logger,
@@ -32,9 +34,11 @@ export function eventLog({
   const at = (sequence: number): DecisionEvent | undefined => ring[sequence % capacity];
   let first = 0;
   let listed = 0;
+  let chars = 0;
   const oldest = (): number => first;
   const dropOldest = (): void => {
     listed -= listedBy(at(first));
+    chars -= charsOf(at(first));
     ring[first % capacity] = undefined;
     first += 1;
   };
@@ -51,8 +55,9 @@ export function eventLog({
       ring[count % capacity] = event;
       count += 1;
       listed += listedBy(event);
+      chars += charsOf(event);
       // The newest event is always kept, however large it is.
-      while (listed > listedMax && first < count - 1) dropOldest();
+      while ((listed > listedMax || chars > charsKeptMax) && first < count - 1) dropOldest();
       if (logger === undefined) return;
       const { type, ...facts } = event.decision;
       logger.debug('Decision', {
@@ -102,4 +107,15 @@ function listedBy(event: DecisionEvent | undefined): number {
   if ('firing' in decision) listed += decision.firing?.length ?? 0;
   if ('resolved' in decision) listed += decision.resolved?.length ?? 0;
   return listed;
+}
+
+function charsOf(event: DecisionEvent | undefined): number {
+  if (event === undefined) return 0;
+  if (event instanceof LazyEvent) return event.chars;
+  const { decision } = event;
+  let chars = 0;
+  if ('groupKey' in decision) chars += decision.groupKey.length;
+  if ('error' in decision) chars += decision.error.length;
+  if ('what' in decision) chars += decision.what.length;
+  return chars;
 }

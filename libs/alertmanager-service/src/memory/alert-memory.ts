@@ -38,10 +38,14 @@ export const alertnameOf = ({ labels }: Alert): string => labels.get('alertname'
 
 /** Estimates the heap that a held alert needs. Texts count twice, because most are kept in two forms. */
 export function bytesOfAlert({ annotations, generatorUrl, labels }: Alert): number {
-  let chars = annotations.toJsonText().length + generatorUrl.length;
-  for (const name of labels.names) chars += name.length;
-  for (const value of labels.values) chars += value.length;
-  return ALERT_BYTES + 2 * chars;
+  return ALERT_BYTES + 2 * (annotations.toJsonText().length + generatorUrl.length + charsOfLabels(labels));
+}
+
+export function charsOfLabels({ names, values }: LabelSet): number {
+  let chars = 0;
+  for (const name of names) chars += name.length;
+  for (const value of values) chars += value.length;
+  return chars;
 }
 
 /** Stored alerts of one tenant that did not fit. */
