@@ -81,6 +81,7 @@ export class Nflog {
   readonly #entries = new Map<string, NflogEntry>();
   readonly #maxEntries: number;
   #refused = 0;
+  #encodedBytes = 0;
 
   constructor(maxEntries: number = NFLOG_MAX_ENTRIES) {
     this.#maxEntries = maxEntries;
@@ -88,6 +89,11 @@ export class Nflog {
 
   get size(): number {
     return this.#entries.size;
+  }
+
+  /** An estimate. An entry is held encoded and decoded, as part of its key, and again by the gossip thread. */
+  get memoryBytes(): number {
+    return 1_000 * this.#entries.size + 6 * this.#encodedBytes;
   }
 
   /** Number of entries from peers that were rejected at the limit. */
@@ -113,7 +119,7 @@ export class Nflog {
     const key = nflogKey(entry.groupKey, entry.receiver);
     const stored = this.#entries.get(key);
     if (stored !== undefined && compareInstants(stored.at, entry.at) >= 0) return false;
-    this.#entries.set(key, entry);
+    this.#set(key, entry, stored);
     return true;
   }
 
@@ -130,7 +136,7 @@ export class Nflog {
         this.#refused++;
         continue;
       }
-      this.#entries.set(key, entry);
+      this.#set(key, entry, stored);
       changed.push(entry);
     }
     return changed;
@@ -143,8 +149,14 @@ export class Nflog {
     for (const [key, entry] of this.#entries) {
       if (compareInstants(entry.expiresAt, instant) > 0) continue;
       this.#entries.delete(key);
+      this.#encodedBytes -= entry.bytes.length;
       collected.push(entry);
     }
     return collected;
+  }
+
+  #set(key: string, entry: NflogEntry, replaced: NflogEntry | undefined): void {
+    this.#entries.set(key, entry);
+    this.#encodedBytes += entry.bytes.length - (replaced?.bytes.length ?? 0);
   }
 }

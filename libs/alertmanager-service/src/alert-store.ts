@@ -129,6 +129,8 @@ class Held implements HeldAlert, HeldCopy {
   /** The memory that is charged for the alert, and where. */
   bytes: number;
   readonly pool: Pool;
+  /** The groups that it has created, if it is charged to a reserve. */
+  groups = 0;
 
   constructor(alert: Alert, stored: Alert | undefined, bytes: number, pool: Pool) {
     this.bytes = bytes;
@@ -158,6 +160,8 @@ interface Deps extends Seams {
   readonly memory: MemoryAccount;
   /** The number of groups that the alerts have, or will have when they are released. */
   readonly groupCount: () => number;
+  /** The estimated memory of the notification log. */
+  readonly logBytes: () => number;
   /** Called when something was refused for lack of memory. */
   readonly onMemoryFull: () => void;
   readonly committer: GroupCommitter;
@@ -241,15 +245,20 @@ export class AlertStore {
 
   /**
    * Adds a restored alert, and returns it with its new end. It joins its groups when it is released or sent again.
-   * Returns undefined if there is no memory for it.
+   * Returns undefined if there is no memory for it. It only gets the last of the memory if `isRestFitting` says that
+   * all further alerts fit, too. Otherwise that is kept for new alerts.
    */
-  restore(restored: RestoredAlert, resolveTimeoutMs: number): Alert | undefined {
+  restore(
+    restored: RestoredAlert,
+    resolveTimeoutMs: number,
+    isRestFitting: () => boolean,
+  ): Alert | undefined {
     const { clock, limit, memory, groupCount } = this.#deps;
     const known = this.get(restored.alert.labels.fingerprint);
     if (known !== undefined) return known;
     const bytes = bytesOfAlert(restored.alert);
     memory.setGroups(groupCount());
-    if (!memory.canHold(bytes)) return undefined;
+    if (!memory.canHold(bytes) && !isRestFitting()) return undefined;
     const now = clock.wall();
     const alert = afterDowntime(restored, resolveTimeoutMs, now);
     limit.admits(alert, true, now);
@@ -328,15 +337,23 @@ export class AlertStore {
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
   put(batch: Iterable<PostedAlert>, now: WallMs = this.#deps.clock.wall()): readonly Rejection[] {
-    return this.#put(batch, now, (alert) => alert);
+    return this.#put(batch, 'alertmanager', now, (alert) => alert);
   }
 
-  /** Relabels and stores alerts that other programs have sent. Returns the same as `put`. */
-  receive(batch: Iterable<PostedAlert>): readonly Rejection[] {
-    return this.#put(batch, this.#deps.clock.wall(), this.#deps.relabel);
+  /**
+   * Relabels and stores alerts that other programs have sent. Returns the same as `put`. Each `sender` has reserves of
+   * memory of its own.
+   */
+  receive(batch: Iterable<PostedAlert>, sender: string): readonly Rejection[] {
+    return this.#put(batch, sender, this.#deps.clock.wall(), this.#deps.relabel);
   }
 
-  #put(batch: Iterable<PostedAlert>, now: WallMs, relabelled: Deps['relabel']): readonly Rejection[] {
+  #put(
+    batch: Iterable<PostedAlert>,
+    sender: string,
+    now: WallMs,
+    relabelled: Deps['relabel'],
+  ): readonly Rejection[] {
     const options: IntakeOptions = {
       now,
       resolveTimeoutMs: this.#deps.resolveTimeoutMs(),
@@ -362,7 +379,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, now);
+        const alert = this.#store(intakeAlert(raw, options), raw, sender, now);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -386,14 +403,15 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(incoming: Alert, { known, isEndCertain }: PostedAlert, now: WallMs): Alert {
+  #store(incoming: Alert, { known, isEndCertain }: PostedAlert, sender: string, now: WallMs): Alert {
     let held = known?.held instanceof Held ? known.held : this.#held.get(incoming.labels.fingerprint);
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(incoming, held !== undefined, now)) return incoming;
     if (held !== undefined && isEndCertain !== true && this.timeouts.isExpiredRepeat(held, incoming, now))
       return held.alert;
+    const isNew = held === undefined;
     let isChange = true;
-    if (held === undefined) held = this.#add(incoming, known !== undefined);
+    if (held === undefined) held = this.#add(incoming, sender, known !== undefined);
     else {
       const before = held.alert;
       if (this.#unconfirmed.size > 0) this.#unconfirmed.delete(before.labels.hash);
@@ -414,21 +432,32 @@ export class AlertStore {
       this.texts.keep(known, held);
     }
     this.#storeIfWorth(held, now);
-    this.#deps.onAlert(held.alert);
+    this.#dispatch(held, isNew);
     return held.alert;
   }
 
+  /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
+  #dispatch(held: Held, isNew: boolean): void {
+    const { groupCount, memory, onAlert } = this.#deps;
+    if (!isNew || held.pool === 'open') return onAlert(held.alert);
+    const before = groupCount();
+    onAlert(held.alert);
+    held.groups = groupCount() - before;
+    memory.attributeGroups(held.pool, held.groups);
+  }
+
   /** Throws AppError `limit` if the tenant has too many alerts, or if there is no memory for this one. */
-  #add(incoming: Alert, isCompact: boolean): Held {
+  #add(incoming: Alert, sender: string, isCompact: boolean): Held {
     this.#checkCapacity();
     if (!isCompact) {
       incoming.labels.share();
       incoming.annotations.compact();
     }
-    const { memory, groupCount } = this.#deps;
+    const { memory, groupCount, logBytes } = this.#deps;
     memory.setGroups(groupCount());
+    memory.setLog(logBytes());
     const bytes = bytesOfAlert(incoming);
-    const pool = memory.poolFor(alertnameOf(incoming), bytes);
+    const pool = memory.poolFor(alertnameOf(incoming), sender, bytes);
     if (pool === undefined) {
       this.#deps.limit.forget(incoming);
       this.#deps.onMemoryFull();
@@ -509,9 +538,10 @@ export class AlertStore {
     let held = this.#held.get(fingerprint);
     if (!this.#deps.limit.admits(copy.alert, held !== undefined, now))
       throw new AppError('limit', 'the limit of alerts with one name is reached');
+    const isNew = held === undefined;
     if (held === undefined) {
       try {
-        held = this.#add(copy.alert, false);
+        held = this.#add(copy.alert, 'peers', false);
       } catch (error) {
         if (error instanceof AppError) this.#deps.refused.alert(copy.alert, error);
         throw error;
@@ -536,7 +566,7 @@ export class AlertStore {
     }
     held.resendMs ||= copy.resendMs;
     this.#storeIfWorth(held, now);
-    this.#deps.onAlert(held.alert);
+    this.#dispatch(held, isNew);
     return true;
   }
 
@@ -780,11 +810,13 @@ export class AlertStore {
       this.#unconfirmed.delete(held.alert.labels.hash);
       this.#deps.limit.forget(held.alert);
       this.#deps.memory.charge(alertnameOf(held.alert), held.pool, -held.bytes);
+      this.#deps.memory.attributeGroups(held.pool, -held.groups);
       if (held.known !== undefined) this.texts.forget(held.known);
       gone.push(held);
     }
     this.#index.remove(gone);
     this.#deps.memory.setGroups(this.#deps.groupCount());
+    this.#deps.memory.setLog(this.#deps.logBytes());
     return gone.map(({ alert }) => alert);
   }
 }

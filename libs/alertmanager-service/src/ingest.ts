@@ -91,7 +91,10 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
     const { alerts } = deps.tenantOf(batch.tenant);
     if (batch.isBehind === true) alerts.timeouts.onSchedulerBehind();
     const now = deps.clock.wall();
-    const rejections = alerts.receive(batch.alerts.map((alert) => rawAlert(alert, batch, now)));
+    const rejections = alerts.receive(
+      batch.alerts.map((alert) => rawAlert(alert, batch, now)),
+      `scheduler ${batch.sender}`,
+    );
     span.set({ 'tocsin.alerts.rejected': rejections.length });
     span.end();
     return { number: batch.number, rejections };

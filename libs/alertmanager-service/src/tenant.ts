@@ -144,6 +144,7 @@ export class TenantAlertmanager {
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
   readonly #deps: Deps;
+  readonly #memory: MemoryAccount;
   readonly #intake: IntakeFigures;
   readonly #settings: SettingsReader;
   readonly #destinations: Destinations;
@@ -185,6 +186,7 @@ export class TenantAlertmanager {
       meter,
       capacity: () => deps.receivers.free,
     });
+    this.#memory = new MemoryAccount(deps.memory);
     this.alerts = new AlertStore({
       tenant: deps.tenant,
       clock,
@@ -200,8 +202,9 @@ export class TenantAlertmanager {
         limit: settings.alertsPerAlertname ?? 0,
       }),
       capacity: { max: () => this.limits.alerts || Infinity, onFull: () => this.countLimit('alerts') },
-      memory: new MemoryAccount(deps.memory),
+      memory: this.#memory,
       groupCount: () => Math.max(this.groupCount, Math.min(this.#restored.size, this.alerts.size)),
+      logBytes: () => this.log.nflog.memoryBytes,
       onMemoryFull: () => this.countLimit('memory'),
       committer: deps.committer,
       mode: settings.matcherMode,
@@ -332,10 +335,16 @@ export class TenantAlertmanager {
     let { count, endsAt } = leftOut.get(this.tenant) ?? { count: 0, endsAt: 0 };
     leftOut.delete(this.tenant);
     const inhibitor = new Inhibitor(configuration.inhibitRules);
+    let isRestFitting: boolean | undefined;
+    const groups = Math.min(this.#restored.size, rows.length);
     for (const [index, row] of rows.entries()) {
       if (index > 0 && index % RELEASED_IN_TURN === 0) await delay(timers, 0);
       try {
-        const alert = this.alerts.restore(alertOfRow(row), configuration.resolveTimeoutMs);
+        const alert = this.alerts.restore(
+          alertOfRow(row),
+          configuration.resolveTimeoutMs,
+          () => (isRestFitting ??= this.#memory.canHoldAll(readableAlerts(rows.slice(index)), groups)),
+        );
         if (alert !== undefined) this.#toInhibitor(inhibitor, alert);
         else [count, endsAt] = [count + 1, Math.max(endsAt, endOfRow(row))];
       } catch (error) {
@@ -712,6 +721,16 @@ export class TenantAlertmanager {
     if (running === undefined) return;
     running.stop.raise(new AppError('cancelled', 'the alertmanager is stopping'));
     await running.dispatcher.stop();
+  }
+}
+
+function* readableAlerts(rows: readonly StateRow[]): Generator<Alert> {
+  for (const row of rows) {
+    try {
+      yield alertOfRow(row).alert;
+    } catch {
+      // The restore reports this row when it reaches it.
+    }
   }
 }
 

@@ -7,6 +7,7 @@ import type {
   TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
 import {
+  callerKeyOf,
   isInScope,
   isTraceparent,
   runInOrder,
@@ -38,7 +39,10 @@ export async function postAlerts(
   // The header is stored with each alert, so it must not be just any text.
   const { traceparent: header = '' } = request.headers;
   const traceparent = isTraceparent(header) ? header : '';
-  const rejections = tenant.alerts.receive(readPosted(tenant, reader, request, traceparent));
+  const rejections = tenant.alerts.receive(
+    readPosted(tenant, reader, request, traceparent),
+    callerKeyOf(request),
+  );
   await tenant.alerts.capacity();
   if (rejections.length === 0) return empty(200);
   return refusedAlerts(rejections);

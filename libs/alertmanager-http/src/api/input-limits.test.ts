@@ -49,6 +49,6 @@ it.each(['labels', 'annotations'])('refuses an alert with 300,000 %s without rea
   const first = ['alertname', 'Down'] as const;
   const pairs = [first, ...Array.from({ length: 299_999 }, () => pair)];
   const alert = { labels: [first], annotations: [], generatorUrl: '', traceparent: '', [field]: pairs };
-  expect(alerts.receive([alert])[0]?.reason).toContain('expected at most 1000 names, found 300000');
+  expect(alerts.receive([alert], 'sender')[0]?.reason).toContain('expected at most 1000 names, found 300000');
   expect(reads).toBe(0);
 });

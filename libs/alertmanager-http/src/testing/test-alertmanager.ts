@@ -222,8 +222,9 @@ export class TestAlertmanager {
     target: string,
     body?: unknown,
     tenant = '',
+    caller: Pick<HttpRequest, 'address' | 'identity'> = {},
   ): Promise<{ status: number; body: unknown }> {
-    return this.settled(this.#request(method, target, body, tenant));
+    return this.settled(this.#request(method, target, body, tenant, caller));
   }
 
   time(fromNowMs = 0): string {
@@ -235,6 +236,7 @@ export class TestAlertmanager {
     target: string,
     body: unknown,
     tenant: string,
+    caller: Pick<HttpRequest, 'address' | 'identity'>,
   ): Promise<{ status: number; body: unknown }> {
     const [path = '', search = ''] = target.split('?');
     const query = search === '' ? [] : search.split('&').map((pair) => pairOf(pair));
@@ -247,6 +249,7 @@ export class TestAlertmanager {
         ...(tenant === '' ? {} : { 'x-scope-orgid': tenant }),
       },
       body: body === undefined ? new Uint8Array() : encodeUtf8(JSON.stringify(body)),
+      ...caller,
     };
     const response = await this.service.http(request);
     const text = await textOf(response);

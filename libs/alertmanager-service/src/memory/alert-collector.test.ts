@@ -6,7 +6,7 @@ import { AlertRow, alertOfRow } from '../alert-state.ts';
 import { AlertCollector } from './alert-collector.ts';
 import { AlertMemory, alertnameOf } from './alert-memory.ts';
 
-/** About 750 alerts fit into the part that is open to all, and 900 can be restored. */
+/** About 750 alerts fit into the part that is open to all, and 940 can be restored. */
 const LIMIT_BYTES = 1_000_000;
 const ENDS_AT = 9_000_000;
 
@@ -37,7 +37,7 @@ const countOf = (rows: readonly StateRow[], alertname: string): number =>
 
 it('keeps every alert that a process with the same limit could hold', () => {
   const memory = new AlertMemory(LIMIT_BYTES);
-  const rows = rowsOf(880, 'Flood');
+  const rows = rowsOf(940, 'Flood');
   const shown = ({ key, seconds, nanos, expiresAtMs, bytes }: StateRow): string =>
     [key, seconds, nanos, expiresAtMs, bytes].join();
   expect(collected(rows, memory).map(shown)).toEqual(rows.map(shown));

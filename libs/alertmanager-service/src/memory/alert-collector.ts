@@ -14,16 +14,9 @@
 import type { RowCollector, StateRow } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { AlertRow, alertOfRow, endOfRow } from '../alert-state.ts';
-import {
-  HELD_SHARE,
-  OPEN_SHARE,
-  alertnameOf,
-  bytesOfAlert,
-  type AlertMemory,
-  type LeftOut,
-} from './alert-memory.ts';
+import { OPEN_SHARE, alertnameOf, bytesOfAlert, type AlertMemory, type LeftOut } from './alert-memory.ts';
 
-/** Limit for names of all tenants that are told apart. The further names of a tenant are thinned out together. */
+/** This many names of all tenants are counted separately. The further names of a tenant are thinned out together. */
 const NAMES_MAX = 10_000;
 
 interface Name {
@@ -69,7 +62,7 @@ export class AlertCollector implements RowCollector {
     tenant.rows.set(row.key, { row, name, bytes });
     name.bytes += bytes;
     this.#bytes += bytes;
-    if (this.#bytes > this.#memory.limitBytes * HELD_SHARE) this.#thinOut();
+    if (this.#bytes > this.#memory.limitBytes) this.#thinOut();
   }
 
   remove(named: Parameters<RowCollector['remove']>[0]): void {

@@ -34,11 +34,11 @@ const disk = [{ alertname: 'Disk', instance: 'db' }];
 async function post(
   alertmanager: TestAlertmanager,
   all: readonly Labels[],
-  { endsInMs = HOUR, summary = '', tenant = '' } = {},
+  { endsInMs = HOUR, summary = '', tenant = '', address = '10.0.0.1' } = {},
 ): Promise<number> {
   const endsAt = alertmanager.time(endsInMs);
   const alerts = all.map((labels) => ({ labels, annotations: { summary }, endsAt }));
-  return (await alertmanager.request('POST', '/api/v2/alerts', alerts, tenant)).status;
+  return (await alertmanager.request('POST', '/api/v2/alerts', alerts, tenant, { address })).status;
 }
 const alertsOf = (alertmanager: TestAlertmanager, tenant = ''): AlertStore =>
   alertmanager.service.tenantOf(tenant).alerts;
@@ -76,6 +76,56 @@ it('keeps a reserve for other tenants and for alerts about Tocsin when a flood i
   expect(await post(alertmanager, [{ alertname: 'TocsinMemoryFull' }])).toBe(200);
   expect(await post(alertmanager, [{ alertname: 'Disk', instance: 'cache' }])).toBe(200);
   expect(await post(alertmanager, disk, { tenant: 'other' })).toBe(200);
+});
+
+/** Fills every reserve that one sender can reach, with a group for each alert. */
+async function inventNames(alertmanager: TestAlertmanager, address: string, tenant = ''): Promise<void> {
+  for (const [round, prefix] of ['Flood', 'Flood', 'Tocsin'].entries()) {
+    const invented = (n: number): Labels => ({
+      alertname: `${prefix}${address}-${n}`,
+      team: `${address}-${round}-${n}`,
+    });
+    await post(alertmanager, many(300, invented), { address, tenant });
+  }
+}
+
+it('notifies of new names of one sender while another one invents names', async () => {
+  const alertmanager = await started();
+  await inventNames(alertmanager, '10.6.6.6');
+  expect(await post(alertmanager, disk, { address: '10.6.6.6' })).toBe(400);
+  expect(await post(alertmanager, [...disk, { alertname: 'TocsinDown', instance: 'a' }])).toBe(200);
+  await alertmanager.run(MINUTE);
+  expect(alertmanager.notified.flatMap(({ firing }) => firing)).toContain('db');
+});
+
+it('keeps a reserve for other tenants when many senders invent names', async () => {
+  const alertmanager = await started(() => 4 * LIMIT_BYTES);
+  for (let host = 0; host < 15; host++) await inventNames(alertmanager, `10.6.6.${host}`);
+  expect(await post(alertmanager, disk)).toBe(400);
+  expect(await post(alertmanager, disk, { tenant: 'other' })).toBe(200);
+});
+
+it('restores every alert that it held when all reserves were in use', async () => {
+  const alertmanager = await started();
+  const sizes = (): number[] => ['', 'other'].map((tenant) => alertsOf(alertmanager, tenant).size);
+  for (const tenant of ['', 'other'])
+    for (const address of ['10.6.6.1', '10.6.6.2']) await inventNames(alertmanager, address, tenant);
+  await alertmanager.run(MINUTE);
+  const held = sizes();
+  await alertmanager.restart(1_000);
+  expect(sizes()).toEqual(held);
+  expect(logOf(alertmanager)).not.toContain('Not enough memory to restore');
+});
+
+it('bounds the notification log of groups that come and go, and still accepts other senders', async () => {
+  const alertmanager = await started(() => 4 * LIMIT_BYTES);
+  for (let wave = 0; wave < 8; wave++) {
+    const large = many(20, (n) => ({ alertname: 'Churn', team: `${wave}-${n}`.padEnd(20_000, 'x') }));
+    await post(alertmanager, large, { endsInMs: MINUTE, address: '10.6.6.6' });
+    await alertmanager.run(20 * MINUTE);
+  }
+  expect([...alertmanager.service.tenantOf('').log.nflog.entries()].length).toBeLessThan(45);
+  expect(await post(alertmanager, disk)).toBe(200);
 });
 
 it('counts the bytes of alerts and their groups', async () => {
@@ -134,6 +184,7 @@ it('is partial until the alerts that a restore left out have ended, and does not
   await alertmanager.run(HOUR / 2);
   expect(alertsOf(alertmanager).isPartial).toBe(true);
   expect(alertmanager.store.rows('alert')).toHaveLength(600);
+  expect(await post(alertmanager, disk)).toBe(200);
   await alertmanager.run(HOUR);
   expect(alertsOf(alertmanager).isPartial).toBe(false);
 });
