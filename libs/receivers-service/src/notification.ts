@@ -57,12 +57,12 @@ export async function mapInSlices<T, U>(
   return converted;
 }
 
-/** `alerts` are those of the request that are shown. */
+/** `alerts` are those of the request that are shown. The status covers the others, too. */
 export function notificationOf(request: NotifyRequest, alerts: readonly ShownAlert[]): Notification {
   const { firing = 0, resolved = 0, commonLabels, commonAnnotations } = request.omitted ?? {};
   return {
     receiver: quoteReceiver(request.receiver?.groupName ?? ''),
-    status: firing > 0 || alerts.some((alert) => alert.status === 'firing') ? 'firing' : 'resolved',
+    status: firing > 0 || request.alerts.some(({ endsAt }) => endsAt === undefined) ? 'firing' : 'resolved',
     alerts,
     reason: request.reason,
     groupLabels: labelSetOf(request.groupLabels),

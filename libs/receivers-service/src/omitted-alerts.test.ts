@@ -11,10 +11,12 @@ const omitted = {
   commonAnnotations: [],
 };
 
-async function bodyOf(type: string, request = requestWith({ omitted })): Promise<unknown> {
+async function bodyOf(type: string, request = requestWith({ omitted }), more = {}): Promise<unknown> {
   const definition = integrations.get(type);
   if (definition === undefined) throw new Error(`no integration ${type}`);
-  return bodiesOf((await exchangeWith(definition, settingsOfExample(type), { request })).sent)[0];
+  return bodiesOf(
+    (await exchangeWith(definition, { ...settingsOfExample(type), ...more }, { request })).sent,
+  )[0];
 }
 
 it('counts omitted alerts in the default templates of Alertmanager', async () => {
@@ -33,4 +35,17 @@ it('counts omitted alerts in the messages of Grafana', async () => {
 
 it('is firing if only omitted alerts fire', async () => {
   expect(await bodyOf('webhook', { ...resolvedRequest(), omitted })).toMatchObject({ status: 'firing' });
+});
+
+it.each([
+  ['webhook', { max_alerts: 1 }, { status: 'firing' }],
+  ['incidentio', { max_alerts: 1 }, { status: 'firing' }],
+  ['grafana/webhook', { maxAlerts: 1 }, { status: 'firing', state: 'alerting' }],
+])('is firing in %s if only alerts beyond max_alerts fire', async (type, limit, expected) => {
+  const request = requestWith({ alerts: [...resolvedRequest().alerts, ...requestWith().alerts] });
+  expect(await bodyOf(type, request, limit)).toMatchObject({
+    alerts: [{ status: 'resolved' }],
+    truncatedAlerts: 1,
+    ...expected,
+  });
 });

@@ -12,13 +12,13 @@ import { expect, it } from 'vitest';
 import { MESSAGE_LIMIT } from './shorten.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-const receivers = [{ name: 'team', slack_configs: [{ api_url: 'http://slack.test', send_resolved: true }] }];
+const slack = { slack_configs: [{ api_url: 'http://slack.test', send_resolved: true }] };
 const COUNT = MESSAGE_LIMIT.alerts + 500;
 
-async function started(): Promise<TestAlertmanager> {
+async function started(receiver: object = slack): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
     turn,
-    configuration: configurationOf({ more: { receivers } }),
+    configuration: configurationOf({ more: { receivers: [{ name: 'team', ...receiver }] } }),
   });
   await alertmanager.start();
   return alertmanager;
@@ -66,6 +66,17 @@ it('lists a firing alert among thousands that have ended, so that no receiver ca
   await alertmanager.run(90 * SECOND);
   expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'some alerts resolved', firing: ['z'] });
   expect(lastRequest(alertmanager)?.omitted).toMatchObject({ firing: 0, resolved: 501 });
+});
+
+it('sends a firing alert beyond max_alerts along if all before it have ended', async () => {
+  const alertmanager = await started({ webhook_configs: [{ url: 'http://hook.test', max_alerts: 10 }] });
+  await alertmanager.post(...many(COUNT, alertmanager.time(MINUTE), { startsAt: alertmanager.time() }), {
+    labels: { alertname: 'Down', instance: 'z' },
+    endsAt: alertmanager.time(HOUR),
+  });
+  await alertmanager.run(90 * SECOND);
+  expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'some alerts resolved', firing: ['z'] });
+  expect(lastRequest(alertmanager)).toMatchObject({ alerts: { length: 11 }, truncatedAlerts: COUNT - 10 });
 });
 
 it('cuts the texts of a single alert that is too large', async () => {
