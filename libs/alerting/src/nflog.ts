@@ -124,7 +124,11 @@ export class Nflog {
   }
 
   /** Adds entries from peers or from the store. Returns those that changed the log, so that they are passed on. */
-  merge(entries: Iterable<NflogEntry>, now: WallMs): NflogEntry[] {
+  merge(
+    entries: Iterable<NflogEntry>,
+    now: WallMs,
+    onReplaced?: (stored: NflogEntry, entry: NflogEntry) => void,
+  ): NflogEntry[] {
     const changed: NflogEntry[] = [];
     const instant = instantOf(now);
     for (const entry of entries) {
@@ -137,6 +141,7 @@ export class Nflog {
         continue;
       }
       this.#set(key, entry, stored);
+      if (stored !== undefined) onReplaced?.(stored, entry);
       changed.push(entry);
     }
     return changed;

@@ -30,6 +30,7 @@ import {
 import { formatMillis, msOf, type Instant, type ReceiverRef, type Tenant } from '@tocsin/model';
 import type { Emit } from './emit.ts';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
+import { noteForgotten } from './notification/forgotten-alerts.ts';
 import type { Observer } from './recorder/observer.ts';
 import { stateMetrics } from './state-metrics.ts';
 
@@ -123,7 +124,7 @@ export class ReplicatedLog {
     if (channel === nflogChannel(tenant)) {
       const read = this.#readable('nflog', entries, decodeNflogEntry);
       const renewals = new Set(read.filter((entry) => this.#inheritOrigin(entry)));
-      const changed = this.nflog.merge(read, now);
+      const changed = this.nflog.merge(read, now, noteForgotten);
       for (const entry of changed) {
         void this.#persist('nflog', replicatedNflogEntry(entry));
         if (renewals.has(entry)) continue;

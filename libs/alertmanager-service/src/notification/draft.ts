@@ -31,6 +31,7 @@ import type { RouteLabels } from '../route-labels.ts';
 import type { Destination } from './destination.ts';
 import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
+import { withForgottenEnds } from './forgotten-alerts.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
 import { lackingAlerts, withoutTimedOut } from './uncertain-alerts.ts';
@@ -110,12 +111,15 @@ export class Draft {
     this.entry = entry;
     // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
+    const notified = integration.sendResolved
+      ? withForgottenEnds(entry, alerts, group.route.groupIntervalMs)
+      : entry;
     this.answer =
       escalation ??
       decide({
-        entry,
+        entry: notified,
         firing: new Set(firing),
-        resolved: newlyResolved(alerts, entry),
+        resolved: newlyResolved(alerts, notified),
         sendResolved: integration.sendResolved,
         repeatIntervalMs: group.route.repeatIntervalMs,
         remindSince: context.remindSince,
