@@ -122,6 +122,8 @@ class Held implements HeldAlert, HeldCopy {
   isStoredOver = false;
   isEndGuessed = false;
   resendMs = 0;
+  /** How long the alert was valid when its sender last sent it as firing. */
+  validMs: number;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
@@ -138,8 +140,11 @@ class Held implements HeldAlert, HeldCopy {
     this.alert = alert;
     this.mark = markOf(alert.labels.fingerprint);
     this.stored = stored;
+    this.validMs = validMsOf(stored ?? alert);
   }
 }
+
+const validMsOf = ({ endsAt, updatedAt }: Alert): number => Math.round(msOf(endsAt) - msOf(updatedAt));
 
 /** A restored alert that nobody has sent since the restart. */
 interface Unconfirmed {
@@ -178,6 +183,8 @@ interface Deps extends Seams {
   readonly onChange: (alert: Alert) => void;
   /** Called for each stored alert. */
   readonly onAlert: (alert: Alert) => void;
+  /** Called after `onAlert` if a new alert has expired in a request that may have waited since `unreadSince`. */
+  readonly onReadLate: (alert: Alert, unreadSince: WallMs) => void;
 }
 
 export class AlertStore {
@@ -337,7 +344,7 @@ export class AlertStore {
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
   put(batch: Iterable<PostedAlert>, now: WallMs = this.#deps.clock.wall()): readonly Rejection[] {
-    return this.#put(batch, 'alertmanager', now, (alert) => alert);
+    return this.#put(batch, 'alertmanager', now, (alert) => ({ isEndCertain: true, ...alert }));
   }
 
   /**
@@ -403,21 +410,27 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(incoming: Alert, { known, isEndCertain }: PostedAlert, sender: string, now: WallMs): Alert {
-    let held = known?.held instanceof Held ? known.held : this.#held.get(incoming.labels.fingerprint);
+  #store(posted: Alert, { known, isEndCertain }: PostedAlert, sender: string, now: WallMs): Alert {
+    let held = known?.held instanceof Held ? known.held : this.#held.get(posted.labels.fingerprint);
     // The sender gets no error. To it, the alert looks accepted.
-    if (!this.#deps.limit.admits(incoming, held !== undefined, now)) return incoming;
-    if (held !== undefined && isEndCertain !== true && this.timeouts.isExpiredRepeat(held, incoming, now))
-      return held.alert;
+    if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
+    const incoming = isEndCertain === true ? posted : this.timeouts.asSent(posted, held, now);
+    if (incoming === undefined) return held?.alert ?? posted;
+    const isInDoubt = incoming !== posted;
+    const isNewAndLate = isInDoubt && (held === undefined || isResolvedAt(held.alert, now));
     const isNew = held === undefined;
     let isChange = true;
-    if (held === undefined) held = this.#add(incoming, sender, known !== undefined);
-    else {
+    if (held === undefined) {
+      held = this.#add(incoming, sender, known !== undefined);
+      if (isInDoubt) held.alert = this.timeouts.apply(incoming, now);
+    } else {
       const before = held.alert;
       if (this.#unconfirmed.size > 0) this.#unconfirmed.delete(before.labels.hash);
       held.isEndGuessed = false;
       held.alert = mergeAlert(before, stampedAfter(before, incoming), now);
       this.#chargeChange(held, before);
+      if (isInDoubt) held.alert = this.timeouts.apply(held.alert, now);
+      else if (!isEndedBySender(incoming)) held.validMs = validMsOf(incoming);
       held.resendMs = Math.max(0, now - msOf(before.updatedAt));
       isChange =
         this.#explainChange(before, held.alert, now) ||
@@ -433,6 +446,7 @@ export class AlertStore {
     }
     this.#storeIfWorth(held, now);
     this.#dispatch(held, isNew);
+    if (isNewAndLate) this.#deps.onReadLate(held.alert, this.timeouts.unreadSince ?? now);
     return held.alert;
   }
 

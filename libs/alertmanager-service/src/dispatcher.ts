@@ -49,6 +49,8 @@ import type { Observer } from './recorder/observer.ts';
 
 /** Cost of a flush in addition to its alerts. */
 const FLUSH_COST = 10;
+/** A flush is repeated after this time, so that it includes the other requests that have waited. */
+const REPEAT_FLUSH_MS = 1_000;
 
 export interface Group {
   readonly id: string;
@@ -96,6 +98,8 @@ interface ScheduledGroup {
   isEnding: boolean;
   /** When a tick fell due during the flush. */
   tickAt: MonoMs | undefined;
+  /** When the last tick was due; -Infinity if there was none, or if its flush was repeated. */
+  lastDueAt: WallMs;
   /** Set after a restart or reload: a time at which the old schedule fires. The next tick continues from it. */
   scheduleAt: WallMs | undefined;
   /**
@@ -378,6 +382,7 @@ export class Dispatcher {
       currentFlush: undefined,
       isEnding: false,
       tickAt: undefined,
+      lastDueAt: -Infinity,
       scheduleAt: restored?.nextTickMs,
       memberships: [],
     };
@@ -410,10 +415,23 @@ export class Dispatcher {
     else runner.tickAt = Infinity;
   }
 
+  /**
+   * Flushes the groups of an alert again whose last tick was due since `unreadSince`. After a pause, timers run before
+   * requests are read, so that flush lacked the alert, and the next one may come too late. Each tick is repeated once.
+   */
+  repeatFlushes({ labels }: Alert, unreadSince: WallMs): void {
+    for (const runner of this.#memberships.get(labels.fingerprint)?.runners ?? []) {
+      if (runner.lastDueAt < unreadSince) continue;
+      runner.lastDueAt = -Infinity;
+      this.#deps.timers.after(REPEAT_FLUSH_MS, () => this.flushNow(runner.group));
+    }
+  }
+
   #tick(runner: ScheduledGroup): void {
     const { group } = runner;
     const now = this.#deps.clock.wall();
-    if (runner.currentFlush === undefined) group.dueAt ??= Math.min(now, group.nextFlushAt);
+    runner.lastDueAt = Math.min(now, group.nextFlushAt);
+    if (runner.currentFlush === undefined) group.dueAt ??= runner.lastDueAt;
     const interval = group.route.groupIntervalMs;
     const next =
       runner.scheduleAt === undefined

@@ -9,16 +9,20 @@
  * Groups, inhibitions and the API all see that copy. Any message about the alert replaces it. When repeats are on time
  * again and none has come, the alert gets its stated end back.
  *
+ * A request that has waited during a pause may also look like an end, because its alert has expired meanwhile. The HTTP
+ * API does not say when it was sent. If in doubt, it counts as a firing alert that times out at that end (`asSent`), so
+ * the same postponement applies, and people are notified of it even if it is new.
+ *
  * Invariants
  *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
  *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`.
  *  - `check` is called before each decision, because a timer that is due runs before input is read.
  *
- * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md
+ * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md, docs/adr/0112-late-requests-and-lacking-peers.md
  */
 import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
-import { addMs, msOf, type Alert, type LabelSet } from '@tocsin/model';
+import { addMs, instantOf, msOf, type Alert, type LabelSet } from '@tocsin/model';
 import { alertmanagerMetrics as metrics } from './metrics.ts';
 
 /** The interval in which `tick` must be called. */
@@ -36,16 +40,19 @@ const RECOVERY_MAX_MS = 5 * 60_000;
 const SCHEDULER_REPORT_MS = 2 * 60_000;
 /** Alerts are postponed this long before their end, so that they need not be searched before every decision. */
 const LOOK_AHEAD_MS = 2 * TIMEOUTS_TICK_MS;
-/** Requests that waited during a pause are read within this time. */
-const BACKLOG_MS = 10_000;
-/** An end this close to its arrival means "resolved now". */
-const JUST_NOW_MS = 1_000;
+/** A tick that is later than this shows a pause, during which requests wait in sockets. */
+const PAUSE_MS = 1_000;
+/** Such requests are read within the length of the pause, and within this time. */
+const BACKLOG_MAX_MS = 10_000;
+/** A process that hardly runs may pause this many times before it has read a request. */
+const BACKLOG_PAUSES = 3;
 
-const statedVersions = new WeakMap<Alert, Alert>();
+const postponements = new WeakMap<Alert, { readonly stated: Alert; readonly at: WallMs }>();
 
 /** Returns the alert with the end that its sender gave it. That is the same object unless its timeout is postponed. */
-export const statedOf = (alert: Alert): Alert => statedVersions.get(alert) ?? alert;
-export const isPostponed = (alert: Alert): boolean => statedVersions.has(alert);
+export const statedOf = (alert: Alert): Alert => postponements.get(alert)?.stated ?? alert;
+export const isPostponed = (alert: Alert): boolean => postponements.has(alert);
+export const postponedAt = (alert: Alert): WallMs | undefined => postponements.get(alert)?.at;
 
 interface Deps<Held> extends Seams {
   readonly all: () => Iterable<Held>;
@@ -64,8 +71,8 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #since: WallMs | undefined;
   #searchedAt: MonoMs = -Infinity;
   #isLogged = false;
-  /** For the alerts that timed out during the last long pause: a repeat sent during the pause has a later end than this. */
-  #backlog: { readonly until: MonoMs; readonly ends: WeakMap<Held, WallMs> } | undefined;
+  /** The pauses whose requests may still be unread, oldest first. */
+  readonly #pauses: { readonly startedAt: MonoMs; readonly readAt: MonoMs }[] = [];
   readonly #confirmedEnds = new WeakSet<Alert>();
 
   constructor(deps: Deps<Held>) {
@@ -76,6 +83,12 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   /** Grows with the recent delays of this process, and is 0 if it has had enough CPU time for a while. */
   get recoveryMs(): number {
     return Math.max(0, this.#recoveredAt - this.#deps.clock.mono());
+  }
+
+  /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
+  get unreadSince(): WallMs | undefined {
+    const [first] = this.#pauses;
+    return first && this.#deps.clock.wall() - (this.#deps.clock.mono() - first.startedAt);
   }
 
   tick(): void {
@@ -92,15 +105,16 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   check(): void {
     const { clock } = this.#deps;
     const now = clock.mono();
-    if (this.#backlog !== undefined && now > this.#backlog.until) this.#backlog = undefined;
     const sinceTickMs = now - (this.#tickedAt ?? now);
     const lateMs = sinceTickMs - TIMEOUTS_TICK_MS;
     if (lateMs > LATE_TICK_MS) {
       this.#tickedAt = now;
-      if (lateMs > CLOCK_TOLERANCE_MS) this.#noteBacklog(sinceTickMs);
+      if (lateMs > PAUSE_MS)
+        this.#pauses.push({ startedAt: now - sinceTickMs, readAt: now + Math.min(lateMs, BACKLOG_MAX_MS) });
       const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
       this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
     }
+    if (this.#pauses.length > 0) this.#forgetPauses(now);
     if (now < Math.max(this.#recoveredAt, this.#schedulerBehindUntil)) {
       this.#since ??= clock.wall() - sinceTickMs;
       if (now - this.#searchedAt >= TIMEOUTS_TICK_MS) this.#search();
@@ -121,7 +135,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       return alert;
     // It is marked as a timeout, so that anything that its sender says next takes precedence.
     const postponed = { ...alert, endsAt: addMs(alert.endsAt, POSTPONED_MAX_MS), isTimeout: true };
-    statedVersions.set(postponed, alert);
+    postponements.set(postponed, { stated: alert, at: now });
     this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
     return postponed;
   }
@@ -132,28 +146,38 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   }
 
   /**
-   * Whether a message that looks like an end may be a repeat that has expired in a socket. The API cannot tell them
-   * apart. But a repeat can only expire during a pause that is longer than the alert is valid.
+   * Returns `incoming` itself, unless it looks like an end but may have been firing when it was sent. Then the result
+   * times out at that end, or is undefined if the held alert lasts at least as long.
+   *
+   * @param held `validMs` is how long its sender lets the alert last.
    */
-  isExpiredRepeat(held: Held, incoming: Alert, now: WallMs): boolean {
-    if (this.#backlog === undefined) return false;
+  asSent(
+    incoming: Alert,
+    held: { readonly alert: Alert; readonly validMs: number } | undefined,
+    now: WallMs,
+  ): Alert | undefined {
+    const { unreadSince } = this;
     const end = msOf(incoming.endsAt);
-    if (incoming.isTimeout || end <= (this.#backlog.ends.get(held) ?? Infinity)) return false;
-    return end <= now + CLOCK_TOLERANCE_MS && Math.abs(end - now) > JUST_NOW_MS;
+    if (unreadSince === undefined || end <= unreadSince) return incoming;
+    if (incoming.isTimeout || end > now + CLOCK_TOLERANCE_MS || this.#deps.isExempt(incoming.labels))
+      return incoming;
+    if (held !== undefined) {
+      const stated = statedOf(held.alert);
+      const start = msOf(incoming.startsAt);
+      const isNewEpisode = start > msOf(stated.endsAt) && start < end;
+      if (!isNewEpisode) {
+        // A repeat would last longer. Only half of its time counts, because senders have queues, too.
+        if (isEndedBySender(stated) || end <= unreadSince + held.validMs / 2) return incoming;
+        if (end <= msOf(stated.endsAt)) return undefined;
+      }
+    }
+    return { ...incoming, isTimeout: true, updatedAt: instantOf(Math.min(now, end - 1)) };
   }
 
-  #noteBacklog(pausedMs: number): void {
-    const { all, clock, isExempt } = this.#deps;
-    const now = clock.wall();
-    const ends = new WeakMap<Held, WallMs>();
-    for (const held of all()) {
-      const stated = statedOf(held.alert);
-      const end = msOf(stated.endsAt);
-      if (end > now || isEndedBySender(stated) || isExempt(stated.labels)) continue;
-      const validMs = end - msOf(stated.updatedAt);
-      ends.set(held, Math.max(end, now - pausedMs + validMs - CLOCK_TOLERANCE_MS));
-    }
-    this.#backlog = { until: clock.mono() + BACKLOG_MS, ends };
+  #forgetPauses(now: MonoMs): void {
+    const pauses = this.#pauses;
+    const unread = pauses.findIndex(({ readAt }) => now <= readAt);
+    pauses.splice(0, unread === -1 ? pauses.length : Math.min(unread, pauses.length - BACKLOG_PAUSES));
   }
 
   #search(): void {

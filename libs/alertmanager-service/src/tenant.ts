@@ -215,6 +215,7 @@ export class TenantAlertmanager {
       changeTime: () => deps.exchange.changeTime(),
       onChange: (alert) => deps.exchange.announce(deps.tenant, alert),
       onAlert: (alert) => this.#onAlert(alert),
+      onReadLate: (alert, unreadSince) => this.#now().dispatcher.repeatFlushes(alert, unreadSince),
     });
     this.managedSilences = new ManagedSilences(deps.parts, this);
     deps.log.onPeerNotified((entry) => this.alerts.onPeerResolved(entry.resolved, entry.at));

@@ -98,7 +98,8 @@ export class Draft {
     const { group, now } = context;
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
-    const alerts = escalation?.alerts ?? withoutTimedOut(alertsFor(deps, pending, batch, entry), entry);
+    const alerts =
+      escalation?.alerts ?? withoutTimedOut(alertsFor(deps, pending, batch, entry), entry, deps.isOwnEntry);
     const ack = deps.acks.holding(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];
