@@ -536,6 +536,14 @@ export class AlertStore {
     return this.#unconfirmed.size > 0 && this.#unconfirmed.has(alert.labels.hash);
   }
 
+  /** Returns the version for a replica that lacks the alert, or undefined if its stated end is only assumed. */
+  offerOf(held: HeldCopy): AlertCopy | undefined {
+    if (!this.isGuess(held)) return held;
+    const { alert, changedAt, resendMs } = held;
+    if (!isPostponed(alert) || this.#unconfirmed.has(alert.labels.hash)) return undefined;
+    return { alert: statedOf(alert), changedAt, resendMs, lateForMs: this.timeouts.lateForMs };
+  }
+
   /** Whether a restored alert is past its stored end, and nobody has reported it since the start. */
   isOutdated(hash: AlertHash): boolean {
     const restored = this.#unconfirmed.get(hash)?.restored;
@@ -549,7 +557,10 @@ export class AlertStore {
   takeCopy(copy: AlertCopy): boolean {
     const now = this.#deps.clock.wall();
     const { fingerprint, hash } = copy.alert.labels;
+    const { lateForMs } = copy;
     let held = this.#held.get(fingerprint);
+    // A postponed alert is only better than none.
+    if (held !== undefined && lateForMs !== undefined) return false;
     if (!this.#deps.limit.admits(copy.alert, held !== undefined, now))
       throw new AppError('limit', 'the limit of alerts with one name is reached');
     const isNew = held === undefined;
@@ -560,7 +571,10 @@ export class AlertStore {
         if (error instanceof AppError) this.#deps.refused.alert(copy.alert, error);
         throw error;
       }
-      held.alert = this.timeouts.apply(held.alert, now);
+      held.alert =
+        lateForMs === undefined
+          ? this.timeouts.apply(held.alert, now)
+          : this.timeouts.adopt(held.alert, now, lateForMs);
       held.changedAt = copy.changedAt;
     } else {
       const before = held.alert;

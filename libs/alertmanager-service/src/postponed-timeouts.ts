@@ -15,7 +15,8 @@
  *
  * Invariants
  *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
- *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`.
+ *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`. A replica that lacks
+ *    the alert also learns for how long repeats may still be late, and postpones the timeout itself.
  *  - `check` is called before each decision, because a timer that is due runs before input is read.
  *
  * Why: docs/adr/0107-late-repeats-do-not-end-alerts.md, docs/adr/0112-late-requests-and-lacking-peers.md
@@ -67,6 +68,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #tickedAt: MonoMs | undefined;
   #recoveredAt: MonoMs = -Infinity;
   #schedulerBehindUntil: MonoMs = -Infinity;
+  #peerBehindUntil: MonoMs = -Infinity;
   /** Since when repeats may be late; undefined while they are on time. Earlier ends are real. */
   #since: WallMs | undefined;
   #searchedAt: MonoMs = -Infinity;
@@ -83,6 +85,12 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   /** Grows with the recent delays of this process, and is 0 if it has had enough CPU time for a while. */
   get recoveryMs(): number {
     return Math.max(0, this.#recoveredAt - this.#deps.clock.mono());
+  }
+
+  /** For how much longer repeats may be late, in whole milliseconds; 0 if they are on time. */
+  get lateForMs(): number {
+    const until = Math.max(this.#recoveredAt, this.#schedulerBehindUntil, this.#peerBehindUntil);
+    return Math.max(0, Math.ceil(until - this.#deps.clock.mono()));
   }
 
   /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
@@ -115,7 +123,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
     }
     if (this.#pauses.length > 0) this.#forgetPauses(now);
-    if (now < Math.max(this.#recoveredAt, this.#schedulerBehindUntil)) {
+    if (this.lateForMs > 0) {
       this.#since ??= clock.wall() - sinceTickMs;
       if (now - this.#searchedAt >= TIMEOUTS_TICK_MS) this.#search();
     } else if (this.#since !== undefined) {
@@ -128,9 +136,20 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   /** Returns the version to hold of an alert that is not postponed. */
   apply(alert: Alert, now: WallMs): Alert {
-    if (this.#since === undefined) return alert;
+    return this.#since === undefined ? alert : this.#postpone(alert, now, this.#since);
+  }
+
+  /** Like `apply`, for an alert from a peer that has postponed it and expects late repeats for `lateForMs`. */
+  adopt(alert: Alert, now: WallMs, lateForMs: number): Alert {
+    const until = this.#deps.clock.mono() + Math.min(lateForMs, RECOVERY_MAX_MS);
+    this.#peerBehindUntil = Math.max(this.#peerBehindUntil, until);
+    this.#since ??= now;
+    return this.#postpone(alert, now, -Infinity);
+  }
+
+  #postpone(alert: Alert, now: WallMs, since: WallMs): Alert {
     const end = msOf(alert.endsAt);
-    if (end > now + LOOK_AHEAD_MS || end <= Math.max(this.#since, now - POSTPONED_MAX_MS)) return alert;
+    if (end > now + LOOK_AHEAD_MS || end <= Math.max(since, now - POSTPONED_MAX_MS)) return alert;
     if (isEndedBySender(alert) || this.#confirmedEnds.has(alert) || this.#deps.isExempt(alert.labels))
       return alert;
     // It is marked as a timeout, so that anything that its sender says next takes precedence.
@@ -201,7 +220,11 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     this.#isLogged = true;
     logger.warn(
       'Alerts were not repeated in time; they keep firing for at most 15 minutes. Check the CPU of the service that is behind, and the duration of queries',
-      { alerts, behind: clock.mono() < this.#recoveredAt ? 'alertmanager' : 'scheduler' },
+      {
+        alerts,
+        behind:
+          clock.mono() < Math.max(this.#recoveredAt, this.#peerBehindUntil) ? 'alertmanager' : 'scheduler',
+      },
     );
   }
 }

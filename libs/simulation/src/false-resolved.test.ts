@@ -64,10 +64,37 @@ it('does not take a repeat that has expired in the socket for an end', () =>
     expect(notified(cluster.universe)).toEqual(['firing']);
   }));
 
+it.each([
+  ['with 4 seconds left', 4_000, [4_000]],
+  ['at the moment of its end', 9_000, [0]],
+  ['after a later repeat', 7_000, [7_500, 2_000]],
+])('does not take a repeat for an end if it is read %s', (_, pauseMs, leftMs) =>
+  withCluster(ALONE, async (cluster) => {
+    void cluster.at(0).reload(configurationWith('', 1_000));
+    for (let round = 0; round < 3; round++) {
+      await post(cluster, [0], 'DiskFull', 8_000);
+      await cluster.run(round < 2 ? 2_000 : 0);
+    }
+    await pause(cluster, 0, pauseMs);
+    for (const each of leftMs) await post(cluster, [0], 'DiskFull', each);
+    await cluster.run(7_000);
+    expect(notified(cluster.universe)).toEqual(['firing']);
+  }),
+);
+
+it('does not take a repeat for an end if it has waited through two pauses', () =>
+  afterPause(['DiskFull'], async (cluster) => {
+    await pause(cluster, 0, 100_000);
+    await post(cluster, [0], 'DiskFull', -150_000);
+    await cluster.run(90_000);
+    expect(notified(cluster.universe)).toEqual(['firing']);
+  }));
+
 it('delays neither heartbeats nor ends that a sender states after a pause', () =>
   afterPause(['Watchdog', 'Pulse', 'EndsNow', 'EndedInPause'], async (cluster) => {
-    await post(cluster, [0], 'EndsNow', 0);
     await post(cluster, [0], 'EndedInPause', -140_000);
+    await cluster.run(11_000);
+    await post(cluster, [0], 'EndsNow', 0);
     await cluster.run(MINUTE + 1_000);
     for (const name of ['Watchdog', 'Pulse', 'EndsNow', 'EndedInPause'])
       expect(notified(cluster.universe, name), name).toEqual(['firing', 'resolved']);
@@ -103,6 +130,27 @@ it('does not pass a postponed end on to its peers', () =>
     cluster.at(1).resume();
     await cluster.run(7 * MINUTE);
     expect(notified(cluster.universe)).toEqual(['firing', 'resolved']);
+  }));
+
+it('gives a joining replica the alerts whose timeout is postponed', () =>
+  withCluster({ alertmanagers: 2 }, async (cluster) => {
+    await post(cluster, [0, 1], 'DiskFull', 80_000);
+    await cluster.run(20_000);
+    cluster.at(0).crash();
+    cluster.at(0).disk.replace();
+    await pause(cluster, 1, 150_000);
+    cluster.at(0).start();
+    await cluster.run(30_000);
+    // Another alert of the group comes and goes.
+    const other = { labels: { alertname: 'DiskFull', instance: 'other' } };
+    await cluster.answer(cluster.at(0).post('/api/v2/alerts', [other]));
+    await cluster.run(MINUTE);
+    const endsAt = new Date(cluster.now).toISOString();
+    await cluster.answer(cluster.at(0).post('/api/v2/alerts', [{ endsAt, ...other }]));
+    await cluster.run(2 * MINUTE);
+    expect(notified(cluster.universe)).not.toContain('resolved');
+    await cluster.run(4 * MINUTE);
+    expect(notified(cluster.universe).at(-1)).toBe('resolved');
   }));
 
 it.each([-30_000, 2_000])(

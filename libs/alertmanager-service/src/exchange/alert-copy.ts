@@ -6,12 +6,14 @@
 import { prepareAnnotations, prepareLabels, type ReplicatedAlert } from '@tocsin/alerting';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { addMs, type Alert, type Instant, type LabelPair, type MatcherMode } from '@tocsin/model';
-import { decodeUtf8 } from '@tocsin/wire';
+import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { AlertRow } from '../alert-state.ts';
 
 export interface AlertCopy extends ReplicatedAlert {
   /** Time between the last two times that it was sent; 0 if it was sent once. */
   readonly resendMs: number;
+  /** Only set if the replica has postponed the timeout: for how much longer it expects repeats to be late. */
+  readonly lateForMs?: number;
 }
 
 export interface HeldCopy extends AlertCopy {
@@ -21,15 +23,18 @@ export interface HeldCopy extends AlertCopy {
   readonly isEndGuessed: boolean;
 }
 
-export const encodeCopy = ({ alert, changedAt, resendMs }: AlertCopy, now: WallMs): Uint8Array =>
-  new AlertRow('', movedBy(alert, -now), resendMs, false, changedAt).bytes;
+export function encodeCopy({ alert, changedAt, resendMs, lateForMs }: AlertCopy, now: WallMs): Uint8Array {
+  const { bytes } = new AlertRow('', movedBy(alert, -now), resendMs, false, changedAt);
+  return lateForMs === undefined ? bytes : encodeUtf8(JSON.stringify({ lateForMs, ...objectOf(bytes) }));
+}
 
 /** Throws AppError `invalid` if the bytes are not an alert. */
 export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): AlertCopy {
   const given = objectOf(bytes);
-  const { isTimeout, changedAt, resendMs } = given;
+  const { isTimeout, changedAt, resendMs, lateForMs } = given;
   if (typeof isTimeout !== 'boolean' || !isWhole(changedAt, 0) || !isWhole(resendMs, 0))
     throw AppError.invalid('a copy of an alert: isTimeout, changedAt or resendMs is missing or wrong');
+  if (lateForMs !== undefined && !isWhole(lateForMs, 0)) throw wrong('lateForMs', 'a whole number from 0');
   const labels = prepareLabels(pairsOf(given, 'labels'), mode);
   if (labels.size === 0) throw AppError.invalid('a copy of an alert: it has no labels');
   const alert = {
@@ -42,7 +47,7 @@ export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): A
     generatorUrl: textOf(given, 'generatorUrl'),
     traceparent: textOf(given, 'traceparent'),
   };
-  return { alert: movedBy(alert, now), changedAt, resendMs };
+  return { alert: movedBy(alert, now), changedAt, resendMs, ...(lateForMs !== undefined && { lateForMs }) };
 }
 
 const movedBy = (alert: Alert, ms: number): Alert => ({

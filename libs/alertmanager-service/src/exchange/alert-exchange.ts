@@ -536,7 +536,8 @@ export class AlertExchange {
     let answered = 0;
     for (const fingerprint of fingerprints) {
       const copy = held?.copyOf(fingerprint);
-      const encoded = copy === undefined || held?.isGuess(copy) === true ? undefined : encodeCopy(copy, now);
+      const offer = copy && held?.offerOf(copy);
+      const encoded = offer && encodeCopy(offer, now);
       const length = encoded?.length ?? 0;
       if (alerts.length > 0 && bytes + length > COPIES_BYTES) break;
       answered++;
@@ -554,7 +555,7 @@ export class AlertExchange {
     const ranges: Listed[][] = allRanges.map(() => []);
     for (const { tenant, alerts } of this.#deps.tenants())
       for (const copy of alerts.copies())
-        if (!alerts.isGuess(copy)) ranges[rangeOf(copy.mark)]?.push({ tenant, copy });
+        if (alerts.offerOf(copy) !== undefined) ranges[rangeOf(copy.mark)]?.push({ tenant, copy });
     this.#listing = { at: now, ranges };
     return ranges;
   }
