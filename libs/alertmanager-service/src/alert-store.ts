@@ -146,6 +146,9 @@ class Held implements HeldAlert, HeldCopy {
 
 const validMsOf = ({ endsAt, updatedAt }: Alert): number => Math.round(msOf(endsAt) - msOf(updatedAt));
 
+/** An end from a peer may be so close to the last update here that it would count as stated by the sender. */
+const asTimeout = (alert: Alert): Alert => (isEndedBySender(alert) ? { ...alert, isTimeout: true } : alert);
+
 /** A restored alert that nobody has sent since the restart. */
 interface Unconfirmed {
   readonly held: Held;
@@ -587,7 +590,8 @@ export class AlertStore {
       held.isEndGuessed = false;
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
-      held.alert = this.timeouts.apply({ ...alert, labels: before.labels, annotations }, now);
+      const joined = { ...alert, labels: before.labels, annotations };
+      held.alert = this.timeouts.apply(isEndedBySender(copy.alert) ? joined : asTimeout(joined), now);
       this.#chargeChange(held, before);
       held.changedAt = changedAt;
       this.#explainChange(before, held.alert, now);
@@ -610,7 +614,7 @@ export class AlertStore {
     const before = held.alert;
     if (!isGuess) this.#unconfirmed.delete(before.labels.hash);
     held.isEndGuessed = isGuess;
-    held.alert = { ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) };
+    held.alert = asTimeout({ ...statedOf(before), endsAt: addMs(instantOf(now), leftMs) });
     if (!isGuess) held.alert = this.timeouts.apply(held.alert, now);
     this.#explainChange(before, held.alert, now);
     this.#storeIfWorth(held, now);

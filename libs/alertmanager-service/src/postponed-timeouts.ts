@@ -45,8 +45,9 @@ const LOOK_AHEAD_MS = 2 * TIMEOUTS_TICK_MS;
 const PAUSE_MS = 1_000;
 /** Such requests are read within the length of the pause, and within this time. */
 const BACKLOG_MAX_MS = 10_000;
-/** A process that hardly runs may pause this many times before it has read a request. */
-const BACKLOG_PAUSES = 3;
+/** A process that keeps pausing may not get to a request for this long after a pause, and for at least this many pauses. */
+const STARVED_MS = 90_000;
+const STARVED_PAUSES = 3;
 
 const postponements = new WeakMap<Alert, { readonly stated: Alert; readonly at: WallMs }>();
 
@@ -195,8 +196,8 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   #forgetPauses(now: MonoMs): void {
     const pauses = this.#pauses;
-    const unread = pauses.findIndex(({ readAt }) => now <= readAt);
-    pauses.splice(0, unread === -1 ? pauses.length : Math.min(unread, pauses.length - BACKLOG_PAUSES));
+    if (pauses.every(({ readAt }) => now > readAt)) pauses.length = 0;
+    while (pauses.length > STARVED_PAUSES && now > (pauses[0]?.readAt ?? now) + STARVED_MS) pauses.shift();
   }
 
   #search(): void {

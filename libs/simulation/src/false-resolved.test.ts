@@ -90,6 +90,38 @@ it('does not take a repeat for an end if it has waited through two pauses', () =
     expect(notified(cluster.universe)).toEqual(['firing']);
   }));
 
+it('does not take a repeat for an end if it has waited through many short pauses', () =>
+  withCluster(ALONE, async (cluster) => {
+    await post(cluster, [0], 'DiskFull', 8_000);
+    for (let round = 0; round < 10; round++) await pause(cluster, 0, 5_000);
+    await post(cluster, [0], 'DiskFull', -40_000);
+    await cluster.run(90_000);
+    expect(notified(cluster.universe)).toEqual(['firing']);
+  }));
+
+it('does not take the end that a peer knows for a stated one if it is close to the last repeat', () =>
+  withCluster(ALONE, async (cluster) => {
+    await post(cluster, [0], 'DiskFull', 6_000);
+    const { alerts } = cluster.at(0).tenant;
+    for (const alert of alerts.alerts()) alerts.moveEnd(alert.labels.fingerprint, 4_000);
+    await cluster.run(1_000);
+    await pause(cluster, 0, 30_000);
+    await cluster.run(90_000);
+    expect(notified(cluster.universe)).toEqual(['firing']);
+  }));
+
+it('does not end an alert by joining two firing copies with little time left', () =>
+  withCluster(ALONE, async (cluster) => {
+    await pause(cluster, 0, 30_000);
+    await post(cluster, [0], 'DiskFull', 1_000);
+    const { alerts } = cluster.at(0).tenant;
+    const times = { updatedAt: instantOf(cluster.now - 4_000), endsAt: instantOf(cluster.now + 4_000) };
+    for (const alert of alerts.alerts())
+      alerts.takeCopy({ alert: { ...alert, ...times, isTimeout: false }, changedAt: 0, resendMs: 0 });
+    await cluster.run(90_000);
+    expect(notified(cluster.universe)).toEqual(['firing']);
+  }));
+
 it('delays neither heartbeats nor ends that a sender states after a pause', () =>
   afterPause(['Watchdog', 'Pulse', 'EndsNow', 'EndedInPause'], async (cluster) => {
     await post(cluster, [0], 'EndedInPause', -140_000);
