@@ -28,7 +28,7 @@ async function started(): Promise<Pair> {
   const run = async (seconds: number): Promise<void> => {
     for (const each of [holder, peer]) await each.run(seconds * SECOND);
     own.arrived.push(...other.sent.splice(0).slice(-1));
-    own.barrier();
+    await own.barrier();
   };
   return { holder, peer, run };
 }
