@@ -358,6 +358,8 @@ class NotificationRun {
       leases.release(lease);
       this.#permission = 'must-claim';
     }
+    // During any `await`, another notification may read the messages of peers and consent to a claim for this one.
+    if (this.#permission === 'first-in-turn' && !this.#isFirstInTurn()) this.#permission = 'must-claim';
     if (this.#permission === 'first-in-turn') leases.take(lease);
     // A peer may have sent it while this replica waited in line. Then nobody needs to be asked.
     if (this.#permission === 'must-claim' && this.#isSentByPeer()) {

@@ -173,6 +173,24 @@ describe('the first replica in turn', () => {
     expect(other.log).toEqual(['take', 'release', 'claim', 'delivered', 'release']);
   });
 
+  it('does not send after it has consented to a claim, at whatever step another notification reads that', async () => {
+    let consents = 0;
+    for (let steps = 0; ; steps++) {
+      const { alertmanager, cluster, other } = await replica(0);
+      const readClaim = async (): Promise<void> => {
+        for (let step = 0; step < steps; step++) await Promise.resolve();
+        if (!other.log.includes('take')) other.holder = { peer: 'm1', since: alertmanager.world.now };
+      };
+      cluster.barrier = () => void readClaim();
+      await fire(alertmanager);
+      await alertmanager.run(20 * SECOND);
+      if (other.holderOf() === undefined) break;
+      consents++;
+      expect(times(alertmanager), `after ${steps} steps`).toEqual([]);
+    }
+    expect(consents).toBeGreaterThan(0);
+  });
+
   it('asks before the first attempt if the route requires it', async () => {
     const { alertmanager, other } = await replica(0, { dedup: 'claim' });
     await fire(alertmanager);
