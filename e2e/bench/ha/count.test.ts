@@ -48,3 +48,21 @@ it('counts one duplicate of a notification in flight separately, but not a secon
   expect(splitRepeats(repeats, [fault])).toEqual({ inFlight: 1, others: 3 });
   expect(splitRepeats(repeats, [])).toEqual({ inFlight: 0, others: 4 });
 });
+
+it('counts a notification as in flight until its sender has read the answer', () => {
+  const of = (name: string, atMs: number): Seen => ({ ...seen(atMs, [name]), notificationId: name });
+  const repeats = repeatsOf([
+    of('read', 8_000),
+    of('unread', 8_000),
+    of('read', 15_000),
+    of('unread', 15_000),
+  ]);
+  const attempts = [
+    { notificationId: 'read', startMs: 7_700, endMs: 8_010 },
+    { notificationId: 'unread', startMs: 7_700, endMs: 20_000 },
+  ];
+  expect(splitRepeats(repeats, [{ atMs: 10_000, sinkMs: 300, attempts }])).toEqual({
+    inFlight: 1,
+    others: 1,
+  });
+});

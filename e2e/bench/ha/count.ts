@@ -43,11 +43,20 @@ export interface Fault {
   readonly atMs: number;
   /** How long the sink took for an answer then. */
   readonly sinkMs: number;
+  /** The attempts of the replica that was hit, if it reports them. */
+  readonly attempts?: readonly Attempt[];
+}
+
+/** A request as its sender saw it. A busy sender reads the answer seconds after the sink has given it. */
+export interface Attempt {
+  readonly notificationId: string;
+  readonly startMs: number;
+  readonly endMs: number;
 }
 
 /** A request that was sent before the fault may be read by a busy sink so much later. */
 const SINK_LAG_MS = 200;
-/** From the sink's answer until the sender's log entry is safe with another replica. */
+/** From the answer until the sender's log entry is safe with another replica. */
 const RECORD_MS = 200;
 
 interface SplitRepeats {
@@ -61,8 +70,11 @@ export function splitRepeats(repeats: readonly Repeat[], faults: readonly Fault[
   const excused = new Set<number>();
   let others = 0;
   for (const { original } of repeats) {
-    const isInFlight = faults.some(
-      ({ atMs, sinkMs }) => original.atMs - sinkMs - SINK_LAG_MS <= atMs && atMs <= original.atMs + RECORD_MS,
+    const isInFlight = faults.some(({ atMs, sinkMs, attempts = [] }) =>
+      [
+        { startMs: original.atMs - sinkMs - SINK_LAG_MS, endMs: original.atMs },
+        ...attempts.filter(({ notificationId }) => notificationId === original.notificationId),
+      ].some(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs + RECORD_MS),
     );
     if (isInFlight && !excused.has(original.number)) excused.add(original.number);
     else others += 1;

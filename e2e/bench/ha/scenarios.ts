@@ -3,7 +3,7 @@ import { silence } from '../../support/alerts.ts';
 import { replicaAt, type Replica } from '../../support/cluster.ts';
 import { pace, until } from '../../support/processes.ts';
 import { cpuSeconds } from '../bench-stage.ts';
-import { repeatsOf, splitRepeats, type Fault, type Repeat } from './count.ts';
+import { repeatsOf, splitRepeats, type Attempt, type Fault, type Repeat } from './count.ts';
 import { untilHealed, type HaCluster, type Shape, type Side } from './ha-cluster.ts';
 
 export interface Figure {
@@ -144,22 +144,38 @@ const failing: HaScenario = {
   },
 };
 
+async function attemptsOf(replica: Replica): Promise<readonly Attempt[]> {
+  const { events } = (await replica.api('tocsin/events?type=attempted&limit=1000')) as {
+    events: { at: number; decision: { notificationId: string; latencyMs: number } }[];
+  };
+  return events.map(({ at, decision: { notificationId, latencyMs } }) => ({
+    notificationId,
+    startMs: at - latencyMs,
+    endMs: at,
+  }));
+}
+
 /** The first, a middle and the last position in turn, each in the middle of notifications. */
 async function faultsOfThree(
   cluster: HaCluster,
   strike: (replica: Replica, index: number) => Promise<void>,
 ): Promise<readonly Figure[]> {
   const last = cluster.replicas.length - 1;
-  const faults: Fault[] = [];
+  const struckAt = new Map<number, number>();
   await cluster.sink.setBehaviour({ slowMs: SINK_MS });
   await cluster.toldChange();
   for (const index of new Set([0, Math.floor(last / 2), last])) {
     const rest = await midChange(cluster);
-    faults.push({ atMs: Date.now(), sinkMs: SINK_MS });
+    struckAt.set(index, Date.now());
     await strike(replicaAt(cluster.replicas, index), index);
     await rest();
   }
   await cluster.toldChange();
+  const faults: Fault[] = [];
+  for (const [index, atMs] of struckAt) {
+    const attempts = cluster.side === 'real' ? [] : await attemptsOf(replicaAt(cluster.replicas, index));
+    faults.push({ atMs, sinkMs: SINK_MS, attempts });
+  }
   const { inFlight, others } = splitRepeats(await repeatsIn(cluster), faults);
   const isOwn = cluster.side === 'receivers';
   return [
