@@ -101,6 +101,11 @@ export interface PeerFacts {
   readonly clockSkewMs?: number;
   /** Time until it acknowledged the last entry of this replica, in milliseconds. */
   readonly propagationMs?: number;
+  /**
+   * Its longest pause of the last minute, in milliseconds. Absent unless it pauses again and again, as replicas do that
+   * are short of CPU. If this replica does, the list of facts has an entry for it, too.
+   */
+  readonly pausedMs?: number;
   readonly status?: ReplicaStatus;
 }
 

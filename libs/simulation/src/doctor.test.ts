@@ -136,6 +136,18 @@ const keyedStream = (stream: ByteStream, key: number): ByteStream => {
   };
 };
 
+/** Pauses a replica again and again, and lets it run for `runMs` in between. */
+function starve({ alertmanagers, world }: Universe, index: number, pauseMs: number, runMs: number): void {
+  const pause = (): void => {
+    alertmanagers[index]?.pause();
+    world.timers.after(pauseMs, () => {
+      alertmanagers[index]?.resume();
+      world.timers.after(runMs, pause);
+    });
+  };
+  pause();
+}
+
 const cases: Readonly<Record<string, Case>> = {
   'a healthy cluster': { expected: undefined },
   'a healthy cluster with one name for all, and a label': {
@@ -178,6 +190,25 @@ const cases: Readonly<Record<string, Case>> = {
     expected: 'tcp-blocked',
     prepare: ({ network }) => network.partition([address(2)], [address(0), address(1)]),
     seen: /am-0: no connection to am-2 \(10.0.0.3:9094\)/,
+  },
+  'a replica that is paused': {
+    expected: 'replica-paused',
+    disturb: ({ alertmanagers }) => alertmanagers[2]?.pause(),
+    asked: [0, 1],
+    seen: /^10.0.0.3:9094 accepts connections but does not answer$/,
+  },
+  'a replica that is short of CPU': {
+    expected: 'short-of-cpu',
+    disturb: (universe) => starve(universe, 2, 2_700, 20),
+    asked: [0],
+    seen: /^am-2 is short of CPU: it pauses again and again, for up to [23].\d s$/,
+  },
+  'a replica that has paused once': {
+    expected: undefined,
+    disturb: ({ alertmanagers, world }) => {
+      world.timers.after(25_000, () => alertmanagers[2]?.pause());
+      world.timers.after(28_000, () => alertmanagers[2]?.resume());
+    },
   },
   'the web port given as the cluster port': {
     expected: 'other-service',
@@ -415,6 +446,30 @@ it.each([
     expect(reportedBy(universe)).toEqual([each?.expected]);
     const page = await universe.alertmanagers[0]?.get('/api/v2/tocsin/cluster');
     expect(page?.body).toContain(`"check":"${each?.expected}"`);
+  }),
+);
+
+it.each([
+  { starved: [2], pauseMs: 2_700, runMs: 3 },
+  { starved: [0], pauseMs: 4_100, runMs: 150 },
+  { starved: [1], pauseMs: 12_000, runMs: 5 },
+  { starved: [0, 1, 2], pauseMs: 2_300, runMs: 40 },
+])('blames neither network nor clocks while replicas $starved pause for $pauseMs ms at a time', (rhythm) =>
+  withoutRealWorld(async () => {
+    const universe = await disturbed({});
+    const found = new Set<CheckName>();
+    for (const index of rhythm.starved) starve(universe, index, rhythm.pauseMs + 170 * index, rhythm.runMs);
+    for (let round = 0; round < 60; round++) {
+      await universe.world.run(3_000);
+      // The console shows a finding at once, whereas logs and metrics wait until it lasts.
+      for (const replica of universe.alertmanagers)
+        void replica.get('/api/v2/tocsin/cluster?replicas=all').then((page) => {
+          for (const check of checkNames)
+            if (typeof page?.body === 'string' && page.body.includes(`"check":"${check}"`)) found.add(check);
+        });
+    }
+    expect([...found].filter((check) => check !== 'short-of-cpu' && check !== 'replica-paused')).toEqual([]);
+    expect(reportedBy(universe)).toContain('short-of-cpu');
   }),
 );
 

@@ -44,6 +44,8 @@ export interface Heartbeat {
   readonly status?: ReplicaStatus;
   /** The longest recent gap between the heartbeats of a sender that is short of CPU; absent otherwise. */
   readonly gapMs?: number;
+  /** See `PeerFacts.pausedMs`. */
+  readonly pausedMs?: number;
   /** Only a sign of life: `activity` is empty, and the leases of the last list still count. */
   readonly isSign?: true;
 }
@@ -196,7 +198,8 @@ function writeClaims(writer: ProtoWriter, { questions, answers }: ClaimBatch): v
   }
 }
 
-function writeHeartbeat(writer: ProtoWriter, { activity, gapMs, isSign, status, wallMs }: Heartbeat): void {
+function writeHeartbeat(writer: ProtoWriter, heartbeat: Heartbeat): void {
+  const { activity, gapMs, isSign, pausedMs, status, wallMs } = heartbeat;
   writer.int(1, Math.floor(wallMs));
   for (const { ageMs, hasFailed, key, pauseMs } of activity.leases) {
     const lease = writer.open(2);
@@ -209,6 +212,7 @@ function writeHeartbeat(writer: ProtoWriter, { activity, gapMs, isSign, status, 
   for (const id of activity.delivered) writer.text(3, id);
   if (isSign === true) writer.bool(6, true);
   if (gapMs !== undefined) writer.int(5, Math.ceil(gapMs));
+  if (pausedMs !== undefined) writer.int(7, Math.ceil(pausedMs));
   if (status !== undefined) {
     const start = writer.open(4);
     writer.text(1, status.configurationHash).int(2, status.alerts).text(3, status.alertsHash);
@@ -293,6 +297,7 @@ function readHello(fields: ProtoReader): Hello {
 function readHeartbeat(fields: ProtoReader): Heartbeat {
   let wallMs = 0;
   let gapMs = 0;
+  let pausedMs = 0;
   let isSign = false;
   let status: ReplicaStatus | undefined;
   const leases: LeaseReport[] = [];
@@ -308,6 +313,7 @@ function readHeartbeat(fields: ProtoReader): Heartbeat {
     } else if (fields.field === 4) status = fields.message(readStatus);
     else if (fields.field === 5) gapMs = fields.uint();
     else if (fields.field === 6) isSign = fields.uint() !== 0;
+    else if (fields.field === 7) pausedMs = fields.uint();
     else fields.skip();
   }
   return {
@@ -316,6 +322,7 @@ function readHeartbeat(fields: ProtoReader): Heartbeat {
     activity: { leases, delivered },
     ...(status && { status }),
     ...(gapMs > 0 && { gapMs }),
+    ...(pausedMs > 0 && { pausedMs }),
     ...(isSign && { isSign }),
   };
 }

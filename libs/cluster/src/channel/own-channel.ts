@@ -41,6 +41,7 @@ import type {
   Question,
   ReplicaStatus,
 } from './envelope.ts';
+import { ABSENT_WHEN_SLOW_MS, HeartbeatGaps } from './heartbeat-gaps.ts';
 import { Outbox } from './outbox.ts';
 import type { OutboxItem } from './outbox.ts';
 import { PeerLink } from './peer-link.ts';
@@ -58,9 +59,6 @@ const ABSENT_DESPITE_TCP_MS = 2 * ABSENT_MS;
  * it, which would cost all of them more CPU.
  */
 const GAPS_UNTIL_ABSENT = 4;
-const ABSENT_WHEN_SLOW_MS = 10_000;
-const MIN_REPORTED_GAP_MS = 1000;
-const GAP_REPORTED_FOR_MS = 30_000;
 /** A replica that is silent for this long gets a ping over TCP. */
 const TCP_PING_AFTER_MS = 1200;
 /** Pings an absent replica this often, since it may be alive and only its packets may be lost. */
@@ -176,6 +174,8 @@ interface Peer {
   /** Its last message said that it holds no leases. */
   isIdle: boolean;
   roundTripMs: number | undefined;
+  fastestRoundTripMs: number | undefined;
+  pausedMs: number | undefined;
   propagationMs: number | undefined;
   /** Its wall clock minus ours. Each value is too low by the time that the message was on its way. */
   skews: number[];
@@ -195,11 +195,9 @@ export class OwnChannel {
   #listeningSince = -Infinity;
   #status: ReplicaStatus | undefined;
   #heartbeats = 0;
-  #heartbeatAt: MonoMs | undefined;
   /** Older releases need a list in every heartbeat. */
   #lastList = { activity: NO_ACTIVITY, at: 0 };
-  /** The recent gaps between our own heartbeats that are worth reporting. */
-  #gaps: { readonly ms: number; readonly endedAt: MonoMs }[] = [];
+  readonly #gaps = new HeartbeatGaps();
   /** A foreign peer that was declared dead may only be paused. It still gets gossip, and does not catch up. */
   #foreignLeftAt: MonoMs = -Infinity;
   #flushedAt: MonoMs = -Infinity;
@@ -294,6 +292,8 @@ export class OwnChannel {
       dueTimer: undefined,
       isIdle: true,
       roundTripMs: undefined,
+      fastestRoundTripMs: undefined,
+      pausedMs: undefined,
       propagationMs: undefined,
       skews: [],
       status: undefined,
@@ -376,10 +376,16 @@ export class OwnChannel {
     this.#flushUrgent();
     const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
     const wallMs = Math.max(0, this.#deps.clock.wall());
-    const gapMs = this.#longestGapMs();
     const now = this.#deps.clock.mono();
+    this.#gaps.onHeartbeat(now);
+    const { expectedMs: gapMs, pausedMs } = this.#gaps;
     if (activity !== undefined) this.#lastList = { activity, at: now };
-    const rest = { wallMs, ...(status && { status }), ...(gapMs > 0 && { gapMs }) };
+    const rest = {
+      wallMs,
+      ...(status && { status }),
+      ...(gapMs > 0 && { gapMs }),
+      ...(pausedMs !== undefined && { pausedMs }),
+    };
     for (const peer of this.#peers.values()) {
       if (!peer.isTocsin) continue;
       const list =
@@ -388,16 +394,6 @@ export class OwnChannel {
           : { activity: aged(this.#lastList.activity, now - this.#lastList.at) };
       this.#send(peer, { type: 'heartbeat', ...list, ...rest });
     }
-  }
-
-  /** To be called for each own heartbeat. A gap that nobody would wait for is an outage and is not reported. */
-  #longestGapMs(): number {
-    const now = this.#deps.clock.mono();
-    const ms = now - (this.#heartbeatAt ?? now);
-    this.#heartbeatAt = now;
-    this.#gaps = this.#gaps.filter(({ endedAt }) => now - endedAt < GAP_REPORTED_FOR_MS);
-    if (ms > MIN_REPORTED_GAP_MS && ms < ABSENT_WHEN_SLOW_MS) this.#gaps.push({ ms, endedAt: now });
-    return Math.max(0, ...this.#gaps.map((gap) => gap.ms));
   }
 
   /** To be called when the main thread of this replica has stopped responding. */
@@ -441,17 +437,25 @@ export class OwnChannel {
 
   onRoundTrip(name: string, roundTripMs: number): void {
     const peer = this.#peers.get(name);
-    if (peer !== undefined) peer.roundTripMs = roundTripMs;
+    if (peer === undefined) return;
+    peer.roundTripMs = roundTripMs;
+    peer.fastestRoundTripMs = Math.min(roundTripMs, peer.fastestRoundTripMs ?? Infinity);
   }
 
   facts(): readonly PeerFacts[] {
-    return [...this.#peers.values()].map(({ name, roundTripMs, propagationMs, skews, status }) => ({
-      name,
-      ...(roundTripMs !== undefined && { roundTripMs }),
-      ...(propagationMs !== undefined && { propagationMs }),
-      ...(skews.length > 0 && { clockSkewMs: Math.max(...skews) + (roundTripMs ?? 0) / 2 }),
-      ...(status && { status }),
-    }));
+    const peers = [...this.#peers.values()].map(
+      ({ name, roundTripMs, fastestRoundTripMs = 0, propagationMs, pausedMs, skews, status }) => ({
+        name,
+        ...(roundTripMs !== undefined && { roundTripMs }),
+        ...(propagationMs !== undefined && { propagationMs }),
+        ...(pausedMs !== undefined && { pausedMs }),
+        // A slower round trip may contain a pause of either replica.
+        ...(skews.length > 0 && { clockSkewMs: Math.max(...skews) + fastestRoundTripMs / 2 }),
+        ...(status && { status }),
+      }),
+    );
+    const { pausedMs } = this.#gaps;
+    return pausedMs === undefined ? peers : [...peers, { name: this.#deps.name(), pausedMs }];
   }
 
   /** Tells a replica that our main thread has merged one of its envelopes. */
@@ -610,7 +614,9 @@ export class OwnChannel {
     );
   }
 
-  #onHeartbeat(peer: Peer, seq: number, { wallMs, activity, status, gapMs = 0, isSign }: Heartbeat): void {
+  #onHeartbeat(peer: Peer, seq: number, heartbeat: Heartbeat): void {
+    const { wallMs, activity, status, gapMs = 0, pausedMs, isSign } = heartbeat;
+    peer.pausedMs = pausedMs;
     const ageMs = this.#ageOf(peer, wallMs);
     const listenedMs = this.#deps.reading.listenedMs();
     peer.heardAt = Math.max(peer.heardAt ?? listenedMs, listenedMs - ageMs);

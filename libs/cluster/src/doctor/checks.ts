@@ -55,6 +55,8 @@ export type CheckName =
   | 'api-refused'
   | 'bus-login'
   | 'bus-unreachable'
+  | 'short-of-cpu'
+  | 'replica-paused'
   | 'peer-unresolved'
   | 'peer-is-self'
   | 'peer-stale'
@@ -110,7 +112,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'api-silent': {
     severity: 'error',
     isTransient: 'by-address',
-    fix: 'Start that alertmanager, or correct its URL.',
+    fix: 'Start that alertmanager, or correct its URL. If the request has timed out, it may be paused or short of CPU.',
     detect: (scene) =>
       withoutAnswer(scene, ({ kind, reason }) => kind === 'alertmanager' && reason === 'failed'),
   },
@@ -131,6 +133,37 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     isSplitting: true,
     fix: 'Start the server, or correct --cluster.redis-address or --cluster.nats-url and their TLS settings. The replicas reconnect by themselves. Until then, people may be notified twice.',
     detect: (scene) => busErrors(scene, false),
+  },
+  'short-of-cpu': {
+    severity: 'warning',
+    isTransient: true,
+    isSplitting: true,
+    fix: 'Raise or remove its CPU limit, or move it to a machine with less load. Until then, notifications may be late or arrive twice, and its network and clock cannot be checked.',
+    detect: (scene) => [
+      ...[...scene.shortOfCpu.values()].map(
+        ({ name, pausedMs = 0 }) =>
+          `${name} is short of CPU: it pauses again and again, for up to ${(pausedMs / 1000).toFixed(1)} s`,
+      ),
+      ...unique(
+        scene
+          .observed(
+            ({ observer, probe }) => probe.tcp === 'interrupted' && !scene.shortOfCpu.has(observer.name),
+          )
+          .map(({ who }) => `${who} got no CPU time for a while when it checked the cluster ports`),
+      ),
+    ],
+  },
+  'replica-paused': {
+    severity: 'error',
+    isTransient: 'by-address',
+    isSplitting: true,
+    fix: 'The process there is probably paused or short of CPU. Resume or restart it, or give it more CPU. If it runs normally, check the port in --cluster.peer and any proxy in front of it.',
+    detect: (scene) =>
+      unique(
+        scene
+          .observed((entry) => entry.probe.tcp === 'unanswered' && !scene.isSlow(entry))
+          .map(({ probe }) => `${scene.nameOf(probe.address)} accepts connections but does not answer`),
+      ),
   },
   'peer-unresolved': {
     severity: 'error',
@@ -317,7 +350,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'clock-skew': {
     severity: 'error',
     fix: 'Synchronise the clocks of all machines, for example with chrony or systemd-timesyncd.',
-    detect: ({ replicas }) => skewsOf(replicas),
+    detect: ({ replicas, shortOfCpu }) => skewsOf(replicas, shortOfCpu),
   },
   'secret-file': {
     severity: 'error',
@@ -550,14 +583,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'notice',
     isSymptom: true,
     fix: 'Nothing to do. Features that only Tocsin has, such as acknowledged log entries, work when all members are Tocsin replicas.',
-    detect: ({ replicas }) =>
-      unique(
-        replicas.flatMap(({ members }) =>
-          members
-            .filter(({ isTocsin }) => !isTocsin)
-            .map(({ name, address }) => `${name} (${address}) is another Alertmanager`),
-        ),
-      ),
+    detect: ({ replicas }) => foreignMembers(replicas),
   },
   version: {
     severity: 'notice',
@@ -641,6 +667,20 @@ const unseenReplicas = (replicas: Scene['replicas']): readonly string[] =>
       }),
   );
 
+/** A replica that was declared dead during a pause looks foreign to a peer until it has greeted that peer again. */
+function foreignMembers(replicas: Scene['replicas']): readonly string[] {
+  // The report that is made up for a Prometheus Alertmanager has no hash, and only guesses what its peers are.
+  const known = replicas
+    .filter(({ configurationHash }) => configurationHash !== '')
+    .flatMap(({ members }) => members);
+  return unique(
+    replicas
+      .flatMap(({ members }) => members)
+      .filter(({ isTocsin, name }) => !isTocsin && !known.some((each) => each.isTocsin && each.name === name))
+      .map(({ name, address }) => `${name} (${address}) is another Alertmanager`),
+  );
+}
+
 function separateClusters(replicas: Scene['replicas']): readonly string[] {
   const parts = partsOf(replicas);
   return parts.length < 2 ? [] : parts.map((names) => `separate cluster: ${list(names)}`);
@@ -713,7 +753,7 @@ const unreached = (scene: Scene, tcp: 'refused' | 'silent'): readonly ObservedAd
 function links(scene: Scene, matches: (entry: ObservedAddress) => boolean): readonly string[] {
   const lines = new Map<string, string>();
   for (const { who, observer, probe } of scene.observed(
-    (entry) => entry.probe.isSelf !== true && matches(entry),
+    (entry) => entry.probe.isSelf !== true && !scene.isSlow(entry) && matches(entry),
   )) {
     const ends = [observer.examination.address, probe.address].sort(compareUtf8).join(' ');
     if (!lines.has(ends)) lines.set(ends, `${who} and ${scene.nameOf(probe.address)}`);

@@ -1,7 +1,7 @@
 /** Compares settings, clocks and members that should agree between replicas. */
 import { compareUtf8 } from '@tocsin/wire';
 import type { ObservedReplica } from './report.ts';
-import { counted, list, unique } from './scene.ts';
+import { counted, list, unique, type Scene } from './scene.ts';
 
 /**
  * A larger difference can make replicas order log entries wrongly, so that one overwrites what another wrote.
@@ -98,7 +98,10 @@ export function mergedClusters(replicas: readonly ObservedReplica[]): readonly s
 }
 
 /** Clocks that differ from those of the other replicas. */
-export function skewsOf(replicas: readonly ObservedReplica[]): readonly string[] {
+export function skewsOf(
+  replicas: readonly ObservedReplica[],
+  shortOfCpu: Scene['shortOfCpu'],
+): readonly string[] {
   const clocks = replicas
     .flatMap(({ name, clock }) => (clock === undefined ? [] : [{ name, ...clock }]))
     .sort((left, right) => left.offsetMs - right.offsetMs);
@@ -111,9 +114,11 @@ export function skewsOf(replicas: readonly ObservedReplica[]): readonly string[]
   );
   if (measured.length > 0) return measured;
   // The replicas also know the clocks of members that were not asked, or that took long to answer.
+  // A heartbeat that is delayed by a pause looks like a clock that is behind.
   return replicas.flatMap(({ name, members }) =>
     members
-      .filter(({ clockSkewMs = 0 }) => isApart(clockSkewMs, 0))
+      .filter((member) => !shortOfCpu.has(name) && !shortOfCpu.has(member.name))
+      .filter(({ clockSkewMs = 0, roundTripMs = 0 }) => isApart(clockSkewMs, roundTripMs / 2))
       .map((member) => skewText(member.name, name, member.clockSkewMs ?? 0)),
   );
 }

@@ -4,9 +4,12 @@
  * Examines peers from one place in the network: what their names resolve to, and what answers there over TCP
  * and UDP. It speaks the protocol of the cluster but does not join it. A running replica uses the sockets of
  * its cluster port, `tocsin doctor` opens its own. `checks.ts` interprets the results.
+ *
+ * A missing answer alone says nothing about the network, because either process may have been paused. So the
+ * results distinguish these cases (docs/adr/0114-pauses-are-not-network-faults.md).
  */
-import { AppError } from '@tocsin/kernel';
-import type { ByteStream, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
+import { AppError, withTimeout } from '@tocsin/kernel';
+import type { ByteStream, Cancel, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
 import { hostPortOf } from '../memberlist/address.ts';
 import { sendRequest } from '../memberlist/exchange.ts';
 import { PACKET_BYTES } from '../memberlist/limits.ts';
@@ -48,7 +51,12 @@ interface ExamineSubject {
 }
 
 const TCP_TIMEOUT_MS = 3000;
-const PACKET_TIMEOUT_MS = 500;
+const PACKET_GAP_MS = 500;
+/** An ack still counts when `roundTrip` has tried everything. */
+const LATE_ACK_MS = 9000;
+const PAUSE_TICK_MS = 250;
+/** After a pause of this length, a deadline may have passed although the answer was there. */
+const PAUSE_MS = 1000;
 /** Single packets can get lost, but not this many in a row. */
 const PACKET_TRIES = 4;
 const SMALL_PACKET_BYTES = 0;
@@ -56,7 +64,7 @@ const SMALL_PACKET_BYTES = 0;
 const MAX_PROBED = 64;
 const MAX_LISTED = 256;
 
-/** Never rejects. Takes at most about ten seconds. */
+/** Never rejects. Takes about three seconds if a peer does not answer, and rarely more than ten. */
 export async function examine(deps: ExamineDeps, subject: ExamineSubject): Promise<Examination> {
   const lookups = await Promise.all(subject.peers.map((peer) => lookUp(deps.resolver, peer)));
   const found = new Set([...lookups.flatMap(({ addresses }) => addresses), ...subject.members]);
@@ -77,32 +85,69 @@ async function lookUp(resolver: Resolver, peer: string): Promise<PeerLookup> {
 }
 
 async function probe(deps: ExamineDeps, subject: ExamineSubject, address: HostPort): Promise<PeerProbe> {
-  const [stream, packets] = await Promise.all([
-    subject.members.includes(address) ? pingOverTcp(deps, address) : requestState(deps, subject, address),
-    sendPackets(deps, subject, address),
-  ]);
-  return { address, ...stream, ...packets };
+  const stopWatching = watchForPause(deps);
+  const found = await probeAddress(deps, subject, address);
+  const isInterrupted = stopWatching() && found.tcp !== 'answered' && found.tcp !== 'refused';
+  return isInterrupted ? { address, tcp: 'interrupted' } : { address, ...found };
+}
+
+/** The returned function ends the watch, and says whether this thread was paused during it. */
+function watchForPause({ clock, timers }: ExamineDeps): () => boolean {
+  let tickedAt = clock.mono();
+  let isPaused = false;
+  let cancel: Cancel;
+  const tick = (): void => {
+    isPaused ||= clock.mono() - tickedAt > PAUSE_MS;
+    tickedAt = clock.mono();
+    cancel = timers.after(PAUSE_TICK_MS, tick);
+  };
+  tick();
+  return () => {
+    cancel();
+    return isPaused || clock.mono() - tickedAt > PAUSE_MS;
+  };
+}
+
+async function probeAddress(
+  deps: ExamineDeps,
+  subject: ExamineSubject,
+  to: HostPort,
+): Promise<Omit<PeerProbe, 'address'>> {
+  const asking = subject.members.includes(to) ? pingOverTcp(deps, to) : requestState(deps, subject, to);
+  const askAgain = async (): Promise<TcpOutcome> => {
+    const { tcp } = await asking;
+    return tcp === 'answered' ? (await pingOverTcp(deps, to)).tcp : tcp;
+  };
+  const [stream, small] = await Promise.all([asking, roundTrip(deps, to, SMALL_PACKET_BYTES, askAgain)]);
+  if (typeof small !== 'number') return { ...stream, tcp: small };
+  const large = await roundTrip(deps, to, PACKET_BYTES - subject.packetOverheadBytes, askAgain);
+  const isKnown = typeof large === 'number' || large === 'answered';
+  return { ...stream, packetMs: small, ...(isKnown && { carriesLarge: large !== 'answered' }) };
 }
 
 // ---- packets ----------------------------------------------------------------------------------------
 
-async function sendPackets(
+/**
+ * Resolves with the milliseconds until the first ack, however late it is. Without one, the result is that of
+ * `askAgain`. Only `answered` means that the packets were lost, because the peer has run since they were sent.
+ */
+async function roundTrip(
   deps: ExamineDeps,
-  { packetOverheadBytes }: ExamineSubject,
   to: HostPort,
-): Promise<Pick<PeerProbe, 'packetMs' | 'carriesLarge'>> {
-  const packetMs = await roundTrip(deps, to, SMALL_PACKET_BYTES);
-  if (packetMs === undefined) return {};
-  const large = await roundTrip(deps, to, PACKET_BYTES - packetOverheadBytes);
-  return { packetMs, carriesLarge: large !== undefined };
-}
-
-async function roundTrip(deps: ExamineDeps, to: HostPort, bytes: number): Promise<number | undefined> {
+  bytes: number,
+  askAgain: () => Promise<TcpOutcome>,
+): Promise<number | TcpOutcome> {
+  let onAck = (_ms: number): void => undefined;
+  const ack = new Promise<number>((resolve) => (onAck = resolve));
+  const ackSoon = (): Promise<number | undefined> =>
+    withTimeout(deps.timers, PACKET_GAP_MS, 'the ping', ack).catch(() => undefined);
   for (let attempt = 0; attempt < PACKET_TRIES; attempt++) {
-    const ms = await deps.ping(to, bytes, PACKET_TIMEOUT_MS);
+    void deps.ping(to, bytes, LATE_ACK_MS).then((ms) => ms !== undefined && onAck(ms));
+    const ms = await ackSoon();
     if (ms !== undefined) return ms;
   }
-  return undefined;
+  const tcp = await askAgain();
+  return tcp === 'answered' ? ((await ackSoon()) ?? tcp) : tcp;
 }
 
 // ---- streams ----------------------------------------------------------------------------------------
@@ -177,6 +222,7 @@ function livingMembersOf({ nodes }: PushPull): readonly ListedMember[] {
 async function outcomeOf(deps: ExamineDeps, to: HostPort, thrown: unknown): Promise<TcpOutcome> {
   if (!(thrown instanceof AppError)) throw thrown;
   if (thrown.facts['refused'] === true) return 'refused';
+  if (thrown.facts['unanswered'] === true) return 'unanswered';
   if (thrown.facts['noTls'] === true) return 'no-tls';
   const hasAnswered = thrown.code === 'invalid' || thrown.facts['cutShort'] === true;
   return hasAnswered ? identify(deps, to) : 'silent';

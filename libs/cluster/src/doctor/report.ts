@@ -22,8 +22,12 @@ export interface PeerLookup {
 export type TcpOutcome =
   | 'answered'
   | 'refused'
-  /** No connection, or no answer. */
+  /** No connection was made in time. */
   | 'silent'
+  /** The connection was accepted, but no answer came. The kernel accepts connections for a paused process, too. */
+  | 'unanswered'
+  /** No member answered, but that proves nothing, because the process that asked was paused meanwhile. */
+  | 'interrupted'
   /** Closed without an answer. Members do this to strangers, so label, key or TLS may differ. */
   | 'closed'
   /** A member that does not use our label or encryption. */
@@ -40,7 +44,7 @@ export interface PeerProbe {
   readonly tcp: TcpOutcome;
   /** Round trip of a small packet in milliseconds. Absent if none of several packets was answered. */
   readonly packetMs?: number;
-  /** Whether packets of the full gossip size are answered. Absent if this was not tried. */
+  /** Whether packets of the full gossip size are answered. Absent if this is unknown. */
   readonly carriesLarge?: boolean;
   /** The address belongs to the member that examined it. */
   readonly isSelf?: boolean;
@@ -84,6 +88,8 @@ export interface MemberReport extends Member {
   readonly propagationMs?: number;
   /** Its clock minus ours. */
   readonly clockSkewMs?: number;
+  /** Its longest pause of the last minute. Absent unless it pauses again and again. */
+  readonly pausedMs?: number;
   readonly configurationHash?: string;
   /** Number of alerts that it has. */
   readonly alerts?: number;

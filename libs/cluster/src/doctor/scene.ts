@@ -50,6 +50,8 @@ export class Scene {
   readonly all: readonly ObservedAddress[];
   /** The asking machine cannot reach any cluster port, although the replicas answer over HTTP. */
   readonly isOutside: boolean;
+  /** The members that pause again and again, by name. */
+  readonly shortOfCpu: ReadonlyMap<string, MemberReport>;
 
   constructor({ replicas, schedulers = [], unanswered, own }: Observations) {
     this.replicas = [...replicas].sort((left, right) => compareUtf8(left.name, right.name));
@@ -65,7 +67,7 @@ export class Scene {
       own !== undefined &&
       replicas.length > 0 &&
       own.probes.length > 0 &&
-      own.probes.every(({ tcp }) => tcp === 'silent' || tcp === 'refused');
+      own.probes.every((probe) => isDead(probe) || probe.tcp === 'unanswered');
     if (own !== undefined && !this.isOutside) {
       const members = new Set(this.replicas.flatMap((each) => each.members.map(({ address }) => address)));
       const probes = own.probes.filter(
@@ -75,6 +77,10 @@ export class Scene {
     }
     this.observers = observers;
     this.all = observers.flatMap(observedBy);
+    const paused = this.replicas.flatMap(({ members }) =>
+      members.filter(({ pausedMs }) => pausedMs !== undefined),
+    );
+    this.shortOfCpu = new Map(paused.map((member) => [member.name, member]));
   }
 
   observed(matches: (entry: ObservedAddress) => boolean): readonly ObservedAddress[] {
@@ -91,6 +97,13 @@ export class Scene {
   get alone(): readonly Observer[] {
     return this.observers.filter(
       ({ name, members, examination }) => name !== '' && members.length < 2 && examination.lookups.length > 0,
+    );
+  }
+
+  /** Whether the observer or the member at the address is short of CPU. Their sockets may then drop packets. */
+  isSlow({ observer, probe }: ObservedAddress): boolean {
+    return [...this.shortOfCpu.values()].some(
+      ({ name, address }) => name === observer.name || address === probe.address,
     );
   }
 

@@ -98,7 +98,9 @@ export async function dialLasting(streams: StreamLink, to: HostPort, timeoutMs: 
 }
 
 const tooLate = (to: HostPort, timeoutMs: number): AppError =>
-  new AppError('deadline', `peer ${to}: did not answer within ${timeoutMs} ms`);
+  new AppError('deadline', `peer ${to}: did not answer within ${timeoutMs} ms`, {
+    facts: { unanswered: true },
+  });
 
 const endedEarly = (to: HostPort, cause: unknown): AppError =>
   new AppError('unavailable', `peer ${to}: closed the connection before the exchange was over`, {

@@ -292,6 +292,10 @@ export const tocsinDescriptor: object = {
                     "isSign": {
                       "type": "bool",
                       "id": 6
+                    },
+                    "pausedMs": {
+                      "type": "uint64",
+                      "id": 7
                     }
                   }
                 },

@@ -149,18 +149,20 @@ class FramedSockets {
     return new Promise((resolve, reject) => {
       const { host } = parseHostPort(to, 'address');
       const secure = connectTls({ ...tls?.client, socket, host });
-      const fail = (cause: Error): void => {
+      const fail = (cause: Error, unanswered = false): void => {
         clearTimeout(timer);
         secure.destroy();
         socket.destroy();
         const why = `TLS: ${messageOf(cause)}`;
         this.#warnings.warn(
-          'Cannot connect to a member by TLS; check --cluster.tls-config on both sides, and that the certificates contain a name from --cluster.peer or the address',
+          unanswered
+            ? 'A member does not answer the TLS handshake; check whether it or this replica is paused or short of CPU'
+            : 'Cannot connect to a member by TLS; check --cluster.tls-config on both sides, and that the certificates contain a name from --cluster.peer or the address',
           { to, err: why },
         );
-        reject(new AppError('unavailable', `${to}: ${why}`, { cause, facts: { noTls: true } }));
+        reject(new AppError('unavailable', `${to}: ${why}`, { cause, facts: { noTls: true, unanswered } }));
       };
-      const timer = setTimeout(() => fail(new Error(`no handshake within ${timeoutMs} ms`)), timeoutMs);
+      const timer = setTimeout(() => fail(new Error(`no handshake within ${timeoutMs} ms`), true), timeoutMs);
       secure.once('error', fail);
       secure.once('secureConnect', () => {
         clearTimeout(timer);
