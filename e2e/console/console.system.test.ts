@@ -16,6 +16,16 @@ describe.skipIf(!has('chromium'))('the console', () => {
     const browser = await startBrowser(stage);
     const { page, pageErrors } = await openTab(browser);
 
+    // A replica that is still fetching alerts does not claim that there are none.
+    await page.route(/tocsin\/cluster$/, async (route) => {
+      const report = (await (await route.fetch()).json()) as object;
+      await route.fulfill({ json: { ...report, awaitedPeers: ['am-1'] } });
+    });
+    await page.goto(url);
+    await page.waitForSelector('.trouble:has-text("Alerts may be missing")');
+    expect(await page.innerText('h1')).toBe('It does not know yet what is firing');
+    await page.unrouteAll({ behavior: 'wait' });
+
     await page.goto(url);
     await page.waitForSelector('h1:has-text("No alert has arrived yet")');
     await beginIncident(replicas);

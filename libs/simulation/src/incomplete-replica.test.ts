@@ -48,7 +48,7 @@ it('says that it is incomplete, and keeps fetching from a peer that needs 20 sec
     const atStart = await signsOf(cluster);
     await cluster.run(120_000);
     expect(cluster.at(0).tenant.alerts.size).toBe(2);
-    expect(atStart).toEqual({ metric: 1, seen: ['am-0 has not yet fetched all alerts from am-1'] });
+    expect(atStart).toEqual({ metric: 1, seen: ['am-0 is still fetching alerts from am-1'] });
     expect(await signsOf(cluster)).toEqual({ metric: 0, seen: undefined });
   }));
 

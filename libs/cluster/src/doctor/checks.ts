@@ -478,12 +478,10 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'alerts-incomplete': {
     severity: 'warning',
     isTransient: true,
-    fix: 'Wait, since it keeps fetching them. If this lasts, give both replicas more CPU, and check the network between them. Until then, its notifications may lack alerts, and it may notify of alerts that a missing one inhibits.',
+    fix: 'Wait until it has them all. If that takes more than a few minutes, give these replicas more CPU, and check the network between them. Until then, alerts may be missing from its pages and notifications, and people may be notified of alerts that should be inhibited.',
     detect: ({ replicas }) =>
       replicas.flatMap(({ name, awaitedPeers }) =>
-        awaitedPeers === undefined
-          ? []
-          : [`${name} has not yet fetched all alerts from ${list(awaitedPeers)}`],
+        awaitedPeers === undefined ? [] : [`${name} is still fetching alerts from ${list(awaitedPeers)}`],
       ),
   },
   alerts: {

@@ -11,11 +11,12 @@ interface Props {
   readonly page: ProblemPage;
   readonly health: ReceiversHealth | undefined;
   readonly isCalm: boolean;
+  readonly isIncomplete: boolean;
 }
 
 /** The likely cause, or what can be said without one. It always has the same place, so that nothing moves. */
-export function Headline({ page, health, isCalm }: Props): ReactElement {
-  if (isCalm && page.isStarting) return <Starting />;
+export function Headline({ page, health, isCalm, isIncomplete }: Props): ReactElement {
+  if (isCalm && (page.isStarting || isIncomplete)) return <Starting />;
   if (isCalm) return <Calm page={page} health={health} />;
   if (page.cause !== null) return <Cause page={page} problem={page.cause.problem} why={page.cause.why} />;
   return <Overview page={page} />;
@@ -115,7 +116,7 @@ function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
   );
 }
 
-function Calm({ page, health }: Omit<Props, 'isCalm'>): ReactElement {
+function Calm({ page, health }: Pick<Props, 'page' | 'health'>): ReactElement {
   const last = (health?.receivers ?? []).reduce<ReceiversHealth['receivers'][number] | undefined>(
     (found, each) => ((each.lastDeliveredAt ?? '') > (found?.lastDeliveredAt ?? '') ? each : found),
     undefined,

@@ -76,13 +76,14 @@ export function Now(): ReactElement {
     );
   const isFiltered = view.filters.length > 0 || view.receiver !== '' || words !== '';
   const isCalm = !isFiltered && problems.every(isHeartbeat);
+  const { isIncomplete = false, missing = [] } = replicas ?? {};
   return (
     <>
       <div className="head">
-        <Headline page={page} health={health} isCalm={isCalm} />
+        <Headline page={page} health={health} isCalm={isCalm} isIncomplete={isIncomplete} />
         <Figures page={page} />
       </div>
-      <Trouble page={page} health={health} missing={replicas?.missing ?? []} />
+      <Trouble page={page} health={health} missing={missing} isIncomplete={isIncomplete} />
       {isPlainCluster && (
         <p className="message dim">
           This cluster runs Prometheus Alertmanager, which does not report who was notified.

@@ -11,6 +11,7 @@ const SHOWN_MAX = 3;
 /** One line about what does not work in Tocsin itself. Nothing if all is well. */
 export function Trouble({
   health,
+  isIncomplete,
   missing,
   page,
 }: {
@@ -18,9 +19,10 @@ export function Trouble({
   readonly health: ReceiversHealth | undefined;
   /** Names of the missing replicas. */
   readonly missing: readonly string[];
+  readonly isIncomplete: boolean;
 }): ReactElement | null {
   const failing = (health?.receivers ?? []).filter(isFailing);
-  if (failing.length === 0 && missing.length === 0) return null;
+  if (failing.length === 0 && missing.length === 0 && !isIncomplete) return null;
   const others = failing.length - SHOWN_MAX;
   return (
     <section className="trouble" aria-label="Trouble with notifications">
@@ -34,6 +36,11 @@ export function Trouble({
       {missing.length > 0 && (
         <span>
           <b>{listed(missing)}</b> {missing.length === 1 ? 'is' : 'are'} missing
+        </span>
+      )}
+      {isIncomplete && (
+        <span>
+          <b>Alerts may be missing here</b>, because this replica is still fetching them from the others
         </span>
       )}
       <Link className="link" href={failing.length > 0 ? '/delivery' : '/cluster'}>

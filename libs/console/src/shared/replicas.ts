@@ -5,11 +5,14 @@ interface Replicas {
   readonly present: number;
   /** Names of the missing ones. */
   readonly missing: readonly string[];
+  /** The replica that answers has not fetched all alerts of its peers yet. */
+  readonly isIncomplete: boolean;
 }
 
-const replicasOf = ({ members, missingMembers = [] }: ClusterReport): Replicas => ({
+const replicasOf = ({ awaitedPeers, members, missingMembers = [] }: ClusterReport): Replicas => ({
   present: members.filter(({ isAbsent }) => !isAbsent).length,
   missing: [...members.filter(({ isAbsent }) => isAbsent), ...missingMembers].map(({ name }) => name),
+  isIncomplete: awaitedPeers !== undefined,
 });
 
 export const replicasQuery: {

@@ -24,6 +24,7 @@ export function Wall(): ReactElement {
     dataUpdatedAt,
     error,
   } = useAnswer<ProblemPage>(wallPath(parameters), { refetchIntervalInBackground: true });
+  const isIncomplete = useQuery(replicasQuery).data?.isIncomplete === true;
   const now = useNow(1_000);
   useTitle('Wall', { data: page, error });
   useKeys({ Escape: () => navigate('/') });
@@ -41,7 +42,7 @@ export function Wall(): ReactElement {
           text={error?.message ?? ''}
         />
       ) : (
-        <Lead {...leadOf(page)} />
+        <Lead {...leadOf({ ...page, isStarting: page.isStarting || isIncomplete })} />
       )}
       <div className="wall-clock">
         <time>{time(now)}</time>
@@ -150,6 +151,7 @@ function OwnTrouble(): ReactElement {
   const parts = [
     failing.size > 0 && `${listed([...failing])} cannot be notified`,
     missing.length > 0 && `${listed(missing)} missing`,
+    replicas?.isIncomplete === true && 'alerts may be missing',
   ];
   return <b>{parts.filter(Boolean).join(' · ')}</b>;
 }
