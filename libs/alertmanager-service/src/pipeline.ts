@@ -67,7 +67,7 @@ export async function runPipeline(
   alerts: readonly FlushAlert[],
   now: WallMs,
 ): Promise<CoveredUntil> {
-  const { position } = deps.cluster.view();
+  const { members, position } = deps.cluster.view();
   const waitMs = turnDelayMs(position, deps.peerTimeoutMs);
   const signal = new CancelSignal();
   const deadline = new Deadline(deps, now, signal);
@@ -94,6 +94,7 @@ export async function runPipeline(
       dueAt,
       wasDue: dueAlerts(atStart, inhibitor, dueAt),
       position,
+      peers: members.length - 1,
       deadline: () => deadline.at,
       allowUntil: (at: WallMs) => deadline.allowUntil(at),
       prolong: () => deadline.allowUntil(deps.clock.wall() + flushDeadlineMs(group.route.groupIntervalMs, 0)),

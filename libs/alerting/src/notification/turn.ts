@@ -52,7 +52,7 @@ export interface TurnQuestion {
   readonly heldSince: MonoMs | undefined;
   /** The flush or the start of a retry, plus the time spent waiting for the destination since then. */
   readonly waitingSince: MonoMs;
-  /** Number of other members. */
+  /** Number of other members, but at least as many as when the flush began. */
   readonly peers: number;
   readonly peerTimeoutMs: number;
   readonly extensionMaxMs: number;

@@ -31,6 +31,8 @@ export interface FlushContext {
   readonly wasDue: (alert: Alert) => boolean;
   /** The position of this replica when the flush began. */
   readonly position: number;
+  /** The number of other members at that time. */
+  readonly peers: number;
   /** Nothing waits any longer than this. */
   readonly deadline: () => WallMs;
   /**

@@ -103,6 +103,20 @@ describe('a replica whose turn has come', () => {
     expect(times(alertmanager)).toEqual([85]);
   });
 
+  it('waits for the next sender after it has waited for one that was then declared dead', async () => {
+    const { alertmanager, cluster, other } = await replica(2);
+    await fire(alertmanager);
+    await alertmanager.run(11 * SECOND);
+    other.holder = { peer: 'm0', since: alertmanager.world.now };
+    await alertmanager.run(79 * SECOND);
+    other.holder = { peer: 'm1', since: alertmanager.world.now };
+    cluster.change({ members: cluster.view().members.slice(1), position: 1 });
+    await alertmanager.run(30 * SECOND);
+    expect(times(alertmanager)).toEqual([]);
+    await alertmanager.run(MINUTE);
+    expect(times(alertmanager)).toHaveLength(1);
+  });
+
   it('asks the others before it takes over, even if it is first in turn', async () => {
     const { alertmanager, other } = await replica(0);
     other.holder = { peer: 'm1', since: 0 };

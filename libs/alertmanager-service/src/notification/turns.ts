@@ -121,7 +121,8 @@ function turnNow(
     positionAtFlush: context.position,
     heldSince: leases.holderOf(key)?.since,
     waitingSince,
-    peers: members.length - 1,
+    // The wait for a member that has died since must not use up the time of the next sender.
+    peers: Math.max(context.peers, members.length - 1),
     peerTimeoutMs,
     extensionMaxMs: extensionMaxMs(context.group.route.groupIntervalMs, peerTimeoutMs),
   });

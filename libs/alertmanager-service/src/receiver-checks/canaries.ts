@@ -172,6 +172,7 @@ function contextOf(deps: Deps, group: Group, trace: FlushTrace, now: WallMs): Fl
     dueAt: now,
     wasDue: () => false,
     position: deps.cluster.view().position,
+    peers: deps.cluster.view().members.length - 1,
     deadline: () => deadline,
     allowUntil: (at) => (deadline = Math.max(deadline, at)),
     prolong: () => undefined,
