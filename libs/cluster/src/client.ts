@@ -44,6 +44,11 @@ interface ClusterClientDeps extends Seams {
 const TICK_MS = 500;
 /** A thread that did not tick for longer has stalled, and its notification log may be outdated. */
 const STALL_MS = 1000;
+/**
+ * The limit for a replica whose peers expect gaps and wait at least twice as long for it. Each stall makes it
+ * repeat its claims, for which it lacks the CPU time.
+ */
+const STALL_WHEN_SLOW_MS = 2000;
 const CATCH_UP_MS = 2000;
 /** The worker itself takes at most 10 seconds. */
 const LEAVE_MS = 11_000;
@@ -73,6 +78,7 @@ class ClusterClient implements ClusterPort {
   #startedAt: MonoMs = 0;
   /** The worker's stamp at the last stall, so that one stall is counted once. */
   #stalledStamp: MonoMs | undefined;
+  #stallMs = STALL_MS;
   #catchUp: CatchUp | undefined;
   #catchUps = 0;
 
@@ -176,15 +182,15 @@ class ClusterClient implements ClusterPort {
       this.#deps.port.post({ type: 'heartbeat', activity: this.leases.activity() });
   }
 
-  /** Starts to catch up if this thread or the worker did not run for longer than `STALL_MS`. */
+  /** Starts to catch up if this thread or the worker did not run for too long. */
   #lookForStall(): void {
     const now = this.#deps.clock.mono();
     const mainGapMs = now - this.#lastRun;
     this.#lastRun = now;
     if (this.#phase !== 'running') return;
-    if (mainGapMs > STALL_MS) return this.#onStall('main', mainGapMs);
+    if (mainGapMs > this.#stallMs) return this.#onStall('main', mainGapMs);
     const stamp = Math.max(this.#deps.workerStamp(), this.#startedAt);
-    if (now - stamp <= STALL_MS || stamp === this.#stalledStamp) return;
+    if (now - stamp <= this.#stallMs || stamp === this.#stalledStamp) return;
     this.#stalledStamp = stamp;
     this.#onStall('worker', now - stamp);
   }
@@ -268,7 +274,11 @@ class ClusterClient implements ClusterPort {
         this.#handlers?.onAcknowledged?.(message.peer, message.entries);
         return;
       case 'stalled':
-        return this.#onStall('worker', message.forMs);
+        if (message.forMs > this.#stallMs) this.#onStall('worker', message.forMs);
+        return;
+      case 'slow':
+        this.#stallMs = message.isSlow ? STALL_WHEN_SLOW_MS : STALL_MS;
+        return;
       case 'caught-up':
         if (message.id === this.#catchUps) this.#finishCatchUp();
         return;

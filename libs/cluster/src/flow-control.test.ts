@@ -310,6 +310,37 @@ describe('a replica that is paused again and again', () => {
     expect(await at.world.runUntil(() => isAbsent(at.a, 'b') === true, 9000)).toBe(true);
   });
 
+  it('need not catch up after its usual pauses, but after longer ones and when it has recovered', async () => {
+    const at = await trio();
+    const mustCatchUpAfter = async (pauseMs: number, thenMs: number): Promise<boolean> => {
+      await pauseFor(at, at.b, pauseMs);
+      await at.world.run(0);
+      const { mustClaim } = at.b.cluster.leases;
+      await at.world.run(thenMs);
+      return mustClaim;
+    };
+    expect(await mustCatchUpAfter(1200, 6000)).toBe(true);
+    expect(await mustCatchUpAfter(1200, 6000)).toBe(false);
+    expect(await mustCatchUpAfter(2200, 40_000)).toBe(true);
+    expect(await mustCatchUpAfter(1200, 0)).toBe(true);
+  });
+
+  it('sends fewer heartbeats, stays present, and still forwards entries', async () => {
+    const at = await trio();
+    await at.world.run(10_000);
+    const usualPackets = at.network.traffic.packets;
+    for (const replica of [at.a, at.b, at.c]) await pauseFor(at, replica, 1200);
+    await at.world.run(2000);
+    at.network.startCounting();
+    const before = at.a.views.length;
+    await at.world.run(10_000);
+    expect(at.network.traffic.packets).toBeLessThan(0.8 * usualPackets);
+    expect(at.a.views.slice(before)).toEqual([]);
+    at.network.partition([addressOf('a')], [addressOf('c')]);
+    for (const entry of entriesOf(at.world, 'k', 1)) at.a.cluster.broadcast('nfl', entry);
+    expect(await at.world.runUntil(() => at.c.received.length === 1, 1000)).toBe(true);
+  });
+
   it('reads the answer that waits in its socket before it takes silence for consent', async () => {
     const at = await trio();
     let isWon: boolean | undefined;

@@ -59,6 +59,8 @@ const ABSENT_DESPITE_TCP_MS = 2 * ABSENT_MS;
  * it, which would cost all of them more CPU.
  */
 const GAPS_UNTIL_ABSENT = 4;
+/** A slow replica leaves out a heartbeat without news if its last one is younger than this. */
+const SLOW_HEARTBEAT_MS = 900;
 /** A replica that is silent for this long gets a ping over TCP. */
 const TCP_PING_AFTER_MS = 1200;
 /** Pings an absent replica this often, since it may be alive and only its packets may be lost. */
@@ -135,6 +137,8 @@ interface OwnChannelDeps {
   onAlerts(peer: string, message: Uint8Array): void;
   /** Which members are Tocsin replicas, or which are absent, has changed. */
   onChange(): void;
+  /** `isSlow` has changed, and the other replicas were informed. */
+  onSlow(isSlow: boolean): void;
   onResent(): void;
   onEntriesDropped(entries: number): void;
 }
@@ -195,6 +199,8 @@ export class OwnChannel {
   #listeningSince = -Infinity;
   #status: ReplicaStatus | undefined;
   #heartbeats = 0;
+  #sentHeartbeatAt: MonoMs = -Infinity;
+  #ticks = 0;
   /** Older releases need a list in every heartbeat. */
   #lastList = { activity: NO_ACTIVITY, at: 0 };
   readonly #gaps = new HeartbeatGaps();
@@ -239,6 +245,16 @@ export class OwnChannel {
   isConnectedToAll(): boolean {
     if (this.#deps.clock.mono() - this.#foreignLeftAt < GOSSIP_TO_THE_DEAD_MS) return false;
     return this.#ring.length > 0 && this.#ring.every(({ link }) => link.isOpen);
+  }
+
+  /** Whether this replica has been short of CPU in the last 30 seconds. */
+  get isSlow(): boolean {
+    return this.#gaps.expectedMs > 0;
+  }
+
+  /** Whether this replica is slow and may send less, because all members know it and are connected. */
+  get isSaving(): boolean {
+    return this.isSlow && this.isConnectedToAll();
   }
 
   isTocsin(name: string): boolean {
@@ -374,11 +390,15 @@ export class OwnChannel {
   heartbeat(activity: Activity | undefined): void {
     // Peers order leases by sequence numbers, so earlier claims and answers must get lower ones.
     this.#flushUrgent();
-    const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
-    const wallMs = Math.max(0, this.#deps.clock.wall());
+    const wasSlow = this.isSlow;
     const now = this.#deps.clock.mono();
     this.#gaps.onHeartbeat(now);
     const { expectedMs: gapMs, pausedMs } = this.#gaps;
+    const isNews = activity !== undefined && !(isEmpty(activity) && isEmpty(this.#lastList.activity));
+    if (!isNews && wasSlow && this.isSaving && now - this.#sentHeartbeatAt < SLOW_HEARTBEAT_MS) return;
+    this.#sentHeartbeatAt = now;
+    const status = this.#heartbeats++ % STATUS_EVERY === 0 ? this.#status : undefined;
+    const wallMs = Math.max(0, this.#deps.clock.wall());
     if (activity !== undefined) this.#lastList = { activity, at: now };
     const rest = {
       wallMs,
@@ -394,6 +414,7 @@ export class OwnChannel {
           : { activity: aged(this.#lastList.activity, now - this.#lastList.at) };
       this.#send(peer, { type: 'heartbeat', ...list, ...rest });
     }
+    if (this.isSlow !== wasSlow) this.#deps.onSlow(this.isSlow);
   }
 
   /** To be called when the main thread of this replica has stopped responding. */
@@ -478,7 +499,8 @@ export class OwnChannel {
   /** Looks after the connections and checks for silent replicas. To be called every 250 ms. */
   tick(): void {
     const { reading } = this.#deps;
-    for (const { link } of this.#ring) link.tick();
+    // Each tick may confirm what was read, with a write of its own for every connection.
+    if (this.#ticks++ % 2 === 0 || !this.isSaving) for (const { link } of this.#ring) link.tick();
     for (const [connection, acceptedAt] of this.#anonymous) {
       if (reading.listenedMs() - acceptedAt > ANONYMOUS_MS) connection.close();
       else connection.confirm();
@@ -632,7 +654,7 @@ export class OwnChannel {
       this.#compareConfiguration(peer, status.configurationHash);
     }
     if (isSign === true) return;
-    const isIdle = activity.leases.length === 0 && activity.delivered.length === 0;
+    const isIdle = isEmpty(activity);
     if (!isIdle || !peer.isIdle) this.#deps.onActivity(peer.name, seq, aged(activity, ageMs));
     peer.isIdle = isIdle;
     // The replica knows us, but its Hello was lost.
@@ -868,6 +890,8 @@ export class OwnChannel {
     peer.dueTimer = { at: dueAt, cancel };
   }
 }
+
+const isEmpty = ({ leases, delivered }: Activity): boolean => leases.length === 0 && delivered.length === 0;
 
 /** Corrects the times in the leases of a heartbeat that is `byMs` old. */
 function aged(activity: Activity, byMs: number): Activity {

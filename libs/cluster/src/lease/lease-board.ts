@@ -216,7 +216,7 @@ export class LeaseBoard implements Leases {
     if (after.size > 0) this.#peerLeases.set(peer, after);
     else this.#peerLeases.delete(peer);
     for (const [key, lease] of before) if (!isSameState(lease, after.get(key))) this.#changed(key);
-    for (const key of after.keys()) if (!before.has(key)) this.#changed(key);
+    for (const [key, { failure }] of after) if (failure !== undefined && !before.has(key)) this.#changed(key);
     for (const id of activity.delivered)
       if (this.#deliveries.onPeerDelivered(peer, id)) this.#countDuplicate(peer, id);
   }
@@ -338,7 +338,6 @@ export class LeaseBoard implements Leases {
     const since = this.#deps.clock.mono();
     leases.set(key, { since, seq, failure: undefined });
     this.#peerLeases.set(peer, leases);
-    this.#changed(key);
   }
 
   // ---- deliveries -------------------------------------------------------------------------------------

@@ -63,7 +63,7 @@ export interface Leases {
    * recognise duplicates by `notificationId`; it is '' if this replica sent nothing itself.
    */
   delivered(key: LeaseKey, notificationId: string, entry: EntryStamp): void;
-  /** Calls `onChange` whenever something about the key may have changed. */
+  /** Calls `onChange` whenever the turn for the key may have come closer. A new holder is no such change. */
   watch(key: LeaseKey, onChange: () => void): Cancel;
 }
 

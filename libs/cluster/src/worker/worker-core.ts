@@ -164,7 +164,9 @@ class WorkerCore implements GossipCore {
         if (!this.#channel.isConnectedToAll()) this.#membership.broadcast(channel, part);
       },
       relay: (part, from) => {
-        if (this.#channel.isConnectedToAll()) this.#channel.relay(part, RELAY_REPLICAS, from);
+        // One is enough while all connections work, because each replica forwards what was new to it.
+        const count = this.#channel.isSlow ? 1 : RELAY_REPLICAS;
+        if (this.#channel.isConnectedToAll()) this.#channel.relay(part, count, from);
         else this.#membership.relay(part);
       },
     });
@@ -214,6 +216,7 @@ class WorkerCore implements GossipCore {
       // A copy, because posting a view would send the whole packet to the main thread.
       onAlerts: (peer, message) => this.#port.post({ type: 'alerts', peer, message: message.slice() }),
       onChange: () => this.#touchView(),
+      onSlow: (isSlow) => this.#port.post({ type: 'slow', isSlow }),
       onResent: () => this.#meter.add(clusterMetrics.resent, 1, {}),
       onEntriesDropped: (entries) => this.#onEntriesDropped(entries),
     });
