@@ -207,3 +207,27 @@ it.each([0, 3_000, 6_000])(
       expect(counts.join('')).toMatch(/^1+$/);
     }),
 );
+
+it('a slow replica fetches no alerts that its sender is about to bring, and the others within a minute', () =>
+  withUniverse({}, async (universe) => {
+    const [slow, other] = universe.alertmanagers;
+    const alertOf = (index: number) => [{ labels: { alertname: `Storm${index}` } }];
+    const busyFor = async (from: number, rounds: number): Promise<void> => {
+      for (let index = from; index < from + rounds; index++) {
+        await other?.post('/api/v2/alerts', alertOf(index + 2));
+        slow?.pause();
+        await universe.world.run(1_400);
+        slow?.resume();
+        await slow?.post('/api/v2/alerts', alertOf(index));
+        await universe.world.run(600);
+      }
+    };
+    await busyFor(0, 10);
+    await post(universe, 1);
+    await busyFor(10, 10);
+    const [fetchedEarly] = exchanged(universe, 'received');
+    expect(fetchedEarly).toBe(0);
+    await busyFor(20, 25);
+    const held = [...(slow?.tenant.alerts.alerts() ?? [])];
+    expect(held.map((alert) => alert.labels.get('alertname'))).toContain(labels.alertname);
+  }));

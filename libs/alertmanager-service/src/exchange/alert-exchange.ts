@@ -57,6 +57,13 @@ const ANNOUNCE_MS = 250;
 const PACKET_RECORDS = 30;
 /** Within this time, alerts usually arrive from their senders. */
 const SENDER_GRACE_MS = 500;
+/**
+ * A replica that is short of CPU gets to the requests of its senders later than its peers do. It would read each
+ * alert twice if it fetched copies meanwhile. So it waits while its senders bring changes, up to the limit, and
+ * compares checksums only once in that time.
+ */
+const INTAKE_GAP_MS = 10_000;
+const SENDER_GRACE_MAX_MS = 60_000;
 /** Limit for announced records that wait for `SENDER_GRACE_MS`. Checksums reveal what was dropped. */
 const WAITING_RECORDS_MAX = 1_000_000;
 const COMPARE_MS = 10_000;
@@ -84,6 +91,8 @@ const PAUSE_CHECK_MS = 1_000;
  * If this thread did not run for longer than this, alerts may have timed out without a question to others.
  */
 const PAUSE_MS = 3_000;
+/** A longer time between two checks shows that this thread is short of CPU. */
+const LATE_MS = PAUSE_CHECK_MS + 250;
 /** After such a pause, notifications wait at most this long for answers. */
 const RECOVERY_MS = 3_000;
 /** If comparisons bring nothing new, they become less frequent, down to one in this many rounds. */
@@ -123,6 +132,7 @@ export class AlertExchange {
   readonly #ending: EndingAlerts;
   /** Alerts to announce, and how many more times. */
   readonly #news = new Map<Tenant, Map<Fingerprint, number>>();
+  readonly #toAnswer = new Map<string, () => AlertMessageBody>();
   #cancelNews: Cancel | undefined;
   #cancelCompare: Cancel = () => undefined;
   #isStopped = false;
@@ -133,6 +143,9 @@ export class AlertExchange {
   #cancelPauseWatch: Cancel = () => undefined;
   /** When this thread was last known to run. */
   #ranAt: MonoMs;
+  #lateAt: MonoMs = -Infinity;
+  /** When a sender last changed an alert here. */
+  #changedAt: MonoMs = -Infinity;
   #recovering: Promise<void> | undefined;
   #listing: { readonly at: MonoMs; readonly ranges: readonly (readonly Listed[])[] } | undefined;
   /** Whether notifications no longer wait for the alerts of others. */
@@ -199,6 +212,7 @@ export class AlertExchange {
     let news = this.#news.get(tenant);
     if (news === undefined) this.#news.set(tenant, (news = new Map()));
     news.set(fingerprint, 2);
+    this.#changedAt = this.#ranAt;
     this.#ending.watch(tenant, alert);
     this.#cancelNews ??= this.#deps.timers.after(ANNOUNCE_MS, () => this.#announceNews());
   }
@@ -300,13 +314,11 @@ export class AlertExchange {
         return this.#compareWith(peer);
       // An absent replica gets an answer, too, since it may just have returned.
       case 'ask-ranges':
-        return this.#answerInOrder(() => this.#send(from, this.#answerRanges(body.id, body.ranges)));
+        return this.#answerInOrder(from, () => this.#answerRanges(body.id, body.ranges));
       case 'ask-records':
         return this.#send(from, this.#answerRecords(body.id, body.tenant, body.fingerprints));
       case 'ask-copies':
-        return this.#answerInOrder(() =>
-          this.#send(from, this.#answerCopies(body.id, body.tenant, body.fingerprints)),
-        );
+        return this.#answerInOrder(from, () => this.#answerCopies(body.id, body.tenant, body.fingerprints));
       case 'request':
         return this.requests.onRequest(from, body);
       case 'response':
@@ -314,8 +326,16 @@ export class AlertExchange {
     }
   }
 
-  #answerInOrder(answer: () => void): void {
-    runInOrder(this.#deps.timers, 'repair', SLICE_COST, answer);
+  /** A replica waits for one answer at a time, so its question replaces an earlier one that is still in the queue. */
+  #answerInOrder(peer: string, answer: () => AlertMessageBody): void {
+    const isQueued = this.#toAnswer.has(peer);
+    this.#toAnswer.set(peer, answer);
+    if (isQueued) return;
+    runInOrder(this.#deps.timers, 'repair', SLICE_COST, () => {
+      const newest = this.#toAnswer.get(peer) ?? answer;
+      this.#toAnswer.delete(peer);
+      this.#send(peer, newest());
+    });
   }
 
   get #isStarting(): boolean {
@@ -354,6 +374,7 @@ export class AlertExchange {
     const { clock, tenants } = this.#deps;
     const pausedMs = clock.mono() - this.#ranAt;
     this.#ranAt += pausedMs;
+    if (pausedMs > LATE_MS) this.#lateAt = this.#ranAt;
     if (pausedMs < PAUSE_MS || this.#peers.size === 0 || !this.#isCaughtUp) return;
     const now = clock.wall();
     for (const { tenant, alerts } of tenants()) {
@@ -413,13 +434,27 @@ export class AlertExchange {
     if (isUrgent) this.#compareRecords(peer, tenants, at);
     else if (this.#waitingRecords + count <= WAITING_RECORDS_MAX) {
       this.#waitingRecords += count;
-      this.#deps.timers.after(SENDER_GRACE_MS, () => {
+      this.#afterSenderGrace(SENDER_GRACE_MS, 0, () => {
         this.#waitingRecords -= count;
         if (this.#peers.get(peer.name) === peer) this.#compareRecords(peer, tenants, at);
       });
     }
     this.#ending.onAnswer(peer.name, answerTo);
     peer.questions.onAnswer(answerTo, answered);
+  }
+
+  /** Positive for as long as requests of senders may be waiting to be read here. */
+  get #behindSendersMs(): number {
+    return Math.min(this.#lateAt, this.#changedAt) + INTAKE_GAP_MS - this.#deps.clock.mono();
+  }
+
+  #afterSenderGrace(waitMs: number, waitedMs: number, run: () => void): void {
+    this.#deps.timers.after(waitMs, () => {
+      const leftMs = this.#behindSendersMs;
+      const totalMs = waitedMs + waitMs;
+      if (leftMs <= 0 || totalMs >= SENDER_GRACE_MAX_MS) run();
+      else this.#afterSenderGrace(Math.min(leftMs, SENDER_GRACE_MAX_MS - totalMs), totalMs, run);
+    });
   }
 
   /** `at` is not later than the moment when the records were written. */
@@ -612,6 +647,7 @@ export class AlertExchange {
     if (checksums === undefined || this.#round === undefined || checksums.number !== this.#round.number)
       return;
     peer.checksums = undefined;
+    if (this.#behindSendersMs > 0 && checksums.number % (SENDER_GRACE_MAX_MS / COMPARE_MS) !== 0) return;
     const ranges = differingRanges(this.#round.sums, checksums.sums);
     if (ranges.length === 0) return void (peer.fruitlessRounds = 0);
     // Alerts above a limit here, or of a tenant that only one side has, differ permanently.

@@ -13,7 +13,7 @@ import type { Fingerprint, Tenant } from '@tocsin/model';
 const COPIES_AT_ONCE = 1_000;
 /** Limit for alerts that wait to be fetched. Checksums reveal the others later. */
 const WANTED_MAX = 200_000;
-/** Time until an unanswered question is repeated. It doubles each time. */
+/** The shortest time until an unanswered question is repeated. It doubles with each repeat. */
 const REPEAT_MS = 500;
 const ATTEMPTS = 4;
 /** With this first wait, the answer to a question may take two minutes. */
@@ -68,7 +68,6 @@ export class PeerQuestions {
     if (this.#underWay !== undefined) return;
     const question = this.#nextCopies() ?? this.#nextRanges();
     if (question !== undefined) return this.#ask(question, this.#deps.clock.wall(), 1);
-    this.#repeatMs = REPEAT_MS;
     this.#deps.onAnswered();
     this.endWaits();
   }
@@ -97,8 +96,9 @@ export class PeerQuestions {
 
   /** `answered` is how many of the ranges or alerts were answered, counted from the first. */
   onAnswer(id: number, answered: number): void {
-    const { question } = this.#underWay ?? {};
+    const { question, at = 0 } = this.#underWay ?? {};
     if (question?.id !== id) return;
+    this.#expect(this.#deps.clock.wall() - at);
     this.#underWay = undefined;
     this.#cancelRepeat();
     const count = Math.max(1, answered);
@@ -123,16 +123,21 @@ export class PeerQuestions {
     this.#underWay = { question, at };
     this.#deps.ask(question);
     this.#cancelRepeat = this.#deps.timers.after(this.#repeatMs * 2 ** (attempt - 1), () => {
-      if (attempt < ATTEMPTS) this.#ask(question, at, attempt + 1);
-      else if (this.#deps.isPersistent()) this.#askAnew();
+      if (attempt < ATTEMPTS) return this.#ask(question, at, attempt + 1);
+      this.#expect(this.#deps.clock.wall() - at);
+      if (this.#deps.isPersistent()) this.#askAnew();
       else this.stop();
     });
+  }
+
+  /** Each repeat is answered in full, so a replica that answers slowly must not be asked again early. */
+  #expect(answerMs: number): void {
+    this.#repeatMs = Math.min(Math.max(answerMs, REPEAT_MS), PATIENT_REPEAT_MAX_MS);
   }
 
   /** The question gets a new ID, since the ends in an answer count from the time of the question. */
   #askAnew(): void {
     this.#underWay = undefined;
-    this.#repeatMs = Math.min(2 * this.#repeatMs, PATIENT_REPEAT_MAX_MS);
     this.endWaits();
     this.next();
   }
