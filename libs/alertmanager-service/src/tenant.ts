@@ -176,7 +176,7 @@ export class TenantAlertmanager {
     this.acks.onChange((ack) => this.#running?.extraFlushes.onAckChanged(ack));
     this.#settings = new SettingsReader(deps.parts);
     this.deadLetters = new DeadLetters({ ...deps.parts, ...deps });
-    const { clock, timers, logger, meter, settings } = deps.parts;
+    const { clock, timers, logger, meter, random, settings } = deps.parts;
     this.refusedAlerts = new RefusedAlerts(deps.tenant, deps.parts);
     this.#destinations = new Destinations({
       tenant: deps.tenant,
@@ -184,6 +184,7 @@ export class TenantAlertmanager {
       timers,
       logger,
       meter,
+      random,
       capacity: () => deps.receivers.free,
     });
     this.#memory = new MemoryAccount(deps.memory);

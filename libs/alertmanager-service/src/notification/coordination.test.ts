@@ -177,3 +177,31 @@ describe('an alert that was due and ends before anybody was notified', () => {
     ]);
   });
 });
+
+it.each([
+  ['a later replica continues elsewhere in the queue', 1, false],
+  ['the first in turn keeps the order', 0, true],
+])('after losing a claim in a storm, %s', async (_, position, isInOrder) => {
+  const cluster = new FakeCluster({ position });
+  const alertmanager = await started(cluster);
+  let held: { readonly key: string; readonly since: number } | undefined;
+  cluster.leases = {
+    ...noLeases,
+    mustClaim: true,
+    holderOf: (key) => (key === held?.key ? { peer: 'other', since: held.since } : undefined),
+    claim: (key) => {
+      if (held !== undefined || alertmanager.only.requests.length < 100) return true;
+      held = { key, since: alertmanager.world.now };
+      return Promise.resolve(false);
+    },
+  };
+  alertmanager.only.answer = () =>
+    new Promise((resolve) => void alertmanager.world.timers.after(SECOND, () => resolve({})));
+  await alertmanager.post(
+    ...Array.from({ length: 400 }, (_, index) => down(alertmanager, HOUR, `A${index}`)),
+  );
+  await alertmanager.run(50 * SECOND);
+  const order = alertmanager.only.requests.map(({ request }) => Number(/A(\d+)/.exec(request.groupKey)?.[1]));
+  expect(new Set(order).size).toBe(399);
+  expect(order.every((index, at) => index > (order[at - 1] ?? -1))).toBe(isInOrder);
+});

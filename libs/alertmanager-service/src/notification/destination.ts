@@ -22,6 +22,7 @@ import {
   type Clock,
   type Logger,
   type MonoMs,
+  type Random,
   type Timers,
   type WallMs,
 } from '@tocsin/kernel';
@@ -39,10 +40,14 @@ const DEADLINE_MARGIN_MS = 1_000;
 /** Limit for the pause that the answer to a digest can ask for. */
 const DIGEST_PAUSE_MAX_MS = 600_000;
 
+/** The claims that were open during a skip end within about this time, and say nothing about the new place. */
+const SKIP_GAP_MS = 3_000;
+
 export interface DestinationDeps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly random: Random;
   /** How many more requests the receivers would accept for any destination. */
   readonly capacity: () => number;
 }
@@ -95,6 +100,7 @@ export class Destination {
   #digestNotBefore: MonoMs = -Infinity;
   /** When the destination last accepted a notification, or refused one for good. */
   #answeredAt: MonoMs = -Infinity;
+  #skippedAt: MonoMs = -Infinity;
   /** When an attempt last failed for a reason that may pass. */
   failedAt: MonoMs = -Infinity;
   lastDeliveryAt: WallMs = 0;
@@ -219,6 +225,20 @@ export class Destination {
     }
     if (wasOpen !== this.#breaker.isOpen) this.#logChange(now, outcome?.error ?? '');
     this.#admit();
+  }
+
+  /**
+   * Continues at a random place in the queue, because another replica is working on its front. All replicas have
+   * about the same queue, and would otherwise compete for every notification.
+   */
+  skipAhead(): void {
+    const now = this.#deps.clock.mono();
+    if (this.#waiting.size < 2 || now < this.#skippedAt + SKIP_GAP_MS) return;
+    this.#skippedAt = now;
+    for (const waiting of [...this.#waiting].slice(0, this.#deps.random.below(this.#waiting.size))) {
+      this.#waiting.delete(waiting);
+      this.#waiting.add(waiting);
+    }
   }
 
   /** Applies a `Retry-After`, including one that another replica received. */

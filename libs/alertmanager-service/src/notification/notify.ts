@@ -371,6 +371,8 @@ class NotificationRun {
       this.#permission === 'must-claim' &&
       !(await claimLease(this.#deps, context, lease, this.#coordination, wait))
     ) {
+      // The first in turn keeps the order, so that the oldest notification is never left behind by all.
+      if (this.#deps.cluster.view().position > 0) this.#pending.destination.skipAhead();
       this.#leaveDestination(undefined);
       return this.#advance('claiming', { type: 'lost' });
     }
