@@ -327,6 +327,8 @@ describe('a replica that is paused again and again', () => {
 
   it('sends fewer heartbeats, stays present, and still forwards entries', async () => {
     const at = await trio();
+    await at.world.run(30_000);
+    at.network.startCounting();
     await at.world.run(10_000);
     const usualPackets = at.network.traffic.packets;
     for (const replica of [at.a, at.b, at.c]) await pauseFor(at, replica, 1200);
