@@ -23,6 +23,8 @@ const BUS_RETURN_MS = 1_500;
  * old.
  */
 const ABSENT_AFTER_MS = 1_500;
+/** A notification is overdue after 4.5 seconds (ADR 104). Its wait may have begun a little before the fault. */
+const OVERDUE_AFTER_MS = 4_000;
 /** After a partition, members may still act on outdated knowledge for this long. */
 const HEAL_MS = 15_000;
 
@@ -82,6 +84,13 @@ export function excuse(evidence: Evidence, { original, again }: Duplicate): stri
   for (const fault of faults) {
     if (isInFlight(fault, original, viaOf(original))) return `in flight: ${fault.text}`;
     if (isInFlightWhenStarved(fault, original, viaOf(original))) return `in flight: ${fault.text}`;
+    // The main thread ran, but could not ask anybody until the latest start, because its worker did not.
+    if (
+      fault.kind === 'starvation' &&
+      fault.nodes.includes(again.by) &&
+      within(again.at, fault.at + OVERDUE_AFTER_MS, fault.until)
+    )
+      return `overdue: ${fault.text}`;
     // A request that waited in a paused receivers replica is sent when that continues.
     if (
       fault.kind === 'pause' &&
