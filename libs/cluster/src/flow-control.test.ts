@@ -332,7 +332,8 @@ describe('a replica that is paused again and again', () => {
     await at.world.run(10_000);
     const usualPackets = at.network.traffic.packets;
     for (const replica of [at.a, at.b, at.c]) await pauseFor(at, replica, 1200);
-    await at.world.run(2000);
+    // Right after a pause, heartbeats may travel over TCP.
+    await at.world.run(13_000);
     at.network.startCounting();
     const before = at.a.views.length;
     await at.world.run(10_000);
@@ -341,6 +342,20 @@ describe('a replica that is paused again and again', () => {
     at.network.partition([addressOf('a')], [addressOf('c')]);
     for (const entry of entriesOf(at.world, 'k', 1)) at.a.cluster.broadcast('nfl', entry);
     expect(await at.world.runUntil(() => at.c.received.length === 1, 1000)).toBe(true);
+  });
+
+  it('waits longer for the answer to a claim before it takes silence for consent', async () => {
+    const at = await trio();
+    await pauseFor(at, at.b, 1200);
+    await at.world.run(1000);
+    let isWon: boolean | undefined;
+    at.c.pause();
+    at.c.cluster.leases.take(leaseKey(1));
+    void Promise.resolve(at.b.cluster.leases.claim(leaseKey(1))).then((result) => (isWon = result));
+    await at.world.run(1000);
+    at.c.resume();
+    await at.world.run(200);
+    expect(isWon).toBe(false);
   });
 
   it('reads the answer that waits in its socket before it takes silence for consent', async () => {

@@ -4,7 +4,7 @@
  * The worker's side of claims: it asks the other replicas until they have answered, and decides when silence
  * counts as consent (docs/adr/0073-a-paused-replica-must-ask-again.md).
  *
- * Half a second of silence is consent, except from the replica that is `needed`: it may have paused while it
+ * Four rounds of silence, usually half a second, are consent, except from the replica that is `needed`: it may have paused while it
  * is sending. That one consents when it becomes absent, or when its heartbeats arrive although our questions
  * do not reach it.
  *
@@ -16,6 +16,8 @@ import type { Cancel, Timers } from '@tocsin/kernel';
 import type { Question } from './envelope.ts';
 
 const ROUND_MS = 120;
+/** Used by a replica that is short of CPU. Most of its repeats would only cross the answers. */
+const SLOW_ROUND_MS = 400;
 const CONSENT_ROUNDS = 4;
 /** The time between two questions doubles up to this many rounds. */
 const MAX_GAP_ROUNDS = 16;
@@ -40,6 +42,7 @@ interface AskedPeer {
 
 interface ClaimsDeps {
   readonly timers: Timers;
+  isSlow(): boolean;
   afterReading(run: () => void): void;
   peer(name: string): AskedPeer | undefined;
   ask(peer: string, question: Question, isRepeated: boolean): void;
@@ -98,7 +101,7 @@ export class Claims {
   }
 
   #startRound(): void {
-    this.#cancelRound ??= this.#deps.timers.after(ROUND_MS, () =>
+    this.#cancelRound ??= this.#deps.timers.after(this.#deps.isSlow() ? SLOW_ROUND_MS : ROUND_MS, () =>
       this.#deps.afterReading(() => {
         this.#cancelRound = undefined;
         for (const claim of this.#claims.values()) this.#endRound(claim);

@@ -214,6 +214,7 @@ export class OwnChannel {
     this.#lastSeq = deps.firstSeq;
     this.#claims = new Claims({
       timers: deps.timers,
+      isSlow: () => this.isSaving,
       afterReading: (run) => deps.reading.afterReading(run),
       peer: (name) => this.#peers.get(name),
       ask: (name, question, isRepeated) => {
