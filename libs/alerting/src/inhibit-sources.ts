@@ -6,7 +6,14 @@
  * alerts hold each critical alert once.
  */
 import type { WallMs } from '@tocsin/kernel';
-import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Matcher } from '@tocsin/model';
+import {
+  INHIBITS_UNTIL_ANNOTATION,
+  isResolvedAt,
+  type Alert,
+  type Fingerprint,
+  type LabelSet,
+  type Matcher,
+} from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { matchesAll } from './route.ts';
 
@@ -16,6 +23,18 @@ import { matchesAll } from './route.ts';
  */
 export interface Source {
   alert: Alert;
+  /** Infinity, unless a scheduler holds the alert during an outage of its data source. */
+  inhibitsUntil: WallMs;
+}
+
+/** Once this is false, only a new version of the alert can make it true again. */
+export const isInhibitingAt = ({ alert, inhibitsUntil }: Source, now: WallMs): boolean =>
+  now < inhibitsUntil && !isResolvedAt(alert, now);
+
+function inhibitsUntilOf({ annotations }: Alert): WallMs {
+  const text = annotations.get(INHIBITS_UNTIL_ANNOTATION);
+  const until = text === undefined ? Number.NaN : Date.parse(text);
+  return Number.isNaN(until) ? Infinity : until;
 }
 
 /** Sources with the same values of the `equal` labels. Each alert is in only one of the two maps. */
@@ -109,11 +128,13 @@ export class SourceStore {
     const isTarget = this.#targetMatchers !== undefined && matchesAll(this.#targetMatchers, alert.labels);
     const sources = isTarget ? combination.twoSided : combination.oneSided;
     const known = sources.get(alert.labels.fingerprint);
+    const inhibitsUntil = inhibitsUntilOf(alert);
     if (known === undefined) {
-      sources.set(alert.labels.fingerprint, { alert });
+      sources.set(alert.labels.fingerprint, { alert, inhibitsUntil });
       return 'new';
     }
     known.alert = alert;
+    known.inhibitsUntil = inhibitsUntil;
     return 'known';
   }
 
@@ -141,12 +162,12 @@ const contradicts = (requiring: readonly Matcher[], other: readonly Matcher[]): 
 // An alert that fires again is observed again.
 function firstFiring(sources: Map<Fingerprint, Source>, now: WallMs): Source | undefined {
   for (const [fingerprint, source] of sources) {
-    if (!isResolvedAt(source.alert, now)) return source;
+    if (isInhibitingAt(source, now)) return source;
     sources.delete(fingerprint);
   }
   return undefined;
 }
 
 function dropResolved(sources: Map<Fingerprint, Source>, now: WallMs): void {
-  for (const [fingerprint, { alert }] of sources) if (isResolvedAt(alert, now)) sources.delete(fingerprint);
+  for (const [fingerprint, source] of sources) if (!isInhibitingAt(source, now)) sources.delete(fingerprint);
 }

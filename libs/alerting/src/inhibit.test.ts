@@ -34,6 +34,19 @@ describe('Inhibitor', () => {
     expect(inhibitor.mutes(warning, NOON + MINUTE - 1)).toBeDefined();
     expect(inhibitor.mutes(warning, NOON + MINUTE)).toBeUndefined();
   });
+  it('stops inhibiting at the time that a held source names, until it is no longer held', () => {
+    const inhibitor = new Inhibitor([ruleOf()]);
+    const until = (text: string): Alert =>
+      critical({}, { annotations: labels({ source_outage_inhibits_until: text }) });
+    inhibitor.observe(critical());
+    inhibitor.observe(until(new Date(NOON + 1_000).toISOString()));
+    expect(inhibitor.mutes(warning, NOON + 999)).toBeDefined();
+    expect(inhibitor.mutes(warning, NOON + 1_000)).toBeUndefined();
+    inhibitor.observe(critical());
+    expect(inhibitor.mutes(warning, NOON + 1_000)).toBeDefined();
+    inhibitor.observe(until('soon'));
+    expect(inhibitor.mutes(warning, NOON + 1_000)).toBeDefined();
+  });
   it('keeps inhibiting while another source fires after the first one has resolved early', () => {
     const inhibitor = new Inhibitor([ruleOf()]);
     const [first, second] = [

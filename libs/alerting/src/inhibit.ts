@@ -10,13 +10,13 @@
  * The cost does not grow with the number of rules. An index finds the rules whose matchers can match an alert,
  * rules with equal selectors share their sources, and each answer is cached. Time alone can only end an
  * inhibition, never start one. So a cached answer is valid until a new source appears (`#version`) or the
- * source that it names is resolved.
+ * source that it names stops inhibiting.
  */
 import type { WallMs } from '@tocsin/kernel';
-import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Matcher } from '@tocsin/model';
+import type { Alert, Fingerprint, LabelSet, Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { InhibitRule } from './configuration.ts';
-import { areDisjoint, EqualLabels, SourceStore, type Source } from './inhibit-sources.ts';
+import { areDisjoint, EqualLabels, isInhibitingAt, SourceStore, type Source } from './inhibit-sources.ts';
 import { MatcherIndex } from './matcher-index.ts';
 import { matchesAll } from './route.ts';
 
@@ -113,7 +113,7 @@ export class Inhibitor {
   #isStillValid({ targets, version, at, answer }: CachedAnswer, now: WallMs): boolean {
     if (targets.length === 0) return true;
     if (version !== this.#version || now < at) return false;
-    return answer === undefined || !isResolvedAt(answer.source.alert, now);
+    return answer === undefined || isInhibitingAt(answer.source, now);
   }
 
   #targetsOf(labels: LabelSet): readonly TargetRules[] {

@@ -53,11 +53,13 @@ describe('the watch on the series of a data source', () => {
     );
   });
 
-  it('holds alerts no longer than allowed, and not again for the same loss', () => {
+  it('holds alerts of a source that answers no longer than allowed, and not again for the same loss', () => {
     fc.assert(
       fc.property(looks(anySize), fc.integer({ min: 0, max: 400 }), (given, rest) => {
-        play([{ size: 1_000, afterMs: 1 }, ...given], ({ after, now }) => {
-          if (after.outage !== undefined) expect(now - after.outage.since).toBeLessThan(limits.holdMs);
+        let answeringSince: number | undefined;
+        play([{ size: 1_000, afterMs: 1 }, ...given], ({ after, now, size }) => {
+          if (size === 'away' || after.outage === undefined) answeringSince = undefined;
+          else expect(now - (answeringSince ??= now)).toBeLessThan(limits.holdMs);
         });
         const lasting = Array.from({ length: 100 }, () => ({ size: rest, afterMs: 60_000 }));
         const changes: OutageChange[] = [];
@@ -69,14 +71,24 @@ describe('the watch on the series of a data source', () => {
     );
   });
 
+  it('is in an outage whenever the source does not answer, even if it never has', () => {
+    fc.assert(
+      fc.property(looks(anySize), (given) =>
+        play(given, ({ after, before, now, size }) => {
+          if (size === 'away') expect(after.outage?.since).toBe(before.outage?.since ?? now);
+        }),
+      ),
+    );
+  });
+
   it('treats a missing answer as an outage, even if the source has no series to count', () => {
     const changes: (OutageChange | undefined)[] = [];
-    const sizes: readonly SourceSize[] = ['away', 0, 'away', 0, 0, 0];
+    const sizes: readonly SourceSize[] = [0, 'away', 0, 0, 0];
     play(
       sizes.map((size) => ({ size, afterMs: SETTLE_MS / 2 })),
       ({ change }) => changes.push(change),
     );
-    expect(changes).toEqual([undefined, undefined, 'began', undefined, undefined, 'back']);
+    expect(changes).toEqual([undefined, 'began', undefined, undefined, 'back']);
   });
 
   it('ends the outage when the series have been back for long enough', () => {

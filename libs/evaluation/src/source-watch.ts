@@ -4,7 +4,8 @@
  * Detects when a data source has lost its series. Its rules would then see their alerts end, although nobody has
  * fixed anything. The decision is a pure function of the number of series before and now.
  *
- * If many alerts end at once but the source keeps its series, it is not an outage.
+ * If many alerts end at once but the source keeps its series, it is not an outage. A source that does not answer
+ * stays in its outage without a time limit, because only an answer can show that series were removed on purpose.
  */
 import type { WallMs } from '@tocsin/kernel';
 
@@ -12,7 +13,7 @@ import type { WallMs } from '@tocsin/kernel';
 export type SourceSize = number | 'away';
 
 export interface SourceWatch {
-  /** Number of series before the outage. Undefined if the source has not answered yet, so nothing can be lost. */
+  /** Number of series before the outage. Undefined if the source has not answered yet. */
   readonly known: number | undefined;
   readonly outage?: SourceOutage;
 }
@@ -21,6 +22,8 @@ export interface SourceOutage {
   readonly since: WallMs;
   /** Number of series at the last check. */
   readonly size: SourceSize;
+  /** Since when every check was answered. Undefined while the source does not answer. */
+  readonly answeringSince?: WallMs;
   /** When the series returned. */
   readonly backSince?: WallMs;
 }
@@ -31,7 +34,7 @@ interface OutageLimits {
    * most 1.
    */
   readonly share: number;
-  /** After this time the loss is considered intended. */
+  /** If the source has answered with fewer series for this long, the loss is considered intended. */
   readonly holdMs: number;
 }
 
@@ -47,10 +50,10 @@ export const unwatched: SourceWatch = { known: undefined };
  * schedulers that checked the source at the same times agree, and no scheduler reports an end on its own.
  */
 export const isHeldAt = (
-  { since, backSince = Infinity }: SourceOutage,
+  { answeringSince = Infinity, backSince = Infinity }: SourceOutage,
   slot: WallMs,
   holdMs: number,
-): boolean => slot < Math.min(since + holdMs, backSince + SETTLE_MS);
+): boolean => slot < Math.min(answeringSince + holdMs, backSince + SETTLE_MS);
 
 /** Processes a check at `now`, which must not be before the previous one. */
 export function watchSource(
@@ -59,17 +62,18 @@ export function watchSource(
   now: WallMs,
   { holdMs, share }: OutageLimits,
 ): { readonly watch: SourceWatch; readonly change?: OutageChange } {
-  const answered = size === 'away' ? undefined : size;
-  const isLost = known !== undefined && (answered === undefined || answered < known * (1 - share));
-  if (outage === undefined) {
-    return isLost
-      ? { watch: { known, outage: { since: now, size } }, change: 'began' }
-      : { watch: { known: answered } };
-  }
-  if (now - outage.since >= holdMs) return { watch: { known: answered }, change: 'given-up' };
-  if (isLost) return { watch: { known, outage: { since: outage.since, size } } };
-  const backSince = outage.backSince ?? now;
-  return now - backSince >= SETTLE_MS
-    ? { watch: { known: answered }, change: 'back' }
-    : { watch: { known, outage: { since: outage.since, size, backSince } } };
+  const since = outage?.since ?? now;
+  const began = outage === undefined ? ({ change: 'began' } as const) : {};
+  if (size === 'away') return { watch: { known, outage: { since, size } }, ...began };
+  const isLost = known !== undefined && size < known * (1 - share);
+  if (outage === undefined && !isLost) return { watch: { known: size } };
+  const next: SourceOutage = {
+    since,
+    size,
+    answeringSince: outage?.answeringSince ?? now,
+    ...(isLost ? {} : { backSince: outage?.backSince ?? now }),
+  };
+  return outage === undefined || isHeldAt(next, now, holdMs)
+    ? { watch: { known, outage: next }, ...began }
+    : { watch: { known: size }, change: isLost ? 'given-up' : 'back' };
 }

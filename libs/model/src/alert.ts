@@ -23,3 +23,9 @@ export interface Alert {
 /** True if the end is not after `now` (docs/spec/alertmanager.md 3.3). */
 export const isResolvedAt = (alert: Pick<Alert, 'endsAt'>, now: WallMs): boolean =>
   compareInstants(alert.endsAt, instantOf(now)) <= 0;
+
+/**
+ * A scheduler adds this annotation to alerts that it holds because their data source has an outage. The value is a
+ * time in RFC 3339, after which the alert no longer inhibits others, since nobody knows whether it is still true.
+ */
+export const INHIBITS_UNTIL_ANNOTATION = 'source_outage_inhibits_until';

@@ -46,7 +46,7 @@ import { Ownership } from './ownership/ownership.ts';
 import type { Sharing } from './ownership/ownership.ts';
 import { answerRuleApi } from './rule-api/rule-api.ts';
 import { missingMetrics } from './rules/missing-metrics.ts';
-import { groupKeyOf, isSameGroup, loadRuleSet } from './rules/rule-set.ts';
+import { groupKeyOf, isSameGroup, loadRuleSet, sourcesQueriedBy } from './rules/rule-set.ts';
 import type {
   ConfigurationFiles,
   ConfigurationSource,
@@ -347,14 +347,14 @@ class RunningScheduler {
     const restored = await this.#restore();
     if (this.#stopping !== undefined) return;
     if (this.#ownership === undefined) {
-      this.#guards.restore(restored.get(SOURCES) ?? []);
+      this.#guards.watch(usedSources(this.#ruleSet), restored.get(SOURCES));
       const rules = new Map([...restored].map(([key, rows]) => [key, { kind: 'stored', rows } as const]));
       for (const runner of this.#runners.values()) runner.restore({ rules, lastSlot: undefined });
       for (const runner of this.#runners.values()) runner.start();
     } else {
       await this.#ownership.start(restored);
       if (this.#stopping !== undefined) return;
-      this.#guards.restore(this.#ownership.rowsOf(SOURCES));
+      this.#guards.watch(usedSources(this.#ruleSet), this.#ownership.rowsOf(SOURCES));
     }
     this.#unsent.start();
     this.#delivery.reportEvaluations(() => this.#running().some((group) => group.isBehind));
@@ -470,6 +470,7 @@ class RunningScheduler {
     }
     this.#runners = runners;
     this.#ruleSet = ruleSet;
+    if (this.#parts.settings.isEvaluating) this.#guards.watch(usedSources(ruleSet));
     const isOurs = this.#parts.settings.isEvaluating && this.#ownership === undefined;
     if (isOurs) for (const runner of started) runner.start();
     this.#reportLoaded(ruleSet);
@@ -478,7 +479,6 @@ class RunningScheduler {
   #reportLoaded(ruleSet: RuleSet): void {
     const { clock, logger, meter, settings } = this.#parts;
     const { files, groups, hash, problems, warnings } = ruleSet;
-    this.#guards.watch(groups.flatMap(sourcesOf));
     this.#countTicked(groups);
     const broken = [...files.values()].filter((file) => file.problems.length > 0);
     meter.set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
@@ -587,5 +587,11 @@ function invalidFilesError({ problems }: RuleSet): AppError {
   return AppError.invalid([...shown, ...more].join('\n'));
 }
 
-const sourcesOf = (loaded: LoadedGroup): readonly LoadedSource[] =>
-  loaded.kind === 'prometheus' ? [loaded.source] : [...loaded.sources.values()];
+/** The data sources of all rules that are not paused. */
+const usedSources = ({ groups }: RuleSet): readonly LoadedSource[] =>
+  groups.flatMap((loaded) => {
+    if (loaded.kind === 'prometheus')
+      return loaded.group.rules.some(({ isPaused }) => isPaused !== true) ? [loaded.source] : [];
+    const queries = loaded.group.rules.flatMap(({ data, isPaused }) => (isPaused ? [] : data));
+    return sourcesQueriedBy(queries, loaded.sources);
+  });

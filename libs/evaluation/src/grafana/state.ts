@@ -195,18 +195,17 @@ const validityOf = ({ intervalMs, resendDelayMs }: GrafanaTiming): number =>
 /**
  * Evaluates a rule at `now`. `traceparent` belongs to this evaluation.
  *
- * `keptWith` is set while the data source has lost its series. Alerts without a result then keep firing, and get
- * these annotations to explain why.
+ * `keptWith` is set while the data source has lost its series. Firing alerts for which no result says whether the
+ * condition is met then stay as they are, and get these annotations to explain why.
  */
 export function evaluateGrafanaRule(
   before: GrafanaInstances,
   results: readonly GrafanaResult[],
-  rule: GrafanaTiming,
+  timing: GrafanaTiming,
   now: WallMs,
   traceparent = '',
   keptWith?: LabelSet,
 ): GrafanaEvaluation {
-  const timing = keptWith === undefined ? rule : keepingLast(rule);
   const resultOf = sharedResult(before, results, timing) ?? ownResults(results);
   const instances = new Map<Fingerprint, GrafanaInstance>();
   const due: GrafanaAlert[] = [];
@@ -214,18 +213,18 @@ export function evaluateGrafanaRule(
   for (const fingerprint of new Set([...before.keys(), ...resultOf.keys()])) {
     const known = before.get(fingerprint);
     const result = resultOf.get(fingerprint);
-    const isKept = keptWith !== undefined && isFiring(known);
+    const hasVerdict = result?.state === 'Normal' || result?.state === 'Alerting';
+    const isKept = keptWith !== undefined && isFiring(known) && !hasVerdict;
     const isGone = result === undefined && !isKept && isStale(known, timing, now);
     const stepped =
-      result === undefined ? miss(known, isGone, timing, now) : apply(known, result, timing, now);
+      result === undefined || isKept ? miss(known, isGone, timing, now) : apply(known, result, timing, now);
     if (stepped === undefined) continue;
     let after = hasChanged(known, stepped) ? { ...stepped, traceparent } : stepped;
     if (known?.sentLabels !== undefined && isAnotherAlert(known, after)) {
       due.push(resolvedAlert(known, known.sentLabels, now));
       after = { ...after, sentLabels: undefined };
     }
-    const hasVerdict = result?.state === 'Normal' || result?.state === 'Alerting';
-    if (isKept && !hasVerdict) after = { ...after, annotations: after.annotations.merge(keptWith) };
+    if (isKept) after = { ...after, annotations: after.annotations.merge(keptWith) };
     if (isDueAt(after, timing, now)) {
       const sentLabels = IS_OPEN[after.state] ? alertLabels(after) : after.sentLabels;
       after = { ...after, lastSentAt: now, sentLabels };
@@ -238,19 +237,15 @@ export function evaluateGrafanaRule(
   return { instances, due, transitions };
 }
 
-/** While the source has lost its series, missing data does not mean that everything is fine. */
-const keepingLast = (timing: GrafanaTiming): GrafanaTiming => ({
-  ...timing,
-  noDataState: timing.noDataState === 'OK' ? 'KeepLast' : timing.noDataState,
-  execErrState: timing.execErrState === 'OK' ? 'KeepLast' : timing.execErrState,
-});
-
 const isFiring = (instance: GrafanaInstance | undefined): boolean =>
   instance?.state === 'Alerting' || instance?.state === 'Recovering';
 
-/** True when an alert ends without a result that says so. Its data source may have lost the series. */
+/**
+ * True when an alert ends or starts to recover without a result that says so. Its data source may have lost the
+ * series. An alert whose series has no labels also ends when NoData or Error takes its place.
+ */
 export const endsUnseen = ({ after, before }: GrafanaTransition): boolean =>
-  isFiring(before) && after.state === 'Normal' && after.reason !== '';
+  isFiring(before) && after.state !== 'Alerting' && (after.reason !== '' || ALERTS[after.state] !== '');
 
 /**
  * If all results are NoData or all are errors, and the rule treats them as something else, they apply to all known

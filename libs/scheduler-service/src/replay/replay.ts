@@ -105,7 +105,7 @@ export class Replay {
       emit: () => undefined,
       templateReserve: annotationReserve(),
       history: { record: () => undefined },
-      guard: { outageAnnotation: () => Promise.resolve(undefined) },
+      guard: { outageAnnotation: () => Promise.resolve(undefined), onQuery: () => undefined },
       deliver: (alerts) => {
         if (alerts.length > 0) this.sent.push({ at: this.#now, alerts });
       },

@@ -244,6 +244,70 @@ describe('a Grafana alert rule', () => {
     },
   );
 
+  const stopSource = (world: World): void =>
+    void world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, () =>
+      Promise.resolve({ status: 503, body: '' }),
+    );
+
+  it.each([
+    ['Error', { host: 'a' }, '0s'],
+    ['Error', {}, '0s'],
+    ['OK', { host: 'a' }, '0s'],
+    ['OK', { host: 'a' }, '2m'],
+    ['KeepLast', { host: 'a' }, '0s'],
+    ['Alerting', { host: 'a' }, '0s'],
+  ])(
+    'is held while its data source stays down, with %s for errors, labels %j and keepFiringFor %s',
+    async (execErrState, labels, keepFiringFor) => {
+      const { alertmanager, world } = worldWith({ ...cpu, for: '0s', execErrState, keepFiringFor });
+      world.sources.set('cpu', { labels, value: '99' });
+      const first = await world.start({ sourceOutageShare: 0.5 });
+      await world.time.pass(2 * MINUTE);
+      stopSource(world);
+      await world.time.pass(20 * MINUTE);
+      await first.stop();
+      const beforeRestart = alertmanager.alerts.length;
+      await world.start({ sourceOutageShare: 0.5 });
+      await world.time.pass(3 * MINUTE);
+      expect(states(world).filter((change) => change.startsWith('Alerting'))).toEqual([]);
+      const sent = alertmanager.alerts
+        .slice(beforeRestart)
+        .filter((alert) => labelsOf(alert)['alertname'] === 'CPU');
+      expect(secondsOf(sent.at(-1)?.endsAt) * 1000).toBeGreaterThan(world.time.wall());
+      for (const { annotations } of sent)
+        expect(annotations.map(({ name }) => name)).toContain('source_outage_inhibits_until');
+    },
+  );
+
+  it('is not held because of a data source that only another rule of its group queries', async () => {
+    const world = new World(
+      [],
+      ['main', 'other'].map((name) => ({ name, type: 'prometheus', url: `http://${name}` })),
+    );
+    const data = [{ ...query(), datasourceUid: 'other' }, threshold()];
+    provision(world, [
+      { ...cpu, for: '0s', noDataState: 'OK' },
+      { ...cpu, uid: 'other', title: 'Other', data },
+    ]);
+    world.sources.set('cpu', host('a', '99'));
+    await world.start({ sourceOutageShare: 0.5 });
+    await world.time.pass(MINUTE);
+    world.sources.overrides.set('http://other/api/v1/query', () =>
+      Promise.resolve({ status: 503, body: '' }),
+    );
+    world.sources.set('cpu');
+    await world.time.pass(3 * MINUTE);
+    expect(states(world)).toContain('Alerting → Normal (NoData)');
+  });
+
+  it('does not cause an alert about its data source while it is paused', async () => {
+    const { alertmanager, world } = worldWith({ ...cpu, isPaused: true });
+    stopSource(world);
+    await world.start({ sourceOutageShare: 0.5 });
+    await world.time.pass(3 * MINUTE);
+    expect(alertmanager.alerts).toEqual([]);
+  });
+
   it('causes two notifications instead of ten if it flaps and has a hold-down', async () => {
     const { world } = worldWith({ ...cpu, for: '0s' });
     await world.start({ holdDownMs: 5 * MINUTE });

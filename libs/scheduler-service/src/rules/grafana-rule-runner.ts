@@ -55,7 +55,9 @@ import type {
   RunnerDeps,
   ShownAlert,
 } from './rule-runner.ts';
+import { sourcesQueriedBy } from './rule-set.ts';
 import type { LoadedSource } from './rule-set.ts';
+import { isOutage } from '../sources/source-guard.ts';
 
 /** The same as in Grafana, where no setting changes it. */
 const RESEND_DELAY_MS = 30_000;
@@ -227,8 +229,16 @@ export class GrafanaRuleRunner implements RuleRunner {
     const decide = (outageAnnotation?: LabelSet): GrafanaEvaluation =>
       evaluateGrafanaRule(known, results, timing, slot, span.traceparent, outageAnnotation);
     const evaluation = decide();
-    const outageAnnotation = evaluation.transitions.some(endsUnseen)
-      ? await this.#deps.guard.outageAnnotation(this.#sources.values(), this.key, slot)
+    const failure = found.find((result) => result.failure !== undefined)?.failure;
+    // An alert that keeps firing because of `execErrState` needs the annotations, too, or it would inhibit forever.
+    const isInDoubt =
+      evaluation.transitions.some(endsUnseen) || (isOutage(failure?.error) && this.state === 'firing');
+    const outageAnnotation = isInDoubt
+      ? await this.#deps.guard.outageAnnotation(
+          sourcesQueriedBy(this.rule.data, this.#sources),
+          this.key,
+          slot,
+        )
       : undefined;
     if (this.#log.isStopped) return found.length;
     this.#apply(
@@ -236,7 +246,6 @@ export class GrafanaRuleRunner implements RuleRunner {
       slot,
       span.traceparent,
     );
-    const failure = found.find((result) => result.failure !== undefined)?.failure;
     if (failure !== undefined)
       throw new AppError(failure.error.code, `${failure.refId}: ${failure.error.message}`);
     return found.length;
@@ -257,6 +266,11 @@ export class GrafanaRuleRunner implements RuleRunner {
         timeoutMs: settings.queryTimeoutMs,
       },
     );
+    for (const { dataSourceUid, refId } of this.#pipeline.sources) {
+      const [source, answer] = [this.#sources.get(dataSourceUid), answers.get(refId)];
+      if (source !== undefined && answer !== undefined)
+        this.#deps.guard.onQuery(source, !('error' in answer && isOutage(answer.error)));
+    }
     const results = this.#pipeline.run(answers, slot, loadedResults(this.#instances));
     return conditionResults(this.#pipeline, results, settings.resultsPerRuleMax);
   }

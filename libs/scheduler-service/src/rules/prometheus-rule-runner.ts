@@ -54,6 +54,7 @@ import type {
 } from './rule-runner.ts';
 import type { LoadedSource } from './rule-set.ts';
 import type { QueryResult } from '../sources/data-source.ts';
+import { isOutage } from '../sources/source-guard.ts';
 
 /** Maximum number of queries in the templates of a rule per evaluation. */
 const TEMPLATE_QUERIES_MAX = 100;
@@ -67,9 +68,6 @@ const TOO_MANY_QUERIES = new AppError(
   'invalid',
   `expected at most ${TEMPLATE_QUERIES_MAX} queries in the templates of one evaluation`,
 );
-
-/** Whether the data source failed, and not the query. */
-const isOutage = (cause: unknown): boolean => cause instanceof AppError && cause.isRetryable;
 
 /** Whether a firing alert does not meet its condition any more. */
 const isEnding = ({ after, before }: InstanceChange): boolean =>
@@ -199,15 +197,16 @@ export class PrometheusRuleRunner implements RuleRunner {
     if (this.rule.isPaused === true) return this.#endAlerts(slot, span);
     const { samples, warnings } = await this.#runQuery(this.rule.expr, slot, span).catch(
       async (cause: unknown) => {
+        this.#deps.guard.onQuery(this.#source, !isOutage(cause));
         // While the rule fails, its alerts are not sent again and would end by themselves.
-        const outageAnnotation = isOutage(cause)
-          ? await this.#outageAnnotation(this.#decide([], slot, span), slot)
-          : undefined;
+        const outageAnnotation =
+          isOutage(cause) && this.state === 'firing' ? await this.#outageAnnotation(slot) : undefined;
         if (outageAnnotation !== undefined && !this.#log.isStopped)
           this.#apply(this.#decide([], slot, span, outageAnnotation), slot, span);
         throw cause;
       },
     );
+    this.#deps.guard.onQuery(this.#source, true);
     if (warnings.length > 0)
       this.#deps.logger.debug('The data source answered a query with warnings', {
         ...this.#log.facts,
@@ -217,7 +216,9 @@ export class PrometheusRuleRunner implements RuleRunner {
     if (samples.length === 0 && this.#instances.size === 0 && !this.#log.isFlapping) return 0;
     const active = await this.#expand(samples, slot, span);
     const evaluation = this.#decide(active, slot, span);
-    const outageAnnotation = await this.#outageAnnotation(evaluation, slot);
+    const outageAnnotation = evaluation.changes.some(isEnding)
+      ? await this.#outageAnnotation(slot)
+      : undefined;
     if (this.#log.isStopped) return samples.length;
     const final =
       outageAnnotation === undefined ? evaluation : this.#decide(active, slot, span, outageAnnotation);
@@ -256,8 +257,7 @@ export class PrometheusRuleRunner implements RuleRunner {
   }
 
   /** Returns undefined if alerts whose series are gone may be resolved. */
-  async #outageAnnotation({ changes }: RuleEvaluation, slot: WallMs): Promise<LabelSet | undefined> {
-    if (!changes.some(isEnding)) return undefined;
+  #outageAnnotation(slot: WallMs): Promise<LabelSet | undefined> {
     return this.#deps.guard.outageAnnotation([this.#source], this.key, slot);
   }
 

@@ -330,6 +330,14 @@ export function queriedSources(
   );
 }
 
+/** `sources` are those of a group, by UID. Expressions and missing data sources are left out. */
+export const sourcesQueriedBy = (
+  queries: GrafanaRule['data'],
+  sources: ReadonlyMap<string, LoadedSource>,
+): readonly LoadedSource[] => [
+  ...new Set(queries.flatMap(({ dataSourceUid }) => sources.get(dataSourceUid) ?? [])),
+];
+
 /** If there are mistakes, the last valid data sources stay in use. Without any, this throws AppError `invalid`. */
 function loadSources(
   given: ConfigurationFiles['dataSources'],

@@ -1,10 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { AppError } from '@tocsin/kernel';
+import { SharedWorld } from '../testing/shared-world.ts';
 import { labelsOf, SOURCE_URL, World } from '../testing/world.ts';
 import type { FakeAlertmanager, Running, Series } from '../testing/world.ts';
 
 const MINUTE = 60_000;
-const rule = (name: string): unknown => ({ alert: name, expr: `${name} > 0`, for: '0s' });
+const rule = (name: string): object => ({ alert: name, expr: `${name} > 0`, for: '0s' });
 const ups = (count: number): Series => ({ labels: {}, value: String(count) });
 
 interface Stage {
@@ -56,6 +57,7 @@ describe('a data source that loses its series', () => {
       alertmanager.alerts.findLast((alert) => labelsOf(alert)['alertname'] === 'Disk') ?? {};
     expect(annotations).toMatchObject([
       { name: 'source_outage', value: expect.stringMatching(/^Data source main has lost its series since /) },
+      { name: 'source_outage_inhibits_until' },
     ]);
     const about = alertmanager.alerts.findLast(
       (alert) => labelsOf(alert)['alertname'] === 'DataSourceOutage',
@@ -100,6 +102,148 @@ describe('a data source that loses its series', () => {
     );
     await world.time.pass(6 * MINUTE);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
+  });
+});
+
+describe('a data source that stays down', () => {
+  const ALL_FIRING = ['DataSourceOutage firing', 'Disk firing', 'Load firing'];
+  const stop = (world: World, url = SOURCE_URL): void =>
+    void world.sources.overrides.set(`${url}/api/v1/query`, () => Promise.resolve({ status: 503, body: '' }));
+  const setSource = (world: World, source: object): void => {
+    const text = JSON.stringify({ datasources: [{ name: 'main', type: 'prometheus', ...source }] });
+    world.files = { ...world.files, dataSources: { file: 'datasources.yml', text } };
+  };
+  /** Lets time pass, and returns the names of the alerts that were resolved or timed out at any moment. */
+  async function endedIn(world: World, minutes: number): Promise<readonly unknown[]> {
+    const ended = new Set<string | undefined>();
+    for (let step = 0; step < minutes * 4; step++) {
+      await world.time.pass(15_000);
+      const last = new Map(world.alertmanagers[0]?.alerts.map((each) => [labelsOf(each)['alertname'], each]));
+      for (const [name, { endsAt }] of last)
+        if ((endsAt?.seconds ?? 0) * 1000 <= world.time.wall()) ended.add(name);
+    }
+    return [...ended].toSorted((a = '', b = '') => a.localeCompare(b));
+  }
+
+  it('gets the whole time limit if it then answers without its series', async () => {
+    const { world } = await firing();
+    stop(world);
+    expect(await endedIn(world, 40)).toEqual([]);
+    loseAll(world);
+    world.sources.overrides.clear();
+    expect(await endedIn(world, 14)).toEqual([]);
+    expect(await endedIn(world, 3)).toEqual(['DataSourceOutage', 'Disk', 'Load']);
+  });
+
+  it('stays reported while it answers without its series, even if no alert is held', async () => {
+    const { world } = await firing();
+    for (const expr of ['Disk > 0', 'Load > 0']) world.sources.set(expr);
+    await world.time.pass(MINUTE);
+    stop(world);
+    await world.time.pass(2 * MINUTE);
+    loseAll(world);
+    world.sources.overrides.clear();
+    expect(await endedIn(world, 10)).toEqual(['Disk', 'Load']);
+  });
+
+  it('resolves nothing if its queries hang', async () => {
+    const { world } = await firing();
+    world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, () => new Promise(() => undefined));
+    expect(await endedIn(world, 20)).toEqual([]);
+  });
+
+  it('holds an alert that was firing only because of keep_firing_for', async () => {
+    const { scheduler, world } = await firing();
+    world.setGroups({ name: 'g', rules: [{ ...rule('Disk'), keep_firing_for: '10m' }, rule('Load')] });
+    await scheduler.reload();
+    world.sources.set('Disk > 0');
+    await world.time.pass(2 * MINUTE);
+    stop(world);
+    expect(await endedIn(world, 20)).toEqual([]);
+  });
+
+  it('continues its outage when its URL is edited', async () => {
+    const { scheduler, world } = await firing();
+    stop(world);
+    await world.time.pass(5 * MINUTE);
+    stop(world, 'http://typo.example');
+    setSource(world, { url: 'http://typo.example' });
+    await scheduler.reload();
+    expect(await endedIn(world, 5)).toEqual([]);
+    expect(world.decisions('source-outage')).toMatchObject([{ change: 'began' }]);
+  });
+
+  it('holds no alerts of removed rules, and is no longer reported when no rule uses it', async () => {
+    const { scheduler, world } = await firing();
+    stop(world);
+    await world.time.pass(5 * MINUTE);
+    world.setGroups({ name: 'g', rules: [rule('Disk')] });
+    await scheduler.reload();
+    expect(await endedIn(world, 5)).toEqual(['Load']);
+    world.setGroups();
+    await scheduler.reload();
+    expect(await endedIn(world, 5)).toEqual(['DataSourceOutage', 'Disk', 'Load']);
+  });
+
+  it('is not reported by a scheduler that evaluates no rules', async () => {
+    const world = new World([{ name: 'g', rules: [rule('Disk')] }]);
+    const alertmanager = world.alertmanager('am');
+    stop(world);
+    await world.start({ sourceOutageShare: 0.5, isEvaluating: false });
+    await world.time.pass(3 * MINUTE);
+    expect(alertmanager.alerts).toEqual([]);
+  });
+
+  it('resolves nothing while schedulers that share the groups fail one after the other', async () => {
+    const world = new World(['Disk', 'Load'].map((name) => ({ name, rules: [rule(name)] })));
+    const alertmanager = world.alertmanager('am');
+    for (const name of ['Disk', 'Load']) world.sources.set(`${name} > 0`, { labels: {} });
+    const shared = new SharedWorld(world, ['a', 'b'], 1, { isStoreShared: false });
+    onTestFinished(() => shared.endAll());
+    shared.settings = { sourceOutageShare: 0.5, sourceOutageHoldMs: 2 * MINUTE };
+    await shared.startAll();
+    await world.time.pass(2 * MINUTE);
+    stop(world);
+    for (const replica of shared.replicas.values()) {
+      expect(await endedIn(world, 2)).toEqual([]);
+      await replica.kill();
+      expect(await endedIn(world, 3)).toEqual([]);
+      await replica.start();
+    }
+    const limits = alertmanager.alerts.flatMap(({ annotations }) =>
+      annotations.flatMap(({ name, value }) => (name === 'source_outage_inhibits_until' ? [value] : [])),
+    );
+    expect(new Set(limits).size).toBe(1);
+  });
+
+  describe('for its probe only', () => {
+    const forbidProbe = (world: World): void =>
+      void world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, () => {
+        const isProbe = world.sources.requests.at(-1)?.body.includes('count') === true;
+        const nothing = '{"status":"success","data":{"resultType":"vector","result":[]}}';
+        return Promise.resolve(isProbe ? { status: 403, body: '' } : { status: 200, body: nothing });
+      });
+
+    it('holds alerts for a limited time', async () => {
+      const { news, world } = await firing();
+      forbidProbe(world);
+      await world.time.pass(14 * MINUTE);
+      expect(news()).toEqual(ALL_FIRING);
+      await world.time.pass(7 * MINUTE);
+      expect(news()).toEqual(['DataSourceOutage resolved', 'Disk resolved', 'Load resolved']);
+    });
+
+    it('is not reported if the probe has never worked, until the queries of rules fail', async () => {
+      const world = new World([{ name: 'g', rules: [rule('Disk')] }]);
+      const alertmanager = world.alertmanager('am');
+      forbidProbe(world);
+      await world.start({ sourceOutageShare: 0.5 });
+      await world.time.pass(10 * MINUTE);
+      expect(alertmanager.alerts).toEqual([]);
+      stop(world);
+      await world.time.pass(3 * MINUTE);
+      expect(labelsOf(alertmanager.alerts[0])['alertname']).toBe('DataSourceOutage');
+    });
   });
 });
 

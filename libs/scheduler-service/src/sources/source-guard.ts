@@ -9,13 +9,16 @@
  * The state of each data source is stored next to the alert instances. A scheduler that restarts during the
  * outage must keep the same alerts as those that were running all the time.
  *
- * Why: docs/adr/0050-source-outages-are-measured.md
+ * An outage has no time limit while the data source does not answer. A probe that is forbidden or too slow would
+ * therefore hold alerts forever, so it is ignored if the queries of the rules are answered (`onQuery`).
+ *
+ * Why: docs/adr/0050-source-outages-are-measured.md, docs/adr/0118-an-outage-lasts-until-the-source-answers.md
  */
 import { isHeldAt, unwatched, watchSource } from '@tocsin/evaluation';
 import type { OutageChange, SourceOutage, SourceSize, SourceWatch } from '@tocsin/evaluation';
 import { AppError, messageOf } from '@tocsin/kernel';
 import type { Cancel, Seams, WallMs } from '@tocsin/kernel';
-import { LabelSet } from '@tocsin/model';
+import { INHIBITS_UNTIL_ANNOTATION, LabelSet } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { Emit } from '../emitter.ts';
 import { SOURCES } from '../rules/instance-store.ts';
@@ -28,15 +31,20 @@ import type { SchedulerSettings } from '../settings.ts';
 
 export interface SourceGuard {
   /**
-   * Call this before the evaluation at `slot` resolves alerts of `rule`, or when its query failed. Returns an
-   * annotation that explains why the alerts have to keep firing, or undefined if they may end. Never rejects.
+   * Call this before the evaluation at `slot` resolves alerts of `rule`, or when its query failed. Returns
+   * annotations that explain why the alerts have to keep firing, or undefined if they may end. Never rejects.
    */
   outageAnnotation(
     sources: Iterable<LoadedSource>,
     rule: RuleKey,
     slot: WallMs,
   ): Promise<LabelSet | undefined>;
+  /** Call this after each query of a rule. A query that the data source has rejected counts as answered. */
+  onQuery(source: LoadedSource, isAnswered: boolean): void;
 }
+
+/** Whether the data source failed, and not the query. */
+export const isOutage = (cause: unknown): boolean => cause instanceof AppError && cause.isRetryable;
 
 /** Annotation of alerts that keep firing because of an outage. */
 const OUTAGE_ANNOTATION = 'source_outage';
@@ -62,29 +70,31 @@ interface GuardDeps extends Seams {
 
 export class SourceGuards implements SourceGuard {
   readonly #deps: GuardDeps;
-  #watched: ReadonlyMap<LoadedSource['query'], WatchedSource> = new Map();
+  /** By name, so that an outage continues when the URL or the password of its data source is edited. */
+  #watched: ReadonlyMap<string, WatchedSource> = new Map();
 
   constructor(deps: GuardDeps) {
     this.#deps = deps;
     deps.meter.declare(sourceMetrics);
   }
 
-  /** Replaces the set of checked data sources. */
-  watch(sources: Iterable<LoadedSource>): void {
+  /**
+   * Replaces the set of checked data sources. The first call must come before the first evaluation, with the
+   * `rows` that schedulers have stored about their data sources.
+   */
+  watch(sources: Iterable<LoadedSource>, rows: readonly StoredInstance[] = []): void {
     if (this.#deps.settings.sourceOutageShare === 0) return;
     const before = this.#watched;
-    const watched = new Map<LoadedSource['query'], WatchedSource>();
+    const watched = new Map<string, WatchedSource>();
     for (const source of sources) {
-      if (!watched.has(source.query))
-        watched.set(source.query, before.get(source.query) ?? new WatchedSource(source, this.#deps));
+      const { name } = source.config;
+      if (watched.has(name)) continue;
+      const known = before.get(name);
+      known?.replaceSource(source);
+      watched.set(name, known ?? new WatchedSource(source, rows, this.#deps));
     }
-    for (const [query, each] of before) if (!watched.has(query)) each.stop();
+    for (const [name, each] of before) if (!watched.has(name)) each.stop();
     this.#watched = watched;
-  }
-
-  /** Restores what schedulers have stored about their data sources. Call this before the first evaluation. */
-  restore(rows: readonly StoredInstance[]): void {
-    for (const each of this.#watched.values()) each.restore(rows);
   }
 
   async outageAnnotation(
@@ -92,10 +102,13 @@ export class SourceGuards implements SourceGuard {
     rule: RuleKey,
     slot: WallMs,
   ): Promise<LabelSet | undefined> {
-    const watched = [...sources].flatMap(({ query }) => this.#watched.get(query) ?? []);
-    const reasons = await Promise.all(watched.map((each) => each.outageReason(rule, slot)));
-    const because = reasons.find((reason) => reason !== undefined);
-    return because === undefined ? undefined : LabelSet.of([[OUTAGE_ANNOTATION, because]]);
+    const watched = [...sources].flatMap(({ config }) => this.#watched.get(config.name) ?? []);
+    const found = await Promise.all(watched.map((each) => each.outageAnnotation(rule, slot)));
+    return found.find((annotations) => annotations !== undefined);
+  }
+
+  onQuery({ config }: LoadedSource, isAnswered: boolean): void {
+    this.#watched.get(config.name)?.onQuery(isAnswered);
   }
 
   /** The alerts about outages that a new alertmanager must get. */
@@ -109,40 +122,61 @@ export class SourceGuards implements SourceGuard {
 }
 
 class WatchedSource {
-  readonly #source: LoadedSource;
+  #source: LoadedSource;
   readonly #deps: GuardDeps;
-  #watch: SourceWatch = unwatched;
+  #watch: SourceWatch;
   #heldRules = new Set<RuleKey>();
   #lastCheckAt: WallMs = 0;
   #savedAt: WallMs = 0;
   #checking: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   #lastError = '';
+  #hasProbeAnswered = false;
+  /** Since when all queries of rules were answered, but no probe. */
+  #onlyRulesAnsweredSince: WallMs | undefined;
+  #isProbeBroken = false;
   /** When the alert about the outage was last sent. Undefined if it is not firing. */
   #alertSentAt: WallMs | undefined;
   #cancel: Cancel = () => undefined;
   #isStopped = false;
 
-  constructor(source: LoadedSource, deps: GuardDeps) {
+  constructor(source: LoadedSource, rows: readonly StoredInstance[], deps: GuardDeps) {
     this.#source = source;
     this.#deps = deps;
+    const row = rows.find(({ id }) => id === this.#id);
+    this.#watch = (row && watchOf(row.bytes)) ?? unwatched;
     this.#scheduleCheck();
   }
 
-  restore(rows: readonly StoredInstance[]): void {
-    const row = rows.find(({ id }) => id === this.#id);
-    if (row !== undefined) this.#watch = watchOf(row.bytes) ?? this.#watch;
+  replaceSource(source: LoadedSource): void {
+    const id = this.#id;
+    this.#source = source;
+    if (this.#id !== id) this.#watch = { ...this.#watch, known: undefined };
   }
 
-  async outageReason(rule: RuleKey, slot: WallMs): Promise<string | undefined> {
+  onQuery(isAnswered: boolean): void {
+    const now = this.#now;
+    const since = isAnswered ? (this.#onlyRulesAnsweredSince ?? now) : undefined;
+    this.#onlyRulesAnsweredSince = since;
+    // If the probe has worked before, its failure may mean that the answers lack series, so it counts for a while.
+    const patienceMs = this.#hasProbeAnswered ? this.#deps.settings.sourceOutageHoldMs : 0;
+    this.#isProbeBroken = since !== undefined && now - since >= patienceMs;
+  }
+
+  async outageAnnotation(rule: RuleKey, slot: WallMs): Promise<LabelSet | undefined> {
     const isKnown = this.#watch.outage !== undefined && this.#now - this.#lastCheckAt < CHECK_INTERVAL_MS;
     if (!isKnown) await this.#check();
     const { outage } = this.#watch;
     if (outage === undefined || this.#isStopped) return undefined;
-    if (!isHeldAt(outage, slot, this.#deps.settings.sourceOutageHoldMs)) return undefined;
+    const { sourceOutageHoldMs: holdMs } = this.#deps.settings;
+    if (!isHeldAt(outage, slot, holdMs)) return undefined;
     this.#heldRules.add(rule);
     this.#sendOutageAlert(outage);
-    return `Data source ${this.#name} has lost its series since ${new Date(outage.since).toISOString()}; the alert keeps firing until they are back.`;
+    const reason = `Data source ${this.#name} has lost its series since ${new Date(outage.since).toISOString()}; the alert keeps firing until they are back.`;
+    return LabelSet.of([
+      [OUTAGE_ANNOTATION, reason],
+      [INHIBITS_UNTIL_ANNOTATION, new Date(outage.since + holdMs).toISOString()],
+    ]);
   }
 
   currentAlerts(): readonly OutgoingAlert[] {
@@ -182,7 +216,7 @@ class WatchedSource {
     const found = await this.#size();
     const before = this.#watch;
     // If all we know is that the data source answers, the outage still has to end at some time.
-    const size = found ?? (before.outage === undefined ? undefined : before.known);
+    const size = found ?? (before.outage === undefined ? undefined : (before.known ?? 0));
     if (size === undefined || this.#isStopped) return;
     const { settings } = this.#deps;
     const now = this.#now;
@@ -194,7 +228,11 @@ class WatchedSource {
     if (change !== undefined) this.#changed(change, before, size);
     this.#lastCheckAt = now;
     this.#watch = watch;
-    this.#save(change !== undefined || watch.outage?.backSince !== before.outage?.backSince);
+    this.#save(
+      change !== undefined ||
+        watch.outage?.answeringSince !== before.outage?.answeringSince ||
+        watch.outage?.backSince !== before.outage?.backSince,
+    );
     if (watch.outage !== undefined) this.#sendOutageAlert(watch.outage);
     this.#measure(size);
   }
@@ -202,11 +240,12 @@ class WatchedSource {
   #save(hasChanged: boolean): void {
     const { instances, settings } = this.#deps;
     const now = this.#now;
-    if (this.#watch.known === undefined || (!hasChanged && now - this.#savedAt < SAVE_INTERVAL_MS)) return;
+    if (!hasChanged && now - this.#savedAt < SAVE_INTERVAL_MS) return;
     this.#savedAt = now;
     const bytes = encodeUtf8(JSON.stringify(this.#watch));
-    // After that time, the loss of series would be considered intentional.
-    instances.write(SOURCES, this.#id, now, now + settings.sourceOutageHoldMs, bytes);
+    // A loss since an older count would be considered intentional. An outage is needed as long as its alerts.
+    const keepMs = this.#watch.outage === undefined ? 0 : 2 * settings.outageToleranceMs;
+    instances.write(SOURCES, this.#id, now, now + Math.max(keepMs, settings.sourceOutageHoldMs), bytes);
   }
 
   /** Returns undefined if the data source answers, but cannot return its size. */
@@ -216,9 +255,12 @@ class WatchedSource {
     try {
       const size = await query.size(this.#now, { timeoutMs, traceparent: '' });
       this.#lastError = '';
+      this.#hasProbeAnswered = true;
+      this.#onlyRulesAnsweredSince = undefined;
+      this.#isProbeBroken = false;
       return size;
     } catch (cause) {
-      if (cause instanceof AppError && cause.isRetryable) return 'away';
+      if (isOutage(cause) && !this.#isProbeBroken) return 'away';
       const err = messageOf(cause);
       if (err !== this.#lastError)
         this.#deps.logger.warn(
@@ -265,8 +307,9 @@ class WatchedSource {
   /** Sends the alert about the outage if there is a reason to and the resend interval has passed. */
   #sendOutageAlert(outage: SourceOutage): void {
     const now = this.#now;
-    const isUnreachableForLong = outage.size === 'away' && now - outage.since >= UNREACHABLE_ALERT_AFTER_MS;
-    if (this.#heldRules.size === 0 && !isUnreachableForLong) return;
+    const wasUnreachableForLong = (outage.answeringSince ?? now) - outage.since >= UNREACHABLE_ALERT_AFTER_MS;
+    // An alert that was sent must be repeated until the outage ends. Otherwise it would time out.
+    if (this.#alertSentAt === undefined && this.#heldRules.size === 0 && !wasUnreachableForLong) return;
     if (this.#alertSentAt !== undefined && now - this.#alertSentAt < this.#deps.settings.resendDelayMs)
       return;
     this.#alertSentAt = now;
@@ -277,6 +320,10 @@ class WatchedSource {
     const { settings } = this.#deps;
     const left = size === 'away' ? 'does not answer' : `has ${size} of ${this.#watch.known} series left`;
     const held = this.#heldRules.size;
+    const howLong =
+      size === 'away'
+        ? 'until it answers again. Its rules cannot detect new problems'
+        : `until its series are back, for at most ${settings.sourceOutageHoldMs / 60_000} minutes`;
     const validUntil =
       (this.#alertSentAt ?? since) + VALIDITY_FACTOR * Math.max(settings.resendDelayMs, CHECK_INTERVAL_MS);
     return [
@@ -288,10 +335,7 @@ class WatchedSource {
           ]),
           annotations: LabelSet.of([
             ['summary', `Data source ${this.#name} ${backSince === undefined ? left : 'is coming back'}`],
-            [
-              'description',
-              `Alerts of ${held} ${held === 1 ? 'rule' : 'rules'} keep firing until its series are back, for at most ${settings.sourceOutageHoldMs / 60_000} minutes.`,
-            ],
+            ['description', `Alerts of ${held} ${held === 1 ? 'rule' : 'rules'} keep firing ${howLong}.`],
           ]),
           startsAt: since,
           endsAt: resolvedAt ?? validUntil,

@@ -6,6 +6,7 @@ import { AppError, loopback } from '@tocsin/kernel';
 import type { Cancel, Clock, OutboundHttp, RpcHandler, RpcLink, StateStore, Timers } from '@tocsin/kernel';
 import type { ReplicationFactor } from '../ownership/owners.ts';
 import type { SchedulerDirectory } from '../ownership/peer-schedulers.ts';
+import type { SchedulerSettings } from '../settings.ts';
 import { MemoryStore, settled } from './world.ts';
 import type { Running, World } from './world.ts';
 
@@ -26,6 +27,8 @@ export class SharedWorld {
   readonly cuts: Set<string> = new Set();
   /** Response time of the data source. */
   queryMs = 0;
+  /** Applies to replicas that start afterwards. */
+  settings: Partial<SchedulerSettings> = {};
 
   constructor(
     world: World,
@@ -122,7 +125,7 @@ class Replica implements Clock, Timers {
       },
     };
     this.#running = await this.#shared.world.start(
-      { replica: this.name },
+      { replica: this.name, ...this.#shared.settings },
       {
         clock: this,
         timers: this,
