@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { metricNamesIn } from './metric-names.ts';
+import { metricNamesIn, readsSeries } from './metric-names.ts';
 
 describe('metricNamesIn', () => {
   it.each([
@@ -14,5 +14,18 @@ describe('metricNamesIn', () => {
     ["# don't page\nup{path=~'a|b'} == 0", ['up']],
   ])('finds the metrics of %s', (expr, names) => {
     expect(metricNamesIn(expr)).toEqual(names);
+  });
+});
+
+describe('readsSeries', () => {
+  it.each([
+    ['vector(1)', false],
+    ['1 # like up{job="x"}', false],
+    ['label_replace(vector(time()), "a", "{b}", "", "") > bool 0', false],
+    ['absent(up) or vector(1)', true],
+    ['count({job="x"})', true],
+    ['SELECT 1', true],
+  ])('of %s is %s', (expr, expected) => {
+    expect(readsSeries(expr)).toBe(expected);
   });
 });

@@ -15,3 +15,7 @@ export function metricNamesIn(expr: string): readonly string[] {
   const code = withoutStrings(expr).replace(WITHOUT_METRICS, ' ');
   return [...new Set(code.match(NAME))].filter((name) => !KEYWORDS.test(name));
 }
+
+/** False for an expression without any selector, such as `vector(1)` or `hour() < 6`. */
+export const readsSeries = (expr: string): boolean =>
+  withoutStrings(expr).includes('{') || metricNamesIn(expr).length > 0;

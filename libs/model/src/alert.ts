@@ -29,3 +29,10 @@ export const isResolvedAt = (alert: Pick<Alert, 'endsAt'>, now: WallMs): boolean
  * time in RFC 3339, after which the alert no longer inhibits others, since nobody knows whether it is still true.
  */
 export const INHIBITS_UNTIL_ANNOTATION = 'source_outage_inhibits_until';
+
+/** The alerts that kube-prometheus and its predecessor fire all the time. */
+const HEARTBEAT_NAMES: ReadonlySet<string | undefined> = new Set(['Watchdog', 'DeadMansSwitch']);
+
+/** Whether the labels mark an alert that always fires, so that somebody notices when it stops. */
+export const isMarkedAsHeartbeat = (labels: LabelSet): boolean =>
+  HEARTBEAT_NAMES.has(labels.get('alertname')) || labels.get('heartbeat') === 'true';

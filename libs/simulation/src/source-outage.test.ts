@@ -105,3 +105,11 @@ it('reports a data source that has never answered', () =>
   withRules({ Cause: 'cause' }, { isUp: false }, async ({ notifiedIn }) => {
     expect(await notifiedIn(20 * MINUTE)).toEqual(['DataSourceOutage firing', 'Symptom firing']);
   }));
+
+it('stops the heartbeat of a rule that reads no series when its data source is down', () =>
+  withRules({ Alive: 'vector(1)' }, { isUp: true }, async ({ main, notifiedIn }) => {
+    expect(await notifiedIn(2 * MINUTE)).toContain('Alive firing');
+    main.isUp = false;
+    expect(await notifiedIn(3 * MINUTE)).toContain('Alive resolved');
+    expect(await notifiedIn(3 * MINUTE)).toEqual([]);
+  }));

@@ -33,4 +33,19 @@ describe('an alert that must always fire', () => {
     expect(missed()).toHaveLength(2);
     expect(missed()[1]).toMatchObject([expect.any(Number), 0]);
   });
+
+  it('counts as missing while a scheduler holds it during an outage of its data source', async () => {
+    const alertmanager = new TestAlertmanager({
+      turn,
+      configuration: configurationOf({ more: { watchdogs } }),
+    });
+    await alertmanager.start();
+    await alertmanager.post({
+      labels: { alertname: 'Watchdog' },
+      annotations: { source_outage_inhibits_until: alertmanager.time(15 * MINUTE) },
+      endsAt: alertmanager.time(20 * MINUTE),
+    });
+    await alertmanager.run(7 * MINUTE);
+    expect(alertmanager.notified.flatMap(({ firing }) => firing)).toContain('WatchdogMissing');
+  });
 });

@@ -8,7 +8,15 @@
  */
 import { matchesAll, type Watchdog } from '@tocsin/alerting';
 import type { Clock, Timers, WallMs } from '@tocsin/kernel';
-import { formatMatchers, instantOf, isResolvedAt, LabelSet, type Alert } from '@tocsin/model';
+import {
+  formatMatchers,
+  INHIBITS_UNTIL_ANNOTATION,
+  instantOf,
+  isMarkedAsHeartbeat,
+  isResolvedAt,
+  LabelSet,
+  type Alert,
+} from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { AlertStore } from '../alert-store.ts';
 import type { CancelSignal } from '../cancel.ts';
@@ -17,13 +25,9 @@ const CHECK_MS = 15_000;
 /** How long the alert lasts after the last check. This is longer than a restart takes. */
 const ALERT_LASTS_MS = 300_000;
 
-/** The alerts that kube-prometheus and its predecessor fire all the time. */
-const HEARTBEAT_NAMES: ReadonlySet<string | undefined> = new Set(['Watchdog', 'DeadMansSwitch']);
-
 /** Whether somebody relies on the alert to time out as soon as it is no longer sent. */
 export const isHeartbeat = (labels: LabelSet, watchdogs: readonly Watchdog[] = []): boolean =>
-  HEARTBEAT_NAMES.has(labels.get('alertname')) ||
-  watchdogs.some(({ matchers }) => matchesAll(matchers, labels));
+  isMarkedAsHeartbeat(labels) || watchdogs.some(({ matchers }) => matchesAll(matchers, labels));
 
 interface Deps {
   readonly clock: Clock;
@@ -59,10 +63,13 @@ export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void
   deps.stop.onRaise(() => cancel());
 }
 
+/** A scheduler does not know `watchdogs`, so it may hold such an alert although its data source is down. */
+const isHeld = ({ annotations }: Alert): boolean => annotations.get(INHIBITS_UNTIL_ANNOTATION) !== undefined;
+
 const isFiring = ({ alerts }: Deps, { matchers }: Watchdog, now: WallMs): boolean =>
   alerts
     .candidates(matchers)
-    .some(({ alert }) => !isResolvedAt(alert, now) && matchesAll(matchers, alert.labels));
+    .some(({ alert }) => !isResolvedAt(alert, now) && !isHeld(alert) && matchesAll(matchers, alert.labels));
 
 const labelsOf = ({ matchers, labels }: Watchdog): LabelSet =>
   LabelSet.of(new Map([['alertname', 'WatchdogMissing'], ['watchdog', formatMatchers(matchers)], ...labels]));

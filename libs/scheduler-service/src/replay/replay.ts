@@ -14,6 +14,7 @@ import type { RuleRunner, RunnerDeps, ShownAlert } from '../rules/rule-runner.ts
 import { ruleRunnersOf } from '../rules/rule-runners.ts';
 import type { LoadedGroup } from '../rules/rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
+import { noGuard } from '../sources/source-guard.ts';
 
 export interface ReplayDeps {
   /** Real timers, used for queries. */
@@ -105,7 +106,7 @@ export class Replay {
       emit: () => undefined,
       templateReserve: annotationReserve(),
       history: { record: () => undefined },
-      guard: { outageAnnotation: () => Promise.resolve(undefined), onQuery: () => undefined },
+      guard: noGuard,
       deliver: (alerts) => {
         if (alerts.length > 0) this.sent.push({ at: this.#now, alerts });
       },

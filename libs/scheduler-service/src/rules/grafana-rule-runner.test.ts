@@ -300,6 +300,19 @@ describe('a Grafana alert rule', () => {
     expect(states(world)).toContain('Alerting → Normal (NoData)');
   });
 
+  it.each([
+    ['reads no series', { data: [query('vector(99)'), threshold()] }],
+    ['is marked as a heartbeat', { labels: { heartbeat: 'true' } }],
+  ])('is not held during an outage if it %s', async (_why, rule) => {
+    const { world } = worldWith({ ...cpu, for: '0s', execErrState: 'OK', ...rule });
+    for (const expr of ['cpu', 'vector(99)']) world.sources.set(expr, { labels: {}, value: '99' });
+    await world.start({ sourceOutageShare: 0.5 });
+    await world.time.pass(MINUTE);
+    stopSource(world);
+    await world.time.pass(2 * MINUTE);
+    expect(states(world)).toEqual(['Normal → Alerting', 'Alerting → Normal (Error)']);
+  });
+
   it('does not cause an alert about its data source while it is paused', async () => {
     const { alertmanager, world } = worldWith({ ...cpu, isPaused: true });
     stopSource(world);

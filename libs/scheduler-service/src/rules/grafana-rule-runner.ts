@@ -57,7 +57,9 @@ import type {
 } from './rule-runner.ts';
 import { sourcesQueriedBy } from './rule-set.ts';
 import type { LoadedSource } from './rule-set.ts';
-import { isOutage } from '../sources/source-guard.ts';
+import { textIn } from '../sources/query-window.ts';
+import { canBeHeld, isOutage, noGuard } from '../sources/source-guard.ts';
+import type { SourceGuard } from '../sources/source-guard.ts';
 
 /** The same as in Grafana, where no setting changes it. */
 const RESEND_DELAY_MS = 30_000;
@@ -80,6 +82,7 @@ export class GrafanaRuleRunner implements RuleRunner {
   readonly key: RuleKey;
   readonly #sources: ReadonlyMap<string, LoadedSource>;
   readonly #deps: RunnerDeps;
+  readonly #guard: SourceGuard;
   readonly #pipeline: Pipeline;
   readonly #expander: GrafanaExpander;
   readonly #timing: GrafanaTiming;
@@ -108,6 +111,8 @@ export class GrafanaRuleRunner implements RuleRunner {
     this.#sources = sources;
     this.#deps = deps;
     this.#pipeline = new Pipeline(rule.data, rule.condition);
+    const expressions = this.#pipeline.sources.map((query) => textIn(query, 'expr'));
+    this.#guard = canBeHeld(rule, expressions) ? deps.guard : noGuard;
     this.#expander = new GrafanaExpander(rule, group.folder, deps.settings.externalUrl);
     this.#rows = new InstanceRows(key, instanceCodec, deps.instances);
     this.#stateFingerprint = stateFingerprint(rule, group.folder);
@@ -234,11 +239,7 @@ export class GrafanaRuleRunner implements RuleRunner {
     const isInDoubt =
       evaluation.transitions.some(endsUnseen) || (isOutage(failure?.error) && this.state === 'firing');
     const outageAnnotation = isInDoubt
-      ? await this.#deps.guard.outageAnnotation(
-          sourcesQueriedBy(this.rule.data, this.#sources),
-          this.key,
-          slot,
-        )
+      ? await this.#guard.outageAnnotation(sourcesQueriedBy(this.rule.data, this.#sources), this.key, slot)
       : undefined;
     if (this.#log.isStopped) return found.length;
     this.#apply(
@@ -269,7 +270,7 @@ export class GrafanaRuleRunner implements RuleRunner {
     for (const { dataSourceUid, refId } of this.#pipeline.sources) {
       const [source, answer] = [this.#sources.get(dataSourceUid), answers.get(refId)];
       if (source !== undefined && answer !== undefined)
-        this.#deps.guard.onQuery(source, !('error' in answer && isOutage(answer.error)));
+        this.#guard.onQuery(source, !('error' in answer && isOutage(answer.error)));
     }
     const results = this.#pipeline.run(answers, slot, loadedResults(this.#instances));
     return conditionResults(this.#pipeline, results, settings.resultsPerRuleMax);

@@ -54,7 +54,8 @@ import type {
 } from './rule-runner.ts';
 import type { LoadedSource } from './rule-set.ts';
 import type { QueryResult } from '../sources/data-source.ts';
-import { isOutage } from '../sources/source-guard.ts';
+import { canBeHeld, isOutage, noGuard } from '../sources/source-guard.ts';
+import type { SourceGuard } from '../sources/source-guard.ts';
 
 /** Maximum number of queries in the templates of a rule per evaluation. */
 const TEMPLATE_QUERIES_MAX = 100;
@@ -86,6 +87,7 @@ export class PrometheusRuleRunner implements RuleRunner {
   readonly #group: RuleGroup;
   readonly #source: LoadedSource;
   readonly #deps: RunnerDeps;
+  readonly #guard: SourceGuard;
   readonly #historyRule: HistoryRule;
   #instances: Instances = new Map();
   #rows: InstanceRows<Instance>;
@@ -103,6 +105,7 @@ export class PrometheusRuleRunner implements RuleRunner {
     this.#group = group;
     this.#source = source;
     this.#deps = deps;
+    this.#guard = canBeHeld(rule, [rule.expr]) ? deps.guard : noGuard;
     this.#rows = new InstanceRows(key, instanceCodec, deps.instances);
     this.#flapping = new Flapping(rule.holdDownMs ?? deps.settings.holdDownMs);
     const { file, name } = group;
@@ -197,7 +200,7 @@ export class PrometheusRuleRunner implements RuleRunner {
     if (this.rule.isPaused === true) return this.#endAlerts(slot, span);
     const { samples, warnings } = await this.#runQuery(this.rule.expr, slot, span).catch(
       async (cause: unknown) => {
-        this.#deps.guard.onQuery(this.#source, !isOutage(cause));
+        this.#guard.onQuery(this.#source, !isOutage(cause));
         // While the rule fails, its alerts are not sent again and would end by themselves.
         const outageAnnotation =
           isOutage(cause) && this.state === 'firing' ? await this.#outageAnnotation(slot) : undefined;
@@ -206,7 +209,7 @@ export class PrometheusRuleRunner implements RuleRunner {
         throw cause;
       },
     );
-    this.#deps.guard.onQuery(this.#source, true);
+    this.#guard.onQuery(this.#source, true);
     if (warnings.length > 0)
       this.#deps.logger.debug('The data source answered a query with warnings', {
         ...this.#log.facts,
@@ -258,7 +261,7 @@ export class PrometheusRuleRunner implements RuleRunner {
 
   /** Returns undefined if alerts whose series are gone may be resolved. */
   #outageAnnotation(slot: WallMs): Promise<LabelSet | undefined> {
-    return this.#deps.guard.outageAnnotation([this.#source], this.key, slot);
+    return this.#guard.outageAnnotation([this.#source], this.key, slot);
   }
 
   /** Calculates the new state without applying it. */

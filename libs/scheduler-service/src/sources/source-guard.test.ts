@@ -162,6 +162,18 @@ describe('a data source that stays down', () => {
     expect(await endedIn(world, 20)).toEqual([]);
   });
 
+  it('holds no heartbeats, and no alerts of rules that read no series', async () => {
+    const { scheduler, world } = await firing();
+    const marked = { ...rule('Load'), labels: { heartbeat: 'true' } };
+    const constant = { alert: 'Constant', expr: 'vector(1)' };
+    world.setGroups({ name: 'g', rules: [rule('Disk'), marked, rule('Watchdog'), constant] });
+    for (const expr of ['Watchdog > 0', 'vector(1)']) world.sources.set(expr, { labels: {} });
+    await scheduler.reload();
+    expect(await endedIn(world, 2)).toEqual([]);
+    stop(world);
+    expect(await endedIn(world, 4)).toEqual(['Constant', 'Load', 'Watchdog']);
+  });
+
   it('continues its outage when its URL is edited', async () => {
     const { scheduler, world } = await firing();
     stop(world);

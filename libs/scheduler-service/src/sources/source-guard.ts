@@ -14,11 +14,11 @@
  *
  * Why: docs/adr/0050-source-outages-are-measured.md, docs/adr/0118-an-outage-lasts-until-the-source-answers.md
  */
-import { isHeldAt, unwatched, watchSource } from '@tocsin/evaluation';
+import { isHeldAt, readsSeries, unwatched, watchSource } from '@tocsin/evaluation';
 import type { OutageChange, SourceOutage, SourceSize, SourceWatch } from '@tocsin/evaluation';
 import { AppError, messageOf } from '@tocsin/kernel';
 import type { Cancel, Seams, WallMs } from '@tocsin/kernel';
-import { INHIBITS_UNTIL_ANNOTATION, LabelSet } from '@tocsin/model';
+import { INHIBITS_UNTIL_ANNOTATION, isMarkedAsHeartbeat, LabelSet } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { Emit } from '../emitter.ts';
 import { SOURCES } from '../rules/instance-store.ts';
@@ -42,6 +42,23 @@ export interface SourceGuard {
   /** Call this after each query of a rule. A query that the data source has rejected counts as answered. */
   onQuery(source: LoadedSource, isAnswered: boolean): void;
 }
+
+/**
+ * Whether a rule may use the guard. A heartbeat must stop with its data source, and a rule that reads no series has
+ * none to lose. `expressions` has one text for each query, which is empty if the query is not an expression.
+ */
+export const canBeHeld = (
+  { labels, name }: { readonly labels: LabelSet; readonly name: string },
+  expressions: readonly string[],
+): boolean =>
+  !isMarkedAsHeartbeat(labels.merge(LabelSet.of([['alertname', name]]))) &&
+  expressions.some((expr) => expr === '' || readsSeries(expr));
+
+/** The guard of rules whose alerts are never held. */
+export const noGuard: SourceGuard = {
+  outageAnnotation: () => Promise.resolve(undefined),
+  onQuery: () => undefined,
+};
 
 /** Whether the data source failed, and not the query. */
 export const isOutage = (cause: unknown): boolean => cause instanceof AppError && cause.isRetryable;
