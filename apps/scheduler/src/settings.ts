@@ -268,7 +268,7 @@ const own = {
     type: 'duration',
     flag: 'rules.source-outage-hold',
     default: '15m',
-    doc: 'How long alerts keep firing during an outage of their data source.',
+    doc: 'How long alerts keep firing if their data source answers, but has lost its series. If it does not answer, they keep firing until it does. In both cases, they inhibit other alerts only for this long.',
   },
   queueCapacity: {
     type: 'int',

@@ -55,7 +55,10 @@ export interface SchedulerSettings {
    * this off.
    */
   readonly sourceOutageShare: number;
-  /** Maximum duration for which alerts keep firing because of that. */
+  /**
+   * Maximum duration for which alerts keep firing because of that, unless the data source does not answer. Held
+   * alerts also stop inhibiting others this long after the start of the outage.
+   */
   readonly sourceOutageHoldMs: number;
   /** Maximum number of alerts that wait for one alertmanager. Beyond that, the oldest are dropped. */
   readonly queueCapacity: number;
