@@ -43,6 +43,9 @@ import { AlertIndex } from './alert-index.ts';
 import { AlertRow, afterDowntime, stampedAfter, worthStoring, type RestoredAlert } from './alert-state.ts';
 import type { AlertnameLimit } from './alertname-limit.ts';
 import { AlertTexts, type KnownText } from './alert-texts.ts';
+import type { ClusterClock } from './clocks/cluster-clock.ts';
+import { afterStep, inDispute, isAsSent, sinceReceipt } from './clocks/sent-ends.ts';
+import { WrongSenders } from './clocks/wrong-senders.ts';
 import type { Routing } from './dispatcher.ts';
 import type { Emit } from './emit.ts';
 import type { AlertCopy, HeldCopy } from './exchange/alert-copy.ts';
@@ -93,6 +96,8 @@ const NO_MEMORY = new AppError(
 );
 /** In a flood, only this many refusals of a batch get an event and count in the log. The metric counts all. */
 const NO_MEMORY_EXPLAINED_MAX = 64;
+/** The sender of alerts that this process creates. */
+const OWN_SENDER = 'alertmanager';
 
 interface Rejection {
   readonly index: number;
@@ -102,8 +107,8 @@ interface Rejection {
 /** An alert as it was posted, with the text by which it is recognised when it is sent again. */
 export interface PostedAlert extends RawAlert {
   readonly known?: KnownText;
-  /** The sender has said when it sent the alert, so an end in the past is no repeat that has expired on its way. */
-  readonly isEndCertain?: boolean;
+  /** When a scheduler sent the alert, by its clock. It tells an end from a repeat that has expired on its way. */
+  readonly sentAt?: Instant | undefined;
 }
 
 /** An alert in memory. `alert` is replaced when it is sent again. */
@@ -124,6 +129,8 @@ class Held implements HeldAlert, HeldCopy {
   resendMs = 0;
   /** How long the alert was valid when its sender last sent it as firing. */
   validMs: number;
+  /** The end in the last message of a sender, as it was written. */
+  sentEnd: Instant | undefined = undefined;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
@@ -180,6 +187,7 @@ interface Deps extends Seams {
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
+  readonly clockDispute: () => ClusterClock['dispute'];
   /** The clock by which replicas order changes. */
   readonly changeTime: () => number;
   /** Called when a sender creates, changes, resolves or re-fires an alert. */
@@ -194,6 +202,7 @@ export class AlertStore {
   /** Texts by which alerts that are sent again are recognised. */
   readonly texts: AlertTexts = new AlertTexts();
   readonly timeouts: PostponedTimeouts<HeldAlert>;
+  readonly wrongSenders: WrongSenders;
   readonly #deps: Deps;
   readonly #held = new Map<Fingerprint, Held>();
   readonly #index = new AlertIndex<Held>();
@@ -217,6 +226,7 @@ export class AlertStore {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.wrongSenders = new WrongSenders(deps.clock);
     this.timeouts = new PostponedTimeouts<HeldAlert>({
       ...deps,
       all: () => this.#held.values(),
@@ -276,6 +286,7 @@ export class AlertStore {
     held.isStoredOver = restored.isOver;
     held.resendMs = restored.resendMs;
     held.changedAt = restored.changedAt;
+    if (!restored.alert.isTimeout) held.sentEnd = restored.alert.endsAt;
     this.#hold(held);
     this.#unconfirmed.set(alert.labels.hash, { held, restored, isHeldBack: true });
     return alert;
@@ -347,7 +358,7 @@ export class AlertStore {
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
   put(batch: Iterable<PostedAlert>, now: WallMs = this.#deps.clock.wall()): readonly Rejection[] {
-    return this.#put(batch, 'alertmanager', now, (alert) => ({ isEndCertain: true, ...alert }));
+    return this.#put(batch, OWN_SENDER, now, (alert) => alert);
   }
 
   /**
@@ -370,6 +381,7 @@ export class AlertStore {
       mode: this.#deps.mode,
     };
     this.timeouts.check();
+    const dispute = this.#deps.clockDispute();
     const rejections: Rejection[] = [];
     let firing = 0;
     let resolved = 0;
@@ -389,7 +401,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, sender, now);
+        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -413,11 +425,26 @@ export class AlertStore {
     this.#deps.memory.charge(alertnameOf(held.alert), held.pool, held.bytes);
   }
 
-  #store(posted: Alert, { known, isEndCertain }: PostedAlert, sender: string, now: WallMs): Alert {
-    let held = known?.held instanceof Held ? known.held : this.#held.get(posted.labels.fingerprint);
+  #store(
+    written: Alert,
+    { known, sentAt }: PostedAlert,
+    sender: string,
+    now: WallMs,
+    dispute: ClusterClock['dispute'],
+  ): Alert {
+    let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
+    const isEndCertain = sentAt !== undefined || sender === OWN_SENDER;
+    let posted = written;
+    if (sentAt !== undefined) posted = sinceReceipt(written, sentAt, held);
+    else if (dispute !== undefined && !isEndCertain) posted = inDispute(written, dispute, held);
+    // After a pause of this process, requests are old, which looks like a clock that is behind.
+    if (this.timeouts.unreadSince === undefined) {
+      if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
+      else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
+    }
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
-    const incoming = isEndCertain === true ? posted : this.timeouts.asSent(posted, held, now);
+    const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, now);
     if (incoming === undefined) return held?.alert ?? posted;
     const isInDoubt = incoming !== posted;
     const isNewAndLate = isInDoubt && (held === undefined || isResolvedAt(held.alert, now));
@@ -439,6 +466,7 @@ export class AlertStore {
         this.#explainChange(before, held.alert, now) ||
         isEndedBySender(before) !== isEndedBySender(held.alert);
     }
+    held.sentEnd = written.isTimeout || sender === OWN_SENDER ? undefined : written.endsAt;
     if (isChange) {
       held.changedAt = Math.max(this.#deps.changeTime(), held.changedAt + 1);
       this.#deps.onChange(held.alert);
@@ -518,6 +546,31 @@ export class AlertStore {
     else if (before.annotations.equals(after.annotations)) return false;
     else this.#explain(after, 'changed');
     return true;
+  }
+
+  /**
+   * Reads the times of all alerts again, because the clock has stepped forward by `stepMs`, or because other clocks
+   * dispute it. Otherwise an alert that had expired only by a wrong clock would end on all replicas.
+   *
+   * @param isStarting Nobody was notified yet. Otherwise a dispute must not bring back alerts that have really ended.
+   */
+  onClockChange(stepMs: number, isStarting: boolean): void {
+    const now = this.#deps.clock.wall();
+    const dispute = this.#deps.clockDispute();
+    for (const held of this.#held.values()) {
+      const { alert: before, sentEnd } = held;
+      const unconfirmed = this.#unconfirmed.get(before.labels.hash);
+      // These have their stored times, or get an end when they are released.
+      if (unconfirmed?.isHeldBack === true || unconfirmed?.restored.isOver === true) continue;
+      const alert = afterStep({ alert: statedOf(before), sentEnd }, stepMs);
+      const isDisputed =
+        dispute !== undefined && isAsSent(held) && (isStarting || this.wrongSenders.hasExpiredRepeat(held));
+      if (stepMs === 0 && !isDisputed) continue;
+      held.alert = this.timeouts.apply(isDisputed ? inDispute(alert, dispute, undefined) : alert, now);
+      this.#explainChange(before, held.alert, now);
+      this.#storeIfWorth(held, now);
+      this.#deps.onAlert(held.alert);
+    }
   }
 
   // ---- what other replicas hold -----------------------------------------------------------------------

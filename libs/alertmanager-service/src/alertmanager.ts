@@ -19,6 +19,7 @@ import {
 } from '@tocsin/kernel';
 import type { EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alert-relabelling.ts';
+import { ClusterClock } from './clocks/cluster-clock.ts';
 import { ClusterCheck } from './cluster-check/cluster-check.ts';
 import { MissingMembers } from './cluster-check/missing-members.ts';
 import { ConfigurationLoader, type ConfigurationStatus } from './configuration-loader.ts';
@@ -61,11 +62,12 @@ import { Tenants } from './tenants/tenants.ts';
  */
 const LATE_TENANT_MS = 1_000;
 const SILENCE_REMINDERS_MS = 60_000;
+const COMPARE_CLOCKS_MS = 1_000;
 
 export interface Alertmanager {
   /**
    * The parts that were passed in, except that reading secret files has a time limit, stored routings replace files,
-   * and `receivers` includes those in DNS.
+   * `clock` follows the majority of the replicas, and `receivers` includes those in DNS.
    */
   readonly parts: AlertmanagerParts;
   /** Handlers for alerts that arrive over gRPC. */
@@ -115,8 +117,9 @@ export interface Alertmanager {
 export async function startAlertmanager(given: AlertmanagerParts): Promise<Alertmanager> {
   const contactPoints = given.contactPoints && new ContactPoints(given, given.contactPoints);
   const routing = given.routing && new StoredRouting(given, given.routing, contactPoints);
-  const parts = { ...given, ...routing?.sources, readSecret: boundedReads(given) };
-  const { clock, timers, random, logger, meter, settings, store, cluster } = parts;
+  const clock = new ClusterClock(given);
+  const parts = { ...given, ...routing?.sources, clock, readSecret: boundedReads(given) };
+  const { timers, random, logger, meter, settings, store, cluster } = parts;
   meter.declare(recorderMetrics);
   meter.declare(deadLetterMetrics);
   meter.declare(destinationMetrics);
@@ -173,6 +176,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const meters = new TenantMeters(meter);
   const exchange = new AlertExchange({
     ...parts,
+    systemClock: given.clock,
     mode: settings.matcherMode,
     alertsOf: (name) => tenants.find(name)?.alerts,
     tenants: () => tenants.all(),
@@ -186,7 +190,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     };
     // Alertmanager's event records have no field for the tenant, so only the default tenant is recorded.
     const ownObserver = name === '' ? observer : noObserver;
-    const delayMs = gate.isOpen ? LATE_TENANT_MS : settings.dispatchStartDelayMs;
+    const startAt = clock.mono() + (gate.isOpen ? LATE_TENANT_MS : settings.dispatchStartDelayMs);
     const { retentionMs } = settings;
     const silences = new MeasuredSilences(compileMatcher, { ...own, retentionMs });
     const log = new ReplicatedLog(new Nflog(), silences, {
@@ -210,7 +214,8 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       ledger,
       gate: gate.opened,
       isGateOpen: () => gate.isOpen,
-      startAt: clock.wall() + delayMs,
+      startAt: () => clock.wall() + Math.floor(startAt - clock.mono()),
+      clockDispute: () => clock.dispute,
       limits,
       memory,
       allTenants: () => tenants.all(),
@@ -230,8 +235,15 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   stored.clear();
   life.onStop('write the alerts', 5_000, () => tenants.closeAlerts());
 
+  const compareClocks = (): void => {
+    const wasDisputed = clock.dispute !== undefined;
+    const stepMs = clock.compare();
+    if (stepMs === 0 && (wasDisputed || clock.dispute === undefined)) return;
+    for (const each of tenants.all()) each.alerts.onClockChange(stepMs, !gate.isOpen);
+  };
   let isOpening = false;
   const onView = (view: ClusterView): void => {
+    compareClocks();
     exchange.onView(view);
     if (!life.isStopping) missingMembers.onView(view);
     if (view.status === 'settling' || isOpening) return;
@@ -247,6 +259,7 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
   const missingMembers = new MissingMembers(tenant.records, clock);
   const clusterCheck = new ClusterCheck({
     parts,
+    systemClock: given.clock,
     tenants: () =>
       tenants.names.map((name) => ({
         name,
@@ -300,6 +313,8 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
     }),
   );
   life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
+  const endComparing = every(timers, COMPARE_CLOCKS_MS, compareClocks);
+  life.onStop('stop comparing clocks', 1_000, () => Promise.resolve(endComparing()));
   const stopChecking = clusterCheck.start();
   life.onStop('stop checking the cluster', 1_000, () => Promise.resolve(stopChecking()));
 
@@ -354,7 +369,6 @@ export async function startAlertmanager(given: AlertmanagerParts): Promise<Alert
       },
     },
     rpc: ingestHandlers({
-      clock,
       tenantOf,
       hasTenants: tenants.areMany,
       timers,

@@ -125,7 +125,7 @@ interface Deps extends Seams {
    */
   readonly whenOpen: () => Promise<boolean> | undefined;
   /** No group flushes before this time (`--dispatch.start-delay`). */
-  readonly startAt: WallMs;
+  readonly startAt: () => WallMs;
   /** Returns the stored state of a group that is new to this process. */
   readonly restore: (routeId: string, key: string) => ResumedGroup | undefined;
   /** Returns a flush from before the reload that still notifies the same receiver about the group. */
@@ -336,7 +336,7 @@ export class Dispatcher {
     runner.scheduleAt = undefined;
     this.#arm(
       runner,
-      Math.max(now + firstFlushDelay(alert, runner.group.route, now), this.#deps.startAt),
+      Math.max(now + firstFlushDelay(alert, runner.group.route, now), this.#deps.startAt()),
       now,
     );
   }
@@ -359,7 +359,7 @@ export class Dispatcher {
         : restored.isOverdue
           ? now
           : restored.nextTickMs;
-    const nextFlushAt = Math.max(dueAt, startAt);
+    const nextFlushAt = Math.max(dueAt, startAt());
     const group: Group = {
       id,
       tenant,

@@ -1,5 +1,5 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
-import { CLOCK_TOLERANCE_MS, namedPolicies } from '@tocsin/alerting';
+import { namedPolicies } from '@tocsin/alerting';
 import { AlertmanagerMethods, type AlertBatch, type AlertBatchAck, type WireAlert } from '@tocsin/contracts';
 import {
   AppError,
@@ -8,23 +8,17 @@ import {
   runInOrder,
   spans,
   unary,
-  type Clock,
   type Logger,
   type RpcHandler,
   type Timers,
   type Tracer,
-  type WallMs,
 } from '@tocsin/kernel';
-import { compareInstants, instantOf, msOf, type Instant } from '@tocsin/model';
+import type { Instant } from '@tocsin/model';
 import type { PostedAlert } from './alert-store.ts';
 import { alertsPerBatchMax } from './settings.ts';
 import type { TenantAlertmanager } from './tenant.ts';
 
-/** A firing alert lasts at least this long after its arrival. A closer end would mean that its sender has resolved it. */
-const FIRING_MIN_MS = CLOCK_TOLERANCE_MS + 1_000;
-
 interface Deps {
-  readonly clock: Clock;
   readonly tenantOf: (tenant: string) => TenantAlertmanager;
   readonly hasTenants: boolean;
   readonly timers: Timers;
@@ -90,9 +84,8 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
   try {
     const { alerts } = deps.tenantOf(batch.tenant);
     if (batch.isBehind === true) alerts.timeouts.onSchedulerBehind();
-    const now = deps.clock.wall();
     const rejections = alerts.receive(
-      batch.alerts.map((alert) => rawAlert(alert, batch, now)),
+      batch.alerts.map((alert) => rawAlert(alert, batch)),
       `scheduler ${batch.sender}`,
     );
     span.set({ 'tocsin.alerts.rejected': rejections.length });
@@ -104,21 +97,15 @@ function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
   }
 }
 
-const rawAlert = (alert: WireAlert, batch: AlertBatch, now: WallMs): PostedAlert => ({
+const rawAlert = (alert: WireAlert, batch: AlertBatch): PostedAlert => ({
   labels: alert.labels.map(({ name, value }) => [name, value] as const),
   annotations: alert.annotations.map(({ name, value }) => [name, value] as const),
   startsAt: instantFrom(alert.startsAt),
-  endsAt: endOf(instantFrom(alert.endsAt), instantFrom(batch.sentAt), now),
-  isEndCertain: batch.sentAt !== undefined,
+  endsAt: instantFrom(alert.endsAt),
+  sentAt: instantFrom(batch.sentAt),
   generatorUrl: alert.generatorUrl,
   traceparent: alert.traceparent === '' ? batch.traceparent : alert.traceparent,
 });
-
-/** An alert that was firing when it was sent is not resolved, however late it arrives. */
-function endOf(end: Instant | undefined, sentAt: Instant | undefined, now: WallMs): Instant | undefined {
-  if (end === undefined || sentAt === undefined || compareInstants(end, sentAt) <= 0) return end;
-  return msOf(end) < now + FIRING_MIN_MS ? instantOf(now + FIRING_MIN_MS) : end;
-}
 
 const instantFrom = (
   wire: { readonly seconds: number; readonly nanos: number } | undefined,

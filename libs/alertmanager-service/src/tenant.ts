@@ -105,7 +105,9 @@ interface Deps {
   readonly gate: Promise<void>;
   /** Whether notifications may be sent, which means that the log of the peers was merged. */
   readonly isGateOpen: () => boolean;
-  readonly startAt: WallMs;
+  /** No group flushes before this time. It is a function because the clock may step meanwhile. */
+  readonly startAt: () => WallMs;
+  readonly clockDispute: () => readonly number[] | undefined;
   readonly limits: TenantLimits;
   readonly memory: AlertMemory;
   readonly allTenants: () => Iterable<TenantAlertmanager>;
@@ -213,6 +215,7 @@ export class TenantAlertmanager {
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
       refused: this.refusedAlerts,
       relabel: deps.relabel,
+      clockDispute: deps.clockDispute,
       changeTime: () => deps.exchange.changeTime(),
       onChange: (alert) => deps.exchange.announce(deps.tenant, alert),
       onAlert: (alert) => this.#onAlert(alert),
@@ -276,7 +279,7 @@ export class TenantAlertmanager {
 
   /** No group flushes before this time. */
   get startAt(): WallMs {
-    return this.#deps.startAt;
+    return this.#deps.startAt();
   }
 
   get intervals(): ReadonlyMap<string, NamedTimeInterval> {

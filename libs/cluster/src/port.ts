@@ -92,6 +92,9 @@ export interface EntryStamp {
   readonly nanos: number;
 }
 
+/** Wall clocks that differ by less than this count as equal. */
+export const CLOCKS_AGREE_MS = 10_000;
+
 /** Measurements of another member. For foreign peers, only the round trip is known. */
 export interface PeerFacts {
   readonly name: string;
@@ -99,6 +102,8 @@ export interface PeerFacts {
   readonly roundTripMs?: number;
   /** Its wall clock minus ours, in milliseconds. */
   readonly clockSkewMs?: number;
+  /** Its wall clock minus our monotonic clock. This stays true when our wall clock is set. */
+  readonly clockOrigin?: number;
   /** Time until it acknowledged the last entry of this replica, in milliseconds. */
   readonly propagationMs?: number;
   /**
@@ -139,7 +144,7 @@ export interface ClusterPort {
    * Sends a message, which may be lost, to a member that exchanges alerts. Absent if this replica does not.
    */
   sendAlerts?(peer: string, message: AlertMessage): void;
-  /** Other members, with values that are up to a few seconds old. */
+  /** Other members, with values that are up to a few seconds old, but not older than the view. */
   facts(): readonly PeerFacts[];
   /**
    * Must be called before every decision to send. It delivers, synchronously, everything that the worker has

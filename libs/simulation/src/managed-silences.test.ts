@@ -15,7 +15,7 @@ const OWN = '/api/v2/tocsin/silences';
 const USUAL = { matchers: 'alertname=DiskFull', comment: 'known' };
 const ALL = [0, 1, 2];
 
-const wallOf = (cluster: TestCluster, index = 0): number => cluster.now + cluster.at(index).skewMs;
+const wallOf = (cluster: TestCluster, index = 0): number => cluster.now + cluster.at(index).skippedMs;
 const timeIn = (cluster: TestCluster, ms: number): string => new Date(wallOf(cluster) + ms).toISOString();
 
 async function fire(cluster: TestCluster, forMs: number, replicas: readonly number[] = ALL): Promise<void> {
@@ -44,7 +44,7 @@ async function daily(cluster: TestCluster): Promise<ShownRecurringSilence> {
 }
 
 function skipHours(cluster: TestCluster, hours: number): Promise<void> {
-  for (const replica of cluster.universe.alertmanagers) replica.skewMs += hours * HOUR_MS;
+  for (const replica of cluster.universe.alertmanagers) replica.skippedMs += hours * HOUR_MS;
   return cluster.run(20_000);
 }
 
@@ -82,7 +82,7 @@ describe('a silence until resolved', () => {
         await cluster.run(40_000);
       }
       expect(active(cluster)).toEqual([[id], [id], [id]]);
-      await skipHours(cluster, 1);
+      await skipHours(cluster, 2);
       await cluster.run(6 * MINUTE_MS);
       expect(active(cluster)).toEqual([[], [], []]);
       expect(cluster.universe.sink.arrivals).toHaveLength(0);

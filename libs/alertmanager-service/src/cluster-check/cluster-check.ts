@@ -43,6 +43,8 @@ import { countLetters, tenantReport, type CheckedTenant, type LetterCounts } fro
 
 interface ClusterCheckDeps {
   readonly parts: AlertmanagerParts;
+  /** The clock of the machine, which `tocsin doctor` compares. */
+  readonly systemClock: AlertmanagerParts['clock'];
   /** All tenants, the default one first. */
   readonly tenants: () => readonly CheckedTenant[];
   /** Silences of all tenants that have no effect, one line each. */
@@ -321,7 +323,7 @@ export class ClusterCheck {
   }
 
   #report(): ClusterReport {
-    const { cluster, clock, serviceLinks, settings, store } = this.#deps.parts;
+    const { cluster, serviceLinks, settings, store } = this.#deps.parts;
     const { version, revision } = settings.version;
     const view = cluster.view();
     const unappliedSilences = this.#deps.unappliedSilences();
@@ -332,7 +334,7 @@ export class ClusterCheck {
       members: this.#members(view.members),
       ...(missingMembers.length > 0 && { missingMembers }),
       name: this.#name,
-      now: clock.wall(),
+      now: this.#deps.systemClock.wall(),
       // Builds of the same version can differ.
       version: revision === '' ? version : `${version} (${revision})`,
       ...this.#hashes(),
@@ -374,7 +376,7 @@ export class ClusterCheck {
     const { cluster, settings } = this.#deps.parts;
     const known = new Map(cluster.facts().map((facts) => [facts.name, facts]));
     return members.map((member, position) => {
-      const { status, ...measured } = known.get(member.name) ?? {};
+      const { status, clockOrigin: _, ...measured } = known.get(member.name) ?? {};
       return {
         ...measured,
         ...(status && { configurationHash: status.configurationHash, alerts: status.alerts }),

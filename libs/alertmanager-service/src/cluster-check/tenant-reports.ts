@@ -67,6 +67,7 @@ export function tenantReport(
       ([integration, count]) => `${integration} has ${counted(count, 'dead letter')}`,
     ),
     replicaLabels,
+    senderClocks: running?.alerts.wrongSenders.lines ?? [],
   };
   return {
     name,

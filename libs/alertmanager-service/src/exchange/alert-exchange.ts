@@ -103,6 +103,8 @@ const NOBODY_ASKED = 0;
 
 interface Deps extends Seams {
   readonly cluster: Pick<ClusterPort, 'sendAlerts' | 'view'>;
+  /** The clock of the machine, which does not step when `clock` takes the time of the peers. */
+  readonly systemClock: Seams['clock'];
   readonly mode: MatcherMode;
   /** Returns undefined for a tenant that does not exist here. */
   readonly alertsOf: (tenant: Tenant) => AlertStore | undefined;
@@ -202,7 +204,7 @@ export class AlertExchange {
    * Returns the time of the fastest clock of all replicas. Later changes get later times on every replica.
    */
   changeTime(): number {
-    return Math.floor(this.#deps.clock.wall()) + this.#leadMs;
+    return Math.floor(this.#deps.systemClock.wall()) + this.#leadMs;
   }
 
   /** To be called when a sender has changed the alert here. */
@@ -300,7 +302,7 @@ export class AlertExchange {
   }
 
   onMessage(from: string, { time, body }: AlertMessage): void {
-    const leadMs = time - Math.floor(this.#deps.clock.wall());
+    const leadMs = time - Math.floor(this.#deps.systemClock.wall());
     if (leadMs < LEAD_MAX_MS) this.#leadMs = Math.max(this.#leadMs, leadMs);
     const peer = this.#peers.get(from) ?? this.#fetching.get(from);
     switch (body.type) {

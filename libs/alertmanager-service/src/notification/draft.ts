@@ -24,6 +24,7 @@ import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/mod
 import type { AckLinks } from '../acks/ack-links.ts';
 import type { Acks } from '../acks/acks.ts';
 import { letterAlertsMax, type Letter } from '../dead-letters/dead-letter.ts';
+import { leadOf } from '../clocks/future-entries.ts';
 import type { Emit } from '../emit.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ReplicatedLog } from '../replicated-log.ts';
@@ -126,7 +127,7 @@ export class Draft {
         remindSince: context.remindSince,
         isAcknowledged: ack !== undefined,
         isOutdated: firing.every(deps.isOutdated),
-        nowMs: now,
+        nowMs: now + leadOf(entry, deps.clock.wall()),
       });
     if (this.#isEndInDoubt) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? ack : undefined;

@@ -17,13 +17,13 @@
  *    Without such a connection, each message is a packet or has a connection of its own.
  */
 import { AppError } from '@tocsin/kernel';
-import type { ByteStream, Cancel, Clock, Logger, MonoMs, Timers } from '@tocsin/kernel';
+import type { ByteStream, Cancel, Clock, Logger, MonoMs, WallMs, Timers } from '@tocsin/kernel';
 import { compareUtf8, joinDelimited } from '@tocsin/wire';
 import { GOSSIP_TO_THE_DEAD_MS } from '../memberlist/node-table.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { encodePart } from '../peer/part.ts';
-import type { ChannelEntry, ChannelName, PeerFacts } from '../port.ts';
+import { CLOCKS_AGREE_MS, type ChannelEntry, type ChannelName, type PeerFacts } from '../port.ts';
 import type { ReadProgress } from '../worker/read-progress.ts';
 import { Claims } from './claims.ts';
 import type { ClaimRequest } from './claims.ts';
@@ -181,8 +181,8 @@ interface Peer {
   fastestRoundTripMs: number | undefined;
   pausedMs: number | undefined;
   propagationMs: number | undefined;
-  /** Its wall clock minus ours. Each value is too low by the time that the message was on its way. */
-  skews: number[];
+  /** Its wall clock minus our monotonic one. Each value is too low by the time that the message was on its way. */
+  origins: number[];
   status: ReplicaStatus | undefined;
 }
 
@@ -195,6 +195,8 @@ export class OwnChannel {
   /** All peers by name, beginning after this replica. */
   #ring: readonly Peer[] = [];
   #lastSeq: number;
+  /** The median of the clocks of the peers, like `Peer.origins`. With two peers, it is the later one. */
+  #medianOrigin: WallMs = Infinity;
   /** Silence before this moment proves nothing, because this replica could not receive anything. */
   #listeningSince = -Infinity;
   #status: ReplicaStatus | undefined;
@@ -312,7 +314,7 @@ export class OwnChannel {
       fastestRoundTripMs: undefined,
       pausedMs: undefined,
       propagationMs: undefined,
-      skews: [],
+      origins: [],
       status: undefined,
     };
     this.#peers.set(name, peer);
@@ -465,19 +467,34 @@ export class OwnChannel {
   }
 
   facts(): readonly PeerFacts[] {
+    const { clock } = this.#deps;
+    const ownOrigin = clock.wall() - clock.mono();
     const peers = [...this.#peers.values()].map(
-      ({ name, roundTripMs, fastestRoundTripMs = 0, propagationMs, pausedMs, skews, status }) => ({
+      ({ name, roundTripMs, fastestRoundTripMs = 0, propagationMs, pausedMs, origins, status }) => ({
         name,
         ...(roundTripMs !== undefined && { roundTripMs }),
         ...(propagationMs !== undefined && { propagationMs }),
         ...(pausedMs !== undefined && { pausedMs }),
         // A slower round trip may contain a pause of either replica.
-        ...(skews.length > 0 && { clockSkewMs: Math.max(...skews) + fastestRoundTripMs / 2 }),
+        ...(origins.length > 0 && {
+          clockSkewMs: Math.max(...origins) - ownOrigin + fastestRoundTripMs / 2,
+          clockOrigin: Math.max(...origins),
+        }),
         ...(status && { status }),
       }),
     );
     const { pausedMs } = this.#gaps;
     return pausedMs === undefined ? peers : [...peers, { name: this.#deps.name(), pausedMs }];
+  }
+
+  /**
+   * The time by which entries expire. If our clock is far ahead of the others, theirs counts. Otherwise this replica
+   * would neither accept nor send entries that are still needed.
+   */
+  expiryTime(): WallMs {
+    const { clock } = this.#deps;
+    const [wall, theirs] = [clock.wall(), this.#medianOrigin + clock.mono()];
+    return wall - theirs > CLOCKS_AGREE_MS ? Math.floor(theirs) : wall;
   }
 
   /** Tells a replica that our main thread has merged one of its envelopes. */
@@ -570,6 +587,8 @@ export class OwnChannel {
 
   #onHello(peer: Peer, hello: Hello): void {
     peer.cancelHello();
+    // The clock of a replica must be known before alerts are exchanged with it.
+    this.#ageOf(peer, hello.wallMs);
     this.#setFlowControl(peer, hello.capabilities.includes(FLOW_CONTROL));
     if (hello.capabilities.includes(OVER_TCP)) this.#switchToTcp(peer);
     else if (!hello.isAnswer && peer.link.isOpen) {
@@ -667,11 +686,22 @@ export class OwnChannel {
    * sender matter: it is compared with heartbeats that were read at once.
    */
   #ageOf(peer: Peer, wallMs: number): number {
-    const skewMs = wallMs - this.#deps.clock.wall();
+    const origin = wallMs - this.#deps.clock.mono();
     const lagMs = this.#deps.reading.lagMs();
-    if (lagMs === 0) peer.skews = [...peer.skews.slice(1 - SKEW_SAMPLES), skewMs];
-    if (lagMs === 0 || peer.skews.length === 0) return lagMs;
-    return Math.min(lagMs, Math.max(0, Math.max(...peer.skews) - skewMs));
+    if (lagMs === 0) this.#measureClock(peer, origin);
+    if (lagMs === 0 || peer.origins.length === 0) return lagMs;
+    return Math.min(lagMs, Math.max(0, Math.max(...peer.origins) - origin));
+  }
+
+  #measureClock(peer: Peer, origin: WallMs): void {
+    const before = Math.max(...peer.origins);
+    peer.origins = [...peer.origins.slice(1 - SKEW_SAMPLES), origin];
+    if (Math.abs(Math.max(...peer.origins) - before) <= CLOCKS_AGREE_MS) return;
+    const all = [...this.#peers.values()].flatMap(({ origins }) =>
+      origins.length > 0 ? [Math.max(...origins)] : [],
+    );
+    this.#medianOrigin = all.sort((left, right) => left - right)[all.length >> 1] ?? Infinity;
+    this.#deps.onChange();
   }
 
   /** The other replica's worker reports that its main thread does not run. That is no news if it is slow. */
@@ -829,7 +859,7 @@ export class OwnChannel {
     const { clock } = this.#deps;
     for (const { seq, items, attempt } of peer.outbox.takeDue(
       clock.mono(),
-      clock.wall(),
+      this.expiryTime(),
       !peer.isStreaming,
     )) {
       if (attempt > 1) this.#deps.onResent();
@@ -845,7 +875,7 @@ export class OwnChannel {
     const parts: Uint8Array[] = [];
     for (const { seq, items, attempt } of peer.outbox.takeBatches(
       clock.mono(),
-      clock.wall(),
+      this.expiryTime(),
       peer.link.capacity,
     )) {
       if (attempt > 1) this.#deps.onResent();

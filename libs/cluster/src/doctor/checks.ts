@@ -74,6 +74,7 @@ export type CheckName =
   | 'udp-blocked'
   | 'packet-size'
   | 'clock-skew'
+  | 'sender-clock'
   | 'secret-file'
   | 'receivers-unreachable'
   | 'notifications-failing'
@@ -351,6 +352,11 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'error',
     fix: 'Synchronise the clocks of all machines, for example with chrony or systemd-timesyncd.',
     detect: ({ replicas, shortOfCpu }) => skewsOf(replicas, shortOfCpu),
+  },
+  'sender-clock': {
+    severity: 'error',
+    fix: 'Synchronise the clocks of the sender and the alertmanagers, for example with chrony or systemd-timesyncd. If they are right, the sender is minutes behind with its queue. The finding disappears 5 minutes after the last such alert.',
+    detect: (scene) => ofTenants(scene, ({ senderClocks }) => senderClocks),
   },
   'secret-file': {
     severity: 'error',

@@ -148,6 +148,8 @@ export interface TenantReport {
   readonly hasNoIntegrations?: true;
   /** Labels in which otherwise equal alerts differ, because they name the server that has sent the alert. */
   readonly replicaLabels?: readonly string[];
+  /** Senders of alerts whose clock differs from that of the replica. */
+  readonly senderClocks?: readonly string[];
 }
 
 /** What a replica needs for notifying people, apart from its peers. */

@@ -156,7 +156,7 @@ class WorkerCore implements GossipCore {
       meter: this.#meter,
       complaints: this.#complaints,
       channels: this.#config.channels,
-      now: () => this.#deps.clock.wall(),
+      now: () => this.#channel.expiryTime(),
       codecFor: (channel) => this.#deps.codecFor(channel),
       sendDirectly: (channel, entry) => this.#channel.broadcast(channel, entry),
       broadcast: (channel, part, isSentDirectly) => {
@@ -415,6 +415,7 @@ class WorkerCore implements GossipCore {
     );
     this.#meter.set(clusterMetrics.members, members.length, {});
     this.#meter.set(clusterMetrics.position, position, {});
+    this.#postFacts();
     this.#port.post({ type: 'view', view: { status: this.#status, members, position } });
   }
 

@@ -28,6 +28,8 @@ export abstract class Process {
   meter: CaptureMeter = captureMeter();
   /** Error of the clock. */
   skewMs = 0;
+  /** Time that has passed for both clocks of the service, but not for timers and gossip. */
+  skippedMs = 0;
   state: ProcessState = 'down';
   incarnation = 0;
   protected main: VirtualThread;
@@ -130,7 +132,10 @@ export abstract class Process {
 
   protected get clock(): Clock {
     const { clock } = this.main;
-    return { mono: () => clock.mono(), wall: () => clock.wall() + this.skewMs };
+    return {
+      mono: () => clock.mono() + this.skippedMs,
+      wall: () => clock.wall() + this.skippedMs + this.skewMs,
+    };
   }
   protected get timers(): Timers {
     return this.main.timers;

@@ -1,0 +1,286 @@
+/**
+ * Goal: a wrong clock of a replica or a sender neither ends an alert nor hides its end, and operators learn of it.
+ *
+ * Method: complete services in the virtual world. A sender repeats an alert as Prometheus does.
+ */
+import { findingsOf } from '@tocsin/cluster';
+import { VirtualThread } from '@tocsin/cluster/testing';
+import { AlertmanagerMethods } from '@tocsin/contracts';
+import { instantOf, msOf } from '@tocsin/model';
+import { describe, expect, it } from 'vitest';
+import { timings } from './timings.ts';
+import { withoutRealWorld } from './world/real-world.ts';
+import { TestCluster } from './world/test-cluster.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const VALID_MS = 4 * timings.resendMs;
+
+class Sender {
+  readonly cluster: TestCluster;
+  skewMs = 0;
+  isScheduler = false;
+  #startsAt: number | undefined;
+  #endedAt: number | undefined;
+  readonly #thread: VirtualThread;
+
+  constructor(cluster: TestCluster) {
+    this.cluster = cluster;
+    this.#thread = new VirtualThread(cluster.universe.world, 'sender');
+  }
+
+  /** What people were notified of, including reminders. */
+  get notified(): readonly string[] {
+    return this.cluster.universe.sink.arrivals.map(({ firing, reason }) =>
+      reason === 'repeat interval elapsed' ? 'reminder' : firing.length > 0 ? 'firing' : 'resolved',
+    );
+  }
+
+  /** Makes the alert older than any error of a clock, so that its start says nothing about the time. */
+  startLongAgo(): void {
+    this.#startsAt = this.cluster.now - 48 * HOUR;
+  }
+
+  end(at = this.cluster.now + this.skewMs): void {
+    this.#endedAt = at;
+  }
+
+  async repeatFor(ms: number): Promise<void> {
+    for (let passedMs = 0; passedMs < ms; passedMs += timings.resendMs) {
+      this.send();
+      await this.cluster.run(timings.resendMs);
+    }
+  }
+
+  send(): void {
+    const { alertmanagers, rpc } = this.cluster.universe;
+    const now = this.cluster.now + this.skewMs;
+    const [start, end] = [(this.#startsAt ??= now), this.#endedAt ?? now + VALID_MS];
+    for (const replica of alertmanagers) {
+      if (this.isScheduler) {
+        const labels = [{ name: 'alertname', value: 'DiskFull' }];
+        const times = { startsAt: instantOf(start), endsAt: instantOf(end) };
+        const alerts = [{ labels, annotations: [], generatorUrl: '', traceparent: '', ...times }];
+        const batch = {
+          number: 1,
+          tenant: '',
+          alerts,
+          sender: 's1',
+          traceparent: '',
+          sentAt: instantOf(now),
+        };
+        void rpc
+          .link({ address: '10.0.2.1:9097', thread: this.#thread }, replica.address)
+          .call(AlertmanagerMethods.postAlerts, batch, { deadlineMs: 1_000 });
+      } else {
+        const times = { startsAt: new Date(start).toISOString(), endsAt: new Date(end).toISOString() };
+        void replica.post('/api/v2/alerts', [{ labels: { alertname: 'DiskFull' }, ...times }]);
+      }
+    }
+  }
+}
+
+/** Starts one replica for each error of a clock. */
+const withClocks = (
+  skewsMs: readonly number[],
+  test: (sender: Sender, cluster: TestCluster) => Promise<void>,
+): Promise<void> =>
+  withoutRealWorld(async () => {
+    const cluster = new TestCluster({ alertmanagers: skewsMs.length });
+    for (const [index, skewMs] of skewsMs.entries()) cluster.at(index).skewMs = skewMs;
+    cluster.universe.start();
+    await cluster.run(30_000);
+    await test(new Sender(cluster), cluster);
+  });
+
+/** Lets the alert fire a little longer, ends it, and expects one notification of each. */
+async function expectFiringThenResolved(sender: Sender): Promise<void> {
+  await sender.repeatFor(2 * MINUTE);
+  expect(sender.notified).toEqual(['firing']);
+  sender.end();
+  await sender.repeatFor(80_000);
+  expect(sender.notified).toEqual(['firing', 'resolved']);
+}
+
+describe('a replica with a wrong clock', () => {
+  it.each([
+    [[6 * MINUTE, 0, 0]],
+    [[0, 0, 6 * MINUTE]],
+    [[-8_000, 0, 0]],
+    [[-6 * MINUTE, 0, 0]],
+    [[5 * HOUR, 0, 0]],
+    [[0, 0, 30 * HOUR]],
+    [[0, 0, -5 * HOUR]],
+    [[6 * MINUTE, 0]],
+    [[0, 4 * MINUTE]],
+    [[0, VALID_MS]],
+    [[-3 * MINUTE, 0]],
+    [[5 * HOUR, 0]],
+    [[3 * MINUTE, 0, -MINUTE]],
+  ])('notifies once of an alert and once of its end if the clocks are off by %j ms', (skewsMs) =>
+    withClocks(skewsMs, async (sender) => {
+      sender.startLongAgo();
+      await expectFiringThenResolved(sender);
+    }),
+  );
+
+  it.each([[[6 * MINUTE, 0, 0]], [[-HOUR, 0, 0]], [[6 * MINUTE, 0]], [[-3 * MINUTE, 0]]])(
+    'lets an alert time out on time if the clocks are off by %j ms',
+    (skewsMs) =>
+      withClocks(skewsMs, async (sender, cluster) => {
+        await sender.repeatFor(40_000);
+        await cluster.run(2 * MINUTE);
+        expect(sender.notified).toEqual(['firing', 'resolved']);
+      }),
+  );
+
+  it.each([
+    { replicas: 3, index: 0, skewMs: 6 * MINUTE },
+    { replicas: 3, index: 2, skewMs: 5 * HOUR },
+    { replicas: 2, index: 0, skewMs: 5 * HOUR },
+    { replicas: 2, index: 0, skewMs: -HOUR },
+  ])('ignores that clock $index of $replicas jumps by $skewMs ms and back', ({ replicas, index, skewMs }) =>
+    withClocks(Array<number>(replicas).fill(0), async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      cluster.at(index).skewMs = skewMs;
+      await sender.repeatFor(80_000);
+      cluster.at(index).skewMs = 0;
+      await expectFiringThenResolved(sender);
+    }),
+  );
+
+  it.each([[[6 * MINUTE, 0]], [[-3 * MINUTE, 0]]])(
+    'goes on when the clocks were off by %j ms from the start and are corrected',
+    (skewsMs) =>
+      withClocks(skewsMs, async (sender, cluster) => {
+        await sender.repeatFor(MINUTE);
+        cluster.at(0).skewMs = 0;
+        await expectFiringThenResolved(sender);
+      }),
+  );
+
+  it.each([
+    { replicas: 3, skewMs: 6 * MINUTE },
+    { replicas: 3, skewMs: -HOUR },
+    { replicas: 2, skewMs: 3 * MINUTE },
+  ])('gets an alert before it meets its peers, as one of $replicas that is off by $skewMs ms', (each) =>
+    withClocks(Array<number>(each.replicas).fill(0), async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      const replica = cluster.at(0);
+      replica.crash();
+      replica.skewMs = each.skewMs;
+      replica.start();
+      await cluster.universe.world.runUntil(() => replica.state === 'up', 1_000);
+      sender.send();
+      // No repeat repairs the alert before the next flush.
+      await cluster.run(70_000);
+      expect(sender.notified).not.toContain('resolved');
+      sender.end();
+      await sender.repeatFor(80_000);
+      expect(sender.notified.at(-1)).toBe('resolved');
+    }),
+  );
+
+  it.each([2, 3])('does not end the alerts of its peers after it was cut off, as one of %d', (replicas) =>
+    withClocks(Array<number>(replicas).fill(0), async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      cluster.at(0).crash();
+      cluster.at(0).skewMs = 3 * MINUTE;
+      cluster.isolate(0);
+      cluster.at(0).start();
+      await sender.repeatFor(40_000);
+      cluster.heal();
+      await cluster.run(40_000);
+      const ends = cluster
+        .at(1)
+        .events.filter(({ event }) => JSON.stringify(event).includes('"change":"resolved"'));
+      expect(ends).toEqual([]);
+      await sender.repeatFor(MINUTE);
+      expect(sender.notified.at(-1)).not.toBe('resolved');
+    }),
+  );
+
+  it('follows when all clocks are corrected', () =>
+    withClocks([-HOUR, -HOUR, -HOUR], async (sender, cluster) => {
+      for (const replica of cluster.universe.alertmanagers) replica.skewMs = 0;
+      await sender.repeatFor(20_000);
+      await expectFiringThenResolved(sender);
+    }));
+
+  it('keeps the time of the majority when it is left alone', () =>
+    withClocks([6 * MINUTE, 0, 0], async (sender, cluster) => {
+      cluster.at(1).crash();
+      cluster.at(2).crash();
+      await expectFiringThenResolved(sender);
+    }));
+
+  it.each([[[HOUR, 0, 0]], [[HOUR, 0]]])('does not postpone the reminders of its peers: %j', (skewsMs) =>
+    withClocks(skewsMs, async (sender, cluster) => {
+      await sender.repeatFor(20_000);
+      cluster.at(0).crash();
+      await sender.repeatFor(timings.repeatIntervalMs + 3 * MINUTE);
+      expect(sender.notified).toEqual(['firing', 'reminder']);
+    }),
+  );
+
+  it.each([HOUR, -HOUR])('creates and obeys silences on time if it is off by %d ms', (skewMs) =>
+    withClocks([skewMs, 0, 0], async (sender, cluster) => {
+      const silence = {
+        matchers: [{ name: 'alertname', value: 'DiskFull', isRegex: false }],
+        startsAt: new Date(cluster.now).toISOString(),
+        endsAt: new Date(cluster.now + 100_000).toISOString(),
+        createdBy: 'ada',
+        comment: 'maintenance',
+      };
+      await cluster.answer(cluster.at(0).post('/api/v2/silences', silence));
+      await sender.repeatFor(100_000);
+      expect(sender.notified).toEqual([]);
+      await sender.repeatFor(MINUTE);
+      expect(sender.notified).toEqual(['firing']);
+    }),
+  );
+});
+
+describe('a sender with a wrong clock', () => {
+  const found = async (cluster: TestCluster): Promise<string> =>
+    findingsOf({ replicas: await cluster.reports(), unanswered: [] })
+      .flatMap(({ check, seen }) => (check === 'sender-clock' ? seen : []))
+      .join();
+
+  it.each([
+    [-10 * MINUTE, 'the clock of scheduler s1 is 600 s behind'],
+    [10 * MINUTE, 'the clock of scheduler s1 is 600 s ahead'],
+  ])('is understood and reported if it is a scheduler that is off by %d ms', (skewMs, line) =>
+    withClocks([0], async (sender, cluster) => {
+      Object.assign(sender, { skewMs, isScheduler: true });
+      await sender.repeatFor(20_000);
+      const [{ endsAt } = { endsAt: instantOf(0) }] = cluster.at(0).tenant.alerts.alerts();
+      expect(msOf(endsAt) - cluster.now).toBeCloseTo(VALID_MS - 20_000, -3);
+      await expectFiringThenResolved(sender);
+      expect(await found(cluster)).toContain(line);
+    }),
+  );
+
+  it('causes a warning and a finding while its alerts arrive expired', () =>
+    withClocks([0], async (sender, cluster) => {
+      sender.skewMs = -10 * MINUTE;
+      await sender.repeatFor(2 * MINUTE);
+      expect(await found(cluster)).toContain('arrive 520 s after their end, so nobody is notified');
+      const warnings = cluster.universe.trace.lines.filter(({ text }) => /^WARN.*sender-clock/.test(text));
+      expect(warnings).toHaveLength(1);
+      sender.skewMs = 0;
+      await sender.repeatFor(6 * MINUTE);
+      expect(await found(cluster)).toBe('');
+    }));
+
+  it('is not suspected because a pair of servers repeats two different ends', () =>
+    withClocks([0], async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      const endedAt = cluster.now;
+      for (let round = 0; round < 10; round++) {
+        sender.end(endedAt - (round % 2) * 10_000);
+        await sender.repeatFor(20_000);
+      }
+      expect(await found(cluster)).toBe('');
+    }));
+});
