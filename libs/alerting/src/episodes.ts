@@ -1,6 +1,7 @@
 /** An episode is one period in which an alert fired. An alert that has many episodes is flapping. */
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type LabelSet } from '@tocsin/model';
+import { alertsToDrop, type FlushAlert } from './group.ts';
 
 export interface Episode {
   readonly fingerprint: Fingerprint;
@@ -17,6 +18,13 @@ export const episodeOf = ({ endsAt, labels, startsAt, updatedAt }: Alert, now: W
   startsAt: Math.min(msOf(startsAt), msOf(updatedAt)),
   endsAt: msOf(endsAt) > now ? Infinity : msOf(endsAt),
 });
+
+/** Returns the alerts whose end a flush has seen: they were resolved when it began, and still are after it. */
+export const endsSeenBy = (
+  snapshot: readonly FlushAlert[],
+  groupAlerts: ReadonlyMap<Fingerprint, Alert>,
+): readonly Alert[] =>
+  alertsToDrop(groupAlerts, snapshot).flatMap((fingerprint) => groupAlerts.get(fingerprint) ?? []);
 
 /**
  * Joins the episodes of one alert that overlap, and returns them oldest first. Replicas know the same episode with

@@ -9,6 +9,7 @@ export * from './notification/allowance.ts';
 export * from './notification/dedup.ts';
 export * from './notification/missed-alerts.ts';
 export * from './notification/suppressed-ends.ts';
+export * from './notification/unsent-ends.ts';
 export * from './notification/notification-id.ts';
 export * from './notification/notification.ts';
 export * from './notification/circuit-breaker.ts';

@@ -6,6 +6,7 @@
  * removed and why.
  */
 import {
+  endsSeenBy,
   flushDeadlineMs,
   groupSnapshot,
   isEpisodeOver,
@@ -38,7 +39,7 @@ import { FlushTrace } from './notification/flush-trace.ts';
 import type { Emit } from './emit.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
 import { Muting } from './muting.ts';
-import { isSuppressedEndDue } from './notification/suppressed.ts';
+import { isSuppressedEndDue, removeUnsentEnds } from './notification/suppressed.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
 export interface PipelineDeps extends EscalateDeps, Seams {
@@ -119,6 +120,8 @@ export async function runPipeline(
     const coveredUntil = await (hasEscalations
       ? withEscalations(deps, configuration, context, notify)
       : notify());
+    const ended = endsSeenBy(alerts, group.alerts);
+    removeUnsentEnds(deps, context, ended, coveredUntil !== undefined && !isEndWithheld);
     if (!deps.acks.isEmpty) {
       keepHeldEntries(deps, context);
       deps.acks.endWith(alerts);
@@ -194,8 +197,7 @@ async function fanOut(
   atStart: Batch,
 ): Promise<CoveredUntil> {
   const receiver = receiverOf(configuration, context.group.route.receiver);
-  const hasNews =
-    isSuppressedEndDue(deps, configuration, context, receiver, atStart) || atStart.unsuppressed.length > 0;
+  const hasNews = isSuppressedEndDue(deps, context, atStart) || atStart.unsuppressed.length > 0;
   if (!hasNews) return context.flushedAt;
   const parts = await Promise.all(
     notifyOrFallBack(deps, configuration, context, receiver, receiver.integrations),

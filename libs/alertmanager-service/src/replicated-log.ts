@@ -261,7 +261,7 @@ export class ReplicatedLog {
     void this.#persist('nflog', row);
   }
 
-  /** Records an entry that only has a later expiry than the current one. */
+  /** Records an entry that stands for no new notification: it has a later expiry, or lacks alerts that have ended. */
   renew(entry: NflogEntry): void {
     this.#inheritOrigin(entry);
     this.record(entry);

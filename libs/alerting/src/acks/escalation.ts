@@ -22,7 +22,7 @@ import type { IntegrationConfig } from '../configuration.ts';
 import type { FlushAlert } from '../group.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 import type { DedupAnswer } from '../notification/dedup.ts';
-import type { Batch } from '../notification/suppressed-ends.ts';
+import { keepingIncidentOpen, type Batch } from '../notification/suppressed-ends.ts';
 import { knownStartOf } from './ack.ts';
 
 type Entry = Pick<NflogEntry, 'at' | 'firing'>;
@@ -145,7 +145,9 @@ const NOTHING: EscalationAnswer = { send: false, reason: 'none', alerts: [] };
 export function decideEscalation(question: EscalationQuestion): EscalationAnswer {
   const { afterMs, batch, countdown, entry, integration, now } = question;
   if (isEpisodeOver(batch)) {
-    const suppressed = integration.sendResolvedWhenSuppressed === true ? batch.suppressed : [];
+    const keepsIncident = integration.sendResolvedWhenSuppressed === true;
+    if (keepsIncident && keepingIncidentOpen(batch, entry).length > 0) return NOTHING;
+    const suppressed = keepsIncident ? batch.suppressed : [];
     const alerts = batch.unsuppressed.length > 0 ? batch.unsuppressed : suppressed;
     const isOpen = entry !== undefined && entry.firing.length > 0;
     return isOpen && alerts.length > 0 ? { send: true, reason: 'all alerts resolved', alerts } : NOTHING;

@@ -2,7 +2,7 @@ import type { WallMs } from '@tocsin/kernel';
 import { addMs, instantOf, msOf } from '@tocsin/model';
 import type { RouteNode } from '../configuration.ts';
 import { encodeNflogEntry } from '../nflog-codec.ts';
-import type { NflogEntry } from '../nflog-entry.ts';
+import { isListed, type NflogEntry } from '../nflog-entry.ts';
 
 /**
  * Renews a log entry that no repeat will replace before `until`. Without it, people would get another "first
@@ -21,8 +21,8 @@ export function entryKeptUntil(
   return { ...renewed, bytes: encodeNflogEntry(renewed) };
 }
 
-/** Tells whether two entries stand for the same notification. */
+/** Tells whether two entries stand for the same notification. The later one may lack alerts that have ended. */
 export const isRenewalOf = (entry: NflogEntry, before: NflogEntry): boolean =>
   Math.abs(msOf(entry.at) - msOf(before.at)) < 1 &&
-  entry.firing.join() === before.firing.join() &&
+  entry.firing.every((hash) => isListed(before.firing, hash)) &&
   entry.resolved.join() === before.resolved.join();

@@ -9,7 +9,8 @@
  *   2  no E, F empty                           -
  *   3  F not within E.firing, E.firing empty   first notification
  *   4  F not within E.firing                   new alerts added
- *   5  F empty, E.firing not empty             all alerts resolved
+ *   5  F empty, E.firing not empty             all alerts resolved, unless a suppressed alert keeps the
+ *                                              incident open
  *   6  F empty, E.firing empty                 -
  *   7  sendResolved, R not within E.resolved   some alerts resolved
  *   8  E older than the repeat interval        repeat interval elapsed, unless all of F is acknowledged
@@ -39,6 +40,8 @@ export interface DedupQuestion {
   readonly resolved: ReadonlySet<AlertHash>;
   /** `send_resolved`: the integration also sends resolved alerts. */
   readonly sendResolved: boolean;
+  /** The integration keeps an incident, and an alert in it is suppressed but still fires. */
+  readonly isIncidentOpen?: boolean;
   readonly repeatIntervalMs: number;
   /** What still fires is sent again if the last notification is older than this. */
   readonly remindSince?: WallMs | undefined;
@@ -56,6 +59,8 @@ export interface DedupAnswer {
   readonly reason: NotificationReason;
   /** A repeat is due, but an acknowledgement holds it back. */
   readonly isHeld?: true;
+  /** Alerts have ended, but the message would close an incident that must stay open. */
+  readonly isEndHeld?: true;
 }
 
 export function decide(question: DedupQuestion): DedupAnswer {
@@ -69,6 +74,7 @@ export function decide(question: DedupQuestion): DedupAnswer {
     return send('new alerts added'); // 4
   }
   if (firing.size === 0) {
+    if (question.isIncidentOpen === true) return holdEnd; // 5
     // This includes integrations without `send_resolved`. They send nothing, but the log must forget the firing
     // alerts.
     if (entry.firing.length > 0) return send('all alerts resolved'); // 5
@@ -101,6 +107,7 @@ export function newlyResolved(
 const send = (reason: NotificationReason): DedupAnswer => ({ send: true, reason });
 const stayQuiet: DedupAnswer = { send: false, reason: 'none' };
 const holdRepeat: DedupAnswer = { send: false, reason: 'none', isHeld: true };
+const holdEnd: DedupAnswer = { send: false, reason: 'none', isEndHeld: true };
 
 const isOlder = ({ at }: Pick<NflogEntry, 'at'>, than: WallMs): boolean =>
   compareInstants(at, instantOf(than)) < 0;

@@ -4,7 +4,8 @@
  * People were notified that an alert fires, then it was silenced, inhibited or muted, then it ended. Alertmanager
  * sends nothing about that end, so the incident at PagerDuty stays open for ever. Integrations with
  * `send_resolved_when_suppressed` are notified of it: one message when every alert that the notification log calls
- * firing has ended.
+ * firing has ended. Until then their incident stays open: the log keeps listing its suppressed alerts, and the end of
+ * the others waits, because a message without a firing alert would close it.
  *
  * The log entry must still exist by then. It expires after two repeat intervals, so it is renewed while such an
  * alert fires. A renewed entry is only a nanosecond later, since nobody was notified again.
@@ -25,6 +26,10 @@ export interface Batch {
 
 type Known = Pick<NflogEntry, 'firing'> | undefined;
 
+/** Returns the suppressed alerts that keep an incident open: they still fire, and people were notified of them. */
+export const keepingIncidentOpen = ({ suppressed }: Batch, entry: Known): readonly FlushAlert[] =>
+  notifiedOf(suppressed, entry).filter(({ isResolved }) => !isResolved);
+
 /** Returns the alerts for an integration that is notified of ends even if the alerts are suppressed. */
 export function withSuppressedEnds({ unsuppressed, suppressed }: Batch, entry: Known): readonly FlushAlert[] {
   const notified = notifiedOf(suppressed, entry);
@@ -42,14 +47,14 @@ export function withSuppressedEnds({ unsuppressed, suppressed }: Batch, entry: K
  * @param lifetimeMs How long a new entry would live (`nflogLifetimeMs`).
  */
 export function renewedEntry(
-  { unsuppressed, suppressed }: Batch,
+  batch: Batch,
   entry: NflogEntry | undefined,
   lifetimeMs: number,
   now: WallMs,
 ): NflogEntry | undefined {
   // A notification about another alert writes a new entry anyway.
-  if (entry === undefined || unsuppressed.some(({ isResolved }) => !isResolved)) return undefined;
-  if (notifiedOf(suppressed, entry).every(({ isResolved }) => isResolved)) return undefined;
+  if (entry === undefined || batch.unsuppressed.some(({ isResolved }) => !isResolved)) return undefined;
+  if (keepingIncidentOpen(batch, entry).length === 0) return undefined;
   if (compareInstants(entry.expiresAt, addMs(instantOf(now), lifetimeMs / 2)) > 0) return undefined;
   const renewed = {
     ...entry,

@@ -110,7 +110,7 @@ describe('escalate_after', () => {
       await onCall.runToMinute(20);
       await onCall.fire('a');
       await onCall.runToMinute(60);
-      expect(escalated(onCall)).toEqual(['12:10 lead: escalation', ...ends, '32:00 lead: escalation']);
+      expect(escalated(onCall)).toEqual(['12:10 lead: escalation', ...ends, '32:10 lead: escalation']);
     },
   );
 

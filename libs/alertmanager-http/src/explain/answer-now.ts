@@ -148,10 +148,12 @@ function answerResolved(about: Case): Answer {
   if (entry?.resolved.includes(hash) === true) return answerEnd(about, entry);
   const isKnown = entry?.firing.includes(hash) === true;
   if (!isKnown) {
-    return {
-      verdict: 'resolved-untold',
-      text: `Not notified: it resolved at ${ended}, before ${named(receiver)} was notified that it was firing.`,
-    };
+    return (
+      answerUnsentEnd(about) ?? {
+        verdict: 'resolved-untold',
+        text: `Not notified: it resolved at ${ended}, before ${named(receiver)} was notified that it was firing.`,
+      }
+    );
   }
   const notified = notifiedWords(about, entry);
   if (!integration.sendResolved) return notWanted(notified, ended);
@@ -162,6 +164,23 @@ function answerResolved(about: Case): Answer {
   return {
     verdict: failure?.verdict ?? 'waiting',
     text: `${notified}; not notified yet that it resolved at ${ended}: the next flush is at ${iso(group.nextFlushAt)}.${held}${failed}`,
+  };
+}
+
+/** The log forgets an alert whose end is not sent, so only the events show that people were notified of it. */
+function answerUnsentEnd({ alert, events, integration, receiver }: Case): Answer | undefined {
+  const { hash } = alert.labels;
+  const since = events.filter(({ at }) => at >= msOf(alert.startsAt));
+  const last = latest(since, ['delivered', 'notified-elsewhere'], ({ decision }) =>
+    [decision.firing, decision.resolved].some((hashes) => hashes?.includes(hash) === true),
+  );
+  if (last?.decision.firing?.includes(hash) !== true) return undefined;
+  const notified = firingWords(since, receiver, hash) ?? `${named(receiver)} was notified that it was firing`;
+  const ended = iso(msOf(alert.endsAt));
+  if (!integration.sendResolved) return notWanted(notified, ended);
+  return {
+    verdict: 'notified',
+    text: `${notified}; it resolved at ${ended}, which was not sent because it or another alert of its group was suppressed.`,
   };
 }
 

@@ -42,9 +42,11 @@ export class OnCall extends TestAlertmanager {
     return this.post({ labels: labelsOf(instance), endsAt: this.time() });
   }
 
-  async silence(minutes: number): Promise<void> {
+  /** Silences the group, or one of its alerts. */
+  async silence(minutes: number, instance?: string): Promise<void> {
+    const [name, value] = instance === undefined ? ['alertname', 'Down'] : ['instance', instance];
     await this.json('POST', '/api/v2/silences', {
-      matchers: [{ name: 'alertname', value: 'Down', isRegex: false }],
+      matchers: [{ name, value, isRegex: false }],
       startsAt: this.time(),
       endsAt: this.time(minutes * 60_000),
       createdBy: 'nina',

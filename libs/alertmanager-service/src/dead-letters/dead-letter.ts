@@ -7,7 +7,7 @@
  *
  * The row contains the content of the notification, but no settings, and therefore no secrets.
  */
-import type { NflogEntry } from '@tocsin/alerting';
+import { isRemovalAfter, type NflogEntry } from '@tocsin/alerting';
 import type { NotifyRequest } from '@tocsin/contracts';
 import { AppError, type StateRow, type WallMs } from '@tocsin/kernel';
 import { compareInstants, type AlertHash, type Instant, type ReceiverRef } from '@tocsin/model';
@@ -66,7 +66,8 @@ function wasDelivered(
   { against, state, news, sendResolved }: Letter,
   { at, firing, resolved }: Pick<NflogEntry, 'at' | 'firing' | 'resolved'>,
 ): boolean {
-  if (against !== undefined && compareInstants(at, against) <= 0) return false;
+  if (against !== undefined && (compareInstants(at, against) <= 0 || isRemovalAfter(at, against)))
+    return false;
   const notified = new Set(sendResolved ? [...firing, ...resolved] : firing);
   // A refused notification may have been left out of a later message, so each alert is checked.
   return state === 'waiting' ? notified.size > 0 : news.every((alert) => notified.has(alert));

@@ -7,6 +7,7 @@
 import {
   decide,
   isListed,
+  keepingIncidentOpen,
   newlyResolved,
   notificationId,
   withSuppressedEnds,
@@ -87,6 +88,8 @@ export class Draft {
   readonly entry: NflogEntry | undefined;
   /** Alerts that the log lists as firing and that this replica may just not have got. The next entry keeps them. */
   readonly lacking: readonly AlertHash[];
+  /** Suppressed alerts that keep the incident open. The next entry keeps them, too. */
+  readonly open: readonly AlertHash[];
   readonly answer: DedupAnswer;
   /** This acknowledgement holds back a repeat that is due. */
   readonly heldBy: Ack | undefined;
@@ -113,6 +116,10 @@ export class Draft {
     this.entry = entry;
     // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
+    this.open =
+      integration.sendResolvedWhenSuppressed === true
+        ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
+        : [];
     const notified = integration.sendResolved
       ? withForgottenEnds(entry, alerts, group.route.groupIntervalMs)
       : entry;
@@ -121,6 +128,7 @@ export class Draft {
       decide({
         entry: notified,
         firing: new Set(firing),
+        isIncidentOpen: this.open.length > 0,
         resolved: newlyResolved(alerts, notified),
         sendResolved: integration.sendResolved,
         repeatIntervalMs: group.route.repeatIntervalMs,
@@ -129,7 +137,7 @@ export class Draft {
         isOutdated: firing.every(deps.isOutdated),
         nowMs: now + leadOf(entry, deps.clock.wall()),
       });
-    if (this.#isEndInDoubt) context.onEndWithheld?.();
+    if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? ack : undefined;
   }
 

@@ -63,7 +63,7 @@ export interface FlushContext {
   ) => EscalationAnswer;
   /** An additional text in the message. */
   readonly notice?: string;
-  /** Called when the end of the group is not sent, because this replica lacks some of its alerts. */
+  /** Called when the end of the group is not sent, because alerts are lacking here or keep an incident open. */
   readonly onEndWithheld?: () => void;
   /** Called when an integration could not be notified in this flush. */
   readonly onGaveUp?: (error: string) => void;

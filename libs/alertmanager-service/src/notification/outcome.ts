@@ -46,7 +46,7 @@ export function writeLogEntry(
     groupKey: group.key,
     receiver,
     now: askedAtMs === 0 ? deps.clock.wall() : askedAtMs,
-    firing: draft.firing.concat(draft.lacking),
+    firing: draft.firing.concat(draft.lacking, draft.open),
     resolved: draft.resolved,
     receiverData,
     retentionMs: deps.retentionMs,
