@@ -168,6 +168,8 @@ interface Deps extends Seams {
   readonly tenant: Tenant;
   readonly emit: Emit;
   readonly history?: TenantHistory | undefined;
+  /** Called for each new version of an alert, before its groups get it. */
+  readonly onReplaced: (before: Alert, after: Alert, now: WallMs) => void;
   readonly observer: Observer;
   readonly limit: AlertnameLimit;
   /** Limit for all alerts of the tenant. */
@@ -540,7 +542,7 @@ export class AlertStore {
 
   /** Returns false if the alert was only sent again. */
   #explainChange(before: Alert, after: Alert, now: WallMs): boolean {
-    this.#deps.history?.episodes.replaced(before, after, now);
+    this.#deps.onReplaced(before, after, now);
     const isResolved = isResolvedAt(after, now);
     if (isResolvedAt(before, now) !== isResolved) this.#explain(after, isResolved ? 'resolved' : 'refired');
     else if (before.annotations.equals(after.annotations)) return false;

@@ -122,9 +122,10 @@ export async function runPipeline(
       : notify());
     const ended = endsSeenBy(alerts, group.alerts);
     removeUnsentEnds(deps, context, ended, coveredUntil !== undefined && !isEndWithheld);
+    deps.episodes.onEndsSeen(ended);
     if (!deps.acks.isEmpty) {
       keepHeldEntries(deps, context);
-      deps.acks.endWith(alerts);
+      deps.acks.endWith(ended);
     }
     trace.end(coveredUntil === undefined ? 'some notifications were not sent' : undefined);
     // The group keeps its resolved alerts, so that a later flush can notify of them.

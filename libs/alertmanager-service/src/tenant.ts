@@ -39,6 +39,7 @@ import {
 import { TemplateReserve } from '@tocsin/templating';
 import { AckLinks, usesAckLinks } from './acks/ack-links.ts';
 import { Acks } from './acks/acks.ts';
+import { EpisodeMarks } from './acks/episode-marks.ts';
 import { Escalations } from './acks/escalations.ts';
 import { ExtraFlushes } from './acks/extra-flushes.ts';
 import { alertOfRow, endOfRow, versionWhenOver, type RestoredAlert } from './alert-state.ts';
@@ -123,6 +124,7 @@ interface Running {
   readonly dispatcher: Dispatcher;
   readonly escalations: Escalations;
   readonly extraFlushes: ExtraFlushes;
+  readonly hasAckLinks: boolean;
   readonly stop: CancelSignal;
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
@@ -146,6 +148,7 @@ export class TenantAlertmanager {
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
   readonly #deps: Deps;
+  readonly #episodes: EpisodeMarks;
   readonly #memory: MemoryAccount;
   readonly #intake: IntakeFigures;
   readonly #settings: SettingsReader;
@@ -172,7 +175,20 @@ export class TenantAlertmanager {
     this.history = deps.ledger.historyOf(deps.tenant);
     this.records = new ReplicatedRecords({ ...deps.parts, ...deps });
     this.#intake = new IntakeFigures(deps.parts);
-    const ackDeps = { ...deps.parts, ...deps, records: this.records, requireMemory: this.requireMemory };
+    this.#episodes = new EpisodeMarks({
+      clock: deps.parts.clock,
+      records: this.records,
+      isAcknowledged: (alert) => this.acks.of(alert) !== undefined,
+      hasLinks: () => this.#running?.hasAckLinks === true,
+      entriesOf: (alert) => this.#entriesOfAlert(alert),
+    });
+    const ackDeps = {
+      ...deps.parts,
+      ...deps,
+      records: this.records,
+      episodes: this.#episodes,
+      requireMemory: this.requireMemory,
+    };
     this.ackLinks = new AckLinks(ackDeps);
     this.acks = new Acks({ ...ackDeps, alertOf: (fingerprint) => this.alerts.get(fingerprint) });
     this.acks.onChange((ack) => this.#running?.extraFlushes.onAckChanged(ack));
@@ -199,6 +215,10 @@ export class TenantAlertmanager {
       emit: deps.emit,
       observer: deps.observer,
       history: this.history,
+      onReplaced: (before, after, now) => {
+        this.history?.episodes.replaced(before, after, now);
+        this.#episodes.onReplaced(before, after, now);
+      },
       limit: new AlertnameLimit({
         ...deps,
         logger,
@@ -438,6 +458,14 @@ export class TenantAlertmanager {
     return isOver ? 'over' : undefined;
   }
 
+  /** Returns the log entries of all groups of an alert, in the order of its routes. */
+  #entriesOfAlert({ labels }: Alert): readonly NflogEntry[] {
+    const { configuration } = this;
+    return matchRoutes(configuration.route, labels).flatMap((route) =>
+      this.#entriesOf(configuration, route, groupKey(route, groupLabels(route, labels))),
+    );
+  }
+
   #entriesOf(configuration: Configuration, { receiver }: RouteNode, key: string): readonly NflogEntry[] {
     const { integrations = [] } = configuration.receivers.find(({ name }) => name === receiver) ?? {};
     return integrations.flatMap(
@@ -561,6 +589,7 @@ export class TenantAlertmanager {
       dispatcher,
       escalations,
       extraFlushes,
+      hasAckLinks: ackLinks !== undefined,
       stop,
       routeLabels,
       earlierRoutes,
@@ -623,6 +652,7 @@ export class TenantAlertmanager {
       receivers: this.#deps.receivers,
       ledger: this.#deps.ledger,
       acks: this.acks,
+      episodes: this.#episodes,
       deadLetters: this.deadLetters,
       peerTimeoutMs: parts.settings.peerTimeoutMs,
       retentionMs: parts.settings.retentionMs,

@@ -7,7 +7,7 @@
  * Why: docs/adr/0082-acknowledgements.md
  */
 import type { WallMs } from '@tocsin/kernel';
-import { compareInstants, msOf, type Alert, type Fingerprint } from '@tocsin/model';
+import type { Alert, Fingerprint } from '@tocsin/model';
 
 export const ACK_DURATION_MAX_MS: number = 24 * 3_600_000;
 
@@ -21,7 +21,7 @@ export interface Ack {
   readonly note: string;
   readonly createdAt: WallMs;
   readonly until: WallMs;
-  /** An alert that starts after its time here has ended and fired again, and is not covered. */
+  /** An episode that begins after the time of its alert here is not covered. */
   readonly startedBy: Readonly<Record<Fingerprint, WallMs>>;
 }
 
@@ -34,17 +34,6 @@ export function isAck(value: unknown): value is Ack {
   );
 }
 
-/** Returns 0 for an alert that was posted with an end but no start, since its `startsAt` moves with that end. */
-export const knownStartOf = ({ startsAt, endsAt }: Alert): WallMs =>
-  compareInstants(startsAt, endsAt) < 0 ? msOf(startsAt) : 0;
-
-/**
- * Returns the latest start that any replica may know for a firing alert. The start itself would not do: each of two
- * Prometheus servers sends its own, and so does each replica's clock if the sender gives none.
- */
-export const latestStartOf = (alert: Alert, now: WallMs): WallMs =>
-  Math.ceil(Math.max(now, knownStartOf(alert)));
-
-/** Tells whether the acknowledgement was made for this occurrence of the alert, which may have ended since. */
-export const isCoveredBy = ({ startedBy }: Ack, alert: Alert): boolean =>
-  knownStartOf(alert) <= (startedBy[alert.labels.fingerprint] ?? -Infinity);
+/** Tells whether the acknowledgement was made for the episode that began at `episodeStart`, which may have ended since. */
+export const isCoveredBy = ({ startedBy }: Ack, { labels }: Alert, episodeStart: WallMs): boolean =>
+  episodeStart <= (startedBy[labels.fingerprint] ?? -Infinity);

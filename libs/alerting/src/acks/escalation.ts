@@ -19,11 +19,11 @@
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import type { IntegrationConfig } from '../configuration.ts';
+import { isEpisodeOver, knownStartOf } from '../episodes.ts';
 import type { FlushAlert } from '../group.ts';
-import type { NflogEntry } from '../nflog-entry.ts';
+import { isListed, type NflogEntry } from '../nflog-entry.ts';
 import type { DedupAnswer } from '../notification/dedup.ts';
 import { keepingIncidentOpen, type Batch } from '../notification/suppressed-ends.ts';
-import { knownStartOf } from './ack.ts';
 
 type Entry = Pick<NflogEntry, 'at' | 'firing'>;
 
@@ -44,6 +44,8 @@ export interface CountdownQuestion extends GroupNow {
   readonly countdown: Countdown | undefined;
   /** These are the log entries of the receiver that has `escalate_after`. */
   readonly entries: readonly Entry[];
+  /** Tells whether an episode of the alert has ended after that time, which its log entries may not show. */
+  readonly hasEndedSince: (alert: Alert, at: WallMs) => boolean;
 }
 
 /** Returns the log key of an escalation, which differs from that of a fallback notification to the same receiver. */
@@ -54,10 +56,6 @@ export const escalationRef = ({ groupName, integration, index }: ReceiverRef): R
 });
 
 const isFiring = ({ isResolved }: FlushAlert): boolean => !isResolved;
-
-/** An episode is over when nothing fires, or when people get the message "all alerts resolved". */
-export const isEpisodeOver = ({ unsuppressed, suppressed }: Batch): boolean =>
-  !(unsuppressed.length > 0 ? unsuppressed : suppressed).some(isFiring);
 
 const unansweredOf = ({ batch, isAcknowledged }: GroupNow): readonly FlushAlert[] =>
   batch.unsuppressed.filter(({ alert }) => !isAcknowledged(alert));
@@ -72,14 +70,16 @@ export function countdownBeforeFlush(
   question: CountdownQuestion,
   isNewGroup: boolean,
 ): Countdown | undefined {
-  const { batch, countdown, entries } = question;
+  const { batch, countdown } = question;
   if (countdown === undefined || isEndLogged(question)) return undefined;
   const { startedAt, waitingSince } = countdown;
   const all = [...batch.unsuppressed, ...batch.suppressed];
   const unanswered = unansweredOf(question);
-  const isAllNews = unanswered.some(isFiring) && firstNotifiedAt(unanswered, entries) === undefined;
+  const isAllNews = unanswered.some(isFiring) && firstNotifiedAt(unanswered, question) === undefined;
   // The previous episode ended without a flush, for example while all replicas were down.
   if (isNewGroup && all.every(({ alert }) => knownStartOf(alert) > startedAt)) return undefined;
+  // The flush of another group saw the end.
+  if (all.every(({ alert }) => question.hasEndedSince(alert, startedAt))) return undefined;
   // Everything that people know is acknowledged or suppressed, so they get the full time for the new alerts.
   const isRestart = isAllNews && unanswered.length < all.length && waitingSince !== null;
   return isRestart ? { startedAt, waitingSince: null } : countdown;
@@ -93,22 +93,26 @@ export function countdownBeforeFlush(
  * @param wasOver The episode was already over when the flush began.
  */
 export function countdownAfterFlush(question: CountdownQuestion, wasOver: boolean): Countdown | undefined {
-  const { batch, countdown, entries, now } = question;
+  const { batch, countdown, now } = question;
   if (isEndLogged(question) || (wasOver && isEpisodeOver(batch))) return undefined;
   if (countdown !== undefined && countdown.waitingSince !== null) return countdown;
   const firing = (countdown === undefined ? batch.unsuppressed : unansweredOf(question)).filter(isFiring);
-  const notifiedAt = firstNotifiedAt(firing, entries);
+  const notifiedAt = firstNotifiedAt(firing, question);
   if (notifiedAt === undefined) return countdown;
-  // An entry is older than its alerts if they ended during a silence and fired again.
+  // An entry is older than its alerts if they ended and fired again, and no replica of this release saw that.
   const firstStart = firing.reduce((first, { alert }) => Math.min(first, knownStartOf(alert)), now);
   const waitingSince = Math.floor(Math.max(notifiedAt, firstStart));
   return { startedAt: countdown?.startedAt ?? waitingSince, waitingSince };
 }
 
-function firstNotifiedAt(alerts: readonly FlushAlert[], entries: readonly Entry[]): WallMs | undefined {
-  const hashes = new Set(alerts.map(({ alert }) => alert.labels.hash));
+function firstNotifiedAt(
+  alerts: readonly FlushAlert[],
+  { entries, hasEndedSince }: CountdownQuestion,
+): WallMs | undefined {
   const times = entries
-    .filter(({ firing }) => firing.some((hash) => hashes.has(hash)))
+    .filter(({ at, firing }) =>
+      alerts.some(({ alert }) => isListed(firing, alert.labels.hash) && !hasEndedSince(alert, msOf(at))),
+    )
     .map(({ at }) => msOf(at));
   return times.length === 0 ? undefined : Math.min(...times);
 }

@@ -8,7 +8,7 @@
  *   1  no E, F not empty                       first notification
  *   2  no E, F empty                           -
  *   3  F not within E.firing, E.firing empty   first notification
- *   4  F not within E.firing                   new alerts added
+ *   4  F not within E.firing                   new alerts added; also if E lists an earlier episode of one
  *   5  F empty, E.firing not empty             all alerts resolved, unless a suppressed alert keeps the
  *                                              incident open
  *   6  F empty, E.firing empty                 -
@@ -38,6 +38,8 @@ export interface DedupQuestion {
   /** Hashes of the alerts in the batch, without suppressed ones. */
   readonly firing: ReadonlySet<AlertHash>;
   readonly resolved: ReadonlySet<AlertHash>;
+  /** A firing alert had an episode that ended after the entry. */
+  readonly hasNewEpisode?: boolean;
   /** `send_resolved`: the integration also sends resolved alerts. */
   readonly sendResolved: boolean;
   /** The integration keeps an incident, and an alert in it is suppressed but still fires. */
@@ -69,7 +71,7 @@ export function decide(question: DedupQuestion): DedupAnswer {
     if (firing.size > 0) return send('first notification'); // 1
     return stayQuiet; // 2
   }
-  if (!isSubset(firing, entry.firing)) {
+  if (question.hasNewEpisode === true || !isSubset(firing, entry.firing)) {
     if (entry.firing.length === 0) return send('first notification'); // 3
     return send('new alerts added'); // 4
   }

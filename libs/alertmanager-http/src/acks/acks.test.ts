@@ -60,7 +60,7 @@ describe('an acknowledgement', () => {
   });
 
   it.each([
-    ['before the next flush', 3, 0],
+    ['after the next flush', 10, 0],
     ['with its old start', 10, -10 * MINUTE],
   ])('does not cover an alert that fires again %s', async (_, minute, startMs) => {
     const onCall = await paged();

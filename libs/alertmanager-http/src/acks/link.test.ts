@@ -54,7 +54,7 @@ describe('the link in a message', () => {
   });
 
   it.each([
-    ['before the next flush', 2, 0],
+    ['after the next flush', 10, 0],
     ['with the same start', 10, -600_000],
   ])('does not acknowledge an episode that begins %s', async (_, minute, startMs) => {
     const onCall = await paged();
@@ -65,6 +65,15 @@ describe('the link in a message', () => {
     await onCall.runToMinute(70);
     expect((await press(onCall, link)).body).toContain('These alerts have ended');
     expect(await acksOf(onCall)).toEqual([]);
+    expect((await press(onCall, lastLink(onCall))).status).toBe(303);
+  });
+
+  it('acknowledges an alert that fired again before a flush saw its end', async () => {
+    const onCall = await paged();
+    await onCall.resolve('a');
+    await onCall.runToMinute(2);
+    await onCall.fire('a');
+    await onCall.runToMinute(10);
     expect((await press(onCall, lastLink(onCall))).status).toBe(303);
   });
 

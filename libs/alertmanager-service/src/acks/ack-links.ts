@@ -10,7 +10,6 @@
  */
 import {
   groupHashOf,
-  knownStartOf,
   latestStartOf,
   newAckSecret,
   readAckToken,
@@ -22,6 +21,7 @@ import { isResolvedAt, type Alert, type Tenant } from '@tocsin/model';
 import type { CheckedConfiguration } from '../checked-configuration.ts';
 import type { Group } from '../dispatcher.ts';
 import type { RecordTable, ReplicatedRecords } from '../replicated-records.ts';
+import type { EpisodeMarks } from './episode-marks.ts';
 
 const LINK_VALID_MS = 24 * 3_600_000;
 const SECRET_SIGNS_MS = 30 * LINK_VALID_MS;
@@ -31,6 +31,7 @@ interface Deps {
   readonly clock: Clock;
   readonly random: Random;
   readonly records: ReplicatedRecords;
+  readonly episodes: EpisodeMarks;
   readonly settings: { readonly externalUrl: string };
 }
 
@@ -93,7 +94,7 @@ export class AckLinks {
     if (token.sentAt <= (this.#ends.get(token.groupHash) ?? 0)) return 'ended';
     const group = groups().find(({ key }) => groupHashOf(key) === token.groupHash);
     const alerts = [...(group?.alerts.values() ?? [])].filter(
-      (alert) => !isResolvedAt(alert, now) && knownStartOf(alert) <= token.startedBy,
+      (alert) => !isResolvedAt(alert, now) && this.#deps.episodes.startOf(alert) <= token.startedBy,
     );
     return alerts.length === 0 ? 'ended' : alerts;
   }

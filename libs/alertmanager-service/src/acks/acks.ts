@@ -6,6 +6,7 @@ import type { Emit } from '../emit.ts';
 import type { RequireMemory } from '../memory/silence-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import { bytesOfRecords, type RecordTable, type ReplicatedRecords } from '../replicated-records.ts';
+import type { EpisodeMarks } from './episode-marks.ts';
 
 /** More alerts do not fit into one record. */
 const ALERTS_MAX = 25_000;
@@ -18,6 +19,7 @@ interface Deps {
   readonly meter: Meter;
   readonly emit: Emit;
   readonly records: ReplicatedRecords;
+  readonly episodes: EpisodeMarks;
   readonly requireMemory: RequireMemory;
   readonly alertOf: (fingerprint: Fingerprint) => Alert | undefined;
 }
@@ -44,6 +46,7 @@ export class Acks {
     this.#deps = deps;
     this.#table = deps.records.table('ack', isAck);
     this.#table.onChange((id) => this.#index(id));
+    deps.episodes.onChange(() => this.#version++);
   }
 
   get isEmpty(): boolean {
@@ -54,7 +57,7 @@ export class Acks {
     return bytesOfRecords(this.#table.size, this.#table.chars);
   }
 
-  /** This increases whenever an acknowledgement is created or ended. */
+  /** This increases whenever an acknowledgement is created or ended, or may cover other alerts than before. */
   get version(): number {
     return this.#version;
   }
@@ -72,7 +75,7 @@ export class Acks {
   of(alert: Alert): Ack | undefined {
     return this.#byAlert
       .get(alert.labels.fingerprint)
-      ?.find((ack) => ack.until > this.#deps.clock.wall() && isCoveredBy(ack, alert));
+      ?.find((ack) => ack.until > this.#deps.clock.wall() && this.#covers(ack, alert));
   }
 
   /** If all firing alerts are acknowledged, returns the acknowledgement that expires first. */
@@ -93,7 +96,7 @@ export class Acks {
     const now = this.#deps.clock.wall();
     return Object.keys(ack.startedBy)
       .flatMap((fingerprint) => this.#deps.alertOf(fingerprint) ?? [])
-      .filter((alert) => !isResolvedAt(alert, now) && isCoveredBy(ack, alert));
+      .filter((alert) => !isResolvedAt(alert, now) && this.#covers(ack, alert));
   }
 
   /** Calls the listener when any replica creates or ends an acknowledgement. */
@@ -103,7 +106,7 @@ export class Acks {
 
   /** Acknowledges firing alerts, and replaces earlier acknowledgements that cover no others. Throws AppError `limit`. */
   async create(alerts: readonly Alert[], { durationMs, ...given }: AckRequest): Promise<Ack> {
-    const { clock, meter, random } = this.#deps;
+    const { clock, episodes, meter, random } = this.#deps;
     this.#checkLimits(alerts.length);
     const now = Math.floor(clock.wall());
     const ack: Ack = {
@@ -111,7 +114,10 @@ export class Acks {
       createdAt: now,
       until: now + durationMs,
       startedBy: Object.fromEntries(
-        alerts.map((alert) => [alert.labels.fingerprint, latestStartOf(alert, now)]),
+        alerts.map((alert) => [
+          alert.labels.fingerprint,
+          latestStartOf(alert, Math.max(now, episodes.startOf(alert))),
+        ]),
       ),
       ...given,
     };
@@ -125,7 +131,7 @@ export class Acks {
         ),
     });
     const replaced = this.#listing(alerts).filter((earlier) =>
-      this.firingOf(earlier).every((alert) => isCoveredBy(ack, alert)),
+      this.firingOf(earlier).every((alert) => this.#covers(ack, alert)),
     );
     const stored = [
       this.#table.put(ack.id, ack, ack.until),
@@ -142,16 +148,25 @@ export class Acks {
     return this.#table.delete(ack.id);
   }
 
-  /** Ends acknowledgements whose last alert has ended, since its sender may use the same start when it fires again. */
-  endWith(flushed: readonly FlushAlert[]): void {
-    const ended = flushed.filter(({ isResolved }) => isResolved).map(({ alert }) => alert);
-    for (const ack of this.#listing(ended))
-      if (this.firingOf(ack).length === 0) void this.#table.delete(ack.id);
+  /** Ends acknowledgements whose last episode has ended with one of these alerts. */
+  endWith(ended: readonly Alert[]): void {
+    const { alertOf, episodes } = this.#deps;
+    for (const ack of this.#listing(ended)) {
+      const isNeeded = Object.keys(ack.startedBy).some((fingerprint) => {
+        const alert = alertOf(fingerprint);
+        return alert !== undefined && !episodes.isEndSeen(alert) && this.#covers(ack, alert);
+      });
+      if (!isNeeded) void this.#table.delete(ack.id);
+    }
   }
 
   /** Removes expired acknowledgements from the index. */
   collectGarbage(): void {
     for (const id of this.#indexed.keys()) if (this.get(id) === undefined) this.#index(id);
+  }
+
+  #covers(ack: Ack, alert: Alert): boolean {
+    return isCoveredBy(ack, alert, this.#deps.episodes.startOf(alert));
   }
 
   #checkLimits(alerts: number): void {

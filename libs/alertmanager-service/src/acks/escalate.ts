@@ -15,6 +15,7 @@ import {
   type NflogEntry,
   type ReceiverConfig,
 } from '@tocsin/alerting';
+import type { WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
@@ -67,6 +68,7 @@ function updateCountdowns(
 ): void {
   const { escalations } = deps;
   const now = deps.clock.wall();
+  const hasEndedSince = (alert: Alert, at: WallMs): boolean => deps.episodes.hasEndedSince(alert, at);
   let hasEnded = false;
   for (const step of escalations.stepsOf(group)) {
     const entries = [
@@ -74,7 +76,7 @@ function updateCountdowns(
       ...currentEntries(escalations, group).filter(({ receiver }) => receiver.groupName === step.from.name),
     ];
     const countdown = escalations.countdownOf(group, step);
-    const question = { batch, countdown, entries, isAcknowledged: acknowledgedIn(deps), now };
+    const question = { batch, countdown, entries, hasEndedSince, isAcknowledged: acknowledgedIn(deps), now };
     const changed: Countdown | undefined = hasEnded ? undefined : next(question);
     escalations.save(group, step, changed, now);
     // The later steps belong to the same episode.

@@ -2,16 +2,9 @@
  * Stores when the alerts of one tenant fired. An alert in memory is its own episode and survives a restart anyway. So
  * an episode is only written when its alert is deleted or begins again, and a new alert costs nothing.
  */
-import { episodeOf, matchesAll, type Episode } from '@tocsin/alerting';
+import { episodeOf, isReplacedPeriod, matchesAll, type Episode } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
-import {
-  compareInstants,
-  isResolvedAt,
-  LabelSet,
-  type Alert,
-  type Fingerprint,
-  type Matcher,
-} from '@tocsin/model';
+import { LabelSet, type Alert, type Fingerprint, type Matcher } from '@tocsin/model';
 import { Topic, type TopicDeps } from './topic.ts';
 
 type StoredEpisode = readonly [
@@ -40,8 +33,7 @@ export class EpisodeHistory {
 
   /** To be called whenever an alert is received again. */
   replaced(before: Alert, after: Alert, now: WallMs): void {
-    if (compareInstants(before.startsAt, after.startsAt) === 0) return;
-    if (isResolvedAt(before, now) || isResolvedAt(after, now)) this.#add(before, now);
+    if (isReplacedPeriod(before, after, now)) this.#add(before, now);
   }
 
   /** Writes at once, because the alerts are about to be deleted from the state store. */

@@ -24,6 +24,7 @@ import type { Clock, Span } from '@tocsin/kernel';
 import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/model';
 import type { AckLinks } from '../acks/ack-links.ts';
 import type { Acks } from '../acks/acks.ts';
+import type { EpisodeMarks } from '../acks/episode-marks.ts';
 import { letterAlertsMax, type Letter } from '../dead-letters/dead-letter.ts';
 import { leadOf } from '../clocks/future-entries.ts';
 import type { Emit } from '../emit.ts';
@@ -50,6 +51,7 @@ export interface DraftDeps {
   readonly emit: Emit;
   readonly log: ReplicatedLog;
   readonly acks: Acks;
+  readonly episodes: EpisodeMarks;
   /** This is undefined unless a template uses `.AckURL`. */
   readonly ackLinks: AckLinks | undefined;
   readonly externalUrl: string;
@@ -128,6 +130,7 @@ export class Draft {
       decide({
         entry: notified,
         firing: new Set(firing),
+        hasNewEpisode: entry !== undefined && hasNewEpisode(deps, alerts, entry),
         isIncidentOpen: this.open.length > 0,
         resolved: newlyResolved(alerts, notified),
         sendResolved: integration.sendResolved,
@@ -168,6 +171,10 @@ export class Draft {
     return integration.sendResolved ? this.alerts : this.alerts.filter((each) => !each.isResolved);
   }
 }
+
+const hasNewEpisode = ({ episodes }: DraftDeps, alerts: readonly FlushAlert[], { at }: NflogEntry): boolean =>
+  !episodes.isEmpty &&
+  alerts.some(({ alert, isResolved }) => !isResolved && episodes.hasEndedSince(alert, msOf(at)));
 
 function alertsFor(
   { earlierRoutes }: DraftDeps,
