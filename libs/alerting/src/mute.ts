@@ -57,6 +57,16 @@ export function muteEnd(
   return undefined;
 }
 
+/**
+ * With `notify_after_mute`, returns the next time after `now` at which a group checks whether its silences and
+ * inhibitions have ended. All replicas compute the same time, so their turns work as usual. The checks are `group_wait`
+ * apart, but at least a second and at most a minute.
+ */
+export function nextSuppressionCheck({ groupWaitMs }: Pick<RouteNode, 'groupWaitMs'>, now: WallMs): WallMs {
+  const periodMs = Math.min(Math.max(groupWaitMs, 1_000), MINUTE_MS);
+  return (Math.floor(now / periodMs) + 1) * periodMs;
+}
+
 /** Finds when the last mute of each route ended. It remembers what it has checked, so that later calls are cheap. */
 export class MuteHistory {
   readonly #checked = new WeakMap<

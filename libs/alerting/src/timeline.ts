@@ -57,8 +57,10 @@ export interface TimelineQuestion<S extends TimelineSuppression> {
   readonly integrations: readonly TimelineIntegration[];
   /** When the next flush of the group is due. */
   readonly firstFlushAt: WallMs;
+  /** That flush repeats notifications that are older than this. */
+  readonly remindSince?: WallMs | undefined;
   readonly suppressedAt: (at: WallMs) => S | undefined;
-  /** With `notify_after_mute`: returns when a time interval stops muting the route, if that is before `before`. */
+  /** With `notify_after_mute`: returns when a mute or silence is noticed to be over, if that is not after `before`. */
   readonly muteEnd?: (at: WallMs, before: WallMs) => WallMs | undefined;
   /** All alerts of the group are acknowledged until this time. */
   readonly acknowledgedUntil?: WallMs | undefined;
@@ -116,7 +118,7 @@ export function timeline<S extends TimelineSuppression>(question: TimelineQuesti
   }));
   let areOthersEnded = question.others.resolved.length > 0;
   let wasSuppressed = false;
-  let remindSince: WallMs | undefined;
+  let { remindSince } = question;
   let at = question.firstFlushAt;
   for (let flushes = 0; ; flushes++, at = remindSince ?? at + route.groupIntervalMs) {
     if (at > until) return { items, end: 'until', reachedAt: until };

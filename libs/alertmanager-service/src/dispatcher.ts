@@ -415,6 +415,15 @@ export class Dispatcher {
     else runner.tickAt = Infinity;
   }
 
+  /** Brings the next tick of a group forward to now. Its schedule continues from there. */
+  tickNow({ id }: Group): void {
+    const runner = this.#runners.get(id);
+    if (runner === undefined || this.#isStopped) return;
+    runner.scheduleAt = undefined;
+    const now = this.#deps.clock.wall();
+    this.#arm(runner, now, now);
+  }
+
   /**
    * Flushes the groups of an alert again whose last tick was due since `unreadSince`. After a pause, timers run before
    * requests are read, so that flush lacked the alert, and the next one may come too late. Each tick is repeated once.

@@ -40,6 +40,7 @@ import type { Emit } from './emit.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
 import { Muting } from './muting.ts';
 import { isSuppressedEndDue, removeUnsentEnds } from './notification/suppressed.ts';
+import type { SuppressionWatch } from './notification/suppression-watch.ts';
 import type { ReplicatedLog } from './replicated-log.ts';
 
 export interface PipelineDeps extends EscalateDeps, Seams {
@@ -51,6 +52,7 @@ export interface PipelineDeps extends EscalateDeps, Seams {
   readonly peerTimeoutMs: number;
   readonly intervalsOf: (configuration: Configuration) => ReadonlyMap<string, NamedTimeInterval>;
   readonly muteHistory: MuteHistory;
+  readonly suppressionWatch: SuppressionWatch;
   /** Raised at reload and shutdown. It ends all waits, but not attempts that are in progress. */
   readonly stop: CancelSignal;
   /** Must be called before the alerts of a group are read, since the process may have paused. */
@@ -104,7 +106,10 @@ export async function runPipeline(
       snapshot: alerts,
       remindSince:
         group.route.notifyAfterMute === true
-          ? deps.muteHistory.endedAt(group.route, deps.intervalsOf(configuration), now)
+          ? Math.max(
+              deps.muteHistory.endedAt(group.route, deps.intervalsOf(configuration), now) ?? 0,
+              deps.suppressionWatch.watch(group),
+            )
           : undefined,
       onEndWithheld: () => void (isEndWithheld = true),
       alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),

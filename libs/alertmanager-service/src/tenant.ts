@@ -65,6 +65,7 @@ import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './pipeline.ts';
 import type { Observer } from './recorder/observer.ts';
 import type { ReceiversClient } from './notification/receivers-client.ts';
+import { SuppressionWatch } from './notification/suppression-watch.ts';
 import { IntakeFigures } from './intake-figures.ts';
 import { RefusedAlerts } from './refused-alerts.ts';
 import type { Ledger, TenantHistory } from './ledger/ledger.ts';
@@ -525,7 +526,22 @@ export class TenantAlertmanager {
         : undefined;
     const escalations = new Escalations(configuration, this.records, this.log.nflog);
     const ackLinks = usesAckLinks(configuration) ? this.ackLinks : undefined;
-    const pipeline = this.#pipelineDeps({ stop, routeLabels, earlierRoutes, escalations, ackLinks });
+    const suppressionWatch = new SuppressionWatch({
+      clock,
+      timers,
+      isSuppressed: ({ labels }, now) =>
+        inhibitor.mutes(labels, now) !== undefined ||
+        this.log.silences.mutedBy(labels, labels.fingerprint, now).length > 0,
+      flush: (group) => dispatcher.tickNow(group),
+    });
+    const pipeline = this.#pipelineDeps({
+      stop,
+      routeLabels,
+      earlierRoutes,
+      escalations,
+      ackLinks,
+      suppressionWatch,
+    });
     const dispatcher: Dispatcher = new Dispatcher(configuration.route, {
       tenant: this.tenant,
       clock,
@@ -567,9 +583,11 @@ export class TenantAlertmanager {
     });
     const extraFlushes = new ExtraFlushes({ clock, timers, acks: this.acks, escalations, dispatcher });
     stop.onRaise(() => extraFlushes.stop());
+    stop.onRaise(() => suppressionWatch.stop());
     void orCancelled(this.#deps.gate, stop).then(
       () => {
         extraFlushes.planAll();
+        for (const group of dispatcher.groups) suppressionWatch.watch(group);
         startCanaries(pipeline, configuration);
         startWatchdogs({ clock, timers, alerts: this.alerts, stop }, configuration.watchdogs ?? []);
       },
@@ -632,7 +650,10 @@ export class TenantAlertmanager {
   }
 
   #pipelineDeps(
-    own: Pick<PipelineDeps, 'stop' | 'routeLabels' | 'earlierRoutes' | 'escalations' | 'ackLinks'>,
+    own: Pick<
+      PipelineDeps,
+      'stop' | 'routeLabels' | 'earlierRoutes' | 'escalations' | 'ackLinks' | 'suppressionWatch'
+    >,
   ): PipelineDeps {
     const { parts } = this.#deps;
     return {

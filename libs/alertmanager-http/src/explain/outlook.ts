@@ -4,6 +4,7 @@ import {
   groupKey,
   groupLabels,
   muteEnd,
+  nextSuppressionCheck,
   timeline,
   type RouteNode,
   type Timeline,
@@ -56,14 +57,18 @@ export function outlook(
       const whenSuppressed = sendResolvedWhenSuppressed === true ? { sendResolvedWhenSuppressed } : {};
       return { receiver: ref, sendResolved, ...whenSuppressed, entry };
     });
+  const nextFlushAt = group?.nextFlushAt ?? newGroupFlushAt(tenant, route, now);
+  const isWatched = route.notifyAfterMute === true && group?.lastFlushAt !== undefined;
+  const remindSince = isWatched ? suppressionEnd(tenant, route, labels, now, nextFlushAt) : undefined;
   return timeline({
     route,
     alert: { hash: labels.hash, resolvesAt: question.resolvesAt },
     others: question.others ?? othersOf(tenant, group, labels, now),
     integrations,
-    firstFlushAt: group?.nextFlushAt ?? newGroupFlushAt(tenant, route, now),
+    firstFlushAt: remindSince ?? nextFlushAt,
+    remindSince,
     ...(route.notifyAfterMute === true
-      ? { muteEnd: (at, before) => muteEnd(route, tenant.intervals, at, before) }
+      ? { muteEnd: (at, before) => suppressionEnd(tenant, route, labels, at, before) }
       : {}),
     suppressedAt: (at) => suppressionAt(tenant, route, labels, now, at),
     acknowledgedUntil: acknowledgedUntil(tenant, question),
@@ -72,6 +77,23 @@ export function outlook(
     collectedAfterMs: Math.min(settings.maintenanceIntervalMs, settings.alertsGcIntervalMs),
     itemsMax: question.itemsMax,
   });
+}
+
+/** Returns when `notify_after_mute` notices that the mute or silence of `at` is over, if that is not after `before`. */
+function suppressionEnd(
+  { intervals, log }: Suppressors,
+  route: RouteNode,
+  labels: LabelSet,
+  at: WallMs,
+  before: WallMs,
+): WallMs | undefined {
+  const isSilenced = (time: WallMs): boolean =>
+    log.silences.mutedBy(labels, labels.fingerprint, time).length > 0;
+  const mutedUntil = muteEnd(route, intervals, at, before);
+  if (mutedUntil !== undefined || !isSilenced(at) || isSilenced(before)) return mutedUntil;
+  let check = nextSuppressionCheck(route, at);
+  while (check < before && isSilenced(check)) check = nextSuppressionCheck(route, check);
+  return Math.min(check, before);
 }
 
 function acknowledgedUntil(
@@ -100,7 +122,7 @@ export function outlookOfNewGroup(
     integrations: [{ receiver, sendResolved: false, entry: undefined }],
     firstFlushAt: startsAt + firstFlushDelay({ startsAt: instantOf(startsAt) }, route, startsAt),
     ...(route.notifyAfterMute === true
-      ? { muteEnd: (at, before) => muteEnd(route, suppressors.intervals, at, before) }
+      ? { muteEnd: (at, before) => suppressionEnd(suppressors, route, labels, at, before) }
       : {}),
     suppressedAt: (at) => suppressionAt(suppressors, route, labels, now, at),
     until,

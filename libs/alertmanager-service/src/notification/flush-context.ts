@@ -53,7 +53,7 @@ export interface FlushContext {
    * sent, however long it had to wait. This includes new alerts, which would otherwise need a second message.
    */
   readonly alertsNow: () => Batch;
-  /** Set after a mute ended: notifications before this time are repeated (`notify_after_mute`). */
+  /** Set after a suppression ended: notifications before this time are repeated (`notify_after_mute`). */
   readonly remindSince?: WallMs | undefined;
   /** This replaces the rules of `alerting/dedup` for the second receiver of an escalation. */
   readonly escalation?: (
