@@ -27,10 +27,8 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import {
-  compareInstants,
   isResolvedAt,
   type Alert,
-  type AlertHash,
   type Fingerprint,
   type LabelSet,
   type NamedTimeInterval,
@@ -42,10 +40,11 @@ import { Acks } from './acks/acks.ts';
 import { EpisodeMarks } from './acks/episode-marks.ts';
 import { Escalations } from './acks/escalations.ts';
 import { ExtraFlushes } from './acks/extra-flushes.ts';
-import { alertOfRow, endOfRow, versionWhenOver, type RestoredAlert } from './alert-state.ts';
+import { alertOfRow, endOfRow, versionWhenOver } from './alert-state.ts';
 import type { AlertRelabelling } from './alert-relabelling.ts';
 import { AlertStore } from './alert-store.ts';
 import { AlertnameLimit } from './alertname-limit.ts';
+import { believedState } from './believed-state.ts';
 import { CancelSignal, orCancelled } from './cancel.ts';
 import type { CheckedConfiguration } from './checked-configuration.ts';
 import { DeadLetters } from './dead-letters/dead-letters.ts';
@@ -86,8 +85,6 @@ import { usedReceivers } from './used-receivers.ts';
  */
 const GROUP_STATE_KEPT_MS = 5 * 24 * 3_600_000;
 
-/** If an alert ended longer ago, nobody is notified, even if it is unknown whether anybody was before. */
-const FORGOTTEN_AFTER_MS = 3_600_000;
 /** Limit for restored alerts that are read, or passed to their groups, in one turn. */
 const RELEASED_IN_TURN = 2_000;
 const COUNTED_LIMITS = ['alerts', 'groups', 'silences', 'memory'] as const;
@@ -411,52 +408,15 @@ export class TenantAlertmanager {
   }
 
   async #release(): Promise<void> {
-    const { timers } = this.#deps.parts;
-    const firingIn = new WeakKeyed<ReadonlySet<AlertHash>>();
+    const { clock, timers } = this.#deps.parts;
     const released = this.alerts.release(
-      (restored) =>
-        this.#believedState(restored, (entry) => firingIn.get(entry, () => new Set(entry.firing))),
+      (restored) => believedState(restored, this.#entriesOfAlert(restored.alert), clock.wall()),
       (alert) => this.#toInhibitor(this.inhibitor, alert),
     );
     for (let count = 1; released.next().done !== true; count++)
       if (count % RELEASED_IN_TURN === 0) await delay(timers, 0);
     this.#restored = new FormerGroups();
     this.deadLetters.settleAll(this.groups);
-  }
-
-  /**
-   * Returns what people believe about a restored alert, if that may differ from its stored state. For
-   * example, the alert may have ended while this replica was down, and a peer has notified people of that.
-   * The log shows what people were notified of last. The stored end is only what the sender had announced
-   * before.
-   */
-  #believedState(
-    { alert, isOver: hadEnded, resendMs }: RestoredAlert,
-    firingOf: (entry: NflogEntry) => ReadonlySet<AlertHash>,
-  ): 'firing' | 'over' | undefined {
-    const { configuration } = this;
-    const { hash } = alert.labels;
-    // If an alert was sent only once, its stored state counts, since nobody would report again that it is
-    // firing.
-    const isRepeated = resendMs > 0;
-    const now = this.#deps.parts.clock.wall();
-    let isOver = !hadEnded && isResolvedAt(alert, isRepeated ? now : now - FORGOTTEN_AFTER_MS);
-    for (const route of matchRoutes(configuration.route, alert.labels)) {
-      const entries = this.#entriesOf(
-        configuration,
-        route,
-        groupKey(route, groupLabels(route, alert.labels)),
-      );
-      for (const entry of entries) {
-        if (firingOf(entry).has(hash))
-          return hadEnded && isRepeated && compareInstants(entry.at, versionWhenOver(alert)) > 0
-            ? 'firing'
-            : undefined;
-        if (hadEnded || compareInstants(entry.at, alert.updatedAt) <= 0) continue;
-        isOver ||= isRepeated || entry.resolved.includes(hash) || compareInstants(entry.at, alert.endsAt) > 0;
-      }
-    }
-    return isOver ? 'over' : undefined;
   }
 
   /** Returns the log entries of all groups of an alert, in the order of its routes. */
