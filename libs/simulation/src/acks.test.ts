@@ -55,6 +55,11 @@ class Shift {
     )) as ShownAck;
   }
 
+  async silence(replica: number, instance: string, duration: string): Promise<void> {
+    const body = { matchers: `instance=${instance}`, duration, createdBy: 'nina', comment: 'deploy' };
+    await this.cluster.answer(this.cluster.at(replica).post('/api/v2/tocsin/silences', body));
+  }
+
   reasonsOf(name: string): readonly string[] {
     return this.cluster.universe.sink.arrivals
       .filter(({ receiver }) => receiver === name)
@@ -132,6 +137,24 @@ describe.each(Object.entries(FAULTS))('when %s', (_, fault) => {
     }),
   );
 
+  it('an acknowledgement outlasts a gap between two flushes, but not a silenced end', () =>
+    withShift(async (shift) => {
+      fault(shift, 50);
+      await shift.until(10);
+      await shift.acknowledge(1, '1h');
+      shift.at(42, () => shift.resolve('a'));
+      shift.at(44, () => shift.fire('a'));
+      await shift.until(170);
+      await shift.silence(2, 'a', '40s');
+      shift.at(175, () => shift.resolve('a'));
+      await shift.until(220);
+      expect(shift.reasonsOf('team')).toEqual(['first notification']);
+      shift.fire('a');
+      await shift.until(250);
+      expect(shift.reasonsOf('team')).toEqual(['first notification', 'first notification']);
+      expect(shift.reasonsOf('lead')).toEqual([]);
+    }));
+
   // The first notification is on its way at 5.01, and the escalation at 105.01.
   it.each([5.01, 104, 105.01, 244])('at second %d, each episode escalates exactly once', (second) =>
     withShift(async (shift) => {
@@ -161,6 +184,26 @@ it('escalates an alert that flaps between flushes, while later replicas wait for
     }
     await shift.until(130);
     expect(shift.reasonsOf('lead')).toEqual(['escalation']);
+  }));
+
+it('keeps an incident open on all replicas, and reminds once when the silence ends', () =>
+  withShift(async (shift) => {
+    const configuration = CONFIGURATION.replace('50s}', '1h, notify_after_mute: true}').replace(
+      'escalate_after: 100s',
+      'send_resolved_when_suppressed: true',
+    );
+    for (const replica of shift.cluster.universe.alertmanagers) void replica.reload(configuration);
+    shift.fire('b');
+    await shift.until(20);
+    await shift.silence(2, 'a', '82s');
+    shift.resolve('b');
+    shift.at(50, (cluster) => cluster.at(0).crash());
+    await shift.until(101);
+    expect(shift.reasonsOf('team')).toEqual(['first notification']);
+    for (const second of [115, 200]) {
+      await shift.until(second);
+      expect(shift.reasonsOf('team')).toEqual(['first notification', 'some alerts resolved']);
+    }
   }));
 
 it('sends the overdue repeat and escalation once when another replica withdraws the acknowledgement', () =>
