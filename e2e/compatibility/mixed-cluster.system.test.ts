@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   countsOf,
   firing,
+  firingNotificationsOf,
   postAlertsToReachable,
   postAlerts,
   resolved,
@@ -22,7 +23,8 @@ import {
   type Replica,
 } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
-import { has, stageOfTest } from '../support/processes.ts';
+import { metricOf } from '../support/metrics.ts';
+import { has, stageOfTest, until } from '../support/processes.ts';
 import { startSink } from '../support/sink.ts';
 
 describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in one cluster', () => {
@@ -86,5 +88,34 @@ describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in 
       ...sameCounts(names, '1 firing, 1 resolved'),
       ...sameCounts(quiet, '0 firing, 0 resolved'),
     });
+  });
+});
+
+describe.skipIf(!has('alertmanager'))('one of ours and one real Alertmanager in one cluster', () => {
+  it('lets the real one notify an alert again that ended during a silence', async (context) => {
+    const stage = stageOfTest(context);
+    const sink = await startSink(stage);
+    const plans = await planCluster(['tocsin', 'real'], [peerTimeout]);
+    const config = stage.file('alertmanager.yml', webhookConfig(sink.url));
+    const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config)));
+    const [ours, real] = [replicaAt(replicas, 0), replicaAt(replicas, 1)];
+    await untilReady(replicas);
+    const startsAt = Date.now();
+    await postAlerts(replicas, [firing('Again', startsAt)]);
+    await untilFiring(sink, ['Again']);
+    const id = await silence(ours, 'Again');
+    await untilSilence(replicas, id, 'active');
+    await postAlerts(replicas, [resolved('Again', startsAt)]);
+    await until('our replica has seen the end', async () =>
+      (await metricOf(ours.url, 'alertmanager_dispatcher_aggregation_groups')) === 0 ? true : undefined,
+    );
+    await ours.api(`silence/${id}`, { method: 'DELETE' });
+    await untilSilence(replicas, id, 'expired');
+    await ours.process.kill();
+    const before = firingNotificationsOf(await sink.seen(), 'Again').length;
+    await postAlerts([real], [firing('Again')]);
+    await until('the real one has notified the new episode', async () =>
+      firingNotificationsOf(await sink.seen(), 'Again').length > before ? true : undefined,
+    );
   });
 });
