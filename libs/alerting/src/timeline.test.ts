@@ -41,6 +41,30 @@ describe('timeline', () => {
     ]);
   });
 
+  describe('for an integration that keeps an incident', () => {
+    const entry = {
+      at: instantOf(NOON),
+      expiresAt: instantOf(NOON + 2 * HOUR),
+      firing: ['me', 'other'],
+      resolved: [],
+    };
+    const integrations = [{ ...fresh, sendResolvedWhenSuppressed: true as const, entry }];
+
+    it('predicts no end while a suppressed alert keeps the incident open', () => {
+      const others = { firing: [], resolved: [], suppressed: ['other'] };
+      const alert = { hash: 'me', resolvesAt: NOON };
+      expect(itemsOf(timeline(question({ integrations, others, alert })))).toEqual([]);
+    });
+
+    it('does not take the alert for new after a suppression', () => {
+      const others = { firing: ['other'], resolved: [] };
+      const suppressedAt = (at: number): TimelineSuppression | undefined =>
+        at < NOON + 90 * MINUTE ? { isWholeGroup: false } : undefined;
+      const found = timeline(question({ integrations, others, suppressedAt, until: NOON + 100 * MINUTE }));
+      expect(found.items.map(({ kind }) => kind)).toEqual(['suppressed', 'unsuppressed']);
+    });
+  });
+
   it('shows nothing while the alert is suppressed, and a notification about a new alert afterwards', () => {
     const by = { isWholeGroup: false };
     const held = timeline(

@@ -20,7 +20,7 @@ import {
 import type { RouteNode } from './configuration.ts';
 import { decide } from './notification/dedup.ts';
 import { nflogLifetimeMs } from './nflog.ts';
-import type { NflogEntry } from './nflog-entry.ts';
+import { isListed, type NflogEntry } from './nflog-entry.ts';
 
 /** Maximum number of items in a timeline. */
 export const TIMELINE_ITEMS_MAX = 100;
@@ -52,8 +52,12 @@ export interface TimelineQuestion<S extends TimelineSuppression> {
     /** The alert is resolved from this time on. Undefined when it keeps firing. */
     readonly resolvesAt: WallMs | undefined;
   };
-  /** The other alerts of the group that are not suppressed now. */
-  readonly others: { readonly firing: readonly AlertHash[]; readonly resolved: readonly AlertHash[] };
+  /** The other alerts of the group that are not suppressed now, and the firing ones that are. */
+  readonly others: {
+    readonly firing: readonly AlertHash[];
+    readonly resolved: readonly AlertHash[];
+    readonly suppressed?: readonly AlertHash[];
+  };
   readonly integrations: readonly TimelineIntegration[];
   /** When the next flush of the group is due. */
   readonly firstFlushAt: WallMs;
@@ -106,6 +110,8 @@ const FORMER = 'former';
 
 interface IntegrationState {
   readonly integration: TimelineIntegration;
+  /** Another alert is suppressed and keeps the incident open. */
+  readonly isIncidentOpen: boolean;
   entry: TimelineIntegration['entry'];
 }
 
@@ -114,6 +120,9 @@ export function timeline<S extends TimelineSuppression>(question: TimelineQuesti
   const items: TimelineItem<S>[] = [];
   const states = question.integrations.map((integration): IntegrationState => ({
     integration,
+    isIncidentOpen:
+      integration.sendResolvedWhenSuppressed === true &&
+      question.others.suppressed?.some((hash) => isListed(integration.entry?.firing ?? [], hash)) === true,
     entry: tokenEntry(integration.entry, question),
   }));
   let areOthersEnded = question.others.resolved.length > 0;
@@ -204,7 +213,7 @@ function flushOne<S extends TimelineSuppression>(
   | { readonly receiver: ReceiverRef; readonly reason: NotificationReason; readonly alerts: number }
   | undefined {
   if (firing.size + resolved.size === 0) return undefined;
-  const { receiver, sendResolved } = state.integration;
+  const { receiver, sendResolved, sendResolvedWhenSuppressed } = state.integration;
   // The log entry is renewed while the acknowledgement lasts.
   const isKept = at < acknowledgedUntil + route.groupIntervalMs;
   if (!isKept && state.entry !== undefined && isAtOrBefore(state.entry.expiresAt, at - collectedAfterMs))
@@ -214,15 +223,20 @@ function flushOne<S extends TimelineSuppression>(
     firing,
     resolved,
     sendResolved,
+    isIncidentOpen: state.isIncidentOpen,
     repeatIntervalMs: route.repeatIntervalMs,
     remindSince,
     isAcknowledged: at < acknowledgedUntil,
     nowMs: at,
   });
   if (!send) return undefined;
+  const isInIncident =
+    sendResolvedWhenSuppressed === true &&
+    !resolved.has(ALERT) &&
+    state.entry?.firing.includes(ALERT) === true;
   state.entry = {
     at: instantOf(at),
-    firing: [...firing],
+    firing: isInIncident ? [...firing, ALERT] : [...firing],
     resolved: [...resolved],
     expiresAt: instantOf(at + nflogLifetimeMs(route.repeatIntervalMs, retentionMs)),
   };

@@ -20,6 +20,8 @@ const OTHERS_CHECKED_MAX = 10_000;
 export interface Others {
   readonly firing: readonly AlertHash[];
   readonly resolved: readonly AlertHash[];
+  /** These fire, but are inhibited or silenced. */
+  readonly suppressed: readonly AlertHash[];
 }
 
 interface OutlookQuestion {
@@ -136,7 +138,7 @@ export function outlookOfNewGroup(
 export const newGroupFlushAt = (tenant: TenantAlertmanager, route: RouteNode, now: WallMs): WallMs =>
   Math.max(now + firstFlushDelay({ startsAt: instantOf(now) }, route, now), tenant.startAt);
 
-/** The other alerts of the group, except for inhibited and silenced ones. */
+/** Returns the other alerts of the group. Inhibited and silenced ones are neither in `firing` nor in `resolved`. */
 export function othersOf(
   tenant: TenantAlertmanager,
   group: Group | undefined,
@@ -145,13 +147,15 @@ export function othersOf(
 ): Others {
   const firing: AlertHash[] = [];
   const resolved: AlertHash[] = [];
+  const suppressed: AlertHash[] = [];
   let checked = 0;
   for (const alert of group?.alerts.values() ?? []) {
     if (alert.labels.fingerprint === labels.fingerprint) continue;
-    if (checked++ < OTHERS_CHECKED_MAX && isSuppressed(tenant, alert, now)) continue;
-    (isResolvedAt(alert, now) ? resolved : firing).push(alert.labels.hash);
+    const isLeftOut = checked++ < OTHERS_CHECKED_MAX && isSuppressed(tenant, alert, now);
+    if (!isResolvedAt(alert, now)) (isLeftOut ? suppressed : firing).push(alert.labels.hash);
+    else if (!isLeftOut) resolved.push(alert.labels.hash);
   }
-  return { firing, resolved };
+  return { firing, resolved, suppressed };
 }
 
 // Time intervals are left out here, because they mute the whole group and are checked for each flush.
