@@ -12,6 +12,7 @@ export * from './notification/suppressed-ends.ts';
 export * from './notification/unsent-ends.ts';
 export * from './notification/notification-id.ts';
 export * from './notification/notification.ts';
+export * from './notification/partial-delivery.ts';
 export * from './notification/circuit-breaker.ts';
 export * from './acks/ack.ts';
 export * from './acks/ack-token.ts';

@@ -88,7 +88,7 @@ export const alertmanagerMetrics = {
   },
   notificationsWithProblems: {
     name: 'tocsin_notifications_with_problems_total',
-    help: 'Notifications that were delivered, but not to all recipients or not as configured. The log names the reasons.',
+    help: 'Notifications that were delivered, but not as configured. The log names the reasons.',
     type: 'counter',
     labels: ['integration'],
     initial: perIntegration as readonly LabelsOf<'integration'>[],

@@ -63,6 +63,7 @@ import { alertmanagerMetrics as metrics } from './metrics.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './pipeline.ts';
 import type { Observer } from './recorder/observer.ts';
+import { PartialDeliveries } from './notification/partial-deliveries.ts';
 import type { ReceiversClient } from './notification/receivers-client.ts';
 import { SuppressionWatch } from './notification/suppression-watch.ts';
 import { IntakeFigures } from './intake-figures.ts';
@@ -632,6 +633,7 @@ export class TenantAlertmanager {
       log: this.log,
       receivers: this.#deps.receivers,
       ledger: this.#deps.ledger,
+      partialDeliveries: new PartialDeliveries(this.records, parts.clock, parts.settings.retentionMs),
       acks: this.acks,
       episodes: this.#episodes,
       deadLetters: this.deadLetters,

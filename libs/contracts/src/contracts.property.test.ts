@@ -148,6 +148,8 @@ const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
     { nil: undefined },
   ),
   truncatedAlerts: int32,
+  reached: fc.array(text, { maxLength: 3 }),
+  round: int32,
 });
 const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   notificationId: text,
@@ -168,6 +170,7 @@ const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   askedAtMs: int64,
   message: text,
   isStopping: fc.boolean(),
+  reached: fc.array(text, { maxLength: 3 }),
 });
 const configureRequest: fc.Arbitrary<ConfigureRequest> = fc.record({
   tenant: text,

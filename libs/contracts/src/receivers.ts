@@ -66,6 +66,10 @@ export interface NotifyRequest {
   readonly omitted?: OmittedAlerts | undefined;
   /** The number of further alerts that were already removed because of `max_alerts`. */
   readonly truncatedAlerts?: number | undefined;
+  /** From the outcome of an earlier attempt: the targets that already have this message. They are left out. */
+  readonly reached?: readonly string[] | undefined;
+  /** Greater than 0 if targets that got a message with this ID must take this one as a new message. */
+  readonly round?: number | undefined;
 }
 
 /** The values of the `reason` label in Alertmanager's metric of failed notifications. */
@@ -111,6 +115,8 @@ export interface NotifyOutcome {
   readonly message?: string | undefined;
   /** With `retry`: the replica is shutting down and has sent nothing, so another one can be asked at once. */
   readonly isStopping?: boolean | undefined;
+  /** With `retry` or `failed`: opaque names of the targets that have the message, including those of the request. */
+  readonly reached?: readonly string[] | undefined;
 }
 
 export interface OutcomeRequest {
@@ -165,6 +171,8 @@ export const emptyNotifyRequest: NotifyRequest = {
   ackUrl: '',
   omitted: undefined,
   truncatedAlerts: 0,
+  reached: [],
+  round: 0,
 };
 
 const notifyRequestCodec: MessageCodec<NotifyRequest> = codecOf('receivers.v1.NotifyRequest');

@@ -29,7 +29,7 @@ export interface SmtpAnswer {
   /** The error, including the text of the server. */
   readonly text: string;
   /** Errors for recipients that were rejected although the email was accepted for others. */
-  readonly refused: readonly { readonly code: number; readonly text: string }[];
+  readonly refused: readonly { readonly code: number; readonly text: string; readonly recipient: string }[];
 }
 
 /** Sends emails. */

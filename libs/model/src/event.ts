@@ -196,7 +196,7 @@ export type Decision =
       readonly attempts: number;
       /** Set if the notification was part of a digest: the number of notifications in it. */
       readonly digestOf?: number;
-      /** What went wrong nevertheless, for example that a mail server refused one of several recipients. */
+      /** What went wrong nevertheless, for example that a template failed. */
       readonly problem?: string;
     } & AboutNotification &
       Batch)

@@ -38,6 +38,8 @@ export type Delivery = {
       readonly statusCode: number;
       /** 0 if the receiver did not say. */
       readonly retryAfterMs: number;
+      /** The targets that have the message nevertheless (targets.ts). */
+      readonly reached?: readonly string[];
     }
 );
 

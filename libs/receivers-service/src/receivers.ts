@@ -395,6 +395,7 @@ const outcomeOf = (request: NotifyRequest, delivery: Delivery): NotifyOutcome =>
   receiverData: ('receiverData' in delivery ? delivery.receiverData : undefined) ?? noData,
   askedAtMs: request.askedAtMs,
   error: errorOf(delivery),
+  ...('reached' in delivery ? { reached: delivery.reached } : {}),
   ...(delivery.message === undefined ? {} : { message: delivery.message }),
 });
 

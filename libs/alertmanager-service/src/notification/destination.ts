@@ -202,7 +202,9 @@ export class Destination {
     const wasOpen = this.#breaker.isOpen;
     if (outcome === undefined) this.#breaker.leave(slot);
     else if (outcome.status === 'retry') {
-      this.#breaker.failed(slot, now);
+      // One recipient that is refused must not hold up the notifications of all others.
+      if ((outcome.reached?.length ?? 0) > 0) this.#breaker.answered(slot, now);
+      else this.#breaker.failed(slot, now);
       this.failedAt = now;
       if (outcome.retryAfterMs > 0) this.pause(now + Math.min(outcome.retryAfterMs, pauseMaxMs));
     } else {

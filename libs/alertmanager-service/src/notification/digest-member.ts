@@ -4,7 +4,7 @@ import { alertmanagerMetrics as metrics } from '../metrics.ts';
 import type { Coordination } from './coordination.ts';
 import { Draft, requestFor, type PendingNotification } from './draft.ts';
 import type { NotifyDeps } from './notify.ts';
-import { adoptDelivery, recordDelivery } from './outcome.ts';
+import { adoptDelivery, recordDelivery, recordReached } from './outcome.ts';
 import type { IntegrationSettings } from './receivers-client.ts';
 import type { DigestMember } from './send-digest.ts';
 import { isAnyoneAbsent } from './turns.ts';
@@ -75,6 +75,7 @@ export function digestMember(
         span,
       });
     },
+    failed: (outcome) => draft && recordReached(deps, draft, outcome),
     release,
     leftOut: () => {
       release();

@@ -56,6 +56,8 @@ export function digestOf(waiting: readonly NotifyRequest[], waitedMs: number): D
   for (const [at, request] of waiting.entries()) {
     // Skips notifications that update or answer an existing message.
     if (request.receiverData.size > 0 || request.alerts.length === 0) continue;
+    // Some targets already have this notification.
+    if ((request.reached?.length ?? 0) > 0) continue;
     // A digest could not name all alerts of a shortened notification.
     if (request.omitted !== undefined) continue;
     const key = JSON.stringify([severityOf(request), request.notice ?? '']);

@@ -6,10 +6,12 @@
  */
 import {
   decide,
+  isCorrectionDue,
   isListed,
   keepingIncidentOpen,
   newlyResolved,
   notificationId,
+  progressOf,
   withSuppressedEnds,
   type Ack,
   type Batch,
@@ -17,6 +19,7 @@ import {
   type FlushAlert,
   type IntegrationConfig,
   type NflogEntry,
+  type PartialMessage,
 } from '@tocsin/alerting';
 import type { LeaseKey } from '@tocsin/cluster';
 import type { NotifyRequest } from '@tocsin/contracts';
@@ -35,6 +38,7 @@ import type { Destination } from './destination.ts';
 import type { EarlierRoutes } from './earlier-routes.ts';
 import { about, type FlushContext } from './flush-context.ts';
 import { withForgottenEnds } from './forgotten-alerts.ts';
+import type { PartialDeliveries } from './partial-deliveries.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
 import { lackingAlerts, withoutTimedOut } from './uncertain-alerts.ts';
@@ -50,6 +54,7 @@ export interface DraftDeps {
   readonly clock: Clock;
   readonly emit: Emit;
   readonly log: ReplicatedLog;
+  readonly partialDeliveries: PartialDeliveries;
   readonly acks: Acks;
   readonly episodes: EpisodeMarks;
   /** This is undefined unless a template uses `.AckURL`. */
@@ -95,6 +100,9 @@ export class Draft {
   readonly answer: DedupAnswer;
   /** This acknowledgement holds back a repeat that is due. */
   readonly heldBy: Ack | undefined;
+  /** The messages since `entry` that only some targets of the integration have. */
+  readonly #partial: readonly PartialMessage[];
+  readonly #isAcknowledged: boolean;
   readonly #tenant: Tenant;
   #id: string | undefined;
 
@@ -140,8 +148,38 @@ export class Draft {
         isOutdated: firing.every(deps.isOutdated),
         nowMs: now + leadOf(entry, deps.clock.wall()),
       });
+    this.#partial = deps.partialDeliveries.since(pending.lease, entry);
+    this.#isAcknowledged = ack !== undefined;
+    if (!this.answer.send && escalation === undefined) this.answer = this.#correction() ?? this.answer;
     if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? ack : undefined;
+  }
+
+  /** The log sees no change, but a target may have a later message that is no longer true. */
+  #correction(): DedupAnswer | undefined {
+    if (this.#partial.length === 0) return undefined;
+    const { firing } = this;
+    if (isCorrectionDue(this.#partial, { firing, resolved: [] }))
+      return { send: true, reason: 'new alerts added' };
+    if (!isCorrectionDue(this.#partial, this)) return undefined;
+    if (firing.length === 0) return { send: true, reason: 'all alerts resolved' };
+    return this.pending.integration.sendResolved ? { send: true, reason: 'some alerts resolved' } : undefined;
+  }
+
+  /** Describes this notification, with the targets that already have it. */
+  get progress(): PartialMessage {
+    const { firing, id, resolved } = this;
+    const { escalation, group, now } = this.pending.context;
+    const startedAt = this.alerts.reduce((latest, { alert }) => Math.max(latest, msOf(alert.startsAt)), 0);
+    const message = { id, startedAt, firing, resolved };
+    const isRepeated = firing.length > 0 && !this.#isAcknowledged && escalation === undefined;
+    const remindBefore = isRepeated ? now - group.route.repeatIntervalMs : -Infinity;
+    const { at, reached, round } = progressOf(this.#partial, message, { now, remindBefore });
+    return { at, reached, round, ...message };
+  }
+
+  get isAfterPartialDelivery(): boolean {
+    return this.#partial.length > 0;
   }
 
   get isDue(): boolean {
@@ -242,6 +280,7 @@ export function requestFor(
     draft.entry,
     deps.receivers.isInProcess,
   );
+  const progress = draft.isAfterPartialDelivery ? draft.progress : undefined;
   const startsAnew = draft.answer.reason === 'first notification' || draft.answer.reason === 'escalation';
   return {
     notificationId: draft.id,
@@ -268,6 +307,8 @@ export function requestFor(
     askedAtMs: Math.round(now),
     mustBeCurrent,
     wantsMessage: deps.ledger.wantsMessages,
+    reached: progress?.reached,
+    round: progress?.round,
   };
 }
 

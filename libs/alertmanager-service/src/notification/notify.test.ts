@@ -35,7 +35,7 @@ it('reports a notification that was delivered with a problem', async () => {
   expect(alertmanager.logger.lines).toContainEqual(
     expect.objectContaining({
       level: 'warn',
-      message: 'Notification delivered, but not to everybody or not as configured',
+      message: 'Notification delivered, but not as configured',
       facts: expect.objectContaining({ receiver: 'team', err: 'title: a template failed' }) as unknown,
     }),
   );

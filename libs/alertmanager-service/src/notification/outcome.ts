@@ -55,6 +55,7 @@ export function writeLogEntry(
   });
   deps.log.record(entry);
   deps.onRecorded(entry);
+  deps.partialDeliveries.forget(draft.pending.lease);
   return entry;
 }
 
@@ -107,10 +108,16 @@ export function recordDelivery(
   };
   if (outcome.error === '') return deps.logger[attempts > 1 ? 'info' : 'debug']('Notify success', about);
   deps.meter.add(metrics.notificationsWithProblems, 1, { integration: receiver.integration });
-  deps.logger.warn('Notification delivered, but not to everybody or not as configured', {
+  deps.logger.warn('Notification delivered, but not as configured', {
     ...about,
     err: outcome.error,
   });
+}
+
+/** Remembers the targets that have the message, if the attempt has failed for others. */
+export function recordReached(deps: OutcomeDeps, draft: Draft, outcome: ClientOutcome): void {
+  if (outcome.reached === undefined || outcome.reached.length === 0) return;
+  deps.partialDeliveries.record(draft.pending.lease, draft.entry, draft.progress, outcome);
 }
 
 /** Records the result of a single request. */
@@ -124,6 +131,7 @@ export function recordAttempt(
 ): void {
   const { context, receiver } = draft.pending;
   const isDelivered = outcome.status === 'delivered';
+  recordReached(deps, draft, outcome);
   deps.figures.request(receiver, latencyMs / 1000, isDelivered);
   deps.ledger.record(deps.tenant, draft, outcome, { attempt, latencyMs, span });
   deps.emit(

@@ -10,6 +10,8 @@ export interface DigestMember {
   readonly request: () => NotifyRequest | undefined;
   /** A digest for this many notifications has delivered the last request. */
   readonly covered: (outcome: NotifyOutcome, notifications: number) => void;
+  /** A digest with the last request has failed, but some targets may have it. */
+  readonly failed: (outcome: NotifyOutcome) => void;
   readonly release: () => void;
   /** The digest did not contain this notification, or was not delivered. The notification waits again. */
   readonly leftOut: () => void;
@@ -41,6 +43,7 @@ export async function sendDigest(members: readonly DigestMember[], waitedMs: num
   const outcome = digest === undefined ? undefined : await inDigest[0]?.send(digest.request, links);
   const covered = new Set(outcome?.status === 'delivered' ? inDigest : []);
   if (outcome !== undefined) for (const each of covered) each.covered(outcome, covered.size);
+  if (outcome !== undefined && covered.size === 0) for (const each of inDigest) each.failed(outcome);
   return { outcome, covered };
 }
 

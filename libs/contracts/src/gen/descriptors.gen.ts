@@ -869,6 +869,15 @@ export const tocsinDescriptor: object = {
                     "truncatedAlerts": {
                       "type": "int32",
                       "id": 22
+                    },
+                    "reached": {
+                      "rule": "repeated",
+                      "type": "string",
+                      "id": 23
+                    },
+                    "round": {
+                      "type": "int32",
+                      "id": 24
                     }
                   }
                 },
@@ -940,6 +949,11 @@ export const tocsinDescriptor: object = {
                     "isStopping": {
                       "type": "bool",
                       "id": 11
+                    },
+                    "reached": {
+                      "rule": "repeated",
+                      "type": "string",
+                      "id": 13
                     }
                   },
                   "nested": {

@@ -404,6 +404,7 @@ function writeReceiversNotifyOutcome(writer: ProtoWriter, message: any): void {
   if (message.askedAtMs) writer.int(9, message.askedAtMs);
   if (message.message) writer.text(10, message.message);
   if (message.isStopping) writer.bool(11, message.isStopping);
+  if (message.reached !== undefined) for (const each of message.reached) writer.text(13, each);
 }
 function readReceiversNotifyOutcome(reader: ProtoReader): any {
   const message = {
@@ -418,6 +419,7 @@ function readReceiversNotifyOutcome(reader: ProtoReader): any {
     askedAtMs: 0,
     message: '',
     isStopping: false,
+    reached: [],
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -453,6 +455,9 @@ function readReceiversNotifyOutcome(reader: ProtoReader): any {
         break;
       case 11:
         message.isStopping = reader.bool();
+        break;
+      case 13:
+        message.reached.push(reader.text());
         break;
       default:
         reader.skip();
@@ -503,6 +508,8 @@ function writeReceiversNotifyRequest(writer: ProtoWriter, message: any): void {
   if (message.ackUrl) writer.text(20, message.ackUrl);
   if (message.omitted !== undefined) { const start = writer.open(21); writeReceiversOmittedAlerts(writer, message.omitted); writer.close(start); }
   if (message.truncatedAlerts) writer.int(22, message.truncatedAlerts);
+  if (message.reached !== undefined) for (const each of message.reached) writer.text(23, each);
+  if (message.round) writer.int(24, message.round);
 }
 function readReceiversNotifyRequest(reader: ProtoReader): any {
   const message = {
@@ -528,6 +535,8 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
     ackUrl: '',
     omitted: undefined,
     truncatedAlerts: 0,
+    reached: [],
+    round: 0,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -596,6 +605,12 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
         break;
       case 22:
         message.truncatedAlerts = reader.int();
+        break;
+      case 23:
+        message.reached.push(reader.text());
+        break;
+      case 24:
+        message.round = reader.int();
         break;
       default:
         reader.skip();

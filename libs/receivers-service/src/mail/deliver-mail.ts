@@ -3,8 +3,9 @@ import { contentHash } from '@tocsin/alerting';
 import { AppError, type SmtpAnswer } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import type { Message } from '../define-integration.ts';
-import { masked } from '../delivery.ts';
+import { failureOf, masked } from '../delivery.ts';
 import type { Delivery, SendContext } from '../integration.ts';
+import { Targets } from '../targets.ts';
 import { mailDate, mailMessage, type MailPart } from './mail-message.ts';
 import { smtpServerOf, type MailServer } from './mail-server.ts';
 import { parseMailboxes, usableMailboxes } from './mailboxes.ts';
@@ -37,19 +38,20 @@ export async function deliverMails(
     throw AppError.invalid(`from: expected exactly one address, found ${senders.length}`);
   const [, domain = ''] = sender.address.split('@');
   const smtp = await smtpServerOf(server, context);
-  const answers: SmtpAnswer[] = [];
-  for (const mail of mails) {
+  const secrets = [smtp.login?.password ?? '', smtp.login?.secret ?? ''];
+  const targets = new Targets(request);
+  const send = async (mail: OutgoingMail): Promise<void> => {
     const { mailboxes, invalid } = usableMailboxes(mail.to, 'to');
-    const to = mailboxes.map(({ address }) => address);
+    const all = mailboxes.map(({ address }) => address);
     for (const item of invalid)
       rendering.correct(`to: ${goQuote(item)} is not a mail address and was left out`);
-    if (to.length === 0) throw AppError.invalid('to: expected an address, found none');
-    // A retry has the same id, so that mail programs show the mail once.
-    const id = contentHash([request.notificationId || clock.wall(), request.groupKey, ...to].join('\n'));
+    if (all.length === 0) throw AppError.invalid('to: expected an address, found none');
+    const to = targets.lacking(all);
+    if (to.length === 0) return;
     const usual = [
-      ['To', invalid.length === 0 ? mail.to : to.join(', ')],
+      ['To', invalid.length === 0 ? mail.to : all.join(', ')],
       ['From', server.from],
-      ['Message-Id', `<${id.slice(0, 32)}@${domain}>`],
+      ['Message-Id', `<${messageId(request, all, clock.wall())}@${domain}>`],
       ['Date', mailDate(clock.wall())],
     ] as const;
     const names = new Set(mail.headers.map(([name]) => name.toLowerCase()));
@@ -58,20 +60,44 @@ export async function deliverMails(
     if (timeoutMs <= 0) throw new AppError('deadline', 'SMTP: context deadline exceeded');
     const message = mailMessage(headers, mail.parts);
     const { maySend } = context;
-    answers.push(await out.send({ server: smtp, from: sender.address, to, message, timeoutMs, maySend }));
+    const answer = await out.send({ server: smtp, from: sender.address, to, message, timeoutMs, maySend });
+    for (const { code, text } of answer.code === 250 ? answer.refused : [answer]) {
+      const status = FINAL_CODES.has(code) ? 'failed' : 'retry';
+      targets.onFailed({
+        status,
+        reason: 'other',
+        error: masked(text, secrets),
+        statusCode: 0,
+        retryAfterMs: 0,
+      });
+    }
+    for (const address of acceptedOf(to, answer)) targets.onReached(address);
+  };
+  for (const mail of mails) {
+    try {
+      await send(mail);
+    } catch (error) {
+      // The outcome must still say who has got the other mails.
+      if (mails.length === 1 || !(error instanceof AppError)) throw error;
+      targets.onFailed(failureOf(error));
+    }
   }
-  return deliveryOf(answers, [smtp.login?.password ?? '', smtp.login?.secret ?? '']);
+  return targets.delivery(0);
 }
 
-/**
- * If some recipients may still get the mail later, it is sent to all of them again. Mail programs show mails
- * with the same id once.
- */
-function deliveryOf(answers: readonly SmtpAnswer[], secrets: readonly string[]): Delivery {
-  const refused = answers.flatMap((answer) => (answer.code === 250 ? answer.refused : [answer]));
-  const error = masked(refused.map(({ text }) => text).join('; '), secrets);
-  const isFinal = refused.every(({ code }) => FINAL_CODES.has(code));
-  if (isFinal && answers.some(({ code }) => code === 250))
-    return { status: 'delivered', statusCode: 0, ...(error === '' ? {} : { error }) };
-  return { status: isFinal ? 'failed' : 'retry', reason: 'other', error, statusCode: 0, retryAfterMs: 0 };
+/** If a refusal names none of the addresses, it is unknown who has the mail, so all of them get it again. */
+function acceptedOf(to: readonly string[], { code, refused }: SmtpAnswer): readonly string[] {
+  const recipients = refused.map(({ recipient }) => recipient);
+  if (code !== 250 || !recipients.every((recipient) => to.includes(recipient))) return [];
+  return to.filter((address) => !recipients.includes(address));
+}
+
+/** Mail programs show mails with the same ID once. So a retry keeps it, but a reminder or a later episode must not. */
+function messageId(
+  { alerts, groupKey, notificationId, round = 0 }: Message['request'],
+  to: readonly string[],
+  now: number,
+): string {
+  const startedAt = alerts.reduce((latest, { startsAt }) => Math.max(latest, startsAt?.seconds ?? 0), 0);
+  return contentHash([notificationId || now, round, startedAt, groupKey, ...to].join('\n')).slice(0, 32);
 }

@@ -17,6 +17,7 @@ export const receiversParts = (
   clock: thread.clock,
   timers: thread.timers,
   http: universe.web.client(thread, address),
+  mail: { send: (mail) => Promise.resolve(universe.mail(mail)) },
   sha256Hex: contentHash,
   readSecret: () => Promise.reject(new Error('there are no files here')),
   logger: universe.trace.logger(name),

@@ -4,7 +4,7 @@
  * All processes of one installation, the network between them, and the services that they use. The universe
  * itself causes no faults; the plan of a scenario does (faults.ts).
  */
-import type { HostPort, PacketLink } from '@tocsin/kernel';
+import type { HostPort, OutboundMail, PacketLink, SmtpAnswer } from '@tocsin/kernel';
 import type { ConfigurationFiles } from '@tocsin/scheduler-service';
 import { VirtualBus, VirtualNetwork, VirtualWorld, type VirtualThread } from '@tocsin/cluster/testing';
 import { DATA_SOURCES, RULES, prometheusFor, type Trouble } from '../workload.ts';
@@ -77,6 +77,12 @@ export class Universe {
     provisioning: [],
   };
   isSourceUnreachable = false;
+  /** Answers in place of all mail servers. */
+  mail: (mail: Parameters<OutboundMail['send']>[0]) => SmtpAnswer = () => ({
+    code: 250,
+    text: 'ok',
+    refused: [],
+  });
   /** Probability that a packet arrives twice. */
   duplication = 0;
   /** Packets to and from these addresses are held back until they are removed from the set. */

@@ -120,7 +120,7 @@ describe('an email', () => {
     );
     const out = client();
     const some = await out.send({ ...mail, server, to: ['gone@x.test', 'ops@x.test'] });
-    expect(some).toMatchObject({ code: 250, refused: [{ code: 550 }] });
+    expect(some).toMatchObject({ code: 250, refused: [{ code: 550, recipient: 'gone@x.test' }] });
     expect(some.refused[0]?.text).toContain('no such user');
     expect(received.map(({ to }) => to)).toEqual([['ops@x.test']]);
     expect((await out.send({ ...mail, server, to: ['gone@x.test'] })).code).toBe(550);

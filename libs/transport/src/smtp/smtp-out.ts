@@ -205,6 +205,7 @@ class Session {
       refused: (sent?.rejectedErrors ?? []).map((error) => ({
         code: error.responseCode ?? 0,
         text: error.message,
+        recipient: error.recipient ?? '',
       })),
     };
   }

@@ -8,7 +8,7 @@ const prometheusAlertmanagerSettings = {
   url: {
     type: 'text',
     isRequired: true,
-    doc: 'Addresses, separated by commas. The alerts are sent to all of them, and the notification succeeds if one accepts them.',
+    doc: 'Addresses, separated by commas. The alerts are sent to all of them, and retried for those that did not accept them.',
   },
   basicAuthUser: { type: 'text', doc: 'Credentials for basic authentication.' },
   basicAuthPassword: { type: 'text', isSecret: true, doc: 'Credentials for basic authentication.' },

@@ -168,15 +168,24 @@ describe('answers of the mail server', () => {
     expect(delivery).toMatchObject({ status, reason: 'other', error: `${code} no` });
   });
 
-  it('report rejected recipients, and lead to a retry if the rejection is temporary', async () => {
-    const refused = [{ code: 550, text: '550 gone@x.test' }];
-    expect((await notify({}, { ...TAKEN, refused })).delivery).toMatchObject({
-      status: 'delivered',
-      error: '550 gone@x.test',
-    });
-    const later = [...refused, { code: 451, text: '451 later' }];
-    expect((await notify({}, { ...TAKEN, refused: later })).delivery.status).toBe('retry');
-  });
+  it.each([
+    [550, 'js@x.test', 'failed', ['js@x.test']],
+    [451, 'js@x.test', 'retry', ['js@x.test']],
+    [451, 'unknown', 'retry', ['ops@x.test', 'js@x.test']],
+  ])(
+    'with %i for the recipient %s count as %s, and the next mail goes to %j',
+    async (code, recipient, status, to) => {
+      const { delivery, mail } = await notify({}, { ...TAKEN, refused: [{ code, text: 'no', recipient }] });
+      expect(delivery.status).toBe(status);
+      const again = await notify(
+        {},
+        TAKEN,
+        requestWith({ reached: 'reached' in delivery ? delivery.reached : [] }),
+      );
+      expect(again.mail).toEqual({ ...mail, to });
+      expect(again.delivery.status).toBe('delivered');
+    },
+  );
 
   it('are reported without the password', async () => {
     const login = { auth_username: 'bob', auth_password: 'hunter22' };

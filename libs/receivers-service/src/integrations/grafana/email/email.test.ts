@@ -1,5 +1,6 @@
 /** Grafana's mails were not recorded; the expected ones follow its specification. */
 import type { NotifiedAlert } from '@tocsin/contracts';
+import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import type { SendContext } from '../../../integration.ts';
 import type { MailServer } from '../../../mail/mail-server.ts';
@@ -41,6 +42,19 @@ describe('Grafana mails', () => {
     expect(each.map(({ to }) => to)).toEqual([['a@x.test'], ['b@x.test'], ['c@x.test']]);
     const [all, ...more] = await mailsOf({ addresses, singleEmail: true });
     expect([all?.to, more]).toEqual([['a@x.test', 'b@x.test', 'c@x.test'], []]);
+  });
+
+  it('are retried only for the address at which the connection broke', async () => {
+    const settings = { addresses: 'a@x.test; b@x.test; c@x.test' };
+    const mail = new FakeMail();
+    mail.answer = ({ to }) => {
+      if (to.includes('b@x.test')) throw new AppError('unavailable', 'connection reset');
+      return { code: 250, text: 'ok', refused: [] };
+    };
+    const delivery = await notifyBy(email, settings, { mail, mailServer: own }).outcome;
+    expect(delivery.status).toBe('retry');
+    const request = requestWith({ reached: 'reached' in delivery ? delivery.reached : [] });
+    expect((await mailsOf(settings, { request })).map(({ to }) => to)).toEqual([['b@x.test']]);
   });
 
   it('show each alert with its values and links', async () => {

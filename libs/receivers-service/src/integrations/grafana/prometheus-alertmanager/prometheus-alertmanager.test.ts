@@ -25,16 +25,23 @@ it('sends the alerts to all Alertmanagers, with an end one day later if they are
   );
 });
 
-it('reports the Alertmanagers that did not accept the alerts', async () => {
+it('retries only for the Alertmanagers that did not accept the alerts', async () => {
   const answer = ({ url }: Sent): Answer => ({ status: url.startsWith('http://one/') ? 500 : 200 });
   const { delivery } = await exchangeWith(prometheusAlertmanager, settings, { answer });
-  expect(delivery).toMatchObject({ status: 'delivered', error: 'unexpected status code 500' });
+  expect(delivery).toMatchObject({
+    status: 'retry',
+    error: 'delivered only in part: unexpected status code 500',
+  });
+  const request = requestWith({ reached: 'reached' in delivery ? delivery.reached : [] });
+  const again = await exchangeWith(prometheusAlertmanager, settings, { request });
+  expect(again.sent.map(({ url }) => url)).toEqual(['http://one/api/v2/alerts']);
+  expect(again.delivery.status).toBe('delivered');
 });
 
 const away = new AppError('unavailable', 'connection refused');
 it.each([
-  [[200, 500], 'delivered'],
-  [[away, 200], 'delivered'],
+  [[200, 400], 'failed'],
+  [[away, 200], 'retry'],
   [[400, 503], 'retry'],
   [[away, 400], 'retry'],
   [[400, 401], 'failed'],

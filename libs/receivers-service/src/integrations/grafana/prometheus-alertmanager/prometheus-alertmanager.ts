@@ -13,6 +13,7 @@ import { deliveryOf, failureOf } from '../../../delivery.ts';
 import { goJson } from '../../../go-json.ts';
 import type { Delivery } from '../../../integration.ts';
 import type { ShownAlert } from '../../../notification.ts';
+import { Targets } from '../../../targets.ts';
 
 const VALID_MS = 86_400_000;
 
@@ -22,18 +23,28 @@ export const prometheusAlertmanager: IntegrationDefinition = defineIntegration(
     const now = job.context.clock.wall();
     const body = goJson(job.notification.alerts.map((alert) => postable(alert, now)));
     const headers = { 'Content-Type': 'application/json' };
-    const deliveries = await Promise.all(
-      alertmanagerUrls(job.settings.url).map(async (url): Promise<Delivery> => {
-        try {
-          const request = { method: 'POST', url: `${url}/api/v2/alerts`, headers, body } as const;
-          return deliveryOf(await job.send(request), now);
-        } catch (error) {
-          if (error instanceof AppError) return failureOf(error);
-          throw error;
-        }
-      }),
+    const post = async (url: string): Promise<Delivery> => {
+      try {
+        return deliveryOf(
+          await job.send({ method: 'POST', url: `${url}/api/v2/alerts`, headers, body }),
+          now,
+        );
+      } catch (error) {
+        if (error instanceof AppError) return failureOf(error);
+        throw error;
+      }
+    };
+    const urls = alertmanagerUrls(job.settings.url);
+    if (urls.length === 0) return failureOf(AppError.invalid('url contains no address'));
+    const targets = new Targets(job.request);
+    const answers = await Promise.all(
+      targets.lacking(urls).map(async (url) => ({ url, delivery: await post(url) })),
     );
-    return bestOutcome(deliveries);
+    for (const { url, delivery } of answers) {
+      if (delivery.status === 'delivered') targets.onReached(url);
+      else targets.onFailed(delivery);
+    }
+    return targets.delivery(answers[0]?.delivery.statusCode ?? 0);
   },
 );
 
@@ -48,12 +59,3 @@ const postable = (alert: ShownAlert, now: number): Parameters<typeof goJson>[0] 
     generatorURL,
   };
 };
-
-/** One Alertmanager that has accepted the alerts is enough. The errors of the others are reported. */
-function bestOutcome(deliveries: readonly Delivery[]): Delivery {
-  const delivered = deliveries.find(({ status }) => status === 'delivered');
-  const errors = deliveries.flatMap(({ error }) => error ?? []).join('; ');
-  if (delivered !== undefined) return errors === '' ? delivered : { ...delivered, error: errors };
-  const [first = failureOf(AppError.invalid('url contains no address'))] = deliveries;
-  return deliveries.find(({ status }) => status === 'retry') ?? first;
-}
