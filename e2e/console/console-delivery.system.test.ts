@@ -114,6 +114,15 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
       runningConfig().replace('/gone', '/search').replace('team="search"', 'team="find"'),
     );
     await fetch(`${repaired.url}/-/reload`, { method: 'POST' });
+    const ended = (await repaired.api('alerts?filter=team%3Dsearch')) as readonly {
+      labels: object;
+      startsAt: string;
+    }[];
+    const endsAt = new Date().toISOString();
+    await repaired.post(
+      'alerts',
+      ended.map(({ labels, startsAt }) => ({ labels, startsAt, endsAt })),
+    );
     await confirm('Resend all');
     await page.waitForSelector('.toast:has-text("Delivered 1 notification to search-chat")');
     expect(pageErrors).toEqual([]);

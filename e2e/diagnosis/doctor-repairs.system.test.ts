@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import type { CheckName, Diagnosis } from '@tocsin/cluster';
 import { expect, it } from 'vitest';
-import { countsOf, firing, postAlerts, resolved, untilFiring } from '../support/alerts.ts';
+import { countsOf, firing, postAlerts, resolved, untilFiring, untilResolved } from '../support/alerts.ts';
 import {
   peerTimeout,
   planCluster,
@@ -212,7 +212,7 @@ it.skipIf(!hasPostgres())(
     await doctor.finds('dead-letters');
     for (const { id } of JSON.parse(await tocsin('deadletter', 'list', '-ojson')) as { id: string }[])
       await tocsin('deadletter', 'replay', id);
-    await untilFiring(sink, ['Refused']);
+    await untilResolved(sink, ['Refused']);
     await doctor.says('healthy');
   },
 );

@@ -7,6 +7,7 @@ export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { tenantOfRequest } from './tenant-of-request.ts';
 export { endHttpSpan, tracedHttp } from './traced-http.ts';
 export { apiMetrics } from './api/api-metrics.ts';
+export type { ResendOutcome } from '@tocsin/alertmanager-service';
 export type { DeadLetterSummary, DeadLetterDetails } from './api/dead-letters-api.ts';
 export type { ReplicaDetails, WholeCluster } from './cluster/cluster-api.ts';
 export type { WhatIf } from './whatif/whatif.ts';

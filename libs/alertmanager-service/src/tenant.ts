@@ -14,6 +14,7 @@ import {
   muteEnd,
   silenceReminders,
   type Configuration,
+  type IntegrationConfig,
   type NflogEntry,
   type RouteNode,
 } from '@tocsin/alerting';
@@ -47,7 +48,10 @@ import { AlertnameLimit } from './alertname-limit.ts';
 import { believedState } from './believed-state.ts';
 import { CancelSignal, orCancelled } from './cancel.ts';
 import type { CheckedConfiguration } from './checked-configuration.ts';
+import type { Letter } from './dead-letters/dead-letter.ts';
 import { DeadLetters } from './dead-letters/dead-letters.ts';
+import { ResendFlushes } from './dead-letters/resend-flushes.ts';
+import { resend, type ResendOutcome } from './dead-letters/resend.ts';
 import { Destinations, type IntegrationHealth } from './notification/destinations.ts';
 import { Dispatcher, type Group, type ResumedGroup } from './dispatcher.ts';
 import type { Emit } from './emit.ts';
@@ -121,6 +125,7 @@ interface Running {
   readonly configuration: CheckedConfiguration;
   readonly inhibitor: Inhibitor;
   readonly dispatcher: Dispatcher;
+  readonly pipeline: PipelineDeps;
   readonly escalations: Escalations;
   readonly extraFlushes: ExtraFlushes;
   readonly hasAckLinks: boolean;
@@ -152,6 +157,7 @@ export class TenantAlertmanager {
   readonly #intake: IntakeFigures;
   readonly #settings: SettingsReader;
   readonly #destinations: Destinations;
+  readonly #resendFlushes: ResendFlushes;
   /** Log entries that this replica wrote. */
   readonly #ownEntries = new WeakSet<NflogEntry>();
   #running: Running | undefined;
@@ -194,6 +200,7 @@ export class TenantAlertmanager {
     this.#settings = new SettingsReader(deps.parts);
     this.deadLetters = new DeadLetters({ ...deps.parts, ...deps });
     const { clock, timers, logger, meter, random, settings } = deps.parts;
+    this.#resendFlushes = new ResendFlushes(timers);
     this.refusedAlerts = new RefusedAlerts(deps.tenant, deps.parts);
     this.#destinations = new Destinations({
       tenant: deps.tenant,
@@ -318,6 +325,14 @@ export class TenantAlertmanager {
   /** The state of the integrations, as far as this replica has used them. */
   integrationHealth(): readonly IntegrationHealth[] {
     return this.#destinations.health();
+  }
+
+  /** Notifies the integration of what it has missed with this letter. The caller deletes the letter. */
+  resend(letter: Letter, integration: IntegrationConfig): Promise<ResendOutcome> {
+    const { dispatcher, pipeline } = this.#now();
+    const { isGateOpen } = this.#deps;
+    const alertOf = (fingerprint: Fingerprint): Alert | undefined => this.alerts.get(fingerprint);
+    return resend({ dispatcher, alertOf, isGateOpen, ...pipeline }, letter, integration);
   }
 
   isOwnEntry(entry: NflogEntry): boolean {
@@ -536,10 +551,12 @@ export class TenantAlertmanager {
         this.#saveGroup(group);
         extraFlushes.plan(group);
         this.deadLetters.settle(group);
+        this.#resendFlushes.onFlushed(group);
       },
       onGone: (group) => {
         this.#saveGroup(group, true);
         this.deadLetters.settle(group);
+        this.#resendFlushes.onFlushed(group);
       },
     });
     const extraFlushes = new ExtraFlushes({ clock, timers, acks: this.acks, escalations, dispatcher });
@@ -566,6 +583,7 @@ export class TenantAlertmanager {
       configuration,
       inhibitor,
       dispatcher,
+      pipeline,
       escalations,
       extraFlushes,
       hasAckLinks: ackLinks !== undefined,
@@ -637,6 +655,7 @@ export class TenantAlertmanager {
       acks: this.acks,
       episodes: this.#episodes,
       deadLetters: this.deadLetters,
+      resendFlushes: this.#resendFlushes,
       peerTimeoutMs: parts.settings.peerTimeoutMs,
       retentionMs: parts.settings.retentionMs,
       externalUrl: parts.settings.externalUrl,

@@ -74,6 +74,6 @@ it('lists more dead letters of peers than fit into a message, and resends one ex
       );
     expect(await resend(2)).toMatchObject({ status: 'delivered' });
     expect(await resend(1)).toMatch(/there is no dead letter/);
-    expect(sink.arrivals).toMatchObject([{ firing: { length: 1 } }]);
+    expect(sink.arrivals).toMatchObject([{ firing: [], resolved: { length: 1 } }]);
     expect(await read(cluster, 0, 'deadletters')).toHaveLength(19);
   }));

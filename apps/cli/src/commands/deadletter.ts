@@ -1,6 +1,6 @@
 /** `tocsin deadletter`: notifications that could not be delivered. */
 import type { DeadLetterSummary, DeadLetterDetails } from '@tocsin/alertmanager-http';
-import type { OnDemandOutcome } from '@tocsin/alertmanager-service';
+import type { ResendOutcome } from '@tocsin/alertmanager-service';
 import { AppError } from '@tocsin/kernel';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
@@ -18,6 +18,8 @@ const PATH = 'tocsin/deadletters';
 const ALL = 'replicas=all';
 /** How many characters of an ID are shown. Commands accept the beginning of an ID. */
 const ID_SHOWN = 12;
+const SKIPPED =
+  'nothing to send: the receiver was notified meanwhile, or the alerts are muted or go elsewhere';
 
 const flags: FlagSpecs = { url: { ...urlFlag, isList: true } };
 const details = [
@@ -94,8 +96,11 @@ export const deadLetterShow: Command = {
 
 export const deadLetterReplay: Command = {
   words: 'ID',
-  summary: 'sends a dead letter again, marked as a replay, with the current configuration of its receiver',
-  details,
+  summary: 'notifies the receiver of a dead letter of what it has missed, with its current configuration',
+  details: [
+    'Alerts that still fire are sent in their newest state. Those that have ended are sent as resolved, marked as a replay.',
+    ...details,
+  ],
   flags,
   run: async (args, deps) => {
     const id = idOf(args);
@@ -103,11 +108,11 @@ export const deadLetterReplay: Command = {
     const { client, answer } = await firstThatHas(clients, (each) =>
       each.post(`${PATH}/replay?${ALL}`, { id }),
     );
-    const outcome = answer as OnDemandOutcome;
+    const outcome = answer as ResendOutcome;
     if (outputOf(args) === 'json') printJson(deps, outcome);
-    if (outcome.status !== 'delivered') throw new CommandFailure(`not delivered: ${outcome.error}`);
+    if (outcome.status === 'failed') throw new CommandFailure(`not delivered: ${outcome.error}`);
     await Promise.all(clients.filter((each) => each !== client).map((each) => dropAt(each, id)));
-    if (outputOf(args) !== 'json') deps.print('delivered');
+    if (outputOf(args) !== 'json') deps.print(outcome.status === 'delivered' ? 'delivered' : SKIPPED);
   },
 };
 

@@ -1,7 +1,7 @@
 import type { HttpResponse, Identity } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { configurationOf, MINUTE, TestAlertmanager } from '../testing/index.ts';
 import type { DeadLetterSummary } from './dead-letters-api.ts';
 
@@ -61,7 +61,6 @@ it('keeps dead letters with alerts of other teams from a limited caller, on ever
 it('sends a dead letter once if two people replay it at the same time, and again after a failure', async () => {
   const alertmanager = await refusing('Down');
   const [letter] = (await alertmanager.request('GET', PATH)).body as readonly DeadLetterSummary[];
-  const send = vi.spyOn(alertmanager.service.parts.receivers[0] ?? expect.unreachable(), 'call');
   const replay = async (): Promise<HttpResponse> =>
     alertmanager.service.http({
       method: 'POST',
@@ -70,10 +69,14 @@ it('sends a dead letter once if two people replay it at the same time, and again
       headers: { 'content-type': 'application/json' },
       body: encodeUtf8(JSON.stringify({ id: letter?.id })),
     });
-  for (const status of ['failed', 'delivered']) {
-    send.mockClear().mockResolvedValue({ status });
+  for (const status of ['failed', 'delivered'] as const) {
+    const before = alertmanager.only.requests.length;
+    alertmanager.only.answer = () => ({ status });
     const answers = await alertmanager.settled(Promise.all([replay(), replay()]));
-    expect(answers.map(({ body }): unknown => JSON.parse(body as string))).toEqual([{ status }, { status }]);
-    expect(send).toHaveBeenCalledOnce();
+    expect(answers.map(({ body }): unknown => JSON.parse(body as string))).toMatchObject([
+      { status },
+      { status },
+    ]);
+    expect(alertmanager.only.requests).toHaveLength(before + 1);
   }
 });

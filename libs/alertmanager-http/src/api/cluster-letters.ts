@@ -27,11 +27,17 @@ export interface LetterDeps {
 interface Search {
   /** The beginning of the IDs. Without it, all letters are listed, but without their alerts. */
   readonly id: string | undefined;
+  /** If set, only the letters of this group are listed. */
+  readonly groupKey?: string | undefined;
   /** The caller's scope as text. Peers apply it, because the labels of all alerts would not fit into an answer. */
   readonly scope: readonly (readonly string[])[] | undefined;
   /** Only greater IDs are returned. */
   readonly after: string;
 }
+
+type Wanted = Pick<Search, 'id' | 'groupKey'>;
+
+const isOfGroup = (letter: Letter, groupKey = letter.groupKey): boolean => letter.groupKey === groupKey;
 
 export const plainLabels = (labels: Letter['payload']['groupLabels']): Readonly<Record<string, string>> =>
   Object.fromEntries(labels.map(({ name, value }) => [name, value]));
@@ -39,11 +45,13 @@ export const plainLabels = (labels: Letter['payload']['groupLabels']): Readonly<
 async function ownLetters(
   { deadLetters }: TenantAlertmanager,
   scope: LabelScope,
-  id = '',
+  { groupKey, id = '' }: Wanted,
 ): Promise<readonly Letter[]> {
   const isVisible = ({ payload }: Letter): boolean =>
     scope === undefined || payload.alerts.every(({ labels }) => isInScope(scope, plainLabels(labels)));
-  return (await deadLetters.list()).filter((letter) => letter.id.startsWith(id) && isVisible(letter));
+  return (await deadLetters.list()).filter(
+    (letter) => letter.id.startsWith(id) && isOfGroup(letter, groupKey) && isVisible(letter),
+  );
 }
 
 /** Keeps at most `count` alerts, and fewer if the letter would not fit into an answer. */
@@ -52,7 +60,7 @@ function shortened(letter: Letter, count: number): Letter {
   const alerts = payload.alerts.slice(0, count);
   const removed = payload.alerts.slice(count);
   const firing = removed.filter(({ endsAt }) => endsAt === undefined).length;
-  // A replay must have the right status and counts.
+  // A replica of an older release sends these counts with a replay.
   const omitted = payload.omitted && {
     ...payload.omitted,
     firing: payload.omitted.firing + firing,
@@ -60,7 +68,7 @@ function shortened(letter: Letter, count: number): Letter {
   };
   const short = {
     ...letter,
-    news: [],
+    news: count === 0 ? [] : letter.news,
     payload: { ...payload, alerts, omitted },
     alertsLeftOut: alertsLeftOut + removed.length,
   };
@@ -72,9 +80,11 @@ function shortened(letter: Letter, count: number): Letter {
 /** `next` is the last ID of the page if there are more letters. */
 export const searchLetters: PeerMethod<unknown, Search, { letters: readonly Letter[]; next?: string }> = {
   name: 'deadletters/search',
-  async answer(tenant, { after, id, scope }) {
+  async answer(tenant, { after, groupKey, id, scope }) {
     const matchers = scope?.map((list) => list.map((text) => parseMatcher(text, 'fallback').matcher));
-    const found = (await ownLetters(tenant, matchers, id)).filter((letter) => letter.id > after);
+    const found = (await ownLetters(tenant, matchers, { id, groupKey })).filter(
+      (letter) => letter.id > after,
+    );
     const letters: Letter[] = [];
     let chars = 0;
     for (const whole of found.sort((left, right) => compareUtf8(left.id, right.id))) {
@@ -112,9 +122,17 @@ export class ClusterLetters {
   }
 
   /** Returns the oldest letter first. If several replicas have a letter, the copy with the latest attempt counts. */
-  async list(id?: string): Promise<readonly Letter[]> {
-    const copies = await Promise.all([ownLetters(this.#tenant, this.#scope, id), this.#ofOthers(id, '')]);
-    const byAttempt = copies.flat().sort((left, right) => left.lastAt - right.lastAt);
+  async list(id?: string, groupKey?: string): Promise<readonly Letter[]> {
+    const wanted = { id, groupKey };
+    const copies = await Promise.all([
+      ownLetters(this.#tenant, this.#scope, wanted),
+      this.#ofOthers(wanted, ''),
+    ]);
+    // Replicas of older releases do not filter by group.
+    const byAttempt = copies
+      .flat()
+      .filter((letter) => isOfGroup(letter, groupKey))
+      .sort((left, right) => left.lastAt - right.lastAt);
     return [...new Map(byAttempt.map((letter) => [letter.id, letter])).values()].sort(
       (left, right) => left.since - right.since,
     );
@@ -137,16 +155,16 @@ export class ClusterLetters {
     await Promise.all([dropLetter.answer(this.#tenant, id, undefined), this.#call(dropLetter, id)]);
   }
 
-  async #ofOthers(id: string | undefined, after: string): Promise<readonly Letter[]> {
+  async #ofOthers(wanted: Wanted, after: string): Promise<readonly Letter[]> {
     const pages = await this.#call(searchLetters, {
-      id,
+      ...wanted,
       after,
       scope: this.#scope?.map((list) => list.map(String)),
     });
     const [next = ''] = pages.flatMap((page) => page.next ?? []).sort(compareUtf8);
     return [
       ...pages.flatMap(({ letters }) => letters),
-      ...(next > after ? await this.#ofOthers(id, next) : []),
+      ...(next > after ? await this.#ofOthers(wanted, next) : []),
     ];
   }
 

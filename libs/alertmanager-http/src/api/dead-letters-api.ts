@@ -3,14 +3,13 @@
  * request.
  */
 import {
-  recordOnDemand,
-  sendOnDemand,
-  type OnDemandParts,
+  withOtherVersions,
   type Letter,
   type LetterState,
+  type ResendOutcome,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-service';
-import { AppError, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
+import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { empty, Malformed, ok } from './answer.ts';
@@ -93,7 +92,7 @@ function withMissing({ missing }: ClusterLetters, response: HttpResponse): HttpR
   return { ...response, headers: { ...response.headers, 'Tocsin-Missing-Replicas': names } };
 }
 
-type Replay = ReturnType<typeof sendOnDemand>;
+type Replay = Promise<ResendOutcome>;
 
 /** The replays that are under way on this replica, by the ID of their letter. */
 const runningReplays = new WeakMap<TenantAlertmanager, Map<string, Replay>>();
@@ -106,14 +105,13 @@ function sharedReplay(tenant: TenantAlertmanager, { id }: Letter, start: () => R
 }
 
 /**
- * Sends a dead letter with the receiver's current settings, and deletes it after the delivery. A caller who asks for
- * the same letter meanwhile gets the same result, and causes no second message.
+ * Resends a dead letter with the receiver's current settings, and deletes all its versions unless that fails. A caller
+ * who asks for the same letter meanwhile gets the same result, and causes no second message.
  */
 export async function replayDeadLetter(
-  deps: LetterDeps & { readonly parts: OnDemandParts & Pick<Seams, 'clock'> },
+  deps: LetterDeps,
   tenant: TenantAlertmanager,
   request: HttpRequest,
-  newId: () => string,
 ): Promise<HttpResponse> {
   const { id } = (parseJson('replay', bodyText(request)) ?? {}) as { readonly id?: unknown };
   if (typeof id !== 'string') throw new Malformed(422, 602, 'id in body is required');
@@ -129,27 +127,12 @@ export async function replayDeadLetter(
       `receiver ${JSON.stringify(groupName)} has no ${integration}_configs[${index}] any more`,
     );
   }
-  const replay = sharedReplay(tenant, letter, async () => {
-    const outcome = await sendOnDemand(deps.parts, configured, {
-      ...letter.payload,
-      notificationId: newId(),
-      tenant: tenant.tenant,
-      receiver: letter.receiver,
-      groupKey: letter.groupKey,
-      notice: noticeOf(letter),
-    });
-    request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
-    if (outcome.status === 'delivered')
-      await Promise.all([letters.drop(letter), recordOnDemand(tenant, configured, deps.parts.clock.wall())]);
-    return outcome;
-  });
-  return withMissing(letters, ok(await replay));
+  const { combined, versions } = withOtherVersions(letter, await letters.list('', letter.groupKey));
+  const outcome = await sharedReplay(tenant, combined, () => tenant.resend(combined, configured));
+  request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
+  if (outcome.status !== 'failed') await Promise.all(versions.map((each) => letters.drop(each)));
+  return withMissing(letters, ok(outcome));
 }
-
-const noticeOf = ({ since, alertsLeftOut }: Letter): string => {
-  const more = alertsLeftOut === 0 ? '' : ` ${alertsLeftOut} more alerts were in it.`;
-  return `This is a replay: the message could not be delivered at ${iso(since)}, and may be out of date.${more}`;
-};
 
 function summary(letter: Letter): DeadLetterSummary {
   const { id, state, groupKey, receiver, since, lastAt, failures, failure, error, payload } = letter;

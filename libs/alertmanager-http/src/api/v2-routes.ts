@@ -73,7 +73,7 @@ export interface V2Route extends Route {
 
 /** Each has its description in `openapi/operations.ts`, which also says what it consumes and produces. */
 function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
-  const { parts, newId, watches } = deps;
+  const { parts, watches } = deps;
   const { clock, timers, meter, settings } = parts;
   const mode = settings.matcherMode;
   const reader = new AlertReader(mode);
@@ -291,7 +291,7 @@ function v2Routes(deps: HttpApiDeps): readonly V2Route[] {
       right: 'respond',
       scope: 'checked',
       action: 'deadletter.replay',
-      answer: (request, tenant) => replayDeadLetter(deps, tenant, request, newId),
+      answer: (request, tenant) => replayDeadLetter(deps, tenant, request),
     },
   ];
   return routes;

@@ -8,9 +8,9 @@
  * The row contains the content of the notification, but no settings, and therefore no secrets.
  */
 import { isRemovalAfter, type NflogEntry } from '@tocsin/alerting';
-import type { NotifyRequest } from '@tocsin/contracts';
+import type { Label, NotifyRequest } from '@tocsin/contracts';
 import { AppError, type StateRow, type WallMs } from '@tocsin/kernel';
-import { compareInstants, type AlertHash, type Instant, type ReceiverRef } from '@tocsin/model';
+import { compareInstants, LabelSet, type AlertHash, type Instant, type ReceiverRef } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 
 /**
@@ -50,7 +50,10 @@ export interface Letter {
 
 /** Limit for the alerts kept of one notification. */
 export const letterAlertsMax = 100;
-const KEPT_MS = 7 * 24 * 3_600_000;
+export const LETTER_KEPT_MS: number = 7 * 24 * 3_600_000;
+
+export const labelSetOf = (labels: readonly Label[]): LabelSet =>
+  LabelSet.of(labels.map(({ name, value }) => [name, value] as const));
 
 /** `entry` is the current log entry. `isHeld` returns whether an alert is still in the group. */
 export function fateOf(
@@ -83,7 +86,7 @@ export function letterRow(tenant: string, letter: Letter, version: Instant, isGo
     key: letter.id,
     seconds: version.seconds,
     nanos: version.nanos,
-    expiresAtMs: letter.lastAt + KEPT_MS,
+    expiresAtMs: letter.lastAt + LETTER_KEPT_MS,
     bytes: isGone ? new Uint8Array() : encodeUtf8(JSON.stringify(letter)),
   };
 }

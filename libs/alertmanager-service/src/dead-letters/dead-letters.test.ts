@@ -139,18 +139,64 @@ describe('a dead letter', () => {
     ]);
   });
 
-  it('is deleted after it was replayed, and the replay is marked but not logged', async () => {
+  const resend = async (alertmanager: TestAlertmanager, id: string): Promise<unknown> =>
+    (await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id })).body;
+  const ledgerOf = async (alertmanager: TestAlertmanager): Promise<unknown> =>
+    (await alertmanager.request('GET', '/api/v2/tocsin/notifications?outcome=delivered')).body;
+
+  it('is sent as a marked replay with its own group key if its alerts have ended, and is in the ledger', async () => {
     const { alertmanager, id } = await dead();
+    await alertmanager.run(MINUTE);
     alertmanager.only.answer = () => ({});
-    const before = alertmanager.store.rows('nflog').length;
-    const { body } = await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id });
-    expect(body).toEqual({ status: 'delivered', statusCode: 200, error: '' });
+    expect(await resend(alertmanager, id)).toEqual({ status: 'delivered', statusCode: 200, error: '' });
+    expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'replay', firing: [], resolved: ['a'] });
     expect(alertmanager.only.requests.at(-1)?.request).toMatchObject({
-      receiver: { groupName: 'team' },
+      groupKey: `replay:${id}`,
       notice: expect.stringContaining('This is a replay') as string,
     });
-    expect(alertmanager.store.rows('nflog')).toHaveLength(before);
+    expect(await ledgerOf(alertmanager)).toMatchObject({
+      notifications: [{ reason: 'replay', resolved: 1 }],
+    });
     expect(await letters(alertmanager)).toEqual([]);
+  });
+
+  it('is replayed again if a later episode becomes a letter with the same ID', async () => {
+    const { alertmanager, id } = await dead();
+    for (let episode = 0; episode < 2; episode++) {
+      await alertmanager.run(3 * MINUTE);
+      alertmanager.only.answer = () => ({});
+      expect(await resend(alertmanager, id)).toMatchObject({ status: 'delivered' });
+      alertmanager.only.answer = () => bad;
+      await alertmanager.post(
+        down('a', { startsAt: alertmanager.time(), endsAt: alertmanager.time(MINUTE) }),
+      );
+    }
+  });
+
+  it('is sent as the usual notification if its alerts fire, and the next flush sends nothing', async () => {
+    const { alertmanager, id } = await dead();
+    await alertmanager.post(down('a', { endsAt: alertmanager.time(HOUR) }));
+    alertmanager.only.answer = () => ({});
+    const before = alertmanager.notified.length;
+    expect(await resend(alertmanager, id)).toMatchObject({ status: 'delivered' });
+    expect(await ledgerOf(alertmanager)).toMatchObject({ notifications: [{ reason: 'first notification' }] });
+    await alertmanager.run(5 * MINUTE);
+    expect(alertmanager.notified.slice(before)).toMatchObject([{ firing: ['a'] }]);
+  });
+
+  it('is deleted without a message if its alerts fire but are silenced', async () => {
+    const { alertmanager, id } = await dead();
+    await alertmanager.post(down('a', { endsAt: alertmanager.time(HOUR) }));
+    await alertmanager.request('POST', '/api/v2/silences', {
+      matchers: [{ name: 'instance', value: 'a', isRegex: false }],
+      startsAt: alertmanager.time(),
+      endsAt: alertmanager.time(HOUR),
+      createdBy: 'nina',
+      comment: 'known',
+    });
+    const before = alertmanager.notified.length;
+    expect(await resend(alertmanager, id)).toMatchObject({ status: 'skipped' });
+    expect([alertmanager.notified.length, await letters(alertmanager)]).toEqual([before, []]);
   });
 
   it('is kept if the replay fails, and can be deleted', async () => {

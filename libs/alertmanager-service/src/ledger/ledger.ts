@@ -5,7 +5,8 @@
  * It also holds the history of each tenant: decisions, episodes of alerts, and which receivers fail.
  * Notifications never wait for it. Each replica records only its own attempts.
  */
-import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
+import type { IntegrationConfig } from '@tocsin/alerting';
+import { LazyEvent, type DecisionEvent, type LabelSet, type ReceiverRef, type Tenant } from '@tocsin/model';
 import {
   AppError,
   BackgroundWriter,
@@ -139,29 +140,46 @@ export class Ledger {
   }
 
   /** `digestOf` is the number of notifications that the message covers. */
-  record(
+  record(tenant: Tenant, draft: Draft, outcome: ClientOutcome, facts: AttemptFacts): void {
+    if (this.#deps.store === undefined) return;
+    const { context, integration, receiver } = draft.pending;
+    const { key: groupKey, labels: groupLabels } = context.group;
+    const { alertsToSend, answer, id } = draft;
+    const firing = alertsToSend.reduce((count, { isResolved }) => count + (isResolved ? 0 : 1), 0);
+    const alerts = alertsToSend.map(({ alert }) => alert.labels);
+    const message = {
+      id,
+      integration,
+      receiver,
+      groupKey,
+      groupLabels,
+      reason: answer.reason,
+      firing,
+      alerts,
+    };
+    this.recordMessage(tenant, message, outcome, facts);
+  }
+
+  /** Like `record`, for a message that is not part of a flush. */
+  recordMessage(
     tenant: Tenant,
-    draft: Draft,
+    { alerts, firing, groupKey, groupLabels, id, integration, reason, receiver }: MessageFacts,
     outcome: ClientOutcome,
     { attempt, digestOf, latencyMs, span }: AttemptFacts,
   ): void {
     const { clock, replica, store } = this.#deps;
     if (store === undefined) return;
-    const { context, receiver } = draft.pending;
-    const { group } = context;
-    const alerts = draft.alertsToSend;
-    const firing = alerts.reduce((count, { isResolved }) => count + (isResolved ? 0 : 1), 0);
     const recorded: LedgerAttempt = {
       at: Math.round(clock.wall()),
-      notificationId: draft.id,
+      notificationId: id,
       replica,
       attempt,
       receiver: receiver.groupName,
       integration: receiver.integration,
       index: receiver.index,
-      groupKey: group.key,
-      groupLabels: textsOf(group.labels),
-      reason: draft.answer.reason,
+      groupKey,
+      groupLabels: textsOf(groupLabels),
+      reason,
       status: outcome.status === 'delivered' ? 'delivered' : outcome.status === 'retry' ? 'retry' : 'failed',
       statusCode: outcome.statusCode,
       latencyMs: Math.round(latencyMs),
@@ -170,11 +188,11 @@ export class Ledger {
       traceId: traceIdOf(span?.traceparent ?? ''),
       firing,
       resolved: alerts.length - firing,
-      fingerprints: alerts.slice(0, FINGERPRINTS_MAX).map(({ alert }) => alert.labels.fingerprint),
+      fingerprints: alerts.slice(0, FINGERPRINTS_MAX).map(({ fingerprint }) => fingerprint),
       ...(digestOf === undefined ? {} : { digestOf }),
       ...(outcome.isRepeat === true ? { isRepeat: true } : {}),
     };
-    this.historyOf(tenant)?.receivers.attempted(draft.pending.integration, recorded);
+    this.historyOf(tenant)?.receivers.attempted(integration, recorded);
     const { message = '' } = outcome;
     const chars =
       this.#writer.waiting >= MESSAGES_WAITING_MAX ? 0 : digestOf === undefined ? Infinity : DIGEST_CHARS_MAX;
@@ -230,6 +248,18 @@ export class Ledger {
     await store.dropLinesBefore('episodes', now - ATTEMPTS_KEPT_MS);
     await store.dropLinesBefore('receivers', now - ATTEMPTS_KEPT_MS);
   }
+}
+
+interface MessageFacts {
+  readonly id: string;
+  readonly integration: IntegrationConfig;
+  readonly receiver: ReceiverRef;
+  readonly groupKey: string;
+  readonly groupLabels: LabelSet;
+  readonly reason: string;
+  readonly alerts: readonly LabelSet[];
+  /** How many of the alerts are firing. */
+  readonly firing: number;
 }
 
 interface AttemptFacts {

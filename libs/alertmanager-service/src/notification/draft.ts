@@ -69,7 +69,7 @@ export interface DraftDeps {
   readonly isOutdated: (hash: AlertHash) => boolean;
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   readonly mayLackAlerts: () => boolean;
-  readonly ledger: Pick<Ledger, 'record' | 'wantsMessages'>;
+  readonly ledger: Pick<Ledger, 'record' | 'recordMessage' | 'wantsMessages'>;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
 }
 

@@ -13,11 +13,11 @@ const KEPT_MS = 30 * 24 * 3_600_000;
 const keyOf = ({ index, integration, receiver }: Integration): string =>
   `${receiver}/${integration}/${index}`;
 
-/** Test messages and replays are not in the notification log, so their times are replicated separately. */
+/** Test messages are not in the notification log, so their times are replicated separately. */
 const onDemandOf = ({ records }: TenantAlertmanager): RecordTable<WallMs> =>
   records.table('delivered-on-demand', (value) => typeof value === 'number');
 
-/** To be called when a test message or a replay was delivered. Settings that are not in effect are ignored. */
+/** To be called when a test message was delivered. Settings that are not in effect are ignored. */
 export async function recordOnDemand(
   tenant: TenantAlertmanager,
   config: IntegrationConfig,

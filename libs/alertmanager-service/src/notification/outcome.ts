@@ -9,6 +9,7 @@ import type { ClusterPort } from '@tocsin/cluster';
 import type { NotifyOutcome } from '@tocsin/contracts';
 import type { Logger, Meter, Span } from '@tocsin/kernel';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
+import type { ResendFlushes } from '../dead-letters/resend-flushes.ts';
 import type { FeatureMeter } from '../feature-meter.ts';
 import type { Observer } from '../recorder/observer.ts';
 import { alertmanagerMetrics as metrics } from '../metrics.ts';
@@ -23,6 +24,7 @@ export interface OutcomeDeps extends DraftDeps {
   readonly observer: Observer;
   readonly cluster: ClusterPort;
   readonly deadLetters: Pick<DeadLetters, 'gaveUp'>;
+  readonly resendFlushes: ResendFlushes;
   readonly retentionMs: number;
   readonly onRecorded: (entry: NflogEntry) => void;
 }
@@ -83,6 +85,7 @@ export function recordDelivery(
     key: nflogKey(group.key, loggedAs),
     ...at,
   });
+  deps.resendFlushes.onOutcome(lease, outcome);
   deps.emit(
     deps.tenant,
     {
@@ -132,6 +135,7 @@ export function recordAttempt(
   const { context, receiver } = draft.pending;
   const isDelivered = outcome.status === 'delivered';
   recordReached(deps, draft, outcome);
+  if (!isDelivered) deps.resendFlushes.onOutcome(draft.pending.lease, outcome);
   deps.figures.request(receiver, latencyMs / 1000, isDelivered);
   deps.ledger.record(deps.tenant, draft, outcome, { attempt, latencyMs, span });
   deps.emit(
@@ -184,6 +188,7 @@ export function recordGivingUp(
   // After a reload or a restart, the next flush continues.
   const isCutShort = failure === 'contextCanceled';
   if (!isCutShort) deps.cluster.leases.giveUp(lease, destination.pausedForMs);
+  deps.resendFlushes.onOutcome(lease, outcome);
   deps.figures.notificationFailed(receiver, failure);
   const place = `${receiver.groupName}/${receiver.integration}[${receiver.index}]`;
   const why = outcome.status === 'failed' ? ' due to unrecoverable error' : '';

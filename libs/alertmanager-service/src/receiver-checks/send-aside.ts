@@ -17,7 +17,7 @@ const TIMEOUT_MS = 15_000;
 /** Additional time for the connection to the receivers replica. */
 const GRACE_MS = 2_000;
 
-export type OnDemandParts = Pick<AlertmanagerParts, 'receivers' | 'settings' | 'readSecret' | 'timers'>;
+type OnDemandParts = Pick<AlertmanagerParts, 'receivers' | 'settings' | 'readSecret' | 'timers'>;
 
 interface OnDemandMessage extends Partial<NotifyRequest> {
   readonly receiver: NonNullable<NotifyRequest['receiver']>;

@@ -1,15 +1,15 @@
 /** What people can do about a failing receiver, in Delivery and in a story. */
-import type { DeadLetterSummary, TestedReceiver } from '@tocsin/alertmanager-http';
+import type { DeadLetterSummary, ResendOutcome, TestedReceiver } from '@tocsin/alertmanager-http';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { useAction, useAnswer } from '../shared/queries.ts';
-import { write } from '../shared/server.ts';
+import { RequestError, write } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { counted } from '../shared/words.ts';
 import { resendAll } from './resend.ts';
 
-/** Leaves out letters that the alertmanager still retries, because resending them would notify people twice. */
+/** Leaves out letters that the alertmanager still retries, because nobody has to do anything about them. */
 export function useDeadLetters(): {
   readonly letters: readonly DeadLetterSummary[];
   readonly error: Error | null;
@@ -20,13 +20,18 @@ export function useDeadLetters(): {
   return { letters: data.filter(({ state }) => state !== 'waiting'), error };
 }
 
-async function resend(id: string): Promise<void> {
-  const { error, status } = await write<Pick<TestedReceiver['integrations'][number], 'error' | 'status'>>(
-    'POST',
-    'deadletters/replay?replicas=all',
-    { id },
-  );
-  if (status !== 'delivered') throw new Error(error);
+/** Resolves with false if nothing had to be sent. */
+async function resend(id: string): Promise<boolean> {
+  try {
+    const { error, status } = await write<ResendOutcome>('POST', 'deadletters/replay?replicas=all', { id });
+    if (status === 'failed') throw new Error(error);
+    return status === 'delivered';
+  } catch (error) {
+    // The letter was sent with another version of it, by a flush, or by somebody else.
+    if (error instanceof RequestError && error.status === 404 && !error.message.includes('did not answer'))
+      return false;
+    throw error;
+  }
 }
 
 /** All letters must have the same receiver. */
@@ -40,11 +45,13 @@ export function ResendButton({
   const what = `${counted(letters.length, 'notification')} to ${letters[0]?.receiver}`;
   const action = useAction('Cannot resend', async () => {
     toast(`Resending ${what}; keep this tab open`);
-    await resendAll(
+    const delivered = await resendAll(
       letters.map(({ id }) => id),
       resend,
     );
-    toast(`Delivered ${what}`);
+    const rest = letters.length - delivered;
+    const obsolete = rest === 0 ? '' : `; ${rest} no longer had to be sent`;
+    toast(`Delivered ${counted(delivered, 'notification')} to ${letters[0]?.receiver}${obsolete}`);
   });
   if (!useMe().may('respond')) return null;
   return (
@@ -54,8 +61,8 @@ export function ResendButton({
       isBusy={action.isPending}
       onConfirm={action.mutate}
     >
-      Each message says that it is a replay. Alerts that still fire are also notified again as usual. If a
-      message opens an incident for alerts that have ended, you have to close it yourself.
+      Alerts that still fire are sent once, as they are now. Alerts that have ended are sent as resolved, in a
+      message that says it is a replay and opens no incident.
     </ConfirmButton>
   );
 }

@@ -515,15 +515,16 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
     POST: {
       operationId: 'replayDeadLetter',
       tags: ['tocsin'],
-      summary: 'Send a dead letter again, marked as a replay, by its receiver as it is configured now',
-      description: 'The notification log is not written. When it was delivered the dead letter is gone.',
+      summary: 'Notify the receiver of a dead letter, as it is configured now, of what it has missed',
+      description:
+        'Alerts that still fire are sent in their newest state, and those that have ended as a marked replay. Unless that fails, the dead letter and its other versions are deleted.',
       parameters: [lettersOfAll],
       requestBody: {
         required: true,
         content: json({ type: 'object', properties: { id: { type: 'string' } }, required: ['id'] }),
       },
       responses: {
-        200: good('What came of it.', ref('SendOutcome')),
+        200: good('What came of it.', ref('ResendOutcome')),
         400: badBody,
         404: good('There is none of this id.', ref('Refusal')),
         415: badType,

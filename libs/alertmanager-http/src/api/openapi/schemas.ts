@@ -473,7 +473,14 @@ export const schemas: Readonly<Record<string, Schema>> = {
     ['reason', 'groupLabels', 'routeLabels', 'alertsLeftOut', 'payload'],
     'From reason on only when one is asked for by its id.',
   ),
-  SendOutcome: object(sendOutcome),
+  ResendOutcome: object({
+    ...sendOutcome,
+    status: {
+      type: 'string',
+      enum: ['delivered', 'skipped', 'failed'],
+      description: 'skipped: nothing had to be sent.',
+    },
+  }),
   ReceiverTest: object(
     {
       receiver: { ...text, description: 'The name of a configured one.' },
