@@ -8,6 +8,7 @@ export interface Difference {
 }
 
 interface Known {
+  /** `*` stands for all integrations. */
   readonly integration: string;
   readonly path: RegExp;
   readonly is?: (theirs: string, ours: string) => boolean;
@@ -126,12 +127,21 @@ const known: readonly Known[] = [
     is: isCut,
     why: 'A text of HTML is cut between two characters, not within `&lt;`.',
   },
+  {
+    integration: '*',
+    path: /^\.(?:body|query)\./,
+    is: (theirs = '', ours = '') => {
+      const kept = /^([^]*)…(?:<\/\w+>)*\n\nThis message is shortened; [^\n]*$/.exec(ours)?.[1];
+      return kept !== undefined && theirs.trimStart().startsWith(kept.trimStart());
+    },
+    why: 'A message that is too long says that it is shortened, and how many alerts it is about.',
+  },
 ];
 
 export const isKnown = ({ integration, path, theirs, ours }: Difference): boolean =>
   known.some(
     (each) =>
-      each.integration === integration &&
+      (each.integration === '*' || each.integration === integration) &&
       each.path.test(path) &&
       each.is?.(theirs as string, ours as string) !== false,
   );

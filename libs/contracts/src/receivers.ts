@@ -84,6 +84,9 @@ export const failureReasons = [
 ] as const;
 export type FailureReason = (typeof failureReasons)[number];
 
+/** A line of a notice begins with these words if the alertmanager has shortened the request. */
+export const tooLargeNotice = 'This message was too large';
+
 /** A status that only a newer release knows is decoded as `unspecified`. */
 export type OutcomeStatus =
   | 'unspecified'

@@ -48,7 +48,7 @@ const pagerdutySettings = {
       num_firing: '{{ .Alerts.Firing | len }}',
       num_resolved: '{{ .Alerts.Resolved | len }}',
     },
-    doc: 'Additional details with any structure. They are left out if the event is larger than 512 kB.',
+    doc: 'Additional details with any structure. They are shortened if the event is larger than 512 kB.',
   },
   images: {
     type: 'objects',

@@ -13,7 +13,13 @@
  * Why: docs/adr/0109-large-groups-and-the-order-of-work.md
  */
 import { isListed, type FlushAlert, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
-import type { Label, NotifiedAlert, NotifyRequest, OmittedAlerts } from '@tocsin/contracts';
+import {
+  tooLargeNotice,
+  type Label,
+  type NotifiedAlert,
+  type NotifyRequest,
+  type OmittedAlerts,
+} from '@tocsin/contracts';
 import type { LabelSet } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
 import { urgencyOf } from '../severity.ts';
@@ -94,8 +100,8 @@ export function shorten(alerts: readonly FlushAlert[], entry: Entry, limit: Size
 /** Says what is missing in a shortened message. */
 export function noticeOfOmitted({ firing, resolved }: OmittedAlerts, listed: number): string {
   return firing + resolved === 0
-    ? 'This message was too large, so long texts were cut.'
-    : `This message was too large, so it lists only ${listed} of ${listed + firing + resolved} alerts.`;
+    ? `${tooLargeNotice}, so long texts were cut.`
+    : `${tooLargeNotice}, so it lists only ${listed} of ${listed + firing + resolved} alerts.`;
 }
 
 function allWithin(alerts: readonly FlushAlert[], limit: SizeLimit): readonly NotifiedAlert[] | undefined {

@@ -62,7 +62,7 @@ const pagerdutySettings = {
       num_firing: '{{ .Alerts.Firing | len }}',
       num_resolved: '{{ .Alerts.Resolved | len }}',
     },
-    doc: 'Additional details. They are left out if the event is larger than 512 kB.',
+    doc: 'Additional details. They are shortened if the event is larger than 512 kB.',
   },
 } as const;
 

@@ -9,6 +9,7 @@ import { deliveryOf } from '../../delivery.ts';
 import { omitEmpty } from '../../go-json.ts';
 import { postJson } from '../../http/post-json.ts';
 import { truncateCodePoints } from '../../truncate.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 const CONTENT_CODE_POINTS_MAX = 2000;
 const TITLE_CODE_POINTS_MAX = 256;
@@ -23,7 +24,7 @@ export const discord: IntegrationDefinition = defineIntegration(schema, async (j
     embeds: [
       {
         title: truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX),
-        description: truncateCodePoints(settings.message, DESCRIPTION_CODE_POINTS_MAX),
+        description: textWithin(job, codePoints(DESCRIPTION_CODE_POINTS_MAX), settings.message),
         color: notification.status === 'firing' ? RED : GREEN,
       },
     ],

@@ -10,6 +10,7 @@ import { withSlash } from '../../http/http-url.ts';
 import { truncateCodePoints } from '../../truncate.ts';
 import { documentOf } from './document.ts';
 import type { IssuePlan } from './file-issue.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 const MAX = { summary: 255, label: 255, description: 32_767 };
 /** The number of characters that the document format adds to a text. */
@@ -55,7 +56,7 @@ export function issuePlanOf(settings: IssueSettings, job: SendJob): IssuePlan {
   ];
   const line = settings.summary.trim().replace(/\s*[\r\n]+\s*/g, ' ');
   const summary: Fields = [['summary', truncateCodePoints(line, MAX.summary)]];
-  const description = descriptionOf(settings);
+  const description = descriptionOf(settings, job);
   return {
     ...settings,
     apiUrl: withSlash(settings.apiUrl),
@@ -81,11 +82,11 @@ function labelOf(text: string): readonly string[] {
 /** Version 3 of the API only accepts documents. */
 export const isDocumentApi = (apiUrl: string): boolean => /\/3\/?$/.test(apiUrl);
 
-function descriptionOf({ apiUrl, description }: IssueSettings): Fields {
+function descriptionOf({ apiUrl, description }: IssueSettings, job: SendJob): Fields {
   if (description === '') return [];
   const value = isDocumentApi(apiUrl)
-    ? documentOf(description, MAX.description - DOCUMENT_LENGTH)
-    : truncateCodePoints(description, MAX.description);
+    ? documentOf(description, (text) => textWithin(job, codePoints(MAX.description - DOCUMENT_LENGTH), text))
+    : textWithin(job, codePoints(MAX.description), description);
   return [['description', value]];
 }
 

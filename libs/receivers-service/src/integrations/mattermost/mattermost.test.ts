@@ -22,6 +22,6 @@ it('puts the text above the attachments, and truncates it', async () => {
     text: 'x'.repeat(20_000),
     attachments: [{ title: 'a', fields: [{ title: 'b', value: 'c' }] }],
   });
-  expect(text).toHaveLength(16_383);
+  expect(text).toMatch(/^x{16200,16316}…\n\nThis message is shortened/);
   expect(attachments).toEqual([{ title: 'a', fields: [{ title: 'b', value: 'c' }] }]);
 });

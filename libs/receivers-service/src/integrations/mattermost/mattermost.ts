@@ -9,9 +9,11 @@ import { defineIntegration, type IntegrationDefinition, type SendJobFor } from '
 import { deliveryOf } from '../../delivery.ts';
 import { omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts';
 import { postJson } from '../../http/post-json.ts';
-import { truncateCodePoints } from '../../truncate.ts';
+import { codePoints, jsonWithin, textWithin } from '../../message-size.ts';
 
 const TEXT_CODE_POINTS_MAX = 16_383;
+/** Mattermost keeps attachments in the properties of a post, which may have 760,000 characters of JSON. */
+const ATTACHMENT_CODE_POINTS_MAX = 750_000;
 
 type Settings = SendJobFor<typeof schema>['settings'];
 
@@ -19,12 +21,20 @@ export const mattermost: IntegrationDefinition = defineIntegration(schema, async
   const { settings, context } = job;
   const hasAttachments = settings.attachments.length > 0;
   const answer = await postJson(job, settings.webhook_url, {
-    text: hasAttachments ? omitEmpty(truncateCodePoints(settings.text, TEXT_CODE_POINTS_MAX)) : undefined,
+    text: hasAttachments
+      ? omitEmpty(textWithin(job, codePoints(TEXT_CODE_POINTS_MAX), settings.text))
+      : undefined,
     channel: omitEmpty(settings.channel),
     username: omitEmpty(settings.username),
     icon_url: omitEmpty(settings.icon_url),
     icon_emoji: omitEmpty(settings.icon_emoji),
-    attachments: hasAttachments ? settings.attachments.map(attachmentOf) : [attachmentOf(settings)],
+    attachments: hasAttachments
+      ? settings.attachments.map(attachmentOf)
+      : [
+          jsonWithin(job, codePoints(ATTACHMENT_CODE_POINTS_MAX), settings.text, (text) =>
+            attachmentOf({ ...settings, text }),
+          ),
+        ],
     type: omitEmpty(settings.type),
     props: settings.props && { card: omitEmpty(settings.props.card) },
     priority: settings.priority && priorityOf(settings.priority),

@@ -10,7 +10,7 @@ import { teamsDelivery, teamsMessage, teamsTitle } from './teams-message.ts';
 
 export const msteams: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, notification, context } = job;
-  const message = teamsMessage(settings.text, (text) => ({
+  const message = teamsMessage(job, settings.text, (text) => ({
     '@context': 'http://schema.org/extensions',
     type: 'MessageCard',
     title: teamsTitle(settings.title),

@@ -1,19 +1,23 @@
 /** Common parts of all messages to Microsoft Teams. */
 import type { WallMs } from '@tocsin/kernel';
+import type { Message } from '../../define-integration.ts';
 import { deliveryOf, textOf, type HttpAnswer } from '../../delivery.ts';
 import type { GoJson, JsonText } from '../../go-json.ts';
 import { parseHttpUrl } from '../../http/http-url.ts';
 import type { Delivery } from '../../integration.ts';
-import { jsonWithin } from '../../http/post-json.ts';
 import { truncateCodePoints } from '../../truncate.ts';
+import { bytes, jsonWithin } from '../../message-size.ts';
 
 /** Teams rejects messages above 28 KB, including what it adds itself. */
 const MESSAGE_BYTES_MAX = 27_000;
 const TITLE_CODE_POINTS_MAX = 1024;
 
 /** Builds a message, and cuts its text to the limit of Teams. */
-export const teamsMessage = (text: string, build: (text: string) => GoJson): JsonText =>
-  jsonWithin(MESSAGE_BYTES_MAX, text, build);
+export const teamsMessage = (
+  message: Message,
+  text: string,
+  build: (text: string, imagesMax: number) => GoJson,
+): JsonText => jsonWithin(message, bytes(MESSAGE_BYTES_MAX), text, build);
 
 export const teamsTitle = (title: string): string => truncateCodePoints(title, TITLE_CODE_POINTS_MAX);
 

@@ -20,7 +20,7 @@ export const msteamsv2: IntegrationDefinition = defineIntegration(schema, async 
     style: 'heading',
     color: notification.status === 'firing' ? 'Attention' : 'Good',
   };
-  const message = teamsMessage(settings.text, (text) => ({
+  const message = teamsMessage(job, settings.text, (text) => ({
     type: 'message',
     attachments: [
       {

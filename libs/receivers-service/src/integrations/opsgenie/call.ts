@@ -5,6 +5,7 @@ import { goJson, omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts'
 import type { OutgoingRequest } from '../../http/http-sender.ts';
 import type { Delivery } from '../../integration.ts';
 import { truncateCodePoints } from '../../truncate.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 /** Limits of Opsgenie, in characters. */
 const MAX = { message: 130, description: 15_000, source: 100, entity: 512, note: 25_000, item: 50 };
@@ -37,6 +38,9 @@ export async function callOpsgenie(
 
 export const withinLimit = (name: keyof typeof MAX, text: string): string =>
   truncateCodePoints(text, MAX[name]);
+
+export const descriptionOf = (job: SendJob, text: string): string =>
+  textWithin(job, codePoints(MAX.description), text);
 
 export const tagsOf = (tags: readonly string[]): GoJson => listWithin(TAGS_MAX, tags);
 export const actionsOf = (actions: readonly string[]): GoJson => listWithin(ACTIONS_MAX, actions);

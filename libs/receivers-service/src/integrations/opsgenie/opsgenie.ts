@@ -7,17 +7,27 @@ import { opsgenie as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition, type SendJobFor } from '../../define-integration.ts';
 import { omitEmpty, omitEmptyList } from '../../go-json.ts';
 import { withSlash } from '../../http/http-url.ts';
-import { actionsOf, callOpsgenie, responderOf, splitList, tagsOf, withinLimit, type Call } from './call.ts';
+import {
+  actionsOf,
+  callOpsgenie,
+  descriptionOf,
+  responderOf,
+  splitList,
+  tagsOf,
+  withinLimit,
+  type Call,
+} from './call.ts';
 
 export const opsgenie: IntegrationDefinition = defineIntegration(schema, (job) => {
   const { api_url: apiUrl, api_key: apiKey } = job.settings;
   return callOpsgenie(job, `${withSlash(apiUrl)}v2/alerts`, apiKey, callsOf(job));
 });
 
-function callsOf({ settings, notification, dedupKey }: SendJobFor<typeof schema>): readonly Call[] {
+function callsOf(job: SendJobFor<typeof schema>): readonly Call[] {
+  const { settings, notification, dedupKey } = job;
   const alias = dedupKey();
   const source = withinLimit('source', settings.source);
-  const description = withinLimit('description', settings.description);
+  const description = descriptionOf(job, settings.description);
   if (notification.status === 'resolved') {
     return [['POST', `/${alias}/close?identifierType=alias`, { source }]];
   }

@@ -1,17 +1,23 @@
 /** Sends events to PagerDuty (docs/spec/integrations.md 5.4) for both Alertmanager and Grafana. */
-import { utf8Length } from '@tocsin/wire';
 import type { SendJob } from '../../define-integration.ts';
 import { deliveryOf, withErrorContext } from '../../delivery.ts';
 import { goJson, omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts';
 import type { Delivery } from '../../integration.ts';
 import { errorTexts } from '../../http/error-texts.ts';
-import { truncateCodePoints } from '../../truncate.ts';
+import { detailsCutter } from './details.ts';
+import {
+  bytes,
+  codePoints,
+  fits,
+  longestWithin,
+  shortenedNote,
+  textWithin,
+  withoutListedCount,
+  SHORTENED_IMAGES_MAX,
+} from '../../message-size.ts';
 
 const SUMMARY_CODE_POINTS_MAX = 1024;
 const EVENT_BYTES_MAX = 512_000;
-const TOO_LARGE: GoJson = {
-  error: 'Custom details have been removed because the original event exceeds the maximum size of 512KB',
-};
 
 /** An incident in the Events API v2. */
 interface Incident {
@@ -35,36 +41,48 @@ export const postIncident = (
   incident: Incident,
   details: GoJson,
 ): Promise<Delivery> =>
-  postEvent(job, url, 'PagerDuty', details, (shown) => ({
+  postEvent(job, url, 'PagerDuty', { summary: incident.summary, details }, (shown) => ({
     routing_key: incident.routingKey,
     dedup_key: job.dedupKey(),
     event_action: actionOf(job),
     payload: {
-      summary: summaryOf(incident.summary),
+      summary: shown.summary,
       // PagerDuty refuses events without a source.
       source: incident.source || 'Alertmanager',
       severity: incident.severity,
       class: omitEmpty(incident.class),
       component: omitEmpty(incident.component),
       group: omitEmpty(incident.group),
-      custom_details: shown,
+      custom_details: shown.details,
     },
     client: omitEmpty(incident.client),
     client_url: omitEmpty(incident.clientUrl),
-    images: omitEmptyList(incident.images),
+    images: omitEmptyList(incident.images.slice(0, shown.imagesMax)),
     links: omitEmptyList(incident.links),
   }));
 
-/** Sends the event. If it is too large for PagerDuty, the details are left out. Rejects with AppError. */
+interface Content {
+  readonly summary: string;
+  readonly details: GoJson;
+}
+
+/** Sends the event. If it is too large for PagerDuty, the details are shortened. Rejects with AppError. */
 export async function postEvent(
-  { send, context }: SendJob,
+  job: SendJob,
   url: string,
   api: string,
-  details: GoJson,
-  eventOf: (details: GoJson) => GoJson,
+  content: Content,
+  eventOf: (shown: Content & { readonly imagesMax: number }) => GoJson,
 ): Promise<Delivery> {
-  const whole = goJson(eventOf(details));
-  const body = utf8Length(whole) < EVENT_BYTES_MAX ? whole : goJson(eventOf(TOO_LARGE));
+  const { send, context } = job;
+  const limit = bytes(EVENT_BYTES_MAX - 1);
+  const summary = textWithin(job, codePoints(SUMMARY_CODE_POINTS_MAX), content.summary);
+  let body = goJson(eventOf({ summary, details: content.details, imagesMax: Infinity }));
+  if (!fits(body, limit)) {
+    const cut = detailsCutter(content.details, shortenedNote(job));
+    const shown = { summary: withoutListedCount(summary).trimEnd(), imagesMax: SHORTENED_IMAGES_MAX };
+    body = longestWithin(limit, limit.max, (length) => goJson(eventOf({ details: cut(length), ...shown })));
+  }
   const headers = { 'Content-Type': 'application/json' };
   const answer = await withErrorContext(
     `failed to post message to ${api}`,
@@ -75,4 +93,3 @@ export async function postEvent(
 
 export const actionOf = ({ notification }: SendJob): string =>
   notification.status === 'firing' ? 'trigger' : 'resolve';
-export const summaryOf = (text: string): string => truncateCodePoints(text, SUMMARY_CODE_POINTS_MAX);

@@ -64,8 +64,13 @@ describe('PagerDuty events', () => {
     });
     expect(bodiesOf(sent)[0]).toMatchObject({
       payload: {
-        summary: `${'x'.repeat(1023)}…`,
-        custom_details: { error: expect.stringContaining('exceeds the maximum size of 512KB') as string },
+        summary: expect.stringMatching(/^x{950,957}…\n\nThis message is shortened/) as string,
+        custom_details: {
+          firing: [{ labels: { instance: 'a' } }],
+          num_firing: 1,
+          large: expect.stringMatching(/^é+…$/) as string,
+          shortened: 'This message is shortened; alerts in total: 1 firing, 0 resolved',
+        },
       },
     });
   });

@@ -9,7 +9,7 @@ import { AppError } from '@tocsin/kernel';
 import { defineIntegration, type IntegrationDefinition, type SendJobFor } from '../../define-integration.ts';
 import { omitEmpty } from '../../go-json.ts';
 import type { Delivery } from '../../integration.ts';
-import { actionOf, postEvent, postIncident, summaryOf } from './event.ts';
+import { actionOf, postEvent, postIncident } from './event.ts';
 
 const V1_URL = 'https://events.pagerduty.com/generic/2010-04-15/create_event.json';
 
@@ -32,11 +32,12 @@ export const pagerduty: IntegrationDefinition = defineIntegration(schema, (job) 
 function postV1(job: SendJobFor<typeof schema>): Promise<Delivery> {
   const { settings, notification, dedupKey } = job;
   const isFiring = notification.status === 'firing';
-  return postEvent(job, V1_URL, 'PagerDuty v1', settings.details, (details) => ({
+  const content = { summary: settings.description, details: settings.details };
+  return postEvent(job, V1_URL, 'PagerDuty v1', content, ({ summary, details }) => ({
     service_key: settings.service_key,
     incident_key: dedupKey(),
     event_type: actionOf(job),
-    description: summaryOf(settings.description),
+    description: summary,
     event_action: '',
     payload: null,
     client: isFiring ? omitEmpty(settings.client) : undefined,

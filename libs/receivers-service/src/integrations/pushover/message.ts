@@ -1,5 +1,7 @@
 /** Applies Pushover's limits to messages of both Alertmanager and Grafana. */
+import type { Message } from '../../define-integration.ts';
 import { truncateCodePoints } from '../../truncate.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 export const PUSHOVER_URL = 'https://api.pushover.net/1/messages.json';
 
@@ -10,9 +12,9 @@ interface Texts {
 }
 
 /** Pushover rejects messages without text. */
-export const withinLimits = ({ title, message, url }: Texts): Texts => ({
+export const withinLimits = (job: Message, { title, message, url }: Texts): Texts => ({
   title: truncateCodePoints(title, 250),
-  message: truncateCodePoints(message, 1024).trim() || '(no details)',
+  message: textWithin(job, codePoints(1024), message).trim() || '(no details)',
   url: truncateCodePoints(url, 512),
 });
 

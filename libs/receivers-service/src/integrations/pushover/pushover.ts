@@ -12,7 +12,7 @@ import { PUSHOVER_URL, repetitionOf, withinLimits } from './message.ts';
 
 export const pushover: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, send, context } = job;
-  const { title, message, url } = withinLimits(settings);
+  const { title, message, url } = withinLimits(job, settings);
   const { retry, expire } = repetitionOf(settings.retry / 1000, settings.expire / 1000);
   const query = formatForm([
     ['token', settings.token],

@@ -15,6 +15,7 @@ import type { Delivery } from '../../integration.ts';
 import { postJson } from '../../http/post-json.ts';
 import { truncateCodePoints } from '../../truncate.ts';
 import { slackDelivery } from './answer.ts';
+import { attachmentText } from './attachment-text.ts';
 
 /** The method of the Web API that posts a message, on any host. */
 const POST_MESSAGE = /\/chat\.postMessage(?=\/?(?:\?|$))/;
@@ -79,7 +80,7 @@ const post = (
   return postJson(
     job,
     url,
-    { ...place, ...messageOf(job.settings) },
+    { ...place, ...messageOf(job.settings, attachmentText(job, job.settings.text)) },
     {
       secretHeaders: token === '' ? {} : { Authorization: `Bearer ${token}` },
       answerBytesMax: CHAT_ANSWER_BYTES_MAX,
@@ -87,7 +88,7 @@ const post = (
   );
 };
 
-const messageOf = (settings: Settings): Readonly<Record<string, GoJson>> => ({
+const messageOf = (settings: Settings, text: string): Readonly<Record<string, GoJson>> => ({
   username: omitEmpty(settings.username),
   icon_emoji: omitEmpty(settings.icon_emoji),
   icon_url: omitEmpty(settings.icon_url),
@@ -98,7 +99,7 @@ const messageOf = (settings: Settings): Readonly<Record<string, GoJson>> => ({
       title: omitEmpty(truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX)),
       title_link: omitEmpty(settings.title_link),
       pretext: omitEmpty(settings.pretext),
-      text: settings.text,
+      text,
       fallback: settings.fallback,
       callback_id: settings.callback_id,
       fields: omitEmptyList(

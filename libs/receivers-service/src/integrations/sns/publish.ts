@@ -2,6 +2,7 @@
 import { contentHash } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
+import { utf8Length } from '@tocsin/wire';
 import { awsErrorOf, awsHost } from '../../aws/answers.ts';
 import { credentialsOf, type Sigv4Settings } from '../../aws/credentials.ts';
 import { signatureHeaders } from '../../aws/signature.ts';
@@ -10,8 +11,11 @@ import { deliveryOf, withErrorContext } from '../../delivery.ts';
 import { formatForm } from '../../http/form.ts';
 import type { Delivery } from '../../integration.ts';
 import { cutBytes } from '../../truncate.ts';
+import { bytes, textWithin } from '../../message-size.ts';
 
 const BYTES_MAX = { subject: 100, sms: 1_600, message: 256 * 1024 };
+/** This leaves space for the attributes `truncated` and `subject_truncated`. */
+const OWN_ATTRIBUTES_BYTES = 64;
 
 interface SnsSettings {
   readonly api_url: string;
@@ -51,17 +55,21 @@ export async function publish(settings: SnsSettings, job: SendJob): Promise<Deli
 /** SNS refuses messages that have attributes with other names. */
 const ATTRIBUTE_NAME = /^(?!aws\.|amazon\.|\.)(?!.*\.\.)[\w.-]{1,256}(?<!\.)$/i;
 
-function fieldsOf(
-  settings: SnsSettings,
-  { dedupKey, rendering }: SendJob,
-): readonly (readonly [string, string])[] {
+function fieldsOf(settings: SnsSettings, job: SendJob): readonly (readonly [string, string])[] {
+  const { dedupKey, rendering } = job;
   const { topic_arn: topic, target_arn: target, phone_number: phone } = settings;
-  const message = cutBytes(settings.message, phone === '' ? BYTES_MAX.message : BYTES_MAX.sms);
   const given = [...settings.attributes].filter(([, value]) => value !== '');
   const attributes = new Map(given.filter(([name]) => ATTRIBUTE_NAME.test(name)));
   for (const [name] of given)
     if (!attributes.has(name))
       rendering.correct(`attributes: ${goQuote(name)} is not a valid name and was left out`);
+  // The name, type and value of each attribute count as part of the message.
+  const max = [...attributes].reduce(
+    (left, [name, value]) => left - utf8Length(`${name}String${value}`),
+    BYTES_MAX.message - OWN_ATTRIBUTES_BYTES,
+  );
+  const message =
+    phone === '' ? textWithin(job, bytes(max), settings.message) : cutBytes(settings.message, BYTES_MAX.sms);
   if (message !== settings.message) attributes.set('truncated', 'true');
   // SNS rejects subjects with line breaks.
   const line = settings.subject.replace(/[\u0000-\u001f\u007f]+/g, ' ');

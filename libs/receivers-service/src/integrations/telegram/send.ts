@@ -4,8 +4,8 @@ import { answerFields, fieldsIn, refusalIn, type AnswerFields } from '../../http
 import { deliveryOf, masked, type HttpAnswer } from '../../delivery.ts';
 import type { Delivery } from '../../integration.ts';
 import { postJson, type Sender } from '../../http/post-json.ts';
-import { truncateCodePoints } from '../../truncate.ts';
 import { truncateHtml } from './truncate-html.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 const TEXT_CODE_POINTS_MAX = 4096;
 
@@ -38,15 +38,19 @@ export async function sendToTelegram(job: SendJob, message: TelegramMessage): Pr
 const postMap = (sender: Sender, url: string, fields: TelegramFields): Promise<HttpAnswer> =>
   postJson(sender, url, new Map(Object.entries(fields)));
 
-function post(sender: Sender, message: TelegramMessage): Promise<HttpAnswer> {
+function post(job: SendJob, message: TelegramMessage): Promise<HttpAnswer> {
   const { url, text, parseMode, fields, post: send = postMap } = message;
-  const cut = parseMode === 'HTML' ? truncateHtml : truncateCodePoints;
   const members = {
     ...fields,
     parse_mode: parseMode === '' ? undefined : parseMode,
-    text: cut(text, TEXT_CODE_POINTS_MAX),
+    text: textWithin(
+      job,
+      codePoints(TEXT_CODE_POINTS_MAX),
+      text,
+      parseMode === 'HTML' ? { cut: truncateHtml } : {},
+    ),
   };
-  return send(sender, url, members);
+  return send(job, url, members);
 }
 
 function deliveryIn(answer: HttpAnswer, now: number): Delivery {

@@ -6,7 +6,7 @@ const MARK = '…';
 
 /** Returns at most `max` code points, including the mark and the closing tags. */
 export function truncateHtml(html: string, max: number): string {
-  if (html.length <= max || Array.from(html).length <= max) return html;
+  if (html.length <= max || (html.length <= 2 * max && Array.from(html).length <= max)) return html;
   let kept = '';
   let size = MARK.length;
   /** Tags that close all open elements. */

@@ -8,7 +8,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../define-inte
 import { deliveryOf } from '../../delivery.ts';
 import { goJson } from '../../go-json.ts';
 import { escapePath, withSlash } from '../../http/http-url.ts';
-import { truncateCodePoints } from '../../truncate.ts';
+import { codePoints, textWithin } from '../../message-size.ts';
 
 const STATE_MESSAGE_CODE_POINTS_MAX = 20_480;
 
@@ -19,7 +19,7 @@ export const victorops: IntegrationDefinition = defineIntegration(schema, async 
     ['message_type', notification.status === 'firing' ? settings.message_type : 'RECOVERY'],
     ['entity_id', dedupKey()],
     ['entity_display_name', settings.entity_display_name],
-    ['state_message', truncateCodePoints(settings.state_message, STATE_MESSAGE_CODE_POINTS_MAX)],
+    ['state_message', textWithin(job, codePoints(STATE_MESSAGE_CODE_POINTS_MAX), settings.state_message)],
     ['monitoring_tool', settings.monitoring_tool],
   ]);
   const answer = await send({

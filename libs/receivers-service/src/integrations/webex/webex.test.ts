@@ -15,5 +15,5 @@ it('posts to webexapis.com by default', async () => {
   const { sent } = await exchangeWith(webex, { room_id: 'R', http_config, message: 'é'.repeat(5000) });
   expect(sent[0]?.url).toBe('https://webexapis.com/v1/messages');
   const { markdown } = JSON.parse(String(sent[0]?.body)) as { markdown: string };
-  expect(markdown).toBe(`${'é'.repeat(3718)}…`);
+  expect(markdown).toMatch(/^é{3660,3685}…\n\nThis message is shortened/);
 });

@@ -8,14 +8,14 @@ import { defineIntegration, type IntegrationDefinition } from '../../define-inte
 import { deliveryOf } from '../../delivery.ts';
 import { omitEmpty } from '../../go-json.ts';
 import { postJson } from '../../http/post-json.ts';
-import { truncateBytes } from '../../truncate.ts';
+import { bytes, textWithin } from '../../message-size.ts';
 
 const MESSAGE_BYTES_MAX = 7439;
 
 export const webex: IntegrationDefinition = defineIntegration(schema, async (job) => {
   const { settings, context } = job;
   const answer = await postJson(job, settings.api_url, {
-    markdown: truncateBytes(settings.message, MESSAGE_BYTES_MAX),
+    markdown: textWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message),
     roomId: omitEmpty(settings.room_id),
   });
   return deliveryOf(answer, context.clock.wall());

@@ -13,8 +13,8 @@ export function webhookPayload(
   { notification, truncatedAlerts, rendering }: Message,
   version: '1' | '4',
   alerts: readonly string[] = notification.alerts.map(alertJson),
+  notice: string = noticeOf(rendering),
 ): string {
-  const notice = noticeOf(rendering);
   const { receiver, status, reason, groupLabels, commonLabels, commonAnnotations } = notification;
   return (
     `{"receiver":${goJsonString(receiver)},"status":"${status}"` +

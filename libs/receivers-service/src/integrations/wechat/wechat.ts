@@ -7,13 +7,13 @@ import { wechat as schema } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../define-integration.ts';
 import { omitEmpty } from '../../go-json.ts';
 import { withSlash } from '../../http/http-url.ts';
-import { truncateBytes } from '../../truncate.ts';
 import { APP_TEXT_BYTES_MAX, sendAsApp } from './app-message.ts';
+import { bytes, textWithin } from '../../message-size.ts';
 
 export const wechat: IntegrationDefinition = defineIntegration(schema, (job) => {
   const { settings } = job;
   const { message_type: type } = settings;
-  const message = truncateBytes(settings.message, APP_TEXT_BYTES_MAX);
+  const message = textWithin(job, bytes(APP_TEXT_BYTES_MAX), settings.message);
   const app = {
     apiUrl: withSlash(settings.api_url),
     corpId: settings.corp_id,

@@ -3,14 +3,17 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { errcodeDelivery } from '../../../http/errcode-answer.ts';
 import { formatForm } from '../../../http/form.ts';
 import { ruleListUrl } from '../../../grafana-message.ts';
-import { jsonWithin } from '../../../http/post-json.ts';
+import { truncateCodePoints } from '../../../truncate.ts';
+import { bytes, jsonWithin } from '../../../message-size.ts';
 
 /** DingTalk refuses larger messages. */
 const MESSAGE_BYTES_MAX = 20_000;
+/** A longer title would leave no space for the text. */
+const TITLE_CODE_POINTS_MAX = 1024;
 
 export const dingding: IntegrationDefinition = defineIntegration(grafana.dingding, async (job) => {
   const { settings, notification, context } = job;
-  const { title, message } = settings;
+  const title = truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX);
   // Opens the link in the browser instead of a side panel of the client.
   const query = formatForm([
     ['pc_slide', 'false'],
@@ -21,7 +24,7 @@ export const dingding: IntegrationDefinition = defineIntegration(grafana.dingdin
     method: 'POST',
     url: settings.url,
     headers: { 'Content-Type': 'application/json' },
-    body: jsonWithin(MESSAGE_BYTES_MAX, message, (text) =>
+    body: jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (text) =>
       settings.msgType === 'actionCard'
         ? { actionCard: { singleTitle: 'More', singleURL: url, text, title }, msgtype: 'actionCard' }
         : { link: { messageUrl: url, text, title }, msgtype: 'link' },

@@ -4,6 +4,7 @@ import { deliveryOf } from '../../../delivery.ts';
 import { goJson, omitEmpty } from '../../../go-json.ts';
 import { GRAFANA_COLOURS, GRAFANA_ICON, grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
+import { codePoints, textWithin } from '../../../message-size.ts';
 
 const CONTENT_CODE_POINTS_MAX = 2000;
 const DESCRIPTION_CODE_POINTS_MAX = 4096;
@@ -27,14 +28,14 @@ export const discord: IntegrationDefinition = defineIntegration(grafana.discord,
     headers: { 'Content-Type': 'application/json' },
     body: goJson({
       username: settings.use_discord_username ? undefined : 'Grafana',
-      content: isInside ? '' : truncateCodePoints(settings.message, CONTENT_CODE_POINTS_MAX),
+      content: isInside ? '' : textWithin(job, codePoints(CONTENT_CODE_POINTS_MAX), settings.message),
       avatar_url: omitEmpty(settings.avatar_url),
       embeds: [
         {
           title: truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX),
           type: 'rich',
           description: isInside
-            ? truncateCodePoints(settings.message, DESCRIPTION_CODE_POINTS_MAX)
+            ? textWithin(job, codePoints(DESCRIPTION_CODE_POINTS_MAX), settings.message)
             : undefined,
           url: ruleListUrl(data),
           color,

@@ -3,15 +3,19 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import type { GoJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
-import { jsonWithin } from '../../../http/post-json.ts';
+import { truncateCodePoints } from '../../../truncate.ts';
+import { bytes, jsonWithin } from '../../../message-size.ts';
 
 /** Google Chat refuses larger messages. */
 const MESSAGE_BYTES_MAX = 32_000;
+/** A longer title would leave no space for the text. */
+const TITLE_CODE_POINTS_MAX = 1024;
 
 export const googlechat: IntegrationDefinition = defineIntegration(grafana.googlechat, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const now = context.clock.wall();
+  const title = truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX);
   const url = ruleListUrl(data);
   const hasButton = !settings.hide_open_button && /^https?:\/\//.test(url);
   const widgetsWith = (message: string): readonly GoJson[] => [
@@ -35,12 +39,14 @@ export const googlechat: IntegrationDefinition = defineIntegration(grafana.googl
     method: 'POST',
     url: settings.url,
     headers: { 'Content-Type': 'application/json; charset=UTF-8' },
-    body: jsonWithin(MESSAGE_BYTES_MAX, settings.message, (message) => ({
-      previewText: settings.title,
-      fallbackText: settings.title,
+    body: jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (message, imagesMax) => ({
+      previewText: title,
+      fallbackText: title,
       cards: [
-        { header: { title: settings.title }, sections: [{ widgets: widgetsWith(message) }] },
-        ...(screenshots.length === 0 ? [] : [{ header: { title: 'Screenshots' }, sections: screenshots }]),
+        { header: { title }, sections: [{ widgets: widgetsWith(message) }] },
+        ...(screenshots.length === 0
+          ? []
+          : [{ header: { title: 'Screenshots' }, sections: screenshots.slice(0, imagesMax) }]),
       ],
     })).text,
   });

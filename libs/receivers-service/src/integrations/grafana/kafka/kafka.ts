@@ -9,8 +9,12 @@ import { decodeUtf8 } from '@tocsin/wire';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf, type HttpAnswer } from '../../../delivery.ts';
 import { uriEscape } from '../../../http/form.ts';
-import { goJson } from '../../../go-json.ts';
+import { goJson, type GoJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { bytes, jsonWithin } from '../../../message-size.ts';
+
+/** By default, brokers refuse a batch of records above 1 MiB. */
+const RECORD_BYTES_MAX = 1_000_000;
 
 export const kafka: IntegrationDefinition = defineIntegration(grafana.kafka, async (job) => {
   const { settings, context } = job;
@@ -18,15 +22,16 @@ export const kafka: IntegrationDefinition = defineIntegration(grafana.kafka, asy
   const images = data.alerts.flatMap(({ imageURL }) =>
     imageURL === '' ? [] : [{ type: 'image', src: imageURL }],
   );
-  const record = {
+  const recordWith = (details: string, imagesMax: number): GoJson => ({
     description: settings.description,
     client: 'Grafana',
-    details: settings.details || undefined,
+    details: details || undefined,
     alert_state: data.status === 'firing' ? 'alerting' : 'ok',
     client_url: ruleListUrl(data),
-    contexts: images.length === 0 ? undefined : images,
+    contexts: images.length === 0 ? undefined : images.slice(0, imagesMax),
     incident_key: job.dedupKey(),
-  };
+  });
+  const record = jsonWithin(job, bytes(RECORD_BYTES_MAX), settings.details, recordWith);
   const [proxy, topic] = [settings.kafkaRestProxy.replace(/\/+$/, ''), uriEscape(settings.kafkaTopic)];
   const isV3 = settings.apiVersion === 'v3';
   const answer = await job.send({

@@ -7,7 +7,14 @@ import {
 } from '../../../define-integration.ts';
 import { omitEmptyList, type GoJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
-import { callOpsgenie, responderOf, tagsOf, withinLimit, type Call } from '../../opsgenie/call.ts';
+import {
+  callOpsgenie,
+  descriptionOf,
+  responderOf,
+  tagsOf,
+  withinLimit,
+  type Call,
+} from '../../opsgenie/call.ts';
 
 const source = 'Grafana';
 
@@ -34,7 +41,7 @@ function callsOf(job: SendJobFor<typeof grafana.opsgenie>): readonly Call[] {
   const alert = {
     alias,
     message: withinLimit('message', settings.message),
-    description: withinLimit('description', settings.description),
+    description: descriptionOf(job, settings.description),
     details,
     source,
     responders: omitEmptyList(settings.responders.flatMap(responderOf)),

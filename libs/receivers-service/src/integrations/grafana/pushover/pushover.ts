@@ -13,7 +13,7 @@ export const pushover: IntegrationDefinition = defineIntegration(grafana.pushove
   const isFiring = notification.status === 'firing';
   const priority = isFiring ? settings.priority : settings.okPriority;
   const sound = isFiring ? settings.sound : settings.okSound;
-  const { title, message, url } = withinLimits({ ...settings, url: ruleListUrl(notification) });
+  const { title, message, url } = withinLimits(job, { ...settings, url: ruleListUrl(notification) });
   const { retry, expire } = repetitionOf(settings.retry, settings.expire);
   const fields: readonly (readonly [string, string])[] = [
     ['user', settings.userKey],

@@ -2,11 +2,13 @@ import { grafana } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { uriEscape } from '../../../http/form.ts';
-import { goJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { bytes, jsonWithin } from '../../../message-size.ts';
 
 /** In seconds. Sensu requires an interval, even though events are not sent regularly. */
 const INTERVAL = 86_400;
+/** The default of Sensu's `api-request-limit`. */
+const EVENT_BYTES_MAX = 512_000;
 
 export const sensugo: IntegrationDefinition = defineIntegration(grafana.sensugo, async (job) => {
   const { settings, context } = job;
@@ -19,18 +21,18 @@ export const sensugo: IntegrationDefinition = defineIntegration(grafana.sensugo,
     url: `${settings.url.replace(/\/+$/, '')}/api/core/v2/namespaces/${uriEscape(settings.namespace)}/events`,
     headers: { 'Content-Type': 'application/json' },
     secretHeaders: { Authorization: `Key ${settings.apikey}` },
-    body: goJson({
+    body: jsonWithin(job, bytes(EVENT_BYTES_MAX), settings.message, (output) => ({
       check: {
         handlers: settings.handler === '' ? [] : [settings.handler],
         interval: INTERVAL,
         issued: Math.floor(now / 1000),
         metadata: { labels: { imageURL, ruleURL }, name: settings.check },
-        output: settings.message,
+        output,
         status: data.status === 'firing' ? 2 : 0,
       },
       entity: { metadata: { name: settings.entity, namespace: settings.namespace } },
       ruleUrl: ruleURL,
-    }),
+    })).text,
   });
   return deliveryOf(answer, now);
 });

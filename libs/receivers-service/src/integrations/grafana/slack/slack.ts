@@ -9,6 +9,7 @@ import { goJson, omitEmpty, type GoJson } from '../../../go-json.ts';
 import { GRAFANA_ICON, grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
 import { slackDelivery } from '../../slack/answer.ts';
+import { attachmentText } from '../../slack/attachment-text.ts';
 
 const TITLE_CODE_POINTS_MAX = 1024;
 const FOOTER_CODE_POINTS_MAX = 300;
@@ -44,7 +45,7 @@ function messageOf(job: SlackJob): GoJson {
       {
         title,
         title_link: sources.size === 1 && source !== '' ? source : ruleListUrl(data),
-        text: settings.text,
+        text: attachmentText(job, settings.text),
         fallback: title,
         image_url: data.alerts.find(({ imageURL }) => imageURL !== '')?.imageURL,
         footer: truncateCodePoints(settings.footer, FOOTER_CODE_POINTS_MAX),

@@ -19,7 +19,7 @@ export const teams: IntegrationDefinition = defineIntegration(grafana.teams, asy
     imageURL === '' ? [] : [{ type: 'Image', url: imageURL }],
   );
   const button = { type: 'Action.OpenUrl', title: 'View URL', url: ruleListUrl(data) };
-  const message = teamsMessage(settings.message, (text) => ({
+  const message = teamsMessage(job, settings.message, (text, imagesMax) => ({
     attachments: [
       {
         content: {
@@ -29,7 +29,7 @@ export const teams: IntegrationDefinition = defineIntegration(grafana.teams, asy
           body: [
             heading,
             { type: 'TextBlock', text, wrap: true },
-            ...(images.length === 0 ? [] : [{ type: 'ImageSet', images }]),
+            ...(images.length === 0 ? [] : [{ type: 'ImageSet', images: images.slice(0, imagesMax) }]),
             { type: 'ActionSet', actions: [button] },
           ],
           msTeams: { width: 'Full' },

@@ -4,17 +4,21 @@ import { deliveryOf } from '../../../delivery.ts';
 import { formatForm } from '../../../http/form.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
 import { truncateBytes } from '../../../truncate.ts';
+import { bytes, textWithin } from '../../../message-size.ts';
 
 const TEXT_BYTES_MAX = 3500;
+/** A longer title would leave no space for the text. */
+const TITLE_BYTES_MAX = 1024;
 const API_URL = 'https://msgapi.threema.ch/send_simple';
 
 export const threema: IntegrationDefinition = defineIntegration(grafana.threema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
   const images = data.alerts.flatMap(({ imageURL }) => (imageURL === '' ? [] : [`*Image:* ${imageURL}\n`]));
-  const text =
-    `${data.status === 'firing' ? '⚠️' : '✅'} ${settings.title}\n\n` +
-    `*Message:*\n${settings.description}\n*URL:* ${ruleListUrl(data)}\n${images.join('')}`;
+  const build = (description: string, imagesMax: number): string =>
+    `${data.status === 'firing' ? '⚠️' : '✅'} ${truncateBytes(settings.title, TITLE_BYTES_MAX)}\n\n` +
+    `*Message:*\n${description}\n*URL:* ${ruleListUrl(data)}\n${images.slice(0, imagesMax).join('')}`;
+  const text = textWithin(job, bytes(TEXT_BYTES_MAX), settings.description, { build });
   const answer = await job.send({
     method: 'POST',
     url: API_URL,
@@ -23,6 +27,7 @@ export const threema: IntegrationDefinition = defineIntegration(grafana.threema,
       ['from', settings.gateway_id],
       ['to', settings.recipient_id],
       ['secret', settings.api_secret],
+      // The addresses of a few images can be too long by themselves.
       ['text', truncateBytes(text, TEXT_BYTES_MAX)],
     ]),
   });

@@ -3,7 +3,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
-import { truncateCodePoints } from '../../../truncate.ts';
+import { codePoints, textWithin } from '../../../message-size.ts';
 
 const DESCRIPTION_CODE_POINTS_MAX = 20_480;
 
@@ -22,7 +22,7 @@ export const victorops: IntegrationDefinition = defineIntegration(grafana.victor
       image_url: data.alerts.find(({ imageURL }) => imageURL !== '')?.imageURL,
       message_type: data.status === 'firing' ? settings.messageType : 'RECOVERY',
       monitoring_tool: `Grafana v${data.appVersion}`,
-      state_message: truncateCodePoints(settings.description, DESCRIPTION_CODE_POINTS_MAX),
+      state_message: textWithin(job, codePoints(DESCRIPTION_CODE_POINTS_MAX), settings.description),
       timestamp: Math.floor(now / 1000),
     }),
   });

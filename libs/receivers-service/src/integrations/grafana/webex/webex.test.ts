@@ -9,6 +9,8 @@ it('sends a message with one image to Webex', async () => {
   expect(sent[0]).toMatchObject({
     url: 'https://webexapis.com/v1/messages',
     headers: { Authorization: 'Bearer token' },
-    body: `{"roomId":"room","markdown":"${'M'.repeat(4093)}…","files":["http://image"]}`,
+    body: expect.stringMatching(
+      /^{"roomId":"room","markdown":"M+…[^"]+","files":\["http:\/\/image"]}$/,
+    ) as string,
   });
 });

@@ -3,7 +3,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson } from '../../../go-json.ts';
 import { grafanaDataOf } from '../../../grafana-message.ts';
-import { truncateBytes } from '../../../truncate.ts';
+import { bytes, textWithin } from '../../../message-size.ts';
 
 const MESSAGE_BYTES_MAX = 4096;
 
@@ -18,7 +18,7 @@ export const webex: IntegrationDefinition = defineIntegration(grafana.webex, asy
     secretHeaders: { Authorization: `Bearer ${settings.bot_token}` },
     body: goJson({
       roomId: settings.room_id,
-      markdown: truncateBytes(settings.message, MESSAGE_BYTES_MAX),
+      markdown: textWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message),
       files: image === undefined ? undefined : [image],
     }),
   });

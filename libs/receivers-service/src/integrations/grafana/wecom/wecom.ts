@@ -3,8 +3,8 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { errcodeDelivery } from '../../../http/errcode-answer.ts';
 import { withSlash } from '../../../http/http-url.ts';
 import { postJson } from '../../../http/post-json.ts';
-import { truncateBytes } from '../../../truncate.ts';
 import { APP_TEXT_BYTES_MAX, sendAsApp } from '../../wechat/app-message.ts';
+import { bytes, textWithin } from '../../../message-size.ts';
 
 const ROBOT_MARKDOWN_BYTES_MAX = 4096;
 
@@ -13,7 +13,7 @@ export const wecom: IntegrationDefinition = defineIntegration(grafana.wecom, asy
   const { title, message, msgtype } = settings;
   const whole = msgtype === 'markdown' ? `# ${title}\n${message}\n` : `${title}\n${message}`;
   const isLong = settings.url !== '' && msgtype === 'markdown';
-  const content = truncateBytes(whole, isLong ? ROBOT_MARKDOWN_BYTES_MAX : APP_TEXT_BYTES_MAX);
+  const content = textWithin(job, bytes(isLong ? ROBOT_MARKDOWN_BYTES_MAX : APP_TEXT_BYTES_MAX), whole);
   const body = { msgtype, [msgtype]: { content } };
   if (settings.url !== '')
     return errcodeDelivery(await postJson(job, settings.url, body), context.clock.wall());
