@@ -13,6 +13,7 @@ import {
   filesIn,
   isTextRow,
   readIntegrationJson,
+  withinMaxAlerts,
   type IntegrationSchema,
   type SettingMap,
   type SettingRows,
@@ -108,7 +109,7 @@ function read<S extends SettingRows>(
   const maxAlerts = Number(settings.get('max_alerts') ?? settings.get('maxAlerts') ?? 0);
   return {
     notify: async (request, context) => {
-      const kept = maxAlerts > 0 ? request.alerts.slice(0, maxAlerts) : request.alerts;
+      const kept = withinMaxAlerts(request.alerts, maxAlerts, ({ endsAt }) => endsAt === undefined);
       const shown =
         kept.length > SLICE_LENGTH
           ? await mapInSlices(kept, context.timers, shownAlertOf)

@@ -40,11 +40,15 @@ it('is firing if only omitted alerts fire', async () => {
 it.each([
   ['webhook', { max_alerts: 1 }, { status: 'firing' }],
   ['incidentio', { max_alerts: 1 }, { status: 'firing' }],
-  ['grafana/webhook', { maxAlerts: 1 }, { status: 'firing', state: 'alerting' }],
-])('is firing in %s if only alerts beyond max_alerts fire', async (type, limit, expected) => {
+  [
+    'grafana/webhook',
+    { maxAlerts: 1 },
+    { status: 'firing', state: 'alerting', title: '[FIRING:1] Down (a)' },
+  ],
+])('lists a firing alert in %s if only alerts beyond max_alerts fire', async (type, limit, expected) => {
   const request = requestWith({ alerts: [...resolvedRequest().alerts, ...requestWith().alerts] });
   expect(await bodyOf(type, request, limit)).toMatchObject({
-    alerts: [{ status: 'resolved' }],
+    alerts: [{ status: 'firing' }],
     truncatedAlerts: 1,
     ...expected,
   });

@@ -68,7 +68,7 @@ it('lists a firing alert among thousands that have ended, so that no receiver ca
   expect(lastRequest(alertmanager)?.omitted).toMatchObject({ firing: 0, resolved: 501 });
 });
 
-it('sends a firing alert beyond max_alerts along if all before it have ended', async () => {
+it('keeps a firing alert beyond max_alerts if all before it have ended', async () => {
   const alertmanager = await started({ webhook_configs: [{ url: 'http://hook.test', max_alerts: 10 }] });
   await alertmanager.post(...many(COUNT, alertmanager.time(MINUTE), { startsAt: alertmanager.time() }), {
     labels: { alertname: 'Down', instance: 'z' },
@@ -76,7 +76,7 @@ it('sends a firing alert beyond max_alerts along if all before it have ended', a
   });
   await alertmanager.run(90 * SECOND);
   expect(alertmanager.notified.at(-1)).toMatchObject({ reason: 'some alerts resolved', firing: ['z'] });
-  expect(lastRequest(alertmanager)).toMatchObject({ alerts: { length: 11 }, truncatedAlerts: COUNT - 10 });
+  expect(lastRequest(alertmanager)).toMatchObject({ alerts: { length: 10 }, truncatedAlerts: COUNT - 9 });
 });
 
 it('cuts the texts of a single alert that is too large', async () => {

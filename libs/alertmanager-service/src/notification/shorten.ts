@@ -7,12 +7,18 @@
  * - The log covers all alerts, so those that are left out now are not notified later. Changes therefore come first.
  * - One alert of each status and urgency is kept. A receiver that does not know the counts, such as an older
  *   release, then still finds the right status, and templates that look for the highest severity find it.
- * - `max_alerts` works as in Alertmanager: the first alerts are kept, and the message describes only those. But its
- *   status is firing if any alert fires.
+ * - `max_alerts` works as in Alertmanager: the first alerts are kept, and the message describes only those. But if
+ *   none of them fires, firing alerts are preferred.
  *
  * Why: docs/adr/0109-large-groups-and-the-order-of-work.md
  */
-import { isListed, type FlushAlert, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
+import {
+  isListed,
+  withinMaxAlerts,
+  type FlushAlert,
+  type IntegrationConfig,
+  type NflogEntry,
+} from '@tocsin/alerting';
 import {
   tooLargeNotice,
   type Label,
@@ -64,10 +70,7 @@ export function contentFor(
   // Older receivers calculate `truncatedAlerts` from the list, so they get all of it if that is cheap.
   const all = allWithin(alerts, MESSAGE_LIMIT);
   if (all !== undefined) return { alerts: all };
-  const kept = alerts.slice(0, max);
-  // The receivers need a firing alert for the status. They remove it, since they apply `max_alerts`, too.
-  const firing = alerts.find(({ isResolved }) => !isResolved);
-  if (firing !== undefined && !kept.includes(firing)) kept.push(firing);
+  const kept = withinMaxAlerts(alerts, max, ({ isResolved }) => !isResolved);
   return { truncatedAlerts: alerts.length - kept.length, ...shorten(kept, entry, limit) };
 }
 
