@@ -83,6 +83,8 @@ describe('a secret in a file', () => {
 });
 
 describe('a file that cannot be read', () => {
+  let repair = (): void => undefined;
+
   it('is named at the start, in failed notifications and in findings, until it exists', async () => {
     const files = new Map<string, string>();
     const alertmanager = await started(files);
@@ -130,11 +132,32 @@ describe('a file that cannot be read', () => {
     };
     const alertmanager = await started(new Map(), { readSecret });
     await alertmanager.post(down);
-    await alertmanager.run(20 * SECOND);
-    expect(alertmanager.decisions('gave-up')).toMatchObject([
-      { error: expect.stringContaining('/run/url: could not be read within 5 seconds') as string },
-    ]);
+    await alertmanager.run(80 * SECOND);
+    const [{ error = '' } = {}] = alertmanager.decisions('gave-up');
+    expect(error).toContain('/run/url: could not be read within 5 seconds');
+    expect(error).not.toContain('unrecoverable');
     expect(reads).toBe(1);
+  });
+
+  it.each([
+    ['hangs', () => new Promise<void>((resolve) => (repair = resolve))],
+    ['fails', () => Promise.reject(new AppError('unavailable', '/run/url: too many open files'))],
+  ])('is tried again within the flush if its disk %s for a while', async (_, fault) => {
+    let isBroken = false;
+    const readSecret = async (): Promise<string> => {
+      if (isBroken) await fault();
+      return 'http://sink/';
+    };
+    const alertmanager = await started(new Map(), { readSecret });
+    isBroken = true;
+    await alertmanager.post(down);
+    await alertmanager.run(17 * SECOND);
+    isBroken = false;
+    repair();
+    await alertmanager.run(10 * SECOND);
+    expect(alertmanager.notified).toHaveLength(1);
+    expect(alertmanager.decisions('attempted')[0]).toMatchObject({ status: 'retry', attempt: 1 });
+    expect(alertmanager.decisions('gave-up')).toEqual([]);
   });
 });
 

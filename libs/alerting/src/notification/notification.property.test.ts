@@ -23,7 +23,7 @@ const events: { readonly [Each in State]: fc.Arbitrary<EventOf[Each]> } = {
     fc.record({
       type: fc.constant('decide' as const),
       finding: fc.constantFrom('send' as const, 'log-end' as const, 'nothing' as const),
-      canSend: fc.boolean(),
+      fault: fc.constantFrom(undefined, undefined, 'retry' as const, 'failed' as const),
     }),
   ),
   sending: typed('delivered', 'failed', 'retry', 'outdated'),
@@ -67,7 +67,8 @@ describe('a notification', () => {
   it('lets other replicas send before it is retried', () => {
     always((steps) => {
       for (const { state, effects, after } of steps)
-        if (state === 'sending' && after.state !== 'done') expect(effects).toEqual(['release-lease']);
+        if (after.state === 'backing-off' || (state === 'sending' && after.state !== 'done'))
+          expect(effects).toEqual(['release-lease']);
     });
   });
 
@@ -94,7 +95,8 @@ describe('a notification', () => {
       const sent = steps.filter(({ effects }) => effects.includes('send')).length;
       const outdated = steps.filter((one) => typeOf(one) === 'outdated').length;
       const unreadable = steps.filter(
-        ({ state, effects }) => state === 'claiming' && effects.includes('give-up'),
+        ({ state, effects, after }) =>
+          state === 'claiming' && (effects.includes('give-up') || after.state === 'backing-off'),
       ).length;
       expect(steps.at(-1)?.after.attempts).toBe(sent - outdated + unreadable);
     });

@@ -90,8 +90,11 @@ interface Decide {
    * (docs/spec/alertmanager.md 6.3).
    */
   readonly finding: 'send' | 'log-end' | 'nothing';
-  /** False when a secret file cannot be read. The notification then fails at once, as in Alertmanager. */
-  readonly canSend: boolean;
+  /**
+   * Set if a secret file cannot be read. After a fault that may pass, such as a slow disk, the notification is
+   * retried. Otherwise it fails at once, as in Alertmanager.
+   */
+  readonly fault?: 'retry' | 'failed' | undefined;
 }
 
 /** What the service must do after a step, in this order. */
@@ -148,7 +151,9 @@ const transitions: Transitions = {
     if (event.finding === 'nothing') return done(from, now);
     if (event.finding === 'log-end') return done(from, now, 'log-end');
     const attempted = { ...from, attempts: from.attempts + 1, decidedAt: now };
-    return event.canSend ? go(attempted, 'sending', 'send') : done(attempted, undefined, 'give-up');
+    if (event.fault === 'failed') return done(attempted, undefined, 'give-up');
+    if (event.fault === 'retry') return go(attempted, 'backing-off', 'release-lease');
+    return go(attempted, 'sending', 'send');
   },
 
   sending: (from, { type }) => {

@@ -364,7 +364,7 @@ class NotificationRun {
     // A peer may have sent it while this replica waited in line. Then nobody needs to be asked.
     if (this.#permission === 'must-claim' && this.#isSentByPeer()) {
       this.#leaveDestination(undefined);
-      return this.#advance('claiming', { type: 'decide', finding: 'nothing', canSend: true });
+      return this.#advance('claiming', { type: 'decide', finding: 'nothing' });
     }
     const wait = { waitingSince: this.#waitingSince, isRetry: this.#notification.attempts > 0 };
     if (
@@ -414,12 +414,22 @@ class NotificationRun {
       this.#count();
     }
     if (finding === 'send') this.#spanOf(draft);
-    const settings = this.#settings;
-    const canSend = !(settings instanceof AppError);
-    if (!canSend) this.#outcome = { ...notSent(draft.id, 'other', settings.message), status: 'failed' };
-    this.#advance('claiming', { type: 'decide', finding, canSend });
-    if (this.#notification.state === 'done') this.#leaveDestination(undefined);
+    const fault = finding === 'send' ? this.#recordUnreadableFile(draft) : undefined;
+    this.#advance('claiming', { type: 'decide', finding, fault });
+    if (this.#notification.state !== 'sending') this.#leaveDestination(undefined);
     return undefined;
+  }
+
+  /** If a secret file could not be read, that is the outcome of this attempt. The next one reads the file again. */
+  #recordUnreadableFile(draft: Draft): 'retry' | 'failed' | undefined {
+    const error = this.#settings;
+    if (!(error instanceof AppError)) return undefined;
+    const status = error.isRetryable ? 'retry' : 'failed';
+    this.#settings = undefined;
+    this.#outcome = { ...notSent(draft.id, 'other', error.message), status };
+    if (status === 'retry')
+      recordAttempt(this.#deps, draft, this.#outcome, this.#notification.attempts + 1, 0, this.#span);
+    return status;
   }
 
   /**
