@@ -22,6 +22,8 @@ export interface IssuePlan {
   /** Ends with a slash. */
   readonly apiUrl: string;
   readonly searchUrl: string;
+  /** What the operator should change if Jira has removed the search at `searchUrl`. */
+  readonly searchAdvice: string;
   readonly jql: string;
   readonly toCreate: IssueFields;
   readonly toUpdate: IssueFields;
@@ -102,9 +104,22 @@ const write = (job: SendJob, method: 'POST' | 'PUT', url: string, fields: IssueF
       : { fields: new Map([...fields].filter(([name]) => !refused.has(name))) };
   });
 
-async function findIssue(job: SendJob, { searchUrl, jql }: IssuePlan): Promise<Issue | undefined> {
-  const found = await call(job, 'POST', searchUrl, { fields: ['status'], jql, maxResults: 2 });
-  const issues = listIn(found, 'issues');
+/** Jira Cloud has removed its old search and answers it with 410. The settings may not show that it is Jira Cloud. */
+async function search(job: SendJob, { apiUrl, jql, searchAdvice, searchUrl }: IssuePlan): Promise<Called> {
+  const query = { fields: ['status'], jql, maxResults: 2 };
+  try {
+    return await call(job, 'POST', searchUrl, query);
+  } catch (thrown) {
+    const newUrl = `${apiUrl.replace(/\/rest\/api\/[^/]+\/$/, '/rest/api/3/')}search/jql`;
+    if (!(thrown instanceof FailedStep) || thrown.failure.statusCode !== 410 || newUrl === searchUrl)
+      throw thrown;
+    job.rendering.correct(`Jira has removed its old search, so the new one was used; ${searchAdvice}`);
+    return call(job, 'POST', newUrl, query);
+  }
+}
+
+async function findIssue(job: SendJob, plan: IssuePlan): Promise<Issue | undefined> {
+  const issues = listIn(await search(job, plan), 'issues');
   const [issue] = issues as readonly {
     readonly key: string;
     readonly fields?: { readonly status?: { readonly statusCategory?: { readonly key?: string } } };

@@ -19,6 +19,7 @@ const DOCUMENT_LENGTH = 87;
 interface IssueSettings {
   readonly apiUrl: string;
   readonly searchUrl: string;
+  readonly searchAdvice: string;
   readonly project: string;
   readonly issueType: string;
   readonly summary: string;

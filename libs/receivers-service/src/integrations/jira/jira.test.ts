@@ -36,6 +36,17 @@ describe('Jira issues', () => {
     expect(callsOf(sent)).toEqual(['POST 3/search/jql', 'POST 2/issue']);
   });
 
+  it('are searched with version 3 of the API if the old search is gone', async () => {
+    const answer = (sent: Sent): Answer =>
+      sent.url.endsWith('/search') ? { status: 410 } : jiraWith()(sent);
+    const { delivery, sent } = await exchangeWith(jira, { ...SETTINGS, api_type: 'datacenter' }, { answer });
+    expect(callsOf(sent)).toEqual(['POST 2/search', 'POST 3/search/jql', 'POST 2/issue']);
+    expect(delivery).toMatchObject({
+      status: 'delivered',
+      templateFailures: [expect.stringContaining('set api_type: cloud')],
+    });
+  });
+
   it('are not created for alerts that are already resolved', async () => {
     const { sent, delivery } = await exchangeWith(jira, SETTINGS, {
       answer: jiraWith(),

@@ -16,6 +16,7 @@ export const jira: IntegrationDefinition = defineIntegration(schema, (job) => {
     ...settings,
     apiUrl: settings.api_url,
     searchUrl: searchUrlOf(settings),
+    searchAdvice: 'set api_type: cloud, and let api_url end with /rest/api/2 or /rest/api/3',
     issueType: settings.issue_type,
     summary: summary.template,
     description: description.template,

@@ -17,16 +17,18 @@ interface TelegramMessage {
   readonly parseMode: string;
   /** All other fields of the request. */
   readonly fields: TelegramFields;
-  /** Sends the fields. By default, they are sent as JSON. */
-  readonly post?: (sender: Sender, url: string, fields: TelegramFields) => Promise<HttpAnswer>;
+  /** The result of `chatPoster`. By default, the fields are sent as JSON. */
+  readonly post?: ChatPoster;
 }
+type ChatPoster = (url: string, fields: TelegramFields) => Promise<HttpAnswer>;
 export type TelegramFields = Readonly<Record<string, string | undefined>>;
 
 /**
  * If Telegram cannot parse the formatting, the text is sent again without it. A badly formatted message is
  * better than none.
  */
-export async function sendToTelegram(job: SendJob, message: TelegramMessage): Promise<Delivery> {
+export async function sendToTelegram(job: SendJob, given: TelegramMessage): Promise<Delivery> {
+  const message = { post: chatPoster(job, postMap), ...given };
   const answer = await post(job, message);
   const isUnparsable = /can't parse entities/i.test(descriptionOf(answerFields(answer)));
   if (!isUnparsable || message.parseMode === '') return deliveryIn(answer, job.context.clock.wall());
@@ -38,8 +40,28 @@ export async function sendToTelegram(job: SendJob, message: TelegramMessage): Pr
 const postMap = (sender: Sender, url: string, fields: TelegramFields): Promise<HttpAnswer> =>
   postJson(sender, url, new Map(Object.entries(fields)));
 
-function post(job: SendJob, message: TelegramMessage): Promise<HttpAnswer> {
-  const { url, text, parseMode, fields, post: send = postMap } = message;
+/**
+ * Returns a function for the requests of one notification. A group gets a new ID when it becomes a supergroup. If
+ * Telegram answers with one, this request and the following ones go there.
+ */
+export function chatPoster(job: SendJob, send: typeof postMap): ChatPoster {
+  let newId: string | undefined;
+  return async (url, fields) => {
+    if (newId === undefined) {
+      const answer = await send(job, url, fields);
+      const id = parametersOf(answerFields(answer))['migrate_to_chat_id'];
+      if (!Number.isSafeInteger(id)) return answer;
+      newId = String(id);
+      job.rendering.correct(
+        `the group has become a supergroup; change the chat ID in the settings to ${newId}`,
+      );
+    }
+    return send(job, url, { ...fields, chat_id: newId });
+  };
+}
+
+function post(job: SendJob, message: Required<TelegramMessage>): Promise<HttpAnswer> {
+  const { url, text, parseMode, fields, post: send } = message;
   const members = {
     ...fields,
     parse_mode: parseMode === '' ? undefined : parseMode,
@@ -50,18 +72,21 @@ function post(job: SendJob, message: TelegramMessage): Promise<HttpAnswer> {
       parseMode === 'HTML' ? { cut: truncateHtml } : {},
     ),
   };
-  return send(job, url, members);
+  return send(url, members);
 }
 
 function deliveryIn(answer: HttpAnswer, now: number): Delivery {
   const fields = answerFields(answer);
   const delivery = deliveryOf(answer, now, (body) => descriptionOf(fieldsIn(body)) || body);
   if (delivery.status !== 'delivered') {
-    const seconds = Number((fields?.['parameters'] as AnswerFields | undefined)?.['retry_after'] ?? 0);
+    const seconds = Number(parametersOf(fields)['retry_after'] ?? 0);
     return { ...delivery, retryAfterMs: Math.max(delivery.retryAfterMs, seconds * 1000 || 0) };
   }
   return refusalIn(answer, 'Telegram') ?? delivery;
 }
+
+const parametersOf = (fields: AnswerFields | undefined): AnswerFields =>
+  (fields?.['parameters'] ?? {}) as AnswerFields;
 
 const descriptionOf = (fields: AnswerFields | undefined): string => {
   const description = fields?.['description'];

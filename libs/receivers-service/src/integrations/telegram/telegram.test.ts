@@ -29,6 +29,27 @@ describe('errors of Telegram', () => {
     });
   });
 
+  it('about a group that became a supergroup are followed, and name the new ID', async () => {
+    const answer = (sent: Sent): Answer =>
+      bodyOf(sent)['chat_id'] === '-1001234567890123'
+        ? ok
+        : refusal(400, 'Bad Request: group chat was upgraded', {
+            migrate_to_chat_id: -1_001_234_567_890_123,
+          });
+    const { delivery } = await exchangeWith(telegram, settings, { answer });
+    expect(delivery).toMatchObject({
+      status: 'delivered',
+      templateFailures: [expect.stringContaining('change the chat ID in the settings to -1001234567890123')],
+    });
+  });
+
+  it('about a supergroup are followed only once', async () => {
+    let id = 0;
+    const answer = (): Answer => refusal(400, 'upgraded', { migrate_to_chat_id: --id });
+    const { delivery, sent } = await exchangeWith(telegram, settings, { answer });
+    expect([delivery.status, sent.length]).toEqual(['failed', 2]);
+  });
+
   it('about the formatting cause the text to be sent again without it', async () => {
     const answer = ({ body }: Sent): Answer =>
       String(body).includes('parse_mode') ? refusal(400, "Bad Request: can't parse entities: byte 2") : ok;

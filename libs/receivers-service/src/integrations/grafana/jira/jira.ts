@@ -11,6 +11,7 @@ export const jira: IntegrationDefinition = defineIntegration(grafana.jira, (job)
     ...settings,
     apiUrl: settings.api_url,
     searchUrl: `${withSlash(settings.api_url)}search${isDocumentApi(settings.api_url) ? '/jql' : ''}`,
+    searchAdvice: 'let api_url end with /rest/api/3',
     issueType: settings.issue_type,
     updates: { summary: true, description: true },
     fields: new Map([...settings.fields].map(([name, text]) => [name, jsonValueOf(text)])),

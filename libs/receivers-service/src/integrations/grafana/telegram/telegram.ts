@@ -5,7 +5,7 @@ import { omitEmpty } from '../../../go-json.ts';
 import { grafanaDataOf } from '../../../grafana-message.ts';
 import { multipartForm } from '../../../http/multipart.ts';
 import type { Sender } from '../../../http/post-json.ts';
-import { sendToTelegram, type TelegramFields } from '../../telegram/send.ts';
+import { chatPoster, sendToTelegram, type TelegramFields } from '../../telegram/send.ts';
 
 /** Telegram allows 20 messages per minute in a chat. */
 const IMAGES_MAX = 10;
@@ -19,6 +19,7 @@ export const telegram: IntegrationDefinition = defineIntegration(grafana.telegra
     protect_content: settings.protect_content ? 'true' : undefined,
     disable_notification: settings.disable_notifications ? 'true' : undefined,
   };
+  const post = chatPoster(job, postForm);
   const delivery = await sendToTelegram(job, {
     url: `${bot}/sendMessage`,
     text: settings.message,
@@ -27,13 +28,13 @@ export const telegram: IntegrationDefinition = defineIntegration(grafana.telegra
       ...place,
       disable_web_page_preview: settings.disable_web_page_preview ? 'true' : undefined,
     },
-    post: postForm,
+    post,
   });
   if (delivery.status !== 'delivered') return delivery;
   const images = grafanaDataOf(job).alerts.filter(({ imageURL }) => imageURL !== '');
   for (const { imageURL, labels } of images.slice(0, IMAGES_MAX)) {
     const caption = new Map(labels).get('alertname');
-    const sending = postForm(job, `${bot}/sendPhoto`, { ...place, photo: imageURL, caption });
+    const sending = post(`${bot}/sendPhoto`, { ...place, photo: imageURL, caption });
     const error = await errorAfterDelivery(
       sending.then((answer) => deliveryOf(answer, job.context.clock.wall())),
     );
