@@ -100,7 +100,7 @@ export type OutcomeStatus =
 export interface NotifyOutcome {
   readonly notificationId: string;
   readonly status: OutcomeStatus;
-  /** One of `failureReasons`, or empty if the notification was delivered. */
+  /** One of `failureReasons`. With `delivered` it is empty, or `unconfirmed` if the message may not have arrived. */
   readonly reason: string;
   readonly error: string;
   /** 0 if the server did not name a time. */

@@ -23,7 +23,7 @@ export interface LedgerAttempt {
   /** The HTTP status, or 0 if there was none. */
   readonly statusCode: number;
   readonly latencyMs: number;
-  /** In the terms of Alertmanager, such as `clientError`. Empty if the message was delivered. */
+  /** In the terms of Alertmanager, such as `clientError`. For a delivery, it is empty or `unconfirmed`. */
   readonly failure: string;
   readonly error: string;
   /** Empty when tracing is off. */

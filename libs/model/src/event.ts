@@ -183,8 +183,8 @@ export type Decision =
       readonly statusCode: number;
       readonly latencyMs: number;
       /**
-       * The failure reason in the terms of Alertmanager, such as `clientError`. Empty if the message was
-       * delivered.
+       * The failure reason in the terms of Alertmanager, such as `clientError`. For a delivery, it is empty or
+       * `unconfirmed`.
        */
       readonly failure: string;
       readonly error: string;
@@ -198,6 +198,8 @@ export type Decision =
       readonly digestOf?: number;
       /** What went wrong nevertheless, for example that a template failed. */
       readonly problem?: string;
+      /** The message may not have arrived, and `problem` says why. */
+      readonly isUnconfirmed?: true;
     } & AboutNotification &
       Batch)
   | ({

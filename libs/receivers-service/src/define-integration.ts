@@ -33,6 +33,7 @@ import { Rendering } from './rendering.ts';
 import { secretsIn, SentMessage, spellings } from './sent-message.ts';
 import { compileSettings, type ValuesOf } from './settings-values.ts';
 import { readTemplates } from './template-text.ts';
+import { afterLostBody } from './unconfirmed.ts';
 
 /** A notification to send. */
 export interface Message {
@@ -121,6 +122,7 @@ function read<S extends SettingRows>(
       const sent = request.wantsMessage === true ? new SentMessage() : undefined;
       const recorded = sent?.recorded(context) ?? context;
       return withinTimeout(schema.name, timeoutMs, recorded, async (limited) => {
+        let redirected: HttpAnswer | undefined;
         const delivery = await notify({
           settings: rendered,
           notification,
@@ -133,11 +135,16 @@ function read<S extends SettingRows>(
           environment: deps.environment,
           send: async (outgoing) => {
             if (outgoing.method !== 'GET') sent?.add(outgoing.body ?? '');
-            const { status, headers, body, secrets } = await send(outgoing, limited);
+            const answer = await send(outgoing, limited);
+            if (answer.lostBody !== undefined) redirected = answer;
+            const { status, headers, body, secrets } = answer;
             const all = () => [...secrets(), ...secretsOf(rendered)];
             return { status, headers, body, secrets: all };
           },
-        }).catch(failureOfStep);
+        }).then(
+          (result) => (redirected === undefined ? result : afterLostBody(result, redirected)),
+          failureOfStep,
+        );
         const templateFailures = [...rendering.failures.values(), ...rendering.corrections];
         const renderedSecrets = secretsOf(rendered).filter((secret) => !settingSecrets.includes(secret));
         const message = sent?.text([...maskedAlways, ...renderedSecrets.flatMap(spellings)]);

@@ -25,6 +25,8 @@ export interface HttpAnswer {
   readonly body: Uint8Array;
   /** Secrets in our request. A server may repeat them in its answer, so they have to be masked there. */
   readonly secrets: () => readonly string[];
+  /** Set if a redirect has turned the request into a GET. It tells the operator about that. */
+  readonly lostBody?: string | undefined;
 }
 
 /**

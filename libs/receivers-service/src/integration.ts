@@ -26,6 +26,8 @@ export type Delivery = {
       readonly status: 'delivered';
       readonly statusCode: number;
       readonly receiverData?: ReceiverData;
+      /** The message may not have arrived (unconfirmed.ts). `error` says why. */
+      readonly reason?: 'unconfirmed';
       /** Something that failed although the message was delivered. */
       readonly error?: string;
     }

@@ -389,7 +389,7 @@ const outcomeOf = (request: NotifyRequest, delivery: Delivery): NotifyOutcome =>
   notificationId: request.notificationId,
   attempt: request.attempt,
   status: delivery.status,
-  reason: 'reason' in delivery ? delivery.reason : '',
+  reason: delivery.reason ?? '',
   retryAfterMs: 'retryAfterMs' in delivery ? delivery.retryAfterMs : 0,
   statusCode: delivery.statusCode,
   receiverData: ('receiverData' in delivery ? delivery.receiverData : undefined) ?? noData,

@@ -21,7 +21,7 @@ export const notificationsList: Command = {
   flags: {
     since: { type: 'string', default: '1d', doc: 'how far back, such as 2h; at most 30d' },
     receiver: { type: 'string', doc: 'only notifications of this receiver' },
-    outcome: { type: 'string', doc: 'only delivered, retrying, failed or duplicate ones' },
+    outcome: { type: 'string', doc: 'only delivered, unconfirmed, retrying, failed or duplicate ones' },
     fingerprint: { type: 'string', doc: 'only notifications that contain this alert' },
     limit: { type: 'string', default: '50', doc: 'number of notifications, up to 1000' },
   },

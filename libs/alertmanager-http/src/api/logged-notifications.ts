@@ -45,7 +45,7 @@ export function onlyLogged(
 ): readonly LoggedNotification[] {
   const deliveredAt = new Map(
     listed
-      .filter(({ outcome }) => outcome === 'delivered')
+      .filter(({ outcome }) => outcome === 'delivered' || outcome === 'unconfirmed')
       .toReversed()
       .map((each) => [keyOf(each), Date.parse(each.attempts.at(-1)?.at ?? each.at)]),
   );

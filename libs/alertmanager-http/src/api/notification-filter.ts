@@ -27,7 +27,7 @@ export async function filtered(
   request: HttpRequest,
   mode: MatcherMode,
 ): Promise<Notifications> {
-  const outcome = oneOf(request, 'outcome', ['delivered', 'retrying', 'failed', 'duplicate']);
+  const outcome = oneOf(request, 'outcome', ['delivered', 'unconfirmed', 'retrying', 'failed', 'duplicate']);
   const replica = last(request, 'replica');
   const matchers = filters(request, mode);
   const found = notifications

@@ -140,7 +140,7 @@ async function withoutLater(
   to: WallMs,
 ): Promise<readonly SentNotification[]> {
   const isOpen = ({ at, outcome }: SentNotification): boolean =>
-    outcome !== 'delivered' && Date.parse(at) > to - RETRIES_LAST_MS;
+    (outcome === 'retrying' || outcome === 'failed') && Date.parse(at) > to - RETRIES_LAST_MS;
   if (!found.some(isOpen)) return found;
   const later = await ledger.query(tenant, {
     from: to + 1,

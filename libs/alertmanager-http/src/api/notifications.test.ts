@@ -134,10 +134,33 @@ describe('the list of sent notifications', () => {
     const refusal = async (query: string): Promise<unknown> =>
       (await alertmanager.request('GET', `${PATH}?${query}`)).body;
     expect(await refusal('outcome=lost')).toBe(
-      'outcome: expected one of delivered, retrying, failed, duplicate, found "lost"',
+      'outcome: expected one of delivered, unconfirmed, retrying, failed, duplicate, found "lost"',
     );
     expect(await refusal('from=yesterday')).toContain('from: expected RFC 3339');
     expect(await refusal('limit=0')).toContain('limit: expected a whole number');
     expect((await alertmanager.request('GET', `${PATH}?id=unknown`)).status).toBe(404);
   });
+});
+
+it('calls a message unconfirmed in the ledger, in why and in doctor, until one is confirmed', async () => {
+  const alertmanager = await started();
+  alertmanager.only.answer = () => ({ reason: 'unconfirmed', error: 'the server redirected the POST' });
+  await post(alertmanager, 'Down');
+  await alertmanager.run(20 * MINUTE);
+  expect(alertmanager.only.requests).toHaveLength(1);
+  expect((await pageOf(alertmanager, '?outcome=unconfirmed')).notifications).toMatchObject([
+    { outcome: 'unconfirmed' },
+  ]);
+  const get = async (path: string): Promise<unknown> =>
+    (await alertmanager.request('GET', `/api/v2/tocsin/${path}`)).body;
+  const why = JSON.stringify(await get('explain?filter=alertname%3DDown'));
+  expect(why).toContain('but unconfirmed: the server redirected the POST');
+  expect(why).not.toMatch(/delivered (?:on|\()/);
+  expect(await get('cluster?fresh=true')).toMatchObject({
+    findings: [{ check: 'notifications-unconfirmed', seen: [expect.stringContaining('team/webhook[0]')] }],
+  });
+  alertmanager.only.answer = () => ({});
+  await post(alertmanager, 'Slow');
+  await alertmanager.run(10 * MINUTE);
+  expect(await get('cluster?fresh=true')).toMatchObject({ findings: [] });
 });

@@ -209,7 +209,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'attempted':
       return `${named(decision.receiver)}: attempt ${decision.attempt} (${decision.reason}) ${attemptWords(decision)}, ${Math.round(decision.latencyMs)} ms`;
     case 'delivered':
-      return `${named(decision.receiver)}: ${decision.digestOf === undefined ? `delivered (${decision.reason}) on attempt ${decision.attempts}${problemWords(decision.problem)}` : `${deliveredWords(decision)} (${decision.reason})`}`;
+      return `${named(decision.receiver)}: ${decision.digestOf === undefined && decision.isUnconfirmed !== true ? `delivered (${decision.reason}) on attempt ${decision.attempts}${problemWords(decision.problem)}` : `${deliveredWords(decision)} (${decision.reason})`}`;
     case 'gave-up':
       return `${named(decision.receiver)}: gave up after ${decision.attempts} attempts: ${decision.error}`;
     case 'dead-letter':
@@ -279,7 +279,7 @@ const attemptWords = ({
   error,
 }: Extract<Decision, { type: 'attempted' }>): string =>
   status === 'delivered'
-    ? `delivered (HTTP ${statusCode})`
+    ? `${failure === 'unconfirmed' ? failure : status} (HTTP ${statusCode})`
     : `failed (${failureWords(failure, statusCode, error)})`;
 
 function entryWords(entry: Extract<Decision, { type: 'deduplicated' }>['entry'], replica: string): string {

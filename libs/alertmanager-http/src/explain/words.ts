@@ -43,13 +43,16 @@ interface Delivered {
   readonly attempts: number;
   readonly digestOf?: number;
   readonly problem?: string;
+  readonly isUnconfirmed?: true;
 }
 
 /** `delivered on attempt 1`, `delivered in a digest of 57 notifications`. */
-export const deliveredWords = ({ attempts, digestOf, problem }: Delivered): string =>
-  (digestOf === undefined
-    ? `delivered on attempt ${attempts}`
-    : `delivered in a digest of ${digestOf} notifications`) + problemWords(problem);
+export function deliveredWords({ attempts, digestOf, isUnconfirmed, problem }: Delivered): string {
+  const how = digestOf === undefined ? `on attempt ${attempts}` : `in a digest of ${digestOf} notifications`;
+  return isUnconfirmed === true
+    ? `sent ${how}, but unconfirmed: ${problem}`
+    : `delivered ${how}${problemWords(problem)}`;
+}
 
 /** Empty if everything was delivered as configured. */
 export const problemWords = (problem: string | undefined): string =>

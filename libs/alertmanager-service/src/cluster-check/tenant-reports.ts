@@ -54,6 +54,11 @@ export function tenantReport(
   const integrations = running?.integrationHealth() ?? [];
   const lists = {
     failing: running === undefined ? [] : failingOf(running, integrations),
+    unconfirmed: integrations.flatMap((each) =>
+      each.unconfirmed === undefined
+        ? []
+        : [`${nameOf(each)}: ${each.unconfirmed.slice(0, ERROR_CHARS_MAX)}`],
+    ),
     waiting: [
       ...integrations
         .filter(({ waiting }) => waiting > 0)

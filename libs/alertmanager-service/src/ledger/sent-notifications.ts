@@ -16,8 +16,8 @@ export interface SentNotification {
   readonly groupKey: string;
   readonly groupLabels: Readonly<Record<string, string>>;
   readonly reason: string;
-  /** `retrying`: the last attempt failed, and another one may succeed. */
-  readonly outcome: 'delivered' | 'retrying' | 'failed';
+  /** `retrying`: the last attempt failed, and another one may succeed. `unconfirmed`: it was sent, but may not have arrived. */
+  readonly outcome: 'delivered' | 'unconfirmed' | 'retrying' | 'failed';
   /** The replicas that delivered it. More than one: people were notified twice. */
   readonly deliveredBy: readonly string[];
   readonly isDuplicate: boolean;
@@ -102,11 +102,12 @@ function summarised(part: Part): SentNotification {
   const delivered = attempts.filter(({ status }) => status === 'delivered');
   const sent = delivered.filter(({ isRepeat }) => !isRepeat);
   const last = attempts.at(-1);
+  const success = delivered.some(({ failure }) => failure !== 'unconfirmed') ? 'delivered' : 'unconfirmed';
   return {
     ...part,
     attempts,
     at: (delivered[0] ?? last)?.at ?? '',
-    outcome: delivered.length > 0 ? 'delivered' : last?.status === 'retry' ? 'retrying' : 'failed',
+    outcome: delivered.length > 0 ? success : last?.status === 'retry' ? 'retrying' : 'failed',
     deliveredBy: [...new Set(sent.map(({ replica }) => replica))],
     isDuplicate: sent.length > 1,
   };

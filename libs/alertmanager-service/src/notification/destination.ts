@@ -106,6 +106,8 @@ export class Destination {
   lastDeliveryAt: WallMs = 0;
   /** Set from the first failure after a delivery until the next delivery. */
   failure: DestinationFailure | undefined;
+  /** Why the last message that counts as delivered may not have arrived. */
+  unconfirmed: string | undefined;
 
   constructor(name: string, takesDigests: boolean, rate: RateLimit | undefined, deps: DestinationDeps) {
     this.#deps = deps;
@@ -214,6 +216,7 @@ export class Destination {
     if (outcome?.status === 'delivered') {
       this.lastDeliveryAt = this.#deps.clock.wall();
       this.failure = undefined;
+      this.unconfirmed = outcome.reason === 'unconfirmed' ? outcome.error : undefined;
     } else if (outcome !== undefined) {
       const { error, status, statusCode } = outcome;
       const at = this.#deps.clock.wall();

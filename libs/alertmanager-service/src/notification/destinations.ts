@@ -21,7 +21,7 @@ interface Shown {
 
 export interface IntegrationHealth extends Pick<
   Destination,
-  'lastDeliveryAt' | 'failure' | 'isUnreachable' | 'waiting' | 'pausedForMs'
+  'lastDeliveryAt' | 'failure' | 'unconfirmed' | 'isUnreachable' | 'waiting' | 'pausedForMs'
 > {
   readonly receiver: string;
   readonly integration: string;
@@ -81,6 +81,7 @@ export class Destinations {
       index: Number(labels.index),
       lastDeliveryAt: destination.lastDeliveryAt,
       failure: destination.failure,
+      unconfirmed: destination.unconfirmed,
       isUnreachable: destination.isUnreachable,
       waiting: destination.waiting,
       pausedForMs: destination.pausedForMs,

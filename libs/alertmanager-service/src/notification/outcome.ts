@@ -79,6 +79,7 @@ export function recordDelivery(
   const { context, lease, loggedAs, receiver } = draft.pending;
   const { group } = context;
   const { reason } = draft.answer;
+  const isUnconfirmed = outcome.reason === 'unconfirmed';
   const { at } = writeLogEntry(deps, draft, outcome);
   deps.cluster.leases.delivered(lease, outcome.isRepeat === true ? '' : draft.id, {
     channel: nflogChannel(deps.tenant),
@@ -97,6 +98,7 @@ export function recordDelivery(
       attempts,
       ...(digestOf === undefined ? {} : { digestOf }),
       ...(outcome.error === '' ? {} : { problem: outcome.error }),
+      ...(isUnconfirmed ? { isUnconfirmed } : {}),
     },
     span?.traceparent,
   );
@@ -111,10 +113,10 @@ export function recordDelivery(
   };
   if (outcome.error === '') return deps.logger[attempts > 1 ? 'info' : 'debug']('Notify success', about);
   deps.meter.add(metrics.notificationsWithProblems, 1, { integration: receiver.integration });
-  deps.logger.warn('Notification delivered, but not as configured', {
-    ...about,
-    err: outcome.error,
-  });
+  const what = isUnconfirmed
+    ? 'Notification sent, but unconfirmed'
+    : 'Notification delivered, but not as configured';
+  deps.logger.warn(what, { ...about, err: outcome.error });
 }
 
 /** Remembers the targets that have the message, if the attempt has failed for others. */

@@ -141,6 +141,8 @@ export interface TenantReport {
   readonly reloadError?: string;
   /** Integrations whose last attempt has failed. */
   readonly failing?: readonly string[];
+  /** Integrations whose last message may not have arrived. */
+  readonly unconfirmed?: readonly string[];
   /** Integrations with notifications that are overdue. */
   readonly waiting?: readonly string[];
   readonly deadLetters?: readonly string[];

@@ -35,7 +35,7 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
   return (
     <div className="toolbar delivery-filters">
       {choice('receiver', receivers)}
-      {choice('outcome', ['delivered', 'duplicate', 'failed', 'retrying'])}
+      {choice('outcome', ['delivered', 'duplicate', 'failed', 'retrying', 'unconfirmed'])}
       {choice('team', teams)}
       {choice(
         'replica',

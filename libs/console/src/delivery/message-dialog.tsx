@@ -12,10 +12,16 @@ import { GroupName } from './group-name.tsx';
 const ATTEMPTS_MAX = 10;
 
 export function AttemptResult({
-  attempt: { error, isRepeat, status, statusCode },
+  attempt: { error, failure, isRepeat, status, statusCode },
 }: {
   readonly attempt: NotificationDetails['attempts'][number];
 }): ReactElement {
+  if (failure === 'unconfirmed')
+    return (
+      <span className="warn-text" title={error}>
+        ? unconfirmed
+      </span>
+    );
   if (status === 'delivered')
     return <span className="good-text">✓ {isRepeat ? 'already delivered' : statusCode || 'delivered'}</span>;
   return (

@@ -8,7 +8,12 @@ import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 
 const SHOWN_MAX = 15;
-const SIGNS = { delivered: 'notified', retrying: 'retrying', failed: 'failed' } as const;
+const SIGNS = {
+  delivered: 'notified',
+  unconfirmed: 'unknown',
+  retrying: 'retrying',
+  failed: 'failed',
+} as const;
 
 /** What was sent last, for the time when nothing fires. */
 export function Recent({ at }: { readonly at: string }): ReactElement | null {

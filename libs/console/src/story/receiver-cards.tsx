@@ -3,7 +3,7 @@ import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useSentMessage } from '../shared/sent-message.ts';
-import { isUnnotified, type ReceiverCard } from './story-facts.ts';
+import { isFailure, isUnnotified, type ReceiverCard } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed, withLocalTimes } from '../shared/words.ts';
 
@@ -51,7 +51,7 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   const { error, facts, sent, verdict } = card;
   const next = facts?.next?.sendsAt ?? null;
   if (isUnnotified(card) && sent[0] !== undefined) {
-    const attempts = sent.filter(({ outcome }) => outcome !== 'delivered').flatMap((each) => each.attempts);
+    const attempts = sent.filter(({ outcome }) => isFailure(outcome)).flatMap((each) => each.attempts);
     const first = attempts.reduce((oldest, each) => (each.at < oldest ? each.at : oldest), sent[0].at);
     return (
       <>
@@ -66,7 +66,7 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
       </>
     );
   }
-  const delivered = sent.filter(({ outcome }) => outcome === 'delivered');
+  const delivered = sent.filter(({ outcome }) => !isFailure(outcome));
   const [last] = delivered;
   if (verdict !== 'notified' || last === undefined)
     return <>{withLocalTimes((facts?.answer ?? '').replace(/^Not notified(?: yet)?: /, ''), at)}</>;
@@ -74,7 +74,8 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
     <>
       {delivered.length === 1 ? 'Once, at ' : `${delivered.length} times, last at `}
       <Time at={last.at} now={at} withSeconds strong /> by <b>{listed(last.deliveredBy)}</b>
-      {last.isDuplicate && <b className="bad"> (twice)</b>}, with{' '}
+      {last.isDuplicate && <b className="bad"> (twice)</b>}
+      {last.outcome === 'unconfirmed' && <b className="warn-text"> (unconfirmed)</b>}, with{' '}
       {counted(last.firing + last.resolved, 'alert')}.
       {next !== null && (
         <>

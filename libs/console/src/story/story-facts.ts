@@ -63,6 +63,9 @@ export function receiverCards(
 export const isUnnotified = ({ verdict }: Pick<ReceiverCard, 'verdict'>): boolean =>
   verdict === 'failed' || verdict === 'retrying';
 
+export const isFailure = (outcome: Notification['outcome'] | undefined): outcome is 'failed' | 'retrying' =>
+  outcome === 'failed' || outcome === 'retrying';
+
 function verdictOf(
   facts: Integration | undefined,
   last: Notification | undefined,
@@ -70,7 +73,7 @@ function verdictOf(
 ): ReceiverCard['verdict'] {
   if (facts?.verdict === 'notified') return 'notified';
   if (facts?.verdict === 'suppressed') return 'muted';
-  if (last !== undefined && last.outcome !== 'delivered') return last.outcome;
+  if (last !== undefined && isFailure(last.outcome)) return last.outcome;
   if (facts?.verdict === 'failed' || facts?.verdict === 'retrying') return facts.verdict;
   // If only the message about the end is still due, people were notified of the alert.
   return last !== undefined && (facts === undefined || hasEnded) ? 'notified' : 'waiting';
@@ -195,8 +198,7 @@ function sentence(type: string, text: string): string {
 function nextWords({ next, receiver, verdict }: Integration, notifications: readonly Notification[]): string {
   const name = receiver.groupName;
   const last = notifications.find((each) => each.receiver === name);
-  const hasFailed =
-    verdict === 'failed' || verdict === 'retrying' || (last?.outcome ?? 'delivered') !== 'delivered';
+  const hasFailed = verdict === 'failed' || verdict === 'retrying' || isFailure(last?.outcome);
   if (next?.wouldSend === true)
     return hasFailed ? `${name} is tried again` : `${name} is notified (${next.reason})`;
   return verdict === 'suppressed' ? `${name} stays muted` : `${name} gets nothing new`;

@@ -49,13 +49,14 @@ export class HttpSender {
     const { method, headers: given, body, answerBytesMax } = request;
     const originHeaders = { ...configured.headers, ...request.secretHeaders };
     let hop: Hop = { method, url: origin, headers: given, body, answerBytesMax };
+    let lostBody: string | undefined;
     for (let redirects = 0; ; redirects++) {
       const added = hop.url.host === origin.host ? originHeaders : undefined;
       const answer = await exchange(hop, connection, context, added);
       const location = answer.headers['location'];
       if (!followRedirects || location === undefined || !isRedirect(answer.status)) {
         const secrets = (): readonly string[] => [...configured.secrets, ...urlSecrets(origin)];
-        return { status: answer.status, headers: answer.headers, body: answer.body, secrets };
+        return { status: answer.status, headers: answer.headers, body: answer.body, secrets, lostBody };
       }
       if (redirects === REDIRECTS_MAX) {
         throw AppError.invalid(
@@ -63,6 +64,9 @@ export class HttpSender {
         );
       }
       hop = nextHop(hop, answer.status, location);
+      // The path is left out, because it may contain a secret.
+      if (hop.method !== method)
+        lostBody ??= `the server redirected the ${method} (${answer.status}) to ${hop.url.scheme}://${hop.url.host}, which got a GET without the message; if messages do not arrive, configure the URL that the redirect leads to`;
     }
   }
 

@@ -464,7 +464,7 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
         one('from', 'Only notifications from this time on. The default is a day before `to`.'),
         one('to', 'Only notifications up to this time. The default is now.'),
         one('receiver', 'Only notifications of this receiver.'),
-        one('outcome', '`delivered`, `retrying`, `failed` or `duplicate`.'),
+        one('outcome', '`delivered`, `unconfirmed`, `retrying`, `failed` or `duplicate`.'),
         one('replica', 'Only notifications that this replica has tried to send.'),
         { ...filter, description: 'Only notifications with an alert that matches.' },
         one('fingerprint', 'Only notifications that contain this alert.'),

@@ -432,7 +432,7 @@ export const schemas: Readonly<Record<string, Schema>> = {
       groupKey: text,
       groupLabels: texts,
       reason: text,
-      outcome: { type: 'string', enum: ['delivered', 'retrying', 'failed'] },
+      outcome: { type: 'string', enum: ['delivered', 'unconfirmed', 'retrying', 'failed'] },
       deliveredBy: { ...listOf(text), description: 'The replicas that sent it.' },
       isDuplicate: { ...flag, description: 'People got it more than once.' },
       firing: count,

@@ -256,7 +256,11 @@ describe('redirects', () => {
     'with status %i are followed with GET and a Referer, without the body',
     async (status) => {
       const { http, outcome } = redirecting(status, '../c?d=e');
-      expect((await outcome).status).toBe('delivered');
+      expect(await outcome).toMatchObject({
+        status: 'delivered',
+        reason: 'unconfirmed',
+        error: expect.stringContaining(`redirected the POST (${status}) to http://h,`) as string,
+      });
       expect(http.sent[1]).toMatchObject({
         method: 'GET',
         url: 'http://h/c?d=e',
@@ -269,7 +273,7 @@ describe('redirects', () => {
 
   it.each([307, 308])('with status %i are followed with the same method and body', async (status) => {
     const { http, outcome } = redirecting(status, '/c');
-    expect((await outcome).status).toBe('delivered');
+    expect(await outcome).toEqual({ status: 'delivered', statusCode: 200 });
     expect(http.sent[1]).toMatchObject({ method: 'POST', url: 'http://h/c', body: http.sent[0]?.body });
     expect(http.sent[1]?.headers['Authorization']).toBe('Bearer tok');
   });

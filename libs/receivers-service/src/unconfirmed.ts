@@ -1,0 +1,21 @@
+/**
+ * A redirect with 301, 302 or 303 turns a POST into a GET without the message. The server may have taken the message
+ * before it answered so, or never have read it.
+ *
+ * Why: docs/adr/0124-a-redirected-message-is-unconfirmed.md
+ */
+import type { HttpAnswer } from './delivery.ts';
+import { answerFields } from './http/chat-answer.ts';
+import type { Delivery } from './integration.ts';
+
+/** Corrects what an integration has concluded from `answer`, which is the answer to such a GET. */
+export function afterLostBody(delivery: Delivery, answer: HttpAnswer): Delivery {
+  const { lostBody = '', status } = answer;
+  // Chat integrations retry after an answer that they cannot read, but here any page is to be expected.
+  const isPage = status >= 200 && status < 300 && answerFields(answer) === undefined;
+  if (delivery.status === 'retry' && delivery.statusCode === status && isPage)
+    return { status: 'delivered', statusCode: status, reason: 'unconfirmed', error: lostBody };
+  if (delivery.status !== 'delivered') return { ...delivery, error: `${delivery.error}; ${lostBody}` };
+  const error = delivery.error === undefined ? lostBody : `${lostBody}; ${delivery.error}`;
+  return { ...delivery, reason: 'unconfirmed', error };
+}
