@@ -73,6 +73,7 @@ export const exactlyOnce: Checker = (evidence) =>
 export function excuse(evidence: Evidence, { original, again }: Duplicate): string | undefined {
   const { faults, universe } = evidence;
   if (!original.isAnswered) return 'the answer was lost';
+  if (hasFiredAgainUnseen(evidence, { original, again })) return 'a new episode after a silenced end';
   const viaOf = (arrival: Arrival): string =>
     universe.processes.find(({ address }) => address === arrival.via)?.name ?? '';
   const sentMeanwhile = universe.sink.arrivals.filter(
@@ -119,6 +120,15 @@ export function excuse(evidence: Evidence, { original, again }: Duplicate): stri
   }
   return undefined;
 }
+
+/** An end during a silence is not sent, so the next episode looks like a duplicate to the sink (ADR 117). */
+const hasFiredAgainUnseen = ({ silences, troubles }: Evidence, { original, again }: Duplicate): boolean =>
+  troubles.some(
+    ({ fingerprint, instance, from }) =>
+      again.firing.includes(fingerprint) &&
+      within(from, original.at, again.at) &&
+      silences.some((each) => each.instance === instance && each.at < from && each.until > original.at),
+  );
 
 const within = (at: number, from: number, until: number): boolean => at >= from && at <= until;
 
