@@ -59,7 +59,7 @@ export type RouteFinder = (request: HttpRequest) => RouteAccess | undefined;
 
 /** Settings for targets that need a proxy or special TLS settings. */
 export interface HttpConnection {
-  /** A URL with the scheme `http`, `https` or `socks5`, which may contain user and password. */
+  /** A URL with the scheme `http`, `https`, `socks5` or `socks5h`, which may contain user and password. */
   readonly proxyUrl?: string;
   /** Headers for the proxy when a tunnel is opened. */
   readonly proxyHeaders?: Readonly<Record<string, readonly string[]>>;
@@ -105,7 +105,12 @@ export interface OutboundHttp {
      */
     readonly maxBytes: number;
     readonly truncate?: boolean;
-    /** If missing, the connection is direct and trusts public certificate authorities. */
+    /**
+     * How long the body may take after the status. If this is set, a response whose body is late or breaks off is
+     * returned with `bodyError` instead of being rejected.
+     */
+    readonly bodyTimeoutMs?: number;
+    /** If missing, the connection is direct and trusts the certificate authorities of the system. */
     readonly connection?: HttpConnection | undefined;
     /**
      * Identifies the client in metrics. This must be one of a few fixed names and never come from outside.
@@ -121,5 +126,7 @@ export interface OutboundHttp {
     readonly status: number;
     readonly headers: Readonly<Record<string, string>>;
     readonly body: Uint8Array;
+    /** Why `body` is incomplete: `unavailable` or `deadline`. */
+    readonly bodyError?: AppError;
   }>;
 }

@@ -137,9 +137,8 @@ function read<S extends SettingRows>(
             if (outgoing.method !== 'GET') sent?.add(outgoing.body ?? '');
             const answer = await send(outgoing, limited);
             if (answer.lostBody !== undefined) redirected = answer;
-            const { status, headers, body, secrets } = answer;
-            const all = () => [...secrets(), ...secretsOf(rendered)];
-            return { status, headers, body, secrets: all };
+            const { secrets } = answer;
+            return Object.assign(answer, { secrets: () => [...secrets(), ...secretsOf(rendered)] });
           },
         }).then(
           (result) => (redirected === undefined ? result : afterLostBody(result, redirected)),

@@ -22,6 +22,7 @@ function reasonOfStatus(status: number): FailureReason {
 export interface HttpAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
+  /** Reading or copying it throws AppError if the status is 2xx and the body has not arrived completely. */
   readonly body: Uint8Array;
   /** Secrets in our request. A server may repeat them in its answer, so they have to be masked there. */
   readonly secrets: () => readonly string[];

@@ -9,6 +9,8 @@ import { tlsOf } from './tls-config.ts';
 
 /** Limit for an answer's body. Integrations read far less. */
 const ANSWER_BYTES_MAX = 64 * ERROR_BODY_BYTES_MAX;
+/** A body that is later must not delay the report that the notification was delivered. */
+const BODY_TIMEOUT_MS = 5_000;
 const USER_AGENT = 'Alertmanager/0.34.0 (Tocsin)';
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;
@@ -22,7 +24,10 @@ export interface Hop {
   readonly answerBytesMax?: number | undefined;
 }
 
-/** Headers of the hop take precedence over those in `added`. */
+/**
+ * Headers of the hop take precedence over those in `added`. If the body of a successful answer is incomplete, reading
+ * `body` throws an AppError that is retried. So integrations that need only the status have delivered.
+ */
 export async function exchange(
   hop: Hop,
   connection: ConnectionConfig,
@@ -34,7 +39,7 @@ export async function exchange(
   const timeoutMs = Math.ceil(context.deadline - context.clock.mono());
   if (timeoutMs <= 0) throw deadlineExceeded(hop.method);
   try {
-    return await context.http.send({
+    const answer = await context.http.send({
       method: hop.method,
       url: formatHttpUrl(hop.url),
       headers: { 'User-Agent': USER_AGENT, ...added, ...hop.headers },
@@ -42,11 +47,21 @@ export async function exchange(
       timeoutMs,
       maxBytes: hop.answerBytesMax ?? ANSWER_BYTES_MAX,
       truncate: hop.answerBytesMax === undefined,
+      bodyTimeoutMs: BODY_TIMEOUT_MS,
       dialer: context.dialer,
       connection: route,
       // A GET request notifies nobody, so it may be sent at any time.
       maySend: hop.method === 'GET' ? undefined : context.maySend,
     });
+    const { status, headers, bodyError } = answer;
+    if (bodyError === undefined || status >= 300) return { status, headers, body: answer.body };
+    return {
+      status,
+      headers,
+      get body(): never {
+        throw bodyError;
+      },
+    };
   } catch (error) {
     throw error instanceof AppError && error.code === 'deadline' ? deadlineExceeded(hop.method) : error;
   }

@@ -56,7 +56,8 @@ export class HttpSender {
       const location = answer.headers['location'];
       if (!followRedirects || location === undefined || !isRedirect(answer.status)) {
         const secrets = (): readonly string[] => [...configured.secrets, ...urlSecrets(origin)];
-        return { status: answer.status, headers: answer.headers, body: answer.body, secrets, lostBody };
+        // Copying the answer would read its body, which may throw.
+        return Object.assign(answer, { secrets, lostBody });
       }
       if (redirects === REDIRECTS_MAX) {
         throw AppError.invalid(

@@ -41,7 +41,7 @@ export const requestSettings = {
     kind: 'string',
     name: 'tls.ca',
     default: '',
-    doc: 'PEM of the certificate authority of the server. Default: the public authorities.',
+    doc: 'PEM of the certificate authority of the server. Default: those of the system.',
   },
   tlsCertificate: {
     kind: 'string',

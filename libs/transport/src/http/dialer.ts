@@ -68,7 +68,6 @@ function reasonOf(error: Error): (typeof dialerMetrics.failed.initial)[number]['
     case 'EAI_AGAIN':
       return 'resolution';
     case 'ETIMEDOUT':
-    case 'UND_ERR_CONNECT_TIMEOUT':
       return 'timeout';
     default:
       return 'unknown';

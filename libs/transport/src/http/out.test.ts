@@ -116,6 +116,14 @@ describe('the error of an outbound request', () => {
     }
   });
 
+  it('is returned beside the status when only the body is late, if the caller wants that', async () => {
+    const url = `http://127.0.0.1:${await serve((_, response) => void response.write('a'))}/`;
+    expect(await client().send({ ...post, url, bodyTimeoutMs: 20 })).toMatchObject({
+      status: 200,
+      bodyError: { code: 'deadline', message: 'Post "<redacted>": no complete answer within 20 ms' },
+    });
+  });
+
   it('does not occur when the response arrived in time but this process was busy', async () => {
     const at = await serve((_, response) => {
       response.end('in time', () => {

@@ -7,7 +7,6 @@
  * A URL may contain a secret token in its path, query or user name. So errors never contain a URL, only
  * `<redacted>` (docs/spec/integrations.md 3).
  */
-import type { LookupFunction } from 'node:net';
 import {
   AppError,
   messageOf,
@@ -17,16 +16,15 @@ import {
   type OutboundHttp,
   type Meter,
 } from '@tocsin/kernel';
-import { Agent, Pool, ProxyAgent, buildConnector, type Dispatcher } from 'undici';
+import { Agent, type Dispatcher } from 'undici';
 import type { Firewall } from '../firewall.ts';
-import { tlsOptionsOf, type TlsOptions } from '../tls.ts';
+import { connectorOf, isForwarded, proxyAuthorization } from './connect.ts';
 import { countedConnector, dialerMetrics } from './dialer.ts';
+import { HEAD_BYTES_MAX } from './repair-responses.ts';
 
 const IDLE_MS = 300_000;
-const CONNECT_MS_MAX = 30_000;
 /** The maximum number of connections to one target. More requests have to wait. */
 const CONNECTIONS_PER_TARGET_MAX = 128;
-const HEADER_BYTES_MAX = 64 * 1024;
 /**
  * The maximum number of combinations of proxy and TLS settings. The least recently used connections are
  * closed.
@@ -42,8 +40,6 @@ type Request = Parameters<OutboundHttp['send']>[0];
 type Answer = Awaited<ReturnType<OutboundHttp['send']>>;
 
 export interface OutboundHttpOptions {
-  /** Trusted authorities in PEM format. If missing, public authorities are trusted. */
-  readonly caPem?: string;
   /** Used to count connections. */
   readonly meter?: Meter;
   /** Blocks addresses. For requests through a proxy, only the address of the proxy is checked. */
@@ -74,14 +70,12 @@ class Dispatchers {
     this.#options = options;
   }
 
-  of(url: URL, connection: HttpConnection | undefined, dialer: string): Dispatcher {
-    const proxy = connection?.proxyUrl;
-    this.#options.firewall?.check(proxy === undefined ? url.hostname : new URL(proxy).hostname);
+  /** `host` is that of the proxy, if there is one. */
+  of(host: string, connection: HttpConnection | undefined, dialer: string): Dispatcher {
+    this.#options.firewall?.check(host);
     if (connection === undefined) return this.#directAgent(dialer);
-    // Tunnels of a proxy need a pool for each target, because their TLS settings contain its host name.
-    const isProxied = connection.proxyUrl !== undefined;
-    const key = JSON.stringify([dialer, connection, isProxied ? [url.protocol, url.hostname] : []]);
-    const found = this.#others.get(key) ?? this.#createDispatcher(url, connection, dialer);
+    const key = JSON.stringify([dialer, connection]);
+    const found = this.#others.get(key) ?? this.#createAgent(connection, dialer);
     this.#others.delete(key);
     this.#others.set(key, found);
     if (this.#others.size > CONNECTION_KINDS_MAX) this.#dropOldest();
@@ -104,45 +98,16 @@ class Dispatchers {
   #directAgent(dialer: string): Dispatcher {
     let agent = this.#direct.get(dialer);
     if (agent === undefined) {
-      agent = new Agent({ ...POOL, connect: this.#connector(caOf(this.#options), dialer) });
+      agent = this.#createAgent({}, dialer);
       this.#direct.set(dialer, agent);
     }
     return agent;
   }
 
-  get #dialOptions(): { readonly timeout: number; readonly lookup?: LookupFunction } {
-    const { firewall } = this.#options;
-    return { timeout: CONNECT_MS_MAX, ...(firewall === undefined ? {} : { lookup: firewall.lookup }) };
-  }
-
-  #connector(tls: TlsOptions, dialer: string): buildConnector.connector {
-    return this.#counted(buildConnector({ ...this.#dialOptions, ...tls }), dialer);
-  }
-
-  #counted(connect: buildConnector.connector, dialer: string): buildConnector.connector {
-    return countedConnector(connect, dialer, this.#options.meter ?? noMeter);
-  }
-
-  #createDispatcher(url: URL, { proxyUrl, proxyHeaders, tls }: HttpConnection, dialer: string): Dispatcher {
-    const secure = { ...caOf(this.#options), ...(tls === undefined ? {} : tlsOptionsOf(tls)) };
-    if (proxyUrl === undefined) return new Agent({ ...POOL, connect: this.#connector(secure, dialer) });
-    const isTunnel = url.protocol === 'https:';
-    return new ProxyAgent({
-      ...POOL,
-      uri: proxyUrl,
-      // Like other clients, send unencrypted requests to the proxy with an absolute URL instead of a tunnel.
-      proxyTunnel: false,
-      requestTls: { servername: url.hostname, ...secure },
-      proxyTls: { ...this.#dialOptions, ...caOf(this.#options) },
-      // Connections to the proxy are counted, because this process opens them.
-      [isTunnel ? 'clientFactory' : 'factory']: (origin: URL, given: Pool.Options) => {
-        const { connect } = given as { readonly connect: buildConnector.connector };
-        return new Pool(origin, { ...given, connect: this.#counted(connect, dialer) });
-      },
-      ...(isTunnel && proxyHeaders !== undefined
-        ? { headers: proxyHeaders as Record<string, string[]> }
-        : {}),
-    });
+  #createAgent(connection: HttpConnection, dialer: string): Agent {
+    const { firewall, meter = noMeter } = this.#options;
+    const connect = countedConnector(connectorOf(connection, firewall?.lookup), dialer, meter);
+    return new Agent({ ...POOL, connect });
   }
 }
 
@@ -151,31 +116,33 @@ const POOL = {
   keepAliveMaxTimeout: IDLE_MS,
   connections: CONNECTIONS_PER_TARGET_MAX,
   pipelining: 1,
-  maxHeaderSize: HEADER_BYTES_MAX,
+  maxHeaderSize: HEAD_BYTES_MAX,
   // A timer in `ResponseReader` limits the whole request. Those of undici only limit single phases.
   headersTimeout: 0,
   bodyTimeout: 0,
 } as const;
-
-const caOf = ({ caPem }: OutboundHttpOptions): { readonly ca?: string } =>
-  caPem === undefined ? {} : { ca: caPem };
 
 async function exchange(dispatchers: Dispatchers, request: Request): Promise<Answer> {
   const { url, origin, path } = targetOf(request.url);
   try {
     return await new Promise<Answer>((resolve, reject) => {
       const handler = new ResponseReader(request, resolve, reject);
-      dispatchers.of(url, request.connection, request.dialer ?? 'default').dispatch(
-        {
-          origin,
-          path,
-          method: request.method,
-          // The headers are copied, because the proxy agent of undici adds a Host header to them.
-          headers: (request.connection === undefined ? request.headers : { ...request.headers }) as Headers,
-          body: request.body ?? null,
-        },
-        handler,
-      );
+      const { connection, method, body = null } = request;
+      const proxy = connection?.proxyUrl === undefined ? undefined : new URL(connection.proxyUrl);
+      const headers = request.headers as Headers;
+      const options =
+        proxy !== undefined && isForwarded(url, proxy)
+          ? {
+              origin,
+              path: origin + path,
+              method,
+              headers: { ...proxyAuthorization(proxy), ...headers },
+              body,
+            }
+          : { origin, path, method, headers, body };
+      dispatchers
+        .of((proxy ?? url).hostname, connection, request.dialer ?? 'default')
+        .dispatch(options, handler);
     });
   } catch (cause) {
     throw toAppError(request, url, cause);
@@ -214,6 +181,7 @@ class ResponseReader implements Dispatcher.DispatchHandler {
   readonly #resolve: (answer: Answer) => void;
   readonly #reject: (cause: unknown) => void;
   readonly #timer: NodeJS.Timeout;
+  #bodyTimer: NodeJS.Timeout | undefined;
   #lastRead: NodeJS.Immediate | undefined;
   readonly #chunks: Buffer[] = [];
   #length = 0;
@@ -227,11 +195,17 @@ class ResponseReader implements Dispatcher.DispatchHandler {
     this.#request = request;
     this.#resolve = resolve;
     this.#reject = reject;
+    this.#timer = this.#failAfter(request.timeoutMs);
+  }
+
+  #failAfter(ms: number): NodeJS.Timeout {
     // If this process was paused, the timer runs before a response is read that arrived in time. Treating it
     // as lost would cause a duplicate, so it gets one more chance.
-    this.#timer = setTimeout(() => {
-      this.#lastRead = setImmediate(() => this.#fail(new DeadlineError()));
-    }, request.timeoutMs);
+    return setTimeout(() => {
+      this.#lastRead ??= setImmediate(() =>
+        this.#breakOff(new DeadlineError(`no complete answer within ${ms} ms`)),
+      );
+    }, ms);
   }
 
   /** Called when there is a connection. By then, the caller may have withdrawn the request. */
@@ -246,10 +220,10 @@ class ResponseReader implements Dispatcher.DispatchHandler {
     status: number,
     headers: Readonly<Record<string, string | string[] | undefined>>,
   ): void {
-    // Informational responses (1xx) precede the actual one.
-    if (status < 200) return;
     this.#status = status;
     this.#headers = flatten(headers);
+    const { bodyTimeoutMs } = this.#request;
+    if (bodyTimeoutMs !== undefined) this.#bodyTimer = this.#failAfter(bodyTimeoutMs);
   }
 
   onResponseData(_: Dispatcher.DispatchController, chunk: Buffer): void {
@@ -275,16 +249,24 @@ class ResponseReader implements Dispatcher.DispatchHandler {
   }
 
   onResponseError(_: Dispatcher.DispatchController, error: Error): void {
+    this.#breakOff(error);
+  }
+
+  #breakOff(error: Error): void {
+    if (this.#end === undefined && this.#bodyTimer !== undefined)
+      this.#succeed(toAppError(this.#request, targetOf(this.#request.url).url, error));
     this.#fail(error);
   }
 
-  #succeed(): void {
+  #succeed(bodyError?: AppError): void {
     clearTimeout(this.#timer);
+    clearTimeout(this.#bodyTimer);
     clearImmediate(this.#lastRead);
     const [only] = this.#chunks;
     const body =
       this.#chunks.length === 1 && only !== undefined ? only : Buffer.concat(this.#chunks, this.#length);
-    this.#resolve({ status: this.#status, headers: this.#headers, body });
+    const answer = { status: this.#status, headers: this.#headers, body };
+    this.#resolve(bodyError === undefined ? answer : { bodyError, ...answer });
   }
 
   /** Aborts the request. This has no effect on a response that was already returned. */
@@ -292,6 +274,7 @@ class ResponseReader implements Dispatcher.DispatchHandler {
     if (this.#end !== undefined) return;
     this.#end = error;
     clearTimeout(this.#timer);
+    clearTimeout(this.#bodyTimer);
     this.#reject(error);
     this.#controller?.abort(error);
   }
@@ -327,7 +310,7 @@ function toAppError(request: Request, url: URL, cause: unknown): AppError {
   if (cause instanceof AppError) return cause;
   const what = `${request.method[0] ?? ''}${request.method.slice(1).toLowerCase()} "<redacted>"`;
   if (cause instanceof DeadlineError) {
-    return new AppError('deadline', `${what}: no complete answer within ${request.timeoutMs} ms`, { cause });
+    return new AppError('deadline', `${what}: ${cause.message}`, { cause });
   }
   const { code } = cause as { readonly code?: unknown };
   const known = REASONS.get(typeof code === 'string' ? code : '');
@@ -345,7 +328,6 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['EHOSTUNREACH', 'no route to host'],
   ['ENETUNREACH', 'network is unreachable'],
   ['ETIMEDOUT', 'connection timed out'],
-  ['UND_ERR_CONNECT_TIMEOUT', `no connection within ${CONNECT_MS_MAX} ms`],
 ]);
 
 /** Removes every part of the URL that may be secret, in case a library quotes it. */

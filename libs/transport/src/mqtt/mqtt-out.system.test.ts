@@ -14,7 +14,7 @@ import { outboundMqtt } from './mqtt-out.ts';
 type Message = Parameters<OutboundMqtt['publish']>[0];
 
 const { certificate, key } = makeCertificate('localhost', '127.0.0.1');
-const ports = { tcp: 0, ssl: 0, ws: 0, closed: 0 };
+const ports = { tcp: 0, ssl: 0, ws: 0, wss: 0, closed: 0 };
 const message: Message = {
   brokerUrl: '',
   clientId: 'tocsin',
@@ -28,6 +28,7 @@ const message: Message = {
 describe.runIf(has('mosquitto'))('an MQTT message', () => {
   beforeAll(async () => {
     [ports.ssl, ports.ws, ports.closed] = [await freePort(), await freePort(), await freePort()];
+    ports.wss = await freePort();
     const broker = await startServer('mosquitto', (port, folder) => {
       const file = (name: string, text: string): string => {
         writeFileSync(join(folder, name), text);
@@ -39,6 +40,7 @@ describe.runIf(has('mosquitto'))('an MQTT message', () => {
         `listener ${port} 127.0.0.1\n${open}`,
         `listener ${ports.ssl} 127.0.0.1\n${open}\n${tls}`,
         `listener ${ports.ws} 127.0.0.1\nprotocol websockets\n${open}`,
+        `listener ${ports.wss} 127.0.0.1\nprotocol websockets\n${open}\n${tls}`,
         `listener ${ports.closed} 127.0.0.1\nallow_anonymous false`,
       ];
       return ['-c', file('conf', `per_listener_settings true\nuser root\n${listeners.join('\n')}\n`)];
@@ -47,7 +49,7 @@ describe.runIf(has('mosquitto'))('an MQTT message', () => {
   });
   afterAll(endServers);
 
-  it.each(['tcp', 'ssl', 'ws'] as const)('is delivered over %s', async (scheme) => {
+  it.each(['tcp', 'ssl', 'ws', 'wss'] as const)('is delivered over %s', async (scheme) => {
     const brokerUrl = `${scheme}://localhost:${ports[scheme]}`;
     const topic = `alerts/${scheme}`;
     await outboundMqtt().publish({ ...message, brokerUrl, topic, tls: { caPem: certificate } });
@@ -63,6 +65,7 @@ describe.runIf(has('mosquitto'))('an MQTT message', () => {
   it.each([
     ['a rejected login', () => `tcp://127.0.0.1:${ports.closed}`, 'unauthenticated'],
     ['an untrusted certificate', () => `ssl://localhost:${ports.ssl}`, 'unavailable'],
+    ['an untrusted certificate of a WebSocket', () => `wss://localhost:${ports.wss}`, 'unavailable'],
     ['an unreachable broker', () => 'tcp://127.0.0.1:1', 'unavailable'],
     ['an invalid URL', () => 'http://x', 'invalid'],
   ])('fails for %s', async (_, brokerUrl, code) => {

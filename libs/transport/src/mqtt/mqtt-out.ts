@@ -6,10 +6,11 @@
 import { AppError, messageOf, outdatedError, type OutboundMqtt } from '@tocsin/kernel';
 import type { IClientOptions, MqttClient } from 'mqtt';
 import type { Firewall } from '../firewall.ts';
-import { tlsOptionsOf } from '../tls.ts';
+import { tlsOptionsOf } from '../tls/options.ts';
 
 const KEEPALIVE_SECONDS = 30;
-const SCHEMES: ReadonlySet<string> = new Set(['tcp:', 'mqtt:', 'ssl:', 'tls:', 'mqtts:', 'ws:', 'wss:']);
+const PLAIN_SCHEMES: ReadonlySet<string> = new Set(['tcp:', 'mqtt:', 'ws:']);
+const SCHEMES: ReadonlySet<string> = new Set([...PLAIN_SCHEMES, 'ssl:', 'tls:', 'mqtts:', 'wss:']);
 
 type Message = Parameters<OutboundMqtt['publish']>[0];
 
@@ -40,14 +41,15 @@ async function optionsFor(message: Message, firewall: Firewall | undefined): Pro
     throw AppError.invalid('invalid broker URL: expected one like tcp://host:1883');
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const address = firewall === undefined ? host : await firewall.addressOf(host);
+  // The types of the package lack most options of TLS, but it passes them on.
+  const tls: object = PLAIN_SCHEMES.has(url.protocol) ? {} : tlsOptionsOf(message.tls ?? {}, host);
   return {
     protocol: url.protocol.slice(0, -1) as NonNullable<IClientOptions['protocol']>,
     hostname: address,
     ...(url.port === '' ? {} : { port: Number(url.port) }),
     path: url.pathname + url.search,
-    servername: host,
-    wsOptions: { headers: { Host: url.host }, ...{ servername: host } },
-    ...(message.tls === undefined ? {} : tlsOptionsOf(message.tls)),
+    ...tls,
+    wsOptions: { headers: { Host: url.host }, ...tls },
     ...message.login,
     clientId: message.clientId,
     protocolVersion: 4,

@@ -25,8 +25,12 @@ export function chooseLogin(
   { username, password, secret }: SmtpLogin,
   { host, isEncrypted }: LoginPlace,
 ): Login | undefined {
-  const offered = /^250[ -]AUTH[ =](.*)$/im.exec(ehlo)?.[1]?.trim().toUpperCase().split(/\s+/);
-  if (offered === undefined) return undefined;
+  // Alertmanager reads only the last of several lines, so its methods come first.
+  const lines = [...ehlo.matchAll(/^250[ -]AUTH[ =](.*)$/gim)]
+    .map(([, methods = '']) => methods)
+    .toReversed();
+  if (lines.length === 0) return undefined;
+  const offered = new Set(lines.join(' ').trim().toUpperCase().split(/\s+/));
   const missing: string[] = [];
   for (const method of offered) {
     if (method === 'CRAM-MD5') {
@@ -40,6 +44,6 @@ export function chooseLogin(
       else return { method, credentials: { user: username, pass: password } };
     }
   }
-  const why = missing.length === 0 ? `unknown auth mechanism: ${offered.join(' ')}` : missing.join('; ');
+  const why = missing.length === 0 ? `unknown auth mechanism: ${[...offered].join(' ')}` : missing.join('; ');
   throw new AppError('unavailable', `find auth mechanism: ${why}`);
 }

@@ -16,8 +16,9 @@ import {
 } from '@tocsin/kernel';
 import SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { Firewall } from '../firewall.ts';
-import { tlsOptionsOf } from '../tls.ts';
+import { tlsOptionsOf } from '../tls/options.ts';
 import { chooseLogin } from './login.ts';
+import { avoidPipelining, skipBanner } from './tolerant-connection.ts';
 
 /** Servers close idle sessions after some minutes, or after ten seconds when they are overloaded. */
 const IDLE_MS = 5_000;
@@ -66,7 +67,9 @@ class SmtpOut implements OutboundMailClient {
     const kept = this.#idle.take(mail.server);
     if (kept !== undefined) {
       try {
-        return await this.#deliver(kept, mail, signal);
+        const answer = await this.#deliver(kept, mail, signal);
+        // Some servers limit the mails of a session, so only the refusal of a new session counts.
+        if (answer.code === 250) return answer;
       } catch (error) {
         // The server may have closed the session in the meantime, so a new one is tried.
         if (signal.aborted) throw error;
@@ -150,7 +153,7 @@ class Session {
       secure: encryption === 'from-the-start',
       requireTLS: encryption === 'required',
       ignoreTLS: encryption === 'none',
-      tls: tls === undefined ? {} : tlsOptionsOf(tls),
+      tls: encryption === 'none' ? {} : tlsOptionsOf(tls ?? {}, host),
       maxResponseSize: ANSWER_BYTES_MAX,
       socketCloseTimeout: 1_000,
       // The PLAIN method of nodemailer does not support an identity.
@@ -158,6 +161,7 @@ class Session {
         ? {}
         : { customAuth: { PLAIN: plainFor(login.identity) } }),
     });
+    skipBanner(this.#connection);
     // An error while the session is idle closes it. Without this listener, it would end the process.
     this.#connection.on('error', () => undefined);
   }
@@ -175,7 +179,12 @@ class Session {
     await new Promise<void>((resolve, reject) => {
       socket.once('connect', resolve).once('error', reject);
     });
-    return new Session(server, socket);
+    try {
+      return new Session(server, socket);
+    } catch (error) {
+      socket.destroy();
+      throw error;
+    }
   }
 
   get isOpen(): boolean {
@@ -186,6 +195,7 @@ class Session {
   async open(): Promise<void> {
     if (this.#isReady) return;
     await this.#step<void>((done) => this.#connection.connect(done));
+    avoidPipelining(this.#connection);
     const { login, host } = this.#server;
     this.#isReady = true;
     if (login === undefined) return;
@@ -195,7 +205,8 @@ class Session {
   }
 
   async send({ from, to, message }: Mail): Promise<SmtpAnswer> {
-    const envelope = { from, to: [...to], use8BitMime: true, size: Buffer.byteLength(message) };
+    // The size is not announced, because some servers refuse the parameter although they offer it.
+    const envelope = { from, to: [...to], use8BitMime: true };
     const sent = await this.#step<SMTPConnection.SentMessageInfo>((done) =>
       this.#connection.send(envelope, message, done),
     );

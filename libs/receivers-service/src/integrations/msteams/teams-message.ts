@@ -26,9 +26,9 @@ export const teamsTitle = (title: string): string => truncateCodePoints(title, T
  * error: Microsoft Teams endpoint returned HTTP error 429".
  */
 export function teamsDelivery(answer: HttpAnswer, url: string, now: WallMs): Delivery {
-  const text = textOf(answer);
   const isConnector = /(?:^|\.)webhook\.office\.com(?::\d+)?$/.test(parseHttpUrl(url).host);
-  const isRefused = isConnector && answer.status === 200 && !['', '1'].includes(text);
+  const text = isConnector ? textOf(answer) : '';
+  const isRefused = answer.status === 200 && !['', '1'].includes(text);
   if (!isRefused) return deliveryOf(answer, now);
   const status = Number(/HTTP error (\d{3})/.exec(text)?.[1] ?? 400);
   return deliveryOf({ ...answer, status }, now);
