@@ -12,8 +12,9 @@ import type { Delivery } from './integration.ts';
 export function afterLostBody(delivery: Delivery, answer: HttpAnswer): Delivery {
   const { lostBody = '', status } = answer;
   // Chat integrations retry after an answer that they cannot read, but here any page is to be expected.
-  const isPage = status >= 200 && status < 300 && answerFields(answer) === undefined;
-  if (delivery.status === 'retry' && delivery.statusCode === status && isPage)
+  // The body is only read if the integration has read it, because an incomplete one throws.
+  const isRetried = delivery.status === 'retry' && delivery.statusCode === status;
+  if (isRetried && status >= 200 && status < 300 && answerFields(answer) === undefined)
     return { status: 'delivered', statusCode: status, reason: 'unconfirmed', error: lostBody };
   if (delivery.status !== 'delivered') return { ...delivery, error: `${delivery.error}; ${lostBody}` };
   const error = delivery.error === undefined ? lostBody : `${lostBody}; ${delivery.error}`;
