@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util';
 import { nightly } from './nightly.ts';
-import { run, runTwice, type RunReport, type Scenario } from './run.ts';
+import { run, runTwice, type PersonScenario, type RunReport, type Scenario } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
 import { addTo, textOf, type Tally } from './tally.ts';
 import { timeline } from './timeline.ts';
@@ -59,13 +59,14 @@ async function play(): Promise<boolean> {
     const report = await (values.twice ? runTwice : run)(scenario, seed);
     if (values.trace) process.stdout.write(`${timeline(report.lines, report.nodes)}\n`);
     process.stdout.write(violationTexts(report));
-    const { violations, notifications, excused } = report;
+    const { violations, notifications, excused, simulatedMs } = report;
     const result = {
       scenario: scenario.name,
       seed,
       isRed: violations.length > 0,
       notifications,
       excused: excused.length,
+      simulatedMs,
       tookMs: performance.now() - startedAt,
     };
     addTo(tally, result);
@@ -75,7 +76,7 @@ async function play(): Promise<boolean> {
 }
 
 /** With a time limit, all scenarios get the same share. */
-function* runs(): Iterable<readonly [Scenario, number]> {
+function* runs(): Iterable<readonly [Scenario | PersonScenario, number]> {
   if (last === Infinity) {
     for (let seed = first; ; seed++) for (const scenario of chosen) yield [scenario, seed];
   }

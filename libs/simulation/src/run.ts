@@ -19,17 +19,27 @@ import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
 import { stormBound } from './checkers/storm-bound.ts';
 import { pick, schedule, type Fault } from './faults.ts';
+import { judge } from './person/person.ts';
+import { play, type Script } from './person/play.ts';
 import { troublesFrom } from './workload.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import type { Sabotage } from './world/sabotage.ts';
 import type { TraceLine } from './world/trace.ts';
 import { Universe, type Topology } from './world/universe.ts';
 
-export interface Scenario {
+interface Named {
   readonly name: string;
   readonly about: string;
   /** Too slow for the normal tests. */
   readonly isOnlyNightly: boolean;
+}
+
+/** The model of the person judges such a scenario, instead of the other checkers. */
+export interface PersonScenario extends Named {
+  script(random: Random): Script;
+}
+
+export interface Scenario extends Named {
   topology(random: Random): Topology;
   /** `nodes` contains the names of all processes. */
   plan(random: Random, nodes: Nodes): Plan;
@@ -55,6 +65,7 @@ export interface Plan {
 export interface RunReport {
   readonly scenario: string;
   readonly seed: number;
+  readonly simulatedMs: number;
   readonly violations: readonly Violation[];
   /** Number of notifications that arrived. */
   readonly notifications: number;
@@ -74,7 +85,7 @@ interface RunOptions {
 const LENGTH_MS = 8 * 60_000;
 /** Time without faults at the end, for two push/pulls and all notifications that are still due. */
 const QUIET_MS = 150_000;
-export const SIMULATED_MS: number = LENGTH_MS + QUIET_MS;
+const SIMULATED_MS = LENGTH_MS + QUIET_MS;
 
 const checkers: readonly Checker[] = [
   atLeastOnce,
@@ -89,9 +100,38 @@ const checkers: readonly Checker[] = [
   latestStart,
 ];
 
-export function run(scenario: Scenario, seed: number, options: RunOptions = {}): Promise<RunReport> {
-  return withoutRealWorld(() => runInside(scenario, seed, options));
+export function run(
+  scenario: Scenario | PersonScenario,
+  seed: number,
+  options: RunOptions = {},
+): Promise<RunReport> {
+  return withoutRealWorld(() =>
+    'script' in scenario ? runForPerson(scenario, seed) : runInside(scenario, seed, options),
+  );
 }
+
+async function runForPerson(scenario: PersonScenario, seed: number): Promise<RunReport> {
+  const { universe, story, messages } = await play(
+    scenario.script(seededRandom(`${scenario.name} ${seed}`)),
+    seed,
+  );
+  const violations = judge(story, messages);
+  return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused: [] };
+}
+
+const reportOf = (
+  { name }: Named,
+  seed: number,
+  { processes, trace, world }: Universe,
+): Omit<RunReport, 'violations' | 'notifications' | 'excused'> => ({
+  scenario: name,
+  seed,
+  simulatedMs: world.now,
+  hash: trace.hash,
+  lines: trace.lines,
+  nodes: processes.map((process) => process.name),
+  replay: `npm run sim -- --scenario ${name} --seed ${seed} --trace`,
+});
 
 async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOptions): Promise<RunReport> {
   const random = seededRandom(`${scenario.name} ${seed}`);
@@ -125,15 +165,10 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
   const violations: Violation[] = [];
   for (const check of [...checkers, shown, quietAgain]) violations.push(...(await check(evidence)));
   return {
-    scenario: scenario.name,
-    seed,
+    ...reportOf(scenario, seed, universe),
     violations,
     notifications: universe.sink.arrivals.length,
     excused: duplicatesIn(universe.sink.arrivals).flatMap((each) => excuse(evidence, each) ?? []),
-    hash: universe.trace.hash,
-    lines: universe.trace.lines,
-    nodes: names(universe.processes),
-    replay: `npm run sim -- --scenario ${scenario.name} --seed ${seed} --trace`,
   };
 }
 
@@ -199,7 +234,7 @@ function expire(universe: Universe, silence: PlannedSilence, id: string): void {
 
 /** C8: the same seed gives the same trace. */
 export async function runTwice(
-  scenario: Scenario,
+  scenario: Scenario | PersonScenario,
   seed: number,
   options: RunOptions = {},
 ): Promise<RunReport> {

@@ -1,5 +1,4 @@
 /** Counts the runs of each scenario, and lists the failed ones. */
-import { SIMULATED_MS } from './run.ts';
 
 export interface RunResult {
   readonly scenario: string;
@@ -7,6 +6,7 @@ export interface RunResult {
   readonly isRed: boolean;
   readonly notifications: number;
   readonly excused: number;
+  readonly simulatedMs: number;
   readonly tookMs: number;
 }
 
@@ -14,6 +14,7 @@ interface Total {
   seeds: number;
   notifications: number;
   excused: number;
+  simulatedMs: number;
   tookMs: number;
   readonly red: number[];
 }
@@ -22,20 +23,28 @@ interface Total {
 export type Tally = Map<string, Total>;
 
 export function addTo(tally: Tally, result: RunResult): void {
-  const { scenario, seed, isRed, notifications, excused, tookMs } = result;
-  const total = tally.get(scenario) ?? { seeds: 0, notifications: 0, excused: 0, tookMs: 0, red: [] };
+  const { scenario, seed, isRed, notifications, excused, simulatedMs, tookMs } = result;
+  const total = tally.get(scenario) ?? {
+    seeds: 0,
+    notifications: 0,
+    excused: 0,
+    simulatedMs: 0,
+    tookMs: 0,
+    red: [],
+  };
   tally.set(scenario, total);
   total.seeds += 1;
   total.notifications += notifications;
   total.excused += excused;
+  total.simulatedMs += simulatedMs;
   total.tookMs += tookMs;
   if (isRed) total.red.push(seed);
 }
 
 export function textOf(tally: Tally): string {
-  const lines = [...tally].map(([name, { seeds, notifications, excused, tookMs, red }]) => {
+  const lines = [...tally].map(([name, { seeds, notifications, excused, simulatedMs, tookMs, red }]) => {
     const seconds = (tookMs / 1000).toFixed(1);
-    const speed = Math.round((seeds * SIMULATED_MS) / tookMs);
+    const speed = Math.round(simulatedMs / tookMs);
     const counts = `${seeds} seeds, ${red.length} red, ${notifications} notifications, ${excused} acceptable duplicates, ${seconds} s (${speed} times real time)`;
     return `${name.padEnd(16)} ${counts}${red.length === 0 ? '' : `; red: ${red.join(' ')}`}\n`;
   });

@@ -4,7 +4,7 @@ import { run, runTwice } from '../run.ts';
 import { scenarios } from './scenarios.ts';
 
 const SEEDS = 2;
-const quick = scenarios.filter(({ isOnlyNightly }) => !isOnlyNightly);
+const quick = scenarios.filter((scenario) => !scenario.isOnlyNightly && !('script' in scenario));
 
 describe.each(quick.map((scenario) => [scenario.name, scenario] as const))('%s', (_, scenario) => {
   it(`keeps every promise although ${scenario.about}`, async () => {
@@ -15,6 +15,33 @@ describe.each(quick.map((scenario) => [scenario.name, scenario] as const))('%s',
     }
   }, 60_000);
 });
+
+// These worlds are long, so only seeds are played that have found a bug.
+it.each([
+  ['person', 14, 'an alert that had ended during a silence was not notified when it fired again'],
+  [
+    'person',
+    4,
+    'an incident was closed while a silenced alert fired, and notify_after_mute ignored silences',
+  ],
+  ['person', 5, 'an acknowledged alert escalated after a gap between two flushes'],
+  ['person-source', 8, 'an outage was resolved after 15 minutes, and the heartbeat went on until then'],
+  ['person-source', 2, 'nobody was notified of a data source that had never answered'],
+  ['person-clock', 2, 'a replica whose clock was ahead resolved firing alerts and escalated too early'],
+  ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
+  ['person-resend', 1, 'a dead letter that two people resent arrived twice'],
+  ['person-resend', 3, 'a resend opened an incident for an alert that was over'],
+] as const)(
+  '%s seed %i misleads nobody: %s',
+  async (name, seed, _why) => {
+    const scenario = scenarios.find((each) => each.name === name);
+    if (scenario === undefined) throw new Error(`there is no scenario ${name}`);
+    const { violations, replay, notifications } = await run(scenario, seed);
+    expect(violations, replay).toEqual([]);
+    expect(notifications, replay).toBeGreaterThan(0);
+  },
+  60_000,
+);
 
 it('the same seed gives the same trace, even with faults', async () => {
   const crash = scenarios.find(({ name }) => name === 'crash');

@@ -25,10 +25,11 @@ import {
   type Fault,
 } from '../faults.ts';
 import type { Random } from '@tocsin/kernel';
-import type { Nodes, Plan, Scenario } from '../run.ts';
+import type { Nodes, PersonScenario, Plan, Scenario } from '../run.ts';
 import { timings } from '../timings.ts';
 import { DISCOVERED_AFTER_MS, type Targets } from '../world/prometheus.ts';
 import type { Topology } from '../world/universe.ts';
+import { personScenarios } from './person.ts';
 import { starvation } from './starvation.ts';
 
 const usual = (random: Random): Topology => ({
@@ -555,7 +556,7 @@ const anything: Scenario = onlyNightly(
   ),
 );
 
-export const scenarios: readonly Scenario[] = [
+export const scenarios: readonly (Scenario | PersonScenario)[] = [
   calm,
   embedded,
   codecs,
@@ -589,4 +590,5 @@ export const scenarios: readonly Scenario[] = [
   unknownReplica,
   rolled,
   anything,
+  ...personScenarios,
 ];

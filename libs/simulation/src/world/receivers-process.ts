@@ -1,6 +1,7 @@
 import { delay, noMeter, noTracer, type HostPort } from '@tocsin/kernel';
 import { contentHash } from '@tocsin/alerting';
 import { startReceivers, type Receivers, type ReceiversParts } from '@tocsin/receivers-service';
+import { readYaml } from '@tocsin/runtime';
 import type { VirtualThread } from '@tocsin/cluster/testing';
 import { Process } from './process.ts';
 import type { Universe } from './universe.ts';
@@ -20,6 +21,7 @@ export const receiversParts = (
   mail: { send: (mail) => Promise.resolve(universe.mail(mail)) },
   sha256Hex: contentHash,
   readSecret: () => Promise.reject(new Error('there are no files here')),
+  readDocument: readYaml,
   logger: universe.trace.logger(name),
   meter: noMeter,
   tracer: noTracer,

@@ -52,6 +52,8 @@ interface UniverseOptions {
   readonly topology: Topology;
   readonly troubles: readonly Trouble[];
   readonly sabotage?: Sabotage | undefined;
+  /** The rule file of the schedulers. Default: one rule for each kind of trouble. */
+  readonly rules?: string;
 }
 
 export class Universe {
@@ -71,11 +73,7 @@ export class Universe {
   readonly database: Disk;
   readonly configuration: string;
   readonly groupIntervalMs: number;
-  readonly rules: ConfigurationFiles = {
-    dataSources: { file: 'datasources.yml', text: DATA_SOURCES },
-    rules: [{ file: 'rules.yml', dataSource: '', text: RULES }],
-    provisioning: [],
-  };
+  readonly rules: ConfigurationFiles;
   isSourceUnreachable = false;
   /** Answers in place of all mail servers. */
   mail: (mail: Parameters<OutboundMail['send']>[0]) => SmtpAnswer = () => ({
@@ -89,7 +87,12 @@ export class Universe {
   readonly clogged: Set<HostPort> = new Set();
   #held: (() => void)[] = [];
 
-  constructor({ seed, topology, troubles, sabotage }: UniverseOptions) {
+  constructor({ seed, topology, troubles, sabotage, rules = RULES }: UniverseOptions) {
+    this.rules = {
+      dataSources: { file: 'datasources.yml', text: DATA_SOURCES },
+      rules: [{ file: 'rules.yml', dataSource: '', text: rules }],
+      provisioning: [],
+    };
     this.sabotage = sabotage;
     this.groupIntervalMs = topology.groupIntervalMs ?? timings.groupIntervalMs;
     this.configuration =

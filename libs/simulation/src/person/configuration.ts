@@ -1,0 +1,62 @@
+/** The configuration and the rules of the installation in which a story is played. */
+import { seconds } from '../timings.ts';
+import { CAUSE, HEARTBEAT, type Mute, type Problem, type Timers } from './story.ts';
+
+const listed = (status: string): string =>
+  `'{{ range .Alerts.${status} }}{{ .Labels.alertname }}/{{ .Labels.instance }} {{ end }}'`;
+
+/** Everybody has a chat and a pager. */
+const integrations = (to: string): string => `
+    webhook_configs: [{url: 'http://inbox/${to}'}]
+    pagerduty_configs:
+      - url: 'http://inbox/${to}'
+        routing_key: key
+        details: {group: '{{ .GroupLabels.alertname }}', firing: ${listed('Firing')}, resolved: ${listed('Resolved')}}`;
+
+/** `timings` must begin and end at whole minutes of one day. `wallStart` is the time at which the run starts. */
+export function configurationOf(timers: Timers, timings: readonly Mute[], wallStart: number): string {
+  const timeOfDay = (at: number): string => new Date(wallStart + at).toISOString().slice(11, 16);
+  const routes = timings.map(
+    ({ of }) => `\n    - {matchers: ['alertname="${of}"'], mute_time_intervals: [${of}]}`,
+  );
+  const intervals = timings.map(
+    ({ of, from, until }) =>
+      `{name: ${of}, time_intervals: [{times: [{start_time: '${timeOfDay(from)}', end_time: '${timeOfDay(until)}'}]}]}`,
+  );
+  const { escalateAfterMs } = timers;
+  const escalation =
+    escalateAfterMs === undefined
+      ? ''
+      : `\n    fallback: lead\n    escalate_after: ${seconds(escalateAfterMs)}`;
+  return `
+route:
+  receiver: team
+  group_by: [alertname]
+  group_wait: ${seconds(timers.groupWaitMs)}
+  group_interval: ${seconds(timers.groupIntervalMs)}
+  repeat_interval: ${seconds(timers.repeatIntervalMs)}
+  notify_after_mute: ${timers.notifiesAfterMute}
+  routes:
+    - {matchers: ['alertname="${HEARTBEAT}"'], receiver: heartbeat, group_interval: 30s, repeat_interval: 50s}${routes.join('')}
+time_intervals: [${intervals.join(', ')}]
+inhibit_rules:
+  - source_matchers: ['alertname="${CAUSE}"']
+    target_matchers: ['alertname!="${CAUSE}"']
+    equal: [instance]
+receivers:
+  - name: team${escalation}${integrations('team')}
+  - name: lead${integrations('lead')}
+  - name: heartbeat
+    webhook_configs: [{url: 'http://inbox/heartbeat', send_resolved: false}]
+`;
+}
+
+export function rulesOf(problems: readonly Problem[]): string {
+  const groups = new Set(problems.filter(({ sender }) => sender === 'rule').map(({ group }) => group));
+  const rules = [...groups].map((group) => `      - {alert: ${group}, expr: 'problem{group="${group}"}'}\n`);
+  return `groups:
+  - name: problems
+    rules:
+      - {alert: ${HEARTBEAT}, expr: vector(1)}
+${rules.join('')}`;
+}

@@ -1,0 +1,74 @@
+/** The chats and pagers of the people. They read a request as the real services do, and keep the message. */
+import type { Universe } from '../world/universe.ts';
+import type { WebServer } from '../world/virtual-http.ts';
+import { nameOf, type Message } from './story.ts';
+
+interface Webhook {
+  readonly groupLabels: { readonly alertname: string };
+  readonly notice?: string;
+  readonly alerts: readonly {
+    readonly status: string;
+    readonly startsAt: string;
+    readonly labels: { readonly alertname: string; readonly instance?: string };
+  }[];
+}
+
+interface PagerEvent {
+  readonly dedup_key: string;
+  readonly event_action: string;
+  readonly payload: {
+    readonly custom_details: {
+      readonly group: string;
+      readonly firing: string | null;
+      readonly resolved: string | null;
+    };
+  };
+}
+
+type Said = Omit<Message, 'at' | 'to'>;
+
+/** Adds each message to `messages`. It refuses requests while the sink of the universe does. */
+export const inbox =
+  ({ sink, trace, world }: Universe, messages: Message[]): WebServer =>
+  ({ path, body }) => {
+    if (sink.mode !== 'works') return { status: 404, body: 'no such channel' };
+    const payload = JSON.parse(body) as Webhook | PagerEvent;
+    const said = 'dedup_key' in payload ? readEvent(payload) : readWebhook(payload);
+    const to = path.slice(1) as Message['to'];
+    messages.push({ at: world.now, to, ...said });
+    const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
+    trace.add(
+      'sink',
+      `<== ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
+    );
+    return { status: 200 };
+  };
+
+function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
+  const names = (wanted: string): readonly string[] =>
+    alerts
+      .filter(({ status }) => status === wanted)
+      .map(({ labels }) => nameOf({ group: labels.alertname, instance: labels.instance ?? '' }));
+  return {
+    incident: undefined,
+    group: groupLabels.alertname,
+    firing: names('firing'),
+    resolved: names('resolved'),
+    isEscalation: notice.includes('nobody acknowledged'),
+    isReplay: notice.includes('replay'),
+    content: JSON.stringify(alerts.map(({ labels, startsAt, status }) => [labels, startsAt, status])),
+  };
+}
+
+function readEvent({ dedup_key, event_action, payload: { custom_details: details } }: PagerEvent): Said {
+  const names = (text: string | null): readonly string[] => text?.match(/\S+/g) ?? [];
+  return {
+    incident: dedup_key,
+    group: details.group,
+    firing: event_action === 'trigger' ? names(details.firing) : [],
+    resolved: names(details.resolved),
+    isEscalation: false,
+    isReplay: false,
+    content: JSON.stringify(details),
+  };
+}

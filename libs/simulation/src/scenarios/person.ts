@@ -1,0 +1,194 @@
+/** Invents the worlds that the model of the person judges. Each scenario adds one kind of trouble to everyday life. */
+import type { Random } from '@tocsin/kernel';
+import { between, crash, pick, replace, restart, sinkFault, type Fault } from '../faults.ts';
+import type { Script } from '../person/play.ts';
+import { CAUSE, type Problem, type Span } from '../person/story.ts';
+import type { PersonScenario } from '../run.ts';
+import { timings } from '../timings.ts';
+
+const MINUTE_MS = 60_000;
+/** The cluster has formed by then. */
+const FIRST_MS = 40_000;
+const LENGTH_MS = 15 * MINUTE_MS;
+const GROUPS = ['DiskFull', 'HighLatency'];
+const INSTANCES = ['host-0', 'host-1', 'host-2'];
+
+const isOneIn = (random: Random, count: number): boolean => random.below(count) === 0;
+
+/** Returns spans that follow each other. Their lengths and gaps are each below one of the given limits. */
+function spans(
+  random: Random,
+  endMs: number,
+  lengthsMs: readonly number[],
+  gapsMs: readonly number[],
+): Span[] {
+  const upTo = (limits: readonly number[]): number => between(random, 1_000, pick(random, limits));
+  const result: Span[] = [];
+  for (let from = FIRST_MS + random.below(5 * MINUTE_MS); from < endMs;) {
+    const until = from + upTo(lengthsMs);
+    result.push({ from, until });
+    from = until + upTo(gapsMs);
+  }
+  return result;
+}
+
+/** Alerts fire, flap and end. People silence and acknowledge them, and nothing fails. */
+function everyday(random: Random, lengthMs: number = LENGTH_MS): Script {
+  // In a restless world, the next change soon corrects a missing message, so some worlds must be calm.
+  const isRestless = isOneIn(random, 2);
+  const problem = (group: string, instance: string): Problem => ({
+    group,
+    instance,
+    sender: 'prometheus',
+    episodes: isRestless
+      ? spans(random, lengthMs, [60_000, 300_000, lengthMs], [4_000, 60_000, 400_000])
+      : spans(random, lengthMs, [300_000, 300_000, 2 * lengthMs], [500_000]),
+  });
+  const problems = GROUPS.flatMap((group) =>
+    INSTANCES.slice(0, 1 + random.below(INSTANCES.length)).map((instance) => problem(group, instance)),
+  );
+  if (isOneIn(random, 2)) problems.push(problem(CAUSE, pick(random, INSTANCES)));
+  const silences = INSTANCES.filter(() => isOneIn(random, isRestless ? 2 : 6)).flatMap((of) =>
+    spans(random, lengthMs, [60_000, 400_000], [600_000]).map((span) => ({
+      ...span,
+      kind: 'silence' as const,
+      of,
+      isExpired: isOneIn(random, 2),
+    })),
+  );
+  const untilResolved = problems.flatMap(({ instance, episodes }) =>
+    episodes
+      .filter(({ from, until }) => until - from > MINUTE_MS && isOneIn(random, isRestless ? 6 : 2))
+      .map(({ from, until }) => ({
+        kind: 'silence' as const,
+        of: instance,
+        from: between(random, from, until),
+        until: until + random.below(4 * MINUTE_MS),
+        isExpired: true,
+      })),
+  );
+  const muteTimings = GROUPS.filter(() => isOneIn(random, 3)).map((of) => {
+    const from = between(random, MINUTE_MS, lengthMs / 2);
+    return { kind: 'timing' as const, of, from, until: from + random.below(5 * MINUTE_MS), isExpired: false };
+  });
+  const acknowledgements = problems.flatMap(({ group, episodes }) =>
+    episodes
+      .filter(() => isOneIn(random, 2))
+      .map((episode) => {
+        const from = episode.from + between(random, 1_000, 90_000);
+        return { group, from, until: from + pick(random, [2, 60, 60]) * MINUTE_MS };
+      }),
+  );
+  const alertmanagers = 1 + random.below(3);
+  return {
+    lengthMs,
+    topology: {
+      alertmanagers,
+      receivers: random.below(2),
+      schedulers: 0,
+      isStoreShared: isOneIn(random, 4),
+      withCodecs: false,
+    },
+    timers: {
+      ...timings,
+      validMs: 4 * timings.resendMs,
+      groupIntervalMs: pick(random, [30_000, 60_000, 120_000]),
+      repeatIntervalMs: pick(random, [5, 240, 240]) * MINUTE_MS,
+      escalateAfterMs: isOneIn(random, 3) ? undefined : pick(random, [100_000, 200_000]),
+      notifiesAfterMute: isOneIn(random, 2),
+    },
+    isBalanced: isOneIn(random, 4),
+    problems,
+    mutes: [...silences, ...untilResolved, ...muteTimings],
+    acknowledgements,
+    faults: [],
+    skewsMs: [],
+    senderSkewMs: 0,
+    sourceOutages: [],
+    senderOutages: [],
+    resends: [],
+  };
+}
+
+/** One process is down at a time. A disk is only lost if a peer has the same state. */
+function restarts(random: Random, { lengthMs, topology }: Script): readonly Fault[] {
+  const names = (prefix: string, count: number): string[] =>
+    Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
+  const nodes = [...names('am', topology.alertmanagers), ...names('sch', topology.schedulers)];
+  const faults: Fault[] = [];
+  for (let at = between(random, FIRST_MS, 300_000); at < lengthMs; at += between(random, 120_000, 500_000)) {
+    const node = pick(random, nodes);
+    const canLoseDisk = node.startsWith('am') && topology.alertmanagers > 1;
+    const fault = pick(random, canLoseDisk ? [crash, restart, replace] : [crash, restart]);
+    faults.push(fault(node, at, between(random, 500, 30_000)));
+  }
+  return faults;
+}
+
+function withRestarts(random: Random): Script {
+  const script = everyday(random);
+  const senderOutages = isOneIn(random, 3) ? spans(random, script.lengthMs, [200_000], [900_000]) : [];
+  return { ...script, faults: restarts(random, script), senderOutages };
+}
+
+function withFailingSource(random: Random): Script {
+  const usual = everyday(random, 26 * MINUTE_MS);
+  const kind = pick(random, ['refuses', 'refuses', 'hangs', 'empty'] as const);
+  const from = kind !== 'empty' && isOneIn(random, 5) ? 0 : between(random, 2 * MINUTE_MS, 5 * MINUTE_MS);
+  // Series that stay away for 15 minutes count as removed on purpose (ADR 50).
+  const isLong = kind !== 'empty' && !isOneIn(random, 3);
+  const until =
+    from + (isLong ? between(random, 18, 30) * MINUTE_MS : between(random, 10_000, 10 * MINUTE_MS));
+  const script: Script = {
+    ...usual,
+    topology: { ...usual.topology, schedulers: 1 + random.below(2) },
+    // One group keeps its own sender, so that an alert that is held can inhibit one that is not.
+    problems: usual.problems.map((each) => (each.group === GROUPS[0] ? each : { ...each, sender: 'rule' })),
+    sourceOutages: [{ kind, from, until }],
+  };
+  return isOneIn(random, 3) ? { ...script, faults: restarts(random, script) } : script;
+}
+
+function withWrongReplicaClock(random: Random): Script {
+  const script = everyday(random);
+  const [wrong, skewMs] = [random.below(3), pick(random, [6, 6, 2, -2, -6]) * MINUTE_MS];
+  return {
+    ...script,
+    topology: { ...script.topology, alertmanagers: 3 },
+    skewsMs: [0, 1, 2].map((index) => (index === wrong ? skewMs : 0)),
+  };
+}
+
+const withWrongSenderClock = (random: Random): Script => ({
+  ...everyday(random),
+  senderSkewMs: pick(random, [-10 * MINUTE_MS, -30_000, 30_000, 10 * MINUTE_MS]),
+});
+
+function withResend(random: Random): Script {
+  const script = everyday(random);
+  const outage = sinkFault('refuses', between(random, FIRST_MS, 200_000), between(random, 120_000, 400_000));
+  const at = outage.until + between(random, 100, 20_000);
+  return {
+    ...script,
+    // A fallback would be refused, too. A reminder after a mute would look like a duplicate.
+    timers: { ...script.timers, escalateAfterMs: undefined, notifiesAfterMute: false },
+    faults: [outage],
+    resends: isOneIn(random, 2) ? [at] : [at, at + random.below(20)],
+  };
+}
+
+const scenario = (name: string, about: string, script: (random: Random) => Script): PersonScenario => ({
+  name,
+  about,
+  script,
+  isOnlyNightly: false,
+});
+
+export const personScenarios: readonly PersonScenario[] = [
+  scenario('person', 'alerts flap, and are silenced, inhibited, muted and acknowledged', everyday),
+  scenario('person-restart', 'replicas restart and the sender pauses while people work', withRestarts),
+  scenario('person-source', 'the data source fails, also for longer than 15 minutes', withFailingSource),
+  scenario('person-clock', 'the clock of one of three replicas is wrong by minutes', withWrongReplicaClock),
+  scenario('person-sender', 'the clock of the sender is wrong', withWrongSenderClock),
+  scenario('person-resend', 'people resend all dead letters after a receiver was repaired', withResend),
+];
