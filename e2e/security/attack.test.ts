@@ -55,10 +55,10 @@ async function hold(stage: Stage, port: number, count: number, ...parts: (string
 }
 
 /** Resolves with the status, or with 0 if the connection is closed. The connection stays open. */
-function statusAfter(stage: Stage, port: number, head: string): Promise<number> {
+function statusAfter(stage: Stage, port: number, request: string): Promise<number> {
   const socket: Socket = connect(port, HOST).on('error', () => undefined);
   stage.onEnd(() => void socket.destroy());
-  socket.write(head);
+  socket.write(request);
   return new Promise((answered) => {
     socket.once('data', (head: Buffer) => answered(Number(head.toString().split(' ')[1])));
     socket.once('close', () => answered(0));

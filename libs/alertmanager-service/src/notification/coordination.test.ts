@@ -181,7 +181,7 @@ describe('an alert that was due and ends before anybody was notified', () => {
 it.each([
   ['a later replica continues elsewhere in the queue', 1, false],
   ['the first in turn keeps the order', 0, true],
-])('after losing a claim in a storm, %s', async (_, position, isInOrder) => {
+])('after losing a claim in a storm, %s', async (_title, position, isInOrder) => {
   const cluster = new FakeCluster({ position });
   const alertmanager = await started(cluster);
   let held: { readonly key: string; readonly since: number } | undefined;
