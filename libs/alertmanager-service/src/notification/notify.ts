@@ -221,7 +221,8 @@ class NotificationRun {
   /** Returns a draft, and records why nothing has to be sent if that is the case. */
   #draftOf(batch: Batch): Draft {
     const missed = this.#missedIn(batch);
-    const sendsMissed = missed !== undefined && !this.#hasWaitedForDestination;
+    // After a partial delivery, the destination has caused the delay, and some targets may already know of the end.
+    const sendsMissed = missed?.isAfterPartialDelivery === false && !this.#hasWaitedForDestination;
     const draft = sendsMissed ? missed : new Draft(this.#deps, this.#pending, batch);
     this.hasMissedAlerts = sendsMissed;
     if (missed !== undefined && !sendsMissed) recordMissed(this.#deps, missed, this.#outcome);
