@@ -593,7 +593,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'notice',
     isSymptom: true,
     fix: 'Nothing to do. Features that only Tocsin has, such as acknowledged log entries, work when all members are Tocsin replicas.',
-    detect: ({ replicas }) => foreignMembers(replicas),
+    detect: foreignMembers,
   },
   version: {
     severity: 'notice',
@@ -677,8 +677,14 @@ const unseenReplicas = (replicas: Scene['replicas']): readonly string[] =>
       }),
   );
 
+/** A member that answers a packet later than this is paused or short of CPU. */
+const LATE_ANSWER_MS = 1000;
+
 /** A replica that was declared dead during a pause looks foreign to a peer until it has greeted that peer again. */
-function foreignMembers(replicas: Scene['replicas']): readonly string[] {
+function foreignMembers({ all, replicas }: Scene): readonly string[] {
+  const late = new Set(
+    all.flatMap(({ probe }) => ((probe.packetMs ?? 0) > LATE_ANSWER_MS ? [probe.address] : [])),
+  );
   // The report that is made up for a Prometheus Alertmanager has no hash, and only guesses what its peers are.
   const known = replicas
     .filter(({ configurationHash }) => configurationHash !== '')
@@ -687,6 +693,7 @@ function foreignMembers(replicas: Scene['replicas']): readonly string[] {
     replicas
       .flatMap(({ members }) => members)
       .filter(({ isTocsin, name }) => !isTocsin && !known.some((each) => each.isTocsin && each.name === name))
+      .filter(({ address }) => !late.has(address))
       .map(({ name, address }) => `${name} (${address}) is another Alertmanager`),
   );
 }
