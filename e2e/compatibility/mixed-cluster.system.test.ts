@@ -91,7 +91,7 @@ describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in 
   });
 });
 
-describe.skipIf(!has('alertmanager'))('one of ours and one real Alertmanager in one cluster', () => {
+describe.skipIf(!has('alertmanager'))('one Tocsin replica and one real Alertmanager in one cluster', () => {
   it('lets the real one notify an alert again that ended during a silence', async (context) => {
     const stage = stageOfTest(context);
     const sink = await startSink(stage);

@@ -96,7 +96,7 @@ export const hasFiredAgain = (before: Alert, after: Alert, now: WallMs): boolean
 
 /**
  * Finds out from the log entries of its groups whether the flush of a peer has seen the end of an alert that has fired
- * again. Returns undefined if they do not show it, for example because this replica was away for a long time.
+ * again. Returns undefined if they do not show it, for example because this replica was stopped for a long time.
  */
 export function isEndSeenInLog(
   before: Alert,
