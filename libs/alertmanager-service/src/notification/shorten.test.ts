@@ -112,7 +112,7 @@ it('keeps digests within the size of a message, and notifies every alert', async
   expect(alertmanager.notified.flatMap(({ firing }) => firing)).toHaveLength(30);
 });
 
-it('keeps the counts in a dead letter and in its replay', async () => {
+it('keeps the counts in a dead letter and when it is resent', async () => {
   const alertmanager = await started();
   alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'no such channel' });
   await alertmanager.post(...many(COUNT, alertmanager.time(HOUR)));
@@ -122,5 +122,5 @@ it('keeps the counts in a dead letter and in its replay', async () => {
   alertmanager.only.answer = () => ({});
   const [letter] = body as readonly { readonly id: string }[];
   await alertmanager.request('POST', '/api/v2/tocsin/deadletters/replay', { id: letter?.id });
-  expect(lastRequest(alertmanager)).toMatchObject({ omitted: { firing: COUNT - 100 } });
+  expect(lastRequest(alertmanager)).toMatchObject({ omitted: { firing: COUNT - MESSAGE_LIMIT.alerts } });
 });

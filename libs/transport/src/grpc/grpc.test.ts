@@ -83,6 +83,7 @@ const outcomeOf = (request: NotifyRequest): NotifyOutcome => ({
   askedAtMs: 0,
   message: '',
   isStopping: false,
+  reached: [],
 });
 const describeAs = (version: string): RpcHandler =>
   unary(ReceiversMethods.describe, (): DescribeResponse => ({
