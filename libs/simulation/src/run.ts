@@ -85,7 +85,7 @@ interface RunOptions {
 const LENGTH_MS = 8 * 60_000;
 /** Time without faults at the end, for two push/pulls and all notifications that are still due. */
 const QUIET_MS = 150_000;
-const SIMULATED_MS = LENGTH_MS + QUIET_MS;
+export const SIMULATED_MS: number = LENGTH_MS + QUIET_MS;
 
 const checkers: readonly Checker[] = [
   atLeastOnce,
