@@ -1,5 +1,5 @@
 /** Silences in Debian's Chromium during an incident, and in a cluster with the real Alertmanager. */
-import type { ShownSilence, SilencePage } from '@tocsin/alertmanager';
+import type { ShownSilence, SilencePage } from '@tocsin/api';
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { openTab, screenProblems, startBrowser } from '../support/browser.ts';

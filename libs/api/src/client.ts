@@ -1,5 +1,5 @@
 /** Calls endpoints. The console and the command line each bring their own way to send a request. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, type HttpRequest } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Arguments, Endpoint, Output } from './endpoint.ts';
 import { errorOf } from './input.ts';
@@ -7,32 +7,52 @@ import { errorOf } from './input.ts';
 /** `path` is below `/api/v2/tocsin/`. Resolves with the parsed JSON of a successful answer, and rejects otherwise. */
 type Send = (method: Endpoint['method'], path: string, body: unknown) => Promise<unknown>;
 
-/** Returns the path below `/api/v2/tocsin/`, with its query. */
-export function pathOf<E extends Endpoint>({ parameters, path }: E, given: Arguments<E>): string {
-  const values = given as Readonly<Record<string, string | readonly string[] | undefined>>;
-  const encoded = (name: string): string[] => [values[name] ?? []].flat().map(encodeURIComponent);
-  const query = Object.keys(parameters?.entries ?? {})
+/** Returns the parameters that are not in the path, in the order of the declaration. */
+export function queryOf<E extends Endpoint>(
+  { parameters, path }: E,
+  given: Arguments<E>,
+): HttpRequest['query'] {
+  return Object.keys(parameters?.entries ?? {})
     .filter((name) => !path.includes(`{${name}}`))
-    .flatMap((name) => encoded(name).map((value) => `${name}=${value}`));
-  const filled = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => encoded(name).join(''));
-  return query.length === 0 ? filled : `${filled}?${query.join('&')}`;
+    .flatMap((name) => textsOf(given, name).map((text) => [name, text] as const));
+}
+
+const textsOf = (given: object, name: string): readonly string[] =>
+  [(given as Readonly<Record<string, string | number | boolean | undefined>>)[name] ?? []].flat().map(String);
+
+/** Returns the path below `/api/v2/tocsin/`, with its query. */
+export function pathOf<E extends Endpoint>(endpoint: E, given: Arguments<E>): string {
+  const query = queryOf(endpoint, given).map(([name, text]) => `${name}=${encodeURIComponent(text)}`);
+  const path = endpoint.path.replaceAll(/\{(\w+)\}/g, (_, name: string) =>
+    encodeURIComponent(textsOf(given, name).join('')),
+  );
+  return query.length === 0 ? path : `${path}?${query.join('&')}`;
 }
 
 /**
- * Rejects like `send`, or with AppError `unavailable` if the answer does not fit the declaration. Fields that only
- * newer releases know stay in the answer.
+ * Returns the parsed JSON unchanged, with the fields that only newer releases know. Throws AppError `unavailable` if it
+ * does not fit the declaration.
  */
-export async function callEndpoint<E extends Endpoint>(
-  send: Send,
-  endpoint: E,
-  given: Arguments<E>,
-): Promise<Output<E>> {
+export function checkedAnswer<E extends Endpoint>(endpoint: E, answer: unknown): Output<E> {
   const { method, output = v.unknown(), path } = endpoint as Endpoint;
-  const answer = await send(method, pathOf(endpoint, given), (given as { readonly body?: unknown }).body);
   const [issue] = v.safeParse(output, answer, { abortEarly: true }).issues ?? [];
   if (issue === undefined) return answer as Output<E>;
   const reason = errorOf(output, issue).message;
   throw new AppError('unavailable', `cannot read the answer to ${method} ${path}: ${reason}`, {
     facts: { isAnswer: true },
   });
+}
+
+/** Returns undefined where `checkedAnswer` throws. */
+export const answerIfValid = <E extends Endpoint>(endpoint: E, answer: unknown): Output<E> | undefined =>
+  v.is(endpoint.output ?? v.unknown(), answer) ? (answer as Output<E>) : undefined;
+
+/** Rejects like `send`, or like `checkedAnswer`. */
+export async function callEndpoint<E extends Endpoint>(
+  send: Send,
+  endpoint: E,
+  given: Arguments<E>,
+): Promise<Output<E>> {
+  const { body } = given as { readonly body?: unknown };
+  return checkedAnswer(endpoint, await send(endpoint.method, pathOf(endpoint, given), body));
 }

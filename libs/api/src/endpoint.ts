@@ -5,7 +5,7 @@
  * (`input.ts`), the OpenAPI document (`openapi.ts`), the client (`client.ts`) and the types all come from it.
  *
  * Clients check answers, also those of replicas of another release. So a field that is added to an output must be
- * optional, and a new word in a `picklist` makes older clients refuse the answer.
+ * optional, and its fixed words are declared with `word`, which accepts new ones.
  *
  * Why: docs/adr/0134-each-endpoint-is-declared-once.md
  */
@@ -22,12 +22,14 @@ export interface Endpoint extends RouteAccess {
   readonly isAdminApi?: boolean;
   readonly summary: string;
   readonly description?: string;
-  /** Strings, or lists of strings for repeated parameters. Those that the path does not name are in the query. */
+  /** Strings, numbers, flags, or lists for repeated parameters. Those that the path does not name are in the query. */
   readonly parameters?: v.ObjectSchema<v.ObjectEntries, undefined>;
   /** A JSON object. */
   readonly body?: v.GenericSchema;
   /** The JSON of status 200. Without it, the answer is empty. */
   readonly output?: v.GenericSchema;
+  /** The media type of an answer that is not JSON. */
+  readonly produces?: string;
   /** What the statuses of the handler's own errors mean. */
   readonly errors?: Readonly<Record<number, string>>;
 }

@@ -1,9 +1,17 @@
 export type * from './endpoint.ts';
 export * from './client.ts';
-export { readFields, readInput } from './input.ts';
+export { isTrueWord, readFields, readInput } from './input.ts';
 export * from './openapi.ts';
+export { alertSelection, silenceSelection } from './parameters.ts';
+export * from './endpoints/access.ts';
 export * from './endpoints/acks.ts';
+export * from './endpoints/alerts.ts';
+export * from './endpoints/cluster.ts';
 export * from './endpoints/dead-letters.ts';
+export * from './endpoints/explain.ts';
+export * from './endpoints/ledger.ts';
+export * from './endpoints/problems.ts';
 export * from './endpoints/receiver-checks.ts';
+export * from './endpoints/replica.ts';
 export * from './endpoints/silences.ts';
 export * from './endpoints/whatif.ts';

@@ -5,26 +5,42 @@ import type { Endpoint, Input, TypeOf } from './endpoint.ts';
 
 interface Sent {
   readonly query: HttpRequest['query'];
-  readonly inPath: Readonly<Record<string, string>>;
+  readonly inPath?: Readonly<Record<string, string>>;
   /** The parsed JSON. */
-  readonly body: unknown;
+  readonly body?: unknown;
 }
 
 /**
  * Unknown parameters are ignored, and of a repeated one that is not a list the last counts. Throws AppError `invalid`
  * with the field, its value and what was expected.
  */
-export function readInput<E extends Endpoint>(endpoint: E, { query, inPath, body }: Sent): Input<E> {
+export function readInput<E extends Endpoint>(endpoint: E, { query, inPath = {}, body }: Sent): Input<E> {
   const { parameters = v.object({}), body: bodySchema } = endpoint as Endpoint;
-  const given = Object.entries<v.ObjectEntries[string]>(parameters.entries).map(([name, schema]) => {
-    const values = query.filter(([key]) => key === name).map(([, value]) => value);
-    return [name, inPath[name] ?? (unwrapped(schema).type === 'array' ? values : values.at(-1))];
+  const given = Object.entries(parameters.entries).map(([name, schema]) => {
+    const written = query.filter(([key]) => key === name).map(([, value]) => value);
+    return [name, inPath[name] ?? parameterOf(schema, written)];
   });
   return {
     ...readFields(parameters, Object.fromEntries(given)),
     ...(bodySchema && { body: readFields(bodySchema, body) }),
   } as Input<E>;
 }
+
+/** Converts the texts of a query. What cannot be converted stays a text, so that the error shows it as it was sent. */
+function parameterOf(schema: v.GenericSchema, written: readonly string[]): unknown {
+  const { isCommaList, type } = unwrapped(schema);
+  const last = written.at(-1);
+  if (last === undefined || type === 'string') return last;
+  if (type === 'array')
+    return isCommaList ? [...new Set(written.flatMap((text) => text.split(',')))].filter(Boolean) : written;
+  if (last === '') return undefined;
+  if (type === 'boolean') return isTrueWord(last);
+  return /^\d+$/.test(last) && v.is(schema, Number(last)) ? Number(last) : last;
+}
+
+/** Alertmanager reads these words in a query as true, and all others as false. */
+export const isTrueWord = (text: string): boolean =>
+  /^(?:true|1|yes|ok|y|on|selected|checked|t|enabled)$/i.test(text);
 
 /** Reads an object, in which `null` counts as absent. Throws like `readInput`. */
 export function readFields<S extends v.GenericSchema>(schema: S, value: unknown): TypeOf<S> {
@@ -44,6 +60,9 @@ interface Shape {
   readonly item?: Shape;
   readonly value?: Shape;
   readonly options?: readonly (Shape | string)[];
+  /** `parameters.ts` adds these two. */
+  readonly isCommaList?: boolean;
+  readonly expected?: string;
 }
 
 const unwrapped = (shape: Shape): Shape => (shape.wrapped ? unwrapped(shape.wrapped) : shape);
@@ -70,7 +89,9 @@ export function errorOf(root: Shape, issue: v.BaseIssue<unknown>): AppError {
   return unexpected(field(), kind === 'schema' ? wordsFor(shape) : (issue.expected ?? type), input);
 }
 
-function wordsFor({ item, options = [], type }: Shape): string {
+function wordsFor({ expected, item, options = [], type }: Shape): string {
+  if (expected !== undefined) return expected;
+  if (type === 'picklist') return `one of ${(options as readonly string[]).join(', ')}`;
   if (type === 'array') return item?.type === 'string' ? 'a list of strings' : 'a list';
   if (type === 'boolean') return 'true or false';
   if (type === 'string' || type === 'number') return `a ${type}`;

@@ -3,6 +3,8 @@ import * as v from 'valibot';
 
 export const text = v.string();
 export const flag = v.boolean();
+export const number = v.number();
+export const texts = v.array(text);
 export const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** The format is documented, but not checked. Handlers parse the times of inputs. */
 export const time = v.pipe(text, v.metadata({ format: 'date-time' }));
@@ -13,6 +15,22 @@ export const givenLabels = v.pipe(
   v.unknown(),
   v.metadata({ type: 'object', additionalProperties: { type: 'string' } }),
 );
+
+/**
+ * One of these words, in an output. Clients also accept other words, because a newer release may have more of them.
+ */
+export const word = <const W extends string>(words: readonly W[]) =>
+  v.pipe(text, v.metadata({ enum: words })) as v.GenericSchema as v.GenericSchema<W>;
+
+/** Returns the fields for `v.object`, each of which may be absent. */
+export const optionalFields = <E extends Record<string, v.GenericSchema>>(fields: E) =>
+  Object.fromEntries(Object.entries(fields).map(([name, schema]) => [name, v.exactOptional(schema)])) as {
+    [Name in keyof E]: v.ExactOptionalSchema<E[Name], undefined>;
+  };
+
+export const urgency = word(['critical', 'warning', 'info']);
+/** These fields name one integration of a receiver. */
+export const integrationOfReceiver = { receiver: text, integration: text, index: count };
 
 export const textUpTo = (length: number) => v.pipe(text, v.maxLength(length));
 

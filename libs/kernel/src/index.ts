@@ -13,7 +13,7 @@ export * from './access/grants.ts';
 export * from './access/guard.ts';
 export * from './access/openapi.ts';
 export * from './access/label-scope.ts';
-export type * from './access/me.ts';
+export type * from './access/sign-in-error.ts';
 export * from './router.ts';
 export * from './encoded-path.ts';
 export * from './callers.ts';

@@ -1,6 +1,7 @@
 /** People read host names instead of the generated IDs of replicas. */
-import type { Explanation, NotificationPage, WholeCluster } from '@tocsin/alertmanager';
+import type { WholeCluster } from '@tocsin/alertmanager';
 import { MemoryLedger } from '@tocsin/alertmanager/testing';
+import type { Explanation, NotificationPage } from '@tocsin/api';
 import { reportedNames } from '@tocsin/cluster';
 import type { HttpRequest } from '@tocsin/kernel';
 import { expect, it } from 'vitest';

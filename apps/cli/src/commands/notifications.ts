@@ -1,5 +1,5 @@
 /** `tocsin notifications`: what was sent, when, by which replica, and whether it arrived. */
-import type { NotificationDetails, NotificationPage, SentNotification } from '@tocsin/alertmanager';
+import type { NotificationPage, SentNotification } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
@@ -65,7 +65,7 @@ export const notificationsShow: Command = {
       throw AppError.invalid('expected one ID; tocsin notifications shows them');
     const answer = await deps.client(args.text('url')).get(`${PATH}?id=${encodeURIComponent(id)}`);
     if (outputOf(args) === 'json') return printJson(deps, answer);
-    const [found] = (answer as NotificationPage).notifications as readonly [NotificationDetails];
+    const [found] = (answer as NotificationPage).notifications as readonly [SentNotification];
     const layout = args.text('date.format');
     const traceIds = new Set(found.attempts.map(({ traceId }) => traceId).filter((each) => each !== ''));
     const facts = [
@@ -89,7 +89,7 @@ export const notificationsShow: Command = {
     ]);
     const head = ['Attempt', 'Replica', 'Status', 'HTTP', 'Took', 'Error'];
     for (const line of table([head, ...attempts])) deps.print(line.trimEnd());
-    for (const { text } of found.messages.slice(0, 1)) {
+    for (const { text } of found.messages?.slice(0, 1) ?? []) {
       deps.print('');
       for (const line of text.split('\n')) deps.print(printable(line.trimEnd()));
     }

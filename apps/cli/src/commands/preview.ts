@@ -1,5 +1,5 @@
 /** `tocsin preview`: who would be notified, and when, if an alert fired now. */
-import type { Preview } from '@tocsin/alertmanager';
+import type { Preview } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { outputOf, type Command } from '../command.ts';

@@ -1,5 +1,5 @@
 /** `tocsin why`: asks each replica why somebody was, or was not, notified of an alert. */
-import type { Explanation } from '@tocsin/alertmanager';
+import type { Explanation } from '@tocsin/api';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import type { Arguments } from '../arguments.ts';

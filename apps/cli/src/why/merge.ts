@@ -1,5 +1,5 @@
 /** Combines the answers of several replicas. Each knows only its own decisions and the log entries of its peers. */
-import type { Explanation, StoryItem, Verdict } from '@tocsin/alertmanager';
+import type { Explanation, StoryItem, Verdict } from '@tocsin/api';
 
 export interface ReplicaAnswer {
   readonly url: string;

@@ -1,13 +1,6 @@
 /** `GET /api/v2/tocsin/me` says who the caller is and what they may do. It needs no login. */
-import {
-  grantsWith,
-  RIGHTS_OF,
-  scopeOf,
-  unnamed,
-  type Grant,
-  type HttpRequest,
-  type Me,
-} from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
+import { grantsWith, RIGHTS_OF, scopeOf, unnamed, type Grant, type HttpRequest } from '@tocsin/kernel';
 import type { HttpApiDeps } from '../http/route.ts';
 import { namedTenant } from '../http/tenant-of-request.ts';
 

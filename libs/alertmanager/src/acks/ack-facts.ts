@@ -1,8 +1,8 @@
 /** What an explanation says about the acknowledgement of an alert. */
 import type { Ack } from '@tocsin/alerting';
+import type { FeatureFacts } from '@tocsin/api';
 import { isResolvedAt } from '@tocsin/model';
 import type { ExplainContext } from '../explain/context.ts';
-import type { FeatureFacts } from '../explain/explanation.ts';
 import { ackWords, list } from '../explain/words.ts';
 import { foreignMembersOf, summaryOfAck } from './acks-api.ts';
 import { acksOf } from './tenant-acks.ts';

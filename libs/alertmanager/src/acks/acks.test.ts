@@ -1,7 +1,5 @@
-import type { AckList } from '@tocsin/api';
+import type { AckList, Explanation, ProblemPage } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
-import type { ProblemPage } from '../problems/problems-api.ts';
-import type { Explanation } from '../explain/explanation.ts';
 import { MINUTE, OnCall, onCallConfiguration } from '../testing/index.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

@@ -3,32 +3,18 @@
  * shows 100,000 alerts needs these numbers, not the alerts.
  */
 import { mostFrequent, noCounts, type AlertTally, type StateCounts as Counts } from '@tocsin/alerting';
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import {
-  AppError,
-  unexpected,
-  type HttpRequest,
-  type HttpResponse,
-  type Meter,
-  type Timers,
-  type WallMs,
-} from '@tocsin/kernel';
+import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
+import { COUNT_BUCKETS_MAX, type AlertCounts, type getAlertCounts } from '@tocsin/api';
+import { unexpected, type Meter, type Timers, type WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { facetsOf, type LiveViews } from '../problems/live-views.ts';
-import { labelNameLengthMax } from './alert-pages.ts';
+import type { Call } from '../http/handle.ts';
+import type { LiveViews } from '../problems/live-views.ts';
 import { queryAlerts } from './alert-query.ts';
-import { ok } from '../http/answer.ts';
 import { apiMetrics } from '../http/api-metrics.ts';
 import { isSuppressed, type Status } from './live-alerts.ts';
-import { all, last } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 
-/** Labels to count by at once. */
-const countLabelsMax = 5;
-/** Buckets in one answer, the largest first; the others are summed. */
-export const countBucketsMax = 1_000;
-const COUNT_BUCKETS_DEFAULT = 100;
 /** Combinations of values that are counted separately. Alerts with further combinations are summed as others. */
 const COMBINATIONS_MAX = 100_000;
 
@@ -36,18 +22,15 @@ interface Bucket extends Counts {
   readonly values: readonly string[];
 }
 
-export async function getAlertCounts(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+export async function alertCounts(
+  { input: { by: labels, facets, limit }, request, tenant }: Call<typeof getAlertCounts>,
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
   deps: { readonly timers: Timers; readonly meter: Meter; readonly views: LiveViews },
-): Promise<HttpResponse> {
-  const labels = labelsOf(request);
-  const limit = limitOf(request);
-  if (last(request, 'facets') !== undefined) {
-    if (labels.length > 0) throw AppError.invalid('facets: expected either by or facets, found both');
-    return ok(facetCounts(facetsOf(request), (await deps.views.of(tenant, request)).tally, limit));
+): Promise<AlertCounts> {
+  if (facets !== undefined) {
+    if (labels.length > 0) throw unexpected('facets', 'nothing if `by` is given', facets);
+    return facetCounts(facets, (await deps.views.of(tenant, request)).tally, limit);
   }
   const query = queryAlerts(tenant, request, mode, now);
   const total = noCounts();
@@ -75,7 +58,7 @@ export async function getAlertCounts(
   const others = sorted.slice(limit);
   const isPartial = others.length > 0 || uncounted.count > 0;
   if (isPartial) deps.meter.add(apiMetrics.limitReached, 1, { limit: 'count_buckets' });
-  return ok({
+  return {
     by: labels,
     total,
     buckets: sorted.slice(0, limit).map(({ values, ...counts }) => ({
@@ -85,11 +68,11 @@ export async function getAlertCounts(
     ...(isPartial
       ? { others: { buckets: others.length, isMore: uncounted.count > 0, ...sumOf([...others, uncounted]) } }
       : {}),
-  });
+  };
 }
 
 /** Unlike `by`, `facets` counts each label on its own, so the counts can be kept up to date between requests. */
-const facetCounts = (labels: readonly string[], tally: AlertTally, limit: number): object => ({
+const facetCounts = (labels: readonly string[], tally: AlertTally, limit: number): AlertCounts => ({
   by: [],
   total: tally.total,
   buckets: [],
@@ -97,7 +80,7 @@ const facetCounts = (labels: readonly string[], tally: AlertTally, limit: number
     const { more, values } = mostFrequent(tally.valuesOf(label), ({ count }) => count, limit);
     return { label, values: values.map(([value, counts]) => ({ value, ...counts })), more };
   }),
-  labelNames: tally.labelNames.slice(0, countBucketsMax),
+  labelNames: tally.labelNames.slice(0, COUNT_BUCKETS_MAX),
 });
 
 function add(counts: Counts, status: Status): void {
@@ -118,28 +101,6 @@ function sumOf(parts: readonly Counts[]): Counts {
     sum.inhibited += each.inhibited;
   }
   return sum;
-}
-
-/** Reads `by=a,b` and `by=a&by=b`. A label name with a comma cannot be asked for. */
-function labelsOf(request: HttpRequest): readonly string[] {
-  const names = [...new Set(all(request, 'by').flatMap((text) => text.split(',')))].filter(
-    (name) => name !== '',
-  );
-  if (names.length > countLabelsMax || names.some((name) => name.length > labelNameLengthMax)) {
-    throw unexpected(
-      'by',
-      `at most ${countLabelsMax} label names of at most ${labelNameLengthMax} characters`,
-      names.length,
-    );
-  }
-  return names;
-}
-
-function limitOf(request: HttpRequest): number {
-  const text = last(request, 'limit') ?? '';
-  const limit = text === '' ? COUNT_BUCKETS_DEFAULT : Number(text);
-  if (/^\d{0,9}$/.test(text) && limit >= 1 && limit <= countBucketsMax) return limit;
-  throw unexpected('limit', `a whole number from 1 to ${countBucketsMax}`, text);
 }
 
 function compareLists(left: readonly string[], right: readonly string[]): number {

@@ -1,14 +1,13 @@
 /** `/api/v2/tocsin/alerts` returns the same alerts as `/api/v2/alerts`, sorted and in pages, with their total number. */
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { HttpRequest, HttpResponse, Timers, WallMs } from '@tocsin/kernel';
+import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
+import { LABEL_NAME_LENGTH_MAX, type getAlertPage } from '@tocsin/api';
+import type { HttpResponse, Timers, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
+import type { Call } from '../http/handle.ts';
 import { queryAlerts } from './alert-query.ts';
 import { okJson } from '../http/answer.ts';
 import { instantKey, PageCollector, readPageRequest } from '../http/paging.ts';
 import { inSlices } from '../http/slices.ts';
-
-/** Maximum length, in UTF-16 units, of a label name that a request sorts or counts by. */
-export const labelNameLengthMax = 256;
 
 const BY_LABEL = 'label.';
 const KEYS: ReadonlyMap<string, (alert: Alert) => string> = new Map([
@@ -28,16 +27,15 @@ const isField = (field: string): boolean =>
   KEYS.has(field) ||
   (field.startsWith(BY_LABEL) &&
     field.length > BY_LABEL.length &&
-    field.length <= BY_LABEL.length + labelNameLengthMax);
+    field.length <= BY_LABEL.length + LABEL_NAME_LENGTH_MAX);
 
-export async function getAlertPage(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+export async function alertPage(
+  { input, request, tenant }: Call<typeof getAlertPage>,
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
   timers: Timers,
 ): Promise<HttpResponse> {
-  const wanted = readPageRequest(request, {
+  const wanted = readPageRequest(input, {
     isField,
     fields: `${[...KEYS.keys()].join(', ')} or ${BY_LABEL}NAME`,
     byDefault: 'fingerprint',

@@ -1,25 +1,32 @@
 /** API v2 as upstream answers it (docs/spec/alertmanager.md 7), and Tocsin's other views of alerts and events. */
 import { describeIntegrations, matchesAll } from '@tocsin/alerting';
 import type { AlertmanagerParts, AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { BODY_BYTES, callerKeyOf, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import {
+  getAlertCounts,
+  getAlertPage,
+  getEvents,
+  getIntegrations,
+  getOwnStatus,
+  getWatch,
+  type Output,
+} from '@tocsin/api';
+import { BODY_BYTES, callerKeyOf, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { formatMillis, instantOf, type Decision } from '@tocsin/model';
 import { decisionTest } from '../access/visible.ts';
 import type { Feature } from '../feature.ts';
 import { eventStream, ok } from '../http/answer.ts';
-import { last, receiverMatchers } from '../http/query.ts';
+import { handle, handleAsText, type Call } from '../http/handle.ts';
+import { receiverMatchers } from '../http/query.ts';
 import type { HttpApiDeps, V2Route } from '../http/route.ts';
 import type { LiveViews } from '../problems/live-views.ts';
 import { ProblemFeed } from '../problems/problem-feed.ts';
-import { getAlertCounts } from './alert-counts.ts';
-import { getAlertPage } from './alert-pages.ts';
+import { alertCounts } from './alert-counts.ts';
+import { alertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
 import { getAlerts, getGroups, postAlerts } from './alerts-api.ts';
 import { validateConfiguration } from './config-validate.ts';
 import { WatchView } from './watch-view.ts';
 import type { WatchHub } from './watch.ts';
-
-/** Maximum number of events per request. */
-const EVENTS_MAX = 1_000;
 
 interface Deps {
   readonly views: LiveViews;
@@ -80,51 +87,15 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       path: '/api/v2/config/validate',
       right: 'edit',
       bodyBytesMax: BODY_BYTES.form,
+      consumes: ['application/yaml', 'application/x-yaml', 'text/yaml', 'text/plain', 'application/json'],
       answer: (request) => validateConfiguration(turns, deps.judgeConfiguration, request),
     },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/alerts',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) => getAlertPage(tenant, request, mode, clock.wall(), timers),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/alerts/counts',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) =>
-        getAlertCounts(tenant, request, mode, clock.wall(), { timers, meter, views }),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/watch',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) => watch(watches, views, tenant, request, parts),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/events',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) => ok(events(deps, request, tenant)),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/integrations',
-      right: 'view',
-      scope: 'unrelated',
-      answer: () => ok(describeIntegrations()),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/status',
-      right: 'view',
-      scope: 'unrelated',
-      answer: (_, tenant) => ok(ownStatus(deps, tenant)),
-    },
+    handleAsText(getAlertPage, (call) => alertPage(call, mode, clock.wall(), timers)),
+    handle(getAlertCounts, (call) => alertCounts(call, mode, clock.wall(), { timers, meter, views })),
+    handleAsText(getWatch, (call) => watch(watches, views, call, parts)),
+    handle(getEvents, (call) => events(deps, call)),
+    handle(getIntegrations, describeIntegrations),
+    handle(getOwnStatus, ({ tenant }) => ownStatus(deps, tenant)),
   ];
 }
 
@@ -144,12 +115,11 @@ const EVENT_ID_LENGTH_MAX = 256;
 function watch(
   watches: WatchHub,
   views: LiveViews,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+  { input, request, tenant }: Call<typeof getWatch>,
   { clock, settings }: AlertmanagerParts,
 ): HttpResponse {
-  const view = new WatchView(request, { clock, settings });
-  const seen = request.headers['last-event-id'] ?? last(request, 'lastEventId') ?? '';
+  const view = new WatchView(input, request.scope, { clock, settings });
+  const seen = request.headers['last-event-id'] ?? input.lastEventId ?? '';
   const after = seen === '' ? undefined : seen.slice(0, EVENT_ID_LENGTH_MAX);
   const problems = view.wantsProblems ? new ProblemFeed(views, tenant, request) : undefined;
   return eventStream(watches.open(callerKeyOf(request), tenant, view, after, problems));
@@ -172,7 +142,10 @@ function status({ parts, startedAt }: HttpApiDeps, tenant: TenantAlertmanager): 
 }
 
 /** Status that upstream's format has no fields for. */
-function ownStatus({ core, parts, startedAt }: HttpApiDeps, tenant: TenantAlertmanager): unknown {
+function ownStatus(
+  { core, parts, startedAt }: HttpApiDeps,
+  tenant: TenantAlertmanager,
+): Output<typeof getOwnStatus> {
   const { alerts, log, groupCount } = tenant;
   return {
     replica: parts.settings.replica,
@@ -184,17 +157,12 @@ function ownStatus({ core, parts, startedAt }: HttpApiDeps, tenant: TenantAlertm
   };
 }
 
-function events({ parts }: HttpApiDeps, request: HttpRequest, tenant: TenantAlertmanager): unknown {
-  const wanted = last(request, 'limit') ?? '100';
-  const limit = Number(wanted);
-  if (!Number.isInteger(limit) || limit < 1 || limit > EVENTS_MAX) {
-    throw unexpected('limit', `a whole number from 1 to ${EVENTS_MAX}`, wanted);
-  }
-  const type = last(request, 'type') as Decision['type'] | undefined;
-  const fingerprint = last(request, 'fingerprint');
-  const groupKey = last(request, 'group_key');
-  const notificationId = last(request, 'notification_id');
-  const afterId = last(request, 'after');
+function events(
+  { parts }: HttpApiDeps,
+  { input, request, tenant }: Call<typeof getEvents>,
+): Output<typeof getEvents> {
+  const { after: afterId, fingerprint, group_key: groupKey, limit, notification_id: notificationId } = input;
+  const type = input.type as Decision['type'] | undefined;
   return parts.events.query({
     limit,
     tenant: tenant.tenant,

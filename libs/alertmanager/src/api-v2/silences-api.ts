@@ -1,5 +1,6 @@
 /** `/api/v2/silences` and `/api/v2/silence/{id}`. */
 import { silenceState, type Silence, type SilenceState } from '@tocsin/alerting';
+import type { getSilencePage, Input, ShownSilence, SilenceDetails, SilencePage } from '@tocsin/api';
 import { areMatchersInScope, nextSlice, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
 import { LabelSet, formatMillis, instantOf, type MatchType } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
@@ -8,9 +9,9 @@ import { empty, malformed, ok, okJson } from '../http/answer.ts';
 import { jsonList } from '../http/json-slices.ts';
 import { PageCollector, instantKey, readPageRequest } from '../http/paging.ts';
 import { readSilence, type PostedMatcher } from '../http/post-body.ts';
-import { filters, flag, last } from '../http/query.ts';
+import { filters, flag } from '../http/query.ts';
 import { endSilences, storeSilence, type SilenceCall } from './silence-changes.ts';
-import { detailsOf, shownMatcher, type SilenceDetails } from '../managed-silences/shown.ts';
+import { detailsOf, shownMatcher } from '../managed-silences/shown.ts';
 import { inSlices } from '../http/slices.ts';
 
 // Upstream also accepts ids without dashes, although no silence has one.
@@ -31,30 +32,29 @@ const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
 ]);
 
 /** `/api/v2/tocsin/silences` returns the same silences, sorted and in pages, with their total number. */
-export async function getSilencePage(
+export async function silencePage(
   call: SilenceCall,
+  input: Input<typeof getSilencePage>,
   timers: Timers,
   startedAt: WallMs,
-): Promise<HttpResponse> {
-  const { tenant, request, now } = call;
-  const wanted = readPageRequest(request, {
+): Promise<SilencePage> {
+  const { tenant, now } = call;
+  const wanted = readPageRequest(input, {
     isField: (field) => SORT_KEYS.has(field),
     fields: [...SORT_KEYS.keys()].join(', '),
     byDefault: '-startsAt',
   });
   const key = SORT_KEYS.get(wanted.field) ?? (({ id }: Silence): string => id);
   const collector = new PageCollector<Silence>(wanted);
-  const onlyId = last(request, 'id')?.toLowerCase();
+  const onlyId = input.id?.toLowerCase();
   const found = querySilences(call).filter(({ id }) => onlyId === undefined || id === onlyId);
   await inSlices(found, timers, (silence) => collector.add(silence, key(silence), silence.id));
   const { items, next, total } = collector.page();
-  const more = next === undefined ? '' : `"next":${JSON.stringify(next)},`;
-  const hidden = flag(request, 'usage', false)
+  const hidden = input.usage
     ? await hiddenBySilence(tenant, now, () => nextSlice(timers, 'history'))
     : undefined;
-  const since = hidden === undefined ? '' : `,"usageSince":"${formatMillis(instantOf(startedAt))}"`;
-  const shown = items.map((silence) => silenceJson(silence, now, detailsOf(call, silence, hidden))).join(',');
-  return okJson(`{${more}"silences":[${shown}],"total":${total}${since}}\n`);
+  const silences = items.map((silence) => shownSilence(silence, now, detailsOf(call, silence, hidden)));
+  return { next, silences, total, usageSince: hidden && formatMillis(instantOf(startedAt)) };
 }
 
 function querySilences({ tenant, request, settings, now }: SilenceCall): readonly Silence[] {
@@ -98,13 +98,16 @@ export async function withSilence(call: SilenceCall, id: string): Promise<HttpRe
 const typeOf = ({ isRegex, isEqual }: PostedMatcher): MatchType =>
   isRegex ? (isEqual ? '=~' : '!~') : isEqual ? '=' : '!=';
 
+export const silenceJson = (silence: Silence, now: WallMs): string =>
+  JSON.stringify(shownSilence(silence, now));
+
 /**
- * Prints a silence in upstream's field order. Tocsin adds the details, and `matcherSets` if there are several;
+ * The fields have upstream's order. Tocsin adds the details, and `matcherSets` if there are several;
  * `matchers` holds the first of them.
  */
-export function silenceJson(silence: Silence, now: WallMs, details?: SilenceDetails): string {
+function shownSilence(silence: Silence, now: WallMs, details?: SilenceDetails): ShownSilence {
   const sets = silence.matcherSets.map((set) => set.map(shownMatcher));
-  return JSON.stringify({
+  return {
     id: silence.id,
     status: { state: silenceState(silence, now) },
     updatedAt: formatMillis(silence.updatedAt),
@@ -116,5 +119,5 @@ export function silenceJson(silence: Silence, now: WallMs, details?: SilenceDeta
     ...(sets.length > 1 ? { matcherSets: sets } : {}),
     startsAt: formatMillis(silence.startsAt),
     ...details,
-  });
+  };
 }

@@ -1,14 +1,8 @@
 /** Selects what one watcher wants to see, and prints it as server-sent events. */
 import { matchRoutes, matchesAll, type Silence } from '@tocsin/alerting';
 import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import {
-  AppError,
-  unexpected,
-  type Clock,
-  type HttpRequest,
-  type LabelScope,
-  type WallMs,
-} from '@tocsin/kernel';
+import type { getWatch, Input, WatchKind } from '@tocsin/api';
+import { AppError, type Clock, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   compareInstants,
   formatMillis,
@@ -23,13 +17,11 @@ import {
 import { isGroupVisible, visibleAlert, visibleSilence } from '../access/visible.ts';
 import { alertJson } from './alert-json.ts';
 import { statusOf } from './live-alerts.ts';
-import { all, filters } from '../http/query.ts';
+import { parseFilter } from '../http/query.ts';
 import { silenceJson } from './silences-api.ts';
 
-export const watchKinds = ['alert', 'silence', 'notification', 'configuration'] as const;
-/** Clients get this kind only if they ask for it. */
-const ON_REQUEST = 'problem';
-type WatchKind = (typeof watchKinds)[number] | typeof ON_REQUEST;
+/** Clients get `problem` only if they ask for it. */
+const DEFAULT_KINDS: readonly WatchKind[] = ['alert', 'silence', 'notification', 'configuration'];
 
 /** A change that happens only because time passes. */
 export type Change =
@@ -66,23 +58,24 @@ export class WatchView {
   readonly #clock: Clock;
   readonly #replica: string;
 
-  /** Reads `kind` and `filter`; throws AppError `invalid`. */
+  /** Throws AppError `invalid` for an invalid filter. */
   constructor(
-    request: HttpRequest,
+    { filter, kind }: Input<typeof getWatch>,
+    scope: LabelScope,
     deps: {
       readonly clock: Clock;
       readonly settings: Pick<AlertmanagerSettings, 'matcherMode' | 'replica'>;
     },
   ) {
-    this.#kinds = kindsOf(request);
-    this.#matchers = filters(request, deps.settings.matcherMode);
-    this.#scope = request.scope;
+    this.#kinds = new Set(kind.length === 0 ? DEFAULT_KINDS : kind);
+    this.#matchers = parseFilter(filter, deps.settings.matcherMode);
+    this.#scope = scope;
     this.#clock = deps.clock;
     this.#replica = deps.settings.replica;
   }
 
   get wantsProblems(): boolean {
-    return this.#kinds.has(ON_REQUEST);
+    return this.#kinds.has('problem');
   }
 
   /** Problems are the only kind that does not come from the log of events. */
@@ -210,16 +203,6 @@ export class WatchView {
   #ofConfiguration(data: object, id: string): string {
     return this.#kinds.has('configuration') ? sse('configuration', data, id) : '';
   }
-}
-
-function kindsOf(request: HttpRequest): ReadonlySet<WatchKind> {
-  const words = all(request, 'kind')
-    .flatMap((text) => text.split(','))
-    .filter((word) => word !== '');
-  const known: readonly string[] = [...watchKinds, ON_REQUEST];
-  const unknown = words.find((word) => !known.includes(word));
-  if (unknown !== undefined) throw unexpected('kind', known.join(', '), unknown);
-  return new Set(words.length === 0 ? watchKinds : (words as WatchKind[]));
 }
 
 const sse = (event: string, data: object, id?: string): string => framed(event, JSON.stringify(data), id);

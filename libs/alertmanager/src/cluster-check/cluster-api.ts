@@ -7,35 +7,16 @@ import type {
   AlertmanagerParts,
   ReplicaNames,
   PeerRequests,
-  TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
-import { findingsOf, type ClusterReport, type Finding, type FreshReport } from '@tocsin/cluster';
-import { hasEverywhere, withTimeout, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import type { getCluster, ReplicaDetails, ShownCluster } from '@tocsin/api';
+import { findingsOf, type ClusterReport } from '@tocsin/cluster';
+import { hasEverywhere, withTimeout, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
-import { empty, ok } from '../http/answer.ts';
+import type { Call } from '../http/handle.ts';
 import { callOthers, type PeerMethod } from '../http/peer-methods.ts';
-import { flag, last } from '../http/query.ts';
 import type { Ledger } from '../ledger/ledger.ts';
-import type { ClusterCheck, Connections } from './cluster-check.ts';
-import { messageCounts, type MessageCounts } from './message-counts.ts';
-
-/** Clients depend on these names. Times are milliseconds since 1970, as in the rest of the report. */
-export interface WholeCluster extends FreshReport {
-  readonly findings: readonly Finding[];
-  readonly replicas: readonly ReplicaDetails[];
-  /** Members that did not answer. */
-  readonly missingReplicas: readonly string[];
-}
-
-export interface ReplicaDetails
-  extends Connections, Pick<ClusterReport, 'name' | 'status' | 'version' | 'configurationHash'> {
-  readonly startedAt: WallMs;
-  /** The alerts of the tenant that have not ended. */
-  readonly alerts: number;
-  readonly database: 'none' | 'working' | 'unreachable';
-  /** This is null while the ledger cannot be read. */
-  readonly messages: MessageCounts | null;
-}
+import type { ClusterCheck } from './cluster-check.ts';
+import { messageCounts } from './message-counts.ts';
 
 interface ClusterDeps {
   readonly core: Pick<AlertmanagerCore, 'replicaNames'>;
@@ -89,12 +70,11 @@ export const describeReplica: PeerMethod<
   },
 };
 
-export async function getCluster(
+export async function shownCluster(
   deps: ClusterDeps,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-): Promise<HttpResponse> {
-  const isFresh = flag(request, 'fresh', false);
+  { input, request, tenant }: Call<typeof getCluster>,
+): Promise<ShownCluster> {
+  const isFresh = input.fresh;
   const seesAllTenants = deps.tenantNames().length === 1 || hasEverywhere(request.identity?.grants, 'view');
   const visible = (report: ClusterReport): ClusterReport =>
     request.scope === undefined && seesAllTenants
@@ -102,7 +82,7 @@ export async function getCluster(
       : limited(report, request.scope === undefined ? tenant.tenant : undefined);
   const [report, others] = await Promise.all([
     deps.clusterCheck.report(isFresh),
-    last(request, 'replicas') === 'all'
+    input.replicas === 'all'
       ? callOthers(deps.peerRequests, tenant, describeReplica, { isFresh })
       : undefined,
   ]);
@@ -110,8 +90,8 @@ export async function getCluster(
   const peerReports = (others?.answers ?? []).map((answer) => visible(answer.report));
   const findings = findingsOf({ replicas: [own, ...peerReports], unanswered: [] });
   const { replicaNames } = deps.core;
-  if (others === undefined) return ok(withNames({ ...own, findings }, replicaNames));
-  const whole: WholeCluster = {
+  if (others === undefined) return withNames({ ...own, findings }, replicaNames);
+  const whole = {
     ...own,
     ...(isFresh && { peerReports }),
     findings,
@@ -120,7 +100,7 @@ export async function getCluster(
     ),
     missingReplicas: others.missing,
   };
-  return ok(withNames(whole, replicaNames));
+  return withNames(whole, replicaNames);
 }
 
 /**
@@ -151,14 +131,4 @@ function limited(
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);
   return { ...rest, health: { ...health, tenants, tenantCount: tenants.length, omitted: 'rights' } };
-}
-
-export async function dismissMember(
-  { clusterCheck }: ClusterDeps,
-  request: HttpRequest,
-): Promise<HttpResponse> {
-  const name = last(request, 'name') ?? '';
-  await clusterCheck.dismiss(name);
-  request.audit?.({ object: name });
-  return empty(200);
 }

@@ -1,8 +1,10 @@
 /** Runs the checks of `tocsin doctor` in the replica, and answers for the whole cluster. */
+import { deleteMissingMember, getCluster } from '@tocsin/api';
 import type { Feature } from '../feature.ts';
+import { handle } from '../http/handle.ts';
 import { bound } from '../http/peer-methods.ts';
 import type { Ledger } from '../ledger/ledger.ts';
-import { describeReplica, dismissMember, getCluster } from './cluster-api.ts';
+import { describeReplica, shownCluster } from './cluster-api.ts';
 import { ClusterCheck } from './cluster-check.ts';
 import { MissingMembers } from './missing-members.ts';
 
@@ -28,21 +30,11 @@ export function clusterCheck(ledger: Ledger): Feature {
     routes(given) {
       const deps = { ...given, clusterCheck: check, ledger };
       return [
-        {
-          method: 'GET',
-          path: '/api/v2/tocsin/cluster',
-          right: 'view',
-          scope: 'checked',
-          answer: (request, tenant) => getCluster(deps, tenant, request),
-        },
-        {
-          method: 'DELETE',
-          path: '/api/v2/tocsin/cluster/missing',
-          right: 'administer',
-          action: 'member.dismiss',
-          isAdminApi: false,
-          answer: (request) => dismissMember(deps, request),
-        },
+        handle(getCluster, (call) => shownCluster(deps, call)),
+        handle(deleteMissingMember, async ({ input: { name }, request }) => {
+          await check.dismiss(name);
+          request.audit?.({ object: name });
+        }),
       ];
     },
     peerMethods: (deps) => [bound(describeReplica, { ...deps, clusterCheck: check, ledger })],

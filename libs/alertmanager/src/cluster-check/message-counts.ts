@@ -1,5 +1,6 @@
 /** Counts the delivered messages of the last 24 hours in the ledger, by replica and hour. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { MessageCounts } from '@tocsin/api';
 import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
 import type { Ledger } from '../ledger/ledger.ts';
 
@@ -9,13 +10,6 @@ const ATTEMPTS_MAX = 10_000;
 const FRESH_MS = 30_000;
 /** A slow store must not make the whole replica look unreachable. */
 const WAIT_MS = 500;
-
-export interface MessageCounts {
-  /** Earlier messages were not counted. This is less than a day ago if there were too many. */
-  readonly since: WallMs;
-  /** Replicas with a shared database also count the messages of the others. */
-  readonly hours: readonly { readonly replica: string; readonly at: WallMs; readonly count: number }[];
-}
 
 interface Deps {
   readonly parts: Pick<Seams, 'clock' | 'timers'>;

@@ -5,6 +5,7 @@
  * data of its first view is already in the document, so that nobody waits for a second request. Pages that work without
  * scripts are below `/plain/`.
  */
+import type { ProblemPage } from '@tocsin/api';
 import {
   delay,
   uuidV4,
@@ -18,7 +19,6 @@ import { decodeUtf8 } from '@tocsin/wire';
 import type { Answer } from '../http/route.ts';
 import { NEVER_KEPT } from '../page/layout.ts';
 import { queryOf, rootFrom, type Pair } from '../page/links.ts';
-import type { ProblemPage } from '../problems/problems-api.ts';
 import { withCaller } from './first-caller.ts';
 import { PAGES, type ConsolePage } from './pages.ts';
 

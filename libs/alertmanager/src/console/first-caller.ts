@@ -1,5 +1,6 @@
 /** Puts into the console's document who is signed in. The document itself needs no login, but all its data does. */
-import type { HttpHandler, HttpRequest, Me } from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
+import type { HttpHandler, HttpRequest } from '@tocsin/kernel';
 
 /** Adds `me` to the JSON object that `read` returns. `read` gets an API for the tenant that the console shows. */
 export async function withCaller(

@@ -1,5 +1,5 @@
+import type { Explanation } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
-import type { Explanation } from '../explain/explanation.ts';
 import { MINUTE, OnCall, onCallConfiguration } from '../testing/index.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

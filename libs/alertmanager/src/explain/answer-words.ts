@@ -1,7 +1,7 @@
 /** Shared by the answers for now and for the past. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Verdict } from '@tocsin/api';
 import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
-import type { Verdict } from './explanation.ts';
 import { latest, type EventOf } from './history.ts';
 import { deliveredWords, failureWords, iso, list, named, silenceWords } from './words.ts';
 

@@ -1,7 +1,7 @@
 import type { RouteExplanation } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { FeatureFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import type { FeatureFacts } from './explanation.ts';
 import type { History } from './history.ts';
 import type { Target } from './target.ts';
 

@@ -1,6 +1,6 @@
+import type { Explanation } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager } from '../testing/index.ts';
-import type { Explanation } from './explanation.ts';
 
 it('adds what the other replicas have done, and names those that do not answer', async () => {
   const alertmanager = new TestAlertmanager({

@@ -1,12 +1,12 @@
 /** Adds to an explanation what the other replicas have done, since each replica only records its own decisions. */
-import type { AlertmanagerCore, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { AppError, isInScope, type HttpRequest } from '@tocsin/kernel';
+import type { AlertmanagerCore, PeerRequests } from '@tocsin/alertmanager-core';
+import { getExplanation, type Explanation } from '@tocsin/api';
+import { AppError, isInScope } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
+import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer } from '../http/peer-answers.ts';
-import { last } from '../http/query.ts';
 import { explain, type ExplainDeps } from './explain.ts';
-import type { Explanation } from './explanation.ts';
 import { withReplicaNames } from './with-replica-names.ts';
 
 interface Deps extends ExplainDeps {
@@ -14,34 +14,24 @@ interface Deps extends ExplainDeps {
   readonly peerRequests: PeerRequests;
 }
 
-export async function explainWithPeers(
-  deps: Deps,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-): Promise<Explanation> {
-  const explanation = await merged(deps, tenant, request);
-  return isFromPeer(request) ? explanation : withReplicaNames(explanation, deps.core.replicaNames);
+export async function explainWithPeers(deps: Deps, call: Call<typeof getExplanation>): Promise<Explanation> {
+  const explanation = await (call.input.replicas === 'all' ? merged : explain)(deps, call);
+  return isFromPeer(call.input) ? explanation : withReplicaNames(explanation, deps.core.replicaNames);
 }
 
-async function merged(deps: Deps, tenant: TenantAlertmanager, request: HttpRequest): Promise<Explanation> {
-  if (last(request, 'replicas') !== 'all') return explain(deps, tenant, request);
-  const own = await explain(deps, tenant, request).catch(async (error: unknown) => {
+async function merged(deps: Deps, call: Call<typeof getExplanation>): Promise<Explanation> {
+  const { input, request, tenant } = call;
+  const own = await explain(deps, call).catch(async (error: unknown) => {
     if (!(error instanceof AppError) || error.code !== 'not-found') throw error;
     // This replica may have been down for as long as the alert fired.
-    const { answers } = await askOthers<Explanation>(deps.peerRequests, tenant.tenant, 'explain', request);
+    const { answers } = await askOthers(deps.peerRequests, tenant.tenant, getExplanation, input);
     const known = answers.find(({ alert }) => isInScope(request.scope, alert.labels));
     if (known === undefined) throw error;
     return withHiddenInhibitors(request.scope, { ...known, story: [] });
   });
   // Others do not know the caller's scope, so a filter could lead them to another alert.
-  const query = [...request.query, ['fingerprint', own.alert.fingerprint] as const];
-  const asked = request.scope === undefined ? request : { ...request, query };
-  const { answers, missing } = await askOthers<Explanation>(
-    deps.peerRequests,
-    tenant.tenant,
-    'explain',
-    asked,
-  );
+  const asked = request.scope === undefined ? input : { ...input, fingerprint: own.alert.fingerprint };
+  const { answers, missing } = await askOthers(deps.peerRequests, tenant.tenant, getExplanation, asked);
   // With a shared store, a replica may also have the decisions of another one.
   const all = [own, ...withHiddenInhibitors(request.scope, answers)];
   const story = all.flatMap((each, index) => {

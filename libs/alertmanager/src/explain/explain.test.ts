@@ -3,6 +3,7 @@
  * the answer, the route, the next action and the history.
  */
 import { replicatedNflogEntry, nflogEntryFor, type ReceiverData } from '@tocsin/alerting';
+import type { Explanation } from '@tocsin/api';
 import { LabelSet } from '@tocsin/model';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -16,7 +17,6 @@ import {
 } from '../testing/test-alertmanager.ts';
 import { configurationOf, type TestConfigurationOptions } from '../testing/configuration.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
-import type { Explanation } from './explanation.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 /** A Sunday. */

@@ -7,15 +7,21 @@
  */
 import { explainRoutes, turnDelayMs, type RouteExplanation, type Silence } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { RouteFacts } from '@tocsin/api';
-import { requireInScope, unexpected, type HttpRequest } from '@tocsin/kernel';
+import type {
+  AlertFacts,
+  ClusterFacts,
+  Explanation,
+  FeatureFacts,
+  getExplanation,
+  RouteFacts,
+} from '@tocsin/api';
+import { requireInScope, unexpected } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
-import { last } from '../http/query.ts';
+import type { Call } from '../http/handle.ts';
 import { urgencyName } from '../http/urgency.ts';
 import { answerThen } from './answer-then.ts';
 import type { ExplainContext, FactsOf } from './context.ts';
-import type { AlertFacts, ClusterFacts, Explanation, FeatureFacts } from './explanation.ts';
 import { groupsNow } from './group-facts.ts';
 import { historyOf, isEvent, latest, ofIntegration, historyItems, type EventOf } from './history.ts';
 import { receiverFacts } from './receiver-facts.ts';
@@ -32,14 +38,13 @@ export interface ExplainDeps {
 
 export async function explain(
   { factsOf, parts }: ExplainDeps,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+  { input, request, tenant }: Omit<Call<typeof getExplanation>, 'headers'>,
 ): Promise<Explanation> {
   const now = parts.clock.wall();
-  const at = instantOfRequest(request, now);
-  const target = await targetOf(tenant, parts.events, request, parts.settings.matcherMode, now);
+  const at = instantOfRequest(input.at, now);
+  const target = await targetOf(tenant, parts.events, input, request.scope, parts.settings.matcherMode, now);
   requireInScope(request.scope, target.labels, 'this alert');
-  const receiver = last(request, 'receiver');
+  const { receiver } = input;
   if (receiver !== undefined) checkReceiver(tenant, receiver);
   const silences = silencesOf(tenant, target.labels, at);
   const recent = historyOf(

@@ -7,11 +7,11 @@ import {
   type RouteNode,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { EntryFacts, GroupFacts, IntegrationFacts, MuteFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import { answerNow } from './answer-now.ts';
 import type { ExplainContext } from './context.ts';
-import type { EntryFacts, GroupFacts, IntegrationFacts, MuteFacts } from './explanation.ts';
 import { ofIntegration } from './history.ts';
 import { nextOf } from './next.ts';
 import { othersOf } from './outlook.ts';

@@ -1,6 +1,7 @@
 /** Finds the logged events about one alert and describes them in words. */
 import { groupKey, groupLabels, matchRoutes } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { StoryItem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import {
   isSameReceiver,
@@ -11,7 +12,6 @@ import {
   type ReceiverRef,
   type StoryFilter,
 } from '@tocsin/model';
-import type { StoryItem } from './explanation.ts';
 import {
   ackWords,
   deliveredWords,

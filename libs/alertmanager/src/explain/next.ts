@@ -4,9 +4,9 @@
  */
 import type { IntegrationConfig } from '@tocsin/alerting';
 import type { Group } from '@tocsin/alertmanager-core';
+import type { NextFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Alert } from '@tocsin/model';
-import type { NextFacts } from './explanation.ts';
 import type { ExplainContext } from './context.ts';
 import { outlook, type Others } from './outlook.ts';
 import { suppressionWords } from './suppression.ts';

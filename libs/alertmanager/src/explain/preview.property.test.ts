@@ -1,9 +1,9 @@
 /** Compares the preview with the notifications that the service then sends, under virtual time. */
 import fc from 'fast-check';
+import type { Preview } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { TestAlertmanager, HOUR, MINUTE, SECOND } from '../testing/test-alertmanager.ts';
 import { configurationOf } from '../testing/configuration.ts';
-import type { Preview } from './preview.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const START = Date.UTC(2026, 10, 22, 12);

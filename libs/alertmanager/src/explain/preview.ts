@@ -12,65 +12,17 @@ import {
   type TimelineItem,
 } from '@tocsin/alerting';
 import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import {
-  AppError,
-  messageOf,
-  requireInScope,
-  unexpected,
-  type HttpRequest,
-  type WallMs,
-} from '@tocsin/kernel';
-import { type LabelSet, type NotificationReason, type ReceiverRef } from '@tocsin/model';
+import type { getPreview, Preview, PreviewedItem, PreviewedRoute } from '@tocsin/api';
+import { AppError, messageOf, requireInScope, unexpected, type WallMs } from '@tocsin/kernel';
+import type { LabelSet } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
-import { all, last } from '../http/query.ts';
+import type { Call } from '../http/handle.ts';
 import { outlook } from './outlook.ts';
 import { suppressionWords, type Suppression } from './suppression.ts';
 import { labelsOf } from './target.ts';
 import { duration, iso, named, plain } from './words.ts';
 
 const SPAN_DEFAULT_MS = 24 * 3_600_000;
-
-/** Instants are RFC 3339 in UTC; `afterMs` counts from `at`. */
-export interface Preview {
-  readonly summary: readonly string[];
-  readonly at: string;
-  readonly until: string;
-  readonly fingerprint: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** One for each route the alert would take. */
-  readonly routes: readonly PreviewedRoute[];
-  /** The assumptions behind the prediction. */
-  readonly assumes: readonly string[];
-}
-
-interface PreviewedRoute {
-  readonly routeId: string;
-  readonly receiver: string;
-  readonly groupKey: string;
-  /** True if the alert would join an existing group and be flushed with it. */
-  readonly isGroupThere: boolean;
-  readonly groupWaitMs: number;
-  readonly groupIntervalMs: number;
-  readonly repeatIntervalMs: number;
-  readonly items: readonly PreviewedItem[];
-  /** Why the list ends: after the last notification, at the requested time, or at the maximum length. */
-  readonly end: 'resolved' | 'until' | 'limit';
-  /** The list is complete up to this time. */
-  readonly reachedAt: string;
-}
-
-type PreviewedItem =
-  | {
-      readonly kind: 'notification';
-      readonly at: string;
-      readonly afterMs: number;
-      readonly receiver: ReceiverRef;
-      readonly reason: NotificationReason;
-      readonly isResolved: boolean;
-      readonly alerts: number;
-    }
-  | { readonly kind: 'suppressed'; readonly at: string; readonly afterMs: number; readonly by: string }
-  | { readonly kind: 'unsuppressed'; readonly at: string; readonly afterMs: number };
 
 interface PreviewContext {
   readonly tenant: TenantAlertmanager;
@@ -81,12 +33,15 @@ interface PreviewContext {
   readonly resolvesAt: WallMs | undefined;
 }
 
-export function preview(parts: AlertmanagerParts, tenant: TenantAlertmanager, request: HttpRequest): Preview {
+export function preview(
+  parts: AlertmanagerParts,
+  { input, request, tenant }: Call<typeof getPreview>,
+): Preview {
   const now = parts.clock.wall();
-  const labels = labelsOf(all(request, 'labels'), parts.settings.matcherMode);
+  const labels = labelsOf(input.labels, parts.settings.matcherMode);
   requireInScope(request.scope, labels, 'an alert with these labels');
-  const resolvesAfter = durationOf(request, 'resolvesAfter');
-  const span = durationOf(request, 'for') ?? SPAN_DEFAULT_MS;
+  const resolvesAfter = durationOf('resolvesAfter', input.resolvesAfter);
+  const span = durationOf('for', input.for) ?? SPAN_DEFAULT_MS;
   const context: PreviewContext = {
     tenant,
     parts,
@@ -196,9 +151,8 @@ function assumptions({ tenant, resolvesAt }: PreviewContext): readonly string[] 
 }
 
 /** Reads a duration in the format of the configuration, above zero and at most 30 days. */
-function durationOf(request: HttpRequest, name: string): number | undefined {
-  const written = last(request, name);
-  if (written === undefined || written === '') return undefined;
+function durationOf(name: string, written = ''): number | undefined {
+  if (written === '') return undefined;
   let ms: number;
   try {
     ms = parseDuration(written);

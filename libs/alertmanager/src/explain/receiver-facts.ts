@@ -1,7 +1,7 @@
 /** Explains why an alert does not reach a receiver: one sentence for each route to it. */
 import type { RouteExplanation, RouteNode, TriedRoute } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { ReceiverFacts } from './explanation.ts';
+import type { ReceiverFacts } from '@tocsin/api';
 
 /** Maximum number of routes that are explained. */
 const REASONS_MAX = 20;

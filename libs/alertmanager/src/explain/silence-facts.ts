@@ -1,10 +1,10 @@
 /** Finds the alert that inhibits another one, and the silences that match it. */
 import { silenceState, type Silence } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { InhibitionFacts, SilenceFacts, StoryItem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type LabelSet } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
-import type { InhibitionFacts, SilenceFacts, StoryItem } from './explanation.ts';
 import { iso, plain } from './words.ts';
 
 export function inhibitionOf(

@@ -1,7 +1,7 @@
+import type { Explanation } from '@tocsin/api';
 import { LabelSet } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, FakeCluster, HOUR, MINUTE, SECOND, TestAlertmanager } from '../testing/index.ts';
-import type { Explanation } from './explanation.ts';
 
 const slow = (instance: number): Record<string, string> => ({
   alertname: 'Slow',

@@ -1,7 +1,5 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
 import type { Silence } from '@tocsin/alerting';
-import { msOf } from '@tocsin/model';
-import type { ExplainContext } from './context.ts';
 import type {
   Explanation,
   FeatureFacts,
@@ -9,7 +7,9 @@ import type {
   IntegrationFacts,
   ReceiverFacts,
   Verdict,
-} from './explanation.ts';
+} from '@tocsin/api';
+import { msOf } from '@tocsin/model';
+import type { ExplainContext } from './context.ts';
 import { deadLetterWords, isEvent, latest } from './history.ts';
 import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';

@@ -1,21 +1,13 @@
 /** Finds the alert that a request is about. */
 import { matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import {
-  AppError,
-  isInScope,
-  unexpected,
-  type HttpRequest,
-  type LabelScope,
-  type WallMs,
-} from '@tocsin/kernel';
+import type { getExplanation, Input } from '@tocsin/api';
+import { AppError, isInScope, unexpected, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
   goQuote,
   isResolvedAt,
   isValidLabelName,
-  msOf,
-  parseInstant,
   parseMatcher,
   parseMatchers,
   type Alert,
@@ -23,7 +15,7 @@ import {
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
-import { all, filters, last } from '../http/query.ts';
+import { parseFilter, timeOf } from '../http/query.ts';
 import { histories } from '../ledger/ledger.ts';
 import { isEvent } from './history.ts';
 
@@ -49,21 +41,20 @@ export interface Target {
 export async function targetOf(
   tenant: TenantAlertmanager,
   log: EventLog,
-  request: HttpRequest,
+  { filter, fingerprint, labels }: Input<typeof getExplanation>,
+  scope: LabelScope,
   mode: MatcherMode,
   now: WallMs,
 ): Promise<Target> {
-  const fingerprint = last(request, 'fingerprint');
   if (fingerprint !== undefined) return byFingerprint(tenant, log, fingerprint);
-  const written = all(request, 'labels');
-  if (written.length > 0) return held(tenant, labelsOf(written, mode));
-  const matchers = filters(request, mode);
+  if (labels.length > 0) return held(tenant, labelsOf(labels, mode));
+  const matchers = parseFilter(filter, mode);
   if (matchers.length === 0) {
     throw AppError.invalid(
       'labels, fingerprint or filter is needed: labels={alertname="X",instance="y"} names one alert, filter=alertname="X" finds one',
     );
   }
-  return byFilter(tenant, log, matchers, request.scope, now);
+  return byFilter(tenant, log, matchers, scope, now);
 }
 
 const held = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
@@ -174,12 +165,8 @@ function ambiguous(found: readonly LabelSet[]): AppError {
 }
 
 /** Reads `at=` in RFC 3339. It must not be in the future. */
-export function instantOfRequest(request: HttpRequest, now: WallMs): WallMs {
-  const written = last(request, 'at');
-  if (written === undefined || written === '') return now;
-  const instant = parseInstant(written);
-  if (instant === undefined) throw unexpected('at', 'RFC 3339 like 2026-11-22T14:05:30Z', written);
-  const at = msOf(instant);
+export function instantOfRequest(written: string | undefined, now: WallMs): WallMs {
+  const at = timeOf('at', written) ?? now;
   // The clock of the client may be slightly ahead.
   if (at > now + 60_000)
     throw AppError.invalid(`at: ${written} is in the future; use /api/v2/tocsin/preview for a prediction`);

@@ -1,5 +1,5 @@
 import type { ReplicaNames } from '@tocsin/alertmanager-core';
-import type { Explanation } from './explanation.ts';
+import type { Explanation } from '@tocsin/api';
 
 /** Replaces the IDs of replicas in fields and sentences. Labels stay as they are, because clients build matchers from them. */
 export function withReplicaNames(explanation: Explanation, names: ReplicaNames): Explanation {

@@ -1,4 +1,5 @@
-import { AppError, type HttpRequest } from '@tocsin/kernel';
+import { getAlertPage, readInput } from '@tocsin/api';
+import { AppError } from '@tocsin/kernel';
 import { compareInstants, type Instant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import fc from 'fast-check';
@@ -6,13 +7,6 @@ import { describe, expect, it } from 'vitest';
 import { decodeBase64Url, encodeBase64Url } from './base64url.ts';
 import { instantKey, PageCollector, readPageRequest } from './paging.ts';
 
-const asked = (query: Readonly<Record<string, string>>): HttpRequest => ({
-  method: 'GET',
-  path: '/',
-  query: Object.entries(query),
-  headers: {},
-  body: new Uint8Array(),
-});
 const options = { isField: (field: string): boolean => field === 'key', fields: 'key', byDefault: 'key' };
 
 interface Row {
@@ -24,7 +18,9 @@ function page(
   rows: readonly Row[],
   query: Readonly<Record<string, string>>,
 ): { ids: string[]; next: string | undefined; total: number } {
-  const collector = new PageCollector<Row>(readPageRequest(asked(query), options));
+  const collector = new PageCollector<Row>(
+    readPageRequest(readInput(getAlertPage, { query: Object.entries(query) }), options),
+  );
   for (const row of rows) collector.add(row, row.key, row.id);
   const { items, next, total } = collector.page();
   return { ids: items.map(({ id }) => id), next, total };

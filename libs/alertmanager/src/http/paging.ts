@@ -5,15 +5,11 @@
  * shift the others, so that some appear twice and some never. Here the cursor holds the sort key and the id of the
  * last element instead. Elements are sorted by key, then by id, so each one whose key stays the same appears once.
  */
-import { AppError, unexpected, type HttpRequest } from '@tocsin/kernel';
+import { AppError, unexpected } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { compareUtf8, decodeUtf8, encodeUtf8, isWellFormed } from '@tocsin/wire';
 import { decodeBase64Url, encodeBase64Url } from './base64url.ts';
-import { last } from './query.ts';
 
-/** Maximum number of elements on one page. */
-export const pageLimitMax = 1_000;
-export const pageLimitDefault = 100;
 /** Maximum length of a sort key in UTF-16 units. Longer values are sorted by their beginning, so that a cursor fits into a URL. */
 const KEY_LENGTH_MAX = 128;
 /** Maximum length of a cursor: order, key and id in Base64. */
@@ -34,27 +30,22 @@ interface PageRequest {
   readonly after: Position | undefined;
 }
 
-/** Throws AppError `invalid` for a bad `limit`, an unknown field, and a cursor that is invalid or belongs to another order. */
+/** Throws AppError `invalid` for an unknown field, and for a cursor that is invalid or belongs to another order. */
 export function readPageRequest(
-  request: HttpRequest,
+  input: { readonly limit: number; readonly sort?: string | undefined; readonly cursor?: string | undefined },
   options: {
     readonly isField: (field: string) => boolean;
     readonly fields: string;
     readonly byDefault: string;
   },
 ): PageRequest {
-  const limitText = last(request, 'limit') ?? '';
-  const limit = limitText === '' ? pageLimitDefault : Number(limitText);
-  if (!/^\d{0,9}$/.test(limitText) || limit < 1 || limit > pageLimitMax) {
-    throw unexpected('limit', `a whole number from 1 to ${pageLimitMax}`, limitText);
-  }
-  const sort = last(request, 'sort') || options.byDefault;
+  const { cursor = '', limit } = input;
+  const sort = input.sort || options.byDefault;
   const isDescending = sort.startsWith('-');
   const field = isDescending ? sort.slice(1) : sort;
   if (!options.isField(field)) {
     throw unexpected('sort', `one of ${options.fields}, with - in front for descending`, sort);
   }
-  const cursor = last(request, 'cursor') ?? '';
   return { limit, sort, field, isDescending, after: cursor === '' ? undefined : readCursor(cursor, sort) };
 }
 

@@ -1,7 +1,7 @@
 import { ANSWER_CHARS_MAX } from '@tocsin/alertmanager-core';
+import type { NotificationPage } from '@tocsin/api';
 import type { HttpHandler } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
-import type { NotificationPage } from '../ledger/notifications-api.ts';
 import { peerAnswers } from './peer-answers.ts';
 
 describe('the answer to another replica', () => {

@@ -1,16 +1,20 @@
 /** Answers requests of other replicas, so that any replica can answer for all of them. */
 import { ANSWER_CHARS_MAX, type PeerRequests } from '@tocsin/alertmanager-core';
+import {
+  getEpisodes,
+  getExplanation,
+  getNotifications,
+  getReceiversHealth,
+  queryOf,
+  type Arguments,
+  type Endpoint,
+  type Output,
+} from '@tocsin/api';
 import { AppError, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 
-/** What other replicas may ask for, below `/api/v2/tocsin/`. */
-type Shared = 'episodes' | 'explain' | 'notifications' | 'receivers/health';
-const SHARED: ReadonlySet<string> = new Set<Shared>([
-  'episodes',
-  'explain',
-  'notifications',
-  'receivers/health',
-]);
+/** What other replicas may ask for. */
+const SHARED: readonly Endpoint[] = [getEpisodes, getExplanation, getNotifications, getReceiversHealth];
 
 export interface OtherReplicas<T> {
   /** Without replicas that do not have what was asked for. */
@@ -20,33 +24,30 @@ export interface OtherReplicas<T> {
 }
 
 /** Replicas answer each other with IDs instead of names, because the one that asks merges the answers by ID. */
-export const isFromPeer = ({ query }: HttpRequest): boolean =>
-  query.some(([name, value]) => name === 'replicas' && value === 'own');
+export const isFromPeer = ({ replicas }: { readonly replicas?: string | undefined }): boolean =>
+  replicas === 'own';
 
-/** Sends a request to all other replicas, unless it comes from one of them. */
-export async function askOthers<T>(
+/** Sends a request to all other replicas, unless it comes from one of them. They answer only for themselves. */
+export async function askOthers<E extends Endpoint>(
   peers: PeerRequests,
   tenant: Tenant,
-  path: Shared,
-  request: HttpRequest,
-): Promise<OtherReplicas<T>> {
-  if (isFromPeer(request)) return { answers: [], missing: [] };
-  const { answers, missing } = await peers.ask(tenant, peerRequest(path, request.query));
-  const given = [...answers.values()] as readonly (T | null)[];
-  return { answers: given.filter((answer) => answer !== null), missing };
+  endpoint: E,
+  given: Arguments<E>,
+): Promise<OtherReplicas<Output<E>>> {
+  if (isFromPeer(given)) return { answers: [], missing: [] };
+  const query = queryOf(endpoint, { ...given, replicas: 'own' });
+  const { answers, missing } = await peers.ask(tenant, JSON.stringify({ path: endpoint.path, query }));
+  return { answers: [...answers.values()].filter((answer) => answer !== null) as Output<E>[], missing };
 }
 
 type Query = HttpRequest['query'];
-
-/** Peers answer only for themselves. */
-const peerRequest = (path: Shared, query: Query): string =>
-  JSON.stringify({ path, query: [...query, ['replicas', 'own']] });
 
 /** `null` if this replica does not have what was asked for. */
 export function peerAnswers(http: HttpHandler): PeerRequests['answer'] {
   return async (tenant, request) => {
     const { path, query } = JSON.parse(request) as { readonly path: string; readonly query: Query };
-    if (!SHARED.has(path)) throw AppError.invalid(`replicas do not answer ${JSON.stringify(path)}`);
+    if (!SHARED.some((each) => each.path === path))
+      throw AppError.invalid(`replicas do not answer ${JSON.stringify(path)}`);
     const read = (more: Query): ReturnType<HttpHandler> =>
       http({
         method: 'GET',

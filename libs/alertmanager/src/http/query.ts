@@ -1,28 +1,24 @@
 /** Reads query parameters. Unknown ones are ignored. */
 import { matchesAll } from '@tocsin/alerting';
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
-import { AppError, messageOf, unexpected, type HttpRequest } from '@tocsin/kernel';
-import { compileAnchored, matchingWork, parseMatcher, type LabelSet, type Matcher } from '@tocsin/model';
+import { isTrueWord } from '@tocsin/api';
+import { AppError, messageOf, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import {
+  compileAnchored,
+  matchingWork,
+  msOf,
+  parseInstant,
+  parseMatcher,
+  type LabelSet,
+  type Matcher,
+} from '@tocsin/model';
 
 type Mode = AlertmanagerSettings['matcherMode'];
-
-const TRUE_WORDS: ReadonlySet<string> = new Set([
-  'true',
-  '1',
-  'yes',
-  'ok',
-  'y',
-  'on',
-  'selected',
-  'checked',
-  't',
-  'enabled',
-]);
 
 /** Upstream's words in any case; empty or absent gives the default, anything else is false. */
 export function flag(request: HttpRequest, name: string, byDefault: boolean): boolean {
   const value = last(request, name);
-  return value === undefined || value === '' ? byDefault : TRUE_WORDS.has(value.toLowerCase());
+  return value === undefined || value === '' ? byDefault : isTrueWord(value);
 }
 
 export function last(request: HttpRequest, name: string): string | undefined {
@@ -52,6 +48,14 @@ export function oneOf<T extends string>(
   const word = words.find((each) => each === written);
   if (written === undefined || word !== undefined) return word;
   throw unexpected(name, `one of ${words.join(', ')}`, written);
+}
+
+/** Reads the time in the parameter `name`, which may be absent or empty. Throws AppError `invalid`. */
+export function timeOf(name: string, written = ''): WallMs | undefined {
+  if (written === '') return undefined;
+  const instant = parseInstant(written);
+  if (instant !== undefined) return msOf(instant);
+  throw unexpected(name, 'RFC 3339 like 2026-11-22T14:05:30Z', written);
 }
 
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */

@@ -43,6 +43,9 @@ export type Answer = HttpResponse | Promise<HttpResponse>;
 export interface V2Route extends Route {
   readonly method: string;
   readonly endpoint?: Endpoint;
+  /** The media types of its body, and that of a successful answer. The default for both is JSON. */
+  readonly consumes?: readonly string[];
+  readonly produces?: string;
   /** If false, a route of Tocsin that changes something is as open as those of upstream. */
   readonly isAdminApi?: boolean;
   readonly answer: (

@@ -1,8 +1,8 @@
 import { urgencyOf } from '@tocsin/alertmanager-core';
+import type { Urgency } from '@tocsin/api';
 
 /** The most urgent first. */
 const URGENCIES = ['critical', 'warning', 'info'] as const;
-export type Urgency = (typeof URGENCIES)[number];
 const RANKS = ['severe', 'worth', ''] as const;
 
 /** 0 for the most urgent severities. */

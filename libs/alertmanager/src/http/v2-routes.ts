@@ -4,27 +4,18 @@
  * Checks and answers requests below `/api/v2/`: those that upstream has, too (docs/spec/alertmanager.md 7), and below
  * `/api/v2/tocsin/` those that only Tocsin has. The features declare the routes.
  */
-import {
-  Router,
-  assert,
-  guarded,
-  type HttpRequest,
-  type HttpResponse,
-  type RouteMatch,
-} from '@tocsin/kernel';
+import { Router, guarded, type HttpRequest, type HttpResponse, type RouteMatch } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { malformed, okJson, text } from './answer.ts';
 import { accepts, hasBody, mediaTypeOf } from './negotiation.ts';
 import { openApiDocument } from './openapi/document.ts';
-import { operations } from './openapi/operations.ts';
 import { refusedCaller, type Answer, type HttpApiDeps, type V2Route } from './route.ts';
 
 const ROOT = '/api/v2/';
 const JSON_TYPE = 'application/json';
-/** A route with what its description says. */
+/** A route with its defaults. */
 interface DescribedRoute extends V2Route {
   readonly consumes: readonly string[];
-  /** Media type of a successful answer. */
   readonly produces: string;
   /**
    * Upstream lets anybody post alerts and silences. Our own routes send messages or run what they are given.
@@ -41,20 +32,12 @@ const UPSTREAM_PATHS: ReadonlySet<string> = new Set([
   'silence/{silenceID}',
 ]);
 
-function describedRoute(route: V2Route): DescribedRoute {
-  const { method } = route;
-  const path = route.path.slice(ROOT.length);
-  const operation = operations[path]?.[method];
-  assert((operation ?? route.endpoint) !== undefined, `${method} ${route.path} has no description`);
-  const [produces = JSON_TYPE] = Object.keys(operation?.responses['200']?.content ?? {});
-  const isUpstream = UPSTREAM_PATHS.has(path);
-  return {
-    ...route,
-    consumes: Object.keys(operation?.requestBody?.content ?? { [JSON_TYPE]: {} }),
-    produces,
-    isAdminApi: route.isAdminApi ?? (method !== 'GET' && !isUpstream),
-  };
-}
+const describedRoute = (route: V2Route): DescribedRoute => ({
+  consumes: [JSON_TYPE],
+  produces: JSON_TYPE,
+  isAdminApi: route.method !== 'GET' && !UPSTREAM_PATHS.has(route.path.slice(ROOT.length)),
+  ...route,
+});
 
 export function v2Router({ parts }: HttpApiDeps, given: readonly V2Route[]): Router<DescribedRoute> {
   let document: string | undefined;

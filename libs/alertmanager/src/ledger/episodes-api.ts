@@ -16,58 +16,22 @@ import {
   type RouteNode,
   type Episode,
 } from '@tocsin/alerting';
-import {
-  ANSWER_CHARS_MAX,
-  type AlertmanagerParts,
-  type PeerRequests,
-  type TenantAlertmanager,
-} from '@tocsin/alertmanager-core';
-import { isInScope, unexpected, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { ANSWER_CHARS_MAX, type AlertmanagerParts, type PeerRequests } from '@tocsin/alertmanager-core';
+import { getEpisodes, type EpisodePage, type EpisodesOfName, type ShownEpisode } from '@tocsin/api';
+import { isInScope, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { LabelSet, type Fingerprint } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { iso, plain } from '../explain/words.ts';
-import { ok } from '../http/answer.ts';
-import { askOthers } from '../http/peer-answers.ts';
-import { filters, last, oneOf, wholeNumber } from '../http/query.ts';
+import type { Call } from '../http/handle.ts';
+import { askOthers, isFromPeer } from '../http/peer-answers.ts';
+import { parseFilter, timeOf } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { histories } from './ledger.ts';
-import { timeOf } from './notifications-api.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const LIMIT_MAX = 500;
 const NAMES_MAX = 50;
 /** One request reads at most this many stored episodes. */
 const READ_MAX = 200_000;
-
-/** Clients depend on these names. */
-export interface EpisodePage {
-  readonly episodes: readonly ShownEpisode[];
-  /** The number of episodes, including those beyond the limit. */
-  readonly total: number;
-  /** The names that flap most, then those with most episodes. The parameter `state` does not apply to them. */
-  readonly names: readonly EpisodesOfName[];
-  /** The period has too many episodes, so the oldest ones are not counted. */
-  readonly isCut: boolean;
-  readonly missingReplicas: readonly string[];
-}
-
-interface ShownEpisode {
-  readonly fingerprint: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly startsAt: string;
-  /** Null while the alert fires. */
-  readonly endsAt: string | null;
-  /** How often this alert fired again in the period. */
-  readonly flaps: number;
-}
-
-interface EpisodesOfName {
-  readonly alertname: string;
-  readonly episodes: number;
-  readonly alerts: number;
-  readonly flaps: number;
-  readonly longestMs: number;
-}
 
 interface Deps {
   readonly parts: Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings' | 'isStoreShared'>;
@@ -76,25 +40,22 @@ interface Deps {
 
 type ByAlert = ReadonlyMap<Fingerprint, readonly Episode[]>;
 
-export async function getEpisodes(
+export async function episodePage(
   { parts, peerRequests }: Deps,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-): Promise<HttpResponse> {
+  call: Call<typeof getEpisodes>,
+): Promise<EpisodePage> {
+  const { input, request, tenant } = call;
+  const { fold, limit, sort, state } = input;
   const now = parts.clock.wall();
-  const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
-  const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
-  const state = oneOf(request, 'state', ['firing', 'ended']);
-  const isLongestFirst = oneOf(request, 'sort', ['newest', 'longest']) === 'longest';
   const [own, others] = await Promise.all([
-    ownEpisodes(parts, tenant, request, now),
+    ownEpisodes(parts, call, now),
     parts.isStoreShared === true
       ? { answers: [], missing: [] }
-      : askOthers<EpisodePage>(peerRequests, tenant.tenant, 'episodes', request),
+      : askOthers(peerRequests, tenant.tenant, getEpisodes, input),
   ]);
   const theirs = others.answers.flatMap(({ episodes }) => episodes);
   const byAlert = await joinedByAlert(parts, [...own.episodes, ...theirs.map(episodeOfShown)], request);
-  const rank = (episode: Episode): number => (isLongestFirst ? lengthOf(episode, now) : episode.startsAt);
+  const rank = (episode: Episode): number => (sort === 'longest' ? lengthOf(episode, now) : episode.startsAt);
   const wanted = [...byAlert.values()]
     .flat()
     .filter(({ endsAt }) => state === undefined || (state === 'firing') === (endsAt === Infinity))
@@ -115,23 +76,21 @@ export async function getEpisodes(
     isCut: own.isCut || others.answers.some(({ isCut }) => isCut),
     missingReplicas: others.missing,
   };
-  return ok(last(request, 'replicas') === 'own' ? shortEnoughForPeers(page) : page);
+  return isFromPeer(input) ? shortEnoughForPeers(page) : page;
 }
 
 async function ownEpisodes(
   { settings, timers }: Deps['parts'],
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+  { input, request, tenant }: Call<typeof getEpisodes>,
   now: WallMs,
 ): Promise<{ readonly episodes: readonly Episode[]; readonly isCut: boolean }> {
   const { alerts, configuration } = tenant;
   const history = histories.of(tenant);
-  const to = timeOf(request, 'to') ?? now;
-  const from = timeOf(request, 'from') ?? to - DAY_MS;
+  const to = timeOf('to', input.to) ?? now;
+  const from = timeOf('from', input.from) ?? to - DAY_MS;
   if (from > to) throw unexpected('from', `a time before ${iso(to)}`, iso(from));
-  const matchers = filters(request, settings.matcherMode);
-  const fingerprint = last(request, 'fingerprint');
-  const problem = last(request, 'problem');
+  const matchers = parseFilter(input.filter, settings.matcherMode);
+  const { fingerprint, problem } = input;
   const isWanted = (labels: LabelSet): boolean =>
     isInScope(request.scope, labels) &&
     (problem === undefined || problemKey(configuration.route, labels) === problem);

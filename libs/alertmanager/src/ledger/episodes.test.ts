@@ -1,7 +1,7 @@
+import type { EpisodePage } from '@tocsin/api';
 import { parseMatcher } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
-import type { EpisodePage } from './episodes-api.ts';
 
 const PATH = '/api/v2/tocsin/episodes';
 

@@ -1,9 +1,11 @@
 /** Records every attempt to notify, and the history of alerts and decisions. */
+import { getEpisodes, getNotifications, getReceiversHealth } from '@tocsin/api';
 import type { Feature } from '../feature.ts';
-import { getEpisodes } from './episodes-api.ts';
+import { handle } from '../http/handle.ts';
+import { episodePage } from './episodes-api.ts';
 import { histories, type Ledger } from './ledger.ts';
-import { getNotifications } from './notifications-api.ts';
-import { getReceiversHealth } from './receivers-health.ts';
+import { notificationPage } from './notifications-api.ts';
+import { receiversHealth } from './receivers-health.ts';
 
 export const ledger = (attempts: Ledger): Feature => ({
   name: 'ledger',
@@ -29,26 +31,8 @@ export const ledger = (attempts: Ledger): Feature => ({
     };
   },
   routes: (deps) => [
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/episodes',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) => getEpisodes(deps, tenant, request),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/receivers/health',
-      right: 'view',
-      scope: 'unrelated',
-      answer: (request, tenant) => getReceiversHealth(deps, tenant, request),
-    },
-    {
-      method: 'GET',
-      path: '/api/v2/tocsin/notifications',
-      right: 'view',
-      scope: 'checked',
-      answer: (request, tenant) => getNotifications({ ...deps, ledger: attempts }, tenant, request),
-    },
+    handle(getEpisodes, (call) => episodePage(deps, call)),
+    handle(getReceiversHealth, (call) => receiversHealth(deps, call)),
+    handle(getNotifications, (call) => notificationPage({ ...deps, ledger: attempts }, call)),
   ],
 });

@@ -4,21 +4,15 @@
  * notification of each group and integration, and no details.
  */
 import type { NflogEntry } from '@tocsin/alerting';
-import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import type { getNotifications, LoggedNotification, SentNotification } from '@tocsin/api';
+import type { WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import { iso } from '../explain/words.ts';
-import { last } from '../http/query.ts';
-import type { SentNotification } from './sent-notifications.ts';
+import type { Call } from '../http/handle.ts';
 
 const LISTED_MAX = 40;
 /** An entry is stamped after the one it replaces, so a fast clock of a peer can make it later than its own attempt. */
 const CLOCK_SKEW_MS = 5_000;
-
-export type LoggedNotification = Pick<
-  SentNotification,
-  'at' | 'receiver' | 'integration' | 'index' | 'groupKey' | 'firing'
->;
 
 const keyOf = ({
   groupKey,
@@ -27,12 +21,20 @@ const keyOf = ({
   receiver,
 }: Omit<LoggedNotification, 'at' | 'firing'>): string => `${receiver}/${integration}/${index}/${groupKey}`;
 
-/** The log knows too little for all other parameters, and for the scope of a caller. */
-const USABLE_PARAMETERS: ReadonlySet<string> = new Set(['from', 'limit', 'receiver', 'tenant']);
-
-export function wantedEntries({ log }: TenantAlertmanager, request: HttpRequest): readonly NflogEntry[] {
-  if (request.scope !== undefined || !request.query.every(([name]) => USABLE_PARAMETERS.has(name))) return [];
-  const wanted = last(request, 'receiver');
+/** The log knows too little for the other parameters, and for the scope of a caller. */
+export function wantedEntries({
+  input,
+  request,
+  tenant: { log },
+}: Call<typeof getNotifications>): readonly NflogEntry[] {
+  const { from: _from, limit: _limit, receiver: wanted, ...others } = input;
+  if (
+    request.scope !== undefined ||
+    Object.values(others)
+      .flat()
+      .some((each) => each !== undefined)
+  )
+    return [];
   return [...log.nflog.entries()].filter(
     ({ receiver }) => wanted === undefined || receiver.groupName === wanted,
   );

@@ -4,35 +4,29 @@
  */
 import { matchesAll } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { isInScope, type HttpRequest, type LabelScope } from '@tocsin/kernel';
+import type { getNotifications, SentNotification } from '@tocsin/api';
+import { isInScope, type LabelScope } from '@tocsin/kernel';
 import { LabelSet, type Matcher, type MatcherMode } from '@tocsin/model';
-import { filters, last, oneOf } from '../http/query.ts';
+import type { Call } from '../http/handle.ts';
+import { parseFilter } from '../http/query.ts';
 import { histories } from './ledger.ts';
-import type { SentNotification } from './sent-notifications.ts';
 
-const PARAMETERS: ReadonlySet<string> = new Set(['outcome', 'replica', 'filter']);
 const EPISODES_MAX = 100_000;
 /** The notification about the end of an alert comes after that end, but seldom later than this. */
 const END_NOTIFIED_MS = 24 * 3_600_000;
 
 type Notifications = readonly SentNotification[];
 
-export const withoutFilters = (request: HttpRequest): HttpRequest => ({
-  ...request,
-  query: request.query.filter(([name]) => !PARAMETERS.has(name)),
-});
+export const NO_FILTERS = { outcome: undefined, replica: undefined, filter: [] } as const;
 
 /** `named` gives the name for the ID of a replica; callers may use either. Rejects with AppError `invalid` for an invalid parameter. */
 export async function filtered(
   notifications: Notifications,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+  { input: { filter, outcome, replica }, request, tenant }: Call<typeof getNotifications>,
   mode: MatcherMode,
   named: (replica: string) => string,
 ): Promise<Notifications> {
-  const outcome = oneOf(request, 'outcome', ['delivered', 'unconfirmed', 'retrying', 'failed', 'duplicate']);
-  const replica = last(request, 'replica');
-  const matchers = filters(request, mode);
+  const matchers = parseFilter(filter, mode);
   const found = notifications
     .filter(
       (each) =>

@@ -5,19 +5,25 @@ import type {
   PeerRequests,
   TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
-import { AppError, unexpected, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, msOf, parseInstant, type Tenant } from '@tocsin/model';
-import { ok } from '../http/answer.ts';
+import {
+  getNotifications,
+  NOTIFICATIONS_MAX,
+  type Input,
+  type NotificationPage,
+  type SentNotification,
+} from '@tocsin/api';
+import { AppError, type LabelScope, type WallMs } from '@tocsin/kernel';
+import { formatMillis, instantOf, type Tenant } from '@tocsin/model';
+import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peer-answers.ts';
-import { last as parameter } from '../http/query.ts';
+import { timeOf } from '../http/query.ts';
 import type { Ledger } from './ledger.ts';
-import { onlyLogged, wantedEntries, type LoggedNotification } from './logged-notifications.ts';
-import { filtered, withoutFilters } from './notification-filter.ts';
-import { mergedNotifications, sentNotifications, type SentNotification } from './sent-notifications.ts';
+import { onlyLogged, wantedEntries } from './logged-notifications.ts';
+import { filtered, NO_FILTERS } from './notification-filter.ts';
+import { mergedNotifications, sentNotifications } from './sent-notifications.ts';
 import { visibleNotifications } from './visible-notifications.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const LIMIT_MAX = 1_000;
 /** A notification has several attempts if its receiver fails or replicas send it twice. */
 const ATTEMPTS_PER_NOTIFICATION = 4;
 const ATTEMPTS_SHOWN_MAX = 100;
@@ -25,25 +31,7 @@ const MESSAGES_SHOWN_MAX = 5;
 /** Attempts of one flush are seldom further apart. */
 const RETRIES_LAST_MS = 10 * 60_000;
 
-/** Clients depend on these names. */
-export interface NotificationPage {
-  /** Newest first. */
-  readonly notifications: readonly (SentNotification | NotificationDetails)[];
-  /** Sent according to the notification log, but in no ledger that answered. Absent if there are none. */
-  readonly logged?: readonly LoggedNotification[];
-  /** Pass this as `to` to get older ones. Null if there are none. */
-  readonly next: string | null;
-  /** Replicas that did not answer, so that what they have sent may be missing. */
-  readonly missingReplicas: readonly string[];
-}
-
-export interface NotificationDetails extends SentNotification {
-  /**
-   * The last messages without secrets, at most five of each replica. Empty after 7 days, or with
-   * `--ledger.messages=none`.
-   */
-  readonly messages: readonly { readonly at: string; readonly replica: string; readonly text: string }[];
-}
+type Wanted = Input<typeof getNotifications>;
 
 interface Deps {
   readonly core: Pick<AlertmanagerCore, 'replicaNames'>;
@@ -52,26 +40,25 @@ interface Deps {
   readonly peerRequests: PeerRequests;
 }
 
-export async function getNotifications(
+export async function notificationPage(
   deps: Deps,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-): Promise<HttpResponse> {
-  const id = parameter(request, 'id');
-  const named: Named = isFromPeer(request) ? (replica) => replica : deps.core.replicaNames.replacer();
-  if (id !== undefined) return ok(withNames(await details(deps, tenant, request, id), named));
+  call: Call<typeof getNotifications>,
+): Promise<NotificationPage> {
+  const { input, request, tenant } = call;
+  const named: Named = isFromPeer(input) ? (replica) => replica : deps.core.replicaNames.replacer();
+  if (input.id !== undefined) return withNames(await details(deps, call, input.id), named);
   // The log is read first, so that the ledger already has the attempts behind its entries.
-  const entries = wantedEntries(tenant, request);
-  const from = timeOf(request, 'from') ?? deps.parts.clock.wall() - DAY_MS;
-  const found = await visiblePage(deps, tenant, withoutFilters(request));
+  const entries = wantedEntries(call);
+  const from = timeOf('from', input.from) ?? deps.parts.clock.wall() - DAY_MS;
+  const found = await visiblePage(deps, tenant, request.scope, { ...input, ...NO_FILTERS });
   const logged = onlyLogged(
     entries,
     found.notifications,
     found.next === null ? from : Date.parse(found.next),
   );
   const { matcherMode } = deps.parts.settings;
-  const notifications = await filtered(found.notifications, tenant, request, matcherMode, named);
-  return ok(withNames({ ...found, ...(logged.length > 0 && { logged }), notifications }, named));
+  const notifications = await filtered(found.notifications, call, matcherMode, named);
+  return withNames({ ...found, ...(logged.length > 0 && { logged }), notifications }, named);
 }
 
 type Named = (replica: string) => string;
@@ -85,7 +72,7 @@ function withNames(found: NotificationPage, named: Named): NotificationPage {
       ...each,
       deliveredBy: each.deliveredBy.map(named),
       attempts: inEach(each.attempts),
-      ...('messages' in each && { messages: inEach(each.messages) }),
+      ...(each.messages && { messages: inEach(each.messages) }),
     })),
   };
 }
@@ -94,13 +81,13 @@ function withNames(found: NotificationPage, named: Named): NotificationPage {
 async function visiblePage(
   deps: Deps,
   tenant: TenantAlertmanager,
-  request: HttpRequest,
+  scope: LabelScope,
+  input: Wanted,
 ): Promise<NotificationPage> {
-  if (request.scope === undefined) return page(deps, tenant.tenant, request);
-  const limit = limitOf(request);
-  const query = [...request.query, ['limit', String(Math.min(limit * 10, LIMIT_MAX))] as const];
-  const found = await page(deps, tenant.tenant, { ...request, query });
-  const visible = await visibleNotifications(tenant, request.scope, found.notifications);
+  if (scope === undefined) return page(deps, tenant.tenant, input);
+  const { limit } = input;
+  const found = await page(deps, tenant.tenant, { ...input, limit: Math.min(limit * 10, NOTIFICATIONS_MAX) });
+  const visible = await visibleNotifications(tenant, scope, found.notifications);
   const last = visible[limit - 1]?.at ?? '';
   const notifications = visible.filter(({ at }) => at >= last);
   const next =
@@ -108,20 +95,20 @@ async function visiblePage(
   return { ...found, notifications, next };
 }
 
-async function page(deps: Deps, tenant: Tenant, request: HttpRequest): Promise<NotificationPage> {
-  const limit = limitOf(request);
-  const to = timeOf(request, 'to') ?? deps.parts.clock.wall();
-  const from = timeOf(request, 'from') ?? to - DAY_MS;
+async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<NotificationPage> {
+  const { fingerprint, limit, receiver } = input;
+  const to = timeOf('to', input.to) ?? deps.parts.clock.wall();
+  const from = timeOf('from', input.from) ?? to - DAY_MS;
   const attemptsMax = limit * ATTEMPTS_PER_NOTIFICATION;
   const [own, others] = await Promise.all([
     deps.ledger.query(tenant, {
       from,
       to,
       limit: attemptsMax,
-      receiver: parameter(request, 'receiver'),
-      fingerprint: parameter(request, 'fingerprint'),
+      receiver,
+      fingerprint,
     }),
-    othersOf<NotificationPage>(deps, tenant, request),
+    othersOf(deps, tenant, input),
   ]);
   const pages = others.answers;
   const all = mergedNotifications([
@@ -160,7 +147,7 @@ async function withoutLater(
   const later = await ledger.query(tenant, {
     from: to + 1,
     to: to + RETRIES_LAST_MS,
-    limit: LIMIT_MAX * ATTEMPTS_PER_NOTIFICATION,
+    limit: NOTIFICATIONS_MAX * ATTEMPTS_PER_NOTIFICATION,
   });
   const laterIds = new Set(later.map(({ notificationId }) => notificationId));
   return found.filter((each) => !isOpen(each) || !laterIds.has(each.id));
@@ -168,8 +155,7 @@ async function withoutLater(
 
 async function details(
   deps: Deps,
-  owner: TenantAlertmanager,
-  request: HttpRequest,
+  { input, request, tenant: owner }: Call<typeof getNotifications>,
   id: string,
 ): Promise<NotificationPage> {
   const { tenant } = owner;
@@ -177,11 +163,9 @@ async function details(
   const [attempts, messages, others] = await Promise.all([
     deps.ledger.query(tenant, { ...always, notificationId: id }),
     deps.ledger.messages(tenant, id),
-    othersOf<NotificationPage>(deps, tenant, request),
+    othersOf(deps, tenant, input),
   ]);
-  const known = others.answers.flatMap(
-    ({ notifications }) => notifications,
-  ) as readonly NotificationDetails[];
+  const known = others.answers.flatMap(({ notifications }) => notifications);
   const [found, second] = mergedNotifications([...sentNotifications(attempts), ...known]);
   const quoted = JSON.stringify(id.slice(0, 100));
   const unknown = new AppError('not-found', `no notification has the id ${quoted}`);
@@ -192,34 +176,18 @@ async function details(
     replica,
     text,
   }));
-  const whole = { ...found, messages: [...own, ...known.flatMap((each) => each.messages)] };
+  const whole = { ...found, messages: [...own, ...known.flatMap((each) => each.messages ?? [])] };
   const notifications = await visibleNotifications(owner, request.scope, [whole]);
   if (notifications.length === 0) throw unknown;
   return { notifications, next: null, missingReplicas: others.missing };
 }
 
 /** Replicas with a shared database see what the others have sent. All others have to be asked. */
-const othersOf = <T>(
+const othersOf = (
   { parts, peerRequests }: Deps,
   tenant: Tenant,
-  request: HttpRequest,
-): Promise<OtherReplicas<T>> =>
+  input: Wanted,
+): Promise<OtherReplicas<NotificationPage>> =>
   parts.isStoreShared === true
     ? Promise.resolve({ answers: [], missing: [] })
-    : askOthers(peerRequests, tenant, 'notifications', request);
-
-function limitOf(request: HttpRequest): number {
-  const written = parameter(request, 'limit') ?? '100';
-  const limit = Number(written);
-  if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit;
-  throw unexpected('limit', `a whole number from 1 to ${LIMIT_MAX}`, written);
-}
-
-/** Reads a parameter in RFC 3339. Throws AppError `invalid`. */
-export function timeOf(request: HttpRequest, name: string): WallMs | undefined {
-  const written = parameter(request, name) ?? '';
-  if (written === '') return undefined;
-  const instant = parseInstant(written);
-  if (instant !== undefined) return msOf(instant);
-  throw unexpected(name, 'RFC 3339 like 2026-11-22T14:05:30Z', written);
-}
+    : askOthers(peerRequests, tenant, getNotifications, input);

@@ -1,7 +1,8 @@
+import type { NotificationPage } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
-import type { NotificationDetails, NotificationPage } from './notifications-api.ts';
+import type { NotificationDetails } from './notifications-api.ts';
 
 const PATH = '/api/v2/tocsin/notifications';
 

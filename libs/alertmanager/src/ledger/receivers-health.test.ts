@@ -1,9 +1,9 @@
 import { nflogEntryFor, replicatedNflogEntry } from '@tocsin/alerting';
+import type { ReceiversHealth } from '@tocsin/api';
 import { LabelSet } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager } from '../testing/index.ts';
-import type { ReceiversHealth } from './receivers-health.ts';
 
 describe('the health of receivers', () => {
   it('says since when a receiver fails and why, until it works again, also after a restart', async () => {

@@ -3,57 +3,24 @@
  * of them are asked, and the latest attempt counts.
  */
 import type { IntegrationHealth, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { withTimeout, type HttpRequest, type HttpResponse, type Seams, type WallMs } from '@tocsin/kernel';
+import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
+import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
-import { ok } from '../http/answer.ts';
+import type { Call } from '../http/handle.ts';
 import { askOthers } from '../http/peer-answers.ts';
 import { lastDeliveries, lastUnconfirmed } from '../receiver-checks/last-deliveries.ts';
 import { histories } from './ledger.ts';
 
-/** Clients depend on these names. */
-export interface ReceiversHealth {
-  /** In the order of the configuration. */
-  readonly receivers: readonly ReceiverHealth[];
-  readonly missingReplicas: readonly string[];
-}
-
-export interface ReceiverHealth {
-  readonly receiver: string;
-  readonly integration: string;
-  readonly index: number;
-  /**
-   * `refused`: the last notification was refused for good. `failing`: it failed and is retried. `paused`: the receiver
-   * has asked to wait. `unconfirmed`: the last message may not have arrived. `unused`: nothing was sent yet.
-   */
-  readonly state: 'working' | 'unconfirmed' | 'refused' | 'failing' | 'paused' | 'unused';
-  readonly lastDeliveredAt: string | null;
-  readonly failingSince: string | null;
-  /** When the state was last confirmed by an attempt. */
-  readonly lastTriedAt: string | null;
-  readonly error: string;
-  /** HTTP status of the last failure, or 0. */
-  readonly statusCode: number;
-  /** Notifications that wait until the receiver can be reached again. */
-  readonly waiting: number;
-  readonly pausedUntil: string | null;
-}
-
-export async function getReceiversHealth(
+export async function receiversHealth(
   {
     parts: { clock, timers },
     peerRequests,
   }: { readonly parts: Pick<Seams, 'clock' | 'timers'>; readonly peerRequests: PeerRequests },
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-): Promise<HttpResponse> {
-  const { answers, missing } = await askOthers<ReceiversHealth>(
-    peerRequests,
-    tenant.tenant,
-    'receivers/health',
-    request,
-  );
+  { input, tenant }: Call<typeof getReceiversHealth>,
+): Promise<ReceiversHealth> {
+  const { answers, missing } = await askOthers(peerRequests, tenant.tenant, getReceiversHealth, input);
   const integrations = await withStoredHealth(tenant, timers);
-  const health: ReceiversHealth = {
+  return {
     receivers: ownHealth(tenant, integrations, clock.wall()).map((own) =>
       answers
         .flatMap(({ receivers }) => receivers.find((each) => isSame(each, own)) ?? [])
@@ -61,7 +28,6 @@ export async function getReceiversHealth(
     ),
     missingReplicas: missing,
   };
-  return ok(health);
 }
 
 const isSame = (left: ReceiverHealth, right: ReceiverHealth): boolean =>

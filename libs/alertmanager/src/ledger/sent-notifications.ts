@@ -2,38 +2,9 @@
  * Combines attempts of all replicas into notifications. Replicas that send the same notification use the same ID, so
  * two deliveries with one ID are a duplicate.
  */
+import type { SentNotification } from '@tocsin/api';
 import type { LedgerAttempt } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
-
-/** Clients depend on these names (`GET /api/v2/tocsin/notifications`). */
-export interface SentNotification {
-  readonly id: string;
-  /** The time of the first delivery, or of the last attempt if there was none. */
-  readonly at: string;
-  readonly receiver: string;
-  readonly integration: string;
-  readonly index: number;
-  readonly groupKey: string;
-  readonly groupLabels: Readonly<Record<string, string>>;
-  readonly reason: string;
-  /** `retrying`: the last attempt failed, and another one may succeed. `unconfirmed`: it was sent, but may not have arrived. */
-  readonly outcome: 'delivered' | 'unconfirmed' | 'retrying' | 'failed';
-  /** The replicas that delivered it. More than one: people were notified twice. */
-  readonly deliveredBy: readonly string[];
-  readonly isDuplicate: boolean;
-  readonly firing: number;
-  readonly resolved: number;
-  readonly fingerprints: readonly string[];
-  /** Set if the message was a digest: the number of notifications in it. */
-  readonly digestOf: number | null;
-  /** Oldest first. */
-  readonly attempts: readonly SentAttempt[];
-}
-
-type SentAttempt = { readonly at: string; readonly isRepeat: boolean } & Pick<
-  LedgerAttempt,
-  'replica' | 'attempt' | 'status' | 'statusCode' | 'latencyMs' | 'failure' | 'error' | 'traceId'
->;
 
 /** Returns the notifications, newest first. */
 export function sentNotifications(attempts: readonly LedgerAttempt[]): readonly SentNotification[] {

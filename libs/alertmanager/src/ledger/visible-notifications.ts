@@ -6,11 +6,11 @@
  * the stored episodes, unless the labels of the group already decide.
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { SentNotification } from '@tocsin/api';
 import { isInScope, type LabelScope } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { visibleAlert } from '../access/visible.ts';
 import { histories } from './ledger.ts';
-import type { SentNotification } from './sent-notifications.ts';
 
 type Scope = NonNullable<LabelScope>;
 

@@ -3,6 +3,7 @@ import {
   deleteRecurringSilence,
   getRecurringSilences,
   getSilenceImpact,
+  getSilencePage,
   postRecurringSilence,
   postSilenceExpiry,
   postSilenceExtension,
@@ -10,7 +11,7 @@ import {
 } from '@tocsin/api';
 import { BODY_BYTES } from '@tocsin/kernel';
 import type { SilenceCall } from '../api-v2/silence-changes.ts';
-import { getSilencePage, getSilences, postSilence, withSilence } from '../api-v2/silences-api.ts';
+import { getSilences, postSilence, silencePage, withSilence } from '../api-v2/silences-api.ts';
 import { handle } from '../http/handle.ts';
 import type { Answer, HttpApiDeps, V2Route } from '../http/route.ts';
 import { silenceImpact } from './impact.ts';
@@ -39,8 +40,6 @@ export function silenceRoutes({
     path: `/api/v2/${path}`,
     right: method === 'GET' ? 'view' : 'respond',
     scope: 'checked',
-    // These routes allow nothing that API v2 does not allow.
-    isAdminApi: false,
     ...(method === 'POST' && { bodyBytesMax: BODY_BYTES.list }),
     ...(action !== undefined && { action }),
     answer: (request, tenant, { silenceID = '' }) => answer(callOf({ tenant, request }), silenceID),
@@ -50,7 +49,7 @@ export function silenceRoutes({
     route('POST', 'silences', postSilence, 'silence.save'),
     route('GET', 'silence/{silenceID}', withSilence),
     route('DELETE', 'silence/{silenceID}', withSilence, 'silence.expire'),
-    route('GET', 'tocsin/silences', (call) => getSilencePage(call, timers, startedAt)),
+    handle(getSilencePage, (call) => silencePage(callOf(call), call.input, timers, startedAt)),
     handle(postSilences, (call) => saveSilences(callOf(call), call.input.body)),
     handle(postSilenceExtension, (call) => extendSilences(callOf(call), call.input.body)),
     handle(postSilenceExpiry, (call) => expireSilences(callOf(call), call.input.body.ids)),

@@ -1,46 +1,12 @@
 /** What Tocsin's own list says about a silence in addition to the fields of API v2. */
-import type { Silence, SilenceMatcher, SilenceState } from '@tocsin/alerting';
+import type { Silence, SilenceMatcher } from '@tocsin/alerting';
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
-import type { ShownMatcher, Ticket } from '@tocsin/api';
+import type { ShownMatcher, SilenceDetails, Ticket } from '@tocsin/api';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import type { SilenceCall } from '../api-v2/silence-changes.ts';
 import { managedSilencesOf } from './managed-silences.ts';
-
-/** Fields that do not apply are left out. */
-export interface SilenceDetails {
-  /** This is the reason why the silence has no effect. */
-  readonly notApplied?: string | undefined;
-  readonly untilResolved?: boolean | undefined;
-  readonly latestEndsAt?: string | undefined;
-  readonly endAfterQuiet?: string | undefined;
-  readonly recurringID?: string | undefined;
-  readonly tickets?: readonly Ticket[] | undefined;
-  /** The number of firing alerts that it hides. Only `usage=true` adds this field and the next. */
-  readonly hides?: number | undefined;
-  readonly lastHidAt?: string | undefined;
-}
-
-export interface ShownSilence extends SilenceDetails {
-  readonly id: string;
-  readonly status: { readonly state: SilenceState };
-  readonly matchers: readonly ShownMatcher[];
-  readonly matcherSets?: readonly (readonly ShownMatcher[])[];
-  readonly startsAt: string;
-  readonly endsAt: string;
-  readonly createdBy: string;
-  readonly comment: string;
-  readonly annotations?: Readonly<Record<string, string>>;
-}
-
-export interface SilencePage {
-  readonly silences: readonly ShownSilence[];
-  readonly total: number;
-  readonly next?: string;
-  /** The replica that answers does not know what silences hid before this time. */
-  readonly usageSince?: string;
-}
 
 export const shownMatcher = ({ name, type, value }: SilenceMatcher): ShownMatcher => ({
   isEqual: type === '=' || type === '=~',

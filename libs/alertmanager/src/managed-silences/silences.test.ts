@@ -1,12 +1,11 @@
 /** Tests Tocsin's additions to silences on one alertmanager, in virtual time. */
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
-import type { ShownRecurringSilence, ChangedSilences } from '@tocsin/api';
+import type { ChangedSilences, ShownRecurringSilence, ShownSilence, SilencePage } from '@tocsin/api';
 import type { AuditedChange, HttpRequest } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { HOUR, MINUTE, TestAlertmanager, textOf, pairOf, reasonOf } from '../testing/test-alertmanager.ts';
-import type { ShownSilence, SilencePage } from './shown.ts';
 
 const OWN = '/api/v2/tocsin/silences';
 const USUAL = { matchers: 'alertname=DiskFull,team=db', comment: 'See OPS-12', createdBy: 'ann' };

@@ -1,9 +1,9 @@
 /** Shows one alert with all its data, and why people were or were not notified of it. */
 import type { Group } from '@tocsin/alertmanager-core';
+import type { Explanation, StoryItem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { isResolvedAt, type Alert } from '@tocsin/model';
 import type { Status } from '../api-v2/live-alerts.ts';
-import type { Explanation, StoryItem } from '../explain/explanation.ts';
 import { nameOf, severityOf } from './alerts-view.ts';
 import { cut, markup, userText, type Markup } from './markup.ts';
 import {

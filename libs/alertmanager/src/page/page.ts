@@ -248,7 +248,7 @@ async function alertPage(deps: PageDeps, visit: Visit, fingerprint: string): Pro
   const isMuted = groups.length > 0 && groups.every(({ mutedBy }) => mutedBy.length > 0);
   const mutedBy = isMuted ? [...new Set(groups.flatMap((group) => group.mutedBy))] : [];
   const explanation = withReplicaNames(
-    await explain(deps, tenant, { ...request, query: [['fingerprint', fingerprint]] }),
+    await explain(deps, { input: { fingerprint, labels: [], filter: [] }, request, tenant }),
     deps.core.replicaNames,
   );
   const status = statusOf(tenant, alert, mutedBy, now);

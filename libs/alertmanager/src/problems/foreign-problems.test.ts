@@ -1,6 +1,6 @@
+import type { ProblemPage } from '@tocsin/api';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { ProblemPage } from './problems-api.ts';
 import { SECOND, TestAlertmanager } from '../testing/index.ts';
 import { foreignProblemPage, type ApiGroup } from './foreign-problems.ts';
 

@@ -8,10 +8,11 @@ import {
   ProblemIndex,
   type ProblemMember,
 } from '@tocsin/alerting';
+import { getProblems, readInput, type ProblemPage, type ShownAlert } from '@tocsin/api';
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import { instantOf, LabelSet, type Fingerprint } from '@tocsin/model';
 import { hasWords, wordsOf } from '../api-v2/alert-query.ts';
-import { pageOf, type ProblemPage, type ProblemView } from './problems-api.ts';
+import { pageOf, type ProblemView } from './problems-api.ts';
 import { filters, receiverFilter } from '../http/query.ts';
 import { rankOf } from '../http/urgency.ts';
 
@@ -20,14 +21,7 @@ type Texts = Readonly<Record<string, string>>;
 export interface ApiGroup {
   readonly labels: Texts;
   readonly receiver: { readonly name: string };
-  readonly alerts: readonly ApiAlert[];
-}
-
-export interface ApiAlert extends Readonly<Record<'startsAt' | 'endsAt' | 'updatedAt', string>> {
-  readonly fingerprint: Fingerprint;
-  readonly labels: Texts;
-  readonly annotations: Texts;
-  readonly status: { readonly inhibitedBy: readonly Fingerprint[]; readonly silencedBy: readonly string[] };
+  readonly alerts: readonly ShownAlert[];
 }
 
 interface Group {
@@ -53,7 +47,7 @@ export function foreignProblemPage(
     member.groups.some(({ group }) =>
       receivers.passes({ name: group.receiver, labels: labelsOf({ name: group.receiver }) }),
     );
-  return pageOf(viewOf(members, isSelected, now), request, {
+  return pageOf(viewOf(members, isSelected, now), readInput(getProblems, request), {
     cause: likelyCause(viewOf(members, () => true, now).problems, ({ rank }) => rank === 0),
     isStarting: false,
     silences,
@@ -81,7 +75,7 @@ function membersOf(groups: readonly ApiGroup[]): ReadonlyMap<Fingerprint, Member
   return members;
 }
 
-const memberOf = ({ annotations, endsAt, labels, startsAt, status, updatedAt }: ApiAlert): Member => ({
+const memberOf = ({ annotations, endsAt, labels, startsAt, status, updatedAt }: ShownAlert): Member => ({
   alert: {
     labels: labelsOf(labels),
     annotations: labelsOf(annotations),

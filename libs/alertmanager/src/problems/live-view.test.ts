@@ -1,8 +1,9 @@
+import { getProblems, readInput, type ProblemPage } from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { problemPage, type ProblemPage } from './problems-api.ts';
+import { problemPage } from './problems-api.ts';
 import { configurationOf, HOUR, MINUTE, SECOND, TestAlertmanager } from '../testing/index.ts';
 import { LiveViews } from './live-views.ts';
 import type { ProblemEvent } from './problem-feed.ts';
@@ -72,7 +73,11 @@ describe('a view that follows the alerts', () => {
         await alertmanager.run(SECOND * (action === 'wait' ? 1 + seconds : 1));
         for (const request of requests)
           expect(await answerTo(alertmanager, request)).toEqual(
-            await problemPage(new LiveViews(service.parts), service.tenantOf(''), request),
+            await problemPage(new LiveViews(service.parts), {
+              input: readInput(getProblems, request),
+              request,
+              tenant: service.tenantOf(''),
+            }),
           );
       }
     });

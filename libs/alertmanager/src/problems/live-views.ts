@@ -1,8 +1,7 @@
 /** Shares a view between all who request the same alerts, and closes it when nobody does any more. */
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { formatScope, unexpected, type Cancel, type HttpRequest, type MonoMs } from '@tocsin/kernel';
+import { formatScope, type Cancel, type HttpRequest, type MonoMs } from '@tocsin/kernel';
 import { queryAlerts } from '../api-v2/alert-query.ts';
-import { all } from '../http/query.ts';
 import { LiveView } from './live-view.ts';
 
 const UNUSED_MS = 60_000;
@@ -11,7 +10,6 @@ const VIEWS_MAX = 128;
 const BYTES_MAX = 256 * 1024 * 1024;
 /** A view is not updated again for this many times as long as the last update took, within the two limits. */
 const REST = { factor: 5, minMs: 100, maxMs: 1_000 };
-const FACETS_MAX = 10;
 /** Parameters that do not select alerts. */
 const VIEW_ONLY: ReadonlySet<string> = new Set([
   'by',
@@ -91,13 +89,4 @@ export class LiveViews {
     shared?.view.close();
     views?.delete(key);
   }
-}
-
-/** Reads `facets=a,b` and `facets=a&facets=b`. */
-export function facetsOf(request: HttpRequest): readonly string[] {
-  const names = [...new Set(all(request, 'facets').flatMap((text) => text.split(',')))].filter(
-    (name) => name !== '',
-  );
-  if (names.length <= FACETS_MAX) return names;
-  throw unexpected('facets', `at most ${FACETS_MAX} label names`, names.length);
 }

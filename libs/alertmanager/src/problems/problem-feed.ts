@@ -3,8 +3,9 @@
  * So every change is reported whatever caused it, and nothing queues up for a slow client.
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { getProblems, readInput, type ProblemPage, type ShownProblem } from '@tocsin/api';
 import { formatScope, type HttpRequest } from '@tocsin/kernel';
-import { problemPage, type ProblemPage, type ShownProblem } from './problems-api.ts';
+import { problemPage } from './problems-api.ts';
 import type { LiveViews } from './live-views.ts';
 
 /** Clients depend on these names. */
@@ -32,7 +33,8 @@ export class ProblemFeed {
   constructor(views: LiveViews, tenant: TenantAlertmanager, request: HttpRequest) {
     const query = request.query.filter(([name]) => name === 'filter' || name === 'fold');
     this.#key = JSON.stringify([tenant.tenant, formatScope(request.scope), query]);
-    this.#read = () => problemPage(views, tenant, { ...request, query });
+    const call = { input: readInput(getProblems, { query }), request: { ...request, query }, tenant };
+    this.#read = () => problemPage(views, call);
   }
 
   /** Returns the text of an event, or '' if nothing has changed. Rejects as a request for the page would. */

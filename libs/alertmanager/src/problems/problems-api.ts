@@ -13,7 +13,14 @@ import {
   type Problem,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { ProblemAck } from '@tocsin/api';
+import type {
+  FoldedProblems,
+  getProblems,
+  Input,
+  NotifiedReceiver,
+  ProblemPage,
+  ShownProblem,
+} from '@tocsin/api';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import type { AckSource } from '../acks/per-problem.ts';
@@ -21,114 +28,26 @@ import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
 import { acksOf } from '../acks/tenant-acks.ts';
 import { summaryOf } from '../api-v2/alert-query.ts';
 import { deadLettersOf } from '../dead-letters/dead-letters.ts';
-import { flag, last, oneOf, wholeNumber } from '../http/query.ts';
-import { rankOf, urgencyName, type Urgency } from '../http/urgency.ts';
+import type { Call } from '../http/handle.ts';
+import { rankOf, urgencyName } from '../http/urgency.ts';
 import { folded } from './fold.ts';
 import type { LiveView } from './live-view.ts';
-import { facetsOf, type LiveViews } from './live-views.ts';
-import { tilesOf, type Tile } from './tiles.ts';
+import type { LiveViews } from './live-views.ts';
+import { tilesOf } from './tiles.ts';
 
-const LIMIT_MAX = 500;
 const FACET_VALUES_MAX = 50;
 
-/** Clients depend on these names. */
-export interface ProblemPage {
-  readonly at: string;
-  /** The replica is starting, and may not have all alerts yet. */
-  readonly isStarting: boolean;
-  readonly counts: {
-    readonly firing: number;
-    readonly inhibited: number;
-    readonly silenced: number;
-    /** Active silences. */
-    readonly silences: number;
-    readonly problems: number;
-    /** How many of the problems are critical. */
-    readonly critical: number;
-    /** This many critical problems have firing alerts that nobody has acknowledged. */
-    readonly unacknowledgedCritical: number;
-  };
-  /** The likely cause of everything that fires, also if the list is filtered. */
-  readonly cause: {
-    readonly key: string;
-    readonly why: 'inhibits-others' | 'began-first';
-    readonly problem: ShownProblem;
-  } | null;
-  /** Alerts that began in each of the last 60 minutes, oldest first. */
-  readonly started: readonly { readonly critical: number; readonly others: number }[];
-  readonly facets: readonly {
-    readonly label: string;
-    readonly values: readonly { readonly value: string; readonly firing: number }[];
-    /** Number of further values. */
-    readonly more: number;
-  }[];
-  /** Number of firing alerts that each receiver gets, highest first. */
-  readonly receivers: readonly { readonly value: string; readonly firing: number }[];
-  /** The most urgent and oldest first. */
-  readonly problems: readonly ShownProblem[];
-  /** With `tiles=LABEL`, there is one for each value of the label. */
-  readonly tiles?: readonly Tile[];
-  /** Pass this as `offset` to get more problems. */
-  readonly next: number | null;
-}
-
-export interface ShownProblem {
-  readonly key: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly severity: string;
-  readonly urgency: Urgency;
-  readonly firing: number;
-  readonly inhibited: number;
-  readonly silenced: number;
-  readonly inhibits: number;
-  readonly since: string;
-  readonly commonLabels: Readonly<Record<string, string>>;
-  readonly commonAnnotations: Readonly<Record<string, string>>;
-  readonly differing: readonly string[];
-  /** Fingerprint of one of its alerts, for an explanation. */
-  readonly example: string;
-  /** What this alert says about itself. */
-  readonly summary: string;
-  /** When this alert was last received. */
-  readonly receivedAt: string;
-  /** The problems with the same name and urgency that `fold` has left out. */
-  readonly folded?: FoldedProblems;
-  readonly acknowledgement: ProblemAck | null;
-  readonly receivers: readonly NotifiedReceiver[];
-}
-
-interface FoldedProblems {
-  readonly problems: number;
-  readonly alerts: number;
-  readonly inhibits: number;
-  /** The receivers of the first of them that could not be notified, so that folding hides no failure. */
-  readonly receivers: readonly NotifiedReceiver[];
-}
-
-export interface NotifiedReceiver {
-  readonly receiver: string;
-  readonly integration: string;
-  readonly index: number;
-  /**
-   * `unconfirmed`: the message may not have arrived. `muted`: by a time interval. `waiting`: nothing was sent yet.
-   * `unknown`: a Prometheus Alertmanager sends.
-   */
-  readonly verdict: 'notified' | 'unconfirmed' | 'retrying' | 'failed' | 'muted' | 'waiting' | 'unknown';
-  /** When it was last notified. */
-  readonly at: string | null;
-  readonly error: string;
-}
+type Wanted = Input<typeof getProblems>;
 
 export async function problemPage(
   views: LiveViews,
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
+  { input, request, tenant }: Omit<Call<typeof getProblems>, 'headers'>,
 ): Promise<ProblemPage> {
   const [view, { cause }] = await Promise.all([
     views.of(tenant, request),
     views.of(tenant, { ...request, query: [] }),
   ]);
-  return pageOf(view, request, {
+  return pageOf(view, input, {
     cause,
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
@@ -157,16 +76,12 @@ interface Facts<G extends AnyGroup> extends AckSource {
 
 export function pageOf<G extends AnyGroup>(
   view: ProblemView<G>,
-  request: HttpRequest,
+  input: Wanted,
   facts: Facts<G>,
 ): ProblemPage {
-  const limit = wholeNumber(request, 'limit', 100, LIMIT_MAX);
-  const offset = wholeNumber(request, 'offset', 0, Number.MAX_SAFE_INTEGER);
-  const fold = wholeNumber(request, 'fold', 0, LIMIT_MAX);
-  const facets = facetsOf(request);
-  const tiles = last(request, 'tiles');
+  const { facets, fold, limit, offset, tiles } = input;
   const { cause } = facts;
-  const wanted = wantedProblems(view, request);
+  const wanted = wantedProblems(view, input);
   const { kept = wanted, leftOut = undefined } =
     fold > 0 && wanted.length > limit ? folded(wanted, fold, limit) : {};
   const { active, inhibited, suppressed } = view.tally.total;
@@ -216,16 +131,12 @@ function sumOf<G extends AnyGroup>(facts: Facts<G>, problems: readonly Problem<G
 
 function wantedProblems<G extends AnyGroup>(
   { problems }: ProblemView<G>,
-  request: HttpRequest,
+  { key, sort, suppressed }: Wanted,
 ): readonly Problem<G>[] {
-  const isAnyState = flag(request, 'suppressed', false);
-  const key = last(request, 'key');
   const wanted = problems.filter(
-    (problem) => (isAnyState || problem.firing > 0) && (key === undefined || problem.key === key),
+    (problem) => (suppressed || problem.firing > 0) && (key === undefined || problem.key === key),
   );
-  return oneOf(request, 'sort', ['oldest', 'newest']) === 'newest'
-    ? wanted.toReversed().sort((left, right) => left.rank - right.rank)
-    : wanted;
+  return sort === 'newest' ? wanted.toReversed().sort((left, right) => left.rank - right.rank) : wanted;
 }
 
 const activeSilences = ({ log }: TenantAlertmanager, { scope }: HttpRequest, now: WallMs): number =>

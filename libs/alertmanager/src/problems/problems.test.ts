@@ -1,6 +1,6 @@
+import type { ProblemPage } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, SECOND, TestAlertmanager, reasonOf } from '../testing/index.ts';
-import type { ProblemPage } from './problems-api.ts';
 
 describe('the list of problems', () => {
   async function incident(): Promise<TestAlertmanager> {

@@ -3,25 +3,14 @@
  * of problems may lack a whole team, and one problem may concern several teams.
  */
 import { isUnsuppressed, type Problem } from '@tocsin/alerting';
+import type { Tile } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { perProblem, type AckSource } from '../acks/per-problem.ts';
-import { rankOf, urgencyName, type Urgency } from '../http/urgency.ts';
+import { rankOf, urgencyName } from '../http/urgency.ts';
 import { iso } from '../explain/words.ts';
 
 const TILES_MAX = 200;
-
-/** Clients depend on these names. */
-export interface Tile {
-  /** It is empty for alerts without the label. */
-  readonly value: string;
-  readonly unacknowledged: number;
-  readonly acknowledged: number;
-  /** These people have acknowledged problems. */
-  readonly takenBy: readonly string[];
-  /** This is the most urgent problem that nobody has taken, and of those the oldest. */
-  readonly worst: { readonly name: string; readonly urgency: Urgency; readonly since: string } | null;
-}
 
 interface OpenAlert {
   readonly name: string;

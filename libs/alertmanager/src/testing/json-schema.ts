@@ -18,6 +18,7 @@ const KNOWN: ReadonlySet<string> = new Set([
   'maxItems',
   'format',
   'enum',
+  'const',
   'pattern',
   'default',
   'minimum',
@@ -46,7 +47,10 @@ export function schemaMistakes(schema: Json, value: unknown, components: Json, a
     const each = schema['anyOf'].map((one) => schemaMistakes(one as Json, value, components, at));
     return each.some((mistakes) => mistakes.length === 0) ? [] : each.flat();
   }
+  if ('const' in schema) return value === schema['const'] ? [] : [`${at}: expected another value`];
   switch (schema['type']) {
+    case undefined:
+      return [];
     case 'object':
       return isObject(value) ? objectMistakes(schema, value, components, at) : [`${at}: expected an object`];
     case 'array':
@@ -64,7 +68,7 @@ export function schemaMistakes(schema: Json, value: unknown, components: Json, a
     case 'boolean':
       return typeof value === 'boolean' ? [] : [`${at}: expected true or false`];
     default:
-      return [`${at}: the schema has no type`];
+      return [`${at}: the schema has an unknown type`];
   }
 }
 

@@ -322,8 +322,9 @@ function queryOf(all: readonly DecisionEvent[], filter: EventFilter): EventAnswe
   const events = isTail ? wanted.slice(0, limit) : wanted.slice(-limit);
   const lastId = (wanted.length > limit ? events : all).at(-1)?.id ?? '';
   const isGap = isTail && at < 0;
+  // The decision of a `LazyEvent` is a getter, which JSON would leave out.
   return {
-    events,
+    events: events.map((event) => ({ ...event, decision: event.decision })),
     lastId: isTail ? lastId : (all.at(-1)?.id ?? ''),
     isGap,
     ...(all[0] === undefined ? {} : { oldestAt: all[0].at }),

@@ -7,7 +7,7 @@ import { count, described, flag, labels, text, textUpTo, time } from '../schemas
 export const ACK_NAME_LENGTH_MAX = 200;
 export const ACK_NOTE_LENGTH_MAX = 1_000;
 
-const summary = v.object({
+export const ackSummary = v.object({
   id: text,
   createdBy: text,
   onBehalfOf: v.exactOptional(text),
@@ -16,10 +16,10 @@ const summary = v.object({
   createdAt: time,
   until: time,
 });
-export type AckSummary = TypeOf<typeof summary>;
+export type AckSummary = TypeOf<typeof ackSummary>;
 
 const ack = v.object({
-  ...summary.entries,
+  ...ackSummary.entries,
   alerts: described(count, 'This many of its alerts still fire.'),
   labels: described(labels, 'The labels that these alerts have in common.'),
   problems: described(v.array(text), 'The keys of their problems.'),
@@ -28,7 +28,7 @@ export type ShownAck = TypeOf<typeof ack>;
 
 /** The newest acknowledgement of any alert of a problem. */
 export const problemAck = v.object({
-  ...summary.entries,
+  ...ackSummary.entries,
   uncovered: described(count, 'This many firing alerts of the problem have no acknowledgement.'),
 });
 export type ProblemAck = TypeOf<typeof problemAck>;

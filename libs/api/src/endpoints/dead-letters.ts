@@ -1,7 +1,7 @@
 /** Notifications that could not be delivered (docs/reference/dead-letters.md). */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, labels, text, time } from '../schemas.ts';
+import { count, described, labels, text, time, word } from '../schemas.ts';
 
 const id = described(text, 'The ID, or its beginning.');
 const replicas = v.optional(
@@ -15,7 +15,7 @@ const UNKNOWN = 'No dead letter has this ID.';
 const summary = v.object({
   id: text,
   state: described(
-    v.picklist(['waiting', 'refused', 'ended']),
+    word(['waiting', 'refused', 'ended']),
     'waiting: it is retried. refused: the receiver refused it for good. ended: its alerts were resolved first.',
   ),
   receiver: text,
@@ -83,7 +83,7 @@ export const replayDeadLetter = {
   parameters: v.object({ replicas }),
   body: v.object({ id }),
   output: v.object({
-    status: described(v.picklist(['delivered', 'skipped', 'failed']), 'skipped: nothing had to be sent.'),
+    status: described(word(['delivered', 'skipped', 'failed']), 'skipped: nothing had to be sent.'),
     statusCode: described(count, 'The status that the receiver answered, or 0.'),
     error: text,
   }),

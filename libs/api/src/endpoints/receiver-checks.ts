@@ -2,12 +2,12 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, givenLabels, text, textUpTo } from '../schemas.ts';
+import { count, described, givenLabels, text, textUpTo, word } from '../schemas.ts';
 
 const testedIntegration = v.object({
   integration: text,
   index: count,
-  status: v.picklist(['delivered', 'failed']),
+  status: word(['delivered', 'failed']),
   statusCode: described(count, 'The status that the receiver answered, or 0.'),
   error: text,
   isUnconfirmed: v.exactOptional(described(v.boolean(), 'The message may not have arrived.')),

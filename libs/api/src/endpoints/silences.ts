@@ -2,11 +2,11 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, flag, givenLabels, labels, text, time } from '../schemas.ts';
+import { flagOr, INVALID, optionalText, pageEnd, paging, reading, silenceSelection } from '../parameters.ts';
+import { count, described, flag, givenLabels, labels, text, time, word } from '../schemas.ts';
 
 export const SILENCES_CREATED_MAX = 100;
 
-const reading = { method: 'GET', right: 'view', scope: 'checked' } as const;
 const changing = {
   right: 'respond',
   scope: 'checked',
@@ -36,14 +36,73 @@ const schedule = v.strictObject({
   daysOfMonth: v.nullish(days(31, 'Such as 1, 8:14 or -1.'), []),
 });
 
+const matcher = v.object({ isEqual: flag, isRegex: flag, name: text, value: text });
+const tickets = v.array(v.object({ id: text, url: text }));
+
+/** Only the pages of Tocsin have these fields, and only where they apply. */
+const details = v.partial(
+  v.object({
+    notApplied: described(text, 'Why the silence has no effect.'),
+    untilResolved: flag,
+    latestEndsAt: time,
+    endAfterQuiet: text,
+    recurringID: text,
+    tickets,
+    hides: described(count, 'With `usage=true`, the number of firing alerts that it hides.'),
+    lastHidAt: described(time, 'With `usage=true`, when it last hid an alert.'),
+  }),
+);
+export type SilenceDetails = TypeOf<typeof details>;
+
+/** A silence of API v2. */
+export const shownSilence = v.object({
+  id: text,
+  status: v.object({ state: word(['active', 'pending', 'expired']) }),
+  updatedAt: time,
+  matchers: v.array(matcher),
+  matcherSets: v.exactOptional(
+    described(
+      v.array(v.array(matcher)),
+      'Only if there are several sets. `matchers` is then the first of them.',
+    ),
+  ),
+  startsAt: time,
+  endsAt: time,
+  createdBy: text,
+  comment: text,
+  annotations: v.exactOptional(labels),
+  ...details.entries,
+});
+export type ShownSilence = TypeOf<typeof shownSilence>;
+
+export const getSilencePage = {
+  ...reading,
+  id: 'getSilencePage',
+  path: 'silences',
+  summary: 'Silences in pages, sorted, with the number of all',
+  parameters: v.object({
+    ...silenceSelection,
+    id: optionalText('Only the silence with this ID.'),
+    usage: flagOr(false, 'Each silence also says how many alerts it hides, and when it last hid one.'),
+    ...paging('id, startsAt, endsAt, updatedAt or createdBy', '-startsAt'),
+  }),
+  output: v.object({
+    silences: v.array(shownSilence),
+    ...pageEnd,
+    usageSince: v.optional(described(time, 'The replica does not know what silences hid before this time.')),
+  }),
+  errors: INVALID,
+} satisfies Endpoint;
+export type SilencePage = TypeOf<typeof getSilencePage.output>;
+
 const recurring = v.object({
   id: text,
-  matchers: v.array(v.object({ isEqual: flag, isRegex: flag, name: text, value: text })),
+  matchers: v.array(matcher),
   schedule: v.object(schedule.entries),
   createdBy: text,
   comment: text,
   annotations: labels,
-  tickets: v.array(v.object({ id: text, url: text })),
+  tickets,
   upcoming: described(
     v.array(v.object({ silenceID: text, startsAt: time, endsAt: time })),
     'The windows of 14 days that nobody has skipped, and at least the next one.',

@@ -2,15 +2,15 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, flag, givenLabels, labels, text, time } from '../schemas.ts';
+import { count, described, flag, givenLabels, labels, optionalFields, text, time, word } from '../schemas.ts';
 
-const routeFacts = v.object({
+export const routeFacts = v.object({
   routeId: text,
   depth: described(count, '0 is the root.'),
   receiver: text,
   matchers: v.array(text),
   continue: flag,
-  outcome: v.picklist(['matched', 'passed-on', 'refused', 'not-tried']),
+  outcome: word(['matched', 'passed-on', 'refused', 'not-tried']),
   refusedBy: v.exactOptional(described(text, 'The first matcher that did not match.')),
   takenBy: v.exactOptional(
     described(text, 'The earlier sibling that took the alert and does not `continue`.'),
@@ -23,7 +23,7 @@ const takenRoute = v.object({
   receiver: text,
   groupLabels: labels,
   steps: described(
-    v.array(v.object({ at: time, kind: v.picklist(['notification', 'suppressed']), reason: text })),
+    v.array(v.object({ at: time, kind: word(['notification', 'suppressed']), reason: text })),
     '`reason` says why people are notified, or what suppresses the alert.',
   ),
   messages: described(
@@ -47,7 +47,11 @@ const comparedRouting = v.object({
 });
 export type ComparedRouting = TypeOf<typeof comparedRouting>;
 
-const place = v.partial(v.object({ line: count, column: count, path: text, file: text }));
+/** An error in a configuration. `file` is the template to which line and column refer. */
+const configurationError = v.object({
+  message: text,
+  ...optionalFields({ line: count, column: count, path: text, file: text }),
+});
 
 export const postWhatIf = {
   id: 'whatIf',
@@ -70,7 +74,7 @@ export const postWhatIf = {
   output: v.object({
     at: time,
     errors: described(
-      v.array(v.object({ message: text, ...place.entries })),
+      v.array(configurationError),
       'Errors in `config`. If there are any, nothing is predicted.',
     ),
     warnings: v.array(text),

@@ -4,17 +4,8 @@
  * Answers the questions of the console for a cluster of Prometheus Alertmanagers, as far as their API v2 allows. Each
  * answer is made from reads in the caller's name, so it needs no check of rights besides that in `plain-guard.ts`.
  */
-import {
-  flag,
-  foreignProblemPage,
-  last,
-  meOf,
-  wholeNumber,
-  type ApiAlert,
-  type ApiGroup,
-  type ShownSilence,
-  type WholeCluster,
-} from '@tocsin/alertmanager';
+import { flag, foreignProblemPage, last, meOf, wholeNumber, type ApiGroup } from '@tocsin/alertmanager';
+import type { ShownAlert, ShownCluster, ShownSilence } from '@tocsin/api';
 import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { failure, json, textOf } from '../answers.ts';
@@ -97,7 +88,7 @@ async function problems({ now, read, request }: Call): Promise<object> {
 }
 
 async function alerts({ read, request }: Call): Promise<object> {
-  const all = await read<ApiAlert[]>('alerts', request.query);
+  const all = await read<ShownAlert[]>('alerts', request.query);
   all.sort((left, right) => Date.parse(left.startsAt) - Date.parse(right.startsAt));
   return { alerts: all.slice(0, wholeNumber(request, 'limit', 100, LIMIT_MAX)), total: all.length };
 }
@@ -115,14 +106,14 @@ async function silences({ read, request }: Call): Promise<object> {
 interface Status {
   readonly cluster: {
     readonly name?: string;
-    readonly status: WholeCluster['status'];
+    readonly status: ShownCluster['status'];
     readonly peers?: readonly { readonly name: string; readonly address: string }[];
   };
   readonly versionInfo: { readonly version: string };
 }
 
 /** Alertmanager forgets a dead member, so those backends count as missing that are unreachable and have no member. */
-async function cluster({ backends, now, read }: Call): Promise<Partial<WholeCluster>> {
+async function cluster({ backends, now, read }: Call): Promise<Partial<ShownCluster>> {
   const {
     cluster: { name = '', peers = [], status },
     versionInfo,

@@ -1,5 +1,5 @@
 /** Counts the messages of the last 7 days by the name of their alerts, to show which rules are noisy. */
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { json, textOf } from '../answers.ts';

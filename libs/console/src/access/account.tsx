@@ -1,5 +1,5 @@
 /** Shows in the top bar who is signed in, and which tenant and labels they see. Without a login it shows nothing. */
-import type { Me } from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { root } from '../shared/server.ts';
 import { limitWords, rolesOf } from './rights.ts';

@@ -1,5 +1,6 @@
 /** Decides what the console offers. The server checks every request again. */
-import type { Me, PlainMatcher, Right } from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
+import type { PlainMatcher, Right } from '@tocsin/kernel';
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -1,5 +1,6 @@
 /** What people see while they are not signed in, have no role, or need no login at all. */
-import type { Me, SignInError } from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
+import type { SignInError } from '@tocsin/kernel';
 import { useEffect, useState, type ReactElement, type ReactNode } from 'react';
 import { useLocation, useSearch } from 'wouter';
 import { root } from '../shared/server.ts';

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import type { Me } from '@tocsin/kernel';
+import type { Me } from '@tocsin/api';
 import { firstData, read } from '../shared/server.ts';
 import { rightsOf, type Rights } from './rights.ts';
 

@@ -1,4 +1,4 @@
-import type { Explanation } from '@tocsin/alertmanager';
+import type { Explanation } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { withLocalTimes } from '../shared/words.ts';
 

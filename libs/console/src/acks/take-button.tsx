@@ -1,5 +1,4 @@
-import type { ShownProblem } from '@tocsin/alertmanager';
-import type { AckSummary } from '@tocsin/api';
+import type { AckSummary, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { rememberedName } from '../shared/own-name.ts';

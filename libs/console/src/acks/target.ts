@@ -1,6 +1,5 @@
 /** Decides which alerts "I take it" means: those that the user sees, and no others. */
-import type { Explanation, ShownProblem } from '@tocsin/alertmanager';
-import type { AckSummary, Arguments, postAck } from '@tocsin/api';
+import type { AckSummary, Arguments, Explanation, postAck, ShownProblem } from '@tocsin/api';
 import { nameOf, whereOf } from '../shared/problem.ts';
 import { matchersOfLabels, type View } from '../shared/view.ts';
 import { listed } from '../shared/words.ts';

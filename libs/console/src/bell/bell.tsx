@@ -1,6 +1,6 @@
 /** On request, announces new critical problems with a sound and a notification of the browser, on any page. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager';
+import type { ProblemPage, ShownProblem } from '@tocsin/api';
 import { useEffect, useRef, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { PROBLEMS } from '../shared/live.ts';

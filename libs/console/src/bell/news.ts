@@ -1,4 +1,4 @@
-import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager';
+import type { ProblemPage, ShownProblem } from '@tocsin/api';
 
 type Row = Pick<ShownProblem, 'key' | 'since' | 'urgency'>;
 type Page<T> = Pick<ProblemPage, 'next'> & { readonly problems: readonly T[] };

@@ -1,4 +1,4 @@
-import type { ReplicaDetails } from '@tocsin/alertmanager';
+import type { ReplicaDetails } from '@tocsin/api';
 import { Fragment, type ReactElement } from 'react';
 import { formatCount, formatDelay, formatTime } from '../shared/words.ts';
 import { delaySeries, iso, messageSeries, type Series } from './cluster-facts.ts';

@@ -1,4 +1,4 @@
-import type { ReplicaDetails, WholeCluster } from '@tocsin/alertmanager';
+import type { ReplicaDetails, ShownCluster } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { messageSeries, noticesOf, summaryOf } from './cluster-facts.ts';
 import { serviceGroups } from './service-facts.ts';
@@ -17,7 +17,7 @@ it('explains a missing member once, and keeps the findings about other addresses
     missingMembers: [{ name: 'b', address: '10.0.0.2:9094', since }],
     missingReplicas: [],
     findings: [{ check: 'port-closed', seen }],
-  } as unknown as WholeCluster;
+  } as unknown as ShownCluster;
   expect(noticesOf(cluster, since).map(({ text }) => text)).toEqual([
     'b has been missing since 21:11: nothing listens on 10.0.0.2:9094',
     seen[2],

@@ -1,5 +1,5 @@
 /** Turns the report about the cluster into sentences and rows of bars. */
-import type { ReplicaDetails, WholeCluster } from '@tocsin/alertmanager';
+import type { ReplicaDetails, ShownCluster } from '@tocsin/api';
 import { counted, formatTime, listed } from '../shared/words.ts';
 
 const MINUTE_MS = 60_000;
@@ -8,7 +8,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 export const iso = (at: number): string => new Date(at).toISOString();
 
 export function summaryOf(
-  { findings, members, missingMembers = [], status }: WholeCluster,
+  { findings, members, missingMembers = [], status }: ShownCluster,
   isServiceFailing = false,
 ): string {
   if (status === 'disabled') return 'One alertmanager without a cluster';
@@ -29,7 +29,7 @@ interface Notice {
 
 /** Every replica reports the closed port of a missing member. These lines become one sentence about that member. */
 export function noticesOf(
-  { findings, members, missingMembers = [], missingReplicas }: WholeCluster,
+  { findings, members, missingMembers = [], missingReplicas = [] }: ShownCluster,
   now: number,
 ): readonly Notice[] {
   const portLines = findings

@@ -1,5 +1,5 @@
 /** Whether the cluster is healthy, and who sends. */
-import type { WholeCluster } from '@tocsin/alertmanager';
+import type { ShownCluster } from '@tocsin/api';
 import type { BackendList } from '@tocsin/console-service';
 import type { ReactElement } from 'react';
 import { PageHead, Pending } from '../shared/page.tsx';
@@ -14,11 +14,12 @@ import { Services } from './services.tsx';
 import './cluster.css';
 
 export function Cluster(): ReactElement {
-  const { data, error } = useAnswer<WholeCluster>('cluster?replicas=all', { meta: { isCostly: true } });
+  const { data: cluster, error } = useAnswer<ShownCluster>('cluster?replicas=all', {
+    meta: { isCostly: true },
+  });
   const checked = useAnswer<BackendList>('backends', { enabled: isBehindConsoleService });
   // Older releases and Prometheus Alertmanager report only their members.
-  const { missingReplicas = [], now = Date.now(), replicas = [] } = data ?? {};
-  const cluster = data && { ...data, missingReplicas, replicas };
+  const { now = Date.now(), replicas = [] } = cluster ?? {};
   const groups = serviceGroups(replicas, checked.data?.backends ?? [], now);
   const failing = groups.flatMap(({ services }) => services).filter(({ isFailing }) => isFailing);
   return (

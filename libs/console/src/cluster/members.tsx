@@ -1,4 +1,4 @@
-import type { WholeCluster } from '@tocsin/alertmanager';
+import type { ShownCluster } from '@tocsin/api';
 import type { MemberReport, MissingMember } from '@tocsin/cluster';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
@@ -9,7 +9,7 @@ import { formatAge, formatCount, formatDelay } from '../shared/words.ts';
 import { iso } from './cluster-facts.ts';
 
 interface Props {
-  readonly cluster: WholeCluster;
+  readonly cluster: ShownCluster;
   readonly now: number;
 }
 
@@ -75,7 +75,7 @@ function Member({
   readonly position: number;
   readonly isFirst: boolean;
 }): ReactElement {
-  const details = cluster.replicas.find(({ name }) => name === member.name);
+  const details = cluster.replicas?.find(({ name }) => name === member.name);
   const hash = details?.configurationHash ?? member.configurationHash;
   const isDifferent = hash !== undefined && hash !== cluster.configurationHash;
   const delay = (ms: number | undefined): string =>

@@ -1,4 +1,4 @@
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { searchLedger } from './ledger-search.ts';
 

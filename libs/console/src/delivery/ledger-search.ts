@@ -2,7 +2,7 @@
  * Reads one screen of notifications. The server applies most filters to a page after it has merged the replicas, so a
  * page can be empty although older notifications match. The search therefore continues over a few pages.
  */
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import { matcher } from '../shared/view.ts';
 
 const ROWS = 40;

@@ -1,5 +1,5 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';

@@ -1,4 +1,4 @@
-import type { NotificationDetails } from '@tocsin/alertmanager';
+import type { SentNotification } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { Dialog } from '../shared/dialog.tsx';
@@ -14,7 +14,7 @@ const ATTEMPTS_MAX = 10;
 export function AttemptResult({
   attempt: { error, failure, isRepeat, status, statusCode },
 }: {
-  readonly attempt: NotificationDetails['attempts'][number];
+  readonly attempt: SentNotification['attempts'][number];
 }): ReactElement {
   if (failure === 'unconfirmed')
     return (
@@ -65,7 +65,7 @@ export function MessageDialog({
   );
 }
 
-function Facts({ now, sent }: { readonly sent: NotificationDetails; readonly now: string }): ReactElement {
+function Facts({ now, sent }: { readonly sent: SentNotification; readonly now: string }): ReactElement {
   const {
     attempts,
     digestOf,

@@ -1,4 +1,4 @@
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Time } from '../shared/time.tsx';
 import { formatCount } from '../shared/words.ts';

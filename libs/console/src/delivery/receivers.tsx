@@ -1,5 +1,4 @@
-import type { ReceiverHealth } from '@tocsin/alertmanager';
-import type { DeadLetterSummary } from '@tocsin/api';
+import type { DeadLetterSummary, ReceiverHealth } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useParameters } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';

@@ -1,6 +1,5 @@
 /** Reads everything that a handover contains. An answer that fails leaves the others usable. */
-import type { NotificationPage } from '@tocsin/alertmanager';
-import { getAcks } from '@tocsin/api';
+import { getAcks, type NotificationPage } from '@tocsin/api';
 import { isHeartbeat } from '../shared/problem.ts';
 import { call, isBehindConsoleService, read } from '../shared/server.ts';
 import type { Facts, Messages } from './report.ts';

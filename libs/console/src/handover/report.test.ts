@@ -1,4 +1,4 @@
-import type { ShownSilence } from '@tocsin/alertmanager';
+import type { ShownSilence } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { markdownOf } from './markdown.ts';
 import { reportOf, type Facts } from './report.ts';
@@ -22,6 +22,7 @@ const textOf = (facts: Partial<Facts>): string =>
     (path) => `https://tocsin.test${path}`,
   );
 const silence = (comment: string, hours: number, more: Partial<ShownSilence> = {}): ShownSilence => ({
+  updatedAt: '',
   id: 'id',
   status: { state: 'active' },
   matchers: [{ name: 'team', value: 'db', isEqual: true, isRegex: false }],

@@ -3,13 +3,13 @@
  * same. Its texts contain times in UTC, which the page converts.
  */
 import type {
+  AckList,
   EpisodePage,
   NotificationPage,
   ProblemPage,
   ReceiversHealth,
   SilencePage,
-} from '@tocsin/alertmanager';
-import type { AckList } from '@tocsin/api';
+} from '@tocsin/api';
 import type { RuleList, RuleRow } from '@tocsin/console-service';
 import {
   isHeartbeat,

@@ -1,4 +1,4 @@
-import type { ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { matcher, receiverPattern, toggled, type View } from '../shared/view.ts';
 import { formatCount } from '../shared/words.ts';

@@ -1,4 +1,4 @@
-import type { ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { formatCount, formatTime } from '../shared/words.ts';
 

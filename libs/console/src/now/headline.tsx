@@ -1,5 +1,5 @@
-import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/alertmanager';
 import { useQuery } from '@tanstack/react-query';
+import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Actions } from '../shared/actions.tsx';
 import { isHeartbeat, mostUrgent, nameOf, whereOf } from '../shared/problem.ts';

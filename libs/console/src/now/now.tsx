@@ -1,6 +1,6 @@
 /** What is broken, since when, what probably caused it, and who was notified. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import { useMemo, type ReactElement } from 'react';
 import { useTitle } from '../shared/use-title.ts';
 import { Headline } from './headline.tsx';

@@ -1,4 +1,4 @@
-import type { ProblemPage, ShownProblem } from '@tocsin/alertmanager';
+import type { ProblemPage, ShownProblem } from '@tocsin/api';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { TakeButton, TakenMark } from '../acks/take-button.tsx';

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import type { NotificationPage } from '@tocsin/alertmanager';
+import type { NotificationPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { whereOf } from '../shared/problem.ts';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';

@@ -1,4 +1,4 @@
-import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/alertmanager';
+import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { isFailing } from '../shared/receiver-health.ts';

@@ -1,4 +1,4 @@
-import type { ShownProblem } from '@tocsin/alertmanager';
+import type { ShownProblem } from '@tocsin/api';
 import { useEffect, useState, type FocusEvent } from 'react';
 import { held, type Held } from '../shared/problem.ts';
 

@@ -1,4 +1,4 @@
-import type { ShownProblem } from '@tocsin/alertmanager';
+import type { ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { TakeButton } from '../acks/take-button.tsx';

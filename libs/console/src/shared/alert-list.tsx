@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useVirtualizer } from '@tanstack/react-virtual';
-import type { ShownProblem } from '@tocsin/alertmanager';
+import type { ShownProblem } from '@tocsin/api';
 import { useRef, type ReactElement } from 'react';
 import { Link } from 'wouter';
 import { read } from './server.ts';

@@ -1,6 +1,6 @@
 /** Keeps the page up to date. */
 import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
-import type { ProblemEvent, ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import { useEffect, useState } from 'react';
 import { inTenant, isPlainCluster, root } from './server.ts';
 
@@ -40,7 +40,7 @@ export function useChanges(): void {
       if (client.getQueriesData(behind).length > 0) timer = setTimeout(() => void refresh(behind), AGAIN_MS);
     };
     const onChange = ({ data }: MessageEvent<string>): void => {
-      const { at } = JSON.parse(data) as Partial<ProblemEvent>;
+      const { at } = JSON.parse(data) as { readonly at?: string };
       changedAt = at === undefined ? 0 : Date.parse(at);
       void refresh({ predicate: ({ meta }) => meta?.['isCostly'] !== true });
     };

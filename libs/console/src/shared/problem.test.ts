@@ -1,4 +1,4 @@
-import type { NotifiedReceiver, ShownProblem } from '@tocsin/alertmanager';
+import type { NotifiedReceiver, ShownProblem } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { targetOfProblems } from '../acks/target.ts';
 import {

@@ -1,5 +1,5 @@
 /** Decides what the list of problems shows, and where. */
-import type { NotifiedReceiver, ProblemPage, ShownProblem } from '@tocsin/alertmanager';
+import type { NotifiedReceiver, ProblemPage, ShownProblem } from '@tocsin/api';
 import { counted } from './words.ts';
 
 export const nameOf = ({ commonLabels, labels }: Pick<ShownProblem, 'commonLabels' | 'labels'>): string =>

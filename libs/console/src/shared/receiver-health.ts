@@ -1,5 +1,5 @@
 import type { UseQueryResult } from '@tanstack/react-query';
-import type { ReceiverHealth, ReceiversHealth } from '@tocsin/alertmanager';
+import type { ReceiverHealth, ReceiversHealth } from '@tocsin/api';
 import { useAnswer } from './queries.ts';
 import { firstData, isPlainCluster } from './server.ts';
 

@@ -1,4 +1,4 @@
-import type { NotificationDetails } from '@tocsin/alertmanager';
+import type { SentNotification } from '@tocsin/api';
 import { useMe } from '../access/use-me.ts';
 import { useAnswer } from './queries.ts';
 import { formatMessage } from './words.ts';
@@ -7,14 +7,14 @@ import { formatMessage } from './words.ts';
 export function useSentMessage(
   id: string,
   enabled = true,
-): { readonly sent: NotificationDetails | undefined; readonly text: string; readonly error: Error | null } {
-  const { data, error } = useAnswer<{ notifications: readonly NotificationDetails[] }>(
+): { readonly sent: SentNotification | undefined; readonly text: string; readonly error: Error | null } {
+  const { data, error } = useAnswer<{ notifications: readonly SentNotification[] }>(
     `notifications?id=${encodeURIComponent(id)}`,
     { enabled, refetchInterval: false, meta: { isCostly: true } },
   );
   const sent = data?.notifications[0];
   const latest = sent?.messages
-    .toSorted((left, right) => left.at.localeCompare(right.at))
+    ?.toSorted((left, right) => left.at.localeCompare(right.at))
     .findLast(({ text }) => text !== '');
   const whyNone = useMe().mayAll('view')
     ? 'The text was not stored, or was deleted.'

@@ -1,9 +1,18 @@
 /** Requests to the alertmanager that served this page. */
-import type { Explanation, NotificationPage, ProblemPage, ReceiversHealth } from '@tocsin/alertmanager';
-import { callEndpoint, type Arguments, type Endpoint, type Output } from '@tocsin/api';
+import {
+  callEndpoint,
+  type Arguments,
+  type Endpoint,
+  type Explanation,
+  type Me,
+  type NotificationPage,
+  type Output,
+  type ProblemPage,
+  type ReceiversHealth,
+} from '@tocsin/api';
 import type { ClusterReport } from '@tocsin/cluster';
 import type { BackendList } from '@tocsin/console-service';
-import { errorTextOf, type Me } from '@tocsin/kernel';
+import { errorTextOf } from '@tocsin/kernel';
 
 /** Address of the first page, relative to the current one. Proxies may add a prefix that the server does not know. */
 const relativeRoot = document.documentElement.dataset['root'] ?? './';

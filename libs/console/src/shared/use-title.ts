@@ -1,6 +1,6 @@
 /** The title and the icon of the tab count the critical problems that nobody has taken, also while it is hidden. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import { useEffect } from 'react';
 import { PROBLEMS } from './live.ts';
 import { read, root } from './server.ts';

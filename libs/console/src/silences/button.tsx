@@ -1,4 +1,4 @@
-import type { ShownProblem } from '@tocsin/alertmanager';
+import type { ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { useView } from '../shared/use-view.ts';

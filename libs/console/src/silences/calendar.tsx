@@ -1,6 +1,5 @@
 /** The silences that start within two weeks, by day in the time zone of the reader. */
-import type { ShownSilence } from '@tocsin/alertmanager';
-import type { ShownRecurringSilence } from '@tocsin/api';
+import type { ShownRecurringSilence, ShownSilence } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Time } from '../shared/time.tsx';
 import { formatAge } from '../shared/words.ts';

@@ -1,11 +1,11 @@
 /** Changes silences, says so in a toast, and offers to undo it. */
-import type { ShownSilence } from '@tocsin/alertmanager';
 import {
   deleteRecurringSilence,
   postSilenceExpiry,
   postSilenceExtension,
   type ChangedSilences,
   type ShownRecurringSilence,
+  type ShownSilence,
 } from '@tocsin/api';
 import { client } from '../shared/queries.ts';
 import { call, write } from '../shared/server.ts';

@@ -1,6 +1,5 @@
 /** What people have entered in the Silence drawer, and the request that it stands for. */
-import type { ShownSilence } from '@tocsin/alertmanager';
-import type { ShownMatcher, ShownRecurringSilence } from '@tocsin/api';
+import type { ShownMatcher, ShownRecurringSilence, ShownSilence } from '@tocsin/api';
 import { matcher } from '../shared/view.ts';
 import type { MatcherLists } from './open.ts';
 

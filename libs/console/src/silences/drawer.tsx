@@ -1,6 +1,5 @@
 /** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
-import type { SilencePage } from '@tocsin/alertmanager';
-import { getRecurringSilences } from '@tocsin/api';
+import { getRecurringSilences, type SilencePage } from '@tocsin/api';
 import { useEffect, useRef, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useAnswer, useEndpoint } from '../shared/queries.ts';

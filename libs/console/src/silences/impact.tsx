@@ -1,7 +1,6 @@
 /** What the silence would hide. The counts follow every change of a matcher. */
 import type { UseQueryResult } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/alertmanager';
-import { getSilenceImpact, type SilenceImpact } from '@tocsin/api';
+import { getSilenceImpact, type ProblemPage, type SilenceImpact } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useAnswer, useEndpoint } from '../shared/queries.ts';
 import { matcher } from '../shared/view.ts';

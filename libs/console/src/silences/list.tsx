@@ -1,4 +1,4 @@
-import type { ShownSilence, SilencePage } from '@tocsin/alertmanager';
+import type { ShownSilence, SilencePage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Blank, useParameters } from '../shared/page.tsx';
 import { useAction } from '../shared/queries.ts';

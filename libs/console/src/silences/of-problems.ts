@@ -1,4 +1,4 @@
-import type { ShownProblem } from '@tocsin/alertmanager';
+import type { ShownProblem } from '@tocsin/api';
 import { matchersOfLabels } from '../shared/view.ts';
 
 /**

@@ -1,5 +1,4 @@
-import type { ShownSilence } from '@tocsin/alertmanager';
-import type { ShownRecurringSilence } from '@tocsin/api';
+import type { ShownRecurringSilence, ShownSilence } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { Time } from '../shared/time.tsx';

@@ -1,6 +1,5 @@
 /** Which silences exist, what they hide, and which ones are coming. */
-import type { ShownSilence, SilencePage } from '@tocsin/alertmanager';
-import { getRecurringSilences } from '@tocsin/api';
+import { getRecurringSilences, type ShownSilence, type SilencePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { useNow } from '../shared/live.ts';

@@ -1,5 +1,5 @@
 import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import type { EpisodePage } from '@tocsin/alertmanager';
+import type { EpisodePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { read } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';

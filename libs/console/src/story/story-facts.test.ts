@@ -1,4 +1,4 @@
-import type { Explanation, NotificationPage } from '@tocsin/alertmanager';
+import type { Explanation, NotificationPage } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
 

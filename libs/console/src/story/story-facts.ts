@@ -2,7 +2,7 @@
  * Turns the explanation of an alert and the ledger of notifications into what the page says. The ledger knows who
  * received what, also from before a restart. The explanation knows why, and what happens next.
  */
-import type { Explanation, NotificationPage } from '@tocsin/alertmanager';
+import type { Explanation, NotificationPage } from '@tocsin/api';
 import { shortError } from '../shared/problem.ts';
 import { listed, unconfirmedWords } from '../shared/words.ts';
 

@@ -1,6 +1,6 @@
 /** Explains for an alert or a problem who was notified, who was not, and why. */
 import { useQuery } from '@tanstack/react-query';
-import type { Explanation, NotificationPage, ProblemPage, ShownProblem } from '@tocsin/alertmanager';
+import type { Explanation, NotificationPage, ProblemPage, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { StoryAcks } from '../acks/story-acks.tsx';

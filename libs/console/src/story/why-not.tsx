@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import type { Explanation, ReceiversHealth } from '@tocsin/alertmanager';
+import type { Explanation, ReceiversHealth } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { read } from '../shared/server.ts';
 import { withLocalTimes } from '../shared/words.ts';

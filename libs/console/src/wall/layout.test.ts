@@ -1,4 +1,4 @@
-import type { Tile } from '@tocsin/alertmanager';
+import type { Tile } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { layoutOf } from './layout.ts';
 

@@ -1,4 +1,4 @@
-import type { Tile } from '@tocsin/alertmanager';
+import type { Tile } from '@tocsin/api';
 
 /** More tiles cannot be read from a distance. */
 const SHOWN_MAX = 20;

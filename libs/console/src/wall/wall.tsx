@@ -1,6 +1,6 @@
 /** Now without controls, for a screen that people see from across the room. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage, ReceiversHealth, Tile } from '@tocsin/alertmanager';
+import type { ProblemPage, ReceiversHealth, Tile } from '@tocsin/api';
 import type { CSSProperties, ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { useKeys } from '../shared/keys.ts';
@@ -77,7 +77,7 @@ interface LeadProps {
 }
 
 function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: ProblemPage): LeadProps {
-  const open = counts.unacknowledgedCritical;
+  const open = counts.unacknowledgedCritical ?? counts.critical;
   const problem = cause?.problem ?? problems.find((each) => !isHeartbeat(each));
   if (problem === undefined) {
     if (isStarting) return { kind: 'Not known yet', title: 'Tocsin is starting', text: '' };

@@ -1,5 +1,5 @@
 /** C12: `GET problems` calls a receiver notified if, and only if, it has got the alert. */
-import type { ProblemPage } from '@tocsin/alertmanager';
+import type { ProblemPage } from '@tocsin/api';
 import type { Universe } from '../world/universe.ts';
 import { faultyMs, hasFiredAgainUnseen, type Checker, type Evidence, type Violation } from './checker.ts';
 

@@ -10,11 +10,6 @@ export const flag: Schema = { type: 'boolean' };
 export const count: Schema = { type: 'integer', minimum: 0 };
 export const texts: Schema = { type: 'object', additionalProperties: text };
 
-export const orNull = (schema: Schema, description: string): Schema => ({
-  anyOf: [schema, { type: 'null' }],
-  description,
-});
-
 /** All properties are required unless they are listed as optional. */
 export function object(
   properties: Readonly<Record<string, Schema>>,

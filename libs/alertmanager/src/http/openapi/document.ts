@@ -1,6 +1,6 @@
 /** `/api/v2/openapi.json`. Upstream does not serve a description of its API. */
-import { jsonSchemaOf, operationOf, problemAck } from '@tocsin/api';
-import { describeAccess, SECURITY_SCHEMES, ERROR_MEDIA_TYPE, OWN_API_ROOT } from '@tocsin/kernel';
+import { jsonSchemaOf, operationOf, shownAlert, shownSilence } from '@tocsin/api';
+import { assert, describeAccess, ERROR_MEDIA_TYPE, OWN_API_ROOT, SECURITY_SCHEMES } from '@tocsin/kernel';
 import type { V2Route } from '../route.ts';
 import { ref } from './building-blocks.ts';
 import { operations } from './operations.ts';
@@ -24,7 +24,7 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
   for (const route of routes) {
     const path = route.path.slice('/api/v2/'.length);
     const operation = route.endpoint ? operationOf(route.endpoint) : operations[path]?.[route.method];
-    if (operation === undefined) continue;
+    assert(operation !== undefined, `${route.method} ${route.path} has no description`);
     (paths[`/${path}`] ??= {})[route.method.toLowerCase()] = {
       ...(route.path.startsWith(OWN_API_ROOT) ? withOwnErrors(operation) : operation),
       ...describeAccess(route),
@@ -36,7 +36,7 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
       title: 'Tocsin alertmanager API',
       version: version === '' ? 'unknown' : version,
       description:
-        'API v2 of Prometheus Alertmanager, and below /tocsin what only Tocsin has. Unknown query parameters are ignored; of a repeated one that stands for one value the last counts. Where the server has several tenants, the header X-Scope-OrgID (or X-Grafana-Org-Id) says whose alerts, silences and configuration are meant; without it they are those of the default tenant. With a security file, `security` lists the roles that may call an operation; others get 401 or 403.',
+        'API v2 of Prometheus Alertmanager, and below /tocsin what only Tocsin has. Unknown query parameters are ignored; of a repeated one that stands for one value the last counts. The words true, 1, yes, on, t, y, ok, selected, checked and enabled are true in any case, and other words are false. Where the server has several tenants, the header X-Scope-OrgID (or X-Grafana-Org-Id) says whose alerts, silences and configuration are meant; without it they are those of the default tenant. With a security file, `security` lists the roles that may call an operation; others get 401 or 403.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     // Relative to where this document is served, so that a route prefix needs no mention.
@@ -46,7 +46,8 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
       securitySchemes: SECURITY_SCHEMES,
       schemas: {
         ...schemas,
-        ProblemAck: jsonSchemaOf(problemAck),
+        Alert: jsonSchemaOf(shownAlert),
+        Silence: jsonSchemaOf(shownSilence),
         RefusalOrMalformed: {
           anyOf: [{ $ref: '#/components/schemas/Refusal' }, { $ref: '#/components/schemas/Malformed' }],
         },

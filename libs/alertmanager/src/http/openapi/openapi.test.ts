@@ -1,6 +1,6 @@
 /**
  * Compares the OpenAPI document with the running service: every documented operation, parameter and status
- * occurs, and every response matches its schema. The compiler checks that every route is described.
+ * occurs, and every response matches its schema. The document cannot be made if a route has no description.
  */
 import type { HttpRequest } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
@@ -331,6 +331,7 @@ describe('the OpenAPI document', () => {
     });
     cluster.change({ members });
     for (const name of ['lost', 'x']) await ask('DELETE', `tocsin/cluster/missing?name=${name}`);
+    await ask('DELETE', 'tocsin/cluster/missing');
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);

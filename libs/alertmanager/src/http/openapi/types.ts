@@ -30,18 +30,7 @@ export type Schema =
       readonly default?: number;
     }
   | { readonly type: 'boolean'; readonly description?: string; readonly default?: boolean }
-  | { readonly type: 'null' }
   | { readonly anyOf: readonly Schema[]; readonly description?: string };
-
-export interface Parameter {
-  readonly name: string;
-  readonly in: 'query' | 'path' | 'header';
-  readonly description: string;
-  readonly required?: boolean;
-  /** A repeated parameter: `name=a&name=b`. */
-  readonly explode?: true;
-  readonly schema: Schema;
-}
 
 export type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
@@ -57,7 +46,7 @@ export interface Operation {
   readonly tags: readonly [string];
   readonly summary: string;
   readonly description?: string;
-  readonly parameters?: readonly Parameter[];
+  readonly parameters?: readonly object[];
   readonly requestBody?: { readonly required: true; readonly content: Content };
   readonly responses: Readonly<Record<string, ResponseDoc>>;
 }

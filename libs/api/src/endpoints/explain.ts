@@ -1,0 +1,285 @@
+/**
+ * Why somebody was notified, and who would be (docs/reference/explain.md). All times, also those within sentences, are
+ * RFC 3339 in UTC with milliseconds, so that a client can convert them to local time.
+ */
+import * as v from 'valibot';
+import type { Endpoint, TypeOf } from '../endpoint.ts';
+import { INVALID, missingReplicas, optionalText, optionalTime, reading, repeated } from '../parameters.ts';
+import {
+  count,
+  described,
+  flag,
+  labels,
+  number,
+  optionalFields,
+  text,
+  texts,
+  time,
+  urgency,
+  word,
+} from '../schemas.ts';
+import { ackSummary } from './acks.ts';
+import { routeFacts } from './whatif.ts';
+
+const timeOrNull = v.nullable(time);
+const receiverRef = v.object({ groupName: text, integration: text, index: count });
+const reason = described(text, 'Why people are notified, such as `first notification`.');
+const givenLabels = repeated('Labels of the alert: {a="b",c="d"}, or one a="b" each.');
+
+/** docs/reference/explain.md says what each verdict means. */
+const verdict = word([
+  'notified',
+  'partly-notified',
+  'waiting',
+  'suppressed',
+  'failed',
+  'retrying',
+  'not-wanted',
+  'resolved-untold',
+  'rejected',
+  'no-group',
+  'not-received',
+  'not-reached',
+  'unknown',
+]);
+export type Verdict = TypeOf<typeof verdict>;
+
+const cluster = v.object({
+  status: word(['disabled', 'settling', 'ready']),
+  position: count,
+  members: count,
+  turnWaitMs: described(number, 'How long this replica waits in each flush for the earlier ones.'),
+  isGateOpen: described(flag, 'False until notifications have started.'),
+});
+export type ClusterFacts = TypeOf<typeof cluster>;
+
+const alert = v.object({
+  fingerprint: text,
+  labels,
+  urgency,
+  state: word(['firing', 'resolved', 'unknown']),
+  startsAt: timeOrNull,
+  endsAt: timeOrNull,
+  isTimeout: described(
+    v.nullable(flag),
+    'The sender gave no end, so the alert ends when it is no longer sent.',
+  ),
+  updatedAt: described(timeOrNull, 'When it was last received.'),
+  source: v.exactOptional(described(v.nullable(text), 'Its `generatorURL`.')),
+});
+export type AlertFacts = TypeOf<typeof alert>;
+
+const receiver = v.object({
+  name: text,
+  isReached: flag,
+  reasons: described(texts, 'One sentence for each route to it that the alert did not take.'),
+});
+export type ReceiverFacts = TypeOf<typeof receiver>;
+
+const mute = v.object({
+  by: texts,
+  isOutsideActive: described(
+    flag,
+    'True outside all active intervals, and false inside these mute intervals.',
+  ),
+  until: described(timeOrNull, 'When that changes; null if not within three days.'),
+});
+export type MuteFacts = TypeOf<typeof mute>;
+
+const entry = v.object({
+  at: time,
+  writtenBy: described(
+    word(['own', 'restored', 'peer']),
+    'own: this process. restored: it comes from the store, and any replica may have written it. peer: another replica.',
+  ),
+  peer: described(v.nullable(text), 'The name of the peer, if it sent the entry itself.'),
+  firing: count,
+  resolved: count,
+  alert: described(word(['firing', 'resolved', 'absent']), 'The state of the alert in the entry.'),
+  isUnconfirmed: v.exactOptional(described(flag, 'The message may not have arrived.')),
+});
+export type EntryFacts = TypeOf<typeof entry>;
+
+const next = v.object({
+  flushAt: time,
+  wouldSend: described(flag, 'Whether that flush sends a notification if nothing changes.'),
+  sendsAt: described(
+    timeOrNull,
+    'The next notification, in this flush or a later one; null if none is expected.',
+  ),
+  reason,
+  text,
+});
+export type NextFacts = TypeOf<typeof next>;
+
+const integration = v.object({
+  receiver: receiverRef,
+  sendResolved: flag,
+  verdict,
+  answer: text,
+  entry: described(v.nullable(entry), 'Its entry in the notification log.'),
+  next: described(v.nullable(next), 'Null if the alert is in no group.'),
+});
+export type IntegrationFacts = TypeOf<typeof integration>;
+
+const timing = v.object({
+  ms: number,
+  setBy: described(v.nullable(text), 'A route ID; null for the default.'),
+});
+
+const group = v.object({
+  groupKey: text,
+  routeId: text,
+  receiver: text,
+  labels,
+  alerts: count,
+  groupWait: timing,
+  groupInterval: timing,
+  repeatInterval: timing,
+  flushes: count,
+  lastFlushAt: timeOrNull,
+  nextFlushAt: timeOrNull,
+  flushingSince: timeOrNull,
+  muted: v.nullable(mute),
+  integrations: v.array(integration),
+});
+export type GroupFacts = TypeOf<typeof group>;
+
+const inhibition = v.object({ rule: text, source: text, sourceLabels: labels, sourceStartsAt: timeOrNull });
+export type InhibitionFacts = TypeOf<typeof inhibition>;
+
+const silence = v.object({
+  id: text,
+  state: word(['active', 'pending', 'expired']),
+  createdBy: text,
+  comment: text,
+  startsAt: time,
+  endsAt: time,
+});
+export type SilenceFacts = TypeOf<typeof silence>;
+
+const storyItem = v.object({
+  at: time,
+  replica: text,
+  type: described(text, 'The type of a decision event, `silence-started` or `silence-ended`.'),
+  text,
+  times: described(count, 'The number of repetitions; `lastAt` is the time of the last one.'),
+  lastAt: time,
+  traceId: text,
+});
+export type StoryItem = TypeOf<typeof storyItem>;
+
+const escalation = v.object({
+  from: text,
+  to: text,
+  state: described(
+    word(['waiting', 'planned', 'held', 'overdue', 'escalated']),
+    'It is `waiting` until `from` was notified, and `held` while the alert is acknowledged or suppressed.',
+  ),
+  at: described(timeOrNull, 'It was delivered at this time, or else is due then.'),
+  text,
+});
+export type EscalationFacts = TypeOf<typeof escalation>;
+
+const ofFeatures = v.object(
+  optionalFields({
+    acknowledgement: v.object({ ...ackSummary.entries, text }),
+    escalations: v.array(escalation),
+  }),
+);
+/** What features contribute. The fields are missing if there is nothing to say. */
+export type FeatureFacts = TypeOf<typeof ofFeatures>;
+
+export const getExplanation = {
+  ...reading,
+  id: 'explain',
+  path: 'explain',
+  summary: 'Why somebody was, or was not, notified of an alert',
+  description: 'One of `labels`, `fingerprint` and `filter` is required.',
+  parameters: v.object({
+    labels: givenLabels,
+    filter: repeated('One matcher. All together must find one alert.'),
+    fingerprint: optionalText('The alert with this fingerprint.'),
+    receiver: optionalText('Only what concerns this receiver, by its exact name.'),
+    at: optionalTime('The time to explain. The default is now.'),
+    replicas: optionalText('`all`: the story also contains what the other replicas have done.'),
+  }),
+  output: v.object({
+    summary: described(texts, 'Sentences for people. The first is the direct answer.'),
+    verdict,
+    at: time,
+    isPast: described(flag, 'Only logged events were used, and not the current state.'),
+    replica: described(
+      text,
+      'The replica that answers. It knows its own decisions and the log entries of peers.',
+    ),
+    cluster,
+    decisionsSince: described(timeOrNull, 'The time of the oldest event in the log; null if it is empty.'),
+    isIncomplete: described(flag, 'The log may have dropped events about this alert.'),
+    alert,
+    routing: described(v.array(routeFacts), 'The routes as they were tried, in order; empty for the past.'),
+    groups: v.array(group),
+    inhibition: v.nullable(inhibition),
+    silences: described(v.array(silence), 'Active and pending ones, and those that ended during the alert.'),
+    story: described(v.array(storyItem), 'Oldest first.'),
+    ...ofFeatures.entries,
+    ...optionalFields({ receiver, missingReplicas }),
+  }),
+  errors: { ...INVALID, 404: 'This replica does not know the alert.' },
+} satisfies Endpoint;
+export type Explanation = TypeOf<typeof getExplanation.output>;
+
+const when = { at: time, afterMs: number };
+const previewedItem = v.union([
+  v.object({
+    kind: v.picklist(['notification']),
+    ...when,
+    receiver: receiverRef,
+    reason,
+    isResolved: flag,
+    alerts: count,
+  }),
+  v.object({ kind: v.picklist(['suppressed']), ...when, by: text }),
+  v.object({ kind: v.picklist(['unsuppressed']), ...when }),
+]);
+export type PreviewedItem = TypeOf<typeof previewedItem>;
+
+const previewedRoute = v.object({
+  routeId: text,
+  receiver: text,
+  groupKey: text,
+  isGroupThere: described(flag, 'The alert would join an existing group and be flushed with it.'),
+  groupWaitMs: number,
+  groupIntervalMs: number,
+  repeatIntervalMs: number,
+  items: v.array(previewedItem),
+  end: described(
+    word(['resolved', 'until', 'limit']),
+    'Why the list ends: after the last notification, at the requested time, or at the maximum length.',
+  ),
+  reachedAt: described(time, 'The list is complete up to this time.'),
+});
+export type PreviewedRoute = TypeOf<typeof previewedRoute>;
+
+export const getPreview = {
+  ...reading,
+  id: 'preview',
+  path: 'preview',
+  summary: 'Which messages go out, and when, if an alert fires now',
+  parameters: v.object({
+    labels: givenLabels,
+    for: optionalText('How far to look ahead: a duration of at most 30d. The default is 1d.'),
+    resolvesAfter: optionalText('The alert ends after this duration. By default, it keeps firing.'),
+  }),
+  output: v.object({
+    summary: texts,
+    at: described(time, '`afterMs` counts from this time.'),
+    until: time,
+    fingerprint: text,
+    labels,
+    routes: described(v.array(previewedRoute), 'One for each route that the alert would take.'),
+    assumes: described(texts, 'The assumptions behind the prediction.'),
+  }),
+  errors: INVALID,
+} satisfies Endpoint;
+export type Preview = TypeOf<typeof getPreview.output>;

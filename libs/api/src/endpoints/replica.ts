@@ -1,0 +1,90 @@
+/** What one replica says about itself. */
+import * as v from 'valibot';
+import type { Endpoint } from '../endpoint.ts';
+import { INVALID, optionalText, reading, wholeNumber } from '../parameters.ts';
+import { count, described, flag, number, optionalFields, text, texts } from '../schemas.ts';
+
+export const getOwnStatus = {
+  ...reading,
+  id: 'getOwnStatus',
+  path: 'status',
+  scope: 'unrelated',
+  summary: 'This replica: whether notifications may start, what runs and how the last reload went',
+  description: 'Times are milliseconds since 1970.',
+  output: v.object({
+    replica: text,
+    version: text,
+    startedAt: number,
+    isReady: flag,
+    configuration: v.object({
+      hash: count,
+      loadedAt: number,
+      lastReload: v.object({ at: number, isSuccessful: flag, error: text }),
+    }),
+    counts: v.object({ alerts: count, groups: count, silences: count }),
+  }),
+} satisfies Endpoint;
+
+export const getEvents = {
+  ...reading,
+  id: 'getEvents',
+  path: 'events',
+  summary: 'The newest decisions of this replica, oldest first',
+  parameters: v.object({
+    type: optionalText('Only events of this type.'),
+    group_key: optionalText('Only events about this group.'),
+    fingerprint: optionalText('Only events about this alert.'),
+    notification_id: optionalText('Only events about this notification.'),
+    limit: wholeNumber(1, 1_000, 100, 'Events in the answer.'),
+    after: optionalText('`lastId` of an earlier answer. Only later events are returned.'),
+  }),
+  output: v.object({
+    events: v.array(
+      v.object({
+        id: text,
+        at: described(number, 'Milliseconds since 1970.'),
+        replica: text,
+        decision: described(v.object({ type: text }), 'Its other fields depend on the type.'),
+      }),
+    ),
+    lastId: text,
+    isGap: described(flag, 'The replica no longer has the event `after`, so events may be missing.'),
+  }),
+  errors: INVALID,
+} satisfies Endpoint;
+
+const setting = v.object({
+  name: text,
+  type: text,
+  doc: text,
+  isRequired: flag,
+  isSecret: flag,
+  isTemplate: flag,
+  ...optionalFields({
+    default: v.unknown(),
+    file: text,
+    global: text,
+    words: texts,
+    fields: described(v.array(v.unknown()), 'The settings within this one, in the same form.'),
+  }),
+});
+
+export const getIntegrations = {
+  ...reading,
+  id: 'getIntegrations',
+  path: 'integrations',
+  scope: 'unrelated',
+  summary: 'The settings of each integration, for forms',
+  output: v.array(
+    v.object({
+      type: described(text, '`slack`, or `grafana/slack` for a type of contact point.'),
+      title: text,
+      doc: text,
+      sendResolved: flag,
+      takesDigests: flag,
+      keepsIncident: flag,
+      example: v.unknown(),
+      settings: v.array(setting),
+    }),
+  ),
+} satisfies Endpoint;
