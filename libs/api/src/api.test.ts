@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { callEndpoint, pathOf } from './client.ts';
+import { callEndpoint, checkedAnswer, pathOf, queryOf } from './client.ts';
 import { deleteAck, getAcks, postAck } from './endpoints/acks.ts';
+import { replayDeadLetter } from './endpoints/dead-letters.ts';
+import { getProblems } from './endpoints/problems.ts';
 import { readInput } from './input.ts';
 
 const FIELDS = 'only the fields problem, fingerprints, filter, createdBy, note, duration';
@@ -34,6 +36,34 @@ it('escapes parameters, and leaves out those without a value', () => {
   expect(pathOf(deleteAck, { id: 'a/b' })).toBe('acks/a%2Fb');
   expect(pathOf(getAcks, { fingerprint: 'a&b' })).toBe('acks?fingerprint=a%26b');
   expect(pathOf(getAcks, {})).toBe('acks');
+});
+
+it('converts the numbers, flags and lists of a query, and reads back what a client has written', () => {
+  const given = { limit: 0, suppressed: true, facets: ['a,b', 'a'], filter: ['a=~"x,y"'] };
+  expect(readInput(getProblems, { query: queryOf(getProblems, given) })).toMatchObject({
+    ...given,
+    facets: ['a', 'b'],
+    offset: 0,
+    sort: 'oldest',
+  });
+  expect(readInput(getProblems, { query: [['limit', '']] }).limit).toBe(100);
+});
+
+it.each([
+  ['limit', '501', 'limit: expected a whole number up to 500, found "501"'],
+  ['limit', '1.5', 'limit: expected a whole number up to 500, found "1.5"'],
+  ['sort', '5', 'sort: expected one of oldest, newest, found "5"'],
+  ['facets', 'a,b,c,d,e,f,g,h,i,j,k', 'facets: expected at most 10 items, found 11'],
+])('refuses the parameter %s=%s', (name, value, message) => {
+  expect(() => readInput(getProblems, { query: [[name, value]] })).toThrow(message);
+});
+
+it('accepts a word in an answer that only a newer release knows', () => {
+  const answer = { status: 'postponed', statusCode: 0, error: '' };
+  expect(checkedAnswer(replayDeadLetter, answer)).toBe(answer);
+  expect(() => checkedAnswer(replayDeadLetter, { ...answer, status: 5 })).toThrow(
+    'status: expected a string',
+  );
 });
 
 it('keeps the fields of a newer release in an answer', async () => {
