@@ -5,7 +5,7 @@
  * data of its first view is already in the document, so that nobody waits for a second request. Pages that work without
  * scripts are below `/plain/`.
  */
-import type { ProblemPage } from '@tocsin/api';
+import { answerIfValid, getProblems } from '@tocsin/api';
 import {
   delay,
   uuidV4,
@@ -182,7 +182,7 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
   const story = async (): Promise<readonly [string, string]> => {
     const fingerprint = isAlert
       ? id
-      : (JSON.parse(await problems) as Pick<ProblemPage, 'problems'> | null)?.problems[0]?.example;
+      : answerIfValid(getProblems, JSON.parse(await problems))?.problems[0]?.example;
     if (id === '' || fingerprint === undefined) return ['null', 'null'];
     const about: Pair = ['fingerprint', fingerprint];
     return Promise.all([

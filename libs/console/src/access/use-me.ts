@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
-import type { Me } from '@tocsin/api';
-import { firstData, read } from '../shared/server.ts';
+import { getMe, type Me } from '@tocsin/api';
+import { call, firstData } from '../shared/server.ts';
 import { rightsOf, type Rights } from './rights.ts';
 
 /** While nobody says who the user is, everything is offered. The server still refuses what is not allowed. */
@@ -18,7 +18,7 @@ const UNKNOWN: Me = {
 /** This is who the user was when the page was opened. */
 export const firstMe: Me = firstData.me ?? UNKNOWN;
 
-const query = { queryKey: ['me'], queryFn: (): Promise<Me> => read('me'), initialData: firstMe };
+const query = { queryKey: ['me'], queryFn: (): Promise<Me> => call(getMe, {}), initialData: firstMe };
 
 /** Returns who is signed in and what they may do, so that screens can hide the rest. It causes no request. */
 export function useMe(): Me & Rights {

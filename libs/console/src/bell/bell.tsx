@@ -1,17 +1,14 @@
 /** On request, announces new critical problems with a sound and a notification of the browser, on any page. */
-import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage, ShownProblem } from '@tocsin/api';
+import { getProblems, type ProblemPage, type ShownProblem } from '@tocsin/api';
 import { useEffect, useRef, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
-import { PROBLEMS } from '../shared/live.ts';
 import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { toast } from '../shared/toast.tsx';
 import { newCriticalProblems } from './news.ts';
 import { ring, useSoundBlocked } from './sound.ts';
 
 const STORED = 'tocsin.bell';
-const PATH = 'problems?sort=newest&limit=25';
 
 export function Bell(): ReactElement {
   const [isOn, setOn] = useState(() => storage()?.getItem(STORED) === 'true');
@@ -70,12 +67,11 @@ async function switchOn(): Promise<void> {
 
 function Announcer(): null {
   const [, navigate] = useLocation();
-  const { data: page } = useQuery({
-    queryKey: [PROBLEMS, PATH],
-    queryFn: () => read<ProblemPage>(PATH),
-    refetchIntervalInBackground: true,
-    gcTime: 0,
-  });
+  const { data: page } = useEndpoint(
+    getProblems,
+    { sort: 'newest', limit: 25 },
+    { refetchIntervalInBackground: true, gcTime: 0 },
+  );
   const before = useRef<ProblemPage>(undefined);
   useEffect(() => {
     // After the empty list of a replica that starts, all problems would look new.

@@ -1,9 +1,9 @@
 /** Whether the cluster is healthy, and who sends. */
-import type { ShownCluster } from '@tocsin/api';
+import { getCluster } from '@tocsin/api';
 import type { BackendList } from '@tocsin/console-service';
 import type { ReactElement } from 'react';
 import { PageHead, Pending } from '../shared/page.tsx';
-import { useAnswer } from '../shared/queries.ts';
+import { useAnswer, useEndpoint } from '../shared/queries.ts';
 import { inTenant, isBehindConsoleService, root } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { Charts } from './charts.tsx';
@@ -14,9 +14,13 @@ import { Services } from './services.tsx';
 import './cluster.css';
 
 export function Cluster(): ReactElement {
-  const { data: cluster, error } = useAnswer<ShownCluster>('cluster?replicas=all', {
-    meta: { isCostly: true },
-  });
+  const { data: cluster, error } = useEndpoint(
+    getCluster,
+    { replicas: 'all' },
+    {
+      meta: { isCostly: true },
+    },
+  );
   const checked = useAnswer<BackendList>('backends', { enabled: isBehindConsoleService });
   // Older releases and Prometheus Alertmanager report only their members.
   const { now = Date.now(), replicas = [] } = cluster ?? {};

@@ -1,9 +1,9 @@
-import type { ShownCluster } from '@tocsin/api';
+import { deleteMissingMember, type ShownCluster } from '@tocsin/api';
 import type { MemberReport, MissingMember } from '@tocsin/cluster';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { useAction } from '../shared/queries.ts';
-import { write } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { formatAge, formatCount, formatDelay } from '../shared/words.ts';
 import { iso } from './cluster-facts.ts';
@@ -120,9 +120,7 @@ function Missing({
   readonly member: MissingMember;
   readonly now: number;
 }): ReactElement {
-  const dismiss = useAction(`Cannot dismiss ${name}`, () =>
-    write('DELETE', `cluster/missing?name=${encodeURIComponent(name)}`),
-  );
+  const dismiss = useAction(`Cannot dismiss ${name}`, () => call(deleteMissingMember, { name }));
   const mayDismiss = useMe().mayAll('administer');
   return (
     <tr>

@@ -1,8 +1,8 @@
-import type { ClusterReport } from '@tocsin/cluster';
+import { getCluster } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useLabelValues } from '../shared/label-values.ts';
 import { useParameters } from '../shared/page.tsx';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { TimeField } from '../shared/time-field.tsx';
 import { LEDGER_FILTERS } from './ledger-search.ts';
 
@@ -13,7 +13,7 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
   const [view, change] = useParameters();
   const teams = useLabelValues('team').map(({ value }) => value);
   const { members = [], missingMembers = [] } =
-    useAnswer<ClusterReport>('cluster', { refetchInterval: false }).data ?? {};
+    useEndpoint(getCluster, {}, { refetchInterval: false }).data ?? {};
   const choice = (name: string, values: readonly string[]): ReactElement => (
     <select
       className="input"

@@ -7,12 +7,12 @@ const pageOf = (times: readonly number[], next: string | null): NotificationPage
 
 it('searches past empty pages, and continues where the screen ends', async () => {
   const times = [...Array.from({ length: 40 }, (_, index) => 99 - index), 60, 59];
-  const { next, notifications } = await searchLedger('x', (path) =>
-    Promise.resolve(path === 'x&to=older' ? pageOf(times, null) : pageOf([], 'older')),
+  const { next, notifications } = await searchLedger({}, ({ to }) =>
+    Promise.resolve(to === 'older' ? pageOf(times, null) : pageOf([], 'older')),
   );
   expect([notifications.length, next]).toEqual([41, '59']);
 });
 
 it('says how far it has searched when it stops without a match', async () => {
-  expect(await searchLedger('x', () => Promise.resolve(pageOf([], 'older')))).toEqual(pageOf([], 'older'));
+  expect(await searchLedger({}, () => Promise.resolve(pageOf([], 'older')))).toEqual(pageOf([], 'older'));
 });

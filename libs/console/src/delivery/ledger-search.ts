@@ -2,7 +2,7 @@
  * Reads one screen of notifications. The server applies most filters to a page after it has merged the replicas, so a
  * page can be empty although older notifications match. The search therefore continues over a few pages.
  */
-import type { NotificationPage } from '@tocsin/api';
+import type { Arguments, getNotifications, NotificationPage } from '@tocsin/api';
 import { matcher } from '../shared/view.ts';
 
 const ROWS = 40;
@@ -13,28 +13,29 @@ const ALWAYS = '2000-01-01T00:00:00Z';
 
 export const LEDGER_FILTERS = ['receiver', 'outcome', 'team', 'replica', 'to'] as const;
 
+type Search = Arguments<typeof getNotifications>;
+
 /** Translates the address of the page into a request. */
-export function ledgerPath(view: URLSearchParams): string {
-  const isSearch = ['outcome', 'team', 'replica'].some((name) => view.has(name));
-  const filters = LEDGER_FILTERS.flatMap((name) =>
-    view
-      .getAll(name)
-      .map((value) =>
-        name === 'team'
-          ? `&filter=${encodeURIComponent(matcher(name, value))}`
-          : `&${name}=${encodeURIComponent(value)}`,
-      ),
-  );
-  return `notifications?from=${ALWAYS}&limit=${isSearch ? SEARCHED_AT_ONCE : ROWS}${filters.join('')}`;
+export function ledgerSearch(view: URLSearchParams): Search {
+  const value = (name: string): string | undefined => view.get(name) ?? undefined;
+  return {
+    from: ALWAYS,
+    to: value('to'),
+    receiver: value('receiver'),
+    outcome: value('outcome') as Search['outcome'],
+    replica: value('replica'),
+    filter: view.getAll('team').map((team) => matcher('team', team)),
+    limit: ['outcome', 'team', 'replica'].some((name) => view.has(name)) ? SEARCHED_AT_ONCE : ROWS,
+  };
 }
 
 export async function searchLedger(
-  path: string,
-  read: (path: string) => Promise<NotificationPage>,
+  search: Search,
+  read: (search: Search) => Promise<NotificationPage>,
 ): Promise<NotificationPage> {
-  let page = await read(path);
+  let page = await read(search);
   for (let pages = 1; pages < PAGES_MAX && page.next !== null && page.notifications.length < ROWS; pages++) {
-    const older = await read(`${path}&to=${page.next}`);
+    const older = await read({ ...search, to: page.next });
     const known = new Set(page.notifications.map(({ id }) => id));
     page = {
       ...page,

@@ -1,15 +1,16 @@
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import type { NotificationPage } from '@tocsin/api';
+import { keepPreviousData } from '@tanstack/react-query';
+import { getNotifications, pathOf, type NotificationPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
+import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { formatCount, formatDelay, listed, shortReason } from '../shared/words.ts';
 import { GroupName } from './group-name.tsx';
 import { LedgerFilters } from './ledger-filters.tsx';
-import { LEDGER_FILTERS, ledgerPath, searchLedger } from './ledger-search.ts';
+import { LEDGER_FILTERS, ledgerSearch, searchLedger } from './ledger-search.ts';
 import { AttemptResult } from './message-dialog.tsx';
 import { OnlyLogged } from './only-logged.tsx';
 
@@ -23,12 +24,10 @@ export function Ledger({
   readonly now: string;
 }): ReactElement {
   const [view, change] = useParameters();
-  const path = ledgerPath(view);
-  const { data, error, isPlaceholderData } = useQuery({
-    queryKey: [path],
-    queryFn: () => searchLedger(path, read),
+  const search = ledgerSearch(view);
+  const { data, error, isPlaceholderData } = useEndpoint(getNotifications, search, {
+    queryFn: () => searchLedger(search, (page) => call(getNotifications, page)),
     placeholderData: keepPreviousData,
-    staleTime: 1_000,
     meta: { isCostly: true },
   });
   const next = data?.next ?? null;
@@ -64,7 +63,7 @@ export function Ledger({
           )}
           {data !== undefined && data.notifications.length > 0 && (
             <Rows
-              key={isPlaceholderData ? '' : path}
+              key={isPlaceholderData ? '' : pathOf(getNotifications, search)}
               latest={data.notifications}
               now={now}
               open={(id) => change({ id })}

@@ -1,5 +1,13 @@
 /** Reads everything that a handover contains. An answer that fails leaves the others usable. */
-import { getAcks, type NotificationPage } from '@tocsin/api';
+import {
+  getAcks,
+  getEpisodes,
+  getNotifications,
+  getProblems,
+  getReceiversHealth,
+  getSilencePage,
+  type NotificationPage,
+} from '@tocsin/api';
 import { isHeartbeat } from '../shared/problem.ts';
 import { call, isBehindConsoleService, read } from '../shared/server.ts';
 import type { Facts, Messages } from './report.ts';
@@ -9,18 +17,16 @@ const MESSAGE_PAGES_MAX = 5;
 
 const orError = <T>(reading: Promise<T>): Promise<T | Error> =>
   reading.catch((error: unknown) => error as Error);
-const answer = <K extends keyof Facts>(path: string): Promise<Facts[K] | Error> =>
-  orError(read<Facts[K]>(path));
 
 export async function readFacts(shift: Shift): Promise<Facts> {
-  const from = `from=${iso(shift.since)}`;
+  const from = iso(shift.since);
   const [problems, acks, silences, receivers, rules, episodes, messages] = await Promise.all([
-    answer<'problems'>('problems?limit=100&fold=12'),
+    orError(call(getProblems, { limit: 100, fold: 12 })),
     orError(call(getAcks, {})),
-    answer<'silences'>('silences?expired=false&usage=true&sort=endsAt&limit=500'),
-    answer<'receivers'>('receivers/health'),
-    isBehindConsoleService ? answer<'rules'>('rules?limit=500') : undefined,
-    answer<'episodes'>(`episodes?${from}&state=ended&sort=longest&fold=1`),
+    orError(call(getSilencePage, { expired: false, usage: true, sort: 'endsAt', limit: 500 })),
+    orError(call(getReceiversHealth, {})),
+    isBehindConsoleService ? orError(read<Facts['rules']>('rules?limit=500')) : undefined,
+    orError(call(getEpisodes, { from, state: 'ended', sort: 'longest', fold: 1 })),
     orError(readMessages(from)),
   ]);
   return { shift, problems, acks, silences, receivers, rules, episodes, messages };
@@ -30,9 +36,12 @@ async function readMessages(from: string): Promise<Messages> {
   const pages: NotificationPage[] = [];
   let next: string | null = '';
   while (next !== null && pages.length < MESSAGE_PAGES_MAX) {
-    const page: NotificationPage = await read(
-      `notifications?${from}&to=${next}&outcome=delivered&limit=1000`,
-    );
+    const page: NotificationPage = await call(getNotifications, {
+      from,
+      to: next,
+      outcome: 'delivered',
+      limit: 1_000,
+    });
     pages.push(page);
     ({ next } = page);
   }

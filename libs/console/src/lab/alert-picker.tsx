@@ -1,18 +1,13 @@
 import { keepPreviousData } from '@tanstack/react-query';
+import { getAlertPage, getEpisodes, type ShownAlert } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { whereOf } from '../shared/problem.ts';
 import { isMatcher, matchersOf, receiverPattern } from '../shared/view.ts';
 import { useSettled } from '../shared/use-settled.ts';
 
 const SHOWN_MAX = 30;
 const WEEK_MS = 7 * 24 * 3_600_000;
-
-interface Listed {
-  readonly fingerprint: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly startsAt: string;
-}
 
 function filtersOf(text: string): readonly string[] {
   if (isMatcher(text)) return matchersOf(text);
@@ -23,21 +18,19 @@ function filtersOf(text: string): readonly string[] {
 export function AlertPicker({
   pick,
 }: {
-  readonly pick: (labels: Listed['labels'], at: string) => void;
+  readonly pick: (labels: ShownAlert['labels'], at: string) => void;
 }): ReactElement {
   const [weekStart, setWeekStart] = useState<string>();
   const [search, setSearch] = useState('');
-  const query = new URLSearchParams([
-    ['limit', String(SHOWN_MAX)],
-    ...filtersOf(useSettled(search.trim())).map((filter) => ['filter', filter]),
-  ]).toString();
+  const filter = filtersOf(useSettled(search.trim()));
   const isPast = weekStart !== undefined;
-  const { data, error } = useAnswer<Partial<Record<'alerts' | 'episodes', readonly Listed[]>>>(
-    isPast ? `episodes?state=ended&fold=3&from=${weekStart}&${query}` : `alerts?${query}`,
+  const { data, error } = useEndpoint(
+    isPast ? getEpisodes : getAlertPage,
+    { filter, limit: SHOWN_MAX, ...(isPast && { state: 'ended', fold: 3, from: weekStart }) },
     // The list must not change under the pointer.
     { placeholderData: keepPreviousData, refetchInterval: false, staleTime: 'static', gcTime: 0 },
   );
-  const alerts = data?.alerts ?? data?.episodes;
+  const alerts = data && ('alerts' in data ? data.alerts : data.episodes);
   return (
     <div className="field">
       <span>Or pick one</span>

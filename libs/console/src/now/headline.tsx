@@ -1,9 +1,14 @@
-import { useQuery } from '@tanstack/react-query';
-import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/api';
+import {
+  getEvents,
+  type NotifiedReceiver,
+  type ProblemPage,
+  type ReceiversHealth,
+  type ShownProblem,
+} from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Actions } from '../shared/actions.tsx';
 import { isHeartbeat, mostUrgent, nameOf, whereOf } from '../shared/problem.ts';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge, formatCount, listed, unconfirmedWords } from '../shared/words.ts';
 
@@ -127,11 +132,11 @@ function Calm({ page, health }: Pick<Props, 'page' | 'health'>): ReactElement {
   const hidden = page.counts.inhibited + page.counts.silenced;
   const isQuestionable =
     health !== undefined && !last?.lastDeliveredAt && heartbeat === undefined && hidden === 0;
-  const { data: received } = useQuery({
-    queryKey: ['received'],
-    queryFn: () => read<{ readonly events: readonly unknown[] }>('events?type=alert-received&limit=1'),
-    enabled: isQuestionable,
-  });
+  const { data: received } = useEndpoint(
+    getEvents,
+    { type: 'alert-received', limit: 1 },
+    { enabled: isQuestionable },
+  );
   // Silence is no good sign if nobody sends alerts.
   if (isQuestionable && received === undefined) return <section className="headline" aria-busy />;
   if (isQuestionable && received?.events.length === 0) return <NoAlertsYet />;

@@ -1,18 +1,19 @@
 /** What is broken, since when, what probably caused it, and who was notified. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/api';
+import { getProblems, pathOf, type Arguments } from '@tocsin/api';
 import { useMemo, type ReactElement } from 'react';
+import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
-import { POLL_MS, PROBLEMS, PROBLEMS_OF_NAME } from '../shared/live.ts';
+import { POLL_MS, PROBLEMS_OF_NAME } from '../shared/live.ts';
 import { isHeartbeat, shownProblems } from '../shared/problem.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
-import { isPlainCluster, firstData, read } from '../shared/server.ts';
+import { isPlainCluster, firstData } from '../shared/server.ts';
 import { Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useSettled } from '../shared/use-settled.ts';
@@ -25,30 +26,26 @@ const PROBLEMS_MAX = 100;
 /** The server chooses the labels, because it has counted them for the first view. */
 const facetLabels = (firstData.problems?.facets ?? []).map(({ label }) => label);
 
-function problemsPath({ filters, receiver, suppressed, words }: View): string {
-  const query = new URLSearchParams(filters.map((filter) => ['filter', filter]));
-  if (words !== '') query.set('q', words);
-  if (receiver !== '') query.set('receiver', receiver);
-  if (suppressed) query.set('suppressed', 'true');
-  if (facetLabels.length > 0) query.set('facets', facetLabels.join(','));
-  if (!filters.some((filter) => filter.startsWith('alertname="')))
-    query.set('fold', String(PROBLEMS_OF_NAME));
-  query.set('limit', String(PROBLEMS_MAX));
-  return `problems?${query.toString()}`;
-}
+const problemsOf = ({ filters, receiver, suppressed, words }: View): Arguments<typeof getProblems> => ({
+  filter: filters,
+  q: words || undefined,
+  receiver: receiver || undefined,
+  suppressed,
+  facets: facetLabels,
+  fold: filters.some((filter) => filter.startsWith('alertname="')) ? 0 : PROBLEMS_OF_NAME,
+  limit: PROBLEMS_MAX,
+});
 
 export function Now(): ReactElement {
   const [view, change] = useView();
   const words = useSettled(view.words);
-  const path = problemsPath({ ...view, words });
+  const wanted = problemsOf({ ...view, words });
   const first = firstData.problems;
   const {
     data: page,
     error,
     isPlaceholderData,
-  } = useQuery({
-    queryKey: [PROBLEMS, path],
-    queryFn: () => read<ProblemPage>(path),
+  } = useEndpoint(getProblems, wanted, {
     refetchInterval: isPlainCluster ? POLL_MS : PROBLEMS_EVERY_MS,
     refetchIntervalInBackground: true,
     placeholderData: (previous) => previous,
@@ -56,7 +53,6 @@ export function Now(): ReactElement {
       ? {
           initialData: first,
           initialDataUpdatedAt: first.problems.length === first.counts.problems ? Date.now() : 0,
-          staleTime: 1_000,
         }
       : {}),
   });
@@ -95,7 +91,13 @@ export function Now(): ReactElement {
       ) : (
         <div className="body">
           <Facets page={page} view={view} change={change} />
-          <ProblemList page={page} problems={problems} view={view} change={change} key={path} />
+          <ProblemList
+            page={page}
+            problems={problems}
+            view={view}
+            change={change}
+            key={pathOf(getProblems, wanted)}
+          />
         </div>
       )}
     </>

@@ -1,9 +1,8 @@
-import { useQuery } from '@tanstack/react-query';
-import type { NotificationPage } from '@tocsin/api';
+import { getNotifications } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { whereOf } from '../shared/problem.ts';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 
@@ -17,10 +16,7 @@ const SIGNS = {
 
 /** What was sent last, for the time when nothing fires. */
 export function Recent({ at }: { readonly at: string }): ReactElement | null {
-  const { data, error } = useQuery({
-    queryKey: ['recent'],
-    queryFn: () => read<NotificationPage>(`notifications?limit=${SHOWN_MAX}`),
-  });
+  const { data, error } = useEndpoint(getNotifications, { limit: SHOWN_MAX });
   const notifications = data?.notifications ?? [];
   if (notifications.length === 0) return <UpdateErrors of={{ 'the last notifications': error }} />;
   return (

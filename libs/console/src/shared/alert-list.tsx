@@ -1,19 +1,10 @@
-import { useQuery } from '@tanstack/react-query';
 import { useVirtualizer } from '@tanstack/react-virtual';
-import type { ShownProblem } from '@tocsin/api';
+import { getAlertPage, type ShownAlert, type ShownProblem } from '@tocsin/api';
 import { useRef, type ReactElement } from 'react';
 import { Link } from 'wouter';
-import { read } from './server.ts';
+import { useEndpoint } from './queries.ts';
 import { matchersOfLabels } from './view.ts';
 import { counted, formatAge } from './words.ts';
-
-/** The fields of an alert in API v2 that are shown. */
-interface ApiAlert {
-  readonly fingerprint: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly startsAt: string;
-  readonly status: { readonly inhibitedBy: readonly string[]; readonly silencedBy: readonly string[] };
-}
 
 const ALERTS_MAX = 500;
 const ROW_PX = 26;
@@ -26,14 +17,8 @@ export function AlertList({
   readonly problem: ShownProblem;
   readonly at: string;
 }): ReactElement {
-  const query = new URLSearchParams(matchersOfLabels(problem.labels).map((filter) => ['filter', filter]));
-  query.set('limit', String(ALERTS_MAX));
-  query.set('sort', 'startsAt');
-  const path = `alerts?${query.toString()}`;
-  const { data, error } = useQuery({
-    queryKey: [path],
-    queryFn: () => read<{ readonly alerts: readonly ApiAlert[]; readonly total: number }>(path),
-  });
+  const filter = matchersOfLabels(problem.labels);
+  const { data, error } = useEndpoint(getAlertPage, { filter, sort: 'startsAt', limit: ALERTS_MAX });
   const box = useRef<HTMLDivElement>(null);
   const alerts = data?.alerts ?? [];
   const count = problem.firing + problem.inhibited + problem.silenced;
@@ -75,14 +60,14 @@ export function AlertList({
   );
 }
 
-const stateOf = ({ status }: ApiAlert): string =>
+const stateOf = ({ status }: ShownAlert): string =>
   status.silencedBy.length > 0 ? 'silenced' : status.inhibitedBy.length > 0 ? 'inhibited' : '';
 
 function AlertLabels({
   alert: { labels },
   differing,
 }: {
-  readonly alert: ApiAlert;
+  readonly alert: ShownAlert;
   readonly differing: readonly string[];
 }): ReactElement {
   const names = differing.length > 0 ? differing : Object.keys(labels).filter((name) => name !== 'alertname');

@@ -1,6 +1,6 @@
 /** Keeps the page up to date. */
 import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/api';
+import { getProblems, type ProblemPage } from '@tocsin/api';
 import { useEffect, useState } from 'react';
 import { inTenant, isPlainCluster, root } from './server.ts';
 
@@ -8,8 +8,6 @@ import { inTenant, isPlainCluster, root } from './server.ts';
 const AGAIN_MS = 500;
 /** The data is also requested regularly, which shows that the server is still there. */
 export const POLL_MS = 5_000;
-/** The keys of all queries for a `ProblemPage` begin with this. */
-export const PROBLEMS = 'problems';
 /** Without an answer for this long, the page says how old its data is. */
 export const STALE_MS = 10_000;
 /** Browsers give up after an HTTP error, such as a 502 while the server restarts. */
@@ -35,7 +33,7 @@ export function useChanges(): void {
       // The server shares results for a moment, so the answer may be older than the change.
       const isBehind = ({ state }: Query): boolean =>
         state.status === 'success' && Date.parse((state.data as ProblemPage).at) < changedAt;
-      const behind = { queryKey: [PROBLEMS], type: 'active', predicate: isBehind } as const;
+      const behind = { queryKey: [getProblems.path], type: 'active', predicate: isBehind } as const;
       clearTimeout(timer);
       if (client.getQueriesData(behind).length > 0) timer = setTimeout(() => void refresh(behind), AGAIN_MS);
     };

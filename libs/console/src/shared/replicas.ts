@@ -1,5 +1,5 @@
-import type { ClusterReport } from '@tocsin/cluster';
-import { firstData, read } from './server.ts';
+import { getCluster, type ShownCluster } from '@tocsin/api';
+import { call, firstData } from './server.ts';
 
 interface Replicas {
   readonly present: number;
@@ -9,7 +9,7 @@ interface Replicas {
   readonly isIncomplete: boolean;
 }
 
-const replicasOf = ({ awaitedPeers, members, missingMembers = [] }: ClusterReport): Replicas => ({
+const replicasOf = ({ awaitedPeers, members, missingMembers = [] }: ShownCluster): Replicas => ({
   present: members.filter(({ isAbsent }) => !isAbsent).length,
   missing: [...members.filter(({ isAbsent }) => isAbsent), ...missingMembers].map(({ name }) => name),
   isIncomplete: awaitedPeers !== undefined,
@@ -21,6 +21,6 @@ export const replicasQuery: {
   readonly initialData?: Replicas;
 } = {
   queryKey: ['replicas'],
-  queryFn: async () => replicasOf(await read<ClusterReport>('cluster')),
+  queryFn: async () => replicasOf(await call(getCluster, {})),
   ...(firstData.cluster ? { initialData: replicasOf(firstData.cluster) } : {}),
 };

@@ -1,6 +1,6 @@
-import type { SentNotification } from '@tocsin/api';
+import { getNotifications, type SentNotification } from '@tocsin/api';
 import { useMe } from '../access/use-me.ts';
-import { useAnswer } from './queries.ts';
+import { useEndpoint } from './queries.ts';
 import { formatMessage } from './words.ts';
 
 /** Reads a notification with its attempts. `text` is its latest message, or says why there is none. */
@@ -8,8 +8,9 @@ export function useSentMessage(
   id: string,
   enabled = true,
 ): { readonly sent: SentNotification | undefined; readonly text: string; readonly error: Error | null } {
-  const { data, error } = useAnswer<{ notifications: readonly SentNotification[] }>(
-    `notifications?id=${encodeURIComponent(id)}`,
+  const { data, error } = useEndpoint(
+    getNotifications,
+    { id },
     { enabled, refetchInterval: false, meta: { isCostly: true } },
   );
   const sent = data?.notifications[0];

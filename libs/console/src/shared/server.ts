@@ -1,16 +1,19 @@
 /** Requests to the alertmanager that served this page. */
 import {
+  answerIfValid,
   callEndpoint,
+  getCluster,
+  getMe,
+  getProblems,
+  getReceiversHealth,
   type Arguments,
   type Endpoint,
-  type Explanation,
   type Me,
-  type NotificationPage,
   type Output,
   type ProblemPage,
   type ReceiversHealth,
+  type ShownCluster,
 } from '@tocsin/api';
-import type { ClusterReport } from '@tocsin/cluster';
 import type { BackendList } from '@tocsin/console-service';
 import { errorTextOf } from '@tocsin/kernel';
 
@@ -19,22 +22,29 @@ const relativeRoot = document.documentElement.dataset['root'] ?? './';
 export const root: string = new URL(relativeRoot, location.href).pathname;
 
 interface FirstData {
-  readonly me?: Me;
-  readonly problems?: ProblemPage | null;
-  readonly receivers?: ReceiversHealth | null;
-  readonly cluster?: ClusterReport | null;
+  readonly me?: Me | undefined;
+  readonly problems?: ProblemPage | undefined;
+  readonly receivers?: ReceiversHealth | undefined;
+  readonly cluster?: ShownCluster | undefined;
   /** Only the console service has backends. */
   readonly backends?: BackendList | null;
-  /** Only in the story of an alert or a problem. */
-  readonly explanation?: Explanation | null;
-  readonly notifications?: NotificationPage | null;
+  /** Only the story of an alert or a problem has these two. They are checked when it is loaded. */
+  readonly explanation?: unknown;
+  readonly notifications?: unknown;
   /** Answers for the other pages, by the path that they read. */
   readonly answers?: Readonly<Record<string, unknown>>;
 }
 
+/** The console service passes on answers of other releases. Those that do not fit are requested again. */
 function readFirstData(): FirstData {
-  const text = document.getElementById('data')?.textContent ?? '';
-  return text === '' ? {} : (JSON.parse(text) as FirstData);
+  const given = JSON.parse(document.getElementById('data')?.textContent || '{}') as FirstData;
+  return {
+    ...given,
+    me: answerIfValid(getMe, given.me),
+    problems: answerIfValid(getProblems, given.problems),
+    receivers: answerIfValid(getReceiversHealth, given.receivers),
+    cluster: answerIfValid(getCluster, given.cluster),
+  };
 }
 
 /** What the document already contains. It is only valid for the view that was opened, and soon out of date. */
@@ -102,7 +112,7 @@ async function request<T>(path: string, init: RequestInit): Promise<T> {
   return (text === '' ? undefined : JSON.parse(text)) as T;
 }
 
-/** `path` is below `/api/v2/tocsin/`, unless it begins with a slash, like `/api/v2/silences`. */
+/** Reads what `libs/api` does not declare. `path` is below `/api/v2/tocsin/`, unless it begins with a slash, like `/api/v2/silences`. */
 export const read = <T>(path: string): Promise<T> =>
   request(path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 

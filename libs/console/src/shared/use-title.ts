@@ -1,11 +1,9 @@
 /** The title and the icon of the tab count the critical problems that nobody has taken, also while it is hidden. */
-import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage } from '@tocsin/api';
+import { getProblems, type ProblemPage } from '@tocsin/api';
 import { useEffect } from 'react';
-import { PROBLEMS } from './live.ts';
-import { read, root } from './server.ts';
+import { useEndpoint } from './queries.ts';
+import { root } from './server.ts';
 
-const PATH = 'problems?limit=0';
 const EVERY_MS = 15_000;
 
 interface Counted {
@@ -22,13 +20,11 @@ function iconOf(count: number | '?'): string {
 
 /** A page that lists problems passes its own query, so that the count follows its filters. */
 export function useTitle(title: string, own?: Counted): void {
-  const all = useQuery({
-    queryKey: [PROBLEMS, PATH],
-    queryFn: () => read<ProblemPage>(PATH),
-    refetchInterval: EVERY_MS,
-    refetchIntervalInBackground: true,
-    enabled: own === undefined,
-  });
+  const all = useEndpoint(
+    getProblems,
+    { limit: 0 },
+    { refetchInterval: EVERY_MS, refetchIntervalInBackground: true, enabled: own === undefined },
+  );
   const { data, error } = own ?? all;
   // An older server counts only the critical problems.
   const count = error === null ? (data?.counts.unacknowledgedCritical ?? data?.counts.critical ?? 0) : '?';

@@ -1,9 +1,10 @@
 /** Changes silences, says so in a toast, and offers to undo it. */
 import {
   deleteRecurringSilence,
+  postRecurringSilence,
   postSilenceExpiry,
   postSilenceExtension,
-  type ChangedSilences,
+  postSilences,
   type ShownRecurringSilence,
   type ShownSilence,
 } from '@tocsin/api';
@@ -16,10 +17,10 @@ import { draftOfRecurring, draftOfSilence, requestOf, type Draft } from './draft
 import { periodText, scheduleText } from './words.ts';
 
 async function send(draft: Draft): Promise<readonly string[]> {
-  const { path, body } = requestOf(draft);
+  const request = requestOf(draft);
   try {
-    const answer = await write<ChangedSilences | ShownRecurringSilence>('POST', path, body);
-    return 'id' in answer ? [answer.id] : answer.silenceIDs;
+    if (request.isRecurring) return [(await call(postRecurringSilence, request)).id];
+    return (await call(postSilences, request)).silenceIDs;
   } catch (error) {
     if (!isUnknownRoute(error)) throw error;
     return sendWithV2(draft);

@@ -1,4 +1,5 @@
 /** Writes a draft as commands for a POSIX shell. Labels come from alerts, so nothing in them may be interpreted. */
+import { postRecurringSilence, postSilences } from '@tocsin/api';
 import { requestOf, type Draft, type Period } from './draft.ts';
 
 interface Server {
@@ -51,7 +52,8 @@ function periodFlags(period: Period): Readonly<Record<string, string>> {
 }
 
 export function curlCommand(draft: Draft, { url, tenant }: Server): string {
-  const { path, body } = requestOf(draft);
+  const { body, isRecurring } = requestOf(draft);
+  const { path } = isRecurring ? postRecurringSilence : postSilences;
   const headers = ['Content-Type: application/json', ...(tenant === '' ? [] : [`X-Scope-OrgID: ${tenant}`])];
   return [
     'curl',

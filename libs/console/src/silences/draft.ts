@@ -1,5 +1,12 @@
 /** What people have entered in the Silence drawer, and the request that it stands for. */
-import type { ShownMatcher, ShownRecurringSilence, ShownSilence } from '@tocsin/api';
+import type {
+  Arguments,
+  postRecurringSilence,
+  postSilences,
+  ShownMatcher,
+  ShownRecurringSilence,
+  ShownSilence,
+} from '@tocsin/api';
 import { matcher } from '../shared/view.ts';
 import type { MatcherLists } from './open.ts';
 
@@ -108,15 +115,16 @@ export function nextMorning(now: number): string {
   return morning.toISOString();
 }
 
-/** The path is below `/api/v2/tocsin/`. A duration is sent as such, because the browser's clock may be wrong. */
-export function requestOf({ lists, period, startsAt, endAfterQuiet, ...rest }: Draft): {
-  path: string;
-  body: object;
-} {
+type SilenceRequest =
+  | ({ readonly isRecurring: false } & Arguments<typeof postSilences>)
+  | ({ readonly isRecurring: true } & Arguments<typeof postRecurringSilence>);
+
+/** A duration is sent as such, because the browser's clock may be wrong. */
+export function requestOf({ lists, period, startsAt, endAfterQuiet, ...rest }: Draft): SilenceRequest {
   const texts = lists.map((list) => list.join(','));
-  const matchers = texts.length === 1 ? texts[0] : texts;
+  const matchers = texts.length === 1 ? texts.join('') : texts;
   if (period.kind === 'recurring')
-    return { path: 'silences/recurring', body: { matchers, schedule: period.schedule, ...rest } };
+    return { isRecurring: true, body: { matchers, schedule: period.schedule, ...rest } };
   const end =
     period.kind === 'hours'
       ? { duration: `${period.hours}h` }
@@ -124,7 +132,7 @@ export function requestOf({ lists, period, startsAt, endAfterQuiet, ...rest }: D
         ? { untilResolved: true }
         : { endsAt: period.endsAt };
   return {
-    path: 'silences',
+    isRecurring: false,
     body: {
       matchers,
       ...end,

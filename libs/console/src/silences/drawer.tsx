@@ -1,8 +1,8 @@
 /** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
-import { getRecurringSilences, type SilencePage } from '@tocsin/api';
+import { getRecurringSilences, getSilencePage } from '@tocsin/api';
 import { useEffect, useRef, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
-import { useAnswer, useEndpoint } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { matchersOf } from '../shared/view.ts';
 import { deleteRecurring, expireSilences } from './changes.ts';
@@ -52,7 +52,7 @@ interface EditProps {
 
 function EditSilence({ id, close }: EditProps): ReactElement {
   // The form must not start from an answer that was kept from an earlier visit.
-  const { data, error } = useAnswer<SilencePage>(`silences?id=${encodeURIComponent(id)}`, { gcTime: 0 });
+  const { data, error } = useEndpoint(getSilencePage, { id }, { gcTime: 0 });
   if (data === undefined) return <Pending what="the silence" error={error} />;
   const [silence] = data.silences;
   if (silence === undefined)

@@ -1,8 +1,8 @@
 /** What the silence would hide. The counts follow every change of a matcher. */
 import type { UseQueryResult } from '@tanstack/react-query';
-import { getSilenceImpact, type ProblemPage, type SilenceImpact } from '@tocsin/api';
+import { getProblems, getSilenceImpact, type SilenceImpact } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { useAnswer, useEndpoint } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { matcher } from '../shared/view.ts';
 import { counted, formatCount } from '../shared/words.ts';
 import { withMatchers, type Draft } from './draft.ts';
@@ -11,7 +11,7 @@ import type { MatcherLists } from './open.ts';
 import { spreadOf, warningsOf } from './words.ts';
 
 export function useImpact(lists: MatcherLists): UseQueryResult<SilenceImpact> {
-  const { data, isFetched } = useAnswer<ProblemPage>('problems?limit=0');
+  const { data, isFetched } = useEndpoint(getProblems, { limit: 0 });
   const given = { matchers: lists.map((list) => list.join(',')), fingerprint: data?.cause?.problem.example };
   return useEndpoint(getSilenceImpact, given, {
     enabled: isFetched,

@@ -1,10 +1,16 @@
 /** Which silences exist, what they hide, and which ones are coming. */
-import { getRecurringSilences, type ShownSilence, type SilencePage } from '@tocsin/api';
+import {
+  getRecurringSilences,
+  getSilencePage,
+  type Arguments,
+  type ShownSilence,
+  type SilencePage,
+} from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { useNow } from '../shared/live.ts';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
-import { useAnswer, useEndpoint } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { formatCount } from '../shared/words.ts';
 import { Calendar } from './calendar.tsx';
@@ -16,12 +22,12 @@ import './silences.css';
 
 /** The document contains the first silences. If there are more, they are requested right after. */
 function useSilences(
-  selection: string,
+  selection: Arguments<typeof getSilencePage>,
   enabled = true,
 ): { page: SilencePage | undefined; error: Error | null } {
-  const first = useAnswer<SilencePage>(`silences?${selection}&usage=true&limit=50`, { enabled });
+  const first = useEndpoint(getSilencePage, { ...selection, usage: true, limit: 50 }, { enabled });
   const isMore = enabled && first.data?.next !== undefined;
-  const all = useAnswer<SilencePage>(`silences?${selection}&usage=true&limit=1000`, { enabled: isMore });
+  const all = useEndpoint(getSilencePage, { ...selection, usage: true, limit: 1_000 }, { enabled: isMore });
   return isMore
     ? { page: all.data ?? first.data, error: all.error }
     : { page: first.data, error: first.error };
@@ -30,8 +36,8 @@ function useSilences(
 export function Silences(): ReactElement {
   const [parameters] = useParameters();
   const isEnded = parameters.get('state') === 'ended';
-  const current = useSilences('expired=false&sort=endsAt');
-  const ended = useSilences('active=false&pending=false&sort=-endsAt', isEnded);
+  const current = useSilences({ expired: false, sort: 'endsAt' });
+  const ended = useSilences({ active: false, pending: false, sort: '-endsAt' }, isEnded);
   const { data: recurring = [], error: recurringError } = useEndpoint(getRecurringSilences, {});
   const { page, error } = isEnded ? ended : current;
   const now = useNow(10_000);

@@ -1,18 +1,20 @@
-import { useQuery, type UseQueryResult } from '@tanstack/react-query';
-import type { EpisodePage } from '@tocsin/api';
+import type { UseQueryResult } from '@tanstack/react-query';
+import { getEpisodes, type EpisodePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
+import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge } from '../shared/words.ts';
 
 const KEPT_MS = 30 * 24 * 3_600_000;
 
-/** Reads the last episodes of the alerts that `selection` names, such as `fingerprint=…`. */
-export const useEpisodes = (selection: string): UseQueryResult<EpisodePage> =>
-  useQuery({
-    queryKey: ['episodes', selection],
+/** Reads the last episodes of an alert or a problem. */
+export const useEpisodes = (
+  selection: { fingerprint: string } | { problem: string },
+): UseQueryResult<EpisodePage> =>
+  useEndpoint(getEpisodes, selection, {
     queryFn: () =>
-      read<EpisodePage>(`episodes?${selection}&limit=6&from=${new Date(Date.now() - KEPT_MS).toISOString()}`),
+      call(getEpisodes, { ...selection, limit: 6, from: new Date(Date.now() - KEPT_MS).toISOString() }),
     refetchInterval: 60_000,
     meta: { isCostly: true },
   });
@@ -25,7 +27,7 @@ export function Episodes({
   readonly fingerprint: string;
   readonly at: string;
 }): ReactElement | null {
-  const { data } = useEpisodes(`fingerprint=${fingerprint}`);
+  const { data } = useEpisodes({ fingerprint });
   if (data === undefined || data.total < 2) return null;
   return (
     <section className="story-episodes">

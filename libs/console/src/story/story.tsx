@@ -1,12 +1,12 @@
 /** Explains for an alert or a problem who was notified, who was not, and why. */
-import { useQuery } from '@tanstack/react-query';
-import type { Explanation, NotificationPage, ProblemPage, ShownProblem } from '@tocsin/api';
+import { answerIfValid, getExplanation, getNotifications, getProblems, type ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { StoryAcks } from '../acks/story-acks.tsx';
 import { TakeButton } from '../acks/take-button.tsx';
 import { useTake } from '../acks/take.ts';
 import { targetOfAlert, targetOfProblems } from '../acks/target.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { Actions } from '../shared/actions.tsx';
 import { matchersOfLabels } from '../shared/view.ts';
@@ -14,12 +14,11 @@ import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
 import { AlertList } from '../shared/alert-list.tsx';
 import { useKeys } from '../shared/keys.ts';
-import { PROBLEMS } from '../shared/live.ts';
 import { nameOf, whereOf } from '../shared/problem.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
 import { Episodes, useEpisodes } from './episodes.tsx';
 import { Routes } from './routes.tsx';
-import { firstData, read } from '../shared/server.ts';
+import { call, firstData } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { Timeline } from './timeline.tsx';
@@ -40,14 +39,12 @@ export const Story = ({ id, kind }: Props): ReactElement =>
   kind === 'alert' ? <StoryOf fingerprint={id} problem={undefined} /> : <ProblemStory id={id} />;
 
 function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
-  const path = `problems?key=${id}&suppressed=true`;
   const first = firstData.problems;
-  const { data, error } = useQuery({
-    queryKey: [PROBLEMS, path],
-    queryFn: () => read<ProblemPage>(path),
-    refetchInterval: EVERY_MS,
-    ...(first ? { initialData: first, staleTime: 1_000 } : {}),
-  });
+  const { data, error } = useEndpoint(
+    getProblems,
+    { key: id, suppressed: true },
+    { refetchInterval: EVERY_MS, ...(first && { initialData: first }) },
+  );
   const [problem] = data?.problems ?? [];
   if (problem !== undefined)
     return (
@@ -62,7 +59,7 @@ function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
 
 /** Links to a problem are often opened when it is over. They show the story of the alert that fired last. */
 function EndedProblem({ id }: Pick<Props, 'id'>): ReactElement {
-  const { data, error } = useEpisodes(`problem=${id}`);
+  const { data, error } = useEpisodes({ problem: id });
   const [episode] = data?.episodes ?? [];
   if (episode !== undefined) return <StoryOf fingerprint={episode.fingerprint} problem={undefined} />;
   return (
@@ -87,22 +84,30 @@ function StoryOf({
   readonly problem: ShownProblem | undefined;
 }): ReactElement {
   const [, navigate] = useLocation();
-  const path = `explain?fingerprint=${fingerprint}&replicas=all`;
-  const { data: explanation, error } = useQuery({
-    queryKey: [path],
-    queryFn: () => read<Explanation>(path),
-    refetchInterval: EVERY_MS,
-    ...(firstData.explanation ? { initialData: firstData.explanation, initialDataUpdatedAt: 0 } : {}),
-  });
-  const { data: ledger, error: ledgerError } = useQuery({
-    queryKey: ['notifications', fingerprint],
-    queryFn: () => {
-      const from = new Date(Date.now() - LEDGER_MS).toISOString();
-      return read<NotificationPage>(`notifications?fingerprint=${fingerprint}&from=${from}&limit=50`);
+  const { data: explanation, error } = useEndpoint(
+    getExplanation,
+    { fingerprint, replicas: 'all' },
+    {
+      refetchInterval: EVERY_MS,
+      initialData: () => answerIfValid(getExplanation, firstData.explanation),
+      initialDataUpdatedAt: 0,
     },
-    refetchInterval: EVERY_MS,
-    ...(firstData.notifications ? { initialData: firstData.notifications, initialDataUpdatedAt: 0 } : {}),
-  });
+  );
+  const { data: ledger, error: ledgerError } = useEndpoint(
+    getNotifications,
+    { fingerprint },
+    {
+      queryFn: () =>
+        call(getNotifications, {
+          fingerprint,
+          from: new Date(Date.now() - LEDGER_MS).toISOString(),
+          limit: 50,
+        }),
+      refetchInterval: EVERY_MS,
+      initialData: () => answerIfValid(getNotifications, firstData.notifications),
+      initialDataUpdatedAt: 0,
+    },
+  );
   const labels = problem?.labels ?? explanation?.alert.labels ?? {};
   const name = problem === undefined ? (labels['alertname'] ?? 'Alert') : nameOf(problem);
   const target = problem === undefined ? targetOfAlert(explanation) : targetOfProblems([problem]);

@@ -1,7 +1,6 @@
-import { useQuery } from '@tanstack/react-query';
-import type { Explanation, ReceiversHealth } from '@tocsin/api';
+import { getExplanation, getReceiversHealth } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
-import { read } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { withLocalTimes } from '../shared/words.ts';
 
 /** Answers why any receiver was not notified, also one that the alert does not reach. */
@@ -13,16 +12,12 @@ export function WhyNot({
   readonly at: string;
 }): ReactElement {
   const [receiver, setReceiver] = useState('');
-  const { data: health } = useQuery({
-    queryKey: ['receivers'],
-    queryFn: () => read<ReceiversHealth>('receivers/health'),
-  });
-  const path = `explain?${new URLSearchParams({ fingerprint, receiver }).toString()}`;
-  const { data, error } = useQuery({
-    queryKey: [path],
-    queryFn: () => read<Explanation>(path),
-    enabled: receiver !== '',
-  });
+  const { data: health } = useEndpoint(getReceiversHealth, {});
+  const { data, error } = useEndpoint(
+    getExplanation,
+    { fingerprint, receiver },
+    { enabled: receiver !== '' },
+  );
   const names = [...new Set((health?.receivers ?? []).map((each) => each.receiver))];
   const [first = ''] = data?.summary ?? [];
   const others = (data?.receiver?.reasons ?? []).filter((reason) => !first.includes(reason));

@@ -3,13 +3,6 @@ import type { Tile } from '@tocsin/api';
 /** More tiles cannot be read from a distance. */
 const SHOWN_MAX = 20;
 
-/** Returns the request for the parameters of the address. `pages.ts` in `alertmanager` writes the same text. */
-export function wallPath(parameters: URLSearchParams): string {
-  const selection = [...parameters].filter(([name]) => name === 'filter' || name === 'receiver');
-  const pairs = [['limit', '1'], ['tiles', parameters.get('by') || 'team'], ...selection];
-  return `problems?${pairs.map(([name = '', value = '']) => `${name}=${encodeURIComponent(value)}`).join('&')}`;
-}
-
 interface Layout {
   readonly shown: readonly Tile[];
   readonly hidden: number;

@@ -1,17 +1,17 @@
 /** Now without controls, for a screen that people see from across the room. */
 import { useQuery } from '@tanstack/react-query';
-import type { ProblemPage, ReceiversHealth, Tile } from '@tocsin/api';
+import { getProblems, getReceiversHealth, type ProblemPage, type Tile } from '@tocsin/api';
 import type { CSSProperties, ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { useKeys } from '../shared/keys.ts';
 import { STALE_MS, useNow } from '../shared/live.ts';
 import { useParameters } from '../shared/page.tsx';
 import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { counted, formatAge, formatCount, formatTime, listed } from '../shared/words.ts';
-import { layoutOf, wallPath } from './layout.ts';
+import { layoutOf } from './layout.ts';
 import './wall.css';
 
 const ageOf = (since: string, at: string): string => formatAge(Date.parse(at) - Date.parse(since));
@@ -19,11 +19,18 @@ const ageOf = (since: string, at: string): string => formatAge(Date.parse(at) - 
 export function Wall(): ReactElement {
   const [parameters] = useParameters();
   const [, navigate] = useLocation();
+  // `pages.ts` in `alertmanager` puts the answer to the same request into the document.
+  const wanted = {
+    filter: parameters.getAll('filter'),
+    receiver: parameters.getAll('receiver').at(-1),
+    tiles: parameters.get('by') || 'team',
+    limit: 1,
+  };
   const {
     data: page,
     dataUpdatedAt,
     error,
-  } = useAnswer<ProblemPage>(wallPath(parameters), { refetchIntervalInBackground: true });
+  } = useEndpoint(getProblems, wanted, { refetchIntervalInBackground: true });
   const isIncomplete = useQuery(replicasQuery).data?.isIncomplete === true;
   const now = useNow(1_000);
   useTitle('Wall', { data: page, error });
@@ -140,7 +147,7 @@ function WallTile({
 
 /** A quiet wall means little while people cannot be notified. */
 function OwnTrouble(): ReactElement {
-  const { data: health } = useAnswer<ReceiversHealth>('receivers/health');
+  const { data: health } = useEndpoint(getReceiversHealth, {});
   const { data: replicas } = useQuery(replicasQuery);
   const namesOf = (...states: readonly string[]): readonly string[] => [
     ...new Set(
