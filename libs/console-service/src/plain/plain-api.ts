@@ -4,17 +4,29 @@
  * Answers the questions of the console for a cluster of Prometheus Alertmanagers, as far as their API v2 allows. Each
  * answer is made from reads in the caller's name, so it needs no check of rights besides that in `plain-guard.ts`.
  */
-import { flag, foreignProblemPage, last, meOf, wholeNumber, type ApiGroup } from '@tocsin/alertmanager';
-import type { ShownAlert, ShownCluster, ShownSilence } from '@tocsin/api';
-import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { foreignProblemPage, meOf, type ApiGroup } from '@tocsin/alertmanager';
+import {
+  getAlertPage,
+  getCluster,
+  getMe,
+  getProblems,
+  getRecurringSilences,
+  getSilencePage,
+  readInput,
+  type Endpoint,
+  type Input,
+  type Output,
+  type ShownAlert,
+  type ShownCluster,
+  type ShownSilence,
+} from '@tocsin/api';
+import { OWN_API_ROOT, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { failure, json, textOf } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
 import { readOf } from '../backends/forwarded-request.ts';
 import type { ClusterProxy } from '../proxy/cluster-proxy.ts';
 
-const ROOT = '/api/v2/tocsin/';
-const LIMIT_MAX = 1_000;
 const UNSUPPORTED = failure(
   501,
   'Prometheus Alertmanager does not offer this; it needs a current Tocsin alertmanager',
@@ -28,24 +40,32 @@ interface Call {
   readonly read: <T>(path: string, query?: HttpRequest['query']) => Promise<T>;
 }
 
-const ANSWERS = new Map<string, (call: Call) => Promise<object> | object>([
-  ['problems', problems],
-  ['alerts', alerts],
-  ['silences', silences],
-  ['silences/recurring', () => []],
-  ['cluster', cluster],
-  [
-    'me',
-    ({ request }) =>
-      meOf({ parts: { settings: {} }, tenantNameOf: () => '', tenantNames: () => [''] }, request),
-  ],
+type Answer = (call: Call) => unknown;
+
+const answering = <E extends Endpoint>(
+  endpoint: E,
+  answer: (call: Call, input: Input<E>) => Promise<Output<E>> | Output<E>,
+): [string, Answer] => [
+  endpoint.path,
+  (call) => answer(call, readInput(endpoint, { query: call.request.query })),
+];
+
+const ANSWERS = new Map([
+  answering(getProblems, problems),
+  answering(getAlertPage, alerts),
+  answering(getSilencePage, silences),
+  answering(getRecurringSilences, () => []),
+  answering(getCluster, cluster),
+  answering(getMe, ({ request }) =>
+    meOf({ parts: { settings: {} }, tenantNameOf: () => '', tenantNames: () => [''] }, request),
+  ),
 ]);
 
 /** Tells whether this is a request for Tocsin's API, and no Tocsin alertmanager can answer it. */
 export function needsPlainApi({ identity, path }: HttpRequest, proxy: ClusterProxy): boolean {
-  const best = path.startsWith(ROOT) ? proxy.cluster.alertmanager.ranked()[0] : undefined;
+  const best = path.startsWith(OWN_API_ROOT) ? proxy.cluster.alertmanager.ranked()[0] : undefined;
   // People must be able to sign in to find out that all alertmanagers are unreachable.
-  if (best?.isReachable !== true) return path === `${ROOT}me` && identity?.grants?.length === 0;
+  if (best?.isReachable !== true) return path === `${OWN_API_ROOT}me` && identity?.grants?.length === 0;
   return !best.isTocsin;
 }
 
@@ -55,7 +75,7 @@ export async function plainApi(
   now: WallMs,
 ): Promise<HttpResponse> {
   if (request.method !== 'GET') return UNSUPPORTED;
-  const answer = ANSWERS.get(request.path.slice(ROOT.length));
+  const answer = ANSWERS.get(request.path.slice(OWN_API_ROOT.length));
   // An older release of Tocsin knows some of the other routes.
   if (answer === undefined)
     return proxy.forward(request).then((response) => (response.status === 404 ? UNSUPPORTED : response));
@@ -74,7 +94,7 @@ export async function plainApi(
   }
 }
 
-async function problems({ now, read, request }: Call): Promise<object> {
+async function problems({ now, read, request }: Call): Promise<Output<typeof getProblems>> {
   const [groups, all] = await Promise.all([
     read<ApiGroup[]>('alerts/groups'),
     read<ShownSilence[]>('silences'),
@@ -87,18 +107,23 @@ async function problems({ now, read, request }: Call): Promise<object> {
   );
 }
 
-async function alerts({ read, request }: Call): Promise<object> {
+async function alerts(
+  { read, request }: Call,
+  { limit }: Input<typeof getAlertPage>,
+): Promise<Output<typeof getAlertPage>> {
   const all = await read<ShownAlert[]>('alerts', request.query);
   all.sort((left, right) => Date.parse(left.startsAt) - Date.parse(right.startsAt));
-  return { alerts: all.slice(0, wholeNumber(request, 'limit', 100, LIMIT_MAX)), total: all.length };
+  return { alerts: all.slice(0, limit), total: all.length };
 }
 
 /** There are no pages, because the backend has none either. */
-async function silences({ read, request }: Call): Promise<object> {
-  const wantedId = last(request, 'id');
-  const order = last(request, 'sort')?.startsWith('-') === true ? -1 : 1;
+async function silences(
+  { read, request }: Call,
+  input: Input<typeof getSilencePage>,
+): Promise<Output<typeof getSilencePage>> {
+  const order = input.sort?.startsWith('-') === true ? -1 : 1;
   const wanted = (await read<ShownSilence[]>('silences', request.query))
-    .filter(({ id, status }) => flag(request, status.state, true) && id === (wantedId ?? id))
+    .filter(({ id, status }) => input[status.state] && id === (input.id ?? id))
     .sort((left, right) => order * (Date.parse(left.endsAt) - Date.parse(right.endsAt)));
   return { silences: wanted, total: wanted.length };
 }
@@ -113,7 +138,7 @@ interface Status {
 }
 
 /** Alertmanager forgets a dead member, so those backends count as missing that are unreachable and have no member. */
-async function cluster({ backends, now, read }: Call): Promise<Partial<ShownCluster>> {
+async function cluster({ backends, now, read }: Call): Promise<ShownCluster> {
   const {
     cluster: { name = '', peers = [], status },
     versionInfo,
@@ -125,5 +150,20 @@ async function cluster({ backends, now, read }: Call): Promise<Partial<ShownClus
     .filter(({ isReachable }) => !isReachable)
     .slice(0, Math.max(0, backends.length - members.length))
     .map(({ address, since }) => ({ name: address, address, since }));
-  return { name, status, now, version: versionInfo.version, members, missingMembers, findings: [] };
+  const position = Math.max(
+    0,
+    members.findIndex(({ isSelf }) => isSelf),
+  );
+  const { version } = versionInfo;
+  return {
+    name,
+    status,
+    now,
+    version,
+    position,
+    configurationHash: '',
+    members,
+    missingMembers,
+    findings: [],
+  };
 }

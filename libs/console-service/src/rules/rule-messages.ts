@@ -1,6 +1,6 @@
 /** Counts the messages of the last 7 days by the name of their alerts, to show which rules are noisy. */
-import type { NotificationPage } from '@tocsin/api';
-import type { HttpRequest, HttpResponse, WallMs } from '@tocsin/kernel';
+import { checkedAnswer, getNotifications, queryOf } from '@tocsin/api';
+import { OWN_API_ROOT, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { json, textOf } from '../answers.ts';
 import { readOf } from '../backends/forwarded-request.ts';
@@ -21,16 +21,20 @@ export async function ruleMessages(
   now: WallMs,
 ): Promise<HttpResponse> {
   const counts = new Map<string, number>();
-  const wanted = { from: formatMillis(instantOf(now - WEEK_MS)), outcome: 'delivered', limit: '1000' };
+  const wanted = {
+    from: formatMillis(instantOf(now - WEEK_MS)),
+    outcome: 'delivered',
+    limit: 1_000,
+  } as const;
   let isMinimum = false;
   let to: string | null = '';
   for (let pages = 0; to !== null && pages < PAGES_MAX; pages++) {
-    const query = [...request.query, ...Object.entries({ to, ...wanted })];
+    const query = [...request.query, ...queryOf(getNotifications, { to, ...wanted })];
     const response: HttpResponse = await proxy.forward(
-      readOf(request, '/api/v2/tocsin/notifications', query),
+      readOf(request, OWN_API_ROOT + getNotifications.path, query),
     );
     if (response.status !== 200) return response;
-    const page = JSON.parse(textOf(response)) as NotificationPage;
+    const page = checkedAnswer(getNotifications, JSON.parse(textOf(response)));
     for (const name of page.notifications.map(({ groupLabels }) => groupLabels['alertname'])) {
       if (name === undefined) isMinimum = true;
       else counts.set(name, (counts.get(name) ?? 0) + 1);

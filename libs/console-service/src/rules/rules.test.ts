@@ -1,3 +1,4 @@
+import type { SentNotification } from '@tocsin/api';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { RuleSummary } from '@tocsin/scheduler-service';
 import { beforeEach, expect, it } from 'vitest';
@@ -62,9 +63,27 @@ it('names a hung scheduler after a second, and never reports "no rules" when non
 });
 
 it('says that counts of messages are a minimum if some are not grouped by alertname', async () => {
-  const notifications: object[] = [{ groupLabels: { alertname: 'A' } }, { groupLabels: { alertname: 'A' } }];
+  const sent = (groupLabels: SentNotification['groupLabels']): SentNotification => ({
+    id: 'a',
+    at: '2026-11-22T00:00:00.000Z',
+    receiver: 'team',
+    integration: 'webhook',
+    index: 0,
+    groupKey: '{}:{}',
+    groupLabels,
+    reason: 'first notification',
+    outcome: 'delivered',
+    deliveredBy: ['am'],
+    isDuplicate: false,
+    firing: 1,
+    resolved: 0,
+    fingerprints: [],
+    digestOf: null,
+    attempts: [],
+  });
+  const notifications = [sent({ alertname: 'A' }), sent({ alertname: 'A' })];
   front.server('am').answer = () => json({ notifications, next: null, missingReplicas: [] });
   expect(await read('rule-messages')).toEqual({ counts: [['A', 2]], isMinimum: false });
-  notifications.push({ groupLabels: { team: 'db' } });
+  notifications.push(sent({ team: 'db' }));
   expect(await read('rule-messages')).toEqual({ counts: [['A', 2]], isMinimum: true });
 });
