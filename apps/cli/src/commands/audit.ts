@@ -1,11 +1,11 @@
 /** `tocsin audit`: who changed what, who was refused, and who signed in. */
-import { AppError, AUDIT_RESULTS, type AuditPage, type AuditRecord } from '@tocsin/kernel';
+import { getAudit } from '@tocsin/api';
+import { AppError, AUDIT_RESULTS, type AuditRecord } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
+import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { showDate, table } from '../output/table.ts';
-
-const FILTERS = ['caller', 'action', 'object', 'result', 'before', 'limit'] as const;
 
 export const audit: Command = {
   words: '',
@@ -24,9 +24,11 @@ export const audit: Command = {
     const since = parsePrometheusDurationMs(args.text('since'));
     if (since === undefined)
       throw AppError.invalid(`--since: expected a duration such as 2h, found ${args.text('since')}`);
-    const query = new URLSearchParams({ from: formatMillis(instantOf(deps.wall() - since)) });
-    for (const name of FILTERS) if (args.flags.has(name)) query.set(name, args.text(name));
-    const page = (await deps.client(args.text('url')).get(`tocsin/audit?${query.toString()}`)) as AuditPage;
+    const from = formatMillis(instantOf(deps.wall() - since));
+    const page = await call(deps.client(args.text('url')), getAudit, {
+      ...flagsAsParameters(getAudit, args),
+      from,
+    });
     if (!page.isComplete)
       deps.printError(
         'Without a reachable database, these are only the latest records of one replica. The logs have all of them: search for audit=true.',

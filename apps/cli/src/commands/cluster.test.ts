@@ -40,6 +40,7 @@ const own = {
     },
     { ...member, name: '01J', address: '[fd00::3]:9094', isTocsin: false, waitMs: 30_000 },
   ],
+  version: '1',
   configurationHash: 'cafecafecafe',
   alerts: { count: 240, hash: '00000000000000ff' },
   findings: [{ check: 'clock-skew', severity: 'error', seen: ['x'], fix: 'y' }],

@@ -1,8 +1,10 @@
 /** `tocsin cluster show`: what amtool prints, and below it what only a Tocsin replica knows. */
-import type { ClusterReport, Finding, MemberReport } from '@tocsin/cluster';
+import { getCluster, type Output } from '@tocsin/api';
+import type { MemberReport } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
+import { call } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { printable, table } from '../output/table.ts';
 
@@ -12,7 +14,7 @@ interface ShownCluster {
   readonly peers?: readonly { readonly name: string; readonly address: string }[];
 }
 
-type OwnReport = ClusterReport & { readonly findings: readonly Finding[] };
+type OwnReport = Output<typeof getCluster>;
 
 export const clusterShow: Command = {
   words: '',
@@ -39,7 +41,7 @@ export const clusterShow: Command = {
 /** Undefined: another Alertmanager, which has none. */
 async function ownReport(client: AlertmanagerClient): Promise<OwnReport | undefined> {
   try {
-    return (await client.get('tocsin/cluster')) as OwnReport;
+    return await call(client, getCluster, {});
   } catch (error) {
     if (error instanceof AppError && error.code === 'not-found') return undefined;
     throw error;
@@ -70,8 +72,9 @@ function ownText({ members, configurationHash, alerts, findings }: OwnReport): r
   const checks = findings.map(({ check }) => check).join(', ');
   return [
     ...(members.length === 0 ? [] : ['', ...table([head, ...rows]).map((line) => line.trimEnd())]),
-    '',
-    `Alerts firing for a minute: ${alerts.count} (hash ${alerts.hash})`,
+    ...(alerts === undefined
+      ? []
+      : ['', `Alerts firing for a minute: ${alerts.count} (hash ${alerts.hash})`]),
     ...(checks === '' ? [] : [`Problems: ${checks}; run tocsin doctor for details`]),
   ];
 }

@@ -106,6 +106,7 @@ it('doctor checks no ports of replicas that use Redis or NATS', async () => {
     configurationHash: 'cafe',
     alerts: { count: 0, hash: '0' },
     health: { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1 },
+    findings: [],
   });
   const { code, printed } = await ran(['doctor', '--url=http://a', '--url=http://b'], {
     clientAt: (url) => served(() => Promise.resolve(reportOf(url.slice(-1)))),
@@ -133,7 +134,7 @@ it.each([
         problems: ['10.0.0.9:9098: the other side does not know this cluster secret'],
       },
     };
-    const client = served(() => Promise.resolve(report));
+    const client = served(() => Promise.resolve({ ...report, findings: [] }));
     const { code, printed } = await ran(['doctor', '--url=http://a'], { client, examine: seen([]) });
     expect(printed).toEqual(expect.arrayContaining([title, line]));
     expect(code).toBe(1);
@@ -141,6 +142,8 @@ it.each([
 );
 
 const OLD_REPORT = {
+  position: 0,
+  findings: [],
   name: 'a',
   status: 'disabled',
   members: [],
@@ -198,7 +201,7 @@ it('doctor prints names instead of IDs, with a suffix if separate replicas repor
   const { printed } = await ran(
     ['doctor', '--wait=0s', '--url=http://a', '--url=http://b', '--url=http://c'],
     {
-      clientAt: (url) => served(() => Promise.resolve(reports[url.slice(-1)])),
+      clientAt: (url) => served(() => Promise.resolve({ ...reports[url.slice(-1)], findings: [] })),
     },
   );
   expect(printed.join('\n')).toContain('ash-aaaaaa, ash-bbbbbb, cedar');

@@ -3,7 +3,12 @@ import { expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';
 
 it('tocsin events --follow prints each event once, and says when some are missing', async () => {
-  const event = (at: number): object => ({ at, replica: 'am-0', decision: { type: 'gate-opened' } });
+  const event = (at: number): object => ({
+    id: String(at),
+    at,
+    replica: 'am-0',
+    decision: { type: 'gate-opened' },
+  });
   const pages = [
     { events: [event(0), event(1)], lastId: 'b', isGap: false },
     { events: [], lastId: 'b', isGap: false },

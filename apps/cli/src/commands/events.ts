@@ -1,27 +1,12 @@
 /** `tocsin events`: the decisions of one replica as they were recorded. */
+import { getEvents, type Output } from '@tocsin/api';
+import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { printable } from '../output/table.ts';
 
-const FILTERS = [
-  ['type', 'type'],
-  ['group-key', 'group_key'],
-  ['fingerprint', 'fingerprint'],
-  ['limit', 'limit'],
-] as const;
-
 const FOLLOW_MS = 1_000;
 
-interface EventPage {
-  readonly events: readonly ShownEvent[];
-  readonly lastId: string;
-  readonly isGap: boolean;
-}
-
-interface ShownEvent {
-  readonly at: number;
-  readonly replica: string;
-  readonly decision: { readonly type: string };
-}
+type ShownEvent = Output<typeof getEvents>['events'][number];
 
 export const events: Command = {
   words: '',
@@ -35,17 +20,12 @@ export const events: Command = {
   },
   run: async (args, deps) => {
     const isFollowing = args.is('follow');
-    const query = FILTERS.flatMap(([flag, name]) =>
-      args.flags.has(flag) ? [`${name}=${encodeURIComponent(args.text(flag))}`] : [],
-    );
     let after = '';
     do {
       // Each client has a time limit, and following has none.
       const client = deps.client(args.text('url'));
-      const answer = await client.get(
-        `tocsin/events?${[...query, ...(after === '' ? [] : [`after=${after}`])].join('&')}`,
-      );
-      const { events: shown, isGap, lastId } = answer as EventPage;
+      const given = { ...flagsAsParameters(getEvents, args), after: after || undefined };
+      const { events: shown, isGap, lastId } = await call(client, getEvents, given);
       if (after !== '' && isGap)
         deps.printError('Some events are missing here; the replica no longer has them');
       after = lastId;

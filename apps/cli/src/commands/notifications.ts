@@ -1,15 +1,14 @@
 /** `tocsin notifications`: what was sent, when, by which replica, and whether it arrived. */
-import type { NotificationPage, SentNotification } from '@tocsin/api';
+import { getNotifications, type SentNotification } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
+import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { printable, showDate, table } from '../output/table.ts';
 
-const PATH = 'tocsin/notifications';
 /** How many characters of an ID are shown. Commands accept the beginning of an ID. */
 const ID_SHOWN = 12;
-const FILTERS = ['receiver', 'outcome', 'fingerprint', 'limit'] as const;
 
 export const notificationsList: Command = {
   words: '',
@@ -29,11 +28,11 @@ export const notificationsList: Command = {
     if (since === undefined)
       throw AppError.invalid(`--since: expected a duration such as 2h, found ${args.text('since')}`);
     const from = formatMillis(instantOf(deps.wall() - since));
-    const query = [`from=${from}`];
-    for (const name of FILTERS)
-      if (args.flags.has(name)) query.push(`${name}=${encodeURIComponent(args.text(name))}`);
-    const answer = await deps.client(args.text('url')).get(`${PATH}?${query.join('&')}`);
-    const { missingReplicas, next, notifications } = answer as NotificationPage;
+    const answer = await call(deps.client(args.text('url')), getNotifications, {
+      ...flagsAsParameters(getNotifications, args),
+      from,
+    });
+    const { missingReplicas, next, notifications } = answer;
     if (outputOf(args) === 'json') return printJson(deps, answer);
     const layout = args.text('date.format');
     const rows = notifications.map((each) => [
@@ -63,9 +62,10 @@ export const notificationsShow: Command = {
     const [id, more] = args.words;
     if (id === undefined || more !== undefined)
       throw AppError.invalid('expected one ID; tocsin notifications shows them');
-    const answer = await deps.client(args.text('url')).get(`${PATH}?id=${encodeURIComponent(id)}`);
+    const answer = await call(deps.client(args.text('url')), getNotifications, { id });
     if (outputOf(args) === 'json') return printJson(deps, answer);
-    const [found] = (answer as NotificationPage).notifications as readonly [SentNotification];
+    const [found] = answer.notifications;
+    if (found === undefined) throw new AppError('not-found', `no notification has the ID ${id}`);
     const layout = args.text('date.format');
     const traceIds = new Set(found.attempts.map(({ traceId }) => traceId).filter((each) => each !== ''));
     const facts = [

@@ -1,7 +1,8 @@
 /** `tocsin preview`: who would be notified, and when, if an alert fired now. */
-import type { Preview } from '@tocsin/api';
+import { getPreview, type Preview } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
+import { call } from '../call-endpoint.ts';
 import { outputOf, type Command } from '../command.ts';
 import { localised, localTime, printable, zoneName, type LocalClock } from '../why/local-time.ts';
 import { localClock } from './why.ts';
@@ -22,14 +23,11 @@ export const preview: Command = {
       const { type } = parseMatcher(word, 'fallback').matcher;
       if (type !== '=') throw AppError.invalid(`${word}: expected a label such as alertname=DiskFull`);
     }
-    const query = [
-      ...args.words.map((word) => `labels=${encodeURIComponent(word)}`),
-      `for=${encodeURIComponent(args.text('for'))}`,
-      ...(args.flags.has('resolves-after')
-        ? [`resolvesAfter=${encodeURIComponent(args.text('resolves-after'))}`]
-        : []),
-    ].join('&');
-    const answer = (await deps.client(args.text('url')).get(`tocsin/preview?${query}`)) as Preview;
+    const answer = await call(deps.client(args.text('url')), getPreview, {
+      labels: args.words,
+      for: args.text('for'),
+      resolvesAfter: args.flags.get('resolves-after'),
+    });
     if (outputOf(args) === 'json') return deps.print(JSON.stringify(answer));
     for (const line of previewText(answer, localClock(deps))) deps.print(line);
   },

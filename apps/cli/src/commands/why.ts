@@ -1,8 +1,9 @@
 /** `tocsin why`: asks each replica why somebody was, or was not, notified of an alert. */
-import type { Explanation } from '@tocsin/api';
+import { getExplanation, type Arguments as EndpointArguments } from '@tocsin/api';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import type { Arguments } from '../arguments.ts';
+import { call } from '../call-endpoint.ts';
 import { outputOf, url as urlFlag, type Command, type CommandDeps } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 import { readAt, type LocalClock } from '../why/local-time.ts';
@@ -40,12 +41,12 @@ export const why: Command = {
   },
 };
 
+type Question = EndpointArguments<typeof getExplanation>;
 type Failure = ReplicaSilence & { readonly cause: AppError };
 
-async function ask(deps: CommandDeps, url: string, query: string): Promise<ReplicaAnswer | Failure> {
+async function ask(deps: CommandDeps, url: string, query: Question): Promise<ReplicaAnswer | Failure> {
   try {
-    const explanation = (await deps.client(url).get(`tocsin/explain?${query}`)) as Explanation;
-    return { url, explanation };
+    return { url, explanation: await call(deps.client(url), getExplanation, query) };
   } catch (cause) {
     if (!(cause instanceof AppError)) throw cause;
     return { url, error: messageOf(cause), cause };
@@ -61,19 +62,16 @@ function allFailed(failures: readonly Failure[]): AppError {
   return new AppError(first.cause.code, said, { facts: first.cause.facts });
 }
 
-function queryOf(args: Arguments, clock: LocalClock): string {
+function queryOf(args: Arguments, clock: LocalClock): Question {
   const fingerprint = args.text('fingerprint');
   if ((fingerprint === '') === (args.words.length === 0))
     throw AppError.invalid('name the alert with either MATCHER... or --fingerprint');
-  const pairs: (readonly [string, string])[] = [
-    ...matcherWords(args.words, 'fallback').map((matcher) => ['filter', matcher.toString()] as const),
-    ...(fingerprint === '' ? [] : [['fingerprint', fingerprint] as const]),
-    ...(args.flags.has('receiver') ? [['receiver', args.text('receiver')] as const] : []),
-    ...(args.flags.has('at')
-      ? [['at', formatMillis(instantOf(readAt(clock, args.text('at'))))] as const]
-      : []),
-  ];
-  return pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
+  return {
+    filter: matcherWords(args.words, 'fallback').map(String),
+    fingerprint: fingerprint || undefined,
+    receiver: args.flags.get('receiver'),
+    at: args.flags.has('at') ? formatMillis(instantOf(readAt(clock, args.text('at')))) : undefined,
+  };
 }
 
 export const localClock = ({ wall }: CommandDeps): LocalClock => ({

@@ -4,10 +4,18 @@
  * `npm start`: runs a whole cluster on loopback, as separate processes. This process plays a shop: the schedulers
  * read its `/metrics` page, and the receivers deliver to its webhook. It never sends an alert itself.
  */
+import { checkedAnswer, postSilences } from '@tocsin/api';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { AppError, messageOf, type Logger, type OutboundHttp } from '@tocsin/kernel';
+import {
+  AppError,
+  errorTextOf,
+  messageOf,
+  OWN_API_ROOT,
+  type Logger,
+  type OutboundHttp,
+} from '@tocsin/kernel';
 import { createPrivateFile } from '@tocsin/runtime';
 import { startLocalPostgres } from '@tocsin/storage';
 import { newSecret, serveHttp } from '@tocsin/transport';
@@ -145,7 +153,7 @@ class Demo implements Controls {
     const isSilenced = this.shop.silences.some(
       ({ comment, endsAt }) => comment === shopSilence.comment && Date.parse(endsAt) > Date.now(),
     );
-    if (!isSilenced) await this.#call('POST', `${this.#alertmanagerUrl}/api/v2/tocsin/silences`, shopSilence);
+    if (!isSilenced) await this.#createSilence();
     await this.processes.start(processes.filter(({ role }) => role === 'scheduler'));
     await this.#readSilences();
   }
@@ -205,6 +213,11 @@ class Demo implements Controls {
     return this.processes.running('alertmanager').at(-1)?.url ?? this.#plan.consoleUrl;
   }
 
+  async #createSilence(): Promise<void> {
+    const url = this.#alertmanagerUrl + OWN_API_ROOT + postSilences.path;
+    checkedAnswer(postSilences, JSON.parse(await this.#call('POST', url, shopSilence)));
+  }
+
   async #readSilences(): Promise<void> {
     const text = await this.#call('GET', `${this.#alertmanagerUrl}/api/v2/silences`);
     this.shop.silences = JSON.parse(text) as Silence[];
@@ -220,7 +233,7 @@ class Demo implements Controls {
       maxBytes: BODY_BYTES_MAX,
     });
     const text = decodeUtf8(response.body);
-    if (response.status >= 300) throw new AppError('unavailable', text.trim());
+    if (response.status >= 300) throw new AppError('unavailable', errorTextOf(text));
     return text;
   }
 

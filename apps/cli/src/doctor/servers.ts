@@ -1,5 +1,6 @@
 /** Finds the alertmanagers and schedulers behind the URLs of `tocsin doctor`, and asks them for their reports. */
 import { AlertDigest } from '@tocsin/alertmanager';
+import { checkedAnswer, getCluster } from '@tocsin/api';
 import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
 import { listOf, withoutPassword } from '../alertmanager-client.ts';
@@ -75,16 +76,11 @@ function rethrow(error: unknown): never {
   throw new AppError(isRefused ? 'permission' : error.code, error.message.replace(/^GET \S+: /, ''));
 }
 
-/** Throws AppError if the answer is JSON of some other program. */
-function withList<T>(answer: unknown, field: keyof T & string, kind: string): T {
-  if (Array.isArray((answer as Readonly<Record<string, unknown>> | null | undefined)?.[field]))
-    return answer as T;
-  throw new AppError('unavailable', `expected the answer of ${kind}, found one without "${field}"`);
-}
-
 async function schedulerReport(read: Read): Promise<SchedulerReport> {
   try {
-    return withList<SchedulerReport>(await read('/api/v1/tocsin/status'), 'failingRules', 'a scheduler');
+    const answer = (await read('/api/v1/tocsin/status')) as SchedulerReport | null | undefined;
+    if (answer && Array.isArray(answer.failingRules)) return answer;
+    throw new AppError('unavailable', 'expected the answer of a scheduler, found one without "failingRules"');
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
@@ -96,11 +92,8 @@ async function schedulerReport(read: Read): Promise<SchedulerReport> {
 /** Works with any Alertmanager: what only Tocsin reports is replaced by data from the common API. */
 async function alertmanagerReport(read: Read, now: number): Promise<FreshReport> {
   try {
-    return withList<FreshReport>(
-      await read('/api/v2/tocsin/cluster', 'fresh=true&replicas=all'),
-      'members',
-      'an alertmanager',
-    );
+    const answer = checkedAnswer(getCluster, await read('/api/v2/tocsin/cluster', 'fresh=true&replicas=all'));
+    if (answer.alerts !== undefined) return { ...answer, alerts: answer.alerts };
   } catch (error) {
     // Tocsin also answers with 404 if it does not know the tenant, and then does so again below.
     if (!isNotFound(error)) throw error;
