@@ -1,14 +1,33 @@
 /**
  * @module kernel/error-form
  *
- * The one form of errors below `/api/v2/tocsin/`: the problem details of RFC 9457. The APIs of Alertmanager, Grafana
- * and Mimir keep their own forms, and share code with our routes. So errors are converted before they are sent.
+ * The one form of the errors of our own endpoints: the problem details of RFC 9457. The APIs of Alertmanager,
+ * Prometheus, Grafana and Mimir keep their own forms, and share code with our routes. So errors are converted before
+ * they are sent.
  */
 import { AppError } from './errors.ts';
 import type { HttpResponse } from './http.ts';
 
 export const OWN_API_ROOT = '/api/v2/tocsin/';
 export const ERROR_MEDIA_TYPE = 'application/problem+json';
+
+/** Tells whether only Tocsin has this endpoint. The path may begin with a route prefix. */
+export const isOwnApi = (path: string): boolean =>
+  /\/api\/v[12]\/(?:tocsin\/|config\/validate$|openapi\.json$)/.test(path);
+
+/** Returns the JSON Schema of an error, for OpenAPI documents. */
+export function errorSchema(): object {
+  const texts = ['title', 'detail', 'field', 'value', 'expected', 'message'].map(
+    (name) => [name, { type: 'string' }] as const,
+  );
+  return {
+    type: 'object',
+    description:
+      'Problem details (RFC 9457). `value` is the beginning of the wrong value, as JSON. `message` repeats `detail` for older clients.',
+    properties: { status: { type: 'integer' }, ...Object.fromEntries(texts) },
+    required: ['title', 'status', 'detail', 'message'],
+  };
+}
 
 const SHOWN_CHARS_MAX = 100;
 
@@ -41,6 +60,7 @@ const TITLES: Readonly<Record<number, string>> = {
   404: 'Not Found',
   405: 'Method Not Allowed',
   406: 'Not Acceptable',
+  409: 'Conflict',
   413: 'Content Too Large',
   415: 'Unsupported Media Type',
   429: 'Too Many Requests',
@@ -63,10 +83,11 @@ export function inErrorForm<R extends HttpResponse>(response: R, facts: AppError
   const title = TITLES[status] ?? 'Error';
   const detail = errorTextOf(body) || title;
   const { field, value, expected } = facts;
+  const { 'content-type': _, ...otherHeaders } = headers;
   return {
     ...response,
     status,
-    headers: { ...headers, 'Content-Type': ERROR_MEDIA_TYPE },
+    headers: { ...otherHeaders, 'Content-Type': ERROR_MEDIA_TYPE },
     // Consoles and command lines of earlier releases only read `message`.
     body: `${JSON.stringify({ title, status, detail, field, value, expected, message: detail })}\n`,
   };

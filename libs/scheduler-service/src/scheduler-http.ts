@@ -119,7 +119,8 @@ export const schedulerRouteOf: RouteFinder = (request) => router.find(request)?.
 export function schedulerHttp(source: HttpSource): HttpHandler {
   return async (request) => {
     const match = router.find(request);
-    if (match !== undefined) return answered(match, request, source).catch(refusalOf);
+    if (match !== undefined)
+      return answered(match, request, source).catch((cause: unknown) => refusalOf(cause, request));
     const methods = router.methodsOf(request.path);
     if (methods.length === 0) return (await source.ruleApi(request)) ?? text(404, '404 page not found\n');
     return {

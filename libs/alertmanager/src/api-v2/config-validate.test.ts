@@ -142,19 +142,20 @@ describe('validation of a configuration', () => {
 
   it.each([
     ['JSON that is none', '{', 'application/json', 400],
-    ['a list', '[]', 'application/json', 422],
-    ['a text that is a number', '{"config":5}', 'application/json', 422],
-    ['templates that are no list', '{"config":"","templates":{}}', 'application/json', 422],
-    ['a template that is a number', '{"config":"","templates":[5]}', 'application/json', 422],
-    ['a template without a text', '{"config":"","templates":[{"name":"x"}]}', 'application/json', 422],
+    ['a list', '[]', 'application/json', 400],
+    ['a text that is a number', '{"config":5}', 'application/json', 400],
+    ['templates that are no list', '{"config":"","templates":{}}', 'application/json', 400],
+    ['a template that is a number', '{"config":"","templates":[5]}', 'application/json', 400],
+    ['a template without a text', '{"config":"","templates":[{"name":"x"}]}', 'application/json', 400],
     ['a form', 'a', 'application/x-www-form-urlencoded', 415],
     ['a text that is too large', 'x'.repeat(validateBytesMax + 1), 'application/yaml', 413],
   ])('refuses %s', async (_, text, type, status) => {
     const answer = await validate(await started(), text, type);
     expect(answer.status).toBe(status);
     expect(answer.body).toMatchObject({
-      code: expect.any(Number) as number,
-      message: expect.any(String) as string,
+      status,
+      detail: expect.any(String) as string,
+      ...(status !== 415 && { field: expect.any(String) as string, expected: expect.any(String) as string }),
     });
   });
 

@@ -7,9 +7,10 @@
  */
 import type { Configuration, RouteNode } from '@tocsin/alerting';
 import type { ConfigurationLoader, TemplateFile } from '@tocsin/alertmanager-core';
-import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import { readFields, validationRequest } from '@tocsin/api';
+import { AppError, inErrorForm, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
-import { Malformed, malformed, ok } from '../http/answer.ts';
+import { malformed, ok } from '../http/answer.ts';
 import { mediaTypeOf } from '../http/negotiation.ts';
 import { parseJson } from '../http/post-body.ts';
 import type { ValidationTurns } from '../http/validation-turns.ts';
@@ -32,39 +33,16 @@ export async function validateConfiguration(
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const { length } = request.body;
-  if (length > validateBytesMax)
-    return malformed(413, 413, `body of ${length} bytes: at most ${validateBytesMax} are checked`);
-  const { config, templates } = readBody(request);
-  return turns.take(async () => ok(await verdict(judge, config, templates)));
-}
-
-function readBody(request: HttpRequest): {
-  readonly config: string;
-  readonly templates: readonly TemplateFile[];
-} {
+  if (length > validateBytesMax) {
+    const { facts, message } = unexpected('body', `at most ${validateBytesMax} bytes`, length);
+    return inErrorForm(malformed(413, 413, message), facts);
+  }
   const text = bodyText(request);
-  if (mediaTypeOf(request) !== 'application/json') return { config: text, templates: [] };
-  const body = parseJson('configuration', text);
-  const { config, templates = [] } = asObject(body, 'the body');
-  if (typeof config !== 'string') throw new Malformed(422, 602, 'config in body is required');
-  if (!Array.isArray(templates)) throw new Malformed(422, 601, 'templates in body must be of type array');
-  return {
-    config,
-    templates: templates.map((each: unknown, index) => {
-      const { name, text: content } = asObject(each, `templates.${index}`);
-      if (typeof name !== 'string')
-        throw new Malformed(422, 602, `templates.${index}.name in body is required`);
-      if (typeof content !== 'string')
-        throw new Malformed(422, 602, `templates.${index}.text in body is required`);
-      return { name, text: content };
-    }),
-  };
-}
-
-function asObject(value: unknown, what: string): Readonly<Record<string, unknown>> {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value))
-    return value as Readonly<Record<string, unknown>>;
-  throw new Malformed(422, 601, `${what} must be of type object`);
+  const { config, templates } =
+    mediaTypeOf(request) === 'application/json'
+      ? readFields(validationRequest, parseJson('configuration', text))
+      : { config: text, templates: [] };
+  return turns.take(async () => ok(await verdict(judge, config, templates)));
 }
 
 async function verdict(

@@ -8,7 +8,7 @@ import {
   AppError,
   messageOf,
   inErrorForm,
-  OWN_API_ROOT,
+  isOwnApi,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
@@ -79,7 +79,7 @@ export function httpApi(
     }
   };
   const api = (request: HttpRequest, path: string): Answer =>
-    path.startsWith(OWN_API_ROOT) ? ownApi(request, path) : safely(request, () => v2(request, path));
+    isOwnApi(path) ? ownApi(request, path) : safely(request, () => v2(request, path));
   const page = consoleHandler({
     files: consoleFiles,
     api: (request) => api(request, request.path),

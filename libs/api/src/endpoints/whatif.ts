@@ -83,3 +83,9 @@ export const postWhatIf = {
   }),
 } satisfies Endpoint;
 export type WhatIf = TypeOf<typeof postWhatIf.output>;
+
+/** The JSON body of `POST /api/v2/config/validate`, which also takes YAML. */
+export const validationRequest = v.object({
+  config: text,
+  templates: v.optional(v.array(v.object({ name: text, text })), []),
+});

@@ -1,5 +1,5 @@
 /** Generates the OpenAPI document of the rule APIs from their routes. */
-import { describeAccess, SECURITY_SCHEMES } from '@tocsin/kernel';
+import { describeAccess, ERROR_MEDIA_TYPE, errorSchema, isOwnApi, SECURITY_SCHEMES } from '@tocsin/kernel';
 import { errorStatuses } from './route.ts';
 import type { ApiRoute } from './route.ts';
 
@@ -23,6 +23,7 @@ export function openApiDocument(routes: readonly ApiRoute[]): object {
     components: {
       securitySchemes: SECURITY_SCHEMES,
       schemas: {
+        Error: errorSchema(),
         Refusal: {
           type: 'object',
           description: 'The message names the field, what was found and what was expected.',
@@ -46,7 +47,9 @@ function operationOf({ body, headers = {}, id, path, query = {}, status, summary
   });
   const refusal = {
     description: 'The request was rejected; see the message.',
-    content: { 'application/json': { schema: { $ref: '#/components/schemas/Refusal' } } },
+    content: isOwnApi(path)
+      ? { [ERROR_MEDIA_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } }
+      : { 'application/json': { schema: { $ref: '#/components/schemas/Refusal' } } },
   };
   return {
     operationId: id,

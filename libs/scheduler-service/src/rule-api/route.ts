@@ -2,12 +2,12 @@
  * @module scheduler-service/rule-api/route
  *
  * Common parts of the APIs for rules: routes with their OpenAPI descriptions, parsed requests, and answers.
- * Errors contain the fields of both Prometheus and Grafana.
+ * Errors contain the fields of both Prometheus and Grafana, except those of our own endpoints.
  */
-import { AppError, BODY_BYTES, messageOf } from '@tocsin/kernel';
+import { AppError, BODY_BYTES, inErrorForm, isOwnApi, messageOf } from '@tocsin/kernel';
 import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
-import type { DocNode, ReadDocument, YamlValue } from '@tocsin/settings';
+import type { DocNode, Mistake, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import type { LabelTest } from '../access/visible-rules.ts';
@@ -132,7 +132,7 @@ export class ApiCall {
     try {
       return documentOf(JSON.parse(text));
     } catch (cause) {
-      throw AppError.invalid(`body: ${messageOf(cause)}`);
+      throw AppError.invalid(`body: ${messageOf(cause)}`, { field: 'body', expected: 'JSON' });
     }
   }
 
@@ -172,13 +172,24 @@ export function responseOf(route: ApiRoute, answer: Answer): HttpResponse {
 }
 
 /** Rethrows unexpected errors. */
-export function refusalOf(cause: unknown): HttpResponse {
+export function refusalOf(cause: unknown, { path }: HttpRequest): HttpResponse {
   if (!(cause instanceof AppError)) throw cause;
   const [status, errorType] = STATUSES[cause.code] ?? [500, 'server_error'];
   const { message } = cause;
-  return {
+  const response = {
     status,
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ status: 'error', errorType, error: message, message }),
+  };
+  return isOwnApi(path) ? inErrorForm(response, factsOf(cause)) : response;
+}
+
+/** The error of a document lists all wrong fields. Problem details name the first one. */
+function factsOf({ facts }: AppError): AppError['facts'] {
+  const [first] = (facts['mistakes'] ?? []) as readonly Partial<Mistake>[];
+  if (first?.message === undefined) return facts;
+  return {
+    field: first.path || 'body',
+    expected: /^expected (.*?)(?:, found .*)?$/s.exec(first.message)?.[1],
   };
 }

@@ -86,7 +86,7 @@ export async function answerRuleApi(
   try {
     return await guarded(route, request, answer, deps.settings.tenant);
   } catch (cause) {
-    return refusalOf(cause);
+    return refusalOf(cause, request);
   }
 }
 

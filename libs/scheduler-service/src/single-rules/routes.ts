@@ -6,7 +6,7 @@
  *
  * Why: docs/adr/0085-rules-in-the-console.md
  */
-import { AppError, BODY_BYTES } from '@tocsin/kernel';
+import { BODY_BYTES, unexpected } from '@tocsin/kernel';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { changing, type ApiCall, type ApiRoute } from '../rule-api/route.ts';
 import { requireRule } from './find-rule.ts';
@@ -97,7 +97,5 @@ function rangeMsOf(call: ApiCall): number {
   const text = call.query('minutes') || '60';
   const minutes = Number(text);
   if (Number.isInteger(minutes) && minutes >= 1 && minutes <= MINUTES_MAX) return minutes * 60_000;
-  throw AppError.invalid(
-    `minutes: expected a whole number from 1 to ${MINUTES_MAX}, found ${JSON.stringify(text.slice(0, 64))}`,
-  );
+  throw unexpected('minutes', `a whole number from 1 to ${MINUTES_MAX}`, text);
 }

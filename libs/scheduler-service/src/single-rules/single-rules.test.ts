@@ -182,3 +182,40 @@ it('names the file of a rule that cannot be changed here', async () => {
     '409 rule "Filed" comes from rules.yml and can only be changed there',
   );
 });
+
+it.each([
+  [
+    'GET',
+    '/chart',
+    '',
+    { field: 'minutes', value: '"0"', expected: expect.stringContaining('a whole number') as string },
+  ],
+  ['PATCH', '', '{"for":[]}', { field: 'for', expected: 'a string' }],
+  ['PATCH', '', '{', { field: 'body', expected: 'JSON' }],
+])('refuses %s with problem details that name the field (%#)', async (method, below, body, facts) => {
+  const answer = await scheduler.http({
+    method,
+    path: (await pathOf('Hot')) + below,
+    query: [['minutes', '0']],
+    headers: { 'content-type': 'application/json' },
+    body: encodeUtf8(body),
+  });
+  expect(answer.headers).toEqual({ 'Content-Type': 'application/problem+json' });
+  expect(JSON.parse(answer.body as string)).toMatchObject({ title: 'Bad Request', status: 400, ...facts });
+});
+
+it('keeps the errors of the APIs of Prometheus and Grafana', async () => {
+  const answer = await scheduler.http({
+    method: 'POST',
+    path: GROUPS,
+    query: [],
+    headers: {},
+    body: encodeUtf8('5'),
+  });
+  expect(Object.keys(JSON.parse(answer.body as string) as object)).toEqual([
+    'status',
+    'errorType',
+    'error',
+    'message',
+  ]);
+});

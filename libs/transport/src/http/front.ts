@@ -21,7 +21,7 @@ import {
   isSignedIn,
   unnamed,
   inErrorForm,
-  OWN_API_ROOT,
+  isOwnApi,
   type Claim,
   type HttpHandler,
   type HttpRequest,
@@ -399,7 +399,9 @@ export class Front {
     const isBug = !(thrown instanceof AppError);
     if (isBug) this.#report(exchange.wire, thrown);
     if (exchange.wire.isHeadSent) return;
-    const answer = isBug ? plain(500, 'internal error\n') : answerOf(thrown);
+    const answer = isBug
+      ? plain(500, 'internal error\n')
+      : inFormOf(exchange.wire, answerOf(thrown), thrown.facts);
     this.#send(exchange, answer.status, answer.headers, answer.body);
   }
 
@@ -512,10 +514,8 @@ const plain = (status: number, body: string, more: HttpResponse['headers'] = {})
 type WholeResponse = HttpResponse & { readonly body: string | Uint8Array };
 
 /** Errors of the server itself, and of the console service, have the same form as those of the routes. */
-const inFormOf = ({ url }: Wire, response: WholeResponse): WholeResponse =>
-  response.status >= 400 && url.split('?', 1)[0]?.includes(OWN_API_ROOT) === true
-    ? inErrorForm(response)
-    : response;
+const inFormOf = ({ url }: Wire, response: WholeResponse, facts?: AppError['facts']): WholeResponse =>
+  response.status >= 400 && isOwnApi(url.split('?', 1)[0] ?? '') ? inErrorForm(response, facts) : response;
 
 const answerOf = ({ code, message }: AppError): RouteResponse =>
   plain(

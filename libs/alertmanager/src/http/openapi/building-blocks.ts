@@ -33,7 +33,6 @@ export const nothing = (description: string): ResponseDoc => ({ description });
 
 export const refused: ResponseDoc = good('Refused; the text says which field and why.', ref('Refusal'));
 export const malformed: ResponseDoc = good('The body does not fit the schema.', ref('Malformed'));
-export const tooMany: ResponseDoc = good('A limit is reached; try again later.', ref('Refusal'));
 /** The error is an object if the body cannot be parsed, and a string if it was refused. */
 export const badBody: ResponseDoc = {
   description: 'The body cannot be parsed, or was refused.',

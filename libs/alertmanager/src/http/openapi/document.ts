@@ -1,6 +1,13 @@
 /** `/api/v2/openapi.json`. Upstream does not serve a description of its API. */
-import { jsonSchemaOf, operationOf, shownAlert, shownSilence } from '@tocsin/api';
-import { assert, describeAccess, ERROR_MEDIA_TYPE, OWN_API_ROOT, SECURITY_SCHEMES } from '@tocsin/kernel';
+import { jsonSchemaOf, operationOf, shownAlert, shownSilence, validationRequest } from '@tocsin/api';
+import {
+  assert,
+  describeAccess,
+  ERROR_MEDIA_TYPE,
+  errorSchema,
+  isOwnApi,
+  SECURITY_SCHEMES,
+} from '@tocsin/kernel';
 import type { V2Route } from '../route.ts';
 import { ref } from './building-blocks.ts';
 import { operations } from './operations.ts';
@@ -10,7 +17,7 @@ interface Described {
   readonly responses: Readonly<Record<string, object>>;
 }
 
-/** Below `tocsin/` all errors have one form, whichever the description of an operation names. */
+/** The errors of our own endpoints have one form, whichever the description of an operation names. */
 function withOwnErrors(operation: Described): Described {
   const content = { [ERROR_MEDIA_TYPE]: { schema: ref('Error') } };
   const responses = Object.entries(operation.responses).map(
@@ -26,7 +33,7 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
     const operation = route.endpoint ? operationOf(route.endpoint) : operations[path]?.[route.method];
     assert(operation !== undefined, `${route.method} ${route.path} has no description`);
     (paths[`/${path}`] ??= {})[route.method.toLowerCase()] = {
-      ...(route.path.startsWith(OWN_API_ROOT) ? withOwnErrors(operation) : operation),
+      ...(isOwnApi(route.path) ? withOwnErrors(operation) : operation),
       ...describeAccess(route),
     };
   }
@@ -46,6 +53,8 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
       securitySchemes: SECURITY_SCHEMES,
       schemas: {
         ...schemas,
+        Error: errorSchema(),
+        ValidationRequest: jsonSchemaOf(validationRequest),
         Alert: jsonSchemaOf(shownAlert),
         Silence: jsonSchemaOf(shownSilence),
         RefusalOrMalformed: {

@@ -15,7 +15,6 @@ import {
   nothing,
   ref,
   refused,
-  tooMany,
 } from './building-blocks.ts';
 import type { Operation } from './types.ts';
 
@@ -163,11 +162,10 @@ export const operations: Readonly<Record<string, Readonly<Record<string, Operati
       },
       responses: {
         200: good('The verdict, good or bad.', ref('Validation')),
-        400: good('The JSON cannot be parsed.', ref('Malformed')),
-        413: good('Larger than is checked.', ref('Malformed')),
+        400: nothing('The JSON body is invalid.'),
+        413: nothing('The body is too large to be checked.'),
         415: badType,
-        422: malformed,
-        503: tooMany,
+        503: nothing('Too many checks are waiting; try again later.'),
       },
     },
   },

@@ -4,11 +4,6 @@ import type { Schema } from './types.ts';
 
 export const schemas: Readonly<Record<string, Schema>> = {
   LabelSet: { type: 'object', additionalProperties: text },
-  Error: object(
-    { title: text, status: count, detail: text, field: text, value: text, expected: text, message: text },
-    ['field', 'value', 'expected'],
-    'Problem details (RFC 9457). `value` is the beginning of the wrong value, as JSON. `message` repeats `detail` for older clients.',
-  ),
   Refusal: { type: 'string', description: 'What the handler refuses, in words.' },
   Malformed: object(
     { code: { type: 'integer' }, message: text },
@@ -67,7 +62,6 @@ export const schemas: Readonly<Record<string, Schema>> = {
       goVersion: text,
     }),
   }),
-  ValidationRequest: object({ config: text, templates: listOf(object({ name: text, text })) }, ['templates']),
   Validation: object(
     {
       valid: flag,
