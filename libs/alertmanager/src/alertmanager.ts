@@ -17,8 +17,7 @@ import type { ConsoleFiles } from './console/console.ts';
 import type { Feature, RouteDeps } from './feature.ts';
 import { featuresOf, type FeatureParts } from './features.ts';
 import { httpApi } from './http/http-api.ts';
-import { peerAnswers } from './http/peer-answers.ts';
-import { withPeerMethods } from './http/peer-methods.ts';
+import { peerAnswers } from './http/peers.ts';
 import { tenantOfRequest } from './http/tenant-of-request.ts';
 import { tracedHttp } from './http/traced-http.ts';
 import { ValidationTurns } from './http/validation-turns.ts';
@@ -58,8 +57,8 @@ export async function startAlertmanager(
     factsOf: (context) => features.reduce((all, { facts }) => ({ ...all, ...facts?.(context) }), {}),
   };
   const { http, routeOf } = httpApi(deps, features, consoleFiles);
-  const methods = features.flatMap((each) => each.peerMethods?.(deps) ?? []);
-  peerRequests.answer = withPeerMethods(core.tenantOf, methods, peerAnswers(http));
+  const methods = features.flatMap((each) => each.peerMethods?.(deps, http) ?? []);
+  peerRequests.answer = peerAnswers(core.tenantOf, methods);
   return {
     ...core,
     get isReady(): boolean {

@@ -1,7 +1,7 @@
 import type { CoreFeature } from '@tocsin/alertmanager-core';
-import type { SharedEdits } from '@tocsin/kernel';
+import type { HttpHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf } from './explain/context.ts';
-import type { BoundMethod } from './http/peer-methods.ts';
+import type { BoundMethod } from './http/peers.ts';
 import type { HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
 
 /** A feature with what it adds to the HTTP API. The functions are called once, after the start of the core. */
@@ -9,7 +9,8 @@ export interface Feature extends CoreFeature {
   readonly routes?: (deps: RouteDeps) => readonly V2Route[];
   /** Routes outside of `/api/v2/`. */
   readonly otherRoutes?: (deps: RouteDeps) => readonly OtherRoute[];
-  readonly peerMethods?: (deps: RouteDeps) => readonly BoundMethod[];
+  /** What other replicas may call. `http` answers the requests of this replica. */
+  readonly peerMethods?: (deps: RouteDeps, http: HttpHandler) => readonly BoundMethod[];
   /** Texts that people edit. Answers report which version of them this replica has. */
   readonly edits?: readonly (SharedEdits | undefined)[];
   /** What the feature adds to the explanation of an alert. */

@@ -29,18 +29,21 @@ export function pathOf<E extends Endpoint>(endpoint: E, given: Arguments<E>): st
   return query.length === 0 ? path : `${path}?${query.join('&')}`;
 }
 
-/**
- * Returns the parsed JSON unchanged, with the fields that only newer releases know. Throws AppError `unavailable` if it
- * does not fit the declaration.
- */
-export function checkedAnswer<E extends Endpoint>(endpoint: E, answer: unknown): Output<E> {
-  const { method, output = v.unknown(), path } = endpoint as Endpoint;
+/** Throws AppError `unavailable` if the parsed JSON of an answer does not fit the schema. It may have further fields. */
+export function checkAnswer(request: string, output: Endpoint['output'], answer: unknown): void {
+  if (output === undefined) return;
   const [issue] = v.safeParse(output, answer, { abortEarly: true }).issues ?? [];
-  if (issue === undefined) return answer as Output<E>;
+  if (issue === undefined) return;
   const reason = errorOf(output, issue).message;
-  throw new AppError('unavailable', `cannot read the answer to ${method} ${path}: ${reason}`, {
+  throw new AppError('unavailable', `cannot read the answer to ${request}: ${reason}`, {
     facts: { isAnswer: true },
   });
+}
+
+/** Returns the answer unchanged, with the fields that only newer releases know. Throws like `checkAnswer`. */
+export function checkedAnswer<E extends Endpoint>({ method, output, path }: E, answer: unknown): Output<E> {
+  checkAnswer(`${method} ${path}`, output, answer);
+  return answer as Output<E>;
 }
 
 /** Returns undefined where `checkedAnswer` throws. */

@@ -35,6 +35,7 @@ interface PeerResponses {
 interface Awaited {
   readonly answers: Map<string, unknown>;
   readonly open: Set<string>;
+  readonly check: ((answer: unknown) => void) | undefined;
   readonly done: () => void;
 }
 
@@ -49,8 +50,8 @@ export class PeerRequests {
     this.#deps = deps;
   }
 
-  /** `request` is a text that `answer` of the other replicas understands. */
-  async ask(tenant: string, request: string): Promise<PeerResponses> {
+  /** `answer` of the other replicas gets `request`. A replica counts as missing if `check` throws for its answer. */
+  async ask(tenant: string, request: string, check?: (answer: unknown) => void): Promise<PeerResponses> {
     const others = this.#deps.cluster.view().members.filter(({ isSelf }) => !isSelf);
     const asked = others.filter(({ exchangesAlerts, isAbsent }) => exchangesAlerts === true && !isAbsent);
     const answers = new Map<string, unknown>();
@@ -58,7 +59,7 @@ export class PeerRequests {
     if (asked.length > 0) {
       let cancel: Cancel = () => undefined;
       await new Promise<void>((done) => {
-        this.#awaited.set(id, { answers, open: new Set(asked.map(({ name }) => name)), done });
+        this.#awaited.set(id, { answers, open: new Set(asked.map(({ name }) => name)), check, done });
         cancel = this.#deps.timers.after(ANSWER_MS, done);
         for (const { name } of asked) this.#deps.send(name, { type: 'request', id, tenant, request });
       });
@@ -84,7 +85,9 @@ export class PeerRequests {
     const awaited = this.#awaited.get(answerTo);
     if (awaited?.open.delete(peer) !== true) return;
     try {
-      awaited.answers.set(peer, JSON.parse(text));
+      const answer: unknown = JSON.parse(text);
+      awaited.check?.(answer);
+      awaited.answers.set(peer, answer);
     } catch (cause) {
       this.#deps.logger.debug('Another replica sent an invalid answer', { peer, err: messageOf(cause) });
     }

@@ -8,12 +8,12 @@ import type {
   ReplicaNames,
   PeerRequests,
 } from '@tocsin/alertmanager-core';
-import type { getCluster, ReplicaDetails, ShownCluster } from '@tocsin/api';
+import { replicaDescription, type getCluster, type ReplicaDetails, type ShownCluster } from '@tocsin/api';
 import { findingsOf, type ClusterReport } from '@tocsin/cluster';
 import { hasEverywhere, withTimeout, type WallMs } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
-import { callOthers, type PeerMethod } from '../http/peer-methods.ts';
+import { callOthers, type PeerMethod } from '../http/peers.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ClusterCheck } from './cluster-check.ts';
 import { messageCounts } from './message-counts.ts';
@@ -37,6 +37,7 @@ export const describeReplica: PeerMethod<
   { report: ClusterReport; details: ReplicaDetails }
 > = {
   name: 'cluster/describe',
+  output: replicaDescription,
   async answer(tenant, input, deps) {
     const { clusterCheck, parts, startedAt } = deps;
     const [report, messages] = await Promise.all([
@@ -83,7 +84,7 @@ export async function shownCluster(
   const [report, others] = await Promise.all([
     deps.clusterCheck.report(isFresh),
     input.replicas === 'all'
-      ? callOthers(deps.peerRequests, tenant, describeReplica, { isFresh })
+      ? callOthers(deps.peerRequests, tenant.tenant, describeReplica, { isFresh })
       : undefined,
   ]);
   const own = visible(report);

@@ -2,7 +2,7 @@
 import { deleteMissingMember, getCluster } from '@tocsin/api';
 import type { Feature } from '../feature.ts';
 import { handle } from '../http/handle.ts';
-import { bound } from '../http/peer-methods.ts';
+import { bound } from '../http/peers.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { describeReplica, shownCluster } from './cluster-api.ts';
 import { ClusterCheck } from './cluster-check.ts';

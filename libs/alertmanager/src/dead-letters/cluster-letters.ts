@@ -9,10 +9,11 @@ import {
   type PeerRequests,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
+import { storedLetters } from '@tocsin/api';
 import { AppError, isInScope, type LabelScope, type HttpRequest } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { callOthers, type PeerMethod } from '../http/peer-methods.ts';
+import { callOthers, type PeerMethod } from '../http/peers.ts';
 import type { Letter } from './dead-letter.ts';
 import { deadLettersOf } from './dead-letters.ts';
 
@@ -80,6 +81,7 @@ function shortened(letter: Letter, count: number): Letter {
 /** `next` is the last ID of the page if there are more letters. */
 export const searchLetters: PeerMethod<unknown, Search, { letters: readonly Letter[]; next?: string }> = {
   name: 'deadletters/search',
+  output: storedLetters,
   async answer(tenant, { after, groupKey, id, scope }) {
     const matchers = scope?.map((list) => list.map((text) => parseMatcher(text, 'fallback').matcher));
     const found = (await ownLetters(tenant, matchers, { id, groupKey })).filter(
@@ -178,7 +180,7 @@ export class ClusterLetters {
     input: Input,
   ): Promise<readonly Output[]> {
     if (this.#peers === undefined) return [];
-    const { answers, missing } = await callOthers(this.#peers, this.#tenant, method, input);
+    const { answers, missing } = await callOthers(this.#peers, this.#tenant.tenant, method, input);
     for (const name of missing) this.missing.add(name);
     return answers;
   }

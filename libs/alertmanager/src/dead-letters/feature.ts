@@ -3,7 +3,7 @@ import { deleteDeadLetter, getDeadLetters, replayDeadLetter } from '@tocsin/api'
 import { handle } from '../http/handle.ts';
 import { deleteLetter, listLetters, replayLetter } from './dead-letters-api.ts';
 import type { Feature } from '../feature.ts';
-import { bound } from '../http/peer-methods.ts';
+import { bound } from '../http/peers.ts';
 import { dropLetter, searchLetters } from './cluster-letters.ts';
 import { deadLetterMetrics } from './dead-letter-metrics.ts';
 import { letterAlertsMax } from './dead-letter.ts';

@@ -5,7 +5,7 @@ import { AppError, isInScope } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import type { Call } from '../http/handle.ts';
-import { askOthers, isFromPeer } from '../http/peer-answers.ts';
+import { askOthers, isFromPeer } from '../http/peers.ts';
 import { explain, type ExplainDeps } from './explain.ts';
 import { withReplicaNames } from './with-replica-names.ts';
 

@@ -2,6 +2,7 @@
 import { getExplanation, getPreview } from '@tocsin/api';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { handle } from '../http/handle.ts';
+import { bound, methodOf } from '../http/peers.ts';
 import { explainWithPeers } from './explain-with-peers.ts';
 import { preview } from './preview.ts';
 import type { Feature } from '../feature.ts';
@@ -12,4 +13,5 @@ export const explain: Feature = {
     handle(getExplanation, (call) => explainWithPeers(deps, call)),
     handle(getPreview, (call) => withHiddenInhibitors(call.request.scope, preview(deps.parts, call))),
   ],
+  peerMethods: (_, http) => [bound(methodOf(getExplanation), http)],
 };

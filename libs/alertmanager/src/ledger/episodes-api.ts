@@ -23,7 +23,7 @@ import { LabelSet, type Fingerprint } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { iso, plain } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
-import { askOthers, isFromPeer } from '../http/peer-answers.ts';
+import { askOthers, isFromPeer } from '../http/peers.ts';
 import { parseFilter, timeOf } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { histories } from './ledger.ts';

@@ -2,6 +2,7 @@
 import { getEpisodes, getNotifications, getReceiversHealth } from '@tocsin/api';
 import type { Feature } from '../feature.ts';
 import { handle } from '../http/handle.ts';
+import { bound, methodOf } from '../http/peers.ts';
 import { episodePage } from './episodes-api.ts';
 import { histories, type Ledger } from './ledger.ts';
 import { notificationPage } from './notifications-api.ts';
@@ -35,4 +36,6 @@ export const ledger = (attempts: Ledger): Feature => ({
     handle(getReceiversHealth, (call) => receiversHealth(deps, call)),
     handle(getNotifications, (call) => notificationPage({ ...deps, ledger: attempts }, call)),
   ],
+  peerMethods: (_, http) =>
+    [getEpisodes, getReceiversHealth, getNotifications].map((each) => bound(methodOf(each), http)),
 });

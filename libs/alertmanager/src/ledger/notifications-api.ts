@@ -15,7 +15,7 @@ import {
 import { AppError, type LabelScope, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, type Tenant } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
-import { askOthers, isFromPeer, type OtherReplicas } from '../http/peer-answers.ts';
+import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
 import { timeOf } from '../http/query.ts';
 import type { Ledger } from './ledger.ts';
 import { onlyLogged, wantedEntries } from './logged-notifications.ts';

@@ -7,7 +7,7 @@ import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@
 import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
-import { askOthers } from '../http/peer-answers.ts';
+import { askOthers } from '../http/peers.ts';
 import { lastDeliveries, lastUnconfirmed } from '../receiver-checks/last-deliveries.ts';
 import { histories } from './ledger.ts';
 

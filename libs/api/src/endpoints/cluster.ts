@@ -146,6 +146,9 @@ const details = v.object({
 });
 export type ReplicaDetails = TypeOf<typeof details>;
 
+/** What a replica answers when another one asks for its report. */
+export const replicaDescription = v.object({ report, details });
+
 export const getCluster = {
   ...reading,
   id: 'getCluster',

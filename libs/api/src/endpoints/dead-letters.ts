@@ -90,3 +90,24 @@ export const replayDeadLetter = {
   errors: { 404: UNKNOWN },
 } satisfies Endpoint;
 export type ResendOutcome = TypeOf<typeof replayDeadLetter.output>;
+
+const pairs = v.array(v.object({ name: text, value: text }));
+
+/** Replicas send each other their letters as they are stored. These are the fields by which they are merged and shown. */
+export const storedLetters = v.object({
+  letters: v.array(
+    v.object({
+      id: text,
+      state: text,
+      groupKey: text,
+      receiver: v.object({ groupName: text, integration: text, index: count }),
+      since: v.number(),
+      lastAt: v.number(),
+      payload: v.object({
+        groupLabels: pairs,
+        alerts: v.array(v.object({ labels: pairs, annotations: pairs })),
+      }),
+    }),
+  ),
+  next: v.optional(text),
+});
