@@ -1,8 +1,7 @@
 /** People read host names instead of the generated IDs of replicas. */
-import type { WholeCluster } from '@tocsin/alertmanager';
 import { MemoryLedger } from '@tocsin/alertmanager/testing';
-import type { Explanation, NotificationPage } from '@tocsin/api';
-import { reportedNames } from '@tocsin/cluster';
+import type { Explanation, NotificationPage, ShownCluster } from '@tocsin/api';
+import { reportedNames, type ClusterReport } from '@tocsin/cluster';
 import type { HttpRequest } from '@tocsin/kernel';
 import { expect, it } from 'vitest';
 import { withCluster, type TestCluster } from './world/test-cluster.ts';
@@ -64,7 +63,7 @@ it('shows host names in explanations, notifications and the report of the cluste
     const sent = await read<NotificationPage>(cluster, 'notifications', [['replica', 'ash']]);
     expect(sent.notifications).toMatchObject([{ deliveredBy: ['ash'] }]);
     const details = await read(cluster, 'notifications', [['id', sent.notifications[0]?.id ?? '']]);
-    const whole = await read<WholeCluster>(cluster, 'cluster', [['replicas', 'all']]);
+    const whole = await read<ShownCluster>(cluster, 'cluster', [['replicas', 'all']]);
     expect(whole.members.map(({ name }) => name)).toEqual(['ash', 'birch', 'cedar']);
     expect(JSON.stringify([explanation, sent, details, whole])).not.toMatch(/f13b|01JD/);
     const byId = await read<NotificationPage>(cluster, 'notifications', [['replica', uuid(0)]]);
@@ -103,9 +102,9 @@ it('names a replica that has restarted and is gone, also after a restart of the 
       expect(JSON.stringify(explanation)).not.toMatch(/f13b|01JD/);
       const sent = await read<NotificationPage>(cluster, 'notifications');
       expect(sent.notifications[0]?.deliveredBy).toEqual(['ash']);
-      expect((await read<WholeCluster>(cluster, 'cluster')).missingMembers).toMatchObject([{ name: 'ash' }]);
+      expect((await read<ShownCluster>(cluster, 'cluster')).missingMembers).toMatchObject([{ name: 'ash' }]);
       await cluster.answer(cluster.at(1).delete('/api/v2/tocsin/cluster/missing?name=ash'));
-      expect((await read<WholeCluster>(cluster, 'cluster')).missingMembers).toBeUndefined();
+      expect((await read<ShownCluster>(cluster, 'cluster')).missingMembers).toBeUndefined();
     },
     true,
   ));
@@ -119,7 +118,7 @@ it('keeps IDs in labels, for other replicas, for tocsin doctor, and if a replica
       ['replicas', 'own'],
     ]);
     expect(forPeers.replica).toBe(uuid(1));
-    const fresh = await read<WholeCluster>(cluster, 'cluster', [
+    const fresh = await read<ClusterReport>(cluster, 'cluster', [
       ['fresh', 'true'],
       ['replicas', 'all'],
     ]);

@@ -3,8 +3,7 @@
  *
  * Method: three complete alertmanagers without a database in the virtual world.
  */
-import type { WholeCluster } from '@tocsin/alertmanager';
-import type { DeadLetterSummary } from '@tocsin/api';
+import type { DeadLetterSummary, ShownCluster } from '@tocsin/api';
 import { expect, it } from 'vitest';
 import { withCluster, type TestCluster } from './world/test-cluster.ts';
 
@@ -12,7 +11,7 @@ const API = '/api/v2/tocsin';
 const read = async <T>(cluster: TestCluster, index: number, path: string): Promise<T> =>
   (await cluster.answer(cluster.at(index).get(`${API}/${path}`, [['replicas', 'all']]))) as T;
 const missingAt = async (cluster: TestCluster, index: number): Promise<readonly string[]> =>
-  (await read<WholeCluster>(cluster, index, 'cluster')).missingMembers?.map(({ name }) => name) ?? [];
+  (await read<ShownCluster>(cluster, index, 'cluster')).missingMembers?.map(({ name }) => name) ?? [];
 
 it('reports a member as missing until it is dismissed, also after restarts of the others', () =>
   withCluster({}, async (cluster) => {

@@ -2,13 +2,13 @@
  * Calls every route of every router as different people. A new route is included by itself. All data of the team
  * `web` contains the word "hush", which a member of the team `db` must never get to see.
  */
+import type { SentNotification } from '@tocsin/api';
 import { setImmediate } from 'node:timers/promises';
 import { RIGHTS_OF, ROLES, Router, unnamed, type Identity, type Route } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { NotificationDetails } from '../ledger/notifications-api.ts';
 import { callersOf, type Ask } from '../testing/callers.ts';
 import { HOUR, MINUTE, TestAlertmanager } from '../testing/test-alertmanager.ts';
 
@@ -230,16 +230,16 @@ it('shows a limited caller the own alerts, and that another one inhibits them', 
 
 it('lists shared notifications without their message, also after the alerts were deleted', async () => {
   await alertmanager.run(3 * HOUR);
-  const read = async (query: string): Promise<readonly NotificationDetails[]> =>
+  const read = async (query: string): Promise<readonly SentNotification[]> =>
     (
       JSON.parse((await ask(limited, `GET ${OWN}/notifications?${query}`)).text) as {
-        notifications: NotificationDetails[];
+        notifications: SentNotification[];
       }
     ).notifications;
   const hasMessage: Record<string, boolean> = {};
   // The oldest notification of each group comes last. It was sent before the silence began.
   for (const { groupLabels, id } of await read(''))
-    hasMessage[groupLabels['alertname'] ?? ''] = (await read(`id=${id}`))[0]?.messages.length !== 0;
+    hasMessage[groupLabels['alertname'] ?? ''] = (await read(`id=${id}`))[0]?.messages?.length !== 0;
   expect(hasMessage).toMatchObject({ Full: true, Shared: false });
   expect(hasMessage).not.toHaveProperty('hush');
 });

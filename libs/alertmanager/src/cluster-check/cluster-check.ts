@@ -10,6 +10,7 @@ import {
   type AlertmanagerCore,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
+import type { ReplicaDetails } from '@tocsin/api';
 import {
   checkNames,
   findingsOf,
@@ -43,11 +44,7 @@ import { SignsOfLife } from './signs-of-life.ts';
 import { countLetters, tenantReport, type CheckedTenant, type LetterCounts } from './tenant-reports.ts';
 
 /** What a replica knows about the processes that it talks to. */
-export interface Connections {
-  readonly propagation: PropagationHistory['minutes'];
-  readonly schedulers: ReturnType<SeenSchedulers['list']>;
-  readonly receivers: readonly { readonly address: string; readonly isUnreachable: boolean }[];
-}
+type Connections = Pick<ReplicaDetails, 'propagation' | 'schedulers' | 'receivers'>;
 
 const FIRST_CHECK_MS = 5_000;
 const INTERVAL_MS = 15_000;

@@ -10,11 +10,11 @@ import { checkAnswer, queryOf, type Arguments, type Endpoint, type Output } from
 import { AppError, OWN_API_ROOT, type HttpHandler, type HttpRequest } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 
-export interface PeerMethod<Deps, Input, Output> {
+export interface PeerMethod<Deps, Input, Answer> {
   readonly name: string;
   /** The schema of its answers. Every method may also answer null, which means that the replica has nothing. */
   readonly output?: Endpoint['output'];
-  readonly answer: (tenant: TenantAlertmanager, input: Input, deps: Deps) => Promise<Output>;
+  readonly answer: (tenant: TenantAlertmanager, input: Input, deps: Deps) => Promise<Answer>;
 }
 
 export interface OtherReplicas<T> {
@@ -24,18 +24,18 @@ export interface OtherReplicas<T> {
   readonly missing: readonly string[];
 }
 
-export async function callOthers<Input, Output>(
+export async function callOthers<Input, Answer>(
   peers: PeerRequests,
   tenant: Tenant,
-  { name, output }: PeerMethod<never, Input, Output>,
+  { name, output }: PeerMethod<never, Input, Answer>,
   input: Input,
-): Promise<OtherReplicas<NonNullable<Output>>> {
+): Promise<OtherReplicas<NonNullable<Answer>>> {
   // Earlier releases read `path` and `query` if the method is an endpoint.
   const request = JSON.stringify({ call: name, input, path: name, query: input });
   const { answers, missing } = await peers.ask(tenant, request, (answer) => {
     if (answer !== null) checkAnswer(name, output, answer);
   });
-  return { answers: [...answers.values()].filter((each) => each !== null) as NonNullable<Output>[], missing };
+  return { answers: [...answers.values()].filter((each) => each !== null) as NonNullable<Answer>[], missing };
 }
 
 /** A method with its dependencies. */

@@ -1,8 +1,7 @@
-import type { NotificationPage } from '@tocsin/api';
+import type { NotificationPage, SentNotification } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
-import type { NotificationDetails } from './notifications-api.ts';
 
 const PATH = '/api/v2/tocsin/notifications';
 
@@ -53,8 +52,8 @@ describe('the list of sent notifications', () => {
       },
     ]);
     const { body } = await alertmanager.request('GET', `${PATH}?id=${notifications[0]?.id ?? ''}`);
-    const [whole] = (body as NotificationPage).notifications as readonly NotificationDetails[];
-    expect(whole?.messages.map(({ text }) => text)).toEqual(['{"text":"Down"}']);
+    const [whole] = (body as NotificationPage).notifications as readonly SentNotification[];
+    expect(whole?.messages?.map(({ text }) => text)).toEqual(['{"text":"Down"}']);
   });
 
   it('is filtered by labels of alerts that ended long ago', async () => {
