@@ -16,8 +16,7 @@ import {
   Lifecycle,
   loopback,
   messageOf,
-  type AuditStore,
-  type LedgerStore,
+  type AppendOnlyStore,
   type Logger,
   type Meter,
   type RpcLink,
@@ -60,7 +59,7 @@ import {
 } from '@tocsin/runtime';
 import {
   databaseWithFiles,
-  fileLedgerStore,
+  fileAppendOnlyStore,
   fileStateStore,
   localCopy,
   type PostgresOptions,
@@ -135,7 +134,7 @@ async function main(): Promise<void> {
       : await openDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
   const trail = new AuditTrail({
     replica,
-    store: database?.audit,
+    store: database?.past,
     clock,
     timers,
     random,
@@ -200,7 +199,7 @@ async function main(): Promise<void> {
       prepareTracing: (section) => tracing.prepare(section),
       store,
       alertMemory,
-      ledger: database?.ledger ?? fileLedgerStore(join(values.storagePath, 'ledger')),
+      ledger: database?.past ?? fileAppendOnlyStore(join(values.storagePath, 'ledger')),
       isStoreShared: database !== undefined,
       ...editStorage(values, database?.rules),
       cluster,
@@ -303,22 +302,15 @@ const loadGrpc = (): Promise<typeof grpc> => import('./lazy/grpc.ts');
 async function openDatabase(options: PostgresOptions): Promise<{
   readonly state: StateStore;
   readonly rules: RuleStore;
-  readonly ledger: LedgerStore;
-  readonly audit: AuditStore;
+  readonly past: AppendOnlyStore;
 }> {
-  const {
-    PostgresDatabase,
-    postgresAuditStoreOn,
-    postgresLedgerStoreOn,
-    postgresRuleStoreOn,
-    postgresStateStoreOn,
-  } = await import('./lazy/postgres.ts');
+  const { PostgresDatabase, postgresAppendOnlyStoreOn, postgresRuleStoreOn, postgresStateStoreOn } =
+    await import('./lazy/postgres.ts');
   const database = new PostgresDatabase(options);
   return {
     state: postgresStateStoreOn(database),
     rules: postgresRuleStoreOn(database, options.random),
-    audit: postgresAuditStoreOn(database),
-    ledger: postgresLedgerStoreOn(database),
+    past: postgresAppendOnlyStoreOn(database),
   };
 }
 

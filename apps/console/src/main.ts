@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { startConsoleService } from '@tocsin/console-service';
-import { AppError, AuditTrail, Lifecycle, messageOf, type AuditStore } from '@tocsin/kernel';
+import { AppError, AuditTrail, Lifecycle, messageOf, type AuditRecord } from '@tocsin/kernel';
 import {
   auditLogger,
   build,
@@ -71,8 +71,9 @@ async function main(): Promise<void> {
 
   const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
   const reading = { readFile: readTextFile, readDocument: readYaml, ...seams };
-  const append: AuditStore['append'] = (records) => access.forwardRecords(service.http, records);
-  const trail = new AuditTrail({ replica, store: { append }, ...seams, logger: auditLogger(values) });
+  const forward = (records: readonly AuditRecord[]): Promise<void> =>
+    access.forwardRecords(service.http, records);
+  const trail = new AuditTrail({ replica, forward, ...seams, logger: auditLogger(values) });
   const access = await openAccess({ settings: values, externalUrl, trail, ...reading });
   const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
   const security =

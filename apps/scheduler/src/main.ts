@@ -43,9 +43,8 @@ import {
   fileRuleStore,
   fileStateStore,
   localCopy,
-  postgresAuditStoreOn,
+  postgresAppendOnlyStoreOn,
   PostgresDatabase,
-  postgresHistoryStoreOn,
   postgresRuleStoreOn,
   postgresStateStoreOn,
   sqlReader,
@@ -125,9 +124,10 @@ async function main(): Promise<void> {
   });
 
   const externalUrl = values.externalUrl.replace(/\/+$/, '');
+  const past = database && postgresAppendOnlyStoreOn(database);
   const trail = new AuditTrail({
     replica,
-    store: database && postgresAuditStoreOn(database),
+    store: past,
     clock,
     timers,
     random,
@@ -222,7 +222,7 @@ async function main(): Promise<void> {
     store,
     ruleStore,
     ruleCopy: database && localCopy(values.storagePath, 'edited-rules.json'),
-    historyStore: database === undefined ? rowHistoryStore(store) : postgresHistoryStoreOn(database),
+    historyStore: past ?? rowHistoryStore(store),
     alertmanagers,
     configuration: { load: () => files.read('all', () => source.load()) },
     readDocument: readYaml,

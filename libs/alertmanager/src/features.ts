@@ -4,7 +4,7 @@
  * Everything that is not the core. Each feature is one folder, and one line here. Hooks run in the order of this list.
  */
 import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
-import type { LedgerStore } from '@tocsin/kernel';
+import type { AppendOnlyStore, LedgerKind } from '@tocsin/kernel';
 import { acks } from './acks/feature.ts';
 import { ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
@@ -30,7 +30,7 @@ import { whatif } from './whatif/feature.ts';
 /** What the features need from outside, in addition to the parts of the core. */
 export interface FeatureParts extends RoutingParts {
   /** Remembers every attempt to notify. If absent, they are not recorded. */
-  readonly ledger?: LedgerStore;
+  readonly ledger?: AppendOnlyStore<LedgerKind>;
   /** How the event recorder writes. Absent without `--enable-feature=event-recorder`. */
   readonly recorder?: RecorderPorts;
 }

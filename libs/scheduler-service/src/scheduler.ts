@@ -12,7 +12,7 @@ import {
   EditedTexts,
   messageOf,
   withTimeout,
-  type HistoryStore,
+  type AppendOnlyStore,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
@@ -79,7 +79,7 @@ export interface SchedulerParts extends Seams {
   readonly ruleStore: RuleStore;
   /** Has the edited rules at a start while `ruleStore` is unreachable. */
   readonly ruleCopy?: LocalCopy | undefined;
-  readonly historyStore: HistoryStore;
+  readonly historyStore: AppendOnlyStore<'rule-history'>;
   readonly alertmanagers: AlertmanagerDirectory;
   readonly configuration: ConfigurationSource;
   readonly readDocument: ReadDocument;

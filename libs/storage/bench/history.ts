@@ -2,9 +2,9 @@
  * Measures how fast the state history is written, and how fast a long history is queried. Starts its own
  * PostgreSQL server. Run it with `node tools/run.mjs libs/storage/bench/history.ts [entries]`.
  */
-import type { HistoryEntry, HistoryQuery } from '@tocsin/kernel';
+import { findEntries, type EntryQuery, type HistoryEntry } from '@tocsin/kernel';
 import { PostgresDatabase } from '../src/postgres-database.ts';
-import { postgresHistoryStoreOn } from '../src/postgres-history-store.ts';
+import { postgresAppendOnlyStoreOn } from '../src/append-only/postgres-store.ts';
 import { startDebianPostgres } from '../src/testing/debian-postgres.ts';
 import { listLogger, nodeRandom, nodeTimers } from '../src/testing/node-seams.ts';
 import { sql } from '../src/testing/test-database.ts';
@@ -34,6 +34,7 @@ function entryOf(index: number): HistoryEntry {
   const [previous, current] = isFiring ? ['Normal', 'Alerting'] : ['Alerting', 'Normal'];
   const record = { schemaVersion: 1, previous, current, values: { B: index }, condition: 'B', labels };
   return {
+    tenant: '',
     at: index * EVERY_MS,
     ruleUid: `rule-${rule}`,
     fingerprint: host.toString(16).padStart(16, '0'),
@@ -62,12 +63,12 @@ const database = new PostgresDatabase({
   timers: nodeTimers,
 });
 try {
-  const store = postgresHistoryStoreOn(database);
+  const store = postgresAppendOnlyStoreOn(database);
   const startedAt = performance.now();
   for (let from = 0; from < written; from += BATCH) {
     const length = Math.min(BATCH, written - from);
     await store.append(
-      '',
+      'rule-history',
       Array.from({ length }, (_, index) => entryOf(from + index)),
     );
   }
@@ -78,18 +79,8 @@ try {
   await sql(server.url, 'VACUUM ANALYZE tocsin_rule_history');
 
   const end = entries * EVERY_MS;
-  const everything: HistoryQuery = {
-    from: 0,
-    to: end,
-    limit: 1_000,
-    ruleUid: undefined,
-    previous: undefined,
-    current: undefined,
-    dashboardUid: undefined,
-    panelId: undefined,
-    labels: [],
-  };
-  const questions: readonly (readonly [string, Partial<HistoryQuery>])[] = [
+  const everything = { tenant: '', from: 0, to: end, limit: 1_000 };
+  const questions: readonly (readonly [string, Partial<EntryQuery<'rule-history'>>])[] = [
     ['the last 6 hours', { from: end - 6 * 3_600_000 }],
     ['one rule, all time', { ruleUid: 'rule-7' }],
     ['one host, all time', { labels: [['host', 'host-4711']] }],
@@ -104,7 +95,7 @@ try {
     let found = 0;
     for (let round = 0; round < 5; round++) {
       const askedAt = performance.now();
-      found = (await store.query('', { ...everything, ...query })).length;
+      found = (await findEntries(store, 'rule-history', { ...everything, ...query })).length;
       times.push(performance.now() - askedAt);
     }
     const [best = 0] = times.sort((a, b) => a - b);

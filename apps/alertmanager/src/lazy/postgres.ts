@@ -1,7 +1,6 @@
 export {
   PostgresDatabase,
-  postgresAuditStoreOn,
-  postgresLedgerStoreOn,
+  postgresAppendOnlyStoreOn,
   postgresRuleStoreOn,
   postgresStateStoreOn,
 } from '@tocsin/storage';

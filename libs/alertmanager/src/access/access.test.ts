@@ -5,7 +5,7 @@ import {
   unnamed,
   type AuditPage,
   type AuditRecord,
-  type AuditStore,
+  type AppendOnlyStore,
   type Identity,
   type Role,
 } from '@tocsin/kernel';
@@ -170,14 +170,18 @@ describe('the audit trail', () => {
   it('stops changes of contact points while its store is unreachable, but neither alerts nor silences', async () => {
     const stored: AuditRecord[] = [];
     const fail = (): Promise<never> => Promise.reject(new AppError('unavailable', 'no database'));
-    const store: AuditStore = { append: fail, query: fail, dropExpired: fail };
+    const store: AppendOnlyStore<'audit'> = {
+      append: fail,
+      search: () => ({ [Symbol.asyncIterator]: () => ({ next: fail }) }),
+      trim: fail,
+    };
     ask = callersOf(alertmanager, store);
     expect((await ask(admin, 'POST /api/v2/alerts', ALERT)).status).toBe(200);
     expect((await silence(admin)).status).toBe(200);
     expect((await ask(admin, `POST ${POINTS}`, POINT)).status).toBe(503);
     expect((await ask(admin, `GET ${POINTS}`)).text).toBe('[]\n');
     expect(await records(admin, 'result=done')).toHaveLength(1);
-    store.append = (batch) => Promise.resolve(void stored.push(...batch));
+    store.append = (_kind, batch) => Promise.resolve(void stored.push(...batch));
     await alertmanager.run(MINUTE);
     expect(stored).toMatchObject([
       { action: 'silence.save', result: 'done' },

@@ -1,13 +1,6 @@
 /** `GET /api/v2/tocsin/audit` lists who changed what, newest first. */
 import type { getAudit } from '@tocsin/api';
-import {
-  AUDIT_FILTERS,
-  hasEverywhere,
-  type AuditPage,
-  type AuditQuery,
-  type HttpRequest,
-  type WallMs,
-} from '@tocsin/kernel';
+import { hasEverywhere, type AuditPage, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Call } from '../http/handle.ts';
 import { timeOf } from '../http/query.ts';
 import { namedTenant } from '../http/tenant-of-request.ts';
@@ -18,12 +11,12 @@ export async function auditPage(
   { input, request, tenant }: Call<typeof getAudit>,
   now: WallMs,
 ): Promise<AuditPage> {
-  const wanted = { ...input, tenant: isAboutAllTenants(request) ? undefined : tenant.tenant };
-  const query: AuditQuery = {
-    equal: AUDIT_FILTERS.flatMap((field) => {
-      const value = wanted[field];
-      return value === undefined ? [] : [[field, value] as const];
-    }),
+  const query = {
+    tenant: isAboutAllTenants(request) ? undefined : tenant.tenant,
+    caller: input.caller,
+    action: input.action,
+    object: input.object,
+    result: input.result,
     from: timeOf('from', input.from) ?? 0,
     // The clocks of other replicas may be ahead.
     to: timeOf('to', input.to) ?? now + DAY_MS,

@@ -39,7 +39,7 @@ const hourOf = (at: WallMs): WallMs => at - (at % HOUR_MS);
 
 async function count(ledger: Ledger, { tenant }: TenantAlertmanager, now: WallMs): Promise<MessageCounts> {
   const from = hourOf(now) - 23 * HOUR_MS;
-  const attempts = await ledger.query(tenant, { from, to: now, limit: ATTEMPTS_MAX });
+  const attempts = await ledger.search('attempts', { tenant, from, to: now, limit: ATTEMPTS_MAX });
   const hours = new Map<string, MessageCounts['hours'][number]>();
   for (const { at, digestOf = 1, isRepeat, replica, status } of attempts) {
     if (status !== 'delivered' || isRepeat === true) continue;

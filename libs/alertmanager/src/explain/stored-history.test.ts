@@ -46,7 +46,7 @@ const stepsOf = ({ story }: Explanation): readonly string[] =>
     .filter(({ type }) => !/^(configuration|gate|group|attempted)/.test(type))
     .map(({ times, type }) => `${times} ${type}`);
 const storedLines = ({ ledger }: TestAlertmanager): readonly string[] =>
-  ledger.batches.filter(({ topic }) => topic === 'decisions').flatMap(({ lines }) => lines);
+  ledger.batches.filter(({ kind }) => kind === 'decisions').flatMap(({ lines }) => lines);
 
 describe('stored decisions', () => {
   it('explain an alert days after its end and a crash, by fingerprint and by filter', async () => {
@@ -108,7 +108,7 @@ describe('stored decisions', () => {
     await replaced.run(2 * HOUR);
     const successor = await started('alertmanager-9');
     successor.skewMs = 3 * HOUR;
-    successor.ledger.batches = replaced.ledger.batches;
+    successor.ledger.entries = replaced.ledger.entries.filter((entry) => 'lines' in entry);
     expect((await why(successor)).verdict).toBe('notified');
   });
 
@@ -116,7 +116,7 @@ describe('stored decisions', () => {
     const alertmanager = await incident();
     await alertmanager.run(HOUR + MINUTE);
     alertmanager.events.length = 0;
-    await alertmanager.ledger.dropLinesBefore('decisions', Date.parse(alertmanager.time(-HOUR)));
+    await alertmanager.ledger.trim('decisions', Date.parse(alertmanager.time(-HOUR)));
     expect((await why(alertmanager)).verdict).toBe('notified');
   });
 
@@ -175,10 +175,11 @@ describe('a replica that sends nothing', () => {
   it('names the sender when the arrival of the alert is no longer stored', async () => {
     const standby = await second(0);
     standby.events.length = 0;
-    standby.ledger.batches = standby.ledger.batches.map(({ lines, ...batch }) => ({
-      lines: lines.filter((line) => !line.includes('"type":"alert-')),
-      ...batch,
-    }));
+    standby.ledger.entries = standby.ledger.entries.map((entry) =>
+      'lines' in entry
+        ? { ...entry, lines: entry.lines.filter((line) => !line.includes('"type":"alert-')) }
+        : entry,
+    );
     expect((await why(standby, `${ONE}&at=${standby.time(-MINUTE)}`)).verdict).toBe('notified');
   });
 });

@@ -22,7 +22,29 @@ describe('the ledger', () => {
       await alertmanager.run(10);
     }
     await alertmanager.run(MINUTE);
-    expect(append.mock.calls.map(([, attempts]) => attempts.length)).toEqual([1, 19]);
+    expect(append.mock.calls.flatMap(([kind, { length }]) => (kind === 'attempts' ? [length] : []))).toEqual([
+      1, 19,
+    ]);
+  });
+
+  it('deletes messages and decisions after a week, and the rest after a month', async () => {
+    const alertmanager = await started();
+    await alertmanager.post({ labels: { alertname: 'Down' } });
+    await alertmanager.run(MINUTE);
+    const trim = vi.spyOn(alertmanager.ledger, 'trim');
+    await alertmanager.run(60 * MINUTE);
+    const now = Date.parse(alertmanager.time());
+    const days = trim.mock.calls.map(([kind, before]) => [
+      kind,
+      Math.round((now - before) / (24 * 60 * MINUTE)),
+    ]);
+    expect(Object.fromEntries(days)).toEqual({
+      attempts: 30,
+      messages: 7,
+      decisions: 7,
+      episodes: 30,
+      receivers: 30,
+    });
   });
 
   it('is not filled by a sender that repeats many invalid alerts', async () => {

@@ -9,30 +9,34 @@ import { TenantStates, type AlertmanagerParts, type Attempt } from '@tocsin/aler
 import {
   AppError,
   BackgroundWriter,
-  messageOf,
+  findEntries,
   runInOrder,
   SLICE_COST,
   traceIdOf,
+  trimHourly,
+  type AppendOnlyStore,
   type Cancel,
-  type LedgerAttempt,
+  type EntryQuery,
+  type FoundEntry,
+  type LedgerKind,
   type LedgerMessage,
-  type LedgerQuery,
-  type LedgerStore,
   type Seams,
-  type WallMs,
 } from '@tocsin/kernel';
 import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
 import { DecisionHistory } from './decision-history.ts';
 import { EpisodeHistory } from './episode-history.ts';
 import { ledgerMetrics as metrics } from './ledger-metrics.ts';
 import { ReceiverHistory } from './receiver-history.ts';
-import type { TenantLines } from './topic.ts';
+import type { TopicLines } from './topic.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const ATTEMPTS_KEPT_MS = 30 * DAY_MS;
-const MESSAGES_KEPT_MS = 7 * DAY_MS;
-const DECISIONS_KEPT_MS = 7 * DAY_MS;
-const CLEAN_UP_MS = 3_600_000;
+const RETENTIONS = [
+  ['attempts', 30 * DAY_MS],
+  ['messages', 7 * DAY_MS],
+  ['decisions', 7 * DAY_MS],
+  ['episodes', 30 * DAY_MS],
+  ['receivers', 30 * DAY_MS],
+] as const;
 const FINGERPRINTS_MAX = 1_000;
 /**
  * Somebody who looks for a notification that was just sent must find it, unless the store is slow. Other replicas wait
@@ -46,12 +50,8 @@ const DIGEST_CHARS_MAX = 1_000;
 const HISTORY_WAITING_CHARS_MIN = 4_000_000;
 
 interface Deps extends Seams {
-  readonly store: LedgerStore | undefined;
+  readonly store: AppendOnlyStore<LedgerKind> | undefined;
   readonly replica: string;
-}
-
-interface Recorded extends LedgerMessage {
-  readonly tenant: Tenant;
 }
 
 interface TenantHistory {
@@ -71,13 +71,13 @@ function explainOutage(cause: unknown): never {
 
 export class Ledger {
   readonly #deps: Deps;
-  readonly #writer: BackgroundWriter<Recorded>;
-  readonly #lineWriter: BackgroundWriter<TenantLines>;
+  readonly #writer: BackgroundWriter<LedgerMessage>;
+  readonly #lineWriter: BackgroundWriter<TopicLines>;
   readonly #histories = new Map<Tenant, TenantHistory>();
   #cancelCleanUp: Cancel = () => undefined;
 
   /** Without a store, nothing is recorded. */
-  constructor(parts: AlertmanagerParts, store: LedgerStore | undefined) {
+  constructor(parts: AlertmanagerParts, store: Deps['store']) {
     const deps = { ...parts, store, replica: parts.settings.replica };
     this.#deps = deps;
     deps.meter.declare({ ...metrics });
@@ -92,7 +92,7 @@ export class Ledger {
     this.#lineWriter = new BackgroundWriter(deps, {
       target: 'the history of alerts',
       append: async (batches) => {
-        for (const batch of batches) await deps.store?.appendLines(batch.tenant, batch);
+        for (const batch of batches) await deps.store?.append(batch.topic, [batch]);
       },
       waitingMax: 256,
       // The episodes of all alerts must fit, because they may end together.
@@ -107,7 +107,11 @@ export class Ledger {
 
   /** Starts to delete old entries regularly. */
   start(): void {
-    if (this.#deps.store !== undefined) this.#scheduleCleanUp(this.#deps.store);
+    const { store } = this.#deps;
+    if (store === undefined) return;
+    this.#cancelCleanUp = trimHourly(this.#deps, store, RETENTIONS, {
+      onHour: (now) => this.#histories.forEach(({ decisions }) => decisions.write(now)),
+    });
   }
 
   /** Returns undefined if there is no store. */
@@ -135,7 +139,11 @@ export class Ledger {
     const { attempt, digestOf, latencyMs, outcome, span } = facts;
     const { clock, replica, store } = this.#deps;
     if (store === undefined) return;
-    const recorded: LedgerAttempt = {
+    const chars =
+      this.#writer.waiting >= MESSAGES_WAITING_MAX ? 0 : digestOf === undefined ? Infinity : DIGEST_CHARS_MAX;
+    const recorded: LedgerMessage = {
+      tenant,
+      text: outcome.message?.slice(0, chars) ?? '',
       at: Math.round(clock.wall()),
       notificationId: id,
       replica,
@@ -159,20 +167,17 @@ export class Ledger {
       ...(outcome.isRepeat === true ? { isRepeat: true } : {}),
     };
     this.historyOf(tenant)?.receivers.attempted(integration, recorded);
-    const { message = '' } = outcome;
-    const chars =
-      this.#writer.waiting >= MESSAGES_WAITING_MAX ? 0 : digestOf === undefined ? Infinity : DIGEST_CHARS_MAX;
-    this.#writer.add({ tenant, attempt: recorded, text: message.slice(0, chars) });
+    this.#writer.add(recorded);
   }
 
-  async query(tenant: Tenant, query: LedgerQuery): Promise<readonly LedgerAttempt[]> {
+  /** Returns matching entries, newest first. Rejects with AppError `unavailable`. */
+  async search<K extends 'attempts' | 'messages'>(
+    kind: K,
+    query: EntryQuery<K>,
+  ): Promise<readonly FoundEntry<K>[]> {
+    const { store } = this.#deps;
     await this.#writer.settled(SETTLE_MS);
-    return this.#deps.store?.query(tenant, query).catch(explainOutage) ?? [];
-  }
-
-  async messages(tenant: Tenant, notificationId: string): Promise<readonly LedgerMessage[]> {
-    await this.#writer.settled(SETTLE_MS);
-    return this.#deps.store?.messages(tenant, notificationId).catch(explainOutage) ?? [];
+    return store === undefined ? [] : findEntries(store, kind, query).catch(explainOutage);
   }
 
   async stop(budgetMs: number): Promise<void> {
@@ -183,36 +188,15 @@ export class Ledger {
       decisions.write(Infinity);
     }
     await Promise.all([this.#writer.stop(budgetMs), this.#lineWriter.stop(budgetMs)]);
-    await this.#deps.store?.close();
+    await this.#deps.store?.close?.();
   }
 
-  async #append(batch: readonly Recorded[]): Promise<void> {
+  async #append(batch: readonly LedgerMessage[]): Promise<void> {
     await new Promise<void>((resume) => runInOrder(this.#deps.timers, 'history', SLICE_COST, resume));
-    for (const tenant of new Set(batch.map((each) => each.tenant)))
-      await this.#deps.store?.append(
-        tenant,
-        batch.filter((each) => each.tenant === tenant),
-      );
-  }
-
-  #scheduleCleanUp(store: LedgerStore): void {
-    const { clock, logger, timers } = this.#deps;
-    this.#cancelCleanUp = timers.after(CLEAN_UP_MS, () => {
-      this.#scheduleCleanUp(store);
-      this.#cleanUp(store, clock.wall()).catch((cause: unknown) =>
-        logger.warn('Cannot delete old entries from the ledger; trying again in an hour', {
-          err: messageOf(cause),
-        }),
-      );
-    });
-  }
-
-  async #cleanUp(store: LedgerStore, now: WallMs): Promise<void> {
-    for (const { decisions } of this.#histories.values()) decisions.write(now);
-    await store.dropBefore(now - ATTEMPTS_KEPT_MS, now - MESSAGES_KEPT_MS);
-    await store.dropLinesBefore('decisions', now - DECISIONS_KEPT_MS);
-    await store.dropLinesBefore('episodes', now - ATTEMPTS_KEPT_MS);
-    await store.dropLinesBefore('receivers', now - ATTEMPTS_KEPT_MS);
+    const messages = batch.filter(({ text }) => text !== '');
+    // Messages come first, because an attempt without its message looks complete. The opposite is harmless.
+    await this.#deps.store?.append('messages', messages);
+    await this.#deps.store?.append('attempts', batch);
   }
 }
 

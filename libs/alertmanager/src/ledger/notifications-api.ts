@@ -101,7 +101,8 @@ async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<Notifica
   const from = timeOf('from', input.from) ?? to - DAY_MS;
   const attemptsMax = limit * ATTEMPTS_PER_NOTIFICATION;
   const [own, others] = await Promise.all([
-    deps.ledger.query(tenant, {
+    deps.ledger.search('attempts', {
+      tenant,
       from,
       to,
       limit: attemptsMax,
@@ -144,7 +145,8 @@ async function withoutLater(
   const isOpen = ({ at, outcome }: SentNotification): boolean =>
     (outcome === 'retrying' || outcome === 'failed') && Date.parse(at) > to - RETRIES_LAST_MS;
   if (!found.some(isOpen)) return found;
-  const later = await ledger.query(tenant, {
+  const later = await ledger.search('attempts', {
+    tenant,
     from: to + 1,
     to: to + RETRIES_LAST_MS,
     limit: NOTIFICATIONS_MAX * ATTEMPTS_PER_NOTIFICATION,
@@ -161,8 +163,8 @@ async function details(
   const { tenant } = owner;
   const always = { from: 0, to: Number.MAX_SAFE_INTEGER, limit: ATTEMPTS_SHOWN_MAX };
   const [attempts, messages, others] = await Promise.all([
-    deps.ledger.query(tenant, { ...always, notificationId: id }),
-    deps.ledger.messages(tenant, id),
+    deps.ledger.search('attempts', { ...always, tenant, notificationId: id }),
+    deps.ledger.search('messages', { ...always, tenant, notificationId: id }),
     othersOf(deps, tenant, input),
   ]);
   const known = others.answers.flatMap(({ notifications }) => notifications);
@@ -171,7 +173,7 @@ async function details(
   const unknown = new AppError('not-found', `no notification has the id ${quoted}`);
   if (found === undefined) throw unknown;
   if (second !== undefined) throw AppError.invalid(`id: several notifications begin with ${quoted}`);
-  const own = messages.slice(0, MESSAGES_SHOWN_MAX).map(({ attempt: { at, replica }, text }) => ({
+  const own = messages.slice(0, MESSAGES_SHOWN_MAX).map(({ at, replica, text }) => ({
     at: formatMillis(instantOf(at)),
     replica,
     text,

@@ -1,5 +1,4 @@
 import type { NotificationPage, SentNotification } from '@tocsin/api';
-import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
 
@@ -92,7 +91,7 @@ describe('the list of sent notifications', () => {
     }
     expect((await pageOf(alertmanager, '?limit=1')).logged).toBeUndefined();
     const between = Date.parse(alertmanager.time(-MINUTE));
-    await alertmanager.ledger.dropBefore(between);
+    await alertmanager.ledger.trim('attempts', between);
     expect(await pageOf(alertmanager)).toMatchObject({
       notifications: [{ receiver: 'other' }],
       logged: [{ receiver: 'team', firing: 1 }],
@@ -101,9 +100,9 @@ describe('the list of sent notifications', () => {
 
   it('says that notifications continue while the database is unreachable', async () => {
     const alertmanager = await started();
-    alertmanager.ledger.query = () => Promise.reject(new AppError('unavailable', 'ECONNREFUSED'));
+    alertmanager.ledger.isUnreachable = true;
     const { body } = await alertmanager.request('GET', PATH);
-    expect(JSON.stringify(body)).toContain('notifications are still sent (ECONNREFUSED)');
+    expect(JSON.stringify(body)).toContain('notifications are still sent (the store is unreachable)');
   });
 
   it('can be filtered and read page by page, also after a restart', async () => {

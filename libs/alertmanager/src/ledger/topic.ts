@@ -3,10 +3,10 @@ import {
   nextSlice,
   runInOrder,
   SLICE_COST,
+  type AppendOnlyStore,
   type BackgroundWriter,
   type Cancel,
   type LedgerLines,
-  type LedgerStore,
   type LedgerTopic,
   type Seams,
   type WallMs,
@@ -23,15 +23,15 @@ const SETTLE_MS = 300;
 /** A search lets other work run after this many lines. */
 const LINES_IN_TURN = 2_000;
 
-export interface TenantLines extends LedgerLines {
-  readonly tenant: Tenant;
+export interface TopicLines extends LedgerLines {
+  readonly topic: LedgerTopic;
 }
 
 export interface TopicDeps extends Pick<Seams, 'clock' | 'timers'> {
   readonly tenant: Tenant;
   readonly replica: string;
-  readonly store: LedgerStore;
-  readonly writer: BackgroundWriter<TenantLines>;
+  readonly store: AppendOnlyStore<LedgerTopic>;
+  readonly writer: BackgroundWriter<TopicLines>;
 }
 
 export class Topic<T extends object> {
@@ -91,8 +91,9 @@ export class Topic<T extends object> {
     this.write();
     await writer.settled(SETTLE_MS);
     let count = 0;
-    for await (const lines of store.searchLines(tenant, { topic: this.#topic, from, texts })) {
-      for (const line of lines) {
+    for await (const { lines } of store.search(this.#topic, { tenant, from, texts })) {
+      for (const line of lines.toReversed()) {
+        if (!texts.some((text) => line.includes(text))) continue;
         const record = parsed(line) as T | undefined;
         if (record !== undefined && !visit(record)) return;
         if (++count % LINES_IN_TURN === 0) await nextSlice(timers, 'history');

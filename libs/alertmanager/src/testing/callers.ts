@@ -1,5 +1,5 @@
 /** Sends requests of different callers to an alertmanager in virtual time. */
-import { AuditTrail, type AuditStore, type HttpResponse, type Identity } from '@tocsin/kernel';
+import { AuditTrail, type AppendOnlyStore, type HttpResponse, type Identity } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import { pairOf, textOf, type TestAlertmanager } from './test-alertmanager.ts';
 
@@ -12,7 +12,7 @@ export type Ask = (
 ) => Promise<HttpResponse & { readonly text: string }>;
 
 /** Event streams are not read, so their `text` is empty. */
-export function callersOf(alertmanager: TestAlertmanager, store?: AuditStore): Ask {
+export function callersOf(alertmanager: TestAlertmanager, store?: AppendOnlyStore<'audit'>): Ask {
   const { clock, logger, random, timers } = alertmanager.service.parts;
   const trail = new AuditTrail({ replica: 'alertmanager-1', store, clock, logger, random, timers });
   const ask: Ask = async (identity, line, body, headers) => {

@@ -6,13 +6,15 @@
  *
  * Why: docs/adr/0079-audit-records-never-delay-alerts.md
  */
+import { findEntries, isWantedEntry, trimHourly } from '../append-only-store.ts';
+import type { AppendOnlyStore, EntryQuery } from '../append-only-store.ts';
 import { BackgroundWriter } from '../background-writer.ts';
 import { AppError, messageOf } from '../errors.ts';
 import type { Identity } from '../identity.ts';
 import { uuidV4 } from '../random.ts';
-import type { Clock, Logger, Random, Timers } from '../seams.ts';
+import type { Cancel, Clock, Logger, Random, Timers } from '../seams.ts';
 import { withTimeout } from '../within.ts';
-import type { AuditPage, AuditQuery, AuditRecord, AuditStore } from './audit.ts';
+import type { AuditPage, AuditRecord } from './audit.ts';
 import { RepeatedRefusals } from './repeated-refusals.ts';
 
 /** The part of a request that says where it comes from. */
@@ -30,8 +32,9 @@ type Draft = Omit<AuditRecord, 'id' | 'at' | 'replica'>;
 
 interface Deps {
   readonly replica: string;
-  /** A service that only passes its records on needs nothing but `append`. */
-  readonly store?: (Pick<AuditStore, 'append'> & Partial<AuditStore>) | undefined;
+  readonly store?: AppendOnlyStore<'audit'> | undefined;
+  /** A service without a store may pass its records on to another one. */
+  readonly forward?: (records: readonly AuditRecord[]) => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -41,24 +44,28 @@ interface Deps {
 const RECENT_MAX = 1_000;
 const STORE_TIMEOUT_MS = 5_000;
 const SETTLE_MS = 1_000;
-const DROP_EVERY_MS = 3_600_000;
+const KEPT_MS = 400 * 24 * 3_600_000;
 
 export class AuditTrail {
   readonly #deps: Deps;
   readonly #recent: AuditRecord[] = [];
   readonly #refusals: RepeatedRefusals<Draft>;
   readonly #writer: BackgroundWriter<AuditRecord>;
+  readonly #append: Deps['forward'];
+  readonly #cancelTrimming: Cancel | undefined;
   #sequence = 0;
-  #droppedAt = -Infinity;
 
   constructor(deps: Deps) {
+    const { forward, store } = deps;
     this.#deps = deps;
+    this.#append = store === undefined ? forward : (records) => store.append('audit', records);
+    this.#cancelTrimming = store && trimHourly(deps, store, [['audit', KEPT_MS]]);
     this.#refusals = new RepeatedRefusals(deps.timers, (draft, count) =>
       this.#keep(this.#log(count === undefined ? draft : { ...draft, count })),
     );
     this.#writer = new BackgroundWriter(deps, {
       target: 'the audit trail',
-      append: (batch) => this.#append(batch),
+      append: async (batch) => this.#append?.(batch),
       waitingMax: 10_000,
       batchMax: 200,
       // The log has these records, and the writer reports the loss there.
@@ -75,15 +82,10 @@ export class AuditTrail {
 
   /** Resolves when the store has the record, or at once without a store. Rejects with AppError `unavailable`. */
   async recordFirst(source: AuditSource, entry: AuditEntry): Promise<void> {
-    const { store, timers } = this.#deps;
-    if (store === undefined) return;
+    if (this.#append === undefined) return;
     try {
-      await withTimeout(
-        timers,
-        STORE_TIMEOUT_MS,
-        'database',
-        store.append([this.#log(draftOf(source, entry))]),
-      );
+      const stored = this.#append([this.#log(draftOf(source, entry))]);
+      await withTimeout(this.#deps.timers, STORE_TIMEOUT_MS, 'database', stored);
     } catch (cause) {
       const message = `nothing was changed, because the audit record cannot be written: ${messageOf(cause)}`;
       throw new AppError('unavailable', message, { cause });
@@ -100,9 +102,9 @@ export class AuditTrail {
     return this.#refusals.isRepeating(keyOf(source));
   }
 
-  async query(query: AuditQuery): Promise<AuditPage> {
+  async query(query: EntryQuery<'audit'>): Promise<AuditPage> {
     const stored = await this.#stored({ ...query, limit: query.limit + 1 });
-    const found = stored ?? this.#recent.filter((record) => isWanted(record, query)).sort(newestFirst);
+    const found = stored ?? this.#recent.filter((record) => isWantedEntry(record, query)).sort(newestFirst);
     const records = found.slice(0, query.limit);
     const next = found.length > records.length ? records.at(-1)?.id : undefined;
     return { records, next: next ?? null, isComplete: stored !== undefined };
@@ -110,15 +112,17 @@ export class AuditTrail {
 
   /** Writes what is waiting, for at most a second. Never rejects. */
   stop(): Promise<void> {
+    this.#cancelTrimming?.();
     this.#refusals.flush();
     return this.#writer.stop(SETTLE_MS);
   }
 
-  async #stored(query: AuditQuery): Promise<readonly AuditRecord[] | undefined> {
+  async #stored(query: EntryQuery<'audit'>): Promise<readonly AuditRecord[] | undefined> {
     const { logger, store, timers } = this.#deps;
-    if (store?.query === undefined) return undefined;
+    if (store === undefined) return undefined;
     await this.#writer.settled(SETTLE_MS);
-    return withTimeout(timers, STORE_TIMEOUT_MS, 'database', store.query(query)).catch((cause: unknown) => {
+    const found = findEntries(store, 'audit', query);
+    return withTimeout(timers, STORE_TIMEOUT_MS, 'database', found).catch((cause: unknown) => {
       logger.warn('Cannot read the audit trail; check the database', { err: messageOf(cause) });
       return undefined;
     });
@@ -126,7 +130,7 @@ export class AuditTrail {
 
   #keep(record: AuditRecord): void {
     if (this.#recent.push(record) > RECENT_MAX) this.#recent.shift();
-    if (this.#deps.store !== undefined) this.#writer.add(record);
+    if (this.#append !== undefined) this.#writer.add(record);
   }
 
   #log(draft: Draft): AuditRecord {
@@ -137,16 +141,6 @@ export class AuditTrail {
     logger.info('Audit record', { audit: true, id, replica, ...draft });
     return record;
   }
-
-  async #append(batch: readonly AuditRecord[]): Promise<void> {
-    const { clock, logger, store } = this.#deps;
-    await store?.append(batch);
-    if (clock.mono() - this.#droppedAt < DROP_EVERY_MS) return;
-    this.#droppedAt = clock.mono();
-    await store?.dropExpired?.().catch((cause: unknown) => {
-      logger.warn('Cannot delete old audit records; trying again in an hour', { err: messageOf(cause) });
-    });
-  }
 }
 
 const newestFirst = (left: AuditRecord, right: AuditRecord): number => (left.id < right.id ? 1 : -1);
@@ -155,12 +149,6 @@ const sortable = (value: number): string => value.toString(36).padStart(9, '0');
 
 /** People behind one proxy share its address, so each name is counted separately. */
 const keyOf = ({ address = '', identity }: AuditSource): string => `${address} ${identity?.name ?? ''}`;
-
-function isWanted(record: AuditRecord, { beforeId, equal, from, to }: AuditQuery): boolean {
-  const at = Date.parse(record.at);
-  if (at < from || at > to || (beforeId !== undefined && record.id >= beforeId)) return false;
-  return equal.every(([field, value]) => record[field] === value);
-}
 
 /** Callers choose some of the texts of a record. */
 const TEXT_MAX = 500;

@@ -1,6 +1,5 @@
 /** The records that say who changed what, who was refused, and who signed in. */
 import type { Identity } from '../identity.ts';
-import type { WallMs } from '../seams.ts';
 
 /** `started` is written before a change that must not happen without a record. Its result follows. */
 export const AUDIT_RESULTS = ['started', 'done', 'failed', 'refused'] as const;
@@ -30,19 +29,6 @@ export interface AuditRecord {
   readonly traceId: string;
 }
 
-/** The fields that a query can compare with a value. */
-export const AUDIT_FILTERS = ['tenant', 'caller', 'action', 'object', 'result'] as const;
-
-export interface AuditQuery {
-  readonly equal: readonly (readonly [field: (typeof AUDIT_FILTERS)[number], value: string])[];
-  /** The first and the last time, both inclusive. */
-  readonly from: WallMs;
-  readonly to: WallMs;
-  /** Selects only records that are older than the one with this id. */
-  readonly beforeId?: string | undefined;
-  readonly limit: number;
-}
-
 export interface AuditPage {
   /** Newest first. */
   readonly records: readonly AuditRecord[];
@@ -50,14 +36,4 @@ export interface AuditPage {
   readonly next: string | null;
   /** False without a reachable database. The page then has only the latest records of one replica. */
   readonly isComplete: boolean;
-}
-
-/** All methods reject with AppError, for example `unavailable` while the store is unreachable. */
-export interface AuditStore {
-  /** Stores all records or none. A record that is stored already is ignored. */
-  append(records: readonly AuditRecord[]): Promise<void>;
-  /** Returns matching records, newest first. */
-  query(query: AuditQuery): Promise<readonly AuditRecord[]>;
-  /** Deletes records that are older than 400 days. */
-  dropExpired(): Promise<void>;
 }

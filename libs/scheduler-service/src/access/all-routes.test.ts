@@ -6,7 +6,7 @@ import {
   ROLES,
   unnamed,
   type AuditRecord,
-  type AuditStore,
+  type AppendOnlyStore,
   type Identity,
 } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
@@ -29,7 +29,7 @@ const groupWith = (labels: object, name = 'g'): object => ({
 });
 
 let scheduler: Running;
-let store: AuditStore;
+let store: AppendOnlyStore<'audit'>;
 let stored: AuditRecord[];
 let trail: AuditTrail;
 
@@ -44,9 +44,9 @@ beforeEach(async () => {
   await world.time.pass(120_000);
   stored = [];
   store = {
-    append: (batch) => Promise.resolve(void stored.push(...batch)),
-    query: () => Promise.resolve([]),
-    dropExpired: () => Promise.resolve(),
+    append: (_kind, batch) => Promise.resolve(void stored.push(...batch)),
+    async *search() {},
+    trim: () => Promise.resolve(),
   };
   trail = new AuditTrail({ ...world.parts(), replica: 'one', store });
 });

@@ -2,8 +2,8 @@
  * Returns the state history in the format of Grafana, so that its pages and tools can read it
  * (docs/spec/rules.md 6.3), and the last evaluations of each instance.
  */
-import { AppError } from '@tocsin/kernel';
-import type { HistoryQuery, HistoryRecord, HistoryStore, HttpRequest, WallMs } from '@tocsin/kernel';
+import { AppError, findEntries } from '@tocsin/kernel';
+import type { AppendOnlyStore, EntryQuery, HistoryRecord, HttpRequest, WallMs } from '@tocsin/kernel';
 import { formatNanos, instantOf } from '@tocsin/model';
 import type { Fingerprint, LabelSet, Tenant } from '@tocsin/model';
 import type { LabelTest } from '../access/visible-rules.ts';
@@ -19,14 +19,14 @@ const INSTANCES_MAX = 1_000;
 /** Rejects with AppError `invalid`, which names the parameter, or with an error of the store. */
 export async function historyJson(
   query: HttpRequest['query'],
-  store: HistoryStore,
+  store: AppendOnlyStore<'rule-history'>,
   tenant: Tenant,
   now: WallMs,
   isVisible?: LabelTest,
 ): Promise<string> {
-  const asked = parseHistoryQuery(query, now);
-  if (isVisible === undefined) return frame(await store.query(tenant, asked));
-  const records = await store.query(tenant, { ...asked, limit: ENTRIES_MAX });
+  const asked = parseHistoryQuery(query, tenant, now);
+  if (isVisible === undefined) return frame(await findEntries(store, 'rule-history', asked));
+  const records = await findEntries(store, 'rule-history', { ...asked, limit: ENTRIES_MAX });
   return frame(records.filter((record) => isVisible(labelsOf(record))).slice(0, asked.limit));
 }
 
@@ -34,7 +34,11 @@ const labelsOf = ({ line }: HistoryRecord): ReadonlyMap<string, string> =>
   new Map(Object.entries((JSON.parse(line) as { readonly labels: Record<string, string> }).labels));
 
 /** Throws AppError `invalid`, which names the parameter. */
-function parseHistoryQuery(query: HttpRequest['query'], now: WallMs): HistoryQuery {
+function parseHistoryQuery(
+  query: HttpRequest['query'],
+  tenant: Tenant,
+  now: WallMs,
+): EntryQuery<'rule-history'> {
   const given = parametersOf(query);
   const seconds = (name: string, otherwise: WallMs): WallMs => {
     const value = wholeNumber(name, given.get(name));
@@ -46,6 +50,7 @@ function parseHistoryQuery(query: HttpRequest['query'], now: WallMs): HistoryQue
   const limit = wholeNumber('limit', given.get('limit')) ?? 0;
   const panelId = wholeNumber('panelID', given.get('panelid')) ?? 0;
   return {
+    tenant,
     from,
     to,
     limit: limit === 0 ? ENTRIES_DEFAULT : Math.min(limit, ENTRIES_MAX),
@@ -136,7 +141,7 @@ const parametersOf = (query: HttpRequest['query']): ReadonlyMap<string, string> 
   new Map(query.filter(([, value]) => value !== '').map(([name, value]) => [name.toLowerCase(), value]));
 
 const LABEL = 'labels_';
-const labelsAskedFor = (query: HttpRequest['query']): HistoryQuery['labels'] =>
+const labelsAskedFor = (query: HttpRequest['query']): HttpRequest['query'] =>
   query.flatMap(([name, value]) =>
     name.startsWith(LABEL) ? [[name.slice(LABEL.length), value] as const] : [],
   );

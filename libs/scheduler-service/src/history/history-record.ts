@@ -6,6 +6,7 @@
  */
 import type { HistoryEntry, WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
+import type { SchedulerSettings } from '../settings.ts';
 import type { HistoryRule, Transition } from './state-history.ts';
 
 /**
@@ -19,17 +20,17 @@ export function isRecorded({ current, previous }: Transition): boolean {
 }
 
 export function historyEntry(
-  orgId: number,
+  { orgId, replica, tenant }: Pick<SchedulerSettings, 'orgId' | 'replica' | 'tenant'>,
   rule: HistoryRule,
   at: WallMs,
   transition: Transition,
-  scheduler: string,
 ): HistoryEntry {
   const { current, error, previous } = transition;
   const labels = publicLabels(transition.labels);
   const { fingerprint } = labels;
   const named = Object.fromEntries(labels.pairs);
   return {
+    tenant,
     at,
     ruleUid: rule.uid,
     fingerprint,
@@ -38,7 +39,7 @@ export function historyEntry(
     dashboardUid: rule.dashboardUid,
     panelId: rule.panelId,
     labels: named,
-    scheduler,
+    scheduler: replica,
     stream: JSON.stringify({
       from: 'state-history',
       orgID: String(orgId),

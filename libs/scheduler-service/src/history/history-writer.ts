@@ -1,10 +1,10 @@
 /** Writes state changes to the history store. Evaluations never wait for it. */
 import {
   BackgroundWriter,
-  messageOf,
+  trimHourly,
+  type AppendOnlyStore,
   type BackgroundWriterOptions,
   type Cancel,
-  type HistoryStore,
   type Seams,
   type WallMs,
 } from '@tocsin/kernel';
@@ -14,15 +14,13 @@ import { historyEntry, isRecorded } from './history-record.ts';
 import type { HistoryRule, StateHistory, Transition } from './state-history.ts';
 
 export interface HistoryWriterDeps extends Seams {
-  readonly historyStore: HistoryStore;
+  readonly historyStore: AppendOnlyStore<'rule-history'>;
 }
 
 type HistorySettings = Pick<SchedulerSettings, 'tenant' | 'orgId' | 'replica' | 'historyRetentionMs'>;
 
 type HistoryLimits = Pick<BackgroundWriterOptions<Waiting>, 'waitingMax' | 'batchMax'>;
 const historyLimits: HistoryLimits = { waitingMax: 200_000, batchMax: 500 };
-
-const GARBAGE_INTERVAL_MS = 3_600_000;
 
 interface Waiting {
   readonly rule: HistoryRule;
@@ -34,8 +32,7 @@ export class HistoryWriter implements StateHistory {
   readonly #deps: HistoryWriterDeps;
   readonly #settings: HistorySettings;
   readonly #writer: BackgroundWriter<Waiting>;
-  #cancelGarbage: Cancel = () => undefined;
-  #isStopped = false;
+  readonly #cancelTrimming: Cancel;
 
   constructor(settings: HistorySettings, deps: HistoryWriterDeps, limits: HistoryLimits = historyLimits) {
     const { meter } = deps;
@@ -49,7 +46,10 @@ export class HistoryWriter implements StateHistory {
     });
     meter.declare({ ...historyMetrics });
     meter.onCollect(() => meter.set(historyMetrics.waiting, this.#writer.waiting, {}));
-    this.#scheduleGarbage();
+    const { historyRetentionMs, tenant } = settings;
+    this.#cancelTrimming = trimHourly(deps, deps.historyStore, [['rule-history', historyRetentionMs]], {
+      tenant,
+    });
   }
 
   record(rule: HistoryRule, at: WallMs, transitions: readonly Transition[]): void {
@@ -62,39 +62,21 @@ export class HistoryWriter implements StateHistory {
 
   /** Writes waiting changes for at most `budgetMs`. Never rejects. */
   async stop(budgetMs: number): Promise<void> {
-    this.#isStopped = true;
-    this.#cancelGarbage();
+    this.#cancelTrimming();
     await this.#writer.stop(budgetMs);
   }
 
   async #append(batch: readonly Waiting[]): Promise<void> {
     const { historyStore, meter } = this.#deps;
-    const { orgId, replica, tenant } = this.#settings;
     meter.add(historyMetrics.writes, 1, {});
     try {
       await historyStore.append(
-        tenant,
-        batch.map(({ at, rule, transition }) => historyEntry(orgId, rule, at, transition, replica)),
+        'rule-history',
+        batch.map(({ at, rule, transition }) => historyEntry(this.#settings, rule, at, transition)),
       );
     } catch (cause) {
       meter.add(historyMetrics.writesFailed, 1, {});
       throw cause;
     }
-  }
-
-  #scheduleGarbage(): void {
-    const { clock, historyStore, logger, timers } = this.#deps;
-    this.#cancelGarbage = timers.after(GARBAGE_INTERVAL_MS, () => {
-      historyStore
-        .dropBefore(this.#settings.tenant, clock.wall() - this.#settings.historyRetentionMs)
-        .catch((cause: unknown) =>
-          logger.warn('Could not delete old state history; trying again in an hour', {
-            err: messageOf(cause),
-          }),
-        )
-        .finally(() => {
-          if (!this.#isStopped) this.#scheduleGarbage();
-        });
-    });
   }
 }

@@ -163,8 +163,12 @@ describe('state history', () => {
     const labels = LabelSet.fromObject({ __alert_rule_uid__: 'u', meta__: 'x', host: 'a' });
     const entry = (current: string): Record<string, unknown> =>
       JSON.parse(
-        historyEntry(1, rule, NOON, { ...seen(), labels, current, values: { B: Infinity, C: 1 } }, 'first')
-          .line,
+        historyEntry({ orgId: 1, replica: 'first', tenant: '' }, rule, NOON, {
+          ...seen(),
+          labels,
+          current,
+          values: { B: Infinity, C: 1 },
+        }).line,
       ) as Record<string, unknown>;
     expect(entry('Alerting')).toMatchObject({
       labels: { host: 'a' },

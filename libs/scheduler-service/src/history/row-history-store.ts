@@ -4,63 +4,47 @@
  * The state history of a scheduler without a database. The newest entries are rows of its state store. There
  * are few enough of them to search all for each query.
  */
-import type {
-  HistoryEntry,
-  HistoryQuery,
-  HistoryRecord,
-  HistoryStore,
-  StateRow,
-  StateStore,
-  WallMs,
-} from '@tocsin/kernel';
+import { isWantedEntry, type AppendOnlyStore, type HistoryEntry } from '@tocsin/kernel';
+import type { StateRow, StateStore, WallMs } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 
-const rowHistoryLimits: { readonly entriesMax: number } = { entriesMax: 10_000 };
-
-/**
- * Above `entriesMax`, the oldest tenth is deleted at once, so that not every write has to delete something.
- */
-export function rowHistoryStore(
-  store: StateStore,
-  { entriesMax }: typeof rowHistoryLimits = rowHistoryLimits,
-): HistoryStore {
-  /** Oldest first. */
-  const held = async (tenant: string): Promise<readonly StateRow[]> =>
+/** Above `entriesMax` of a tenant, its oldest tenth is deleted at once, so that not every write has to delete. */
+export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendOnlyStore<'rule-history'> {
+  /** Newest first. */
+  const held = async (tenant: string | undefined): Promise<readonly StateRow[]> =>
     (await store.load('rule-history', 0))
-      .filter((row) => row.tenant === tenant)
-      .sort((a, b) => timeOf(a) - timeOf(b));
+      .filter((row) => row.tenant === (tenant ?? row.tenant))
+      .sort((a, b) => timeOf(a) - timeOf(b))
+      .toReversed();
   return {
-    async append(tenant, entries) {
-      await store.merge(
-        'rule-history',
-        entries.map((entry) => rowOf(tenant, entry)),
-      );
-      if ((await store.load('rule-history', 0)).length <= entriesMax) return;
-      const rows = await held(tenant);
-      const kept = Math.ceil(entriesMax * 0.9);
-      if (rows.length > kept) await store.remove('rule-history', rows.slice(0, rows.length - kept));
-    },
-    async query(tenant, query) {
-      const found: HistoryRecord[] = [];
-      for (const row of (await held(tenant)).toReversed()) {
-        if (found.length === query.limit) break;
-        if (timeOf(row) < query.from || timeOf(row) > query.to) continue;
-        const entry = JSON.parse(decodeUtf8(row.bytes)) as HistoryEntry;
-        if (!isAskedFor(entry, query)) continue;
-        const { at, line, scheduler, stream } = entry as Partial<HistoryEntry> & HistoryRecord;
-        found.push({ at, line, stream, schedulers: scheduler === undefined ? [] : [scheduler] });
+    async append(kind, entries) {
+      await store.merge(kind, entries.map(rowOf));
+      if ((await store.load(kind, 0)).length <= entriesMax) return;
+      for (const tenant of new Set(entries.map((entry) => entry.tenant))) {
+        const rows = await held(tenant);
+        if (rows.length > entriesMax) await store.remove(kind, rows.slice(Math.ceil(entriesMax * 0.9)));
       }
-      return found;
     },
-    async dropBefore(tenant, at) {
-      const old = (await held(tenant)).filter((row) => timeOf(row) < at);
-      if (old.length > 0) await store.remove('rule-history', old);
-      return old.length;
+    async *search(_kind, query) {
+      let left = query.limit;
+      for (const row of await held(query.tenant)) {
+        if (timeOf(row) < query.from || timeOf(row) > query.to) continue;
+        // Entries of old versions have no scheduler.
+        const { scheduler, ...entry } = JSON.parse(decodeUtf8(row.bytes)) as Partial<HistoryEntry> &
+          Omit<HistoryEntry, 'scheduler'>;
+        if (!isWantedEntry({ ...entry, tenant: row.tenant }, query)) continue;
+        yield { ...entry, schedulers: scheduler === undefined ? [] : [scheduler] };
+        if (--left === 0) return;
+      }
+    },
+    async trim(kind, before, tenant) {
+      const old = (await held(tenant)).filter((row) => timeOf(row) < before);
+      if (old.length > 0) await store.remove(kind, old);
     },
   };
 }
 
-const rowOf = (tenant: string, entry: HistoryEntry): StateRow => {
+const rowOf = ({ tenant, ...entry }: HistoryEntry): StateRow => {
   const seconds = Math.floor(entry.at / 1000);
   return {
     tenant,
@@ -73,13 +57,3 @@ const rowOf = (tenant: string, entry: HistoryEntry): StateRow => {
 };
 
 const timeOf = ({ nanos, seconds }: StateRow): WallMs => seconds * 1000 + nanos / 1_000_000;
-
-const isAskedFor = (entry: HistoryEntry, query: HistoryQuery): boolean =>
-  (query.ruleUid === undefined || entry.ruleUid === query.ruleUid) &&
-  (query.previous === undefined || isState(entry.previous, query.previous)) &&
-  (query.current === undefined || isState(entry.current, query.current)) &&
-  (query.dashboardUid === undefined || entry.dashboardUid === query.dashboardUid) &&
-  (query.panelId === undefined || entry.panelId === query.panelId) &&
-  query.labels.every(([name, value]) => entry.labels[name] === value);
-
-const isState = (state: string, asked: string): boolean => state === asked || state.startsWith(`${asked} (`);

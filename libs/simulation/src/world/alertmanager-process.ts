@@ -35,7 +35,8 @@ import {
   type HostPort,
   type HttpRequest,
   type HttpResponse,
-  type LedgerStore,
+  type AppendOnlyStore,
+  type LedgerKind,
   type RpcLink,
   type StateStore,
 } from '@tocsin/kernel';
@@ -79,7 +80,7 @@ export interface SetUp {
   readonly settings?: Partial<AlertmanagerSettings>;
   readonly tenants?: TenantSource;
   /** Without a ledger, attempts and decisions are not stored. */
-  readonly ledger?: LedgerStore;
+  readonly ledger?: AppendOnlyStore<LedgerKind>;
 }
 
 export class AlertmanagerProcess extends Process<Universe> {

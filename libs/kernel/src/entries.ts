@@ -1,7 +1,9 @@
+/** The entries of the ledger and of the state history, as `AppendOnlyStore` keeps them. */
 import type { WallMs } from './seams.ts';
 
 /** One attempt to notify an integration, recorded by the replica that made it. It never changes. */
 export interface LedgerAttempt {
+  readonly tenant: string;
   /** When the answer arrived, or the attempt was given up. */
   readonly at: WallMs;
   /** Replicas that send the same notification use the same ID. */
@@ -40,62 +42,46 @@ export interface LedgerAttempt {
 }
 
 /** The message of an attempt as it was sent, with masked secrets. */
-export interface LedgerMessage {
-  readonly attempt: LedgerAttempt;
+export interface LedgerMessage extends LedgerAttempt {
   readonly text: string;
-}
-
-export interface LedgerQuery {
-  /** The first and the last time, both inclusive. */
-  readonly from: WallMs;
-  readonly to: WallMs;
-  /** Maximum number of attempts. */
-  readonly limit: number;
-  /** An ID, or its beginning. This and the following fields match everything if they are undefined. */
-  readonly notificationId?: string | undefined;
-  readonly receiver?: string | undefined;
-  readonly fingerprint?: string | undefined;
 }
 
 /** Besides attempts, the ledger stores lines of text about these topics. They are written often and read seldom. */
 export type LedgerTopic = 'decisions' | 'episodes' | 'receivers';
 
+/** A batch of lines is one entry, because an entry for each alert would cost more than receiving the alert. */
 export interface LedgerLines {
-  readonly topic: LedgerTopic;
+  readonly tenant: string;
   /** When the lines were handed to the store. */
   readonly at: WallMs;
   /** JSON without line breaks, oldest first. */
   readonly lines: readonly string[];
 }
 
-export interface LineSearch {
-  readonly topic: LedgerTopic;
-  /** Lines that were stored earlier may be left out. */
-  readonly from: WallMs;
-  /** A line must contain one of these texts. Every line contains the empty text. */
-  readonly texts: readonly string[];
+/** A state change of an alert instance. Entries never change after they are written. */
+export interface HistoryEntry {
+  readonly tenant: string;
+  /** The evaluation time, which is the same on every scheduler that evaluates the rule. */
+  readonly at: WallMs;
+  readonly ruleUid: string;
+  /** The hash of the labels of the instance. */
+  readonly fingerprint: string;
+  /** The state before, with its reason, such as `Alerting (NoData)`. */
+  readonly previous: string;
+  readonly current: string;
+  /** Empty if there is none. */
+  readonly dashboardUid: string;
+  /** 0 if there is none. */
+  readonly panelId: number;
+  readonly labels: Readonly<Record<string, string>>;
+  /** The name of the scheduler that saw the change. */
+  readonly scheduler: string;
+  /** JSON objects that the store returns unchanged. */
+  readonly line: string;
+  readonly stream: string;
 }
 
-/**
- * Remembers every attempt to notify people. It is separate from `StateStore`, which loads everything at a start.
- * All methods reject with AppError: `unavailable` while the store is unreachable, `limit` if it is full.
- */
-export interface LedgerStore {
-  /** Stores all attempts or none. An attempt that is stored already is ignored. */
-  append(tenant: string, attempts: readonly LedgerMessage[]): Promise<void>;
-  /** Returns matching attempts, newest first. */
-  query(tenant: string, query: LedgerQuery): Promise<readonly LedgerAttempt[]>;
-  /** Returns the stored messages of a notification, newest first. `notificationId` may be its beginning. */
-  messages(tenant: string, notificationId: string): Promise<readonly LedgerMessage[]>;
-  /** Deletes attempts and messages of all tenants before these times. */
-  dropBefore(attempts: WallMs, messages: WallMs): Promise<void>;
-  appendLines(tenant: string, lines: LedgerLines): Promise<void>;
-  /**
-   * Returns matching lines in portions of a few megabytes at most, newest first. After a failed write, a line may be
-   * incomplete or appear twice.
-   */
-  searchLines(tenant: string, search: LineSearch): AsyncIterable<readonly string[]>;
-  /** Deletes lines of all tenants before this time. A store also deletes the oldest lines when it has too many. */
-  dropLinesBefore(topic: LedgerTopic, at: WallMs): Promise<void>;
-  close(): Promise<void>;
+export interface HistoryRecord extends Pick<HistoryEntry, 'at' | 'line' | 'stream'> {
+  /** The schedulers that saw the change. Empty for entries of old versions. */
+  readonly schedulers: readonly string[];
 }

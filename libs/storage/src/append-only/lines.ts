@@ -13,9 +13,9 @@ export function bytesOfLines(lines: readonly string[]): Buffer {
   return bytes.subarray(0, end);
 }
 
-/** Returns the lines that contain one of the texts, the last line first. Empty lines are left out. */
+/** Returns the lines that contain one of the texts, in their order. Empty lines are left out. */
 export function linesContaining(bytes: Buffer, texts: readonly string[]): readonly string[] {
-  if (texts.includes('')) return bytes.toString().split('\n').filter(Boolean).toReversed();
+  if (texts.includes('')) return bytes.toString().split('\n').filter(Boolean);
   const endByStart = new Map<number, number>();
   for (const text of texts) {
     for (let at = bytes.indexOf(text); at >= 0;) {
@@ -26,6 +26,6 @@ export function linesContaining(bytes: Buffer, texts: readonly string[]): readon
     }
   }
   return [...endByStart]
-    .sort(([left], [right]) => right - left)
+    .sort(([left], [right]) => left - right)
     .map(([start, end]) => bytes.toString('utf8', start, end));
 }

@@ -1,0 +1,104 @@
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { MemoryLedger } from '@tocsin/alertmanager/testing';
+import type { AppendOnlyStore } from '@tocsin/kernel';
+import { rowHistoryStore } from '@tocsin/scheduler-service';
+import { nodeDisk, type Disk } from '../disk.ts';
+import { memoryStateStore } from '../memory-state-store.ts';
+import { faultyDisk } from '../testing/faulty-disk.ts';
+import {
+  appendOnlyStoreContract,
+  BYTES_MAX,
+  entryOf,
+  ledgerKinds,
+  minutesOf,
+} from './append-only-store.contract.ts';
+import { expectSamples, storedBefore, writeSamples } from './append-only-store.contract.ts';
+import { fileAppendOnlyStore } from './file-store.ts';
+
+const folders: string[] = [];
+afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true }))));
+
+async function newFolder(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'tocsin-ledger-'));
+  folders.push(folder);
+  return folder;
+}
+
+function filesIn(folder: string, disk?: Disk): AppendOnlyStore {
+  const bytesMax = Object.fromEntries(ledgerKinds.map((kind) => [kind, BYTES_MAX])) as never;
+  const store = fileAppendOnlyStore(folder, { fileBytesMax: 2_000, bytesMax }, disk);
+  onTestFinished(() => store.close?.());
+  return store as AppendOnlyStore;
+}
+
+appendOnlyStoreContract('the store in files', ledgerKinds, async () => filesIn(await newFolder()));
+appendOnlyStoreContract('the store in state rows', ['rule-history'], () =>
+  rowHistoryStore(memoryStateStore(), BYTES_MAX / 1_000),
+);
+appendOnlyStoreContract('the store in memory', ledgerKinds, () => new MemoryLedger(), {
+  isOnlyForTests: true,
+});
+
+describe('the store in files', () => {
+  it('reads and writes the files of the previous release', async () => {
+    const [before, now] = [await newFolder(), await newFolder()];
+    for (const [name, text] of Object.entries(storedBefore.files)) await writeFile(join(before, name), text);
+    await expectSamples(filesIn(before), ledgerKinds);
+    await writeSamples(filesIn(now), ledgerKinds);
+    const files = (await readdir(now)).map(async (name) => [name, await readFile(join(now, name), 'utf8')]);
+    expect(Object.fromEntries(await Promise.all(files))).toEqual(storedBefore.files);
+  });
+
+  it('keeps the limit of a tenant across restarts', async () => {
+    const folder = await newFolder();
+    for (let minute = 0; minute < 40; minute++) {
+      const entries = [{ text: 'x'.repeat(1_000) }, { tenant: 'quiet' }].map((fields) =>
+        entryOf('decisions', minute, fields),
+      );
+      await filesIn(folder).append('decisions', entries);
+    }
+    const files = await nodeDisk.list(folder);
+    expect(files.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(BYTES_MAX + 4_000);
+    expect(await minutesOf(filesIn(folder), 'decisions', { tenant: 'quiet' })).toHaveLength(40);
+  });
+
+  it('stays readable after a crash in the middle of a line', async () => {
+    const folder = await newFolder();
+    await filesIn(folder).append('attempts', [entryOf('attempts', 1), entryOf('attempts', 2)]);
+    const [name = ''] = await readdir(folder);
+    const bytes = await readFile(join(folder, name));
+    await writeFile(join(folder, name), bytes.subarray(0, -20));
+    const store = filesIn(folder);
+    await store.append('attempts', [entryOf('attempts', 3)]);
+    expect(await minutesOf(store, 'attempts')).toEqual([3, 1]);
+  });
+
+  it('refuses to take the last tenth of the disk', async () => {
+    const store = filesIn(await newFolder(), { ...nodeDisk, freeShare: () => Promise.resolve(0.09) });
+    await expect(store.append('attempts', [entryOf('attempts', 1)])).rejects.toMatchObject({ code: 'limit' });
+  });
+
+  it('goes on in a new file after a failed write', async () => {
+    const disk = faultyDisk();
+    const store = filesIn(await newFolder(), disk);
+    await store.append('attempts', [entryOf('attempts', 1)]);
+    disk.failNext(1);
+    await expect(store.append('attempts', [entryOf('attempts', 2)])).rejects.toMatchObject({
+      code: 'unavailable',
+    });
+    await store.append('attempts', [entryOf('attempts', 2)]);
+    expect(await minutesOf(store, 'attempts')).toEqual([2, 1]);
+  });
+});
+
+it('the store in state rows reads and writes the rows of the previous release', async () => {
+  const rows = storedBefore.stateRows.map((row) => ({ ...row, bytes: new TextEncoder().encode(row.bytes) }));
+  const [before, now] = [memoryStateStore(), memoryStateStore()];
+  await before.merge('rule-history', rows);
+  await expectSamples(rowHistoryStore(before) as AppendOnlyStore, ['rule-history']);
+  await writeSamples(rowHistoryStore(now) as AppendOnlyStore, ['rule-history']);
+  expect(await now.load('rule-history', 0)).toEqual(await before.load('rule-history', 0));
+});
