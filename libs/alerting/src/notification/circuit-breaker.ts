@@ -15,7 +15,7 @@
  * Invariant: without open requests, `Retry-After` or a rate limit, an attempt may start within 5 seconds.
  */
 import type { RateLimit } from '../configuration.ts';
-import type { MonoMs } from '@tocsin/kernel';
+import { backOffMs, type MonoMs } from '@tocsin/kernel';
 
 /** Open requests to one destination. */
 export const SLOTS_MAX = 64;
@@ -62,7 +62,7 @@ export class CircuitBreaker {
   #failures = 0;
   #probe: Slot | undefined;
   #probeAt: MonoMs = -Infinity;
-  #probeGapMs = PROBE_FIRST_MS;
+  #failedProbes = 0;
   #pausedUntil: MonoMs = -Infinity;
   #tokens: number;
   #tokensAt: MonoMs = -Infinity;
@@ -132,7 +132,7 @@ export class CircuitBreaker {
   answered(slot: Slot, now: MonoMs): void {
     this.leave(slot);
     this.#failures = 0;
-    this.#probeGapMs = PROBE_FIRST_MS;
+    this.#failedProbes = 0;
     if (now - slot.since < SLOT_HELD_MS) this.#slotsMax = Math.min(SLOTS_MAX, this.#slotsMax + 1);
   }
 
@@ -143,8 +143,7 @@ export class CircuitBreaker {
     this.#failures++;
     this.#slotsMax = Math.max(1, this.#slotsMax >> 1);
     if (!wasProbe && this.#failures !== FAILURES_UNTIL_OPEN) return;
-    this.#probeAt = now + this.#probeGapMs;
-    this.#probeGapMs = Math.min(2 * this.#probeGapMs, PROBE_MAX_MS);
+    this.#probeAt = now + backOffMs(this.#failedProbes++, PROBE_FIRST_MS, PROBE_MAX_MS);
   }
 
   /** Extends the pause, but never shortens it. */

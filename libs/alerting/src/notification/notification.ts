@@ -25,7 +25,7 @@
  *    limit (allowance.ts).
  *  - A notification that was not delivered has no `coveredUntil`, so the next flush tries again.
  */
-import { assert, type MonoMs } from '@tocsin/kernel';
+import { assert, backOffMs, type MonoMs } from '@tocsin/kernel';
 
 /** Pauses between attempts (docs/spec/alertmanager.md 6.3): 500 ms × 1.5ⁿ, each ± 50 %, at most a minute. */
 const BACK_OFF_FIRST_MS = 500;
@@ -166,8 +166,8 @@ const transitions: Transitions = {
 
   'backing-off': (from, event, now) => {
     if (event.type === 'refused') return refused(from, event, now);
-    const backOffMs = Math.min(from.backOffMs * BACK_OFF_FACTOR, BACK_OFF_MAX_MS);
-    return go({ ...from, backOffMs }, 'awaiting-destination');
+    const nextMs = backOffMs(from.attempts, BACK_OFF_FIRST_MS, BACK_OFF_MAX_MS, BACK_OFF_FACTOR);
+    return go({ ...from, backOffMs: nextMs }, 'awaiting-destination');
   },
 };
 

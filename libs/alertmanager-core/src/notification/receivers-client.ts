@@ -25,6 +25,7 @@ import {
   LOOPBACK_TARGET,
   messageOf,
   serverAttributes,
+  backOffMs,
   spans,
   type Cancel,
   type Clock,
@@ -142,7 +143,7 @@ export class ReceiversClient {
     const replica = newReplica(link, true);
     this.#replicas = [...this.#replicas, replica];
     this.#deps.logger.info('Found a receivers replica', { receivers: link.target });
-    if (mustAnswerFirst) this.#askUntilBack(replica, ASK_MS_MIN);
+    if (mustAnswerFirst) this.#askUntilBack(replica);
     else this.#watch(replica);
   }
 
@@ -313,7 +314,7 @@ export class ReceiversClient {
   }
 
   #reassign(stopping: Replica, id: string, { cancelTimer, ...waiting }: InFlight): void {
-    if (!stopping.isUnreachable) this.#askUntilBack(stopping, ASK_MS_MIN);
+    if (!stopping.isUnreachable) this.#askUntilBack(stopping);
     stopping.inFlight.delete(id);
     cancelTimer();
     if (!this.#assign(waiting)) this.#assignNext();
@@ -359,7 +360,7 @@ export class ReceiversClient {
   #lost(replica: Replica, cause: AppError | undefined): void {
     replica.stream = undefined;
     if (this.#isClosed && replica.inFlight.size === 0) return;
-    if (!replica.isUnreachable) this.#askUntilBack(replica, ASK_MS_MIN);
+    if (!replica.isUnreachable) this.#askUntilBack(replica);
     const ids = [...replica.inFlight.keys()];
     if (cause === undefined && ids.length === 0)
       return this.#deps.logger.info('A receivers replica has shut down', { receivers: replica.link.target });
@@ -372,7 +373,8 @@ export class ReceiversClient {
     if (ids.length > 0) void this.#resolveLost(replica, ids, error);
   }
 
-  #askUntilBack(replica: Replica, pauseMs: number): void {
+  #askUntilBack(replica: Replica, failures = 0): void {
+    const pauseMs = backOffMs(failures, ASK_MS_MIN, ASK_MS_MAX);
     replica.isUnreachable = true;
     const ask = async (): Promise<void> => {
       if (!this.#isInUse(replica)) return;
@@ -382,7 +384,7 @@ export class ReceiversClient {
         replica.isUnreachable = false;
         this.#watch(replica);
       } catch {
-        this.#askUntilBack(replica, Math.min(2 * pauseMs, ASK_MS_MAX));
+        this.#askUntilBack(replica, failures + 1);
       }
     };
     this.#deps.timers.after(pauseMs, () => void ask());

@@ -33,6 +33,7 @@ import {
 } from '@tocsin/cluster';
 import {
   AppError,
+  backOffMs,
   nextSlice,
   runInOrder,
   SLICE_COST,
@@ -657,7 +658,7 @@ export class AlertExchange {
     if (ranges.length === 0) return void (peer.fruitlessRounds = 0);
     // Alerts above a limit here, or of a tenant that only one side has, differ permanently.
     if (checksums.number < peer.nextRound) return;
-    peer.nextRound = checksums.number + Math.min(2 ** peer.fruitlessRounds++, SKIPPED_ROUNDS_MAX);
+    peer.nextRound = checksums.number + backOffMs(peer.fruitlessRounds++, 1, SKIPPED_ROUNDS_MAX);
     peer.questions.compare(ranges);
   }
 

@@ -13,7 +13,7 @@
  *    them.
  *  - Only the newest version of an entry is sent again.
  */
-import type { MonoMs, WallMs } from '@tocsin/kernel';
+import { backOffMs, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { delimitedLength } from '../peer/part.ts';
 import { isExpired, isNewer } from '../peer/entry-rules.ts';
 import type { ChannelEntry, ChannelName } from '../port.ts';
@@ -56,7 +56,8 @@ interface Pending {
   readonly isLarge: boolean;
   readonly sentAt: MonoMs;
   dueAt: MonoMs;
-  delayMs: number;
+  /** How often it was sent since the connection last opened or closed. */
+  unanswered: number;
   attempts: number;
 }
 
@@ -113,8 +114,7 @@ export class Outbox {
       this.#keepWorthwhile(pending, wall);
       if (pending.items.length === 0) continue;
       due.push({ seq: pending.seq, items: pending.items, attempt: ++pending.attempts });
-      pending.dueAt = now + pending.delayMs;
-      pending.delayMs = Math.min(2 * pending.delayMs, MAX_RESEND_MS);
+      pending.dueAt = now + backOffMs(pending.unanswered++, FIRST_RESEND_MS, MAX_RESEND_MS);
       if (pending.isLarge) canStream = false;
     }
     return due;
@@ -140,8 +140,7 @@ export class Outbox {
       this.#keepWorthwhile(pending, wall);
       if (pending.items.length === 0) continue;
       due.push({ seq: pending.seq, items: pending.items, attempt: ++pending.attempts });
-      pending.delayMs = Math.min(Math.max(2 * pending.delayMs, FIRST_BATCH_RESEND_MS), MAX_BATCH_RESEND_MS);
-      pending.dueAt = now + pending.delayMs;
+      pending.dueAt = now + backOffMs(pending.unanswered++, FIRST_BATCH_RESEND_MS, MAX_BATCH_RESEND_MS);
       freeBytes -= bytesOf(pending.items);
     }
     return due;
@@ -151,7 +150,7 @@ export class Outbox {
   resendAll(now: MonoMs): void {
     for (const pending of this.#pending.values()) {
       pending.dueAt = now;
-      pending.delayMs = FIRST_RESEND_MS;
+      pending.unanswered = 0;
     }
   }
 
@@ -183,7 +182,7 @@ export class Outbox {
 
   #addPending(items: OutboxItem[], isLarge: boolean, now: MonoMs): void {
     const seq = this.#nextSeq();
-    const times = { sentAt: now, dueAt: now, delayMs: FIRST_RESEND_MS, attempts: 0 };
+    const times = { sentAt: now, dueAt: now, unanswered: 0, attempts: 0 };
     this.#pending.set(seq, { seq, items, isLarge, ...times });
   }
 

@@ -1,5 +1,5 @@
 /** Chooses how a message travels to one replica: as a packet, on the lasting connection, or on one of its own. */
-import { AppError, type Clock, type MonoMs } from '@tocsin/kernel';
+import { AppError, backOffMs, type Clock, type MonoMs } from '@tocsin/kernel';
 import { encodePart } from '../peer/part.ts';
 import { encodeEnvelope, MAX_LIST, OWN_CHANNEL } from './envelope.ts';
 import type { Answer, EnvelopeBody, Question } from './envelope.ts';
@@ -38,7 +38,7 @@ export class PeerSender {
   #smallStreams = 0;
   #alertStreams = 0;
   #overTcpUntil: MonoMs = -Infinity;
-  #overTcpMs = OVER_TCP_MS;
+  #switchesInARow = 0;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -92,9 +92,8 @@ export class PeerSender {
   switchToTcp(): void {
     const now = this.#deps.clock.mono();
     if (now < this.#overTcpUntil) return;
-    const isAgain = now < this.#overTcpUntil + OVER_TCP_MS;
-    this.#overTcpMs = isAgain ? Math.min(2 * this.#overTcpMs, OVER_TCP_MAX_MS) : OVER_TCP_MS;
-    this.#overTcpUntil = now + this.#overTcpMs;
+    if (now >= this.#overTcpUntil + OVER_TCP_MS) this.#switchesInARow = 0;
+    this.#overTcpUntil = now + backOffMs(this.#switchesInARow++, OVER_TCP_MS, OVER_TCP_MAX_MS);
   }
 
   flushUrgent(hasFlowControl: boolean): void {

@@ -9,7 +9,7 @@
  * Over lasting connections, everything that peers have logged arrives by itself. While they stay open, a replica
  * that stalls often therefore compares its log only now and then, and otherwise just reads its sockets.
  */
-import { AppError, delay } from '@tocsin/kernel';
+import { AppError, backOffMs, delay } from '@tocsin/kernel';
 import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
 
 interface CatchUpsDeps {
@@ -44,7 +44,7 @@ export class CatchUps {
   #isBusy = false;
   #endedAt: MonoMs = -Infinity;
   #caughtUpAt: MonoMs = -Infinity;
-  #pauseMs = 0;
+  #pausesInARow = 0;
   #bytesBefore = 0;
 
   constructor(deps: CatchUpsDeps) {
@@ -82,10 +82,10 @@ export class CatchUps {
 
   #nextPauseMs(): number {
     const sinceMs = this.#deps.clock.mono() - this.#endedAt;
-    this.#pauseMs =
-      sinceMs > CALM_MS ? 0 : Math.min(Math.max(2 * this.#pauseMs, FIRST_PAUSE_MS), MAX_PAUSE_MS);
+    if (sinceMs > CALM_MS) this.#pausesInARow = 0;
+    const pauseMs = sinceMs > CALM_MS ? 0 : backOffMs(this.#pausesInARow++, FIRST_PAUSE_MS, MAX_PAUSE_MS);
     const forBytesMs = (this.#deps.exchangedBytes() - this.#bytesBefore) / BYTES_PER_MS;
-    return Math.max(0, Math.max(this.#pauseMs, Math.min(forBytesMs, MAX_PAUSE_FOR_BYTES_MS)) - sinceMs);
+    return Math.max(0, Math.max(pauseMs, Math.min(forBytesMs, MAX_PAUSE_FOR_BYTES_MS)) - sinceMs);
   }
 
   /** Never rejects, because the main thread decides after its own time limit in any case. */
@@ -97,7 +97,7 @@ export class CatchUps {
         if (!(thrown instanceof AppError)) throw thrown;
       }
       if (attempt === ATTEMPTS || this.#requested !== undefined) return;
-      await delay(this.#deps.timers, FIRST_PAUSE_MS * attempt);
+      await delay(this.#deps.timers, backOffMs(attempt - 1, FIRST_PAUSE_MS));
     }
   }
 }
