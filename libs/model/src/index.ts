@@ -1,4 +1,5 @@
 export * from './instant.ts';
+export { civilOf, daysInMonth, isLeapYear, secondsOf, type Civil } from './calendar.ts';
 export * from './go-quote.ts';
 export { ownCopy, sharedText } from './shared-text.ts';
 export * from './label-set.ts';

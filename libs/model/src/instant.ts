@@ -1,4 +1,5 @@
 import type { WallMs } from '@tocsin/kernel';
+import { dateOf, dayNumber, daysInMonth } from './calendar.ts';
 import { ownCopy } from './shared-text.ts';
 
 /**
@@ -135,7 +136,7 @@ function parseAny(text: string): Instant | undefined {
     number,
     number,
   ];
-  if (mo < 1 || mo > 12 || d < 1 || d > daysIn(y, mo) || h > 23 || mi > 59 || s > 59) return undefined;
+  if (mo < 1 || mo > 12 || d < 1 || d > daysInMonth(y, mo) || h > 23 || mi > 59 || s > 59) return undefined;
   let offsetMinutes = 0;
   if (zone !== 'Z') {
     const digits = zone.replace(':', '');
@@ -144,7 +145,7 @@ function parseAny(text: string): Instant | undefined {
     if (hours > 23 || minutes > 59) return undefined;
     offsetMinutes = (digits.startsWith('-') ? -1 : 1) * (hours * 60 + minutes);
   }
-  const seconds = daysFromEpoch(y, mo, d) * 86_400 + h * 3600 + mi * 60 + s - offsetMinutes * 60;
+  const seconds = dayNumber(y, mo, d) * 86_400 + h * 3600 + mi * 60 + s - offsetMinutes * 60;
   return { seconds, nanos: Number(fraction.slice(0, 9).padEnd(9, '0')), offsetMinutes };
 }
 
@@ -173,7 +174,7 @@ function formatSeconds(instant: Instant): string {
 /** Formats a minute since the epoch as `YYYY-MM-DDTHH:MM:`. */
 function formatMinute(minute: number): string {
   const days = Math.floor(minute / 1440);
-  const [year, month, day] = civilFromDays(days);
+  const [year, month, day] = dateOf(days);
   const rest = minute - days * 1440;
   const date = `${String(year).padStart(4, '0')}-${two(month)}-${two(day)}`;
   return `${date}T${two(Math.floor(rest / 60))}:${two(rest % 60)}:`;
@@ -188,31 +189,4 @@ function formatOffset(minutes: number): string {
   if (minutes === 0) return 'Z';
   const size = Math.abs(minutes);
   return `${minutes < 0 ? '-' : '+'}${two(Math.floor(size / 60))}:${two(size % 60)}`;
-}
-
-const isLeap = (year: number): boolean => (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0;
-const daysIn = (year: number, month: number): number =>
-  month === 2 ? (isLeap(year) ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31;
-
-// Days since 1970-01-01 in the proleptic Gregorian calendar, calculated with eras of 400 years that start in March.
-function daysFromEpoch(year: number, month: number, day: number): number {
-  const y = month <= 2 ? year - 1 : year;
-  const era = Math.floor(y / 400);
-  const yearOfEra = y - era * 400;
-  const dayOfYear = Math.floor((153 * (month + (month > 2 ? -3 : 9)) + 2) / 5) + day - 1;
-  const dayOfEra = yearOfEra * 365 + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100) + dayOfYear;
-  return era * 146_097 + dayOfEra - 719_468;
-}
-
-function civilFromDays(days: number): readonly [year: number, month: number, day: number] {
-  const z = days + 719_468;
-  const era = Math.floor(z / 146_097);
-  const doe = z - era * 146_097;
-  const yoe = Math.floor(
-    (doe - Math.floor(doe / 1460) + Math.floor(doe / 36_524) - Math.floor(doe / 146_096)) / 365,
-  );
-  const doy = doe - (365 * yoe + Math.floor(yoe / 4) - Math.floor(yoe / 100));
-  const mp = Math.floor((5 * doy + 2) / 153);
-  const month = mp < 10 ? mp + 3 : mp - 9;
-  return [yoe + era * 400 + (month <= 2 ? 1 : 0), month, doy - Math.floor((153 * mp + 2) / 5) + 1];
 }

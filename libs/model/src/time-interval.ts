@@ -9,6 +9,7 @@
  * that is repeated occurs twice.
  */
 import { AppError } from '@tocsin/kernel';
+import { daysInMonth } from './calendar.ts';
 
 /** A named list of specifications. It contains an instant if any of them does. */
 export interface NamedTimeInterval {
@@ -82,11 +83,6 @@ function containsDay(range: IntegerRange, { day, month, year }: LocalTime): bool
   if (begin > days) return false;
   const clamp = (value: number): number => Math.min(days, Math.max(-days, value));
   return clamp(begin) <= day && day <= clamp(fromStart(range.end));
-}
-
-function daysInMonth(year: number, month: number): number {
-  if (month === 2) return (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0 ? 29 : 28;
-  return month === 4 || month === 6 || month === 9 || month === 11 ? 30 : 31;
 }
 
 interface LocalTime {

@@ -1,7 +1,7 @@
 /** Times like Go's time.Time: an instant with nanoseconds, shown in a time zone. */
 import { AppError } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { civilOf, secondsOf, type Civil } from './calendar.ts';
+import { civilOf, secondsOf, type Civil } from '@tocsin/model';
 import { Comparable } from './comparison.ts';
 import { DURATION, SECOND, duration } from './go-duration.ts';
 import { formatTime, MONTHS, WEEKDAYS } from './time-layout.ts';

@@ -1,5 +1,5 @@
 /** Formats times with Go layouts, which show the reference time `Mon Jan 2 15:04:05 MST 2006`. */
-import type { Civil } from './calendar.ts';
+import type { Civil } from '@tocsin/model';
 
 export const MONTHS: readonly string[] = [
   'January',

@@ -1,7 +1,7 @@
 /** Parses times with Go layouts. */
 import { AppError } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { daysInMonth, isLeapYear, secondsOf } from './calendar.ts';
+import { daysInMonth, isLeapYear, secondsOf } from '@tocsin/model';
 import { MONTHS, piecesOf, WEEKDAYS, type Piece } from './time-layout.ts';
 
 interface ParsedTime {

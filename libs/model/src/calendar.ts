@@ -18,7 +18,7 @@ export interface Civil {
 const SECONDS_PER_DAY = 86_400;
 
 // Calculates with eras of 400 years that start in March, so that the leap day is the last day of a year.
-function dayNumber(year: number, month: number, day: number): number {
+export function dayNumber(year: number, month: number, day: number): number {
   const y = month <= 2 ? year - 1 : year;
   const era = Math.floor(y / 400);
   const yearOfEra = y - era * 400;
@@ -45,7 +45,7 @@ export function civilOf(seconds: number, nanosecond: number): Civil {
   };
 }
 
-function dateOf(days: number): readonly [year: number, month: number, day: number] {
+export function dateOf(days: number): readonly [year: number, month: number, day: number] {
   const shifted = days + 719_468;
   const era = Math.floor(shifted / 146_097);
   const dayOfEra = shifted - era * 146_097;
