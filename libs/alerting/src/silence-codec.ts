@@ -7,7 +7,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, zeroInstant, type Instant, type LabelPair, type MatchType } from '@tocsin/model';
-import { joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import { concatBytes, joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
 import type { ReplicatedEntry } from './channel-entry.ts';
 import { readInstant, splitEntries, writeInstant } from './entry-codec.ts';
 import type { MatcherSet, Silence, SilenceMatcher } from './silence.ts';
@@ -79,7 +79,7 @@ export function decodeSilence(bytes: Uint8Array): Silence {
     receiverMatcherSets: withoutUnknown(fields.receiverMatcherSets),
     annotations: LabelSet.of(annotations),
     expiresAt,
-    unknownFields: unknown.length === 0 ? NO_BYTES : concat(unknown),
+    unknownFields: unknown.length === 0 ? NO_BYTES : concatBytes(unknown),
     bytes,
   };
 }
@@ -186,12 +186,6 @@ const emptyFields = (): SilenceFields => ({
   annotations: [],
   unknown: [],
 });
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const writer = new ProtoWriter();
-  for (const part of parts) writer.raw(part);
-  return writer.finish();
-}
 
 /** The silence in the form that the cluster and the state store use. */
 export const replicatedSilence = (silence: Silence): ReplicatedEntry => ({

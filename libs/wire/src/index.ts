@@ -1,4 +1,5 @@
 export * from './utf8.ts';
+export * from './bytes.ts';
 export * from './base64.ts';
 export * from './http-text.ts';
 export * from './hash64.ts';

@@ -5,7 +5,7 @@
  * subscribers with too much data waiting. Each message is a complete `FullState`, so Grafana merges them one
  * by one. Three additional fields, which only Tocsin reads, say who sent the state and which part this is.
  */
-import { decodeUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import { concatBytes, decodeUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
 import { decodeFullState, encodeFullState } from '../peer/part.ts';
 import type { Part } from '../peer/part.ts';
 
@@ -46,7 +46,7 @@ export function stateMessages(
       .text(FROM, from)
       .int(FOLLOWING, messages.length - 1 - index)
       .int(PRECEDING, index);
-    return joined(encodeFullState(parts), trailer.finish());
+    return concatBytes([encodeFullState(parts), trailer.finish()]);
   });
 }
 
@@ -70,11 +70,4 @@ export function readStateTrailer(message: Uint8Array): StateTrailer {
     else fields.skip();
   }
   return { from, preceding, following };
-}
-
-function joined(left: Uint8Array, right: Uint8Array): Uint8Array {
-  const both = new Uint8Array(left.length + right.length);
-  both.set(left);
-  both.set(right, left.length);
-  return both;
 }

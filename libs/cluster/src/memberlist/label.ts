@@ -7,7 +7,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
-import { encodeUtf8 } from '@tocsin/wire';
+import { concatBytes, encodeUtf8 } from '@tocsin/wire';
 import { sameBytes } from './address.ts';
 import { messageType } from './messages.ts';
 import type { OnRefused } from './refusals.ts';
@@ -56,7 +56,7 @@ export function labelPackets(link: PacketLink, label: string, onRefused: OnRefus
   const own = header.subarray(LABEL_HEADER_BYTES);
   return {
     local: link.local,
-    send: (to, packet) => link.send(to, header.length === 0 ? packet : concat(header, packet)),
+    send: (to, packet) => link.send(to, header.length === 0 ? packet : concatBytes([header, packet])),
     onPacket: (receive) =>
       link.onPacket((packet, from) => {
         const rest = unlabelled(packet, own);
@@ -96,7 +96,7 @@ function prefixed(stream: ByteStream, header: Uint8Array): ByteStream {
   return {
     remote: stream.remote,
     write: (bytes) => {
-      stream.write(isFirst ? concat(header, bytes) : bytes);
+      stream.write(isFirst ? concatBytes([header, bytes]) : bytes);
       isFirst = false;
     },
     end: () => stream.end(),
@@ -115,7 +115,7 @@ function acceptLabelled(
   let inner: Handlers | undefined;
   let isChecked = false;
   const check = (bytes: Uint8Array): Uint8Array | undefined => {
-    held = held.length === 0 ? bytes : concat(held, bytes);
+    held = held.length === 0 ? bytes : concatBytes([held, bytes]);
     const split = splitLabel(held);
     if (split === undefined) return undefined;
     if (!sameBytes(split.label, own)) throw AppError.invalid('label: the stream belongs to another cluster');
@@ -158,11 +158,4 @@ function checkedOrClosed(
     close();
     return undefined;
   }
-}
-
-function concat(head: Uint8Array, tail: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(head.length + tail.length);
-  bytes.set(head);
-  bytes.set(tail, head.length);
-  return bytes;
 }
