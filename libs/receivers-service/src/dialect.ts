@@ -2,7 +2,7 @@
  * The template language of an integration, Alertmanager's or Grafana's: functions, default templates and
  * data.
  */
-import type { IntegrationSchema, Setting, SettingMap } from '@tocsin/alerting';
+import { asMap, type IntegrationSchema, type SettingMap } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import {
   DEFAULT_TEMPLATE_SET,
@@ -28,7 +28,7 @@ const alertmanager: Dialect = {
 
 export function dialectOf({ dialect }: IntegrationSchema, settings: SettingMap): Dialect {
   if (dialect !== 'grafana') return alertmanager;
-  const vars = mapAt(mapAt(settings, 'payload'), 'vars');
+  const vars = asMap(asMap(settings.get('payload')).get('vars'));
   return {
     templates: GRAFANA_TEMPLATE_SET,
     dataOf(notification, now) {
@@ -37,9 +37,4 @@ export function dialectOf({ dialect }: IntegrationSchema, settings: SettingMap):
       return grafanaNotificationValue(grafanaNotificationOf(templateDataOf(notification), extras));
     },
   };
-}
-
-function mapAt(settings: SettingMap, name: string): SettingMap {
-  const inner = settings.get(name);
-  return inner instanceof Map ? (inner as SettingMap) : new Map<string, Setting>();
 }

@@ -9,6 +9,8 @@
  * notification fails.
  */
 import {
+  asList,
+  asMap,
   isTextRow,
   Secret,
   toJson,
@@ -178,16 +180,16 @@ function compileRow(name: string, row: SettingRow, settings: SettingMap, options
       return () => ms;
     }
     case 'texts':
-      return compileTexts(row, listOf(setting), path, options);
+      return compileTexts(row, asList(setting), path, options);
     case 'map':
-      return compileMap(row, mapOf(setting), path, options);
+      return compileMap(row, asMap(setting), path, options);
     case 'object': {
       if (setting === undefined) return () => undefined;
-      return compileSettings(row.fields, mapOf(setting), { ...options, path });
+      return compileSettings(row.fields, asMap(setting), { ...options, path });
     }
     case 'objects': {
-      const items = listOf(setting).map((item, index) =>
-        compileSettings(row.fields, mapOf(item), { ...options, path: `${path}[${index}]` }),
+      const items = asList(setting).map((item, index) =>
+        compileSettings(row.fields, asMap(item), { ...options, path: `${path}[${index}]` }),
       );
       return (rendering) => items.map((item) => item(rendering));
     }
@@ -203,10 +205,6 @@ function compileRow(name: string, row: SettingRow, settings: SettingMap, options
 }
 
 const pathOf = (name: string, { path }: CompileOptions): string => (path === '' ? name : `${path}.${name}`);
-const listOf = (setting: Setting | undefined): readonly Setting[] =>
-  Array.isArray(setting) ? (setting as readonly Setting[]) : [];
-const mapOf = (setting: Setting | undefined): SettingMap =>
-  setting instanceof Map ? (setting as SettingMap) : new Map<string, Setting>();
 const textOf = (setting: Setting | undefined): string =>
   setting instanceof Secret ? setting.clear : typeof setting === 'object' ? '' : String(setting ?? '');
 
@@ -345,7 +343,7 @@ function compileValues(row: ValuesRow, setting: Setting, path: string, options: 
     return compileDeep(toJson(setting), path, { templates, readDocument, fallback });
   }
   // Jira rejects the whole issue if one field has a wrong type, so a field that fails is left out.
-  const fields = [...mapOf(setting)].map(([name, value]) => {
+  const fields = [...asMap(setting)].map(([name, value]) => {
     const inner = `${path}.${name}`;
     return { name, inner, read: compileDeep(toJson(value), inner, { templates, readDocument }) };
   });

@@ -1,4 +1,13 @@
 export { CONTACT_POINT_KEY } from './contact-point.ts';
 export { loadConfiguration, type LoadOptions } from './load.ts';
-export { filesIn, Secret, toJson, withFileContents, type Setting, type SettingMap } from './setting.ts';
+export {
+  asList,
+  asMap,
+  filesIn,
+  Secret,
+  toJson,
+  withFileContents,
+  type Setting,
+  type SettingMap,
+} from './setting.ts';
 export { httpConfigJson, httpConfigKeys, loadHttpConfig } from './http-config.ts';

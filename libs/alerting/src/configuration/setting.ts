@@ -31,6 +31,12 @@ export type Setting = string | number | boolean | null | Secret | readonly Setti
 /** In the order in which the settings are rendered. */
 export type SettingMap = ReadonlyMap<string, Setting>;
 
+/** Both return an empty collection for a setting that is missing or has another type. */
+export const asMap = (setting: Setting | undefined): SettingMap =>
+  setting instanceof Map ? (setting as SettingMap) : new Map<string, Setting>();
+export const asList = (setting: Setting | undefined): readonly Setting[] =>
+  Array.isArray(setting) ? (setting as readonly Setting[]) : [];
+
 /** Skips undefined values. */
 export function settingMap(
   entries: readonly (readonly [key: string, value: Setting | undefined])[],

@@ -1,6 +1,6 @@
 import { goQuote } from '@tocsin/model';
 import type { Field } from '@tocsin/settings';
-import type { Setting, SettingMap } from '../configuration/setting.ts';
+import { asMap, type SettingMap } from '../configuration/setting.ts';
 import type { IntegrationSchema } from './setting-rows.ts';
 
 /** Settings of the mail server and of the login. */
@@ -111,15 +111,12 @@ export const email: IntegrationSchema<typeof emailSettings> = {
   check: (settings, owner) => {
     if (!settings.has('smarthost')) owner.fail('no global SMTP smarthost set');
     if (!settings.has('from')) owner.fail('no global SMTP from set');
-    const names = [...mapOf(settings.get('headers')).keys()].map((name) => name.toLowerCase());
+    const names = [...asMap(settings.get('headers')).keys()].map((name) => name.toLowerCase());
     const twice = names.find((name, index) => names.indexOf(name) !== index);
     if (twice !== undefined) owner.fail(`duplicate header ${goQuote(twice)} in email config`);
-    checkThreading(mapOf(settings.get('threading')), names, owner);
+    checkThreading(asMap(settings.get('threading')), names, owner);
   },
 };
-
-const mapOf = (setting: Setting | undefined): SettingMap =>
-  setting instanceof Map ? (setting as SettingMap) : new Map<string, Setting>();
 
 function checkThreading(threading: SettingMap, headers: readonly string[], owner: Field): void {
   if (threading.get('enabled') !== true) return;

@@ -1,5 +1,5 @@
 import type { Field } from '@tocsin/settings';
-import { Secret, SECRET_TOKEN, type Setting } from '../configuration/setting.ts';
+import { asList, Secret, SECRET_TOKEN, type Setting } from '../configuration/setting.ts';
 import type { IntegrationSchema } from './setting-rows.ts';
 
 const slackSettings = {
@@ -230,7 +230,7 @@ function check(settings: ReadonlyMap<string, Setting>, owner: Field): void {
   const http = settings.get('http_config');
   if (hasToken && http instanceof Map && http.has('authorization'))
     owner.fail("http authorization can't be set when using Slack App tokens");
-  for (const [index, action] of listOf(settings.get('actions')).entries()) {
+  for (const [index, action] of asList(settings.get('actions')).entries()) {
     if (action instanceof Map && !action.has('url') && !action.has('name'))
       owner.fail(`actions[${index}]: missing name or url in Slack action configuration`);
   }
@@ -239,6 +239,3 @@ function check(settings: ReadonlyMap<string, Setting>, owner: Field): void {
 /** Whether this is not a webhook but the method of Slack that posts messages, which also takes an app token. */
 const isMethod = (url: Setting | undefined): boolean =>
   typeof url === 'string' && url.endsWith('/chat.postMessage');
-
-const listOf = (setting: Setting | undefined): readonly Setting[] =>
-  Array.isArray(setting) ? (setting as readonly Setting[]) : [];

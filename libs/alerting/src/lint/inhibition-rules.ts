@@ -1,6 +1,6 @@
 /** Lint rules about inhibition. */
 import type { Matcher } from '@tocsin/model';
-import { implies, matchersText, type LintRule } from './lint-rule.ts';
+import { allMatchers, implies, matchersText, type LintRule } from './lint-rule.ts';
 
 /** An alert of kube-prometheus that only exists for other inhibition rules and must never be notified. */
 const HELPER = 'InfoInhibitor';
@@ -98,15 +98,8 @@ export const inhibitionRules: Readonly<Record<string, LintRule>> = {
   - source_matchers: [alertname="NodeDown"]
     target_matchers: [severity="warning"]
     equal: [node]`,
-    find: ({ inhibitRules, routes }) =>
-      [
-        ...routes.map(({ node, path, route }) => ({ node, path, matchers: route.matchers })),
-        ...inhibitRules.map(({ node, path, rule }) => ({
-          node,
-          path,
-          matchers: [...rule.sourceMatchers, ...rule.targetMatchers],
-        })),
-      ].flatMap(({ matchers, node, path }) =>
+    find: (context) =>
+      allMatchers(context).flatMap(({ matchers, node, path }) =>
         matchers.filter(isMisnamed).map((matcher) => ({
           at: node,
           path,

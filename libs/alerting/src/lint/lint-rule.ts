@@ -49,6 +49,19 @@ export interface LintContext {
   }[];
 }
 
+/** Returns the matchers that are written in each route and inhibition rule. */
+export const allMatchers = ({
+  inhibitRules,
+  routes,
+}: LintContext): readonly Pick<WrittenRoute, 'matchers' | 'node' | 'path'>[] => [
+  ...routes.map(({ node, path, route }) => ({ node, path, matchers: route.matchers })),
+  ...inhibitRules.map(({ node, path, rule }) => ({
+    node,
+    path,
+    matchers: [...rule.sourceMatchers, ...rule.targetMatchers],
+  })),
+];
+
 export function valueAt(node: DocNode | undefined, key: string): DocNode | undefined {
   return node?.kind === 'map' ? node.entries.find((entry) => entry.key === key)?.value : undefined;
 }

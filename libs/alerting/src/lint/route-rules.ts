@@ -1,6 +1,6 @@
 /** Lint rules about routes and their matchers. */
 import type { Matcher } from '@tocsin/model';
-import { contradictionIn, implies, matchersText, type LintRule } from './lint-rule.ts';
+import { allMatchers, contradictionIn, implies, matchersText, type LintRule } from './lint-rule.ts';
 
 export const routeRules: Readonly<Record<string, LintRule>> = {
   'unreachable-route': {
@@ -80,15 +80,8 @@ export const routeRules: Readonly<Record<string, LintRule>> = {
   routes:
     - matchers: [severity=~"warning|critical"]
       receiver: pager`,
-    find: ({ inhibitRules, routes }) =>
-      [
-        ...routes.map(({ node, path, route }) => ({ node, path, matchers: route.matchers })),
-        ...inhibitRules.map(({ node, path, rule }) => ({
-          node,
-          path,
-          matchers: [...rule.sourceMatchers, ...rule.targetMatchers],
-        })),
-      ].flatMap(({ matchers, node, path }) =>
+    find: (context) =>
+      allMatchers(context).flatMap(({ matchers, node, path }) =>
         matchers.filter(looksLikePattern).map((matcher) => ({
           at: node,
           path,

@@ -1,6 +1,6 @@
 /** HTTP settings of contact points in Grafana, and their conversion into an `http_config`. */
 import type { Field } from '@tocsin/settings';
-import { settingMap, type Setting, type SettingMap } from '../../configuration/setting.ts';
+import { asMap, settingMap, type Setting, type SettingMap } from '../../configuration/setting.ts';
 import type { ObjectRow } from '../setting-rows.ts';
 
 export const tlsConfig = {
@@ -75,8 +75,8 @@ export const httpConfigRow: ObjectRow = {
 export function httpConfigOf(settings: SettingMap): SettingMap {
   const [username, password] = [settings.get('username'), settings.get('password')];
   const token = settings.get('authorization_credentials');
-  const tokens = mapAt(mapAt(settings, 'http_config'), 'oauth2');
-  const headers = [...mapAt(settings, 'headers')].map(
+  const tokens = asMap(asMap(settings.get('http_config')).get('oauth2'));
+  const headers = [...asMap(settings.get('headers'))].map(
     ([name, value]) => [name, settingMap([['values', [value]]])] as const,
   );
   return settingMap([
@@ -90,11 +90,11 @@ export function httpConfigOf(settings: SettingMap): SettingMap {
 
 function oauth2Of(settings: SettingMap): SettingMap {
   const { tls_config: tls, proxy_config: _, ...own } = Object.fromEntries(settings);
-  const headers = [...mapAt(mapAt(settings, 'proxy_config'), 'proxy_connect_header')];
+  const headers = [...asMap(asMap(settings.get('proxy_config')).get('proxy_connect_header'))];
   return settingMap([
     ...Object.entries(own),
     ['tls_config', tlsOf(tls)],
-    ...mapAt(settings, 'proxy_config'),
+    ...asMap(settings.get('proxy_config')),
     [
       'proxy_connect_header',
       headers.length === 0 ? undefined : settingMap(headers.map(([name, value]) => [name, [value]])),
@@ -111,9 +111,4 @@ function tlsOf(setting: Setting | undefined): SettingMap | undefined {
     ['cert', given.get('clientCertificate')],
     ['key', given.get('clientKey')],
   ]);
-}
-
-function mapAt(settings: SettingMap, name: string): SettingMap {
-  const inner = settings.get(name);
-  return inner instanceof Map ? (inner as SettingMap) : new Map<string, Setting>();
 }
