@@ -12,13 +12,14 @@ import {
   addMs,
   compareInstants,
   instantOf,
+  isSameReceiver,
   laterOf,
   type AlertHash,
   type Instant,
   type ReceiverRef,
 } from '@tocsin/model';
 import { encodeNflogEntry } from './nflog-codec.ts';
-import { nflogKey, type NflogEntry, type ReceiverData } from './nflog-entry.ts';
+import type { NflogEntry, ReceiverData } from './nflog-entry.ts';
 
 /** Beyond this number, new keys from peers are rejected and counted. */
 const NFLOG_MAX_ENTRIES = 1_000_000;
@@ -78,8 +79,10 @@ export function stampAfter(replaced: { readonly at: Instant } | undefined, now: 
 
 /** Mutable, and used by a single tenant. */
 export class Nflog {
-  readonly #entries = new Map<string, NflogEntry>();
+  /** Each flush reads the log. A key that includes the receiver would have to be built and hashed each time. */
+  readonly #byGroup = new Map<string, readonly NflogEntry[]>();
   readonly #maxEntries: number;
+  #size = 0;
   #refused = 0;
   #encodedBytes = 0;
 
@@ -88,12 +91,12 @@ export class Nflog {
   }
 
   get size(): number {
-    return this.#entries.size;
+    return this.#size;
   }
 
-  /** An estimate. An entry is held encoded and decoded, as part of its key, and again by the gossip thread. */
+  /** An estimate. An entry is held encoded and decoded, and again by the gossip thread. */
   get memoryBytes(): number {
-    return 1_000 * this.#entries.size + 6 * this.#encodedBytes;
+    return 1_000 * this.#size + 6 * this.#encodedBytes;
   }
 
   /** Number of entries from peers that were rejected at the limit. */
@@ -103,12 +106,12 @@ export class Nflog {
 
   /** Also returns an entry that has expired but was not collected yet. */
   get(groupKey: string, receiver: ReceiverRef): NflogEntry | undefined {
-    return this.#entries.get(nflogKey(groupKey, receiver));
+    return this.#byGroup.get(groupKey)?.find((entry) => isSameReceiver(entry.receiver, receiver));
   }
 
   /** All entries, for snapshots and full state. */
-  entries(): Iterable<NflogEntry> {
-    return this.#entries.values();
+  *entries(): Iterable<NflogEntry> {
+    for (const entries of this.#byGroup.values()) yield* entries;
   }
 
   /**
@@ -116,10 +119,9 @@ export class Nflog {
    * or false when the log already holds an entry that is at least as new.
    */
   log(entry: NflogEntry): boolean {
-    const key = nflogKey(entry.groupKey, entry.receiver);
-    const stored = this.#entries.get(key);
+    const stored = this.get(entry.groupKey, entry.receiver);
     if (stored !== undefined && compareInstants(stored.at, entry.at) >= 0) return false;
-    this.#set(key, entry, stored);
+    this.#replace(entry.groupKey, stored, entry);
     return true;
   }
 
@@ -133,14 +135,13 @@ export class Nflog {
     const instant = instantOf(now);
     for (const entry of entries) {
       if (compareInstants(entry.expiresAt, instant) < 0) continue;
-      const key = nflogKey(entry.groupKey, entry.receiver);
-      const stored = this.#entries.get(key);
+      const stored = this.get(entry.groupKey, entry.receiver);
       if (stored !== undefined && compareInstants(stored.at, entry.at) >= 0) continue;
-      if (stored === undefined && this.#entries.size >= this.#maxEntries) {
+      if (stored === undefined && this.#size >= this.#maxEntries) {
         this.#refused++;
         continue;
       }
-      this.#set(key, entry, stored);
+      this.#replace(entry.groupKey, stored, entry);
       if (stored !== undefined) onReplaced?.(stored, entry);
       changed.push(entry);
     }
@@ -151,17 +152,20 @@ export class Nflog {
   gc(now: WallMs): NflogEntry[] {
     const collected: NflogEntry[] = [];
     const instant = instantOf(now);
-    for (const [key, entry] of this.#entries) {
+    for (const entry of this.entries()) {
       if (compareInstants(entry.expiresAt, instant) > 0) continue;
-      this.#entries.delete(key);
-      this.#encodedBytes -= entry.bytes.length;
+      this.#replace(entry.groupKey, entry, undefined);
       collected.push(entry);
     }
     return collected;
   }
 
-  #set(key: string, entry: NflogEntry, replaced: NflogEntry | undefined): void {
-    this.#entries.set(key, entry);
-    this.#encodedBytes += entry.bytes.length - (replaced?.bytes.length ?? 0);
+  #replace(groupKey: string, before: NflogEntry | undefined, after: NflogEntry | undefined): void {
+    const held = this.#byGroup.get(groupKey) ?? [];
+    const entries = held.filter((entry) => entry !== before).concat(after ?? []);
+    if (entries.length === 0) this.#byGroup.delete(groupKey);
+    else this.#byGroup.set(groupKey, entries);
+    this.#size += entries.length - held.length;
+    this.#encodedBytes += (after?.bytes.length ?? 0) - (before?.bytes.length ?? 0);
   }
 }
