@@ -21,6 +21,8 @@ export interface NflogEntry {
 
 /** The mark is among the data of the receiver, because Prometheus Alertmanager and older replicas accept any key there. */
 const UNCONFIRMED_KEY = 'tocsinUnconfirmed';
+/** The key of the times at which the alerts of an entry have ended (ADR 112). */
+export const ENDS_KEY = 'tocsinEnds';
 
 /** Whether the message of an entry may not have arrived (ADR 124). */
 export const isUnconfirmedEntry = ({ receiverData }: NflogEntry): boolean =>
@@ -30,7 +32,7 @@ export const markedUnconfirmed = (data: ReceiverData): ReceiverData => new Map(d
 
 /** Returns the data of an entry as the integration gave it. */
 export const integrationDataOf = (entry: NflogEntry | undefined): ReceiverData =>
-  new Map([...(entry?.receiverData ?? [])].filter(([key]) => key !== UNCONFIRMED_KEY));
+  new Map([...(entry?.receiverData ?? [])].filter(([key]) => key !== UNCONFIRMED_KEY && key !== ENDS_KEY));
 
 /** Shorter lists are searched. */
 const INDEXED_FROM_LENGTH = 64;

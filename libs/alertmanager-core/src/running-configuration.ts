@@ -19,6 +19,7 @@ import type { NotifyOutcome } from '@tocsin/contracts';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import type { Alert, NamedTimeInterval, Tenant } from '@tocsin/model';
 import { TemplateReserve } from '@tocsin/templating';
+import type { RestoredAlert } from './alerts/alert-state.ts';
 import type { AlertStore } from './alerts/alert-store.ts';
 import { CancelSignal, orCancelled } from './cancel.ts';
 import type { CheckedConfiguration } from './configuration/checked-configuration.ts';
@@ -34,6 +35,7 @@ import type { Destinations } from './notification/destinations.ts';
 import { EarlierRoutes } from './notification/earlier-routes.ts';
 import { entriesOf, fallbackChains, refsOf, type FallbackChainOf } from './notification/fallback-chains.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
+import { withForgottenEnds } from './notification/forgotten-alerts.ts';
 import { notifyIntegration } from './notification/notify.ts';
 import { PartialDeliveries } from './notification/partial-deliveries.ts';
 import type { ReceiversClient } from './notification/receivers-client.ts';
@@ -149,6 +151,19 @@ export class RunningConfiguration {
     );
   }
 
+  /** Like `entriesOfAlert`, but an entry lists the alert as firing if it had forgotten it before the restart. */
+  entriesOfRestored({
+    alert,
+    isOver,
+  }: RestoredAlert): readonly Pick<NflogEntry, 'at' | 'firing' | 'resolved'>[] {
+    return matchRoutes(this.configuration.route, alert.labels).flatMap((route) =>
+      this.#entriesOf(route, groupKey(route, groupLabels(route, alert.labels))).map((entry) => {
+        if (isOver || this.#state.log.originOf(entry)?.isRestored !== true) return entry;
+        return withForgottenEnds(entry, [{ alert, isResolved: true }], route.groupIntervalMs) ?? entry;
+      }),
+    );
+  }
+
   /** Ends all waits. Resolves when the attempts in progress have ended and are logged. */
   end(why: string): Promise<void> {
     this.stop.raise(new AppError('cancelled', why));
@@ -250,7 +265,8 @@ export class RunningConfiguration {
       }),
       readSettings: (integration) => this.#state.settingsReader.read(integration),
       isOwnEntry: (entry) => ownEntries.has(entry),
-      mayPredate: (fingerprint, at) => alerts.mayPredate(fingerprint, at),
+      sentAt: (fingerprint, validMs) => alerts.sentAt(fingerprint, validMs),
+      validMsOf: (fingerprint) => alerts.peers.copyOf(fingerprint)?.validMs ?? 0,
       isOutdated: (hash) => alerts.restored.isOutdated(hash),
       recoveryMs: () => alerts.timeouts.recoveryMs,
       mayLackAlerts: () => this.mayLackAlerts,

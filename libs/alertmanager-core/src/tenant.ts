@@ -218,7 +218,7 @@ export class TenantAlertmanager {
   async #release(): Promise<void> {
     const { clock, timers } = this.parts;
     const released = this.alerts.restored.release(
-      (restored) => believedState(restored, this.running.entriesOfAlert(restored.alert), clock.wall()),
+      (restored) => believedState(restored, this.running.entriesOfRestored(restored), clock.wall()),
       (alert) => this.#intake.toInhibitor(this.running.inhibitor, alert),
     );
     for (let count = 1; released.next().done !== true; count++)

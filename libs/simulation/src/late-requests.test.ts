@@ -20,19 +20,29 @@ class Sender {
   }
 
   post(to: readonly number[], alertname: string, start: number, end: number): void {
-    const [startsAt, endsAt] = [start, end].map((ms) => new Date(ms).toISOString());
+    this.postAll(to, [{ labels: { alertname }, start, end }]);
+  }
+
+  postAll(to: readonly number[], alerts: readonly { labels: object; start: number; end: number }[]): void {
+    const text = (ms: number): string => new Date(ms).toISOString();
+    const body = alerts.map(({ labels, start, end }) => ({
+      labels,
+      startsAt: text(start),
+      endsAt: text(end),
+    }));
     for (const replica of to.map((index) => this.#cluster.at(index))) {
-      const send = (): void =>
-        void replica.post('/api/v2/alerts', [{ labels: { alertname }, startsAt, endsAt }]);
+      const send = (): void => void replica.post('/api/v2/alerts', body);
       if (replica.isPaused) this.#waiting.push(send);
       else send();
     }
   }
 
-  async resume(index: number, readAfterMs = 0): Promise<void> {
+  /** The requests that have waited are read after `readAfterMs`. With `jitterMs`, they can overtake each other. */
+  async resume(index: number, readAfterMs = 0, jitterMs = (): number => 0): Promise<void> {
     this.#cluster.at(index).resume();
+    const { timers } = this.#cluster.universe.world;
+    for (const send of this.#waiting.splice(0)) timers.after(readAfterMs + jitterMs(), send);
     await this.#cluster.run(readAfterMs);
-    for (const send of this.#waiting.splice(0)) send();
   }
 
   notified(alertname: string): string {
@@ -43,9 +53,12 @@ class Sender {
   }
 }
 
-const withSender = (test: (sender: Sender, cluster: TestCluster) => Promise<void>): Promise<void> =>
-  withCluster({}, async (cluster) => {
-    for (const index of ALL) void cluster.at(index).reload(configurationWith('', 5_000));
+const withSender = (
+  test: (sender: Sender, cluster: TestCluster) => Promise<void>,
+  { alertmanagers = ALL.length } = {},
+): Promise<void> =>
+  withCluster({ alertmanagers }, async (cluster) => {
+    for (const replica of cluster.universe.alertmanagers) void replica.reload(configurationWith('', 5_000));
     await cluster.run(1_000);
     await test(new Sender(cluster), cluster);
   });
@@ -111,3 +124,152 @@ it('notifies again of an alert that has only timed out on the peers, when its se
     }
     expect(sender.notified('DiskFull')).toBe('firing,resolved,firing');
   }));
+
+it.each([1, 3, 4])('notifies many short alerts once while replicas pause at random, seed %d', (seed) =>
+  withSender(async (sender, cluster) => {
+    const { timers } = cluster.universe.world;
+    const random = cluster.universe.world.random.fork(`pauses ${seed}`);
+    const begin = cluster.now;
+    const validMs = seed % 3 === 0 ? 4 * MINUTE : 8_000;
+    const alerts = Array.from({ length: 40 }, (_, index) => {
+      const start = begin + index * 1_500 + random.below(1_000);
+      return { labels: { alertname: `Short${index}` }, start, end: start + 8_000 + random.below(8_000) };
+    });
+    const repeat = (): void => {
+      const { now } = cluster;
+      const due = alerts.filter(({ start, end }) => start <= now && now < end + 30_000);
+      sender.postAll(
+        ALL,
+        due.map((alert) => (now < alert.end ? { ...alert, end: now + validMs } : alert)),
+      );
+      timers.after(1_000, repeat);
+    };
+    repeat();
+    while (cluster.now < begin + 70_000) {
+      const paused = random.below(ALL.length);
+      await cluster.run(2_000 + random.below(2_000));
+      cluster.at(paused).pause();
+      await cluster.run(2_000 + random.below(20_000));
+      await sender.resume(paused, random.below(2) * random.below(1_500), () => random.below(300));
+    }
+    await cluster.run(MINUTE);
+    const notified = alerts.map(({ labels: { alertname } }) => `${alertname} ${sender.notified(alertname)}`);
+    expect(notified.filter((each) => !each.endsWith(' firing,resolved'))).toEqual([]);
+  }),
+);
+
+it('does not notify again of an ended alert if a further entry has replaced the one with its end', () =>
+  withSender(async (sender, cluster) => {
+    const post = (to: readonly number[], instance: string, start: number, end: number): void =>
+      sender.postAll(to, [{ labels: { alertname: 'DiskFull', instance }, start, end }]);
+    const start = cluster.now;
+    cluster.at(0).pause();
+    post(ALL, 'ended', start, start + 4 * MINUTE);
+    await cluster.run(20_000);
+    post([1, 2], 'ended', start, cluster.now);
+    await cluster.run(20_000);
+    post(ALL, 'lasting', cluster.now, cluster.now + 4 * MINUTE);
+    await cluster.run(20_000);
+    await sender.resume(0);
+    await cluster.run(2 * MINUTE);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved,firing');
+  }));
+
+it.each([
+  ['was known before the pause', 15_000, 10 * MINUTE, [1, 2]],
+  ['began during the pause', 0, 10 * MINUTE, [1, 2]],
+  ['has expired in the socket', 15_000, 20_000, [1, 2]],
+  ['has expired in the socket behind its end', 15_000, 20_000, ALL],
+])('notifies a new episode with the old start of an alert that %s', (_, pauseAfterMs, validMs, endTo) =>
+  withSender(async (sender, cluster) => {
+    const start = cluster.now;
+    if (pauseAfterMs === 0) cluster.at(0).pause();
+    sender.post(pauseAfterMs === 0 ? [1, 2] : ALL, 'DiskFull', start, start + validMs);
+    await cluster.run(15_000);
+    cluster.at(0).pause();
+    await cluster.run(2_000);
+    sender.post(endTo, 'DiskFull', start, cluster.now);
+    await cluster.run(1_000);
+    sender.post([0], 'DiskFull', start, cluster.now + validMs);
+    await cluster.run(30_000);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved');
+    await sender.resume(0);
+    await cluster.run(3 * MINUTE);
+    expect(sender.notified('DiskFull')).toBe(`firing,resolved,firing${validMs < MINUTE ? ',resolved' : ''}`);
+  }),
+);
+
+it('does not let an end that has waited end a new episode that only the peers have got', () =>
+  withSender(async (sender, cluster) => {
+    const start = cluster.now;
+    sender.post(ALL, 'DiskFull', start, start + 4 * MINUTE);
+    await cluster.run(15_000);
+    cluster.at(0).pause();
+    await cluster.run(2_000);
+    sender.post(ALL, 'DiskFull', start, cluster.now);
+    await cluster.run(15_000);
+    sender.post([1, 2], 'DiskFull', cluster.now, cluster.now + 4 * MINUTE);
+    await cluster.run(2_000);
+    await sender.resume(0);
+    await cluster.run(MINUTE);
+    expect(sender.notified('DiskFull')).toMatch(/^firing,resolved,.*firing$/);
+  }));
+
+it.each([
+  ['before the pause', false],
+  ['after the pause', true],
+])(
+  'keeps an episode that expired during a pause across a restart, if the last end was read %s',
+  (_, isLate) =>
+    withSender(
+      async (sender, cluster) => {
+        const replica = cluster.at(0);
+        const start = cluster.now;
+        sender.post([0], 'DiskFull', start, start + 4 * MINUTE);
+        await cluster.run(10_000);
+        sender.post([0], 'DiskFull', start, cluster.now);
+        await cluster.run(20_000);
+        replica.pause();
+        await cluster.run(2_000);
+        const expired = [cluster.now, cluster.now + 8_000] as const;
+        await cluster.run(20_000);
+        await sender.resume(0);
+        if (isLate) sender.post([0], 'DiskFull', start, start + 11_000);
+        await cluster.run(1_000);
+        // The new group would be flushed at once, so the receiver fails until the restart.
+        cluster.universe.sink.mode = 'fails';
+        sender.post([0], 'DiskFull', ...expired);
+        await cluster.run(2_000);
+        replica.crash();
+        cluster.universe.sink.mode = 'works';
+        replica.start();
+        await cluster.run(7 * MINUTE);
+        expect(sender.notified('DiskFull')).toBe('firing,resolved,firing,resolved');
+      },
+      { alertmanagers: 1 },
+    ),
+);
+
+it('notifies of a new alert whose request has waited through minutes of pauses, but not of repeated ends', () =>
+  withSender(
+    async (sender, cluster) => {
+      const start = cluster.now + 10_000;
+      for (let round = 0; round < 60; round++) {
+        cluster.at(0).pause();
+        await cluster.run(5_000);
+        await sender.resume(0);
+        await cluster.run(100);
+        if (round === 1) sender.post([0], 'Seen', start, start + 4 * MINUTE);
+        if (round === 3) sender.post([0], 'Seen', start, start + 8_000);
+      }
+      sender.post([0], 'Older', start - MINUTE, start + 8_000);
+      for (const name of ['Seen', 'New']) sender.post([0], name, start, start + 8_000);
+      await cluster.run(7 * MINUTE);
+      expect(['New', 'Seen', 'Older'].map((name) => sender.notified(name))).toEqual([
+        'firing,resolved',
+        'firing,resolved',
+        '',
+      ]);
+    },
+    { alertmanagers: 1 },
+  ));

@@ -1,4 +1,5 @@
 /** How an alert is saved in the store, and which changes must be saved (docs/architecture.md). */
+import { CLOCK_TOLERANCE_MS } from '@tocsin/alerting';
 import { AppError, type StateRow, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
@@ -96,6 +97,19 @@ export const endOfRow = ({ expiresAtMs }: StateRow): WallMs => expiresAtMs - KEP
 /** An alert that timed out has no later update, but its row must replace the one that says it is firing. */
 export const versionWhenOver = ({ endsAt, updatedAt }: Alert): Instant =>
   compareInstants(endsAt, updatedAt) > 0 ? endsAt : updatedAt;
+
+/**
+ * Returns a firing alert with times that let its row replace that of the ended episode before it. The store would
+ * refuse an alert that had expired in a socket before that end was read.
+ */
+export function afterEndedRow(ended: Alert, alert: Alert): Alert {
+  const updatedAt = addMs(versionWhenOver(ended), 1e-6);
+  if (compareInstants(alert.updatedAt, updatedAt) >= 0) return alert;
+  if (msOf(alert.endsAt) > msOf(updatedAt) + CLOCK_TOLERANCE_MS) return { ...alert, updatedAt };
+  // It must not look like an end that its sender has reported.
+  const endsAt = instantOf(Math.max(msOf(alert.endsAt), msOf(updatedAt) + 1));
+  return { ...alert, updatedAt, endsAt, isTimeout: true };
+}
 
 const instantJson = ({ seconds, nanos, offsetMinutes }: Instant): string =>
   `{"seconds":${seconds},"nanos":${nanos},"offsetMinutes":${offsetMinutes}}`;

@@ -61,6 +61,11 @@ const NO_MEMORY_EXPLAINED_MAX = 64;
 /** The sender of alerts that this process creates. */
 const OWN_SENDER = 'alertmanager';
 
+/** Whether the held alert has ended, or would have ended before the incoming one started if it were not postponed. */
+const isOverBefore = (held: Alert, { startsAt, endsAt }: Alert, now: WallMs): boolean =>
+  isResolvedAt(held, now) ||
+  (compareInstants(statedOf(held).endsAt, startsAt) < 0 && compareInstants(startsAt, endsAt) < 0);
+
 interface Rejection {
   readonly index: number;
   readonly reason: string;
@@ -314,9 +319,11 @@ export class AlertStore {
     const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, now);
     if (incoming === undefined) return held?.alert ?? posted;
     const isInDoubt = incoming !== posted;
-    const isNewAndLate = isInDoubt && (held === undefined || isResolvedAt(held.alert, now));
+    const isNewAndLate = isInDoubt && (held === undefined || isOverBefore(held.alert, incoming, now));
     const isNew = held === undefined;
+    const { unreadSince } = this.timeouts;
     let isChange = true;
+    let mayPrecedeEnd = false;
     if (held === undefined) {
       held = this.#add(incoming, sender, known !== undefined);
       if (isInDoubt) held.alert = this.timeouts.apply(incoming, now);
@@ -325,47 +332,61 @@ export class AlertStore {
       this.restored.confirm(before);
       held.isEndGuessed = false;
       // A timestamp after its end would turn a new episode that has expired in the socket into a reported end.
-      const isLateEpisode = isNewAndLate && compareInstants(incoming.startsAt, before.endsAt) > 0;
+      const isLateEpisode = isNewAndLate && compareInstants(incoming.endsAt, before.endsAt) > 0;
       held.alert = mergeAlert(before, isLateEpisode ? incoming : stampedAfter(before, incoming), now);
       this.#chargeChange(held, before);
       if (isInDoubt) held.alert = this.timeouts.apply(held.alert, now);
-      else if (!isEndedBySender(incoming)) held.validMs = validMsOf(incoming);
-      held.resendMs = Math.max(0, now - msOf(before.updatedAt));
+      // A request that has waited has lost a part of its validity.
+      else if (!isEndedBySender(incoming))
+        held.validMs = Math.max(validMsOf(incoming), unreadSince === undefined ? 0 : held.validMs);
+      // After a restart, an expired alert is only notified if it counts as sent once.
+      if (isNewAndLate) held.resendMs = 0;
+      else if (!isInDoubt) held.resendMs = Math.max(0, now - msOf(before.updatedAt));
+      mayPrecedeEnd = isEndedBySender(before) && compareInstants(incoming.startsAt, before.endsAt) < 0;
       isChange =
         this.#explainChange(before, held.alert, now) ||
         isEndedBySender(before) !== isEndedBySender(held.alert);
     }
     held.sentEnd = written.isTimeout || sender === OWN_SENDER ? undefined : written.endsAt;
-    held.sentSince = sender === OWN_SENDER ? undefined : this.#sentSince(incoming, held.alert, now);
+    held.sentBetween =
+      sender === OWN_SENDER ? undefined : this.#sentBetween(incoming, held.alert, sentAt, now);
     if (isChange) {
-      // A request that has waited must not overrule an end that a peer has received meanwhile.
-      const waitedMs = Math.floor(now - (held.sentSince ?? now));
-      held.changedAt = Math.max(this.#deps.changeTime() - waitedMs, held.changedAt + 1);
+      // A request that has waited must overrule neither what a peer has received meanwhile, nor an end that overtook it.
+      const changedAt = this.#deps.changeTime() - Math.floor(now - (held.sentBetween?.[0] ?? now));
+      const mayGoBack = mayPrecedeEnd && held.sentBetween !== undefined;
+      held.changedAt = mayGoBack ? changedAt : Math.max(changedAt, held.changedAt + 1);
       this.#deps.onChange(held.alert);
     }
     if (known !== undefined && held.known === undefined) {
       held.known = known;
       this.texts.keep(known, held);
     }
-    this.writer.storeIfWorth(held, now);
+    if (isNewAndLate) this.writer.storeSoon(held);
+    else this.writer.storeIfWorth(held, now);
     this.#dispatch(held, isNew);
-    if (isNewAndLate) this.#deps.onReadLate(held.alert, this.timeouts.unreadSince ?? now);
+    if (isNewAndLate) this.#deps.onReadLate(held.alert, unreadSince ?? now);
     return held.alert;
   }
 
-  /** Returns undefined for an end, and for a start that merging has hidden, since that may be a new episode. */
-  #sentSince(incoming: Alert, merged: Alert, now: WallMs): WallMs | undefined {
+  /** Returns undefined without a recent pause. */
+  #sentBetween(
+    incoming: Alert,
+    merged: Alert,
+    sentAt: Instant | undefined,
+    now: WallMs,
+  ): Held['sentBetween'] {
     const { unreadSince } = this.timeouts;
-    if (unreadSince === undefined || isEndedBySender(merged)) return undefined;
-    if (compareInstants(incoming.startsAt, merged.startsAt) !== 0) return undefined;
-    return Math.min(now, Math.max(unreadSince, msOf(incoming.startsAt)));
+    if (unreadSince === undefined) return undefined;
+    const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
+    if (isEndedBySender(merged)) return [Math.min(now, Math.max(unreadSince, end)), now];
+    const earliest = Math.min(now, end <= unreadSince ? start : Math.max(unreadSince, start));
+    // A scheduler gives each episode its own start, so nothing needs to be concluded from the end.
+    return [earliest, sentAt === undefined ? now : earliest];
   }
 
-  /** Whether this replica is recovering from a pause, and the last message about the alert may be older than `at`. */
-  mayPredate(fingerprint: Fingerprint, at: WallMs): boolean {
-    const held = this.#held.get(fingerprint);
-    if (held === undefined || this.timeouts.recoveryMs === 0) return false;
-    return (held.sentSince ?? msOf(held.alert.updatedAt)) < at;
+  /** See `Held.sentAt`. An alert that is not held counts as just sent. */
+  sentAt(fingerprint: Fingerprint, validMs: number): WallMs {
+    return this.#held.get(fingerprint)?.sentAt(validMs) ?? this.#deps.clock.wall();
   }
 
   /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
@@ -539,7 +560,7 @@ export class AlertStore {
     const gone: Held[] = [];
     for (const [fingerprint, held] of this.#held) {
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
-      if (this.#outageCopies.areExpected(held, now)) continue;
+      if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

@@ -9,7 +9,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import { isResolvedAt, type Tenant } from '@tocsin/model';
-import { AlertRow, worthStoring } from './alert-state.ts';
+import { afterEndedRow, AlertRow, worthStoring } from './alert-state.ts';
 import { isPostponed, statedOf } from './postponed-timeouts.ts';
 import type { Held } from './held-alert.ts';
 
@@ -68,7 +68,7 @@ export class AlertWriter {
       isPostponed(held.alert) && held.stored !== undefined
         ? undefined
         : worthStoring(held.stored, held.isStoredOver, held.alert, now);
-    if (worth === 'soon') this.#writeSoon(held);
+    if (worth === 'soon') this.storeSoon(held);
     if (worth !== 'sometime') return;
     this.#lagging.add(held);
     this.#cancelLagging ??= this.#deps.timers.after(1_000, () => this.#writeLagging());
@@ -85,14 +85,16 @@ export class AlertWriter {
     let left = this.#laggingPace;
     for (const held of this.#lagging) {
       if (left-- <= 0) break;
-      this.#writeSoon(held);
+      this.storeSoon(held);
     }
     const isDone = this.#lagging.size === 0;
     if (isDone) this.#laggingPace = ENDS_A_SECOND_MIN;
     this.#cancelLagging = isDone ? undefined : this.#deps.timers.after(1_000, () => this.#writeLagging());
   }
 
-  #writeSoon(held: Held): void {
+  /** Stores the alert even if its timeout is postponed. */
+  storeSoon(held: Held): void {
+    if (this.#dirty.has(held)) return;
     this.#lagging.delete(held);
     this.#dirty.set(held, this.#deps.clock.mono());
     if (this.#writing === undefined) this.#writeLater();
@@ -147,7 +149,8 @@ export class AlertWriter {
 
   #write(held: Held, now: WallMs): Promise<void> {
     const isOver = isResolvedAt(held.alert, now);
-    held.stored = statedOf(held.alert);
+    const stated = statedOf(held.alert);
+    held.stored = held.isStoredOver && !isOver && held.stored ? afterEndedRow(held.stored, stated) : stated;
     held.isStoredOver = isOver;
     return this.#deps.committer
       .write('alert', new AlertRow(this.#deps.tenant, held.stored, held.resendMs, isOver, held.changedAt))

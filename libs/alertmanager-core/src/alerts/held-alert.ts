@@ -1,6 +1,7 @@
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Instant } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
+import { statedOf } from './postponed-timeouts.ts';
 import type { HeldCopy } from '../replication/alert-copy.ts';
 import { markOf } from '../replication/checksums.ts';
 import type { AlertRouting } from '../groups/group.ts';
@@ -22,12 +23,12 @@ export class Held implements HeldAlert, HeldCopy {
   isStoredOver = false;
   isEndGuessed = false;
   resendMs = 0;
-  /** How long the alert was valid when its sender last sent it as firing. */
+  /** How long the alert was valid when its sender last sent it as firing, in whole milliseconds; 0 if unknown. */
   validMs: number;
   /** The end in the last message of a sender, as it was written. */
   sentEnd: Instant | undefined = undefined;
-  /** Only set if that message was read after a pause: the earliest time at which it may have been sent. */
-  sentSince: WallMs | undefined = undefined;
+  /** Only set if that message was read after a pause: the earliest and latest time at which it may have been sent. */
+  sentBetween: readonly [WallMs, WallMs] | undefined = undefined;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
@@ -46,6 +47,15 @@ export class Held implements HeldAlert, HeldCopy {
     this.stored = stored;
     this.validMs = validMsOf(stored ?? alert);
   }
+
+  /** Estimates when the last message was sent, given that its sender makes alerts valid for `validMs` (0 if unknown). */
+  sentAt(validMs: number): WallMs {
+    const { endsAt, updatedAt } = statedOf(this.alert);
+    if (this.sentBetween === undefined) return msOf(updatedAt);
+    const [earliest, latest] = this.sentBetween;
+    return Math.max(earliest, Math.min(latest, msOf(endsAt) - (validMs || this.validMs)));
+  }
 }
 
-export const validMsOf = ({ endsAt, updatedAt }: Alert): number => Math.round(msOf(endsAt) - msOf(updatedAt));
+export const validMsOf = ({ endsAt, updatedAt }: Alert): number =>
+  Math.max(0, Math.round(msOf(endsAt) - msOf(updatedAt)));

@@ -13,13 +13,6 @@ import type { RestoredAlerts } from './restored-alerts.ts';
 /** An end from a peer may be so close to the last update here that it would count as stated by the sender. */
 const asTimeout = (alert: Alert): Alert => (isEndedBySender(alert) ? { ...alert, isTimeout: true } : alert);
 
-/** Whether the copy is the end of an episode before the one that a late request has started here. */
-const endsEarlierEpisode = ({ alert: copy }: AlertCopy, { alert, sentSince }: Held): boolean =>
-  sentSince !== undefined &&
-  isEndedBySender(copy) &&
-  compareInstants(copy.startsAt, alert.startsAt) < 0 &&
-  compareInstants(copy.endsAt, alert.startsAt) <= 0;
-
 /** The functions are those of `AlertStore`. */
 interface Deps extends Pick<Seams, 'clock'> {
   readonly held: ReadonlyMap<Fingerprint, Held>;
@@ -27,6 +20,7 @@ interface Deps extends Pick<Seams, 'clock'> {
   readonly timeouts: PostponedTimeouts<HeldAlert>;
   readonly writer: AlertWriter;
   readonly limit: AlertnameLimit;
+  readonly changeTime: () => number;
   readonly refused: RefusedAlerts;
   readonly add: (alert: Alert) => Held;
   readonly chargeChange: (held: Held, before: Alert) => void;
@@ -93,8 +87,7 @@ export class PeerCopies {
           : this.#deps.timeouts.adopt(held.alert, now, lateForMs);
       held.changedAt = copy.changedAt;
     } else {
-      // The time of a late change is only the earliest possible one, and the start shows that it was later.
-      if (endsEarlierEpisode(copy, held)) held.changedAt = Math.max(held.changedAt, copy.changedAt + 1);
+      if (isEndedBySender(copy.alert)) this.#dateLateChange(held, copy, now);
       const before = held.alert;
       // The end of a restored alert is only assumed, so the stored version is compared.
       const { restored } = this.#deps.restored.of(before) ?? {};
@@ -103,7 +96,7 @@ export class PeerCopies {
       if (alert === stated || alert === restored?.alert) return false;
       this.#deps.restored.confirm(before);
       held.isEndGuessed = false;
-      held.sentSince = undefined;
+      held.sentBetween = undefined;
       const isSame = alert.annotations.equals(before.annotations);
       const annotations = isSame ? before.annotations : alert.annotations.compact();
       const joined = { ...alert, labels: before.labels, annotations };
@@ -113,9 +106,20 @@ export class PeerCopies {
       this.#deps.explainChange(before, held.alert, now);
     }
     held.resendMs ||= copy.resendMs;
+    held.validMs = copy.validMs || held.validMs;
     this.#deps.writer.storeIfWorth(held, now);
     this.#deps.dispatch(held, isNew);
     return true;
+  }
+
+  /** A request that has waited counts from the earliest possible time, until the end of a peer shows a later one. */
+  #dateLateChange(held: Held, { alert: ended, changedAt, validMs = 0 }: AlertCopy, now: WallMs): void {
+    if (held.sentBetween === undefined || isEndedBySender(held.alert)) return;
+    const { startsAt } = held.alert;
+    const isNewEpisode =
+      compareInstants(ended.startsAt, startsAt) < 0 && compareInstants(ended.endsAt, startsAt) <= 0;
+    const sentAt = this.#deps.changeTime() - Math.floor(now - held.sentAt(validMs));
+    held.changedAt = Math.max(held.changedAt, isNewEpisode ? changedAt + 1 : sentAt);
   }
 
   /**

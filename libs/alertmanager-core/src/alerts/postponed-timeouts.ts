@@ -76,6 +76,8 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #isLogged = false;
   /** The pauses whose requests may still be unread, oldest first. */
   readonly #pauses: { readonly startedAt: MonoMs; readonly readAt: MonoMs }[] = [];
+  /** The start of the first of the pauses that have followed each other until now. */
+  #pausingSince: MonoMs | undefined;
   readonly #confirmedEnds = new WeakSet<Alert>();
 
   constructor(deps: Deps<Held>) {
@@ -118,8 +120,10 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     const lateMs = sinceTickMs - TIMEOUTS_TICK_MS;
     if (lateMs > LATE_TICK_MS) {
       this.#tickedAt = now;
-      if (lateMs > PAUSE_MS)
+      if (lateMs > PAUSE_MS) {
         this.#pauses.push({ startedAt: now - sinceTickMs, readAt: now + Math.min(lateMs, BACKLOG_MAX_MS) });
+        this.#pausingSince ??= now - sinceTickMs;
+      }
       const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
       this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
     }
@@ -166,8 +170,19 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   }
 
   /**
+   * Whether the alert has started since this process began to pause, so that its first request may have waited until
+   * now. The store must keep such an alert after its end, or a repeated end would look like that request.
+   */
+  mayBeUnread({ startsAt, endsAt }: Alert): boolean {
+    if (this.#pausingSince === undefined) return false;
+    const { clock } = this.#deps;
+    const [start, end, now] = [msOf(startsAt), msOf(endsAt), clock.wall()];
+    return start > now - (clock.mono() - this.#pausingSince) && start < end && end > now - POSTPONED_MAX_MS;
+  }
+
+  /**
    * Returns `incoming` itself, unless it looks like an end but may have been firing when it was sent. Then the result
-   * times out at that end, or is undefined if the held alert lasts at least as long.
+   * times out at that end, or is undefined if it adds nothing to the held alert.
    *
    * @param held `validMs` is how long its sender lets the alert last.
    */
@@ -177,29 +192,31 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     now: WallMs,
   ): Alert | undefined {
     const { unreadSince } = this;
-    const end = msOf(incoming.endsAt);
+    const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
+    if (unreadSince === undefined || incoming.isTimeout || end > now + CLOCK_TOLERANCE_MS) return incoming;
+    if (this.#deps.isExempt(incoming.labels)) return incoming;
+    const heldEnd = held === undefined ? -Infinity : msOf(statedOf(held.alert).endsAt);
     // Only a repeat moves the end forward, however long it has waited. A sender that means an end sends it again.
-    const isExtension =
-      held !== undefined && isPostponed(held.alert) && end > msOf(statedOf(held.alert).endsAt);
-    if (unreadSince === undefined || (end <= unreadSince && !isExtension)) return incoming;
-    if (incoming.isTimeout || end > now + CLOCK_TOLERANCE_MS || this.#deps.isExempt(incoming.labels))
-      return incoming;
-    if (held !== undefined && !isExtension) {
-      const stated = statedOf(held.alert);
-      const start = msOf(incoming.startsAt);
-      const isNewEpisode = start > msOf(stated.endsAt) && start < end;
-      if (!isNewEpisode) {
-        // A repeat would last longer. Only half of its time counts, because senders have queues, too.
-        if (isEndedBySender(stated) || end <= unreadSince + held.validMs / 2) return incoming;
-        if (end <= msOf(stated.endsAt)) return undefined;
-      }
+    const isExtension = held !== undefined && isPostponed(held.alert) && end > heldEnd;
+    if (held === undefined || (start > heldEnd && start < end)) {
+      if (end <= unreadSince && !isExtension && !this.mayBeUnread(incoming)) return incoming;
+    } else if (!isExtension) {
+      // A repeat would last longer. Only half of its time counts, because senders have queues, too.
+      if (end <= unreadSince + held.validMs / 2) return incoming;
+      const isEnded = isEndedBySender(statedOf(held.alert));
+      if (isEnded && (end <= heldEnd || held.validMs <= CLOCK_TOLERANCE_MS)) return incoming;
+      // A request that was sent after a reported end lasts for the whole validity beyond it.
+      if (end <= heldEnd + (isEnded ? held.validMs : 0)) return undefined;
     }
     return { ...incoming, isTimeout: true, updatedAt: instantOf(Math.min(now, end - 1)) };
   }
 
   #forgetPauses(now: MonoMs): void {
     const pauses = this.#pauses;
-    if (pauses.every(({ readAt }) => now > readAt)) pauses.length = 0;
+    if (pauses.every(({ readAt }) => now > readAt)) {
+      pauses.length = 0;
+      this.#pausingSince = undefined;
+    }
     while (pauses.length > STARVED_PAUSES && now > (pauses[0]?.readAt ?? now) + STARVED_MS) pauses.shift();
   }
 

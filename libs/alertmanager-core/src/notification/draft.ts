@@ -24,7 +24,7 @@ import {
 import type { LeaseKey } from '@tocsin/cluster';
 import type { NotifyRequest } from '@tocsin/contracts';
 import type { Clock, Span, WallMs } from '@tocsin/kernel';
-import { msOf, type AlertHash, type Fingerprint, type ReceiverRef, type Tenant } from '@tocsin/model';
+import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/model';
 import { leadOf } from '../clocks/future-entries.ts';
 import type { Emit } from '../emit.ts';
 import type { Hold, MessageContent, TenantHooks } from '../hooks.ts';
@@ -37,7 +37,12 @@ import { withForgottenEnds } from './forgotten-alerts.ts';
 import type { PartialDeliveries } from './partial-deliveries.ts';
 import type { ReceiversClient } from './receivers-client.ts';
 import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from './shorten.ts';
-import { lackingAlerts, leaveEndToPeer, withoutNotifiedEnds, withoutTimedOut } from './uncertain-alerts.ts';
+import {
+  lackingAlerts,
+  leaveEndToPeer,
+  withoutNotifiedEnds,
+  type LateAlertDeps,
+} from './uncertain-alerts.ts';
 
 /**
  * Minimum time for an attempt, even at the end of a flush. An interrupted attempt may have arrived and would
@@ -45,7 +50,7 @@ import { lackingAlerts, leaveEndToPeer, withoutNotifiedEnds, withoutTimedOut } f
  */
 const ATTEMPT_MS_MIN = 5_000;
 
-export interface DraftDeps {
+export interface DraftDeps extends LateAlertDeps {
   readonly tenant: Tenant;
   readonly clock: Clock;
   readonly emit: Emit;
@@ -56,12 +61,8 @@ export interface DraftDeps {
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
   readonly earlierRoutes: EarlierRoutes | undefined;
-  /** Whether this replica wrote the entry. Only used for explanations. */
-  readonly isOwnEntry: (entry: NflogEntry) => boolean;
   /** Whether a restored alert is past its stored end and has not been sent again. */
   readonly isOutdated: (hash: AlertHash) => boolean;
-  /** See `AlertStore.mayPredate`. */
-  readonly mayPredate: (fingerprint: Fingerprint, at: WallMs) => boolean;
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   readonly mayLackAlerts: () => boolean;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
@@ -107,12 +108,7 @@ export class Draft {
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
     const alerts =
-      escalation?.alerts ??
-      withoutNotifiedEnds(
-        withoutTimedOut(alertsFor(deps, pending, batch, entry), entry, deps.isOwnEntry),
-        entry,
-        deps.mayPredate,
-      );
+      escalation?.alerts ?? withoutNotifiedEnds(deps, alertsFor(deps, pending, batch, entry), entry);
     const hold = deps.hooks.holdsRepeat(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];
@@ -130,7 +126,7 @@ export class Draft {
         ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
         : [];
     const notified = integration.sendResolved
-      ? withForgottenEnds(entry, alerts, group.route.groupIntervalMs)
+      ? withForgottenEnds(entry, alerts, group.route.groupIntervalMs, deps.isOutdated)
       : entry;
     const ends = newlyResolved(alerts, notified);
     this.answer =

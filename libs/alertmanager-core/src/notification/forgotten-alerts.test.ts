@@ -65,6 +65,20 @@ it('notifies of an end that the log has forgotten if it restarts before its next
   expect(messages(holder)).toEqual(['ab/', 'b/a']);
 });
 
+it('notifies of the timeout of a forgotten alert that no flush has seen before a restart', async () => {
+  const { holder, peer, run } = await started();
+  await holder.post(down(holder, 'a', 40 * SECOND), down(holder, 'b', HOUR));
+  await run(30);
+  await holder.post(down(holder, 'a', 20 * SECOND));
+  await peer.post(down(peer, 'b', HOUR));
+  await run(15);
+  await holder.run(10 * SECOND);
+  await holder.crash(SECOND);
+  await holder.post(down(holder, 'b', HOUR));
+  await run(480);
+  expect(messages(holder)).toEqual(['ab/', 'b/a']);
+});
+
 it('notifies of the end of an alert after the peer has called the group resolved', async () => {
   const { holder, peer, run } = await started();
   await holder.post(down(holder, 'a', 100 * SECOND), down(holder, 'b', 75 * SECOND));

@@ -68,19 +68,26 @@ export function restoreForgotten(entry: NflogEntry, records: ForgottenRecords | 
 }
 
 /**
- * Returns the entry, with the forgotten alerts that have ended as firing. An alert that ended a whole group interval
- * before the entry is left out, because an entry in between, which this replica never got, can have covered it.
+ * Returns the entry, with those forgotten alerts as firing that have ended, or may have ended. An alert that ended a
+ * whole group interval before the entry is left out, because an entry in between, which this replica never got, can
+ * have covered it.
+ *
+ * @param isOutdated See `RestoredAlerts.isOutdated`. Such an alert is not new, and its end is sent when it times out.
  */
 export function withForgottenEnds(
   entry: NflogEntry | undefined,
-  alerts: readonly FlushAlert[],
+  alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[],
   groupIntervalMs: number,
+  isOutdated: (hash: AlertHash) => boolean = () => false,
 ): Pick<NflogEntry, 'at' | 'firing' | 'resolved'> | undefined {
   const hashes = entry && forgotten.get(entry);
   if (entry === undefined || hashes === undefined) return entry;
   const coveredUntil = msOf(entry.at) - groupIntervalMs;
   const ended = alerts
-    .filter(({ alert, isResolved }) => isResolved && msOf(alert.endsAt) > coveredUntil)
+    .filter(
+      ({ alert, isResolved }) =>
+        (isResolved || isOutdated(alert.labels.hash)) && msOf(alert.endsAt) > coveredUntil,
+    )
     .map(({ alert }) => alert.labels.hash)
     .filter((hash) => isListed(hashes, hash));
   return { at: entry.at, firing: entry.firing.concat(ended), resolved: entry.resolved };

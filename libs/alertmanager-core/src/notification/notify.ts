@@ -72,8 +72,6 @@ export interface NotifyDeps extends OutcomeDeps {
   /** Returns the settings for a receivers replica. Rejects with AppError if a file cannot be read. */
   readonly readSettings: (integration: IntegrationConfig) => Promise<IntegrationSettings>;
   readonly destinations: Destinations;
-  /** See `PostponedTimeouts.recoveryMs`. */
-  readonly recoveryMs: () => number;
 }
 
 /**

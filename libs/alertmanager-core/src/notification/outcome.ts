@@ -8,6 +8,7 @@ import { markedUnconfirmed, nflogEntryFor, nflogKey, type NflogEntry } from '@to
 import type { ClusterPort } from '@tocsin/cluster';
 import type { NotifyOutcome } from '@tocsin/contracts';
 import type { Logger, Meter, Span } from '@tocsin/kernel';
+import type { Fingerprint } from '@tocsin/model';
 import type { Attempt } from '../hooks.ts';
 import type { FeatureMeter } from '../metrics/feature-meter.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
@@ -15,6 +16,7 @@ import { nflogChannel } from '../replication/replicated-log.ts';
 import { type Draft, type DraftDeps, aboutNotification, contentOf, explainNotSent } from './draft.ts';
 import { notSent, type ClientOutcome } from './receivers-client.ts';
 import type { RequestedFlushes } from './requested-flushes.ts';
+import { withEnds } from './notified-ends.ts';
 import { isExtendedBy } from './uncertain-alerts.ts';
 
 export interface OutcomeDeps extends DraftDeps {
@@ -24,6 +26,8 @@ export interface OutcomeDeps extends DraftDeps {
   readonly cluster: ClusterPort;
   readonly requestedFlushes: RequestedFlushes;
   readonly retentionMs: number;
+  /** See `Held.validMs`. */
+  readonly validMsOf: (fingerprint: Fingerprint) => number;
   readonly onRecorded: (entry: NflogEntry) => void;
 }
 
@@ -46,13 +50,15 @@ export function writeLogEntry(
   const replaces = deps.log.nflog.get(group.key, receiver);
   const own = { firing: draft.firing.concat(draft.lacking, draft.open), resolved: draft.resolved };
   const isExtended = replaces !== undefined && replaces !== draft.entry && isExtendedBy(own, now, replaces);
+  const firing = isExtended ? replaces.firing : own.firing;
+  const data = withEnds(receiverData, { alerts: draft.alerts, firing, now, replaces }, deps.validMsOf);
   const entry = nflogEntryFor({
     groupKey: group.key,
     receiver,
     now,
-    firing: isExtended ? replaces.firing : own.firing,
+    firing,
     resolved: isExtended ? [...new Set([...replaces.resolved, ...own.resolved])] : own.resolved,
-    receiverData: reason === 'unconfirmed' ? markedUnconfirmed(receiverData) : receiverData,
+    receiverData: reason === 'unconfirmed' ? markedUnconfirmed(data) : data,
     retentionMs: deps.retentionMs,
     repeatIntervalMs: group.route.repeatIntervalMs,
     replaces,

@@ -4,67 +4,48 @@ import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, msOf, type AlertHash, type Fingerprint } from '@tocsin/model';
 import { isPostponed, postponedAt, statedOf } from '../alerts/postponed-timeouts.ts';
 import type { FlushContext } from './flush-context.ts';
+import { endsOf } from './notified-ends.ts';
 
 /** Within this time, a sender repeats an alert, or it times out on a peer that has missed its end. */
 const PEER_LEARNS_MS = 5 * 60_000;
 
-/** The alerts that the entry of a peer has resolved, and the time of the entry that had listed them as firing. */
-const notifiedEnds = new WeakMap<
-  NflogEntry,
-  { readonly firingAt: WallMs; readonly hashes: readonly AlertHash[] }
->();
-
-/**
- * Leaves out postponed alerts that a notification after their stated end did not list as firing. A replica that was
- * not behind has seen them time out, and they would be notified as new. An entry that this replica wrote before it
- * had the alert says nothing about it, and neither does the end of an earlier episode.
- */
-export function withoutTimedOut(
-  alerts: readonly FlushAlert[],
-  entry: NflogEntry | undefined,
-  isOwnEntry: (entry: NflogEntry) => boolean,
-): readonly FlushAlert[] {
-  if (entry === undefined || !alerts.some(({ alert }) => isPostponed(alert))) return alerts;
-  const firing = new Set(entry.firing);
-  const resolved = new Set(entry.resolved);
-  const { firingAt = Infinity, hashes: ended = [] } = notifiedEnds.get(entry) ?? {};
-  return alerts.filter(({ alert }) => {
-    const { hash } = alert.labels;
-    if (!isPostponed(alert) || firing.has(hash)) return true;
-    if (!resolved.has(hash) && isOwnEntry(entry) && msOf(entry.at) <= (postponedAt(alert) ?? 0)) return true;
-    const { startsAt, endsAt, updatedAt } = statedOf(alert);
-    // A start that equals the end was only filled in.
-    const isNewEpisode = msOf(startsAt) > firingAt && compareInstants(startsAt, endsAt) < 0;
-    if (isNewEpisode && isListed(ended, hash)) return true;
-    return compareInstants(entry.at, resolved.has(hash) ? updatedAt : endsAt) < 0;
-  });
-}
-
-/** To be called when the entry of a peer has replaced another one. */
-export function noteEnds(replaced: NflogEntry, entry: NflogEntry): void {
-  const hashes = entry.resolved.filter((hash) => isListed(replaced.firing, hash));
-  if (hashes.length > 0) notifiedEnds.set(entry, { firingAt: msOf(replaced.at), hashes });
+export interface LateAlertDeps {
+  /** Whether this replica wrote the entry. */
+  readonly isOwnEntry: (entry: NflogEntry) => boolean;
+  /** See `PostponedTimeouts.recoveryMs`. */
+  readonly recoveryMs: () => number;
+  /** See `AlertStore.sentAt`. */
+  readonly sentAt: (fingerprint: Fingerprint, validMs: number) => WallMs;
 }
 
 /**
- * Leaves out alerts that only seem to fire because this replica has paused: a peer has notified people of their end,
- * and no message is known to be younger than that. An alert that started after people were last notified of it as
- * firing may be a new episode, and stays.
+ * Leaves out alerts that only seem to fire because this replica is behind. They would be notified as new.
+ *  - If the log has an end of the alert, it stays if it has started since. After a pause, it also stays if it was sent
+ *    since, and is left out otherwise.
+ *  - A postponed alert is left out if a notification after its stated end did not list it as firing, because another
+ *    replica has seen it time out. An entry that this replica wrote before it had the alert says nothing about it.
  */
 export function withoutNotifiedEnds(
+  { isOwnEntry, recoveryMs, sentAt }: LateAlertDeps,
   alerts: readonly FlushAlert[],
   entry: NflogEntry | undefined,
-  mayPredate: (fingerprint: Fingerprint, at: WallMs) => boolean,
 ): readonly FlushAlert[] {
-  const ends = entry && notifiedEnds.get(entry);
-  if (entry === undefined || ends === undefined) return alerts;
-  return alerts.filter(
-    ({ alert: { labels, startsAt }, isResolved }) =>
-      isResolved ||
-      msOf(startsAt) > ends.firingAt ||
-      !isListed(ends.hashes, labels.hash) ||
-      !mayPredate(labels.fingerprint, msOf(entry.at)),
-  );
+  const isRecovering = recoveryMs() > 0;
+  if (entry === undefined || !(isRecovering || alerts.some(({ alert }) => isPostponed(alert)))) return alerts;
+  const ends = endsOf(entry);
+  return alerts.filter(({ alert, isResolved }) => {
+    const { fingerprint, hash } = alert.labels;
+    if (isResolved || isListed(entry.firing, hash)) return true;
+    const { startsAt, endsAt, updatedAt } = statedOf(alert);
+    // A start that equals the end was only filled in.
+    const end = compareInstants(startsAt, endsAt) < 0 ? ends.get(hash) : undefined;
+    if (end !== undefined && msOf(startsAt) >= end.at) return true;
+    if (end !== undefined && isRecovering) return sentAt(fingerprint, end.validMs) >= end.at;
+    if (!isPostponed(alert)) return true;
+    if (isListed(entry.resolved, hash)) return compareInstants(entry.at, updatedAt) < 0;
+    const isUnaware = isOwnEntry(entry) && msOf(entry.at) <= (postponedAt(alert) ?? 0);
+    return isUnaware || compareInstants(entry.at, endsAt) < 0;
+  });
 }
 
 /** Returns the alerts that people were notified of as firing, and that the group does not have on this replica. */

@@ -32,7 +32,6 @@ import type { Emit } from '../emit.ts';
 import type { Report } from '../hooks.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { noteForgotten, restoreForgotten, type ForgottenRecords } from '../notification/forgotten-alerts.ts';
-import { noteEnds } from '../notification/uncertain-alerts.ts';
 import { stateMetrics } from '../metrics/state-metrics.ts';
 
 /** The default tenant uses the channels of Alertmanager, other tenants those of Grafana. */
@@ -130,10 +129,9 @@ export class ReplicatedLog {
     if (channel === nflogChannel(tenant)) {
       const read = this.#readable('nflog', entries, decodeNflogEntry);
       const renewals = new Set(read.filter((entry) => this.#inheritOrigin(entry)));
-      const changed = this.nflog.merge(read, now, (replaced, entry) => {
-        noteForgotten(replaced, entry, this.forgotten);
-        noteEnds(replaced, entry);
-      });
+      const changed = this.nflog.merge(read, now, (replaced, entry) =>
+        noteForgotten(replaced, entry, this.forgotten),
+      );
       for (const entry of changed) {
         // The peer has stored the entry itself.
         void this.#persist('nflog', replicatedNflogEntry(entry), 'writeLater');
