@@ -378,10 +378,10 @@ export class AlertStore {
     const { unreadSince } = this.timeouts;
     if (unreadSince === undefined) return undefined;
     const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
-    if (isEndedBySender(merged)) return [Math.min(now, Math.max(unreadSince, end)), now];
+    if (isEndedBySender(merged)) return [Math.min(now, Math.max(unreadSince, end)), now, end];
     const earliest = Math.min(now, end <= unreadSince ? start : Math.max(unreadSince, start));
     // A scheduler gives each episode its own start, so nothing needs to be concluded from the end.
-    return [earliest, sentAt === undefined ? now : earliest];
+    return [earliest, sentAt === undefined ? now : earliest, msOf(statedOf(merged).endsAt)];
   }
 
   /** See `Held.sentAt`. An alert that is not held counts as just sent. */

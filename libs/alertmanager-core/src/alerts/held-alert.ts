@@ -1,7 +1,6 @@
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Instant } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
-import { statedOf } from './postponed-timeouts.ts';
 import type { HeldCopy } from '../replication/alert-copy.ts';
 import { markOf } from '../replication/checksums.ts';
 import type { AlertRouting } from '../groups/group.ts';
@@ -27,8 +26,11 @@ export class Held implements HeldAlert, HeldCopy {
   validMs: number;
   /** The end in the last message of a sender, as it was written. */
   sentEnd: Instant | undefined = undefined;
-  /** Only set if that message was read after a pause: the earliest and latest time at which it may have been sent. */
-  sentBetween: readonly [WallMs, WallMs] | undefined = undefined;
+  /**
+   * Only set if that message was read after a pause: the earliest and latest time at which it may have been sent, and
+   * the end that the alert had then, because a peer can move it.
+   */
+  sentBetween: readonly [earliest: WallMs, latest: WallMs, end: WallMs] | undefined = undefined;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
@@ -50,10 +52,9 @@ export class Held implements HeldAlert, HeldCopy {
 
   /** Estimates when the last message was sent, given that its sender makes alerts valid for `validMs` (0 if unknown). */
   sentAt(validMs: number): WallMs {
-    const { endsAt, updatedAt } = statedOf(this.alert);
-    if (this.sentBetween === undefined) return msOf(updatedAt);
-    const [earliest, latest] = this.sentBetween;
-    return Math.max(earliest, Math.min(latest, msOf(endsAt) - (validMs || this.validMs)));
+    if (this.sentBetween === undefined) return msOf(this.alert.updatedAt);
+    const [earliest, latest, end] = this.sentBetween;
+    return Math.max(earliest, Math.min(latest, end - (validMs || this.validMs)));
   }
 }
 
