@@ -36,6 +36,7 @@ import { EarlierRoutes } from './notification/earlier-routes.ts';
 import { entriesOf, fallbackChains, refsOf, type FallbackChainOf } from './notification/fallback-chains.ts';
 import { notifyOrFallBack } from './notification/fallback.ts';
 import { withForgottenEnds } from './notification/forgotten-alerts.ts';
+import { finishIdleFlush } from './notification/idle-flush.ts';
 import { notifyIntegration } from './notification/notify.ts';
 import { PartialDeliveries } from './notification/partial-deliveries.ts';
 import type { ReceiversClient } from './notification/receivers-client.ts';
@@ -213,10 +214,16 @@ export class RunningConfiguration {
       },
       flush: (group, snapshot, now) =>
         runPipeline(this.#pipeline, this.notifier, this.inhibitor, group, snapshot, now),
+      finishIdle: (group, now) => {
+        alerts.timeouts.check();
+        if (!gate.isOpen || exchange.whenCurrent() !== undefined) return undefined;
+        const { configuration, dispatcher, inhibitor } = this;
+        return finishIdleFlush(this.#pipeline, configuration, inhibitor, group, dispatcher.groupCount, now);
+      },
       mustNotifyOfEnd: (route, key, alert) => this.#mustNotifyOfEnd(route, key, alert),
       muteEnd: (route, now, before) => muteEnd(route, this.intervals, now, before),
+      save: (group) => schedules.save(group),
       onFlushed: (group) => {
-        schedules.save(group);
         hooks.report('flushed', { group });
         requestedFlushes.onFlushed(group);
       },
@@ -248,6 +255,7 @@ export class RunningConfiguration {
       receivers,
       tenant,
       stop: this.stop,
+      recordedGroupsMax: settings.recordedGroupsMax,
       intervals: this.intervals,
       routeLabels: this.routeLabels,
       earlierRoutes: this.earlierRoutes,

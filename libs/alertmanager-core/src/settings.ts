@@ -55,6 +55,8 @@ export interface AlertmanagerSettings {
   readonly isStoringMessages?: boolean;
   /** Limit for aggregation groups. The default is `groupsMax`. */
   readonly groupsMax?: number;
+  /** A tenant with more groups does not record flushes that repeat the one before. The default is 1,000. */
+  readonly recordedGroupsMax?: number;
 }
 
 export interface VersionInfo {

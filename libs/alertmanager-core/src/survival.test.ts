@@ -267,6 +267,52 @@ describe('the timer of a group', () => {
     expect(restoredGroupStates(rows, 'new').get('g')?.nextFlushAt).toBe(3);
   });
 
+  describe('in a tenant with many groups', () => {
+    /** Returns 10 seconds before a flush, after ten that had nothing new. */
+    async function idle(): Promise<TestAlertmanager> {
+      const configuration = configurationOf({ route: { repeat_interval: '4h' } });
+      const alertmanager = await started({ configuration, settings: { recordedGroupsMax: 0 } });
+      await alertmanager.post(down(alertmanager, 'a', 3 * HOUR));
+      await alertmanager.run(11 * MINUTE);
+      return alertmanager;
+    }
+    const storedFlushes = async ({ store, world }: TestAlertmanager): Promise<number[]> => {
+      const states = restoredGroupStates(await store.load('group', world.clock.wall()), '');
+      return [...states.values()].map(({ flushes }) => flushes);
+    };
+    const nextFlushAt = ({ service }: TestAlertmanager): number | undefined =>
+      service.tenantOf('').dispatcher.groups[0]?.nextFlushAt;
+
+    it('is stored only once an hour while nothing is new', async () => {
+      const alertmanager = await idle();
+      expect(await storedFlushes(alertmanager)).toEqual([2]);
+      await alertmanager.run(HOUR);
+      expect(await storedFlushes(alertmanager)).toEqual([62]);
+    });
+
+    it.each([
+      ['restart', 0],
+      ['crash', 1],
+    ] as const)('keeps its schedule after a %s, with %i further flushes', async (how, further) => {
+      const alertmanager = await idle();
+      const [at, before] = [nextFlushAt(alertmanager), alertmanager.decisions('flush-due').length];
+      await alertmanager[how](SECOND);
+      await alertmanager.run(SECOND);
+      expect(nextFlushAt(alertmanager)).toBe(at);
+      expect(alertmanager.decisions('flush-due')).toHaveLength(before + further);
+      expect(alertmanager.notified).toHaveLength(1);
+    });
+
+    it('is stored when an alert joins, so that a crash does not bring its notification forward', async () => {
+      const alertmanager = await idle();
+      await alertmanager.post(down(alertmanager, 'b', HOUR));
+      await alertmanager.run(2 * SECOND);
+      await alertmanager.crash(SECOND);
+      await alertmanager.run(MINUTE);
+      expect(alertmanager.notified.map(({ at }) => at)).toEqual([10 * SECOND, 11 * MINUTE + 10 * SECOND]);
+    });
+  });
+
   it('is deleted with the group', async () => {
     const alertmanager = await started();
     await alertmanager.post(down(alertmanager, 'a', HOUR));

@@ -41,7 +41,7 @@ import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Tenant 
 import { compareUtf8 } from '@tocsin/wire';
 import type { Emit } from '../emit.ts';
 import type { GroupState } from './group-state.ts';
-import type { AlertRouting, Group } from './group.ts';
+import type { AlertRouting, Group, IdleFlush } from './group.ts';
 import type { Report } from '../hooks.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { about, type CoveredUntil } from '../notification/flush-context.ts';
@@ -93,6 +93,8 @@ interface Deps extends Seams {
   /** Called when an alert could not join a group because of the limit. */
   readonly onFull: () => void;
   readonly flush: Flush;
+  /** See `finishIdleFlush`. */
+  readonly finishIdle: (group: Group, now: WallMs) => IdleFlush;
   /**
    * Returns undefined if notifications may be sent now. Otherwise resolves when they may, or with false if
    * they never will.
@@ -114,6 +116,8 @@ interface Deps extends Seams {
   readonly muteEnd: (route: RouteNode, now: WallMs, before: WallMs) => WallMs | undefined;
   /** Called after a flush, also if it has deleted the group. */
   readonly onFlushed: (group: Group) => void;
+  /** Stores the timer of a group. */
+  readonly save: (group: Group) => void;
 }
 
 /** The groups of an alert. Alerts in the same groups share one object. */
@@ -279,7 +283,10 @@ export class Dispatcher {
     const { group } = runner;
     const before = group.alerts.size;
     group.alerts.set(alert.labels.fingerprint, alert);
-    if (group.alerts.size !== before) group.order?.add(alert.labels);
+    if (group.alerts.size !== before) {
+      group.order?.add(alert.labels);
+      this.#endIdle(group);
+    }
     if (group.alerts.size >= ORDERED_FROM_SIZE) group.order ??= new FlushOrder(group.alerts);
     this.#deps.report('alert-grouped', { alert, group });
     if (!runner.isEnding || isResolvedAt(alert, now)) return;
@@ -324,6 +331,7 @@ export class Dispatcher {
       flushes: stored?.flushes ?? 0,
       lastFlushAt: stored?.lastFlushAt,
       nextFlushAt,
+      idleRecordedAt: undefined,
       dueAt: undefined,
       flushingSince: undefined,
       isGone: false,
@@ -425,8 +433,35 @@ export class Dispatcher {
       if (this.#isStopped) return;
       this.#waiting.delete(runner);
       if (this.#waiting.size > 0) this.#startNext(waiting);
-      this.#track(runner, this.#flush(runner));
+      if (!this.#finishIdle(runner)) this.#track(runner, this.#flush(runner));
     });
+  }
+
+  /** Returns true if the flush had nothing to do, and is hereby done. */
+  #finishIdle(runner: ScheduledGroup): boolean {
+    const { group } = runner;
+    const now = this.#deps.clock.wall();
+    const idle = this.#deps.finishIdle(group, now);
+    if (idle !== 'unrecorded') group.idleRecordedAt = idle === 'recorded' ? now : undefined;
+    if (idle === undefined) return false;
+    runner.tickAt = undefined;
+    group.flushes++;
+    group.dueAt = undefined;
+    group.lastFlushAt = now;
+    if (idle === 'recorded') this.#deps.save(group);
+    this.#deps.onFlushed(group);
+    return true;
+  }
+
+  /**
+   * Stores the timer if unrecorded flushes have moved it. An outdated row is overdue after a restart, which would
+   * notify of new alerts before their time. That is right if a flush is due.
+   */
+  #endIdle(group: Group): void {
+    const { dueAt, idleRecordedAt, lastFlushAt } = group;
+    group.idleRecordedAt = undefined;
+    if (idleRecordedAt !== undefined && idleRecordedAt !== lastFlushAt && dueAt === undefined)
+      this.#deps.save(group);
   }
 
   /** Waits for the flush of the previous group. If that did not cover everything, a new flush follows. */
@@ -479,6 +514,7 @@ export class Dispatcher {
       for (const gone of alertsToDrop(group.alerts, snapshot)) this.#drop(group, gone);
     if (group.alerts.size === 0) this.#destroy(runner);
     else {
+      this.#deps.save(group);
       this.#deps.onFlushed(group);
       if (isTickUncovered(runner, coveredUntil)) this.#begin(runner);
     }
@@ -503,13 +539,17 @@ export class Dispatcher {
     this.#runners.delete(runner.group.id);
     this.#deps.emit(this.#deps.tenant, { type: 'group-gone', ...about(runner.group) });
     this.#ordered = undefined;
+    this.#deps.save(runner.group);
     this.#deps.onFlushed(runner.group);
   }
 
   /** Starts no new flush, and waits for those in progress. Groups keep their alerts. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const runner of this.#runners.values()) runner.cancelTimer();
+    for (const runner of this.#runners.values()) {
+      runner.cancelTimer();
+      this.#endIdle(runner.group);
+    }
     await Promise.all(this.#running);
   }
 

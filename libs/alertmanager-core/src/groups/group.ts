@@ -18,6 +18,8 @@ export interface Group {
   flushes: number;
   lastFlushAt: WallMs | undefined;
   nextFlushAt: WallMs;
+  /** When a flush with nothing new was last recorded. Undefined after any other flush, and when an alert has joined. */
+  idleRecordedAt?: WallMs | undefined;
   /** When the timer of the current or waiting flush should have fired. Undefined if no timer started it. */
   dueAt: WallMs | undefined;
   /** When the current flush started; undefined between flushes. */
@@ -26,6 +28,9 @@ export interface Group {
   /** The trace contexts of the alerts in the last flush. Only set while tracing is on. */
   flushedTraces?: ReadonlySet<string>;
 }
+
+/** Whether a flush with nothing new has recorded events. Undefined for any other flush. */
+export type IdleFlush = 'recorded' | 'unrecorded' | undefined;
 
 /** The receivers of an alert under one configuration. */
 export interface AlertRouting {

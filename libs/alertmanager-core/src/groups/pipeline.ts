@@ -26,13 +26,13 @@ import { Muting } from '../muting/muting.ts';
 import { notifyOrFallBack } from '../notification/fallback.ts';
 import { about, coveredByAll, type FlushContext, type CoveredUntil } from '../notification/flush-context.ts';
 import { FlushTrace } from '../notification/flush-trace.ts';
-import { finishIdleFlush } from '../notification/idle-flush.ts';
 import type { NotifyDeps } from '../notification/notify.ts';
 import { isSuppressedEndDue, removeUnsentEnds, type SuppressedDeps } from '../notification/suppressed.ts';
 import type { SuppressionWatch } from '../notification/suppression-watch.ts';
 
 export interface PipelineDeps extends NotifyDeps, SuppressedDeps {
   readonly intervals: ReadonlyMap<string, NamedTimeInterval>;
+  readonly recordedGroupsMax: number | undefined;
   readonly muteHistory: MuteHistory;
   readonly suppressionWatch: SuppressionWatch;
   /** Raised at reload and shutdown. It ends all waits, but not attempts that are in progress. */
@@ -52,7 +52,6 @@ export async function runPipeline(
   alerts: readonly FlushAlert[],
   now: WallMs,
 ): Promise<CoveredUntil> {
-  if (finishIdleFlush(deps, notifier.configuration, inhibitor, group, alerts, now)) return deps.clock.mono();
   const { members, position } = deps.cluster.view();
   const waitMs = turnDelayMs(position, deps.peerTimeoutMs);
   const signal = new CancelSignal();

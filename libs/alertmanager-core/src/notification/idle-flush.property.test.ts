@@ -14,14 +14,16 @@ const anySetup = fc.record({
   notifyAfterMute: fc.constantFrom(false, false, true),
   team: fc.constantFrom({}, {}, { fallback: 'lead' }, { fallback: 'lead', escalate_after: '4m' }),
 });
+const ACTIONS = ['fire', 'fire', 'inhibit', 'silence', 'acknowledge', 'refuse', 'accept'] as const;
 const anyStep = fc.record({
-  what: fc.constantFrom('fire', 'fire', 'inhibit', 'silence', 'acknowledge', 'refuse', 'accept', 'crash'),
+  what: fc.constantFrom(...ACTIONS, 'crash', 'restart'),
   instance: fc.constantFrom('a', 'b'),
   lastsMs: fc.integer({ min: 0, max: 40 }).map((halves) => halves * 30 * SECOND),
   thenMs: fc.integer({ min: 1, max: 40 }).map((tens) => tens * 10 * SECOND),
 });
 type Setup = typeof anySetup extends fc.Arbitrary<infer T> ? T : never;
 type Step = typeof anyStep extends fc.Arbitrary<infer T> ? T : never;
+const FIRST_STEP: Step = { what: 'fire', instance: 'a', lastsMs: 20 * MINUTE, thenMs: MINUTE };
 
 function configurationFor({ isMuted, notifyAfterMute, sendResolved, team }: Setup): object {
   const hook = (name: string): object => ({ url: `http://sink.test/${name}`, send_resolved: sendResolved });
@@ -61,12 +63,13 @@ async function take(alertmanager: TestAlertmanager, { instance, lastsMs, what }:
     case 'accept':
       return (alertmanager.only.answer = () => ({}));
     case 'crash':
-      return alertmanager.crash(10 * SECOND);
+    case 'restart':
+      return alertmanager[what](10 * SECOND);
   }
 }
 
 /** A failure of a peer that lies long ago changes nothing in a full flush, but no flush is skipped after it. */
-async function run(setup: Setup, steps: readonly Step[], maySkip: boolean) {
+async function run(setup: Setup, steps: readonly Step[], maySkip: boolean, settings = {}) {
   let fullFlushes = 0;
   const cluster = (): FakeCluster => {
     const first = new FakeCluster({ position: 1 });
@@ -79,7 +82,13 @@ async function run(setup: Setup, steps: readonly Step[], maySkip: boolean) {
     return first;
   };
   const configuration = configurationFor(setup);
-  const alertmanager = new TestAlertmanager({ turn, cluster, configuration, wallStart: WALL_START });
+  const alertmanager = new TestAlertmanager({
+    turn,
+    cluster,
+    configuration,
+    settings,
+    wallStart: WALL_START,
+  });
   await alertmanager.start();
   const states: unknown[] = [];
   for (const step of steps) {
@@ -107,12 +116,35 @@ describe('a flush with nothing new', () => {
   it('has the same notifications, events and metrics whether it is skipped or not', async () => {
     let skipped = 0;
     const property = fc.asyncProperty(anySetup, fc.array(anyStep, { maxLength: 8 }), async (setup, steps) => {
-      const all = [{ what: 'fire', instance: 'a', lastsMs: 20 * MINUTE, thenMs: MINUTE } as const, ...steps];
+      const all = [FIRST_STEP, ...steps];
       const [full, skipping] = [await run(setup, all, false), await run(setup, all, true)];
       expect(skipping.seen).toEqual(full.seen);
       skipped += full.fullFlushes - skipping.fullFlushes;
     });
     await fc.assert(property, { numRuns: 40 });
     expect(skipped).toBeGreaterThan(100);
+  });
+
+  it('leaves out only events that say nothing new in a tenant with many groups', async () => {
+    let leftOut = 0;
+    const isRoutine = (event: string): boolean => /"flush-due"|"deduplicated"/.test(event);
+    const distinct = (events: readonly string[]): Set<string> =>
+      new Set(events.map((event) => event.replaceAll(/^\[\d+|"flush",\d+|"ageMs":\d+/g, '')));
+    // A crash causes one more flush, which survival.test.ts covers.
+    const anySteps = fc.array(
+      anyStep.filter(({ what }) => what !== 'crash'),
+      { maxLength: 8 },
+    );
+    const property = fc.asyncProperty(anySetup, anySteps, async (setup, steps) => {
+      const all = [FIRST_STEP, ...steps];
+      const { seen: full } = await run(setup, all, false);
+      const { seen } = await run(setup, all, true, { recordedGroupsMax: 0 });
+      const kept = full.decisions.filter((event) => !isRoutine(event) || seen.decisions.includes(event));
+      expect(seen).toEqual({ ...full, decisions: kept });
+      expect(distinct(kept)).toEqual(distinct(full.decisions));
+      leftOut += full.decisions.length - kept.length;
+    });
+    await fc.assert(property, { numRuns: 20 });
+    expect(leftOut).toBeGreaterThan(100);
   });
 });

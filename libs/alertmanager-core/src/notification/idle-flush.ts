@@ -5,15 +5,17 @@
  * and a dozen promises to find that out. This module recognises the plain case without them: all alerts fire, none is
  * suppressed, the log lists them for every integration, and no repeat is due.
  *
- * It remembers nothing, so no change can be forgotten: each flush reads the alerts, the silences and the log again.
- * It never decides to send. In any doubt, the pipeline runs.
+ * The decision remembers nothing, so no change can be forgotten: each flush reads the alerts, the silences and the log
+ * again. It never decides to send. In any doubt, the pipeline runs.
  *
- * Invariant: a skipped flush has the same events and metrics as a full one (`idle-flush.property.test.ts`).
+ * Invariant: a skipped flush has the same events and metrics as a full one (`idle-flush.property.test.ts`). Only a
+ * tenant with many groups leaves out the events that repeat those of the flush before.
  *
- * Why: docs/adr/0129-replicas-do-less-when-they-send-nothing.md
+ * Why: docs/adr/0129-replicas-do-less-when-they-send-nothing.md, docs/adr/0140-idle-flushes-leave-no-records.md
  */
 import {
   decide,
+  groupSnapshot,
   leaseKey,
   timeMute,
   type Configuration,
@@ -23,46 +25,64 @@ import {
   type NflogEntry,
 } from '@tocsin/alerting';
 import { SLICE_LENGTH, type WallMs } from '@tocsin/kernel';
-import type { AlertHash, ReceiverRef } from '@tocsin/model';
+import { isResolvedAt, msOf, type AlertHash, type ReceiverRef } from '@tocsin/model';
 import { leadOf } from '../clocks/future-entries.ts';
-import type { Group } from '../groups/group.ts';
+import type { Group, IdleFlush } from '../groups/group.ts';
 import type { PipelineDeps } from '../groups/pipeline.ts';
 import { aboutEntry } from './draft.ts';
 
 const NONE: ReadonlySet<AlertHash> = new Set();
 
-/** Returns true if the flush had nothing to do, and is hereby done. Otherwise it has reported nothing. */
+/** In a tenant with more groups, the events of idle flushes would displace all others from the event log. */
+const RECORDED_GROUPS_MAX = 1_000;
+/** Even there, an idle flush is recorded after this time, so that the stored timer and history do not grow old. */
+const UNRECORDED_MS = 3_600_000;
+
+/**
+ * Finishes a flush that has nothing to do, and returns whether it has recorded events. Returns undefined, and has
+ * reported nothing, if the pipeline must run. `groupCount` is the number of groups of the tenant.
+ */
 export function finishIdleFlush(
   deps: PipelineDeps,
   configuration: Configuration,
   inhibitor: Inhibitor,
   group: Group,
-  alerts: readonly FlushAlert[],
+  groupCount: number,
   now: WallMs,
-): boolean {
+): IdleFlush {
   // Later replicas decide in their turn, when the first one may have changed the log.
-  if (deps.cluster.view().position > 0 || group.lastFlushAt === undefined) return false;
-  if (alerts.length === 0 || alerts.length > SLICE_LENGTH || isSpecial(deps, group)) return false;
+  if (deps.cluster.view().position > 0 || group.lastFlushAt === undefined) return undefined;
+  if (group.alerts.size === 0 || group.alerts.size > SLICE_LENGTH || isSpecial(deps, group)) return undefined;
   const receiver = configuration.receivers.find(({ name }) => name === group.route.receiver);
-  if (receiver === undefined || receiver.fallback !== undefined) return false;
-  if (alerts.some(({ isResolved }) => isResolved)) return false;
-  if (deps.cluster.barrier() !== undefined) return false;
-  if (timeMute(group.route, deps.intervals, now) !== undefined) return false;
-  for (const { alert } of alerts) {
+  if (receiver === undefined || receiver.fallback !== undefined) return undefined;
+  if (deps.cluster.barrier() !== undefined) return undefined;
+  if (timeMute(group.route, deps.intervals, now) !== undefined) return undefined;
+  const firing = new Set<AlertHash>();
+  for (const alert of group.alerts.values()) {
     const { labels } = alert;
-    if (inhibitor.mutes(labels, now) !== undefined) return false;
-    if (deps.log.silences.mutedBy(labels, labels.fingerprint, now).length > 0) return false;
+    if (isResolvedAt(alert, now) || inhibitor.mutes(labels, now) !== undefined) return undefined;
+    if (deps.log.silences.mutedBy(labels, labels.fingerprint, now).length > 0) return undefined;
+    firing.add(labels.hash);
   }
-  const firing = alerts.map(({ alert }) => alert.labels.hash);
   const covering: NflogEntry[] = [];
   for (const integration of receiver.integrations) {
     const entry = coveringEntry(deps, group, integration, firing, now);
-    if (entry === undefined) return false;
+    if (entry === undefined) return undefined;
     covering.push(entry);
   }
-  report(deps, group, alerts, firing, covering);
-  return true;
+  if (group.mutedBy.length > 0) group.mutedBy = [];
+  for (const fingerprint of group.alerts.keys()) deps.onSuppressed(fingerprint, false);
+  // This counts the queries, as Alertmanager does for each flush.
+  for (const entry of covering) deps.log.entryOf(group.key, entry.receiver);
+  if (groupCount > (deps.recordedGroupsMax ?? RECORDED_GROUPS_MAX) && isRecorded(group, covering, now))
+    return 'unrecorded';
+  record(deps, group, groupSnapshot(group, now), covering);
+  return 'recorded';
 }
+
+/** Whether a recent flush has recorded the same. */
+const isRecorded = ({ idleRecordedAt: at }: Group, entries: readonly NflogEntry[], now: WallMs): boolean =>
+  at !== undefined && now < at + UNRECORDED_MS && entries.every((entry) => msOf(entry.at) < at);
 
 /** Whether anything may take part in the flush that this module does not know. */
 const isSpecial = (deps: PipelineDeps, group: Group): boolean =>
@@ -77,7 +97,7 @@ function coveringEntry(
   deps: PipelineDeps,
   { key, route }: Group,
   { index, integration, sendResolved }: IntegrationConfig,
-  firing: readonly AlertHash[],
+  firing: ReadonlySet<AlertHash>,
   now: WallMs,
 ): NflogEntry | undefined {
   const receiver = { groupName: route.receiver, integration, index };
@@ -85,7 +105,7 @@ function coveringEntry(
   if (entry === undefined || isPeerInvolved(deps, key, receiver)) return undefined;
   const { send } = decide({
     entry,
-    firing: new Set(firing),
+    firing,
     resolved: NONE,
     sendResolved,
     repeatIntervalMs: route.repeatIntervalMs,
@@ -105,32 +125,26 @@ function isPeerInvolved({ cluster, tenant }: PipelineDeps, groupKey: string, rec
   );
 }
 
-function report(
+function record(
   deps: PipelineDeps,
   group: Group,
   alerts: readonly FlushAlert[],
-  firing: readonly AlertHash[],
   entries: readonly NflogEntry[],
 ): void {
   const { key: groupKey, route } = group;
   const routeId = route.id;
-  const fingerprints = alerts.map(({ alert }) => alert.labels.fingerprint);
+  const firing = alerts.map(({ alert }) => alert.labels.hash);
   deps.emit(deps.tenant, {
     type: 'flush-due',
     groupKey,
     routeId,
-    flush: group.flushes,
-    alerts: fingerprints,
+    flush: group.flushes + 1,
+    alerts: alerts.map(({ alert }) => alert.labels.fingerprint),
   });
-  group.mutedBy = [];
-  for (const fingerprint of fingerprints) deps.onSuppressed(fingerprint, false);
   for (const entry of entries) {
-    const { receiver } = entry;
-    // This counts the query, as Alertmanager does for each flush.
-    deps.log.entryOf(groupKey, receiver);
     deps.emit(deps.tenant, {
       type: 'deduplicated',
-      receiver,
+      receiver: entry.receiver,
       groupKey,
       routeId,
       reason: 'none',
