@@ -23,7 +23,7 @@ export async function benchNewAlerts(stage: Stage, row: RowOf): Promise<void> {
         await post(server.url, bodies.slice(WARM_UP / SIZE));
         await untilIdle(server);
       });
-      row(`POST /api/v2/alerts, new, ${SIZE} a request, ${what}`, 'µs of CPU', false).values.set(
+      row(`POST /api/v2/alerts, new, ${SIZE} a request, ${what}`, 'µs of CPU', false, 0.9).values.set(
         server.name,
         (1e6 * cpu) / MEASURED,
       );

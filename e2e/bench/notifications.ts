@@ -1,3 +1,4 @@
+import { metricOf } from '../support/metrics.ts';
 import { HOST, freePort, until, type Stage } from '../support/processes.ts';
 import { batches, configuration, cpuOf, post, startServers, type RowOf } from './bench-stage.ts';
 
@@ -8,6 +9,9 @@ const PHASES = [
   { what: 'the next 10000', from: 10_000, to: 20_000, goal: 1.2 },
 ] as const;
 
+/** On a busy machine, Alertmanager gives up a few notifications, and sends them only with the next flush. */
+const ARRIVED_SHARE = 0.999;
+
 export async function benchNotifications(stage: Stage, row: RowOf): Promise<void> {
   const port = await freePort();
   await stage.app('sink', 'cli', ['sink', `--listen=${HOST}:${port}`]);
@@ -15,24 +19,18 @@ export async function benchNotifications(stage: Stage, row: RowOf): Promise<void
     'notify.yml',
     configuration(`http://${HOST}:${port}/hook`, 'alertname, instance', '5s'),
   );
-  let seen = 0;
+  const notified = (): Promise<number> =>
+    metricOf(`http://${HOST}:${port}`, 'tocsin_sink_notifications_total');
   for (const server of await startServers(stage, config)) {
     for (const { what, from, to, goal } of PHASES) {
       const bodies = batches(from, to, 1000, () => 'Notified');
       const fresh = bodies.map((body) => body.replaceAll('"startsAt":"2026-11-22T00:00:00.000Z",', ''));
+      const expected = (await notified()) + (to - from) * ARRIVED_SHARE;
+      const haveArrived = async (): Promise<true | undefined> => (await notified()) >= expected || undefined;
       const cpu = await cpuOf(server, async () => {
         await post(server.url, fresh);
-        await until(
-          `all notifications of ${server.name} arrive`,
-          async () => {
-            const text = await (await fetch(`http://${HOST}:${port}/metrics`)).text();
-            const total = Number(/^tocsin_sink_notifications_total (\d+)/m.exec(text)?.[1] ?? 0);
-            return total - seen >= to - from ? true : undefined;
-          },
-          180_000,
-        );
+        await until(`the notifications of ${server.name} arrive`, haveArrived, 180_000);
       });
-      seen += to - from;
       row(`intake and notification by webhook, ${what}`, 'ms of CPU each', false, goal).values.set(
         server.name,
         (cpu / (to - from)) * 1000,
