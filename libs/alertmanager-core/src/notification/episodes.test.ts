@@ -199,6 +199,33 @@ describe.each(SUPPRESSIONS)('an incident with an alert that is %s', (_, suppress
     expect(messagesOf(onCall)).toEqual([FIRST, '5:10 team: all alerts resolved']);
   });
 
+  it('is closed if that alert fires in a new episode, which opens a new one after the suppression', async () => {
+    const onCall = await paged('ab', { team: INCIDENTS });
+    await suppress(onCall, 28);
+    await onCall.resolve('a');
+    await onCall.runToMinute(6);
+    await onCall.fire('a');
+    await onCall.resolve('b');
+    await onCall.runToMinute(40);
+    expect(messagesOf(onCall)).toEqual([
+      FIRST,
+      '10:10 team: all alerts resolved',
+      '30:10 team: first notification',
+    ]);
+    expect(onCall.notified.find(({ resolved }) => resolved.includes('b'))?.resolved).toEqual(['b']);
+  });
+
+  it('stays open if that alert ends and fires again between two flushes', async () => {
+    const onCall = await paged('ab', { team: INCIDENTS });
+    await suppress(onCall, 600);
+    await onCall.resolve('a');
+    await onCall.runToMinute(2);
+    await onCall.fire('a');
+    await onCall.resolve('b');
+    await onCall.runToMinute(40);
+    expect(messagesOf(onCall)).toEqual([FIRST]);
+  });
+
   it('stays open at the second receiver of an escalation', async () => {
     const onCall = await paged('ab', { team: { fallback: 'lead', escalate_after: '2m' }, lead: INCIDENTS });
     await onCall.runToMinute(3);

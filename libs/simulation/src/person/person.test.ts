@@ -72,6 +72,10 @@ const partition = (from: number, until: number): Partial<Story> => ({
 });
 const TWO = [problem('a', [100, 900]), problem('b', [100, 300])];
 const CLOSED = [...both(115, { firing: [A, B] }), ...both(355, { resolved: [B] })];
+const NEW_EPISODE = {
+  problems: [problem('a', [100, 210], [320, 900]), problem('b', [100, 300])],
+  mutes: [silence('a', 200, 500)],
+};
 const ACKNOWLEDGED = [{ of: A, ...span(120, 900) }];
 const pushed = (...seconds: number[]): Partial<Story> => ({
   problems: [{ ...problem('a', [110, 900]), sender: 'prometheus' }],
@@ -99,6 +103,13 @@ it.each<[string, string, Partial<Story>, readonly Message[]]>([
     { problems: TWO, mutes: [silence('a', 200, 900)] },
     CLOSED,
   ],
+  [
+    'accepts',
+    'an incident that is closed while a silenced alert fires in a new episode',
+    NEW_EPISODE,
+    [...CLOSED, ...both(510, { firing: [A] })],
+  ],
+  ['C16', 'no message about that episode after the silence', NEW_EPISODE, CLOSED],
   ['C15', 'a false end during a partition', partition(50, 900), [...FIRST, chat(500, { resolved: [A] })]],
   [
     'accepts',

@@ -76,6 +76,7 @@ function* falseEnds({ story, subjects, messages }: View): Iterable<Violation> {
       if (span === undefined || at <= knownAt(subject, span.from)) continue;
       const fact = `${name}, which has fired since ${span.from} ms`;
       const isMuted = mutedSpans(story, subject, subjects).some((each) => contains(each, at));
+      // An incident only contains the episodes that it was notified of (ADR 117).
       // A muted alert keeps the incident open only if every replica knows that it is in there (ADR 128).
       const known = isMuted ? incident.filter((each) => !isSplit(story, each.at)) : incident;
       if (resolved.includes(name))
