@@ -13,6 +13,7 @@ import {
   compareInstants,
   instantOf,
   isSameReceiver,
+  msOf,
   laterOf,
   type AlertHash,
   type Instant,
@@ -148,12 +149,12 @@ export class Nflog {
     return changed;
   }
 
-  /** Removes and returns the entries that have expired by `now`. */
-  gc(now: WallMs): NflogEntry[] {
+  /** Removes and returns the entries that have expired by `now`, except those that were written after `keptSince`. */
+  gc(now: WallMs, keptSince: WallMs = Infinity): NflogEntry[] {
     const collected: NflogEntry[] = [];
     const instant = instantOf(now);
     for (const entry of this.entries()) {
-      if (compareInstants(entry.expiresAt, instant) > 0) continue;
+      if (compareInstants(entry.expiresAt, instant) > 0 || msOf(entry.at) > keptSince) continue;
       this.#replace(entry.groupKey, entry, undefined);
       collected.push(entry);
     }

@@ -256,7 +256,7 @@ export class TenantAlertmanager {
   async collectGarbage(): Promise<void> {
     const { dispatcher, inhibitor } = this.running;
     const { clock, store, tenant } = this.parts;
-    this.log.collectGarbage();
+    this.log.collectGarbage(this.#deps.clockDispute()?.[0] ?? 0);
     this.records.collectGarbage();
     const now = clock.wall();
     inhibitor.gc(now);

@@ -87,6 +87,9 @@ export type FailureReason = (typeof failureReasons)[number];
 /** A line of a notice begins with these words if the alertmanager has shortened the request. */
 export const tooLargeNotice = 'This message was too large';
 
+/** For this long, receivers answer a request with a known notification id without sending it again. */
+export const outcomeKeptMs = 600_000;
+
 /** A status that only a newer release knows is decoded as `unspecified`. */
 export type OutcomeStatus =
   | 'unspecified'

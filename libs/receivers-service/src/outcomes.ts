@@ -8,7 +8,7 @@
  * Outcomes are only kept in memory. After a restart they are gone, and the alertmanager sends again: if in
  * doubt two notifications, never zero.
  */
-import type { NotifyOutcome } from '@tocsin/contracts';
+import { outcomeKeptMs, type NotifyOutcome } from '@tocsin/contracts';
 import type { Clock, Meter, MonoMs } from '@tocsin/kernel';
 import { receiversMetrics as metrics } from './metrics.ts';
 
@@ -19,7 +19,6 @@ import { receiversMetrics as metrics } from './metrics.ts';
 export const outcomeKey = (role: string | undefined, tenant: string, notificationId: string): string =>
   `${role ?? ''}\0${tenant}\0${notificationId}`;
 
-const OUTCOME_KEPT_MS = 600_000;
 export const OUTCOMES_MAX = 100_000;
 
 interface Kept {
@@ -61,7 +60,7 @@ export class Outcomes {
 
   /** Outcomes from this moment or earlier have expired. */
   get #expiredBefore(): MonoMs {
-    return this.#clock.mono() - OUTCOME_KEPT_MS;
+    return this.#clock.mono() - outcomeKeptMs;
   }
 
   #deleteExpired(): void {

@@ -36,6 +36,10 @@ class Sender {
     );
   }
 
+  get news(): readonly string[] {
+    return this.notified.filter((each) => each !== 'reminder');
+  }
+
   /** Makes the alert older than any error of a clock, so that its start says nothing about the time. */
   startLongAgo(): void {
     this.#startsAt = this.cluster.now - 48 * HOUR;
@@ -277,6 +281,77 @@ describe('a replica with a wrong clock', () => {
       expect(sender.notified).toEqual(['firing']);
     }),
   );
+});
+
+describe('a single replica whose clock jumps ahead', () => {
+  const JUMPS_MS = [VALID_MS - 10_000, 6 * MINUTE, 5 * HOUR];
+
+  it.each(JUMPS_MS)('keeps an alert firing if the jump by %d ms is wrong, and when it is undone', (jumpMs) =>
+    withClocks([0], async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      cluster.at(0).skewMs = jumpMs;
+      await sender.repeatFor(5 * MINUTE);
+      cluster.at(0).skewMs = 0;
+      await sender.repeatFor(MINUTE);
+      sender.end();
+      await sender.repeatFor(80_000);
+      expect(sender.news).toEqual(['firing', 'resolved']);
+    }),
+  );
+
+  it.each(JUMPS_MS)('notifies of a new alert and its end after a wrong jump by %d ms', (jumpMs) =>
+    withClocks([0], async (sender, cluster) => {
+      cluster.at(0).skewMs = jumpMs;
+      await cluster.run(5_000);
+      await expectFiringThenResolved(sender);
+    }),
+  );
+
+  it.each(JUMPS_MS)('uses the new time and sends ends at once if the jump by %d ms is right', (jumpMs) =>
+    withClocks([-jumpMs], async (sender, cluster) => {
+      sender.startLongAgo();
+      await sender.repeatFor(MINUTE);
+      cluster.at(0).skewMs = 0;
+      await sender.repeatFor(2 * MINUTE);
+      const [{ updatedAt } = { updatedAt: instantOf(0) }] = cluster.at(0).tenant.alerts.alerts();
+      expect(msOf(updatedAt) - cluster.now).toBeCloseTo(-timings.resendMs, -3);
+      sender.end();
+      await sender.repeatFor(80_000);
+      expect(sender.news).toEqual(['firing', 'resolved']);
+    }),
+  );
+
+  it.each(['repeats', 'ends'])('waits for the sender after a sleep of hours, which then %s', (next) =>
+    withClocks([0], async (sender, cluster) => {
+      await sender.repeatFor(MINUTE);
+      cluster.at(0).skewMs = sender.skewMs = 5 * HOUR;
+      await cluster.run(50_000);
+      expect(sender.news).toEqual(['firing']);
+      if (next === 'ends') sender.end(cluster.now + sender.skewMs - 10 * MINUTE);
+      sender.send();
+      await cluster.run(3 * MINUTE);
+      expect(sender.news).toEqual(['firing', 'resolved']);
+    }),
+  );
+
+  it('notifies of a second episode although the log entry of the first has expired by the new time', () =>
+    withClocks([0], async (sender, cluster) => {
+      await expectFiringThenResolved(sender);
+      cluster.at(0).skewMs = 5 * HOUR;
+      await cluster.run(3 * MINUTE);
+      await new Sender(cluster).repeatFor(20_000);
+      expect(sender.news).toEqual(['firing', 'resolved', 'firing']);
+    }));
+
+  it('lets alerts time out as usual an hour after the jump', () =>
+    withClocks([-6 * MINUTE], async (sender, cluster) => {
+      cluster.at(0).skewMs = 0;
+      await cluster.run(HOUR + 5_000);
+      sender.startLongAgo();
+      sender.send();
+      await cluster.run(3 * MINUTE);
+      expect(sender.news).toEqual(['firing', 'resolved']);
+    }));
 });
 
 describe('a sender with a wrong clock', () => {

@@ -470,10 +470,13 @@ export class AlertStore {
       // These have their stored times, or get an end when they are released.
       if (unconfirmed?.isHeldBack === true || unconfirmed?.restored.isOver === true) continue;
       const alert = afterStep({ alert: statedOf(before), sentEnd }, stepMs);
-      const isDisputed =
-        dispute !== undefined && isAsSent(held) && (isStarting || this.wrongSenders.hasExpiredRepeat(held));
+      const wasFiring = stepMs > 0 && !isResolvedAt(before, now - stepMs);
+      const mayBeFiring = isStarting || wasFiring || this.wrongSenders.hasExpiredRepeat(held);
+      const isDisputed = dispute !== undefined && isAsSent(held) && mayBeFiring;
       if (stepMs === 0 && !isDisputed) continue;
-      held.alert = this.timeouts.apply(isDisputed ? inDispute(alert, dispute, undefined) : alert, now);
+      // An earlier dispute may have marked the sender's end as a timeout.
+      const read = isDisputed ? inDispute({ ...alert, isTimeout: false }, dispute, undefined) : alert;
+      held.alert = this.timeouts.apply(read, now);
       this.#explainChange(before, held.alert, now);
       this.writer.storeIfWorth(held, now);
       this.#deps.onAlert(held.alert);

@@ -10,6 +10,9 @@
  * has started with a wrong clock, nobody knows who is right. The time is then left alone, and `dispute` says which
  * other times may be true.
  *
+ * A replica without peers follows a jump, because most jumps are corrections or the end of a sleep. But its senders may
+ * still have the time from before a jump ahead, so that time is in `dispute` for an hour.
+ *
  * Clocks are compared by their origin: the wall time at which the monotonic clock of this process was 0. It stays the
  * same while a clock runs, and does not depend on our own wall clock.
  *
@@ -18,7 +21,7 @@
 import { CLOCKS_AGREE_MS, type ClusterPort } from '@tocsin/cluster';
 import type { Clock, Logger, MonoMs, WallMs } from '@tocsin/kernel';
 
-/** A replica without peers returns to the system's clock after this time. */
+/** A replica without peers forgets their time after this long, and also its own from before a jump. */
 const REMEMBERED_MS = 3_600_000;
 /** Measurements vary, and smaller changes of the majority's time are not worth a step. */
 const STEP_MIN_MS = 1_000;
@@ -37,6 +40,8 @@ export class ClusterClock implements Clock {
   #hasAgreed = false;
   #disputed: readonly WallMs[] | undefined;
   #comparedAt: MonoMs = -Infinity;
+  /** The origin before the clock jumped ahead while there was no peer to ask. */
+  #beforeJump: { readonly origin: WallMs; readonly until: MonoMs } | undefined;
   #isLogged = false;
 
   constructor(deps: Deps) {
@@ -49,19 +54,22 @@ export class ClusterClock implements Clock {
   readonly wall = (): WallMs => {
     const wall = this.#deps.clock.wall();
     const mono = this.mono();
-    const hasJumped = Math.abs(wall - mono - this.#systemOrigin) > CLOCKS_AGREE_MS;
-    if (hasJumped && mono - this.#comparedAt < REMEMBERED_MS) this.#origin ??= this.#systemOrigin;
+    const jumpMs = wall - mono - this.#systemOrigin;
+    const hasOtherTime = mono - this.#comparedAt < REMEMBERED_MS || this.#beforeJump !== undefined;
+    // Only `compare` makes the step, so that no flush sees the new time before the alerts were read again.
+    if ((hasOtherTime ? Math.abs(jumpMs) : jumpMs) > CLOCKS_AGREE_MS) this.#origin ??= this.#systemOrigin;
     this.#systemOrigin = wall - mono;
     return this.#origin === undefined ? wall : Math.floor(this.#origin + mono);
   };
 
   /**
    * How far each clock that may be right is ahead of this one, in milliseconds and in rising order. It includes 0.
-   * Undefined unless the replicas disagree and have never had a majority.
+   * Undefined unless the replicas disagree and have never had a majority, or the clock has jumped ahead without peers.
    */
   get dispute(): readonly number[] | undefined {
     const own = this.#origin ?? this.#systemOrigin;
-    const others = this.#disputed?.map((origin) => Math.round(origin - own));
+    const origins = this.#disputed ?? (this.#beforeJump && [this.#beforeJump.origin]);
+    const others = origins?.map((origin) => Math.round(origin - own));
     return others && [0, ...others.filter((ms) => Math.abs(ms) > CLOCKS_AGREE_MS)].sort((a, b) => a - b);
   }
 
@@ -77,9 +85,23 @@ export class ClusterClock implements Clock {
     else if (this.mono() - this.#comparedAt >= REMEMBERED_MS) {
       this.#origin = this.#disputed = undefined;
       this.#hasAgreed = false;
+      this.#rememberJump(before);
     }
     this.#log();
     return Math.round((this.#origin ?? this.#systemOrigin) - before);
+  }
+
+  #rememberJump(before: WallMs): void {
+    const aheadMs = this.#systemOrigin - before;
+    if (aheadMs > CLOCKS_AGREE_MS) {
+      this.#beforeJump = { origin: this.#beforeJump?.origin ?? before, until: this.mono() + REMEMBERED_MS };
+      this.#deps.logger.warn(
+        'The clock of this machine has jumped ahead; for an hour, alerts may also have the earlier time. Check that the clock is right',
+        { ahead_seconds: Math.round(aheadMs / 1000) },
+      );
+    }
+    const { origin = Infinity, until = 0 } = this.#beforeJump ?? {};
+    if (this.mono() >= until || this.#systemOrigin - origin <= CLOCKS_AGREE_MS) this.#beforeJump = undefined;
   }
 
   #originsOfPeers(): readonly WallMs[] {
@@ -95,6 +117,7 @@ export class ClusterClock implements Clock {
 
   #vote(peers: readonly WallMs[]): void {
     this.#comparedAt = this.mono();
+    this.#beforeJump = undefined;
     const all = [this.#systemOrigin, ...peers].sort((a, b) => a - b);
     const hasMajority = (origin: WallMs, withinMs: number): boolean =>
       2 * all.filter((each) => Math.abs(each - origin) <= withinMs).length > all.length;

@@ -15,6 +15,9 @@ import { addMs, compareInstants, instantOf, msOf, type Alert, type Instant } fro
 /** A firing alert lasts at least this long after its arrival. A closer end would mean that its sender has resolved it. */
 const FIRING_MIN_MS = CLOCK_TOLERANCE_MS + 1_000;
 
+/** Senders that repeat their alerts make them valid for less than this. */
+const USUAL_VALID_MAX_MS = 30 * 60_000;
+
 /** What this replica knew of an alert before. */
 export interface Earlier {
   readonly alert: Alert;
@@ -33,7 +36,7 @@ export function sinceReceipt(alert: Alert, sentAt: Instant, earlier: Earlier | u
 }
 
 /**
- * For the HTTP API while the replicas disagree about the time. The sender may share the clock of any of them. An alert
+ * For the HTTP API while the time is in dispute. The sender may share any of the clocks. An alert
  * that has ended by some clocks only is firing, unless its end has moved back: repeats move it forward.
  *
  * @param dispute As in `ClusterClock`.
@@ -43,8 +46,11 @@ export function inDispute(alert: Alert, dispute: readonly number[], earlier: Ear
   const [start, end, now] = [msOf(alert.startsAt), msOf(alert.endsAt), msOf(alert.updatedAt)];
   const latestMs = dispute.at(-1) ?? 0;
   // The alert has started by the clock of its sender. A start that equals the end was only filled in.
-  const earliestMs =
-    dispute.find((ms) => start === end || start <= now + ms + CLOCK_TOLERANCE_MS) ?? latestMs;
+  const hasStartedBy = (ms: number): boolean => start === end || start <= now + ms + CLOCK_TOLERANCE_MS;
+  // An end that is far from an earlier clock, and closer to ours, was not written by that clock.
+  const fitsEnd = (ms: number): boolean =>
+    ms >= 0 || end - (now + ms) <= Math.max(USUAL_VALID_MAX_MS, -ms / 2);
+  const earliestMs = dispute.find((ms) => hasStartedBy(ms) && fitsEnd(ms)) ?? latestMs;
   const hasEndedBy = (aheadMs: number): boolean => end <= now + aheadMs + CLOCK_TOLERANCE_MS;
   if (hasEndedBy(earliestMs) || (hasEndedBy(latestMs) && earlier && isReportedEnd(alert, earlier, latestMs)))
     return isEndedBySender(alert) ? alert : ended(alert, earlier);

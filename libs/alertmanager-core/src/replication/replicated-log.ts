@@ -19,6 +19,7 @@ import {
   type Silences,
 } from '@tocsin/alerting';
 import type { ChannelEntry, ClusterPort, EntryStamp } from '@tocsin/cluster';
+import { outcomeKeptMs } from '@tocsin/contracts';
 import {
   type GroupCommitter,
   messageOf,
@@ -349,11 +350,13 @@ export class ReplicatedLog {
   }
 
   /** Removes expired entries from memory. */
-  collectGarbage(): void {
+  /** @param earliestMs How far the earliest clock that may be right is ahead of ours; 0 or less. */
+  collectGarbage(earliestMs: number): void {
     const { clock, meter } = this.#deps;
     const now = clock.wall();
     const startedAt = clock.mono();
-    this.nflog.gc(now);
+    // Without its entry, a new episode gets the notification id of the last one, which receivers may still know.
+    this.nflog.gc(now, now + earliestMs - outcomeKeptMs);
     const between = clock.mono();
     meter.observe(stateMetrics.nflogGc, (between - startedAt) / 1000, {});
     try {

@@ -29,6 +29,7 @@ it.each([
   ['person-source', 2, 'nobody was notified of a data source that had never answered'],
   ['person-clock', 2, 'a replica whose clock was ahead resolved firing alerts and escalated too early'],
   ['person-jump', 65, 'the end of an escalated episode said that nobody had acknowledged'],
+  ['person-jump-alone', 22, 'a single replica resolved its alerts when its clock jumped ahead'],
   ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
   ['person-resend', 1, 'a dead letter that two people resent arrived twice'],
   ['person-resend', 3, 'a resend opened an incident for an alert that was over'],
