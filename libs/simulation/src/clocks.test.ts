@@ -397,6 +397,40 @@ describe('a sender with a wrong clock', () => {
       expect(warnings).toHaveLength(1);
     }));
 
+  it('no longer causes false ends once an alert has twice expired between two repeats', () =>
+    withClocks([0], async (sender, cluster) => {
+      sender.skewMs = 8_000 - VALID_MS;
+      await sender.repeatFor(3 * timings.resendMs);
+      await cluster.run(10_000);
+      const { length } = sender.news;
+      await sender.repeatFor(7 * MINUTE);
+      expect(sender.news.slice(length)).not.toContain('resolved');
+      expect(await found(cluster)).toContain('expire 12 s before they are repeated');
+      sender.end();
+      await sender.repeatFor(80_000);
+      expect(sender.news.at(-1)).toBe('resolved');
+
+      await cluster.run(HOUR);
+      const next = Object.assign(new Sender(cluster), { skewMs: sender.skewMs });
+      const before = next.news.length;
+      next.send();
+      await cluster.run(3 * MINUTE);
+      expect(next.news.slice(before)).toEqual(['firing']);
+      await cluster.run(3 * MINUTE);
+      expect(next.news.slice(before)).toEqual(['firing', 'resolved']);
+    }));
+
+  it('is taken at its word again when its clock is corrected', () =>
+    withClocks([0], async (sender, cluster) => {
+      sender.skewMs = 8_000 - VALID_MS;
+      await sender.repeatFor(2 * MINUTE);
+      sender.skewMs = 0;
+      await sender.repeatFor(6 * MINUTE);
+      expect(await found(cluster)).toBe('');
+      await cluster.run(2 * MINUTE);
+      expect(sender.news.at(-1)).toBe('resolved');
+    }));
+
   it('causes a warning and a finding while it repeats alerts that start in the future', () =>
     withClocks([0], async (sender, cluster) => {
       sender.skewMs = 10 * MINUTE;

@@ -311,6 +311,7 @@ export class AlertStore {
       if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
       else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
     }
+    if (!isEndCertain) posted = this.wrongSenders.lengthened(sender, posted);
     if (held !== undefined && !isEndCertain && dispute === undefined && this.restored.keep(held, posted, now))
       return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
