@@ -37,7 +37,7 @@ import {
   configuredTracing,
   eventLog,
   fitIntoMemory,
-  jsonValuesFor,
+  bodyValuesFor,
   loadSettings,
   logger as openLogger,
   memoryWarnings,
@@ -278,7 +278,7 @@ async function main(): Promise<void> {
   life.onStop('write the last audit records', 2_000, () => trail.stop());
   const http = await serveHttp({
     ...front,
-    jsonValuesMax: jsonValuesFor(memory),
+    bodyValuesMax: bodyValuesFor(memory),
     access,
     handler: withMetrics(service.http, meter),
     routeOf: service.routeOf,

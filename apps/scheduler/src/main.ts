@@ -14,7 +14,7 @@ import {
   build,
   eventLog,
   fitIntoMemory,
-  jsonValuesFor,
+  bodyValuesFor,
   loadSettings,
   MAX_YAML_BYTES,
   logger as openLogger,
@@ -255,7 +255,7 @@ async function main(): Promise<void> {
     ),
     routeOf: schedulerRouteOf,
     maxBodyBytes: BODY_BYTES_MAX,
-    jsonValuesMax: jsonValuesFor(memory),
+    bodyValuesMax: bodyValuesFor(memory),
     logger,
   });
   life.onStop('stop HTTP', 4_000, () => server.stop(3_000));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { alertBytesFor, jsonValuesFor, memoryWarnings, v8FlagsFor } from './heap.ts';
+import { alertBytesFor, bodyValuesFor, memoryWarnings, v8FlagsFor } from './heap.ts';
 
 const MIB = 1024 * 1024;
 
@@ -25,7 +25,7 @@ it('derives the memory for alerts from the container or the heap, whichever allo
 
 it('derives the values that a request may have from the memory', () => {
   const valuesFor = (processMib: number, heapMib: number): number =>
-    jsonValuesFor({ processBytes: processMib * MIB, heapBytes: heapMib * MIB });
+    bodyValuesFor({ processBytes: processMib * MIB, heapBytes: heapMib * MIB });
   expect([valuesFor(100, 259), valuesFor(1024, 512)]).toEqual([50_000, 1_572_864]);
 });
 

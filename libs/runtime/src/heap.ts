@@ -19,9 +19,9 @@ const ENOUGH_BYTES = 96 * MIB;
 const PROCESS_SHARE = 0.3;
 const HEAP_SHARE = 0.4;
 const ALERT_BYTES_MIN = 2 * MIB;
-/** What a parsed value of JSON needs in the heap, with the copy that a handler makes of it. */
-const JSON_VALUE_BYTES = 128;
-const JSON_VALUES_MIN = 50_000;
+/** What a parsed value of JSON or YAML needs in the heap, with the copy that a handler makes of it. */
+const BODY_VALUE_BYTES = 128;
+const BODY_VALUES_MIN = 50_000;
 
 interface Memory {
   /** The limit of the container, or else the memory of the machine. */
@@ -75,9 +75,9 @@ export function alertBytesFor({ processBytes, heapBytes }: Memory): number {
   return Math.floor(Math.max(ALERT_BYTES_MIN, Math.min(ofProcess, ofHeap)));
 }
 
-/** Returns how many values the JSON of one request may have. They may need as much of the heap as all alerts. */
-export const jsonValuesFor = (memory: Memory): number =>
-  Math.max(JSON_VALUES_MIN, Math.floor(alertBytesFor(memory) / JSON_VALUE_BYTES));
+/** Returns how many values the body of one request may have. They may need as much of the heap as all alerts. */
+export const bodyValuesFor = (memory: Memory): number =>
+  Math.max(BODY_VALUES_MIN, Math.floor(alertBytesFor(memory) / BODY_VALUE_BYTES));
 
 /** Returns a line for the log if the memory is too small even with the settings for small containers. */
 export function memoryWarnings({ processBytes }: Memory): readonly string[] {

@@ -38,7 +38,7 @@ import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
 import { capacityOf, EVENT_STREAMS_MAX, type Capacity, type Lane } from './capacity.ts';
 import { HttpObserver } from './http-metrics.ts';
-import { exceededJsonLimit, exceededYamlLimit } from './json-limits.ts';
+import { exceededJsonLimit, exceededYamlLimit } from './value-limits.ts';
 import { readBody } from './request-body.ts';
 import { HEALTH_PATHS, readTarget, type RouteResponse, type Target } from './target.ts';
 import type { RawHeaders, Wire } from './wire.ts';
@@ -58,8 +58,8 @@ export interface FrontOptions {
   /** A path like `/alertmanager`, outside of which nothing is served. Empty or `/` for none. */
   readonly routePrefix?: string;
   readonly maxBodyBytes: number;
-  /** How many values of JSON the handlers have memory for. A body with more gets 413. If missing, nothing is counted. */
-  readonly jsonValuesMax?: number;
+  /** How many values of JSON or YAML the handlers have memory for. A body with more gets 413. If missing, nothing is counted. */
+  readonly bodyValuesMax?: number;
   /** If a handler takes longer to start its response, the client gets 503. No limit if 0 or less. */
   readonly timeoutMs?: number;
   /** The number of simultaneous reads at which the caller with the most of them gets 503. Default: 256. */
@@ -245,12 +245,12 @@ export class Front {
 
   /** Returns what was expected instead, if parsing the body would take too much memory. */
   #expectedOf(body: Uint8Array, { right }: RouteAccess, bytesMax: number): string | undefined {
-    const { jsonValuesMax } = this.#options;
-    if (jsonValuesMax === undefined) return undefined;
-    const asJson = exceededJsonLimit(body, jsonValuesMax, bytesMax);
+    const { bodyValuesMax } = this.#options;
+    if (bodyValuesMax === undefined) return undefined;
+    const asJson = exceededJsonLimit(body, bodyValuesMax, bytesMax);
     if (asJson !== undefined) return `JSON with ${asJson}`;
     // Alerts are never read as YAML.
-    const asYaml = right === 'send' ? undefined : exceededYamlLimit(body, jsonValuesMax, bytesMax);
+    const asYaml = right === 'send' ? undefined : exceededYamlLimit(body, bodyValuesMax, bytesMax);
     return asYaml && `a document with ${asYaml}`;
   }
 

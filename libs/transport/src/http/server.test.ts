@@ -157,7 +157,7 @@ describe('an HTTP request', () => {
   });
 
   it('gets 413 when its JSON has too many values, and holds no memory afterwards', async () => {
-    const { port } = await serve(() => text('handled'), { jsonValuesMax: 100 });
+    const { port } = await serve(() => text('handled'), { bodyValuesMax: 100 });
     for (let count = 0; count < 20; count++) {
       expect(await ask(port, 'POST', '/', `[${'0,'.repeat(490)}0]`)).toMatchObject({
         status: 413,
@@ -174,7 +174,7 @@ describe('an HTTP request', () => {
     ['a quote that JSON would misread', `['"',${'0,'.repeat(101)}]`],
     ['escaped commas in a text', `a: "[${'0\\x2c'.repeat(101)}]"`],
   ])('gets 413 when its YAML has too many values in %s', async (_what, body) => {
-    const { port } = await serve(() => text('handled'), { jsonValuesMax: 100 });
+    const { port } = await serve(() => text('handled'), { bodyValuesMax: 100 });
     expect(await ask(port, 'POST', '/', body)).toMatchObject({
       status: 413,
       body: 'request body: expected a document with at most 100 values\n',

@@ -1,7 +1,7 @@
 /**
- * @module transport/http/json-limits
+ * @module transport/http/value-limits
  *
- * The size of a body does not say what `JSON.parse` will cost. Three bytes of `{},` become 64 bytes of the heap, and
+ * The size of a body does not say what parsing it as JSON or YAML will cost. Three bytes of `{},` become 64 bytes of the heap, and
  * nothing else runs meanwhile. So the server counts the parts of a large body in one pass before a handler sees it.
  *
  * The content type is ignored, because not every handler looks at it. The count does not validate either: up to the

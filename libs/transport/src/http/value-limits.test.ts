@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { exceededJsonLimit } from './json-limits.ts';
+import { exceededJsonLimit } from './value-limits.ts';
 
 const MIB = 1024 * 1024;
 /** White space makes the body large enough to be counted. */
