@@ -64,6 +64,7 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
         if (hasLinks && isEpisodeOver(batch)) links.endEpisode(context.group);
         return undefined;
       },
+      collectGarbage: () => Promise.resolve(all.collectGarbage()),
       memoryUsage: () => ({ acknowledgements: all.memoryBytes }),
       on: {
         configured: () => {
@@ -71,7 +72,6 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
           extraFlushes.onConfigured();
         },
         'alert-replaced': ({ after, before, now }) => episodes.onReplaced(before, after, now),
-        'alerts-deleted': () => all.collectGarbage(),
         notified: ({ context, ended }) => {
           episodes.onEndsSeen(ended);
           if (all.isEmpty) return;
