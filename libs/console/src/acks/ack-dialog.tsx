@@ -75,7 +75,7 @@ function AckForm({ target }: { readonly target: AckTarget }): ReactElement {
       </label>
       <DurationField duration={duration} choose={setDuration} />
       <p className="dim">
-        Repeats and escalation stop. New and resolved alerts are still sent.{' '}
+        Tocsin stops its repeats and escalation. New and resolved alerts are still sent.{' '}
         {Boolean(list?.foreignMembers.length) && <b>{FOREIGN_NOTE}</b>}
       </p>
       {error !== null && (

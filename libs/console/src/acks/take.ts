@@ -17,6 +17,12 @@ interface AckDetails {
 
 export const FOREIGN_NOTE = 'Prometheus Alertmanagers in this cluster still repeat.';
 
+/** `foreignMembers` is undefined if it is not known whether the cluster has a Prometheus Alertmanager. */
+function effectOf(foreignMembers: readonly unknown[] | undefined): string {
+  if (foreignMembers === undefined) return 'Tocsin stops its repeats and escalation.';
+  return foreignMembers.length > 0 ? FOREIGN_NOTE : 'Repeats and escalation stop.';
+}
+
 export async function acknowledge(target: AckTarget, details: AckDetails): Promise<void> {
   const listing = call(getAcks, {}).catch(() => undefined);
   const results = await Promise.allSettled(
@@ -28,7 +34,7 @@ export async function acknowledge(target: AckTarget, details: AckDetails): Promi
   if (failures.length > 0)
     return toastError(`Cannot take ${failures.length} of ${results.length} problems`, failures[0]?.reason);
   const alerts = made.reduce((sum, ack) => sum + ack.alerts, 0);
-  const effect = (await listing)?.foreignMembers.length ? FOREIGN_NOTE : 'Repeats and escalation stop.';
+  const effect = effectOf((await listing)?.foreignMembers);
   // Undoing cannot bring back an acknowledgement that was replaced.
   const undo = target.ack === null ? { label: 'Undo', run: () => withdraw(made) } : undefined;
   toast(`You took ${target.name} (${counted(alerts, 'alert')}). ${effect}`, undo);
