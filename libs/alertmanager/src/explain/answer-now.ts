@@ -9,7 +9,7 @@ import { isUnconfirmedEntry, type IntegrationConfig, type NflogEntry } from '@to
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Alert, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
-import { failedWords, firingWords, heldWords, isFailure, type Answer } from './answer-words.ts';
+import { failedWords, firingWords, heldWords, isFailure, partlyWords, type Answer } from './answer-words.ts';
 import { destinationWords, latest } from './history.ts';
 import { suppressionWords, type Suppression } from './suppression.ts';
 import { deliveredWords, duration, iso, named } from './words.ts';
@@ -104,14 +104,16 @@ function answerSuppressed({ tenant, group, suppression, now }: Case): Answer | u
 }
 
 /** Reports failed attempts, unless a later one succeeded. */
-function answerAttempted({ events, group, receiver }: Case): Answer | undefined {
+function answerAttempted({ alert, events, group, now, receiver }: Case): Answer | undefined {
   const last = latest(events, ['delivered', 'gave-up', 'attempted']);
   if (last === undefined || !isFailure(last)) return undefined;
   const isOver = last.decision.type === 'gave-up' || group.flushingSince === undefined;
   const next = isOver ? `; trying again at the next flush, ${iso(group.nextFlushAt)}` : '; trying again soon';
+  const partly = isResolvedAt(alert, now) ? undefined : partlyWords(events, alert.labels.hash);
+  const head = partly ?? `Not notified${isOver ? '' : ' yet'}:`;
   return {
     verdict: isOver ? 'failed' : 'retrying',
-    text: `Not notified${isOver ? '' : ' yet'}: ${named(receiver)} ${failedWords(events, last)}${next}.`,
+    text: `${head} ${named(receiver)} ${failedWords(events, last)}${next}.`,
   };
 }
 

@@ -1,7 +1,7 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
-import { failedWords, firingWords, heldWords, type Answer } from './answer-words.ts';
+import { failedWords, firingWords, heldWords, partlyWords, type Answer } from './answer-words.ts';
 import { isEvent, latest, type EventOf } from './history.ts';
 import { deliveredWords, iso, named } from './words.ts';
 
@@ -36,6 +36,7 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
   const { decision } = last;
   const fired = firingWords(events, receiver, hash);
   const head = fired === undefined ? 'Not notified' : `${fired}; not notified since`;
+  const partly = fired === undefined ? partlyWords(events, hash) : undefined;
   switch (decision.type) {
     case 'delivered':
       return { verdict: 'notified', text: thenDelivered(receiver, fired, last.at, decision, hash) };
@@ -54,12 +55,12 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
     case 'gave-up':
       return {
         verdict: 'failed',
-        text: `${head}: ${named(receiver)} ${failedWords(events, { ...last, decision })}.`,
+        text: `${partly ?? `${head}:`} ${named(receiver)} ${failedWords(events, { ...last, decision })}.`,
       };
     case 'attempted':
       return {
         verdict: 'retrying',
-        text: `${fired === undefined ? 'Not notified by then' : head}: ${named(receiver)} ${failedWords(events, { ...last, decision })}.`,
+        text: `${partly ?? `${fired === undefined ? 'Not notified by then' : head}:`} ${named(receiver)} ${failedWords(events, { ...last, decision })}.`,
       };
     case 'silenced':
     case 'inhibited':

@@ -1,6 +1,7 @@
 /** Shared by the answers for now and for the past. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Verdict } from '@tocsin/api';
+import { partialDeliveryNotice } from '@tocsin/contracts';
 import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
 import { latest, type EventOf } from './history.ts';
 import { deliveredWords, failureWords, iso, list, named, silenceWords } from './words.ts';
@@ -31,6 +32,18 @@ export function failedWords(events: readonly DecisionEvent[], { at, decision }: 
   const said = last === undefined ? error : last.decision.error;
   const why = failureWords(failure, last?.decision.statusCode ?? 0, said);
   return `gave up at ${iso(at)} after ${attempts} ${attempts === 1 ? 'attempt' : 'attempts'} (${why})`;
+}
+
+/** Returns how the answer begins if some recipients have got the firing alert since the last complete delivery. */
+export function partlyWords(events: readonly DecisionEvent[], hash: string): string | undefined {
+  const last = latest(
+    events,
+    ['attempted', 'delivered'],
+    ({ decision }) =>
+      decision.type === 'delivered' ||
+      (decision.error.includes(partialDeliveryNotice) && decision.firing?.includes(hash) === true),
+  );
+  return last?.decision.type === 'attempted' ? 'Partly notified: only some recipients have it;' : undefined;
 }
 
 export function heldWords(

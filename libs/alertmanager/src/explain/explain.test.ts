@@ -216,6 +216,35 @@ describe('explanation of an alert whose receivers were notified', () => {
   });
 });
 
+describe('explanation of an alert that only some recipients have got', () => {
+  const error = 'delivered only in part: 550 no such user';
+
+  it.each(['retry', 'failed'] as const)('says so first, also for the past (%s)', async (status) => {
+    const alertmanager = await started();
+    alertmanager.only.answer = () => ({ status, reason: 'clientError', error, reached: ['ada'] });
+    await posted(alertmanager);
+    await alertmanager.run(30 * SECOND);
+    await posted(alertmanager, {}, { instance: 'b' });
+    await alertmanager.run(100);
+    for (const query of [exact, `${exact}&at=${alertmanager.time(-SECOND)}`]) {
+      const { summary } = await explained(alertmanager, query);
+      expect(summary[0]).toMatch(/^Partly notified: only some recipients have it; team by webhook /);
+    }
+    const later = await explained(alertmanager, 'labels={alertname="Down",instance="b"}');
+    expect(later.summary[0]).toMatch(/^Not notified/);
+  });
+});
+
+it('says that an alert is held while its data source has an outage', async () => {
+  const alertmanager = await started();
+  const annotations = { source_outage_inhibits_until: alertmanager.time(15 * MINUTE) };
+  await posted(alertmanager, { annotations });
+  await alertmanager.run(30 * SECOND);
+  expect((await explained(alertmanager)).summary[1]).toMatch(/^The alert is held because its data source/);
+  await posted(alertmanager, { annotations, endsAt: alertmanager.time(0) });
+  expect((await explained(alertmanager)).summary.join()).not.toContain('is held');
+});
+
 describe('explanation of an alert whose receivers are not notified yet', () => {
   it('says that the group waits for group_wait', async () => {
     const alertmanager = await started();

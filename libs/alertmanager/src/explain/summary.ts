@@ -1,5 +1,7 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
 import type { Silence } from '@tocsin/alerting';
+import { isHeldInOutage, isResolvedAt, msOf } from '@tocsin/model';
+import type { ExplainContext } from './context.ts';
 import type {
   Explanation,
   FeatureFacts,
@@ -8,8 +10,6 @@ import type {
   ReceiverFacts,
   Verdict,
 } from '@tocsin/api';
-import { msOf } from '@tocsin/model';
-import type { ExplainContext } from './context.ts';
 import { deadLetterWords, isEvent, latest } from './history.ts';
 import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
@@ -28,6 +28,7 @@ interface Facts extends FeatureFacts {
 export function summaryOf(context: ExplainContext, facts: Facts): Pick<Explanation, 'summary' | 'verdict'> {
   const answer = directAnswer(context, facts);
   const notes = [
+    ...outageWords(context),
     facts.acknowledgement?.text ?? '',
     ...(facts.escalations ?? []).map(({ text }) => text),
     ...earlierWords(context, facts),
@@ -190,6 +191,11 @@ function earlierWords(
   return [
     `Earlier, in group ${groupKey}: ${named(earlier.decision.receiver)} was notified at ${iso(earlier.at)} (${reason}).`,
   ];
+}
+
+function outageWords({ target: { alert }, isPast, now }: ExplainContext): readonly string[] {
+  if (isPast || alert === undefined || isResolvedAt(alert, now) || !isHeldInOutage(alert)) return [];
+  return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
 }
 
 function undeliveredWords({ history, receiver }: ExplainContext): readonly string[] {

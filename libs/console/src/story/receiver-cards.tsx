@@ -3,7 +3,7 @@ import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useSentMessage } from '../shared/sent-message.ts';
-import { isFailure, isUnnotified, type ReceiverCard } from './story-facts.ts';
+import { isFailure, isPartlyNotified, isUnnotified, type ReceiverCard } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed, withLocalTimes } from '../shared/words.ts';
 
@@ -34,7 +34,7 @@ export const ReceiverCards = ({
         <h3>
           <i aria-hidden="true">{VERDICT_SIGNS[card.verdict]}</i> {card.receiver}{' '}
           <span>
-            {card.integration} · {WORDS[card.verdict]}
+            {card.integration} · {isPartlyNotified(card) ? 'partly notified' : WORDS[card.verdict]}
           </span>
         </h3>
         <p>

@@ -137,3 +137,12 @@ describe('the story of an alert that has ended', () => {
     expect(timelineOf({ alert: ended(10), groups, story: [] }, failures)).toHaveLength(61);
   });
 });
+
+it('says that a receiver was partly notified if only some recipients have the message', () => {
+  const answer = 'Partly notified: only some recipients have it; mail by email failed';
+  const integrations = group('mail', 'failed', true).integrations.map((each) => ({ ...each, answer }));
+  const cards = receiverCards({ groups: [{ integrations }] as unknown as readonly Group[] }, [
+    sent('mail', 'failed', 'delivered only in part: no such user'),
+  ]);
+  expect(answerOf(cards, [])).toBe('mail was only partly notified: 404 no such user.');
+});

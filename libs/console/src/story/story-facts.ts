@@ -63,6 +63,10 @@ export function receiverCards(
 export const isUnnotified = ({ verdict }: Pick<ReceiverCard, 'verdict'>): boolean =>
   verdict === 'failed' || verdict === 'retrying';
 
+/** The verdict is that of a failure, because the other recipients still lack the message. */
+export const isPartlyNotified = ({ facts }: ReceiverCard): boolean =>
+  facts?.answer.startsWith('Partly notified') === true;
+
 export const isFailure = (outcome: Notification['outcome'] | undefined): outcome is 'failed' | 'retrying' =>
   outcome === 'failed' || outcome === 'retrying';
 
@@ -94,7 +98,8 @@ export function answerOf(cards: readonly ReceiverCard[], summary: readonly strin
   if (failed.length > 0) {
     const errors = new Set(cards.filter(isUnnotified).map(({ error }) => error));
     const [error = ''] = errors.size === 1 ? errors : [];
-    return `${were(failed)} not notified${error === '' ? '' : `: ${error}`}.${notified.length > 0 ? ` ${were(notified)}.` : ''}`;
+    const how = cards.filter(isUnnotified).every(isPartlyNotified) ? 'only partly' : 'not';
+    return `${were(failed)} ${how} notified${error === '' ? '' : `: ${error}`}.${notified.length > 0 ? ` ${were(notified)}.` : ''}`;
   }
   const unconfirmed = namesOf(({ verdict }) => verdict === 'unconfirmed');
   if (unconfirmed.length > 0)

@@ -124,6 +124,7 @@ function StoryOf({
 
   const notifications = ledger?.notifications ?? [];
   const cards = receiverCards(explanation, notifications);
+  const heldNote = explanation.summary.find((sentence) => sentence.startsWith('The alert is held'));
   const { alert, at } = explanation;
   const since = problem?.since ?? alert.startsAt;
   const hasEnded = alert.state === 'resolved';
@@ -166,6 +167,7 @@ function StoryOf({
       <StoryAcks explanation={explanation} />
       <UpdateErrors of={{ 'this explanation': error, 'the notifications': ledgerError }} />
       <h2 className="answer">{withLocalTimes(answerOf(cards, explanation.summary), at)}</h2>
+      {heldNote !== undefined && <p className="dim">{heldNote}</p>}
       <ReceiverCards cards={cards} at={at} />
       <div className="columns-2">
         <section>
