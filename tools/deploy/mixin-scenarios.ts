@@ -226,6 +226,14 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     series: { 'grafana_alerting_schedule_rule_evaluations_missed_total s0 name="r"': growsWhileBroken },
     fires: ['TocsinEvaluationsMissed'],
   },
+  'escalations fail because of a bug': {
+    series: {
+      'tocsin_feature_errors_total a0,a1 feature="escalation"': growsWhileBroken,
+      ...finding('feature-errors'),
+    },
+    fires: ['TocsinFeatureFailing{feature="escalation"}'],
+    firesAtOnce: ['TocsinFeatureFailing{feature="escalation"}'],
+  },
   'a check that these rules do not know fails during an upgrade': {
     series: { ...finding('new'), ...finding('version') },
     fires: ['TocsinClusterCheckFailing{check="new"}'],

@@ -308,6 +308,15 @@
 
 # ---- everything else
 
+- alert: TocsinFeatureFailing
+  severity: warning
+  for: 1m
+  expr: |
+    sum by (namespace, job, feature) (rate(tocsin_feature_errors_total{$alertmanagers}[15m])) > 0
+  summary: A feature of the alertmanager has an unexpected error.
+  description: >-
+    The feature {{ $labels.feature }} fails in {{ $labels.job }}. Notifications are sent without it.
+
 - alert: TocsinClusterCheckFailing
   severity: warning
   for: 25m

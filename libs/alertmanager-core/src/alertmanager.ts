@@ -25,6 +25,7 @@ import { every } from './every.ts';
 import { AlertExchange } from './replication/alert-exchange.ts';
 import { FeatureMeter } from './metrics/feature-meter.ts';
 import type { CoreFeature, ProcessReports } from './feature.ts';
+import type { FeatureErrors } from './feature-errors.ts';
 import { countsByGroup } from './groups/group-counts.ts';
 import { ingestHandlers } from './alerts/ingest.ts';
 import { AlertMemory } from './memory/alert-memory.ts';
@@ -40,7 +41,7 @@ import { ReadinessGate } from './readiness-gate.ts';
 import { reloads } from './configuration/reloads.ts';
 import { boundedReads } from './configuration/secret-files.ts';
 import { stateMetrics } from './metrics/state-metrics.ts';
-import { featureErrors, Subscribers } from './subscribers.ts';
+import { Subscribers } from './subscribers.ts';
 import { TenantAlertmanager } from './tenant.ts';
 import { added, addedByKey } from './tenants/added-counts.ts';
 import { StoredByTenant } from './tenants/stored-by-tenant.ts';
@@ -93,6 +94,7 @@ export interface AlertmanagerCore {
   /** Steps that are added later run earlier. */
   readonly life: Pick<Lifecycle, 'isStopping' | 'onStop'>;
   readonly confirmedChanges: ConfirmedChanges;
+  readonly featureErrors: FeatureErrors;
   /** Finishes notifications in progress, leaves the cluster, and writes the last state. */
   stop(): Promise<void>;
 }
@@ -103,6 +105,7 @@ export interface AlertmanagerCore {
  */
 export async function startCore<Feature extends CoreFeature>(
   given: AlertmanagerParts,
+  featureErrors: FeatureErrors,
   featuresOf: (parts: AlertmanagerParts, life: AlertmanagerCore['life']) => readonly Feature[],
 ): Promise<{ readonly core: AlertmanagerCore; readonly features: readonly Feature[] }> {
   const { timers, random, logger, meter, settings, store, cluster } = given;
@@ -114,9 +117,11 @@ export async function startCore<Feature extends CoreFeature>(
     ...bounded,
     featureSettings: features.flatMap((each) => each.settings ?? []),
   });
-  const onFeatureError = featureErrors(parts);
-  const subscribers = new Subscribers<ProcessReports>(onFeatureError);
-  for (const { name, on } of features) subscribers.add(name, on);
+  const subscribers = new Subscribers<ProcessReports>(featureErrors.add);
+  for (const { name, on } of features) {
+    subscribers.add(name, on);
+    meter.add(metrics.featureErrors, 0, { feature: name });
+  }
   const { report } = subscribers;
   meter.declare(destinationMetrics);
   const figures = new FeatureMeter(meter, settings.metricFeatures);
@@ -167,7 +172,7 @@ export async function startCore<Feature extends CoreFeature>(
       },
       emit,
       features,
-      onFeatureError,
+      featureErrors,
       figures: name === '' ? figures : new TenantFigures(name, meter, settings.metricFeatures),
       committer,
       onBroadcast: confirmedChanges.onBroadcast,
@@ -235,6 +240,7 @@ export async function startCore<Feature extends CoreFeature>(
     peerRequests: exchange.requests,
     replicaNames,
     confirmedChanges,
+    featureErrors,
     life,
     stop: async () => void (await life.stop()),
   };

@@ -7,6 +7,7 @@ export { checkedConfiguration, type CheckedConfiguration } from './configuration
 export type { ConfigurationLoader, ConfigurationStatus } from './configuration/configuration-loader.ts';
 export type { Emit } from './emit.ts';
 export { every } from './every.ts';
+export { FeatureErrors } from './feature-errors.ts';
 export { exchangeMetrics } from './replication/exchange-metrics.ts';
 export type { MetricFeature } from './metrics/feature-meter.ts';
 export { TenantStates, type CoreFeature } from './feature.ts';

@@ -1,27 +1,8 @@
 /** Passes the reports of the core to the features that subscribe to them. */
-import { messageOf, type MonoMs, type Seams } from '@tocsin/kernel';
-import { alertmanagerMetrics as metrics } from './metrics/metrics.ts';
-
-/** A broken feature may throw for every alert, so only one of its errors is logged in this time. */
-const LOG_INTERVAL_MS = 60_000;
 
 export type OnFeatureError = (feature: string, error: unknown) => void;
 
 export type Listeners<Reports> = { readonly [Type in keyof Reports]?: (report: Reports[Type]) => void };
-
-/** Returns a function that counts and logs errors. */
-export function featureErrors({ clock, logger, meter }: Seams): OnFeatureError {
-  const loggedAt = new Map<string, MonoMs>();
-  return (feature, error) => {
-    meter.add(metrics.featureErrors, 1, { feature });
-    if (clock.mono() < (loggedAt.get(feature) ?? -Infinity) + LOG_INTERVAL_MS) return;
-    loggedAt.set(feature, clock.mono());
-    logger.error('A feature failed; notifications are sent without it. Please report this', {
-      feature,
-      err: messageOf(error),
-    });
-  };
-}
 
 export class Subscribers<Reports> {
   readonly #onError: OnFeatureError;

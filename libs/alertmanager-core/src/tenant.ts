@@ -39,7 +39,7 @@ import { RESTORED_IN_TURN, restoreTenant } from './restore-tenant.ts';
 import { RunningConfiguration, type LastingState, type SharedDeps } from './running-configuration.ts';
 import { SettingsReader } from './configuration/secret-files.ts';
 import { groupsMax } from './settings.ts';
-import type { OnFeatureError } from './subscribers.ts';
+import type { FeatureErrors } from './feature-errors.ts';
 import type { TenantLimits } from './tenants/tenant-limits.ts';
 import { tenantMetrics } from './tenants/tenant-metrics.ts';
 
@@ -53,7 +53,7 @@ export interface TenantFeature {
 
 interface Deps extends SharedDeps {
   readonly features: readonly TenantFeature[];
-  readonly onFeatureError: OnFeatureError;
+  readonly featureErrors: FeatureErrors;
   readonly committer: GroupCommitter;
   /** Called for each silence or record that is sent to the cluster. */
   readonly onBroadcast: (channel: string, entry: ChannelEntry) => void;
@@ -67,7 +67,8 @@ interface Deps extends SharedDeps {
 export class TenantAlertmanager {
   readonly tenant: Tenant;
   /** Logger and meter add the name of the tenant. */
-  readonly parts: AlertmanagerParts & Pick<Deps, 'committer' | 'emit' | 'onBroadcast' | 'tenant'>;
+  readonly parts: AlertmanagerParts &
+    Pick<Deps, 'committer' | 'emit' | 'featureErrors' | 'onBroadcast' | 'tenant'>;
   readonly hooks: TenantHooks;
   readonly log: ReplicatedLog;
   readonly records: ReplicatedRecords;
@@ -86,10 +87,10 @@ export class TenantAlertmanager {
   #released: Promise<void> | undefined;
 
   constructor(deps: Deps) {
-    const { committer, emit, onBroadcast, tenant } = deps;
-    const parts = { ...deps.parts, committer, emit, onBroadcast, tenant };
+    const { committer, emit, featureErrors, onBroadcast, tenant } = deps;
+    const parts = { ...deps.parts, committer, emit, featureErrors, onBroadcast, tenant };
     const { meter, settings } = parts;
-    const hooks = new TenantHooks(deps.onFeatureError);
+    const hooks = new TenantHooks(featureErrors.add);
     const schedules = new GroupSchedules(deps);
     this.#deps = deps;
     this.tenant = tenant;

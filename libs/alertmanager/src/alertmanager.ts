@@ -3,7 +3,12 @@
  *
  * Starts an alertmanager with all features, and its HTTP API. The route prefix and `/metrics` are added by the app.
  */
-import { startCore, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
+import {
+  FeatureErrors,
+  startCore,
+  type AlertmanagerCore,
+  type AlertmanagerParts,
+} from '@tocsin/alertmanager-core';
 import {
   combinedEdits,
   uuidV4,
@@ -35,9 +40,10 @@ export async function startAlertmanager(
   consoleFiles: ConsoleFiles = new Map(),
   choose: (all: readonly Feature[]) => readonly Feature[] = (all) => all,
 ): Promise<Alertmanager> {
-  const watches = new WatchHub(given);
-  const { core, features } = await startCore(given, (parts, life) =>
-    choose(featuresOf({ given, parts, life, watches })),
+  const errors = new FeatureErrors(given);
+  const watches = new WatchHub({ ...given, timers: errors.timersOf('api-v2') });
+  const { core, features } = await startCore(given, errors, (parts, life) =>
+    choose(featuresOf({ errors, given, parts, life, watches })),
   );
   const { parts, peerRequests, tenants } = core;
   // Without other tenants the header is ignored, as the real Alertmanager does, so that no alert is lost.

@@ -90,6 +90,26 @@ describe('a feature that throws', () => {
     expect(onCall.meter.value(alertmanagerMetrics.featureErrors, { feature: 'broken' })).toBeGreaterThan(0);
     expect(JSON.stringify(onCall.logger.lines)).toContain('A feature failed');
   });
+
+  it('in its own timers is counted each time, and is a finding of the cluster check', async () => {
+    // Without its state, each timer of this feature throws.
+    const name = 'managed-silences';
+    const onCall = await OnCall.started({
+      turn,
+      configuration: onCallConfiguration(),
+      features: (all) => all.map((each) => (each.name === name ? { ...each, start: () => ({}) } : each)),
+    });
+    const counted = (): unknown => onCall.meter.value(alertmanagerMetrics.featureErrors, { feature: name });
+    expect(counted()).toBe(0);
+    await onCall.fire('a');
+    await onCall.runToMinute(3);
+    expect(onCall.messages).toEqual(['0:10 team: first notification']);
+    expect(counted()).toBeGreaterThan(3);
+    const { findings } = await onCall.json<{ findings: unknown[] }>('GET', '/api/v2/tocsin/cluster');
+    expect(findings).toContainEqual(
+      expect.objectContaining({ check: 'feature-errors', seen: [expect.stringContaining(name)] }),
+    );
+  });
 });
 
 it('has a route for each operation of the OpenAPI document', async () => {

@@ -3,7 +3,7 @@
  *
  * Everything that is not the core. Each feature is one folder, and one line here. Hooks run in the order of this list.
  */
-import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
+import type { AlertmanagerCore, AlertmanagerParts, FeatureErrors } from '@tocsin/alertmanager-core';
 import type { AppendOnlyStore, LedgerKind } from '@tocsin/kernel';
 import { acks } from './acks/feature.ts';
 import { ackStates } from './acks/tenant-acks.ts';
@@ -41,11 +41,13 @@ interface Deps {
   readonly parts: AlertmanagerParts;
   readonly life: AlertmanagerCore['life'];
   readonly watches: WatchHub;
+  readonly errors: FeatureErrors;
 }
 
-export function featuresOf({ given, life, parts, watches }: Deps): readonly Feature[] {
-  const attempts = new Ledger(parts, given.ledger);
-  const views = new LiveViews(parts);
+export function featuresOf({ errors, given, life, parts, watches }: Deps): readonly Feature[] {
+  const partsOf = (name: string): AlertmanagerParts => ({ ...parts, timers: errors.timersOf(name) });
+  const attempts = new Ledger(partsOf('ledger'), given.ledger);
+  const views = new LiveViews(partsOf('problems'));
   return [
     apiV2({ views, watches }),
     access,
@@ -57,7 +59,7 @@ export function featuresOf({ given, life, parts, watches }: Deps): readonly Feat
     receiverChecks,
     clusterCheck(attempts),
     routing(given, life),
-    recorder(parts, given.recorder, life),
+    recorder(partsOf('recorder'), given.recorder, life),
     explain,
     problems(views),
     whatif,

@@ -31,6 +31,8 @@ export interface Timers {
    * not throw. An error is a bug and ends the process.
    */
   after(delayMs: number, run: () => void): Cancel;
+  /** The timers of the event loop, if these only wrap them. */
+  readonly wrapped?: Timers;
 }
 
 export interface Random {

@@ -56,7 +56,8 @@ export async function forEachInSlices<T>(
 /** Timers belong to one event loop, so everything that uses the same timers shares a queue. */
 const queues = new WeakMap<Timers, WorkQueue>();
 
-function queueOf(timers: Timers): WorkQueue {
+function queueOf(given: Timers): WorkQueue {
+  const timers = given.wrapped ?? given;
   let queue = queues.get(timers);
   if (queue === undefined) queues.set(timers, (queue = new WorkQueue(timers)));
   return queue;

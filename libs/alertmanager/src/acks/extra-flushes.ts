@@ -7,7 +7,7 @@
  */
 import type { Ack } from '@tocsin/alerting';
 import { entriesOf, refsOf, type Group, type TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { Cancel, WallMs } from '@tocsin/kernel';
+import type { Cancel, Timers, WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import type { Acks } from './acks.ts';
 
@@ -16,11 +16,13 @@ export class ExtraFlushes {
   readonly dueTimes: ((group: Group) => readonly WallMs[])[] = [];
   readonly #tenant: TenantAlertmanager;
   readonly #acks: Acks;
+  readonly #ownTimers: Timers;
   readonly #timers = new Map<Group, Cancel>();
 
   constructor(tenant: TenantAlertmanager, acks: Acks) {
     this.#tenant = tenant;
     this.#acks = acks;
+    this.#ownTimers = tenant.parts.featureErrors.timersOf('acks');
     acks.onChange((ack) => this.#onAckChanged(ack));
   }
 
@@ -38,7 +40,7 @@ export class ExtraFlushes {
 
   /** Call this after each flush. */
   plan(group: Group, after: WallMs | undefined = group.lastFlushAt): void {
-    const { clock, timers } = this.#tenant.parts;
+    const { clock } = this.#tenant.parts;
     if (after === undefined || this.#tenant.running.stop.reason !== undefined) return;
     const at = [...this.#dueTimes(group), ...this.#expiryTimes(group)]
       .filter((time) => time > after)
@@ -52,14 +54,14 @@ export class ExtraFlushes {
       this.#flushIfOverdue(group);
       this.plan(group, at);
     };
-    this.#timers.set(group, timers.after(Math.max(0, Math.ceil(at - clock.wall())), wake));
+    this.#timers.set(group, this.#ownTimers.after(Math.max(0, Math.ceil(at - clock.wall())), wake));
   }
 
   #onAckChanged({ id, startedBy }: Ack): void {
     if (!this.#tenant.isStarted) return;
     const alerts = Object.keys(startedBy);
     // The change may arrive in the middle of another decision, which reads the messages of peers.
-    this.#tenant.parts.timers.after(0, () => {
+    this.#ownTimers.after(0, () => {
       const { dispatcher } = this.#tenant;
       for (const group of new Set(alerts.flatMap((fingerprint) => dispatcher.groupsOf(fingerprint)))) {
         if (this.#acks.get(id) === undefined) this.#flushIfOverdue(group);

@@ -161,10 +161,12 @@ export class ClusterCheck {
     return this.#missingMembers.dismiss(member?.name ?? name);
   }
 
+  readonly #onError = (error: unknown): void => this.#core.featureErrors.add('cluster-check', error);
+
   #after(delayMs: number): void {
     this.#cancel = this.#core.parts.timers.after(delayMs, () => {
       this.#after(INTERVAL_MS);
-      void this.#check();
+      this.#check().catch(this.#onError);
     });
   }
 
@@ -174,10 +176,12 @@ export class ClusterCheck {
     const minute = Math.floor((clock.wall() + 1_000) / COUNT_INTERVAL_MS) + 1;
     this.#cancelCount = timers.after(minute * COUNT_INTERVAL_MS - clock.wall(), () => {
       this.#countNextMinute();
-      void this.#count(0).then(({ hash, isProvisional }) => {
-        if (isProvisional !== true) this.#comparison.onCount(minute, hash);
-        this.announceStatus();
-      });
+      this.#count(0)
+        .then(({ hash, isProvisional }) => {
+          if (isProvisional !== true) this.#comparison.onCount(minute, hash);
+          this.announceStatus();
+        })
+        .catch(this.#onError);
     });
   }
 
@@ -274,6 +278,7 @@ export class ClusterCheck {
       all.length <= TENANTS_MAX
         ? all
         : all.filter((each) => each.name === '' || Object.keys(each).length > 2);
+    const failedFeatures = this.#core.featureErrors.recent;
     this.#health = {
       hasDatabase: parts.isStoreShared === true,
       ...(receivers[0]?.address !== LOOPBACK_TARGET && { receivers }),
@@ -284,6 +289,7 @@ export class ClusterCheck {
       tenants: tenants.slice(0, TENANTS_MAX),
       tenantCount: all.length,
       ...(tenants.length > TENANTS_MAX && { omitted: 'limit' }),
+      ...(failedFeatures.length > 0 && { failedFeatures }),
       ...(typeof letters === 'string' && { deadLettersError: letters }),
     };
   }

@@ -24,13 +24,15 @@ export const managedSilences: Feature = {
     return { memoryUsage: () => silences.usage };
   },
   afterStart(core) {
-    const { life, parts, tenants } = core;
-    const endReminders = every(parts.timers, REMINDERS_MS, () => {
+    const { featureErrors, life, tenants } = core;
+    const timers = featureErrors.timersOf(managedSilences.name);
+    const onError = (error: unknown): void => featureErrors.add(managedSilences.name, error);
+    const endReminders = every(timers, REMINDERS_MS, () => {
       for (const each of tenants.all()) remind(each, managedSilencesOf(each));
     });
     life.onStop('stop reminding of silences', 1_000, () => Promise.resolve(endReminders()));
-    const endManaging = every(parts.timers, MAINTAIN_SILENCES_MS, () => {
-      if (core.isReady) for (const each of tenants.all()) void managedSilencesOf(each).maintain();
+    const endManaging = every(timers, MAINTAIN_SILENCES_MS, () => {
+      if (core.isReady) for (const each of tenants.all()) managedSilencesOf(each).maintain().catch(onError);
     });
     life.onStop('stop managing silences', 1_000, () => Promise.resolve(endManaging()));
   },

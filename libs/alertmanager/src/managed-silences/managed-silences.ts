@@ -35,7 +35,7 @@ import {
   type RequireMemory,
   type SilenceUsage,
 } from '@tocsin/alertmanager-core';
-import { AppError, messageOf, type WallMs } from '@tocsin/kernel';
+import { AppError, type WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import { MatchWatch } from './match-watch.ts';
 import { silenceTables, type SilenceTables, type StoredBehaviour } from './tables.ts';
@@ -173,21 +173,17 @@ export class ManagedSilences {
     return stored;
   }
 
-  /** Does what is due. It may only be called when the state of the peers was merged, and never rejects. */
+  /** Does what is due. It may only be called when the state of the peers was merged. */
   async maintain(): Promise<void> {
     if (this.#isMaintaining || this.#tables.behaviours.size + this.#tables.recurring.size === 0) return;
     this.#isMaintaining = true;
-    const { clock, logger } = this.#parts;
+    const { clock } = this.#parts;
     try {
       await this.#watch.update(this.#quietTimes(clock.wall()), clock.wall());
       const now = clock.wall();
       for (const [silence] of this.#managed()) this.#enforceExpiry(silence.id);
       for (const [silence, behaviour] of this.#managed()) this.#endOrExtend(silence, behaviour, now);
       for (const recurring of this.recurring()) this.#plan(recurring, now);
-    } catch (error) {
-      logger.error('Cannot update recurring and self-ending silences; trying again', {
-        err: messageOf(error),
-      });
     } finally {
       this.#isMaintaining = false;
     }

@@ -7,6 +7,7 @@
  */
 import type { Configuration, FlushAlert, IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
 import {
+  every,
   FlushTrace,
   type AlertmanagerParts,
   type CancelSignal,
@@ -30,6 +31,7 @@ interface Deps extends AlertmanagerParts {
   readonly notifier: Notifier;
   /** Raised at reload and shutdown. */
   readonly stop: CancelSignal;
+  readonly onError: (error: unknown) => void;
 }
 
 interface Canary {
@@ -51,18 +53,17 @@ export function startCanaries(deps: Deps, configuration: Configuration): void {
         }),
   );
   if (canaries.length === 0) return;
-  let cancel = (): void => undefined;
   const check = (): void => {
     for (const canary of canaries) {
       const at = deliveredAt(deps, canary);
       deps.meter.set(metrics.deliveredAt, at / 1000, labelsOf(canary));
       const now = deps.clock.wall();
       const isDue = now - at > canary.group.route.repeatIntervalMs && now >= canary.notBefore;
-      if (isDue && !canary.isUnderWay) void send(deps, canary, now);
+      if (isDue && !canary.isUnderWay) send(deps, canary, now).catch(deps.onError);
     }
-    cancel = deps.timers.after(CHECK_MS, check);
   };
   check();
+  const cancel = every(deps.timers, CHECK_MS, check);
   deps.stop.onRaise(() => {
     cancel();
     for (const canary of canaries) deps.meter.remove(metrics.deliveredAt, labelsOf(canary));

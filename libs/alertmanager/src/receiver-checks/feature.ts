@@ -19,9 +19,11 @@ export const receiverChecks: Feature = {
       configured: ({ configuration }) => {
         const { alerts, log, parts, running } = tenant;
         const { notifier, stop } = running;
+        const timers = parts.featureErrors.timersOf(receiverChecks.name);
+        const onError = (error: unknown): void => parts.featureErrors.add(receiverChecks.name, error);
         running.whenReady(() => {
-          startCanaries({ ...parts, log, notifier, stop }, configuration);
-          startWatchdogs({ ...parts, alerts, stop }, configuration.watchdogs ?? []);
+          startCanaries({ ...parts, timers, onError, log, notifier, stop }, configuration);
+          startWatchdogs({ ...parts, timers, alerts, stop }, configuration.watchdogs ?? []);
         });
       },
     },

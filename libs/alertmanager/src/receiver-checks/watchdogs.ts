@@ -7,7 +7,7 @@
  * one.
  */
 import { matchesAll, type Watchdog } from '@tocsin/alerting';
-import type { AlertStore, CancelSignal } from '@tocsin/alertmanager-core';
+import { every, type AlertStore, type CancelSignal } from '@tocsin/alertmanager-core';
 import type { Clock, Timers, WallMs } from '@tocsin/kernel';
 import { formatMatchers, isHeldInOutage, instantOf, isResolvedAt, LabelSet, type Alert } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
@@ -27,7 +27,6 @@ interface Deps {
 export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void {
   if (watchdogs.length === 0) return;
   const absentSince = new Map<Watchdog, WallMs>();
-  let cancel = (): void => undefined;
   const check = (): void => {
     const now = deps.clock.wall();
     for (const watchdog of watchdogs) {
@@ -44,9 +43,9 @@ export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void
       if (isReported || now - since >= watchdog.forMs)
         put(deps, watchdog, labels, known, now + ALERT_LASTS_MS);
     }
-    cancel = deps.timers.after(CHECK_MS, check);
   };
   check();
+  const cancel = every(deps.timers, CHECK_MS, check);
   deps.stop.onRaise(() => cancel());
 }
 

@@ -85,6 +85,7 @@ const health = v.object({
     receivers: v.array(v.object({ address: text, error })),
     omitted: word(['rights', 'limit']),
     deadLettersError: text,
+    failedFeatures: texts,
   }),
 });
 

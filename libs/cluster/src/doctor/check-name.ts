@@ -24,6 +24,7 @@ export type CheckName =
   | 'clock-skew'
   | 'sender-clock'
   | 'secret-file'
+  | 'feature-errors'
   | 'receivers-unreachable'
   | 'notifications-failing'
   | 'notifications-unconfirmed'

@@ -306,6 +306,14 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     detect: ({ replicas }) =>
       replicas.flatMap(({ name, unreadableFiles = [] }) => unreadableFiles.map((line) => `${name}: ${line}`)),
   },
+  'feature-errors': {
+    severity: 'error',
+    fix: 'This is a bug in Tocsin. Search the log of that replica for "A feature failed", and report the error. Notifications are still sent, but without that feature, so an escalation may be missing. The finding disappears 15 minutes after the last error.',
+    detect: ({ replicas }) =>
+      merged(replicas, ({ health }) =>
+        (health?.failedFeatures ?? []).map((name) => `the feature ${name} has failed`),
+      ),
+  },
   'receivers-unreachable': {
     severity: 'error',
     isTransient: 'by-address',

@@ -168,6 +168,8 @@ export interface ReplicaHealth {
   readonly omitted?: 'rights' | 'limit';
   /** Why the dead letters could not be read. */
   readonly deadLettersError?: string;
+  /** The features that have had an unexpected error in the last 15 minutes. */
+  readonly failedFeatures?: readonly string[];
 }
 
 /** The answer of a scheduler to `GET /api/v1/tocsin/status`. */

@@ -289,6 +289,15 @@ groups:
           summary: Rules take longer than their interval.
           description: "{{ $labels.job }} keeps skipping evaluations, so alerts come late. Its log names the groups."
           runbook_url: docs/runbooks/TocsinEvaluationsMissed.md
+      - alert: TocsinFeatureFailing
+        expr: sum by (namespace, job, feature) (rate(tocsin_feature_errors_total{job="tocsin-alertmanager"}[15m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A feature of the alertmanager has an unexpected error.
+          description: The feature {{ $labels.feature }} fails in {{ $labels.job }}. Notifications are sent without it.
+          runbook_url: docs/runbooks/TocsinFeatureFailing.md
       - alert: TocsinClusterCheckFailing
         expr: |-
           max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"alert-exchange|foreign-member|version|outside"}) > 0
