@@ -1,4 +1,8 @@
 /** A cluster on its way from Alertmanager to Tocsin: two of ours and one of Debian's. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import {
   countsOf,
@@ -24,7 +28,7 @@ import {
 } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
 import { metricOf } from '../support/metrics.ts';
-import { has, stageOfTest, until } from '../support/processes.ts';
+import { freePort, has, HOST, stageOfTest, until } from '../support/processes.ts';
 import { startSink } from '../support/sink.ts';
 
 describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in one cluster', () => {
@@ -117,5 +121,41 @@ describe.skipIf(!has('alertmanager'))('one Tocsin replica and one real Alertmana
     await until('the real one has notified the new episode', async () =>
       firingNotificationsOf(await sink.seen(), 'Again').length > before ? true : undefined,
     );
+  });
+
+  it('lets the real one read an unconfirmed entry, from gossip and from our file', async (context) => {
+    const stage = stageOfTest(context);
+    let posts = 0;
+    const server = createServer(({ method }, response) => {
+      if (method === 'POST') posts++;
+      response.writeHead(method === 'POST' ? 302 : 200, { Location: '/result' }).end();
+    }).listen(await freePort(), HOST);
+    context.onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const config = stage.file('alertmanager.yml', webhookConfig(`http://${HOST}:${port}`));
+    const plans = await planCluster(['tocsin', 'real'], [peerTimeout]);
+    const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config)));
+    const [ours, real] = [replicaAt(replicas, 0), replicaAt(replicas, 1)];
+    await untilReady(replicas);
+    const alerts = [firing('Redirected')];
+    await postAlerts([ours], alerts);
+    await until('ours has notified', () => Promise.resolve(posts > 0 || undefined));
+    await untilAllDecided([ours]);
+    const expectNoMessageFrom = async (replica: Replica): Promise<void> => {
+      await postAlerts([replica], alerts);
+      await untilAllDecided([replica]);
+      expect(await metricOf(replica.url, 'alertmanager_nflog_queries_total')).toBeGreaterThan(0);
+      expect(posts).toBe(1);
+    };
+    await expectNoMessageFrom(real);
+
+    await ours.process.stop();
+    await real.process.kill();
+    expect(readFileSync(`${stage.dir}/${ours.name}/nflog`, 'latin1')).toContain('tocsinUnconfirmed');
+    // It has the name of our replica, and so its folder.
+    const [successor] = await planCluster(['real']);
+    if (successor === undefined) throw new Error('no plan');
+    await expectNoMessageFrom(await startReplica(stage, { ...successor, gossip: 0 }, [], config));
   });
 });
