@@ -115,9 +115,15 @@ async function runForPerson(scenario: PersonScenario, seed: number): Promise<Run
     scenario.script(seededRandom(`${scenario.name} ${seed}`)),
     seed,
   );
-  const violations = judge(story, messages);
+  const violations = [...judge(story, messages), ...failedFeatures(universe)];
   return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused: [] };
 }
+
+/** C19: No feature throws. The alertmanager contains such errors, so a run would not show them otherwise. */
+const failedFeatures = ({ trace }: Universe): Violation[] =>
+  trace.lines
+    .filter(({ text }) => text.startsWith('ERROR A feature failed'))
+    .map(({ at, node, text }) => ({ claim: 'C19', at, what: `${node}: ${text}` }));
 
 const reportOf = (
   { name }: Named,
@@ -162,7 +168,7 @@ async function runInside(scenario: Scenario, seed: number, { sabotage }: RunOpti
     slackMs: plan.slackMs ?? 0,
     lengthMs: SIMULATED_MS,
   };
-  const violations: Violation[] = [];
+  const violations = failedFeatures(universe);
   for (const check of [...checkers, shown, quietAgain]) violations.push(...(await check(evidence)));
   return {
     ...reportOf(scenario, seed, universe),

@@ -20,7 +20,8 @@ export type Claim =
   | 'C15'
   | 'C16'
   | 'C17'
-  | 'C18';
+  | 'C18'
+  | 'C19';
 
 export interface Violation {
   readonly claim: Claim;
