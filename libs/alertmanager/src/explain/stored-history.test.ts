@@ -108,6 +108,7 @@ describe('stored decisions', () => {
     await replaced.run(2 * HOUR);
     const successor = await started('alertmanager-9');
     successor.skewMs = 3 * HOUR;
+    await successor.run(1_000);
     successor.ledger.entries = replaced.ledger.entries.filter((entry) => 'lines' in entry);
     expect((await why(successor)).verdict).toBe('notified');
   });
