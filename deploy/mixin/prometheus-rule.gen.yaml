@@ -95,7 +95,7 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: The configuration of the alertmanagers has a mistake.
+            summary: The configuration of the alertmanagers has an error.
             description: '{{ $labels.job }} could not load all of its configuration, and a replica that restarts may not come back. Run "tocsin check-config".'
             runbook_url: docs/runbooks/AlertmanagerFailedReload.md
         - alert: AlertmanagerConfigInconsistent
@@ -115,7 +115,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: The configuration of a tenant has a mistake.
+            summary: The configuration of a tenant has an error.
             description: The configuration of {{ $labels.tenant }} could not be loaded completely. After a restart, its alerts may be refused.
             runbook_url: docs/runbooks/TocsinTenantReloadFailed.md
         - alert: TocsinLimitReached
@@ -265,7 +265,7 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: A rule file or the data source file has a mistake.
+            summary: A rule file or the data source file has an error.
             description: "{{ $labels.job }} keeps the last valid rules, but loses them at its next restart. Its log names the file and the line."
             runbook_url: docs/runbooks/TocsinRuleFilesInvalid.md
         - alert: TocsinEvaluationsFailing

@@ -269,7 +269,7 @@ describe.skipIf(!has('amtool'))('amtool 0.25', () => {
   });
 });
 
-it('uses a renewed certificate, a new user and a fixed file without a restart, and logs a mistake once', async (context) => {
+it('uses a renewed certificate, a new user and a fixed file without a restart, and logs an error once', async (context) => {
   const stage = stageOfTest(context);
   const { file, ca } = webConfig(stage);
   const { port, process } = await startOurs(stage, [`--web.config.file=${file}`]);

@@ -1,6 +1,6 @@
 /**
  * Goal: `tocsin doctor` says of real processes and sockets what is so.
- * Method: a healthy cluster with a real Alertmanager in it, then beside it what people mistake for a peer.
+ * Method: a healthy cluster with a real Alertmanager in it, then beside it what people error for a peer.
  * Faults and their repair are in doctor-repairs.test.ts, and network faults in libs/simulation.
  */
 import { createServer } from 'node:tls';

@@ -22,7 +22,7 @@ function helpOf(app: string, words: readonly string[]): Promise<string> {
   return help;
 }
 
-async function mistakesOfCall(program: string, args: readonly string[]): Promise<readonly string[]> {
+async function errorsOfCall(program: string, args: readonly string[]): Promise<readonly string[]> {
   const app = program === 'tocsin' ? 'cli' : program.replace('tocsin-', '');
   const isWord = (arg: string, index: number): boolean =>
     /^[a-z][a-z-]*$/.test(arg) && !/^-[^=]*$/.test(args[index - 1] ?? '');
@@ -45,14 +45,14 @@ async function mistakesOfCall(program: string, args: readonly string[]): Promise
     .map((flag) => `${[program, ...words].join(' ')} has no flag ${flag}`);
 }
 
-async function mistakesOf(script: string): Promise<readonly string[]> {
-  const mistakes: string[] = [];
+async function errorsOf(script: string): Promise<readonly string[]> {
+  const errors: string[] = [];
   for (const line of script.replaceAll('\\\n', ' ').split('\n')) {
     const code = line.replaceAll(/'[^']*'|"[^"$]*"|(?:^| )#.*/g, '').trim();
     for (const [, program = '', args = ''] of code.matchAll(CALL))
-      mistakes.push(...(await mistakesOfCall(program, args.trim().split(/ +/))));
+      errors.push(...(await errorsOfCall(program, args.trim().split(/ +/))));
   }
-  return mistakes;
+  return errors;
 }
 
 it('the manual and the runbooks use only commands and flags that exist', async () => {
@@ -61,12 +61,12 @@ it('the manual and the runbooks use only commands and flags that exist', async (
     .filter((folder) => folder === 'operations' || folder === 'runbooks')
     .flatMap((folder) => readdirSync(join(docs, folder)).map((file) => `${folder}/${file}`))
     .filter((page) => page.endsWith('.md'));
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   for (const page of pages)
     for (const { language, text } of blocksOf(join(docs, page)))
       if (/^(?:sh|bash|shell)$/.test(language))
-        mistakes.push(...(await mistakesOf(text)).map((mistake) => `${page}: ${mistake}`));
-  expect(mistakes).toEqual([]);
+        errors.push(...(await errorsOf(text)).map((error) => `${page}: ${error}`));
+  expect(errors).toEqual([]);
 });
 
 it('finds wrong commands and flags, and ignores other programs', async () => {
@@ -79,7 +79,7 @@ it('finds wrong commands and flags, and ignores other programs', async () => {
     docker compose exec alertmanager tocsin doctor --uri=x # --comment
     helm upgrade tocsin deploy/helm/tocsin --wait
     docker compose logs scheduler --follow`;
-  expect(await mistakesOf(script)).toEqual([
+  expect(await errorsOf(script)).toEqual([
     'tocsin docter is not a command',
     'tocsin silence expirre is not a command',
     'tocsin silence query has no flag --loud',

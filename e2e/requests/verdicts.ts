@@ -8,7 +8,7 @@ interface Verdicts {
 }
 
 interface Checked {
-  readonly mistakes: readonly { readonly path: string; readonly message: string }[];
+  readonly errors: readonly { readonly path: string; readonly message: string }[];
 }
 
 /** In the order of `texts`. */
@@ -23,10 +23,10 @@ export async function judgeBoth(stage: Stage, texts: readonly string[]): Promise
   return files.map((file, index) => {
     // It does not survive every file.
     const verdict = output.find((text) => text.startsWith(`${file}'`)) ?? 'FAILED: (no word)';
-    const mistakes = checked[index]?.mistakes ?? [];
+    const errors = checked[index]?.errors ?? [];
     return {
       theirs: /FAILED: ([\s\S]*)/.exec(verdict)?.[1]?.trim(),
-      ours: mistakes.map(({ path, message }) => `${path}: ${message}`).join('; ') || undefined,
+      ours: errors.map(({ path, message }) => `${path}: ${message}`).join('; ') || undefined,
     };
   });
 }

@@ -13,7 +13,7 @@ import {
   AlertmanagerMethods,
   ReceiversMethods,
   emptyNotifyRequest,
-  type ServiceRole,
+  type ServiceName,
   type WireAlert,
 } from '@tocsin/contracts';
 import { messageOf, type RpcLink } from '@tocsin/kernel';
@@ -61,7 +61,7 @@ async function evaluatorsOf({ url }: SchedulerProcess): Promise<readonly string[
 
 /** What someone with these links tries; each attempt with what came of it. */
 async function attack(
-  link: (role: ServiceRole) => RpcLink,
+  link: (serviceName: ServiceName) => RpcLink,
   { file, outside }: { readonly file: string; readonly outside: string },
 ): Promise<Readonly<Record<string, string>>> {
   const receivers = link('receivers');
@@ -188,9 +188,9 @@ it('an attacker on the network can neither read, send, change nor silence alerts
   const logger = captureLogger();
   for (const secretFile of ['', `${stage.dir}/other`]) {
     const links: RpcLink[] = [];
-    const securityOf = (role: ServiceRole): Promise<GrpcSecurity> =>
+    const securityOf = (serviceName: ServiceName): Promise<GrpcSecurity> =>
       GrpcSecurity.open({
-        role,
+        serviceName,
         settings: { clusterSecretFile: secretFile, grpcTlsConfig: '', grpcInsecure: true },
         readFile: (path) => readFile(path, 'utf8'),
         readDocument: readYaml,
@@ -198,12 +198,12 @@ it('an attacker on the network can neither read, send, change nor silence alerts
         logger,
       });
     const [asAlertmanager, asScheduler] = [await securityOf('alertmanager'), await securityOf('scheduler')];
-    const link = (role: ServiceRole): RpcLink => {
+    const link = (serviceName: ServiceName): RpcLink => {
       const [target, security] =
-        role === 'receivers'
+        serviceName === 'receivers'
           ? [`${HOST}:${receiversPort}`, asAlertmanager]
           : [replicas[0]?.grpc ?? '', asScheduler];
-      const dialled = dialGrpc(target, { service: { security, role } });
+      const dialled = dialGrpc(target, { service: { security, serviceName } });
       links.push(dialled);
       return dialled;
     };

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { APP_IS_LISTENING, HOST, freePort, has, stageOfTest, until } from '../support/processes.ts';
 import { authority, curveKeys, issue } from './certificates.ts';
 import { notifyAll, realVersion, scheduleAll } from './run.ts';
-import { REFERENCE_VERSION, alertmanagerTrials, mistakesIn, readRecorded, trialsOfClient } from './table.ts';
+import { REFERENCE_VERSION, alertmanagerTrials, errorsIn, readRecorded, trialsOfClient } from './table.ts';
 import { presenting } from './tls-servers.ts';
 
 describe('with odd servers', () => {
@@ -19,7 +19,7 @@ describe('with odd servers', () => {
   describe.runIf(hasCondaPrograms())('on Node.js 24', () => {
     it('webhooks, Slack and e-mail have the recorded verdicts of Alertmanager', async (context) => {
       const verdicts = await notifyAll(stageOfTest(context), alertmanagerTrials, condaProgram('node'));
-      expect(mistakesIn(verdicts, alertmanagerTrials)).toEqual([]);
+      expect(errorsIn(verdicts, alertmanagerTrials)).toEqual([]);
     });
 
     it.for(['source', 'target'] as const)(
@@ -27,7 +27,7 @@ describe('with odd servers', () => {
       async (client, context) => {
         const trials = trialsOfClient(client);
         const verdicts = await scheduleAll(stageOfTest(context), trials, condaProgram('node'));
-        expect(mistakesIn(verdicts, trials)).toEqual([]);
+        expect(errorsIn(verdicts, trials)).toEqual([]);
       },
     );
 

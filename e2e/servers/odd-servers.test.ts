@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { stageOfTest } from '../support/processes.ts';
 import { differences } from './differences.ts';
 import { notifyAll, scheduleAll } from './run.ts';
-import { REFERENCE_VERSION, alertmanagerTrials, mistakesIn, readRecorded, trialsOfClient } from './table.ts';
+import { REFERENCE_VERSION, alertmanagerTrials, errorsIn, readRecorded, trialsOfClient } from './table.ts';
 
 describe.concurrent('with odd servers', () => {
   it('webhooks, Slack and e-mail have the recorded verdicts of Alertmanager', async (context) => {
     const verdicts = await notifyAll(stageOfTest(context), alertmanagerTrials, process.execPath);
-    expect(mistakesIn(verdicts, alertmanagerTrials)).toEqual([]);
+    expect(errorsIn(verdicts, alertmanagerTrials)).toEqual([]);
   });
 
   it.for(['source', 'target'] as const)(
@@ -16,7 +16,7 @@ describe.concurrent('with odd servers', () => {
     async (client, context) => {
       const trials = trialsOfClient(client);
       const verdicts = await scheduleAll(stageOfTest(context), trials, process.execPath);
-      expect(mistakesIn(verdicts, trials)).toEqual([]);
+      expect(errorsIn(verdicts, trials)).toEqual([]);
     },
   );
 

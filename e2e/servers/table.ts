@@ -63,7 +63,7 @@ function realVerdict(trial: Trial, real: Verdicts): Verdict | undefined {
 }
 
 /** Describes each verdict of Tocsin that is not the expected one, and each listed difference that is none. */
-export function mistakesIn(ours: Verdicts, tried: readonly Trial[]): readonly string[] {
+export function errorsIn(ours: Verdicts, tried: readonly Trial[]): readonly string[] {
   const reference = readRecorded()[REFERENCE_VERSION] ?? {};
   return tried.flatMap((trial) => {
     const { name } = trial.server;

@@ -26,7 +26,7 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
   const pageErrors: string[] = [];
   page.on('pageerror', (error) => pageErrors.push(error.message));
   page.on('console', (message) => {
-    // A form with mistakes is answered with 400 on purpose.
+    // A form with errors is answered with 400 on purpose.
     const isAnswer = message.text().includes('the server responded with a status of 400');
     if (message.type() === 'error' && !isAnswer)
       pageErrors.push(`${message.text()} ${message.location().url}`);

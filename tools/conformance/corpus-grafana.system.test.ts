@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
-import { settingsMistake } from '@tocsin/receivers-service';
+import { settingsError } from '@tocsin/receivers-service';
 import { nodeClock, nodeTimers, provisioningFilesIn, readYaml, WatchedFiles } from '@tocsin/runtime';
 import { loadRuleSet, RuleBook, schedulerDefaults } from '@tocsin/scheduler-service';
 import { outboundHttp } from '@tocsin/transport';
@@ -51,7 +51,7 @@ async function alertmanagerProblems(folder: string): Promise<readonly string[]> 
     {
       readDocument: readYaml,
       readTemplates: () => Promise.resolve([]),
-      settingsMistake: (type, json) => settingsMistake(type, json, { readDocument: readYaml }),
+      settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
     },
   );
   return problems;
@@ -114,7 +114,7 @@ describe.skipIf(folders.length === 0)('a provisioning folder that Grafana accept
       { mode: 'fallback', isRecording: false },
       { sources, hasMailServer: true },
     );
-    const reported = findings.filter(({ kind }) => kind === 'broken' || kind === 'mistake');
+    const reported = findings.filter(({ kind }) => kind === 'broken' || kind === 'error');
     expect(reported.map(({ message }) => problems.some((problem) => problem.endsWith(message)))).toEqual(
       problems.map(() => true),
     );

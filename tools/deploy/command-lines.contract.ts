@@ -23,7 +23,7 @@ interface Command {
 }
 
 /** What the program would say about its command line, and variables that it would not read. */
-export function commandMistakes({ where, words, variables }: Command): readonly string[] {
+export function commandErrors({ where, words, variables }: Command): readonly string[] {
   const [program = '', ...args] = words;
   const table = tables[program];
   if (table === undefined)

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { readProject, servicesOf, setUps } from '../../e2e/deploy/compose.ts';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
-import { read, commandMistakes } from './command-lines.contract.ts';
+import { read, commandErrors } from './command-lines.contract.ts';
 
 describe.skipIf(!hasCondaPrograms())('the compose files', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tocsin-compose-'));
@@ -21,7 +21,7 @@ describe.skipIf(!hasCondaPrograms())('the compose files', () => {
         variables: Object.keys(service.environment),
       }));
     expect(commands.length).toBeGreaterThan(3);
-    expect(commands.flatMap(commandMistakes)).toEqual([]);
+    expect(commands.flatMap(commandErrors)).toEqual([]);
   });
 
   it.each(setUps)('%s has its own name, builds our image once, and never pulls it', (name) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { validate as validateDockerfile } from 'dockerfile-utils';
 import { describe, expect, it } from 'vitest';
 import { rootDir } from '../tidy/house.ts';
-import { read, commandMistakes } from './command-lines.contract.ts';
+import { read, commandErrors } from './command-lines.contract.ts';
 
 describe('the Dockerfile', () => {
   const text = read('deploy/Dockerfile');
@@ -18,6 +18,6 @@ describe('the Dockerfile', () => {
     expect(copied.filter((path) => !existsSync(join(rootDir, path)))).toEqual([]);
     const words = JSON.parse(/CMD (\[.*\])\n$/.exec(text)?.[1] ?? '[]') as string[];
     const variables = [...text.matchAll(/\b(TOCSIN_\w+)=/g)].map(([, name = '']) => name);
-    expect(commandMistakes({ where: 'CMD', words, variables })).toEqual([]);
+    expect(commandErrors({ where: 'CMD', words, variables })).toEqual([]);
   });
 });

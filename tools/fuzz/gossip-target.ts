@@ -281,7 +281,7 @@ function envelopeBody(maker: Maker): EnvelopeBody {
     { type: 'claim-answer', id: maker.random.below(50), isHeld: maker.chance(2) },
     { type: 'stalled' },
     { type: 'entries', batches: maker.times(3, () => ({ channel: 'nfl', blob: blob(maker, 'nfl') })) },
-    { type: 'ack', seqs: maker.times(5, () => maker.random.below(50)) },
+    { type: 'receipt', seqs: maker.times(5, () => maker.random.below(50)) },
   ]);
 }
 

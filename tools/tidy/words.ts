@@ -58,6 +58,7 @@ const replacements: readonly Replacement[] = [
   { words: /\bways? out\b/i, instead: 'outbound connections' },
   { words: /\bas ever\b/i, instead: 'as usual' },
   { words: /\bwhoever\b/i, instead: 'anyone who' },
+  { words: /(?<!by |classic )mistake(?!n)/i, instead: 'error' },
 ];
 
 /** In code only. Questions may begin with "Who". */

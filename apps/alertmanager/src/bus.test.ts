@@ -1,6 +1,6 @@
 import { parseIni, resolveSettings, type SettingValues } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
-import { busMistakes, busOf, busWarnings } from './bus.ts';
+import { busErrors, busOf, busWarnings } from './bus.ts';
 import { settings } from './settings.ts';
 
 const valuesOf = (...args: string[]): SettingValues<typeof settings> =>
@@ -32,7 +32,7 @@ ha_peers = a:9094`,
     'grafana.ini',
   );
   const { values, warnings } = resolveSettings(settings, { args: [], env: {}, ini });
-  expect([warnings, busMistakes(values)]).toEqual([[], []]);
+  expect([warnings, busErrors(values)]).toEqual([[], []]);
   expect(busOf(values)).toEqual({
     redis: {
       addresses: [
@@ -79,13 +79,13 @@ describe('refuses to start and names the setting', () => {
     [['--cluster.nats-url=nats://user:hunter2@n:4222'], 'without a password in it'],
     [['--cluster.nats-url=nats://n:4222', '--cluster.nats-prefix=a.>'], '--cluster.nats-prefix=a.>'],
   ])('with %j', (args, why) => {
-    const mistakes = busMistakes(valuesOf(...args)).join('\n');
-    expect(mistakes).toContain(why);
-    expect(mistakes).not.toContain('hunter2');
+    const errors = busErrors(valuesOf(...args)).join('\n');
+    expect(errors).toContain(why);
+    expect(errors).not.toContain('hunter2');
   });
 
   it('uses gossip without Redis and NATS settings', () => {
-    expect(busMistakes(valuesOf())).toEqual([]);
+    expect(busErrors(valuesOf())).toEqual([]);
     expect(busOf(valuesOf())).toBeUndefined();
   });
 });

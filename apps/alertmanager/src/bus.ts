@@ -4,44 +4,44 @@
  * Checks the settings of `bus-rows.ts` and connects to Redis or NATS.
  */
 import type { SettingValues } from '@tocsin/settings';
-import { busTlsMistakes, type BusSettings, type BusTls } from '@tocsin/transport';
+import { busTlsErrors, type BusSettings, type BusTls } from '@tocsin/transport';
 import type { busRows } from './bus-rows.ts';
 
 type Values = SettingValues<typeof busRows>;
 
-/** One line for each mistake. The first three have the same text as in Grafana. */
-export function busMistakes(values: Values): readonly string[] {
-  if (values.clusterRedisAddress.length === 0) return natsMistakes(values);
-  const mistakes: string[] = [];
+/** One line for each error. The first three have the same text as in Grafana. */
+export function busErrors(values: Values): readonly string[] {
+  if (values.clusterRedisAddress.length === 0) return natsErrors(values);
+  const errors: string[] = [];
   const { clusterRedisClusterMode: isCluster, clusterRedisSentinelMode: isSentinel } = values;
   if (isCluster && isSentinel)
-    mistakes.push(
+    errors.push(
       '--cluster.redis-cluster-mode-enabled and --cluster.redis-sentinel-mode-enabled exclude each other',
     );
   if (isSentinel && values.clusterRedisSentinelMaster === '')
-    mistakes.push('--cluster.redis-sentinel-master-name: needed with --cluster.redis-sentinel-mode-enabled');
+    errors.push('--cluster.redis-sentinel-master-name: needed with --cluster.redis-sentinel-mode-enabled');
   if (!isCluster && !isSentinel && values.clusterRedisAddress.length > 1)
-    mistakes.push(
+    errors.push(
       `--cluster.redis-address=${values.clusterRedisAddress.join(',')}: several addresses need --cluster.redis-cluster-mode-enabled or --cluster.redis-sentinel-mode-enabled`,
     );
   if (values.clusterNatsUrl.length > 0)
-    mistakes.push('--cluster.redis-address and --cluster.nats-url exclude each other');
+    errors.push('--cluster.redis-address and --cluster.nats-url exclude each other');
   const tls = redisTls(values);
   return tls === undefined
-    ? mistakes
-    : [...mistakes, ...busTlsMistakes(tls).map((why) => `--cluster.redis-tls-*: ${why}`)];
+    ? errors
+    : [...errors, ...busTlsErrors(tls).map((why) => `--cluster.redis-tls-*: ${why}`)];
 }
 
-function natsMistakes(values: Values): readonly string[] {
-  const mistakes = values.clusterNatsUrl
+function natsErrors(values: Values): readonly string[] {
+  const errors = values.clusterNatsUrl
     .filter((url) => !/^(?:nats|tls):\/\/[^/@\s]+$/.test(url))
     .map(() => '--cluster.nats-url: expected nats://host:4222 or tls://host:4222, without a password in it');
   if (/[\s*>]|^\.|\.\.|\.$/.test(values.clusterNatsPrefix))
-    mistakes.push(
+    errors.push(
       `--cluster.nats-prefix=${values.clusterNatsPrefix}: expected the beginning of a subject, without wildcards`,
     );
   const tls = natsTls(values);
-  return [...mistakes, ...busTlsMistakes(tls).map((why) => `--cluster.nats-tls-*: ${why}`)];
+  return [...errors, ...busTlsErrors(tls).map((why) => `--cluster.nats-tls-*: ${why}`)];
 }
 
 /** Undefined if the members use gossip. */

@@ -1,7 +1,7 @@
 /** Checks that involve several settings, and the features of `--enable-feature`. */
-import { parseReceiversName, tenantNameMistake, type MetricFeature } from '@tocsin/alertmanager-core';
+import { parseReceiversName, tenantNameError, type MetricFeature } from '@tocsin/alertmanager-core';
 import type { SettingSource, SettingValues } from '@tocsin/settings';
-import { busMistakes } from './bus.ts';
+import { busErrors } from './bus.ts';
 import type { settings } from './settings.ts';
 
 type Values = SettingValues<typeof settings>;
@@ -15,29 +15,29 @@ const FEATURES: ReadonlySet<string> = new Set([
   'auto-gomemlimit',
   'event-recorder',
 ]);
-/** One line for each mistake. */
+/** One line for each error. */
 export function checkSettings(values: Values): readonly string[] {
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   for (const feature of values.enableFeature) {
-    if (!FEATURES.has(feature)) mistakes.push(`unknown option '${feature}' for --enable-feature`);
+    if (!FEATURES.has(feature)) errors.push(`unknown option '${feature}' for --enable-feature`);
   }
   if (values.enableFeature.includes('classic-mode') && values.enableFeature.includes('utf8-strict-mode')) {
-    mistakes.push('--enable-feature: classic-mode and utf8-strict-mode exclude each other');
+    errors.push('--enable-feature: classic-mode and utf8-strict-mode exclude each other');
   }
   if (values.tenantsLimitsFile !== '' && values.tenantsPath === '')
-    mistakes.push(
+    errors.push(
       `--tenants.limits-file=${values.tenantsLimitsFile}: limits tenants of --tenants.path, which is empty`,
     );
-  mistakes.push(...ownerMistakes(values));
+  errors.push(...ownerErrors(values));
   if (values.webExternalUrl !== '' && !/^https?:\/\/[^/\s]+/.test(values.webExternalUrl)) {
-    mistakes.push(
+    errors.push(
       `--web.external-url=${values.webExternalUrl}: expected a URL like http://host:9093/path (http or https)`,
     );
   }
   for (const address of values.receiversAddress)
     if (address.startsWith('dns:/') && parseReceiversName(address) === undefined)
-      mistakes.push(`--receivers.address=${address}: expected dns:///name:port, like dns:///receivers:9098`);
-  return [...mistakes, ...busMistakes(values)];
+      errors.push(`--receivers.address=${address}: expected dns:///name:port, like dns:///receivers:9098`);
+  return [...errors, ...busErrors(values)];
 }
 
 const METRIC_FEATURES: readonly MetricFeature[] = [
@@ -79,23 +79,21 @@ export function apiOwnedOf({
     tenant === '' ? configOwner === 'api' : tenantsApiOwned.includes('*') || tenantsApiOwned.includes(tenant);
 }
 
-function ownerMistakes(values: Values): readonly string[] {
+function ownerErrors(values: Values): readonly string[] {
   if (apiOwnedOf(values) === undefined) return [];
   const flag = values.configOwner === 'api' ? '--config.owner=api' : '--tenants.api-owned';
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   if (values.databaseUrl === '' || values.secretKey === '')
-    mistakes.push(
+    errors.push(
       `${flag}: needs --database.url and --security.secret-key, because the routing is stored encrypted in the database`,
     );
   if (values.provisioningPath !== '')
-    mistakes.push(
-      `${flag} and --provisioning.path exclude each other, because the routing has only one owner`,
-    );
+    errors.push(`${flag} and --provisioning.path exclude each other, because the routing has only one owner`);
   if (values.tenantsApiOwned.length > 0 && values.tenantsPath === '')
-    mistakes.push('--tenants.api-owned: needs --tenants.path, which can be an empty folder');
+    errors.push('--tenants.api-owned: needs --tenants.path, which can be an empty folder');
   for (const name of values.tenantsApiOwned) {
-    const mistake = tenantNameMistake(name);
-    if (mistake !== undefined) mistakes.push(`--tenants.api-owned ${mistake}`);
+    const error = tenantNameError(name);
+    if (error !== undefined) errors.push(`--tenants.api-owned ${error}`);
   }
-  return mistakes;
+  return errors;
 }

@@ -33,7 +33,7 @@ const check = async (
     {
       readDocument: readYaml,
       readTemplates: () => Promise.resolve([]),
-      settingsMistake: () => undefined,
+      settingsError: () => undefined,
     },
   );
 

@@ -27,7 +27,7 @@ import {
 import {
   buildMessage,
   ownMailServer,
-  settingsMistake,
+  settingsError,
   settingsWarnings,
   startReceivers,
 } from '@tocsin/receivers-service';
@@ -161,7 +161,7 @@ async function main(): Promise<void> {
     alertExchange: hasLogin ? 'if-private' : 'always',
   });
   const security = await GrpcSecurity.open({
-    role: 'alertmanager',
+    serviceName: 'alertmanager',
     settings: values,
     readFile: readTextFile,
     readDocument: readYaml,
@@ -217,9 +217,9 @@ async function main(): Promise<void> {
         ? {}
         : { readRelabelConfig: () => files.read('relabelling', () => readTextFile(relabelFile)) }),
       // This is called for each integration of each configuration that is loaded.
-      settingsMistake: (integration, settingsJson) => {
+      settingsError: (integration, settingsJson) => {
         loadClient(integration);
-        return settingsMistake(integration, settingsJson, { readDocument: readYaml, environment });
+        return settingsError(integration, settingsJson, { readDocument: readYaml, environment });
       },
       buildMessage: (integration, settingsJson, request) =>
         buildMessage(integration, settingsJson, request, readYaml),
@@ -435,7 +435,7 @@ async function receiversLinks(
 ): Promise<Pick<AlertmanagerParts, 'receivers' | 'receiversDns'>> {
   if (values.receiversAddress.length > 0) {
     const { dialGrpc } = await loadGrpc();
-    const service = { security: deps.security, role: 'receivers' } as const;
+    const service = { security: deps.security, serviceName: 'receivers' } as const;
     const dial = (address: string): RpcLink => dialGrpc(address, { service });
     const names = values.receiversAddress.flatMap((address) => parseReceiversName(address) ?? []);
     return {

@@ -23,7 +23,7 @@ import {
   type RpcLink,
   type Tracer,
 } from '@tocsin/kernel';
-import { settingsMistake, startReceivers } from '@tocsin/receivers-service';
+import { settingsError, startReceivers } from '@tocsin/receivers-service';
 import {
   eventLog,
   logger as openLogger,
@@ -51,7 +51,7 @@ const secrets = plantedSecrets({
     writeFileSync(path, text);
     return path;
   },
-  isUsable: (type, settings) => settingsMistake(type, JSON.stringify(settings), deps) === undefined,
+  isUsable: (type, settings) => settingsError(type, JSON.stringify(settings), deps) === undefined,
 });
 
 /** Repeats the whole request in its answer. */
@@ -199,7 +199,7 @@ it('reveals no secret when everything fails', async () => {
     readConfiguration: () => Promise.resolve(written),
     readTemplates: () => Promise.resolve([]),
     readSecret: readTextFile,
-    settingsMistake: (type, json) => settingsMistake(type, json, deps),
+    settingsError: (type, json) => settingsError(type, json, deps),
     settings: {
       replica: 'test',
       retentionMs: 3_600_000,

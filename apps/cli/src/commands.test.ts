@@ -79,7 +79,7 @@ describe('configuration files', () => {
     expect(simple.printed[0]).toMatch(/^Alertname/);
     expect((await ran(['silence', 'add', 'a=b'], { files })).code).toBe(0);
   });
-  it('are named with the position of a mistake', async () => {
+  it('are named with the position of an error', async () => {
     const { code, errors } = await ran(['alert'], { files: { '/etc/tocsin/config.yml': 'a: [' } });
     expect(code).toBe(1);
     expect(errors[0]).toContain('/etc/tocsin/config.yml: line 1, column');

@@ -4,7 +4,7 @@
  * a key wins.
  */
 import { AppError } from '@tocsin/kernel';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import { CommandFailure, type CommandDeps } from './command.ts';
 
 export function configFiles(home: string): readonly string[] {
@@ -37,10 +37,10 @@ async function readFlags(
     const text = await files.readText(file);
     // Load the parser only if there is a file.
     const { readYaml } = await import('./lazy/yaml.ts');
-    const mistakes = new Mistakes();
-    const entries = Field.root(readYaml(text), mistakes).entries() ?? [];
+    const errors = new DocumentErrors();
+    const entries = Field.root(readYaml(text), errors).entries() ?? [];
     const flags = entries.map(([key, value]) => [key, value.string() ?? ''] as const);
-    mistakes.throwIfAny();
+    errors.throwIfAny();
     return flags;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;

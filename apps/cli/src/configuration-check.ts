@@ -1,5 +1,5 @@
 /**
- * Loads a configuration file with the code of the server (`checkedConfiguration`) and reports every mistake as
+ * Loads a configuration file with the code of the server (`checkedConfiguration`) and reports every error as
  * `file:line:column: message`, which editors and CI understand.
  */
 import { dirname } from 'node:path';
@@ -7,13 +7,13 @@ import { loadConfiguration, type Configuration } from '@tocsin/alerting';
 import { outputSettings } from '@tocsin/alertmanager';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
 import { AppError } from '@tocsin/kernel';
-import { settingsMistake, settingsWarnings } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
-import type { Mistake } from '@tocsin/settings';
+import type { DocumentError } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import type { CommandDeps, ServerFeatures } from './command.ts';
 
-export interface PlacedMistake {
+export interface PlacedError {
   readonly file: string;
   /** 0 if it concerns the whole file. */
   readonly line: number;
@@ -25,9 +25,9 @@ export interface PlacedMistake {
 }
 
 export interface CheckedFile {
-  /** Undefined if the file itself has mistakes. */
+  /** Undefined if the file itself has errors. */
   readonly configuration: Configuration | undefined;
-  readonly mistakes: readonly PlacedMistake[];
+  readonly errors: readonly PlacedError[];
 }
 
 export type CheckDeps = Pick<CommandDeps, 'files' | 'sources'>;
@@ -47,35 +47,35 @@ export async function checkText(
       readDocument: readYaml,
       readTemplates: (globs) => deps.files.readTemplates(globs, folder),
       readSecret: (path) => deps.files.readText(path),
-      settingsMistake: (integration, settings) => settingsMistake(integration, settings, readDeps),
+      settingsError: (integration, settings) => settingsError(integration, settings, readDeps),
       settingsWarnings: settingsWarnings(readDeps),
       ...(isRecording ? { checkEventRecorder: (section) => void outputSettings(section) } : {}),
     });
-    return { configuration, mistakes: [] };
+    return { configuration, errors: [] };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    const mistakes = mistakesOf(error, file);
-    const isSound = mistakes.every(({ isTemplate }) => isTemplate);
+    const errors = errorsOf(error, file);
+    const isSound = errors.every(({ isTemplate }) => isTemplate);
     return {
       configuration: isSound
         ? loadConfiguration(readYaml(text, { areMergesInOrder: true }), text, options)
         : undefined,
-      mistakes,
+      errors,
     };
   }
 }
 
-/** The mistakes in an AppError, with their positions. */
-export function mistakesOf(error: AppError, file: string): readonly PlacedMistake[] {
-  const mistakes = error.facts['mistakes'];
-  if (!Array.isArray(mistakes))
+/** The errors in an AppError, with their positions. */
+export function errorsOf(error: AppError, file: string): readonly PlacedError[] {
+  const errors = error.facts['errors'];
+  if (!Array.isArray(errors))
     return [{ file, line: 0, column: 0, path: '', message: error.message, isTemplate: false }];
-  return (mistakes as readonly Mistake[])
-    .map((mistake) => ({ ...mistake, file: mistake.file ?? file, isTemplate: mistake.file !== undefined }))
+  return (errors as readonly DocumentError[])
+    .map((each) => ({ ...each, file: each.file ?? file, isTemplate: each.file !== undefined }))
     .sort((a, b) => Number(a.isTemplate) - Number(b.isTemplate) || compareUtf8(a.file, b.file));
 }
 
-export function mistakeText({ file, line, column, path, message }: PlacedMistake): string {
+export function errorText({ file, line, column, path, message }: PlacedError): string {
   const place = line === 0 ? file : `${file}:${line}:${column}`;
   // The message already contains the name of the file if it cannot be read.
   if (line === 0 && message.startsWith(`${file}: `)) return message;

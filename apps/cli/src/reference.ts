@@ -48,7 +48,7 @@ const DIFFERENCES = [
   'Wrong arguments give exit code 2 instead of 1, and no request is sent.',
   'If the first word contains `=` or `~` but is not a valid matcher, it is an error. amtool uses it as the name of an alert, so that the silence matches nothing.',
   '`silence expire` continues if it fails for one of several IDs. `silence import` returns exit code 1 if a silence was refused.',
-  '`check-config` reports all mistakes as `file:line:column`, including missing files. `-o json` also works here and for `config routes`.',
+  '`check-config` reports all errors as `file:line:column`, including missing files. `-o json` also works here and for `config routes`.',
   '`cluster show` begins like that of amtool and then shows more about the members. In JSON, this has the key `tocsin`.',
   '`config show -o extended` shows versions. amtool 0.25 shows memory addresses instead.',
   '`--within` also accepts days.',

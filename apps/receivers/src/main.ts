@@ -72,7 +72,7 @@ async function main(): Promise<void> {
     address: values.grpcListenAddress,
     handlers: service.handlers,
     security: await GrpcSecurity.open({
-      role: 'receivers',
+      serviceName: 'receivers',
       settings: values,
       readFile: readTextFile,
       readDocument: readYaml,

@@ -40,7 +40,7 @@ export function alertmanagerDirectory(options: {
     },
     lookupServices: async (name) => (await resolveSrv(name)).map(({ name: host, port }) => ({ host, port })),
     readFiles: async (glob) => Promise.all((await expandGlob(glob)).map(read)),
-    dial: (target) => dialGrpc(target, { service: { security, role: 'alertmanager' } }),
+    dial: (target) => dialGrpc(target, { service: { security, serviceName: 'alertmanager' } }),
     openPoster: (url, httpConfigJson) => httpPoster(url, httpConfigJson, posting),
     readDocument: readYaml,
     timers,

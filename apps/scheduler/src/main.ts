@@ -150,7 +150,7 @@ async function main(): Promise<void> {
     await Promise.all([http.close(), sql.close()]);
   });
   const security = await GrpcSecurity.open({
-    role: 'scheduler',
+    serviceName: 'scheduler',
     settings: values,
     readFile: readTextFile,
     readDocument: readYaml,

@@ -28,7 +28,7 @@ const own = {
     type: 'bool',
     flag: 'rules.strict',
     default: false,
-    doc: 'Refuse to start if any rule file has a mistake. Without this flag, the scheduler starts with the other files and reports the mistakes in its log and in tocsin_scheduler_rule_files_broken.',
+    doc: 'Refuse to start if any rule file has an error. Without this flag, the scheduler starts with the other files and reports the errors in its log and in tocsin_scheduler_rule_files_broken.',
   },
   rulesPerGroup: {
     type: 'int',

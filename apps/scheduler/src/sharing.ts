@@ -54,7 +54,7 @@ export function openSharing(
     logger.warn(
       'Schedulers cannot share the evaluation of rules until they know each other; until then, each evaluates all rules. Set --cluster.peer to the other schedulers',
     );
-  const service = { security, role: 'scheduler' } as const;
+  const service = { security, serviceName: 'scheduler' } as const;
   const directory = new GossipDirectory(replica, (target) => dialGrpc(target, { service }));
   let server: GrpcServing | undefined;
   // Registered before the scheduler, so that it stops after it: the scheduler still has to hand over its groups.

@@ -96,7 +96,7 @@
   severity: critical
   for: 10m
   expr: min by (namespace, job) (max_over_time(alertmanager_config_last_reload_successful{$alertmanagers}[5m])) == 0
-  summary: The configuration of the alertmanagers has a mistake.
+  summary: The configuration of the alertmanagers has an error.
   description: >-
     {{ $labels.job }} could not load all of its configuration, and a replica that restarts may not come back.
     Run "tocsin check-config".
@@ -116,7 +116,7 @@
   severity: warning
   for: 10m
   expr: min by (namespace, job, tenant) (tocsin_tenant_config_last_reload_successful{$alertmanagers, tenant!=""}) == 0
-  summary: The configuration of a tenant has a mistake.
+  summary: The configuration of a tenant has an error.
   description: >-
     The configuration of {{ $labels.tenant }} could not be loaded completely.
     After a restart, its alerts may be refused.
@@ -277,7 +277,7 @@
   severity: warning
   for: 10m
   expr: min by (namespace, job) (prometheus_config_last_reload_successful{$schedulers}) == 0
-  summary: A rule file or the data source file has a mistake.
+  summary: A rule file or the data source file has an error.
   description: >-
     {{ $labels.job }} keeps the last valid rules, but loses them at its next restart.
     Its log names the file and the line.

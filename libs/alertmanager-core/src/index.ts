@@ -14,7 +14,7 @@ export { TenantStates, type CoreFeature } from './feature.ts';
 export type { Group } from './groups/group.ts';
 export type { HeldAlert } from './alerts/held-alert.ts';
 export type { Attempt, DraftedNotification, Hooks, MessageContent, Notifier } from './hooks.ts';
-export { integrationMistakes, settingsOf } from './configuration/integration-settings.ts';
+export { integrationErrors, settingsOf } from './configuration/integration-settings.ts';
 export { AlertCollector } from './memory/alert-collector.ts';
 export { AlertMemory } from './memory/alert-memory.ts';
 export type { RequireMemory, SilenceUsage } from './memory/silence-memory.ts';
@@ -45,7 +45,7 @@ export { countSnapshot } from './metrics/snapshot-report.ts';
 export { stateMetrics } from './metrics/state-metrics.ts';
 export type { TenantAlertmanager } from './tenant.ts';
 export { tenantMetrics } from './tenants/tenant-metrics.ts';
-export { tenantNameMistake } from './tenants/tenant-name.ts';
+export { tenantNameError } from './tenants/tenant-name.ts';
 export type { TenantFile, TenantSource } from './tenants/tenant-source.ts';
 export { usedReceivers } from './configuration/used-receivers.ts';
 export {

@@ -74,7 +74,7 @@ export interface AlertmanagerParts extends Seams {
     request: NotifyRequest,
   ) => Promise<BuiltMessage>;
   /** Returns what a receivers replica would refuse in these settings, or undefined if they are valid. */
-  readonly settingsMistake: (integration: string, settingsJson: string) => string | undefined;
+  readonly settingsError: (integration: string, settingsJson: string) => string | undefined;
   /**
    * Returns what would go wrong in every notification with these settings, which are valid and name no files. If
    * absent, this is not checked.

@@ -170,8 +170,8 @@ describe('clusterClient', () => {
     await world.run(10);
     const handed = calls.filter((call) => /^(entries|view)/.test(call));
     expect(handed).toEqual(['entries nfl 1', 'entries sil 1', 'view ready']);
-    expect(toWorker.filter(({ type }) => type === 'ack')).toEqual([
-      { type: 'ack', acks: [{ peer: 'b', seq: 7 }] },
+    expect(toWorker.filter(({ type }) => type === 'receipts')).toEqual([
+      { type: 'receipts', receipts: [{ peer: 'b', seq: 7 }] },
     ]);
   });
 
@@ -212,7 +212,7 @@ describe('clusterClient', () => {
       receipt: { peer: 'b', seq: 7 },
     };
     expect(() => receive(message)).toThrow('broken');
-    expect(posted.some(({ type }) => type === 'ack')).toBe(false);
+    expect(posted.some(({ type }) => type === 'receipts')).toBe(false);
   });
 
   it('forwards metrics and log lines of the worker', async () => {

@@ -250,7 +250,8 @@ class ClusterClient implements ClusterPort {
       case 'entries':
         for (const batch of message.batches)
           this.#handlers?.onEntries(batch.channel, batch.entries, message.receipt?.peer);
-        if (message.receipt !== undefined) this.#deps.port.post({ type: 'ack', acks: [message.receipt] });
+        if (message.receipt !== undefined)
+          this.#deps.port.post({ type: 'receipts', receipts: [message.receipt] });
         return;
       case 'view':
         this.#view = message.view;

@@ -3,10 +3,10 @@ import { AlertmanagerMethods } from './alertmanager.ts';
 import { ReceiversMethods } from './receivers.ts';
 import { SchedulerMethods } from './scheduler.ts';
 
-export const serviceRoles = ['scheduler', 'alertmanager', 'receivers'] as const;
-export type ServiceRole = (typeof serviceRoles)[number];
+export const serviceNames = ['scheduler', 'alertmanager', 'receivers'] as const;
+export type ServiceName = (typeof serviceNames)[number];
 
-const granted: Readonly<Record<ServiceRole, readonly { readonly path: string }[]>> = {
+const granted: Readonly<Record<ServiceName, readonly { readonly path: string }[]>> = {
   scheduler: [
     AlertmanagerMethods.streamAlerts,
     AlertmanagerMethods.postAlerts,
@@ -25,5 +25,5 @@ const granted: Readonly<Record<ServiceRole, readonly { readonly path: string }[]
   receivers: [],
 };
 
-export const mayCall = (caller: ServiceRole, path: string): boolean =>
+export const mayCall = (caller: ServiceName, path: string): boolean =>
   granted[caller].some((method) => method.path === path);

@@ -27,7 +27,7 @@ export interface Rejection {
   readonly reason: string;
 }
 
-export interface AlertBatchAck {
+export interface AlertBatchReceipt {
   readonly number: number;
   readonly rejections: readonly Rejection[];
 }
@@ -45,18 +45,18 @@ export interface ListRoutingResponse {
 }
 
 export const alertBatchCodec: MessageCodec<AlertBatch> = codecOf('alertmanager.v1.AlertBatch');
-const alertBatchAckCodec: MessageCodec<AlertBatchAck> = codecOf('alertmanager.v1.AlertBatchAck');
+const alertBatchReceiptCodec: MessageCodec<AlertBatchReceipt> = codecOf('alertmanager.v1.AlertBatchReceipt');
 
-const methodOf = (name: string, kind: 'unary' | 'bidi'): RpcMethod<AlertBatch, AlertBatchAck> => ({
+const methodOf = (name: string, kind: 'unary' | 'bidi'): RpcMethod<AlertBatch, AlertBatchReceipt> => ({
   path: `/tocsin.alertmanager.v1.AlertmanagerService/${name}`,
   kind,
   request: alertBatchCodec,
-  response: alertBatchAckCodec,
+  response: alertBatchReceiptCodec,
 });
 
 export const AlertmanagerMethods: {
-  readonly streamAlerts: RpcMethod<AlertBatch, AlertBatchAck>;
-  readonly postAlerts: RpcMethod<AlertBatch, AlertBatchAck>;
+  readonly streamAlerts: RpcMethod<AlertBatch, AlertBatchReceipt>;
+  readonly postAlerts: RpcMethod<AlertBatch, AlertBatchReceipt>;
   readonly listRouting: RpcMethod<ListRoutingRequest, ListRoutingResponse>;
 } = {
   streamAlerts: methodOf('StreamAlerts', 'bidi'),

@@ -14,7 +14,7 @@ import {
   SchedulerMethods,
   emptyNotifyRequest,
   type AlertBatch,
-  type AlertBatchAck,
+  type AlertBatchReceipt,
   type ConfigureRequest,
   type DescribeResponse,
   type Label,
@@ -94,7 +94,7 @@ const alertBatch: fc.Arbitrary<AlertBatch> = fc.record({
   isBehind: fc.boolean(),
   traceparent: text,
 });
-const ack: fc.Arbitrary<AlertBatchAck> = fc.record({
+const ack: fc.Arbitrary<AlertBatchReceipt> = fc.record({
   number: int64,
   rejections: fc.array(fc.record({ index: int32, reason: text })),
 });
@@ -208,7 +208,7 @@ const caseOf = <T>(name: string, codec: MessageCodec<T>, values: fc.Arbitrary<T>
 });
 const cases = [
   caseOf('alertmanager.v1.AlertBatch', AlertmanagerMethods.streamAlerts.request, alertBatch),
-  caseOf('alertmanager.v1.AlertBatchAck', AlertmanagerMethods.postAlerts.response, ack),
+  caseOf('alertmanager.v1.AlertBatchReceipt', AlertmanagerMethods.postAlerts.response, ack),
   caseOf(
     'alertmanager.v1.ListRoutingRequest',
     AlertmanagerMethods.listRouting.request,

@@ -20,7 +20,7 @@ const expositionLimits: ExpositionLimits = { samplesMax: 200_000, labelsPerSampl
 /** Samples by metric name, in the order of the page. */
 export type Exposition = ReadonlyMap<string, readonly Sample[]>;
 
-/** Throws AppError `invalid` with the line, or `limit`. A page with a mistake is not used at all. */
+/** Throws AppError `invalid` with the line, or `limit`. A page with an error is not used at all. */
 export function parseExposition(page: string, limits: Partial<ExpositionLimits> = {}): Exposition {
   const { samplesMax, labelsPerSampleMax } = { ...expositionLimits, ...limits };
   const byMetric = new Map<string, Sample[]>();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { expressionMistake } from './expression-check.ts';
+import { expressionError } from './expression-check.ts';
 
-describe('expressionMistake', () => {
+describe('expressionError', () => {
   it.each([
     'up',
     'up == 0',
@@ -28,7 +28,7 @@ describe('expressionMistake', () => {
     'foo[5m] offset 1w',
     'a * on() b',
   ])('accepts %s', (expr) => {
-    expect(expressionMistake(expr)).toBeUndefined();
+    expect(expressionError(expr)).toBeUndefined();
   });
 
   it.each([
@@ -49,12 +49,12 @@ describe('expressionMistake', () => {
     '"line\nbreak"',
     '(a > )',
     '(* b)',
-  ])('finds the mistake in %j', (expr) => {
-    expect(expressionMistake(expr)).toBeTypeOf('string');
+  ])('finds the error in %j', (expr) => {
+    expect(expressionError(expr)).toBeTypeOf('string');
   });
 
   it('reports the position', () => {
-    expect(expressionMistake('up ==')).toBe(
+    expect(expressionError('up ==')).toBe(
       'character 6: parse error: unexpected end of input after an operator',
     );
   });

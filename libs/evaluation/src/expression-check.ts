@@ -1,7 +1,7 @@
 /**
  * @module evaluation/expression-check
  *
- * Finds obvious mistakes in an expression that no dialect of PromQL accepts: unclosed strings and brackets, and
+ * Finds obvious errors in an expression that no dialect of PromQL accepts: unclosed strings and brackets, and
  * operators without an operand. Everything else is left to the data source, which knows its own functions and
  * extensions. A stricter check here could reject a valid rule.
  */
@@ -15,8 +15,8 @@ const CLOSERS: ReadonlyMap<string, string> = new Map([
 const BINARY = ['==', '!=', '<=', '>=', '=~', '!~', '<', '>', '*', '/', '%', '^'];
 const SIGNS = ['+', '-'];
 
-/** Describes the first mistake in the expression. Undefined if there is none. */
-export function expressionMistake(expr: string): string | undefined {
+/** Describes the first error in the expression. Undefined if there is none. */
+export function expressionError(expr: string): string | undefined {
   const open: string[] = [];
   let at = 0;
   let before: Token = 'start';

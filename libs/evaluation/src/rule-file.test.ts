@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { expressionMistake } from './expression-check.ts';
+import { expressionError } from './expression-check.ts';
 import { decodeRuleFile, type DecodedRuleFile } from './rule-file.ts';
 import { documentOf, type Plain } from './testing/documents.ts';
 
@@ -8,14 +8,14 @@ const decode = (value: Plain): DecodedRuleFile =>
     file: 'rules.yml',
     intervalMs: 60_000,
     queryOffsetMs: 1_000,
-    checkExpression: expressionMistake,
+    checkExpression: expressionError,
   });
-const messages = (value: Plain): readonly string[] => decode(value).mistakes.map(({ message }) => message);
+const messages = (value: Plain): readonly string[] => decode(value).errors.map(({ message }) => message);
 const ruleWith = (rule: Plain): Plain => ({ groups: [{ name: 'g', rules: [rule] }] });
 
 describe('decodeRuleFile', () => {
   it('fills in defaults and merges the labels of the group with those of the rule, which take precedence', () => {
-    const { groups, mistakes } = decode({
+    const { groups, errors } = decode({
       groups: [
         {
           name: 'g',
@@ -34,7 +34,7 @@ describe('decodeRuleFile', () => {
         },
       ],
     });
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     const [group] = groups;
     expect(group).toMatchObject({
       file: 'rules.yml',
@@ -54,8 +54,8 @@ describe('decodeRuleFile', () => {
     expect(recording).toMatchObject({ kind: 'recording', name: 'job:up:sum', expr: 'sum(up)' });
   });
 
-  it('reports all mistakes at once, each with its line', () => {
-    const { mistakes } = decode({
+  it('reports all errors at once, each with its line', () => {
+    const { errors } = decode({
       groups: [
         {
           name: '',
@@ -70,7 +70,7 @@ describe('decodeRuleFile', () => {
         { name: 'h', rules: [{ alert: 'B' }] },
       ],
     });
-    expect(mistakes.map(({ message, path }) => `${path}: ${message}`)).toEqual([
+    expect(errors.map(({ message, path }) => `${path}: ${message}`)).toEqual([
       'groups[0]: unknown field "foo"; expected one of name, interval, query_offset, limit, labels, rules, evaluation_delay, align_evaluation_time_on_interval, source_tenants, type, eval_offset, eval_delay, eval_alignment, concurrency, debug, params, headers, notifier_headers, partial_response_strategy',
       'groups[0].name: expected a group name that is not empty',
       'groups[0].rules[0].expr: could not parse expression: character 6: parse error: unexpected end of input after an operator',
@@ -85,7 +85,7 @@ describe('decodeRuleFile', () => {
       "groups[2].rules[0]: field 'expr' must be set in rule",
       'groups[2]: group name "h" is repeated in the file',
     ]);
-    expect(mistakes.every(({ line }) => line > 1)).toBe(true);
+    expect(errors.every(({ line }) => line > 1)).toBe(true);
   });
 
   it('parses the templates of group labels, labels and annotations', () => {
@@ -143,14 +143,14 @@ describe('decodeRuleFile', () => {
         ],
       },
     });
-    expect(decode(group({ partial_response_strategy: 'abrt' })).mistakes).toEqual([
+    expect(decode(group({ partial_response_strategy: 'abrt' })).errors).toEqual([
       expect.objectContaining({ message: 'expected warn or abort, found "abrt"' }),
     ]);
-    const { mistakes, warnings } = decode({
+    const { errors, warnings } = decode({
       namespace: 'from-mimirtool',
       ...group({ notifier_headers: ['X: y'] }),
     });
-    expect([mistakes, warnings.map(({ message }) => message)]).toEqual([
+    expect([errors, warnings.map(({ message }) => message)]).toEqual([
       [],
       ['has no effect: all alerts go to the same alertmanagers'],
     ]);
@@ -163,14 +163,14 @@ describe('decodeRuleFile', () => {
   });
 
   it('leaves out groups in a query language that no data source supports', () => {
-    const { groups, mistakes, warnings } = decode({
+    const { groups, errors, warnings } = decode({
       groups: [
         { name: 'old', type: 'graphite', rules: [{ alert: 'A', expr: 'alias(a.*.b, ")")) |' }] },
         { name: 'logs', type: 'vlogs', rules: [{ alert: 'A', expr: 'error | stats count() n' }] },
         { name: 'metrics', type: 'prometheus', rules: [{ alert: 'A', expr: 'up == 0' }] },
       ],
     });
-    expect([mistakes, groups.map(({ name }) => name)]).toEqual([[], ['metrics']]);
+    expect([errors, groups.map(({ name }) => name)]).toEqual([[], ['metrics']]);
     expect(warnings.map(({ message }) => message)).toEqual([
       'rules of the type graphite are not supported; this group is not evaluated',
       'rules of the type vlogs are not supported; this group is not evaluated',
@@ -178,7 +178,7 @@ describe('decodeRuleFile', () => {
   });
 
   it('accepts missing values, null and 0 where Prometheus does', () => {
-    expect(decode(null)).toEqual({ groups: [], mistakes: [], warnings: [] });
+    expect(decode(null)).toEqual({ groups: [], errors: [], warnings: [] });
     expect(messages({ groups: null })).toEqual([]);
     expect(messages({ groups: [{ name: 'g', rules: null, interval: null, limit: -3 }] })).toEqual([]);
     expect(messages(ruleWith({ alert: 'A', expr: 'up', for: 0, labels: null }))).toEqual([]);

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/rule-file
  *
- * Reads rule files of Prometheus, Mimir, vmalert and Thanos (docs/spec/rules.md 1.5). It reports all mistakes at
+ * Reads rule files of Prometheus, Mimir, vmalert and Thanos (docs/spec/rules.md 1.5). It reports all errors at
  * once, so that an author can fix them in one go.
  *
  * Fields that only one of these programs has are supported. If such a field has no effect here, there is a warning.
@@ -11,8 +11,8 @@
 import { messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
-import { Field, Mistakes, parseDuration } from '@tocsin/settings';
-import type { DocNode, Mistake, Position } from '@tocsin/settings';
+import { Field, DocumentErrors, parseDuration } from '@tocsin/settings';
+import type { DocNode, DocumentError, Position } from '@tocsin/settings';
 import { checkRuleTemplate } from '@tocsin/templating';
 import { isWellFormed } from '@tocsin/wire';
 import type { AlertingRule, GroupRequest, Rule, RuleGroup } from './rule.ts';
@@ -24,26 +24,26 @@ interface RuleFileOptions {
   readonly intervalMs: number;
   /** Offset of groups without `query_offset`. */
   readonly queryOffsetMs: number;
-  /** Describes the mistake in an expression. Undefined if there is none. */
+  /** Describes the error in an expression. Undefined if there is none. */
   readonly checkExpression: (expr: string) => string | undefined;
   /** Rejects groups that choose their own headers, with which a user of the API could read another tenant's data. */
   readonly isEdited?: boolean;
 }
 
 export interface DecodedRuleFile {
-  /** Complete only when there are no mistakes. */
+  /** Complete only when there are no errors. */
   readonly groups: readonly RuleGroup[];
-  readonly mistakes: readonly Mistake[];
+  readonly errors: readonly DocumentError[];
   /** Fields that are accepted but do not do what their author expects. */
-  readonly warnings: readonly Mistake[];
+  readonly warnings: readonly DocumentError[];
 }
 
 /** `root` is the first document of the file. Never throws. */
 export function decodeRuleFile(root: DocNode, options: RuleFileOptions): DecodedRuleFile {
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const decoder = new Decoder(options);
-  const groups = decoder.file(Field.root(root, mistakes));
-  return { groups, mistakes: mistakes.list, warnings: decoder.warnings.list };
+  const groups = decoder.file(Field.root(root, errors));
+  return { groups, errors: errors.list, warnings: decoder.warnings.list };
 }
 
 /** Not a field of the rules, because a rule that only moved within its file must count as unchanged. */
@@ -72,7 +72,7 @@ const RULE_FIELDS = [
 type RuleFields = Partial<Record<(typeof RULE_FIELDS)[number], Field>>;
 
 class Decoder {
-  readonly warnings: Mistakes = new Mistakes();
+  readonly warnings: DocumentErrors = new DocumentErrors();
   readonly #options: RuleFileOptions;
 
   constructor(options: RuleFileOptions) {
@@ -193,12 +193,12 @@ class Decoder {
     const expr = field?.string();
     if (field === undefined || expr === '') (field ?? rule).fail("field 'expr' must be set in rule");
     if (field === undefined || expr === undefined || expr === '') return '';
-    const mistake = isSupported ? this.#options.checkExpression(expr) : undefined;
-    if (mistake !== undefined) field.fail(`could not parse expression: ${mistake}`);
+    const error = isSupported ? this.#options.checkExpression(expr) : undefined;
+    if (error !== undefined) field.fail(`could not parse expression: ${error}`);
     return expr;
   }
 
-  /** Templates are parsed immediately. Otherwise their mistakes would show only when an alert fires. */
+  /** Templates are parsed immediately. Otherwise their errors would show only when an alert fires. */
   #checkTemplates(field: Field | undefined, name: string): void {
     if (field?.node.kind !== 'map') return;
     for (const [, value] of field.entries() ?? []) {
@@ -288,4 +288,4 @@ function labelsOf(field: Field | undefined): LabelSet {
 }
 
 const reportName = (value: Field, at: Position, name: string): void =>
-  value.mistakes.add(at, value.path, `invalid label name ${JSON.stringify(name)}`);
+  value.errors.add(at, value.path, `invalid label name ${JSON.stringify(name)}`);

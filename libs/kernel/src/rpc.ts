@@ -70,8 +70,8 @@ export interface CallContext {
   readonly traceparent: string;
   /** The address of the caller, if the transport knows it. */
   readonly peer: string;
-  /** The role in the certificate of the caller, if there is one. */
-  readonly role?: string | undefined;
+  /** The service name in the certificate of the caller, if there is one. */
+  readonly serviceName?: string | undefined;
 }
 
 type UnaryHandler<Req, Res> = (request: Req, context: CallContext) => Promise<Res> | Res;
@@ -102,13 +102,13 @@ export function bidi<Req, Res>(method: RpcMethod<Req, Res>, handle: StreamHandle
 export const LOOPBACK_TARGET = 'in-process';
 
 /**
- * Connects to handlers in the same process, with the given role. Messages are passed without encoding them.
+ * Connects to handlers in the same process, with the given service name. Messages are passed without encoding them.
  * Calls settle in a later microtask.
  */
 export function loopback(
   handlers: readonly RpcHandler[],
   target: string = LOOPBACK_TARGET,
-  role?: string,
+  serviceName?: string,
 ): RpcLink {
   const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]));
   const find = <K extends RpcHandler['kind']>(path: string, kind: K): Extract<RpcHandler, { kind: K }> => {
@@ -124,7 +124,7 @@ export function loopback(
       return (await handler.handle(request, {
         traceparent: options.traceparent ?? '',
         peer: 'in-process',
-        role,
+        serviceName,
       })) as Res;
     },
     openStream<Req, Res>(method: RpcMethod<Req, Res>, caller: StreamHandlers<Res>): RpcStream<Req> {
@@ -137,7 +137,7 @@ export function loopback(
         cancel: () =>
           later(() => ((open = false), caller.onEnd(new AppError('cancelled', 'cancelled by the server')))),
       };
-      const server = handler.handle(reply, { traceparent: '', peer: 'in-process', role });
+      const server = handler.handle(reply, { traceparent: '', peer: 'in-process', serviceName });
       return {
         send: (message) => (later(() => server.onMessage(message)), true),
         end: () => later(() => server.onEnd()),

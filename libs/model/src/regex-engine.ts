@@ -52,7 +52,7 @@ interface EngineTest {
   readonly size: number;
 }
 
-/** Compiles the pattern at once, so that mistakes are reported immediately. */
+/** Compiles the pattern at once, so that errors are reported immediately. */
 export function engineTest(pattern: string): EngineTest {
   const regex = new EngineRegex(pattern);
   return { matches: (value) => regex.matches(value), size: regex.weight };

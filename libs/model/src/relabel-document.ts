@@ -14,7 +14,7 @@ const KEYS = [
   'action',
 ] as const;
 
-/** Mistakes are reported at their position. All other rules are still read. */
+/** Errors are reported at their position. All other rules are still read. */
 export const readRelabelRules = (field: Field | undefined): readonly RelabelRule[] =>
   field?.items()?.flatMap((item) => readRule(item) ?? []) ?? [];
 

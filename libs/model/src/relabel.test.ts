@@ -1,5 +1,5 @@
 import { AppError } from '@tocsin/kernel';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
 import { LabelSet } from './label-set.ts';
@@ -138,15 +138,15 @@ const node = (value: unknown): DocNode => {
 
 describe('readRelabelRules', () => {
   it('reads the same rules as Prometheus', () => {
-    const mistakes = new Mistakes();
+    const errors = new DocumentErrors();
     const [rule] = readRelabelRules(
       new Field(
         node([{ source_labels: ['a', 'b'], action: 'HashMod', modulus: 7, target_label: 'm' }]),
         'r',
-        mistakes,
+        errors,
       ),
     );
-    expect(mistakes.list).toEqual([]);
+    expect(errors.list).toEqual([]);
     expect(rule).toMatchObject({ action: 'hashmod', sourceLabels: ['a', 'b'], modulus: 7, targetLabel: 'm' });
   });
 
@@ -158,10 +158,10 @@ describe('readRelabelRules', () => {
     [{ action: 'hashmod', target_label: 'a' }, 'r[0]', 'modulus of at least 1, found 0'],
     [{ source_labels: ['a'] }, 'r[0]', 'expected a label name as target_label, found ""'],
     [{ sourcelabels: ['a'] }, 'r[0]', 'unknown field "sourcelabels"'],
-  ])('reports the mistake in %j', (rule, path, message) => {
-    const mistakes = new Mistakes();
-    readRelabelRules(new Field(node([rule]), 'r', mistakes));
-    expect(mistakes.list[0]).toMatchObject({ path, message: expect.stringContaining(message) as string });
-    expect(() => mistakes.throwIfAny()).toThrow(AppError);
+  ])('reports the error in %j', (rule, path, message) => {
+    const errors = new DocumentErrors();
+    readRelabelRules(new Field(node([rule]), 'r', errors));
+    expect(errors.list[0]).toMatchObject({ path, message: expect.stringContaining(message) as string });
+    expect(() => errors.throwIfAny()).toThrow(AppError);
   });
 });

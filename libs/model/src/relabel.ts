@@ -60,11 +60,11 @@ export interface RelabelRule extends RelabelConfig {
 /** Rules of an operator may list thousands of names. */
 const CONFIGURED_COST = 50 * MAX_COMPILE_COST;
 
-/** Throws AppError `invalid` with the first mistake, or `limit` if the pattern needs too much work. */
+/** Throws AppError `invalid` with the first error, or `limit` if the pattern needs too much work. */
 export function relabelRule(config: RelabelConfig): RelabelRule {
   const { action, regex } = config;
-  const mistake = mistakeOf(config);
-  if (mistake !== undefined) throw AppError.invalid(`${action}: ${mistake}`);
+  const error = errorOf(config);
+  if (error !== undefined) throw AppError.invalid(`${action}: ${error}`);
   return sharePatternBudget(
     () => {
       checkRegex(regex);
@@ -93,7 +93,7 @@ const TARGETLESS: ReadonlySet<RelabelAction> = new Set([
   'labelkeep',
 ]);
 
-function mistakeOf(config: RelabelConfig): string | undefined {
+function errorOf(config: RelabelConfig): string | undefined {
   const { action, modulus, replacement, targetLabel } = config;
   const unused = UNUSED[action]?.find((field) => String(config[field]) !== String(relabelDefaults[field]));
   if (unused !== undefined) return `${snakeCase(unused)} has no effect here; leave it out`;

@@ -10,7 +10,7 @@ import {
 } from './time-interval-text.ts';
 
 /**
- * Reads one specification of a time interval. Mistakes are added to the field, and all valid parts are returned.
+ * Reads one specification of a time interval. Errors are added to the field, and all valid parts are returned.
  * An empty list stays empty and never matches, while null counts as missing.
  */
 export function readTimeIntervalSpec(field: Field): TimeIntervalSpec {

@@ -48,7 +48,7 @@ export function parseDaysOfMonth(text: string): IntegerRange {
   });
   if (range.begin < 0 && range.end > 0)
     throw AppError.invalid('end day must be negative if start day is negative');
-  // Compares the days in the shortest month. A range that never contains a day there is considered a mistake.
+  // Compares the days in the shortest month. A range that never contains a day there is considered an error.
   const inShortMonth = (day: number): number => (day < 0 ? 28 + day : day);
   if (inShortMonth(range.begin) > inShortMonth(range.end)) {
     throw AppError.invalid(`end day ${range.end} is always before start day ${range.begin}`);

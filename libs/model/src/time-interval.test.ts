@@ -1,5 +1,5 @@
 import { AppError } from '@tocsin/kernel';
-import { documentOf, Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readTimeIntervalSpec } from './time-interval-document.ts';
@@ -133,21 +133,21 @@ describe('time intervals', () => {
   });
 
   it('accept items without a value, as Alertmanager does', () => {
-    const mistakes = new Mistakes();
+    const errors = new DocumentErrors();
     const items = [null];
     const text = { times: items, weekdays: items, days_of_month: items, months: items, years: items };
-    expect(readTimeIntervalSpec(Field.root(documentOf(text), mistakes))).toEqual({
+    expect(readTimeIntervalSpec(Field.root(documentOf(text), errors))).toEqual({
       times: [],
       weekdays: [{ begin: 0, end: 0 }],
       daysOfMonth: [],
       months: [],
       years: [],
     });
-    expect(mistakes.list).toEqual([]);
+    expect(errors.list).toEqual([]);
   });
 
-  it('report every mistake in a specification', () => {
-    const mistakes = new Mistakes();
+  it('report every error in a specification', () => {
+    const errors = new DocumentErrors();
     const entry = (
       key: string,
       value: DocNode,
@@ -171,8 +171,8 @@ describe('time intervals', () => {
         entry('hours', scalar('1')),
       ],
     };
-    readTimeIntervalSpec(Field.root(node, mistakes));
-    expect(mistakes.list.map(({ path }) => path)).toEqual([
+    readTimeIntervalSpec(Field.root(node, errors));
+    expect(errors.list.map(({ path }) => path)).toEqual([
       '',
       'weekdays[0]',
       'days_of_month[0]',

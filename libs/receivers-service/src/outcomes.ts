@@ -13,11 +13,11 @@ import type { Clock, Meter, MonoMs } from '@tocsin/kernel';
 import { receiversMetrics as metrics } from './metrics.ts';
 
 /**
- * Identifies the notification of an outcome. The role comes from the certificate of the caller. If the port
+ * Identifies the notification of an outcome. The service name comes from the certificate of the caller. If the port
  * also accepts callers without one (`--grpc.insecure`), their outcomes are never returned to an alertmanager.
  */
-export const outcomeKey = (role: string | undefined, tenant: string, notificationId: string): string =>
-  `${role ?? ''}\0${tenant}\0${notificationId}`;
+export const outcomeKey = (serviceName: string | undefined, tenant: string, notificationId: string): string =>
+  `${serviceName ?? ''}\0${tenant}\0${notificationId}`;
 
 export const OUTCOMES_MAX = 100_000;
 

@@ -106,10 +106,10 @@ export function startReceivers(parts: ReceiversParts): Receivers {
   const service = new Service(parts);
   return {
     handlers: [
-      bidi(ReceiversMethods.notifyStream, (reply, { role }) => service.openStream(reply, role)),
-      unary(ReceiversMethods.notify, (request, { role }) => service.notify(request, role)),
-      unary(ReceiversMethods.outcome, ({ notificationIds, tenant }, { role }) => ({
-        outcomes: service.outcomesOf(notificationIds.map((id) => outcomeKey(role, tenant, id))),
+      bidi(ReceiversMethods.notifyStream, (reply, { serviceName }) => service.openStream(reply, serviceName)),
+      unary(ReceiversMethods.notify, (request, { serviceName }) => service.notify(request, serviceName)),
+      unary(ReceiversMethods.outcome, ({ notificationIds, tenant }, { serviceName }) => ({
+        outcomes: service.outcomesOf(notificationIds.map((id) => outcomeKey(serviceName, tenant, id))),
       })),
       unary(ReceiversMethods.configure, ({ integration, configurationHash, settingsJson }) => {
         service.configurations.add(integration, configurationHash, settingsJson);
@@ -163,7 +163,10 @@ class Service {
     });
   }
 
-  openStream(reply: RpcStream<NotifyOutcome>, role: string | undefined): StreamHandlers<NotifyRequest> {
+  openStream(
+    reply: RpcStream<NotifyOutcome>,
+    serviceName: string | undefined,
+  ): StreamHandlers<NotifyRequest> {
     const { clock, meter, timers } = this.#parts;
     let unanswered = 0;
     let hasEnded = false;
@@ -187,7 +190,7 @@ class Service {
         if (request.mustBeCurrent === true && !hasCallerLeft)
           return answer(this.#outdated(request, request.receiver?.integration ?? ''));
       }
-      if (!hasCallerLeft) answer(await this.#notify(request, role));
+      if (!hasCallerLeft) answer(await this.#notify(request, serviceName));
     };
     this.#streams.add(reply);
     return {
@@ -219,8 +222,8 @@ class Service {
   }
 
   /** Never rejects. All errors become outcomes. */
-  notify(request: NotifyRequest, role: string | undefined): Promise<NotifyOutcome> {
-    return this.#track(this.#notify(request, role));
+  notify(request: NotifyRequest, serviceName: string | undefined): Promise<NotifyOutcome> {
+    return this.#track(this.#notify(request, serviceName));
   }
 
   /** Lets `stop` wait for the request. */
@@ -233,9 +236,9 @@ class Service {
     }
   }
 
-  async #notify(request: NotifyRequest, role: string | undefined): Promise<NotifyOutcome> {
+  async #notify(request: NotifyRequest, serviceName: string | undefined): Promise<NotifyOutcome> {
     const { notificationId: id, receiver, configurationHash, tenant } = request;
-    const key = outcomeKey(role, tenant, id);
+    const key = outcomeKey(serviceName, tenant, id);
     if (receiver === undefined)
       return refusal(request, 'failed', 'receiver is missing: expected group_name, integration and index');
     if (id.length > ID_CHARS_MAX)
@@ -246,7 +249,7 @@ class Service {
     if (inProgress !== undefined) {
       const outcome = await inProgress;
       // The request of the other alertmanager was outdated, so nothing was sent for it.
-      if (outcome.status === 'outdated') return this.#notify(request, role);
+      if (outcome.status === 'outdated') return this.#notify(request, serviceName);
       return this.#answerRepeated(request, 'joined', outcome);
     }
     if (this.#isStopping)
@@ -264,7 +267,7 @@ class Service {
     // Without `receiverData`, because later messages of these groups must not edit the digest.
     if (outcome.status === 'delivered')
       for (const each of request.standsFor ?? [])
-        this.#outcomes.keep(outcomeKey(role, tenant, each), {
+        this.#outcomes.keep(outcomeKey(serviceName, tenant, each), {
           ...kept,
           notificationId: each,
           receiverData: noData,

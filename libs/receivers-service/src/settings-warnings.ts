@@ -57,7 +57,7 @@ export function settingsWarnings({ hasMailServer = true, ...deps }: WarningDeps)
   };
 }
 
-/** Undefined for invalid settings. `settingsMistake` reports them. */
+/** Undefined for invalid settings. `settingsError` reports them. */
 function readOrUndefined(
   definition: IntegrationDefinition,
   settingsJson: string,

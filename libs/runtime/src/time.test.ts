@@ -64,11 +64,11 @@ describe('nodeTimers', () => {
     const thrown: unknown[] = [];
     for (const delayMs of [0, 1]) {
       nodeTimers((error) => thrown.push(error)).after(delayMs, () => {
-        throw new Error(`a mistake after ${delayMs}`);
+        throw new Error(`an error after ${delayMs}`);
       });
     }
     vi.advanceTimersByTime(1);
-    expect(thrown).toEqual([new Error('a mistake after 0'), new Error('a mistake after 1')]);
+    expect(thrown).toEqual([new Error('an error after 0'), new Error('an error after 1')]);
   });
 
   it('runs a callback without a delay in the next turn of the event loop', async () => {

@@ -41,7 +41,7 @@ export interface Token extends Position {
   readonly isPlain: boolean;
 }
 
-/** Reports a mistake at a position. */
+/** Reports an error at a position. */
 type Fail = (at: Position, message: string) => never;
 
 /** A text that is a key if a colon follows it on the same line. */

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { AppError } from '@tocsin/kernel';
-import type { DocNode, Mistake } from '@tocsin/settings';
+import type { DocNode, DocumentError } from '@tocsin/settings';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_YAML_BYTES, MAX_YAML_DEPTH, readYaml } from './yaml.ts';
@@ -12,14 +12,14 @@ function plain(node: DocNode): unknown {
   return Object.fromEntries(node.entries.map(({ key, value }) => [key, plain(value)]));
 }
 
-function mistakeOf(text: string): string {
+function errorOf(text: string): string {
   try {
     readYaml(text);
   } catch (thrown) {
     expect(thrown).toBeInstanceOf(AppError);
     return (thrown as AppError).message;
   }
-  return 'no mistake';
+  return 'no error';
 }
 
 describe('readYaml', () => {
@@ -101,7 +101,7 @@ describe('readYaml', () => {
     expect(plain(readYaml(text, { areMergesInOrder: true }))).toEqual({ a: { k: '2', l: '3' } });
   });
 
-  it('reports mistakes with line and column', () => {
+  it('reports errors with line and column', () => {
     const cases: readonly (readonly [string, string])[] = [
       ['a: 1\na: 2', 'line 2, column 1: key "a" is already set in this map'],
       ['a:\n\t- b', 'line 2, column 1: tabs cannot be used for indentation; use spaces'],
@@ -129,17 +129,17 @@ describe('readYaml', () => {
       ],
     ];
     for (const [text, message] of cases)
-      expect([text.slice(0, 30), mistakeOf(text)]).toEqual([text.slice(0, 30), message]);
+      expect([text.slice(0, 30), errorOf(text)]).toEqual([text.slice(0, 30), message]);
   });
 
-  it('adds the mistakes to the facts of the error', () => {
+  it('adds the errors to the facts of the error', () => {
     try {
       readYaml('a: 1\na: 2');
       expect.unreachable();
     } catch (thrown) {
-      expect((thrown as AppError).facts['mistakes']).toMatchObject([
+      expect((thrown as AppError).facts['errors']).toMatchObject([
         { line: 2, column: 1 },
-      ] satisfies Partial<Mistake>[]);
+      ] satisfies Partial<DocumentError>[]);
     }
   });
 
@@ -151,15 +151,12 @@ describe('readYaml', () => {
       dashes: (depth) => `${'- '.repeat(depth)}x`,
     };
     for (const [name, write] of Object.entries(nest)) {
-      expect([name, mistakeOf(write(MAX_YAML_DEPTH))]).toEqual([name, 'no mistake']);
-      expect([name, mistakeOf(write(MAX_YAML_DEPTH + 1))]).toEqual([
+      expect([name, errorOf(write(MAX_YAML_DEPTH))]).toEqual([name, 'no error']);
+      expect([name, errorOf(write(MAX_YAML_DEPTH + 1))]).toEqual([
         name,
         expect.stringContaining('nested deeper than 100'),
       ]);
-      expect([name, mistakeOf(write(2000))]).toEqual([
-        name,
-        expect.stringContaining('nested deeper than 100'),
-      ]);
+      expect([name, errorOf(write(2000))]).toEqual([name, expect.stringContaining('nested deeper than 100')]);
     }
   });
 
@@ -173,7 +170,7 @@ describe('readYaml', () => {
       comments: `${'#\n'.repeat(many)}a: b`,
     };
     for (const [name, text] of Object.entries(texts))
-      expect([name, mistakeOf(text)]).toEqual([name, 'no mistake']);
+      expect([name, errorOf(text)]).toEqual([name, 'no error']);
   });
 
   it('limits the number of nodes and levels that aliases add', () => {
@@ -182,10 +179,10 @@ describe('readYaml', () => {
       { length: 9 },
       (_, index) => `k${index}: &a${index} [${index === 0 ? nine('x') : nine(`*a${index - 1}`)}]`,
     );
-    expect(mistakeOf(bomb.join('\n'))).toContain('aliases unfold to more than 100000 nodes');
+    expect(errorOf(bomb.join('\n'))).toContain('aliases unfold to more than 100000 nodes');
     const deep = (anchor: string, inner: string): string =>
       `&${anchor} ${'['.repeat(60)}${inner}${']'.repeat(60)}`;
-    expect(mistakeOf(`- ${deep('a', 'x')}\n- ${deep('b', '*a')}`)).toContain('nested deeper than 100 levels');
+    expect(errorOf(`- ${deep('a', 'x')}\n- ${deep('b', '*a')}`)).toContain('nested deeper than 100 levels');
   });
 
   it.each([
@@ -193,11 +190,11 @@ describe('readYaml', () => {
     ['merged values', `a: &a {k: ${'x'.repeat(50_000)}}\nb: [${'{<<: *a}, '.repeat(2000)}]`],
     ['keys', `a: &a {? ${'x'.repeat(50_000)} : v}\nb: [${'*a, '.repeat(5000)}]`],
   ])('limits the text that aliases add as %s', (_, text) => {
-    expect(mistakeOf(text)).toContain('aliases unfold to more than 8388608 characters');
+    expect(errorOf(text)).toContain('aliases unfold to more than 8388608 characters');
   });
 
   it('refuses a long tag prefix, which every tag would repeat', () => {
-    expect(mistakeOf(`%TAG ! ${'x'.repeat(2000)}\n---\n[!a b]`)).toContain('at most 1024');
+    expect(errorOf(`%TAG ! ${'x'.repeat(2000)}\n---\n[!a b]`)).toContain('at most 1024');
   });
 
   it('only throws AppError, whatever the text is', () => {
@@ -240,7 +237,7 @@ describe('readYaml', () => {
       .map((parts) => parts.join(''));
     fc.assert(
       fc.property(fc.oneof(soup, fc.string()), (text) => {
-        mistakeOf(text);
+        errorOf(text);
       }),
       { numRuns: 2000 },
     );

@@ -10,7 +10,7 @@
 import { AppError, InvariantError } from '@tocsin/kernel';
 import {
   isNull,
-  Mistakes,
+  DocumentErrors,
   type DocEntry,
   type DocNode,
   type Position,
@@ -44,10 +44,10 @@ export const readYaml: ReadDocument = (text, { areMergesInOrder = false } = {}) 
 };
 
 function fail(at: Position, message: string): never {
-  const mistakes = new Mistakes();
-  mistakes.add(at, '', message);
-  mistakes.throwIfAny();
-  throw new InvariantError('a mistake was added, so it must have been thrown');
+  const errors = new DocumentErrors();
+  errors.add(at, '', message);
+  errors.throwIfAny();
+  throw new InvariantError('an error was added, so it must have been thrown');
 }
 
 function checkCharacters(text: string): void {

@@ -1,8 +1,8 @@
 /**
  * @module scheduler-service/alertmanager-sender
  *
- * Sends alerts to one alertmanager, in a stream of numbered batches. If the stream breaks or an
- * acknowledgement takes too long, unacknowledged alerts are sent again on a new stream after a pause. Each
+ * Sends alerts to one alertmanager, in a stream of numbered batches. If the stream breaks or a
+ * receipt takes too long, unacknowledged alerts are sent again on a new stream after a pause. Each
  * alertmanager has its own sender, so that an unreachable one does not delay the others. An alertmanager that
  * comes back may have lost its memory. Once the queue is empty, it therefore gets all current alerts.
  *
@@ -16,7 +16,7 @@
  */
 import { AppError, backOffMs, messageOf, noSpan, serverAttributes, spans, withJitter } from '@tocsin/kernel';
 import type { Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer, WallMs } from '@tocsin/kernel';
-import type { AlertBatch, AlertBatchAck } from '@tocsin/contracts';
+import type { AlertBatch, AlertBatchReceipt } from '@tocsin/contracts';
 import { instantOf, type Fingerprint } from '@tocsin/model';
 import { AlertQueue } from './alert-queue.ts';
 import type { AlertmanagerLink } from './alertmanagers/alertmanager-link.ts';
@@ -28,7 +28,7 @@ interface SenderLimits {
   readonly alertsPerBatchMax: number;
   readonly windowBatches: number;
   /** If a batch is not acknowledged within this time, the stream is closed. */
-  readonly ackTimeoutMs: number;
+  readonly receiptTimeoutMs: number;
   /** Pause after the first failure. It doubles with each further one. */
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
@@ -38,7 +38,7 @@ interface SenderLimits {
 export const senderLimits: SenderLimits = {
   alertsPerBatchMax: 256,
   windowBatches: 8,
-  ackTimeoutMs: 10_000,
+  receiptTimeoutMs: 10_000,
   retryMinMs: 100,
   retryMaxMs: 10_000,
   rejectionsLoggedMax: 3,
@@ -95,7 +95,7 @@ export class AlertmanagerSender {
   #error: string | undefined;
   #hasDelivered = false;
   #retry: Cancel | undefined;
-  #ackTimer: Cancel | undefined;
+  #receiptTimer: Cancel | undefined;
   #onIdle: (() => void) | undefined;
 
   constructor(
@@ -270,7 +270,7 @@ export class AlertmanagerSender {
       this.#failed(messageOf(cause));
       return;
     }
-    this.#startAckTimer();
+    this.#startReceiptTimer();
   }
 
   /** Returns undefined if the stream ended while it was opened. */
@@ -278,7 +278,7 @@ export class AlertmanagerSender {
     const id = ++this.#streamId;
     const isCurrent = (): boolean => this.#streamId === id;
     const stream = this.#link.open({
-      onMessage: (ack) => (isCurrent() ? this.#acknowledged(ack) : undefined),
+      onMessage: (receipt) => (isCurrent() ? this.#acknowledged(receipt) : undefined),
       onEnd: (error) => (isCurrent() ? this.#ended(error) : undefined),
       onDrain: () => {
         if (!isCurrent()) return;
@@ -290,7 +290,7 @@ export class AlertmanagerSender {
     return this.#stream;
   }
 
-  #acknowledged({ number, rejections }: AlertBatchAck): void {
+  #acknowledged({ number, rejections }: AlertBatchReceipt): void {
     const batch = this.#unacknowledged.get(number);
     if (batch === undefined) return;
     this.#unacknowledged.delete(number);
@@ -300,7 +300,7 @@ export class AlertmanagerSender {
     const { clock, logger, meter } = this.#deps;
     meter.add(notifierMetrics.sent, batch.alerts.length, this.#labels);
     meter.observe(notifierMetrics.latency, (clock.mono() - batch.sentAt) / 1000, this.#labels);
-    meter.set(notifierMetrics.lastAck, clock.wall() / 1000, this.#labels);
+    meter.set(notifierMetrics.lastReceipt, clock.wall() / 1000, this.#labels);
     if (rejections.length > 0) this.#rejected(batch, rejections);
     batch.span.end(rejections.length > 0 ? `${rejections.length} alerts were rejected` : undefined);
     if (this.#failures > 0)
@@ -308,12 +308,12 @@ export class AlertmanagerSender {
     this.#failures = 0;
     this.#error = undefined;
     this.#hasDelivered = true;
-    this.#startAckTimer();
+    this.#startReceiptTimer();
     this.#resyncIfIdle();
     this.#sendBatches();
   }
 
-  #rejected({ alerts }: Batch, rejections: AlertBatchAck['rejections']): void {
+  #rejected({ alerts }: Batch, rejections: AlertBatchReceipt['rejections']): void {
     this.#deps.meter.add(notifierMetrics.rejected, rejections.length, this.#labels);
     for (const { index, reason } of rejections.slice(0, this.#limits.rejectionsLoggedMax)) {
       this.#deps.logger.warn(
@@ -378,22 +378,22 @@ export class AlertmanagerSender {
     this.#nextNumber = 1;
     for (const { span } of this.#unacknowledged.values()) span.end(reason);
     this.#unacknowledged.clear();
-    this.#ackTimer?.();
-    this.#ackTimer = undefined;
+    this.#receiptTimer?.();
+    this.#receiptTimer = undefined;
     stream?.cancel();
   }
 
-  /** Expects an acknowledgement of the oldest batch within `ackTimeoutMs` after it was sent. */
-  #startAckTimer(): void {
+  /** Expects a receipt of the oldest batch within `receiptTimeoutMs` after it was sent. */
+  #startReceiptTimer(): void {
     const [oldest] = this.#unacknowledged.values();
-    this.#ackTimer?.();
-    this.#ackTimer = undefined;
+    this.#receiptTimer?.();
+    this.#receiptTimer = undefined;
     if (oldest === undefined || this.#link.hasTimeouts) return;
     const { clock, timers } = this.#deps;
-    const leftMs = Math.max(0, oldest.sentAt + this.#limits.ackTimeoutMs - clock.mono());
-    this.#ackTimer = timers.after(leftMs, () => {
-      this.#ackTimer = undefined;
-      this.#failed(`no acknowledgement within ${this.#limits.ackTimeoutMs} ms`);
+    const leftMs = Math.max(0, oldest.sentAt + this.#limits.receiptTimeoutMs - clock.mono());
+    this.#receiptTimer = timers.after(leftMs, () => {
+      this.#receiptTimer = undefined;
+      this.#failed(`no receipt within ${this.#limits.receiptTimeoutMs} ms`);
     });
   }
 

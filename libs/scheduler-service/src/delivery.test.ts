@@ -122,7 +122,7 @@ describe('delivery', () => {
     on.world.alertmanager('am').mode = 'hangs';
     on.delivery.push(many(10_000));
     // If the stream is closed, all batches in the window count as failed.
-    await on.world.time.pass(senderLimits.ackTimeoutMs);
+    await on.world.time.pass(senderLimits.receiptTimeoutMs);
     expect(of(on, 'errors_total', 'am')).toBe(senderLimits.windowBatches * senderLimits.alertsPerBatchMax);
     expect(of(on, 'queue_length', 'am')).toBe(10_000);
   });

@@ -180,7 +180,7 @@ export const reloadMetrics = {
   },
   brokenFiles: {
     name: 'tocsin_scheduler_rule_files_broken',
-    help: 'Rule files with mistakes. What cannot be read stays in use in its last valid version, if there is one.',
+    help: 'Rule files with errors. What cannot be read stays in use in its last valid version, if there is one.',
     type: 'gauge',
     labels: [],
   },
@@ -268,7 +268,7 @@ export const notifierMetrics = {
   },
   latency: {
     name: 'prometheus_notifications_latency_seconds',
-    help: 'From sending a batch to its acknowledgement, in seconds.',
+    help: 'From sending a batch to its receipt, in seconds.',
     type: 'summary',
     labels: ['alertmanager'],
   },
@@ -278,7 +278,7 @@ export const notifierMetrics = {
     type: 'gauge',
     labels: [],
   },
-  lastAck: {
+  lastReceipt: {
     name: 'tocsin_scheduler_alertmanager_last_ack_timestamp_seconds',
     help: 'When the alertmanager last acknowledged a batch of alerts.',
     type: 'gauge',

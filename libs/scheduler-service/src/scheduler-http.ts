@@ -33,7 +33,7 @@ interface HttpSource {
   /** Returns undefined for unknown paths. */
   ruleApi(request: HttpRequest): Promise<HttpResponse | undefined>;
   readonly settings: SchedulerSettings;
-  /** Rejects with AppError, which lists all mistakes. */
+  /** Rejects with AppError, which lists all errors. */
   reload(): Promise<void>;
 }
 
@@ -166,7 +166,7 @@ function ready(_: HttpRequest, { isReady }: HttpSource): HttpResponse {
   return text(503, 'Tocsin scheduler is not ready: alert instances are being restored.\n');
 }
 
-/** The answer lists all mistakes. */
+/** The answer lists all errors. */
 async function reload(request: HttpRequest, source: HttpSource): Promise<HttpResponse> {
   const refusal = adminApiRefusal(request, ruleApiPolicy(source.settings));
   if (refusal !== undefined) return text(403, `${refusal}\n`);

@@ -522,7 +522,7 @@ describe('an unreachable store', () => {
 });
 
 describe('a reload', () => {
-  it('with invalid files lists all mistakes, keeps their last valid rules, and applies the others', async () => {
+  it('with invalid files lists all errors, keeps their last valid rules, and applies the others', async () => {
     const world = new World([groupOf()]);
     const scheduler = await world.start();
     world.setRules(

@@ -40,7 +40,7 @@ import { reloadMetrics, restoreMetrics, ruleMetrics, tickMetrics } from './metri
 import type { OutgoingAlert } from './outgoing-alert.ts';
 import { ownershipJson } from './ownership/ownership-json.ts';
 import { Ownership, type Sharing } from './ownership/ownership.ts';
-import { routingMistakes } from './rule-api/check-routing.ts';
+import { routingErrors } from './rule-api/check-routing.ts';
 import { answerRuleApi } from './rule-api/rule-api.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
@@ -96,7 +96,7 @@ export interface Scheduler {
   readonly ready: Promise<void>;
   /**
    * Loads the files again. If some are invalid, their last valid versions stay in use and changes in the
-   * others apply. It then rejects with AppError, which lists all mistakes.
+   * others apply. It then rejects with AppError, which lists all errors.
    */
   reload(): Promise<void>;
   /**
@@ -249,7 +249,7 @@ class RunningScheduler {
     const edited = book.rules.map(({ definition }) => definition.rule);
     const [alertmanagers, unknownRouting] = await Promise.all([
       this.#delivery.probe(),
-      routingMistakes(edited, this.#parts),
+      routingErrors(edited, this.#parts),
     ]);
     return {
       name: this.#parts.settings.replica,
@@ -580,7 +580,7 @@ class RunningScheduler {
 
 const GRAFANA_STATES = ['normal', 'pending', 'alerting', 'recovering', 'nodata', 'error'];
 
-/** Maximum number of mistakes in a message. */
+/** Maximum number of errors in a message. */
 const PROBLEMS_SHOWN_MAX = 100;
 
 function invalidFilesError({ problems }: RuleSet): AppError {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Field, Mistakes, numberIn } from './document.ts';
+import { Field, DocumentErrors, numberIn } from './document.ts';
 
 it.each([
   ['017', 15],
@@ -20,7 +20,7 @@ it.each([
 
 it('integer() rejects quoted numbers, fractions and numbers that are too large', () => {
   const read = (text: string, isPlain = true): number | undefined =>
-    Field.root({ kind: 'scalar', text, isPlain, line: 1, column: 1 }, new Mistakes()).integer();
+    Field.root({ kind: 'scalar', text, isPlain, line: 1, column: 1 }, new DocumentErrors()).integer();
   expect(read('1_000')).toBe(1000);
   expect([read('1.5'), read('5', false), read('12345678901234567890')]).toEqual(Array(3).fill(undefined));
 });

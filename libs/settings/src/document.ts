@@ -122,60 +122,60 @@ export function inFile(node: DocNode, file: string): DocNode {
 }
 
 /** An error in a document, with its position in the file and the path of the field. */
-export interface Mistake extends Position {
+export interface DocumentError extends Position {
   readonly path: string;
   readonly message: string;
 }
 
-/** Collects all mistakes in a file, so that its author can fix them together. */
-export class Mistakes {
-  readonly list: Mistake[] = [];
+/** Collects all errors in a file, so that its author can fix them together. */
+export class DocumentErrors {
+  readonly list: DocumentError[] = [];
 
-  /** Adds a mistake. `file` is needed if it is not in the document itself but in another file. */
+  /** Adds an error. `file` is needed if it is not in the document itself but in another file. */
   add(node: Position, path: string, message: string, file: string | undefined = node.file): void {
     const { line, column } = node;
     this.list.push({ line, column, path, message, ...(file === undefined ? {} : { file }) });
   }
 
   /**
-   * Throws AppError `invalid` if there are any mistakes. Its message has one line for each, such as `line 7,
+   * Throws AppError `invalid` if there are any errors. Its message has one line for each, such as `line 7,
    * column 3: route.receiver: …`, sorted by position, with other files last. Both the message and
-   * `facts.mistakes` contain at most 100 mistakes.
+   * `facts.errors` contain at most 100 errors.
    */
   throwIfAny(): void {
     if (this.list.length === 0) return;
     const inOrder = this.list.toSorted(
       (a, b) => compareUtf8(a.file ?? '', b.file ?? '') || a.line - b.line || a.column - b.column,
     );
-    const shown = inOrder.slice(0, MISTAKES_SHOWN_MAX);
+    const shown = inOrder.slice(0, ERRORS_SHOWN_MAX);
     const lines = shown.map((at) => {
       const place = `${at.file === undefined ? '' : `${at.file}: `}line ${at.line}, column ${at.column}: `;
       return `${place}${at.path === '' ? '' : `${at.path}: `}${at.message}`;
     });
     if (inOrder.length > shown.length) lines.push(`and ${inOrder.length - shown.length} more`);
-    throw new AppError('invalid', lines.join('\n'), { facts: { mistakes: shown } });
+    throw new AppError('invalid', lines.join('\n'), { facts: { errors: shown } });
   }
 }
 
-const MISTAKES_SHOWN_MAX = 100;
+const ERRORS_SHOWN_MAX = 100;
 
 /**
- * A value in a document, with methods that read it as a certain type. If it has another type, they add a
- * mistake and return undefined.
+ * A value in a document, with methods that read it as a certain type. If it has another type, they add an
+ * error and return undefined.
  */
 export class Field {
   readonly node: DocNode;
   readonly path: string;
-  readonly mistakes: Mistakes;
+  readonly errors: DocumentErrors;
 
-  constructor(node: DocNode, path: string, mistakes: Mistakes) {
+  constructor(node: DocNode, path: string, errors: DocumentErrors) {
     this.node = node;
     this.path = path;
-    this.mistakes = mistakes;
+    this.errors = errors;
   }
 
-  static root(node: DocNode, mistakes: Mistakes): Field {
-    return new Field(node, '', mistakes);
+  static root(node: DocNode, errors: DocumentErrors): Field {
+    return new Field(node, '', errors);
   }
 
   get isNull(): boolean {
@@ -183,7 +183,7 @@ export class Field {
   }
 
   fail(message: string): undefined {
-    this.mistakes.add(this.node, this.path, message);
+    this.errors.add(this.node, this.path, message);
     return undefined;
   }
 
@@ -193,7 +193,7 @@ export class Field {
     return this.isNull ? '' : this.node.text;
   }
 
-  /** Parses the string with `parse`. If it throws an AppError, this is added as a mistake. */
+  /** Parses the string with `parse`. If it throws an AppError, this is added as an error. */
   parsed<T>(parse: (text: string) => T): T | undefined {
     const text = this.string();
     if (text === undefined) return undefined;
@@ -220,11 +220,11 @@ export class Field {
     return this.fail(`expected a whole number, found ${this.describe()}`);
   }
 
-  /** Returns the items of a list. Null is an empty list, and a scalar is a mistake. */
+  /** Returns the items of a list. Null is an empty list, and a scalar is an error. */
   items(): readonly Field[] | undefined {
     if (this.isNull) return [];
     if (this.node.kind !== 'list') return this.fail(`expected a list, found ${this.describe()}`);
-    return this.node.items.map((item, index) => new Field(item, `${this.path}[${index}]`, this.mistakes));
+    return this.node.items.map((item, index) => new Field(item, `${this.path}[${index}]`, this.errors));
   }
 
   /** Returns the entries of a map in the order of the file. Null is an empty map. */
@@ -234,7 +234,7 @@ export class Field {
     return this.node.entries.map((entry) => [entry.key, this.child(entry), entry] as const);
   }
 
-  /** Returns the fields of an object. Keys that are not in the list are mistakes. */
+  /** Returns the fields of an object. Keys that are not in the list are errors. */
   object<const K extends string>(keys: readonly K[]): Partial<Record<K, Field>> | undefined {
     const entries = this.entries();
     if (entries === undefined) return undefined;
@@ -243,7 +243,7 @@ export class Field {
     for (const [key, value, at] of entries) {
       if (known.has(key)) found[key as K] = value;
       else
-        this.mistakes.add(
+        this.errors.add(
           at,
           this.path,
           `unknown field ${JSON.stringify(key)}; expected one of ${keys.join(', ')}`,
@@ -258,6 +258,6 @@ export class Field {
   }
 
   child(entry: DocEntry): Field {
-    return new Field(entry.value, this.path === '' ? entry.key : `${this.path}.${entry.key}`, this.mistakes);
+    return new Field(entry.value, this.path === '' ? entry.key : `${this.path}.${entry.key}`, this.errors);
   }
 }

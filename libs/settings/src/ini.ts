@@ -37,20 +37,20 @@ export interface IniFile {
 const iniLengthMax: number = 4 * 1024 * 1024;
 
 /**
- * Throws AppError `invalid` with one line for each mistake, which contains file, line and the expected text.
+ * Throws AppError `invalid` with one line for each error, which contains file, line and the expected text.
  */
 export function parseIni(text: string, name: string): IniFile {
   if (text.length > iniLengthMax) throw AppError.invalid(`${name}: longer than ${iniLengthMax} characters`);
   const reader = new IniReader(text.replace(/^\uFEFF/, ''), name);
   reader.readAll();
-  if (reader.mistakes.length > 0) throw AppError.invalid(reader.mistakes.join('\n'));
+  if (reader.errors.length > 0) throw AppError.invalid(reader.errors.join('\n'));
   const found = new Map(reader.entries.map((entry) => [`${entry.section}\n${entry.key}`, entry]));
   return { name, entries: reader.entries, find: (section, key) => found.get(`${section}\n${key}`) };
 }
 
 class IniReader {
   readonly entries: IniEntry[] = [];
-  readonly mistakes: string[] = [];
+  readonly errors: string[] = [];
   readonly #name: string;
   readonly #lines: readonly string[];
   #at = 0;
@@ -113,7 +113,7 @@ class IniReader {
   }
 
   #fail(line: number, problem: string): void {
-    this.mistakes.push(`${this.#name} line ${line}: ${problem}`);
+    this.errors.push(`${this.#name} line ${line}: ${problem}`);
   }
 }
 

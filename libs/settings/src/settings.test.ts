@@ -68,7 +68,7 @@ const table = {
 
 const resolve = (inputs: Partial<SettingInputs<typeof table>> = {}) =>
   resolveSettings(table, { args: [], env: {}, ...inputs });
-const mistakesOf = (inputs: Partial<SettingInputs<typeof table>>): readonly string[] => {
+const errorsOf = (inputs: Partial<SettingInputs<typeof table>>): readonly string[] => {
   try {
     resolve(inputs);
   } catch (error) {
@@ -152,7 +152,7 @@ describe('resolveSettings', () => {
       TOCSIN_CLUSTER_PEER_TIMEOUT: ours,
       GF_UNIFIED_ALERTING_HA_PEER_TIMEOUT: grafanas,
     });
-    expect(mistakesOf({ env: env('2s', '3s') })).toEqual([
+    expect(errorsOf({ env: env('2s', '3s') })).toEqual([
       'TOCSIN_CLUSTER_PEER_TIMEOUT and GF_UNIFIED_ALERTING_HA_PEER_TIMEOUT are both set and differ; remove one',
     ]);
     expect(resolve({ env: env('2s', '2s') }).values.peerTimeoutMs).toBe(2_000);
@@ -171,13 +171,13 @@ describe('resolveSettings', () => {
     expect(
       resolve({ env: { TOCSIN_DATABASE_URL: 'postgres://${HOST}/x', HOST: 'db' } }).values.database,
     ).toBe('postgres://db/x');
-    expect(mistakesOf({ env: { TOCSIN_REDIS_PASSWORD__FILE: '/nowhere' }, readFile })).toEqual([
+    expect(errorsOf({ env: { TOCSIN_REDIS_PASSWORD__FILE: '/nowhere' }, readFile })).toEqual([
       'TOCSIN_REDIS_PASSWORD__FILE: $__file{/nowhere}: no file /nowhere',
     ]);
   });
 
-  it('reports all mistakes together, with the name, the value and what was expected', () => {
-    const mistakes = mistakesOf({
+  it('reports all errors together, with the name, the value and what was expected', () => {
+    const errors = errorsOf({
       args: [
         '--cluster.peer=nohost',
         '--cluster.peer=ok:1',
@@ -191,7 +191,7 @@ describe('resolveSettings', () => {
       env: { TOCSIN_MEMORY_RATIO: '1.5', TOCSIN_CLUSTER_INSECURE: 'maybe' },
       ini: parseIni('[cluster]\nlisten_address = 10.0.0.1', 'tocsin.ini'),
     });
-    expect(mistakes).toEqual([
+    expect(errors).toEqual([
       "unknown long flag '--cluster.peer-timeuot'; did you mean --cluster.peer-timeout?",
       'unexpected stray; expected flags only',
       'tocsin.ini line 2, [cluster] listen_address: "10.0.0.1" is not host:port, like 10.0.0.1:9094, [::1]:9094 or :9094, or empty',
@@ -241,14 +241,14 @@ describe('resolveSettings', () => {
       expect(resolve({ args: ['--cluster.peer', good] }).values.peers).toEqual([good]);
     }
     for (const bad of ['', 'host', 'host:', '::1:9094', 'host:65536', 'a b:1', 'http://x:1']) {
-      expect(mistakesOf({ args: [`--cluster.peer=${bad}`] })).toHaveLength(1);
+      expect(errorsOf({ args: [`--cluster.peer=${bad}`] })).toHaveLength(1);
     }
   });
 
   it('checks combinations of settings only if each of them is valid', () => {
     const check = () => ['redis and peers exclude each other'];
-    expect(mistakesOf({ check })).toEqual(['redis and peers exclude each other']);
-    expect(mistakesOf({ check, args: ['--log.level=x'] })).toHaveLength(1);
+    expect(errorsOf({ check })).toEqual(['redis and peers exclude each other']);
+    expect(errorsOf({ check, args: ['--log.level=x'] })).toHaveLength(1);
   });
 
   it('warns about names with typos and ignores settings of other programs', () => {
@@ -343,16 +343,16 @@ describe('flags', () => {
   });
 
   it('are reported if they are invalid', () => {
-    expect(mistakesOf({ args: ['--config.file=a', '--config.file=b'] })).toEqual([
+    expect(errorsOf({ args: ['--config.file=a', '--config.file=b'] })).toEqual([
       "flag 'config.file' cannot be repeated",
     ]);
-    expect(mistakesOf({ args: ['--config.file'] })).toEqual(["expected argument for flag '--config.file'"]);
-    expect(mistakesOf({ args: ['--config.file', '--log.level=info'] })).toEqual([
+    expect(errorsOf({ args: ['--config.file'] })).toEqual(["expected argument for flag '--config.file'"]);
+    expect(errorsOf({ args: ['--config.file', '--log.level=info'] })).toEqual([
       "expected argument for flag '--config.file'; a value that begins with a dash must follow an =",
     ]);
-    expect(mistakesOf({ args: ['-x'] })).toEqual(["unknown short flag '-x'"]);
-    expect(mistakesOf({ args: ['--no-config.file=x'] })).toEqual(["unknown long flag '--no-config.file'"]);
-    expect(mistakesOf({ args: ['--cluster.pear', 'a:1'] })).toEqual([
+    expect(errorsOf({ args: ['-x'] })).toEqual(["unknown short flag '-x'"]);
+    expect(errorsOf({ args: ['--no-config.file=x'] })).toEqual(["unknown long flag '--no-config.file'"]);
+    expect(errorsOf({ args: ['--cluster.pear', 'a:1'] })).toEqual([
       "unknown long flag '--cluster.pear'; did you mean --cluster.peer?",
     ]);
   });

@@ -20,7 +20,7 @@
  *  3. the settings file, `[cluster] peer_timeout`. With `grafana`, also `[unified_alerting] ha_peer_timeout`;
  *  4. the default.
  *
- * Different values under two names in the same source are a mistake. An empty value is ignored under the
+ * Different values under two names in the same source are an error. An empty value is ignored under the
  * names of Grafana, as in Grafana, and under our names if the setting cannot be empty. In environment
  * variables and files, `${VAR}`, `$__env{VAR}` and `$__file{path}` are replaced (ini.ts), and the items of
  * lists are separated by commas.
@@ -48,7 +48,7 @@ interface Common {
   readonly grafana?: string;
   /** The value is never printed or logged. Always true for the type `secret`. */
   readonly isSecret?: boolean;
-  /** An empty value is a mistake, because there is no useful default. */
+  /** An empty value is an error, because there is no useful default. */
   readonly isRequired?: boolean;
 }
 
@@ -59,7 +59,7 @@ export type SettingSpec = Common &
   (
     | { readonly type: 'string' | 'path' | 'secret'; readonly default: string }
     /**
-     * `host:port`, in which the host may be empty. An empty value is a mistake unless it is the default or
+     * `host:port`, in which the host may be empty. An empty value is an error unless it is the default or
      * `canBeEmpty` is true.
      */
     | { readonly type: 'address'; readonly default: string; readonly canBeEmpty?: boolean }
@@ -89,7 +89,7 @@ export type SettingSpec = Common &
         readonly max?: string;
         /**
          * Used instead of a value below `min`, with a warning. For flags whose every value Alertmanager accepts.
-         * Without it, such a value is a mistake.
+         * Without it, such a value is an error.
          */
         readonly belowMin?: string;
       }
@@ -147,12 +147,12 @@ export interface SettingInputs<T extends SettingsTable> {
   readonly ini?: IniFile;
   /** Reads the files of `$__file{}` and `__FILE`. If it throws, users see the message. */
   readonly readFile?: (path: string) => string;
-  /** Checks combinations of settings and returns the mistakes. This only runs if each value is valid. */
+  /** Checks combinations of settings and returns the errors. This only runs if each value is valid. */
   readonly check?: (values: SettingValues<T>) => readonly string[];
 }
 
 /**
- * Throws AppError `invalid` with one line for each mistake, which contains the source, the value and what was
+ * Throws AppError `invalid` with one line for each error, which contains the source, the value and what was
  * expected.
  */
 export function resolveSettings<const T extends SettingsTable>(
@@ -161,7 +161,7 @@ export function resolveSettings<const T extends SettingsTable>(
 ): ResolvedSettings<T> {
   assertTable(table);
   const flags = readFlags(table, inputs.args);
-  const mistakes: string[] = [
+  const errors: string[] = [
     ...flags.errors,
     ...flags.words.map((word) => `unexpected ${word}; expected flags only`),
   ];
@@ -169,17 +169,17 @@ export function resolveSettings<const T extends SettingsTable>(
   const values: Record<string, unknown> = {};
   const sources: Record<string, SettingSource> = {};
   for (const [name, spec] of Object.entries<SettingSpec>(table)) {
-    const given = findGiven(spec, flags.given.get(spec.flag ?? ''), inputs, mistakes);
+    const given = findGiven(spec, flags.given.get(spec.flag ?? ''), inputs, errors);
     sources[name] =
       given === undefined ? { from: 'default', name: '' } : { from: given.from, name: given.name };
-    values[name] = valueOf(spec, given, mistakes);
+    values[name] = valueOf(spec, given, errors);
     if (given !== undefined && isBelowMin(spec, given.texts, values[name]))
       replaced.push(`${given.name}: ${given.texts.join()} is too short; using ${spec.belowMin}`);
   }
   // The loop above has set every key of the table to a value of the declared type.
   const resolved = { values, sources } as unknown as Pick<ResolvedSettings<T>, 'values' | 'sources'>;
-  if (mistakes.length === 0) mistakes.push(...(inputs.check?.(resolved.values) ?? []));
-  if (mistakes.length > 0) throw new AppError('invalid', mistakes.join('\n'), { facts: { mistakes } });
+  if (errors.length === 0) errors.push(...(inputs.check?.(resolved.values) ?? []));
+  if (errors.length > 0) throw new AppError('invalid', errors.join('\n'), { facts: { errors } });
   return { ...resolved, warnings: [...replaced, ...typoWarnings(table, inputs)] };
 }
 
@@ -188,17 +188,17 @@ interface Given extends SettingSource {
   readonly texts: readonly string[];
 }
 
-function valueOf(spec: SettingSpec, given: Given | undefined, mistakes: string[]): unknown {
+function valueOf(spec: SettingSpec, given: Given | undefined, errors: string[]): unknown {
   const texts = given?.texts ?? defaultTexts(spec);
   if (spec.isRequired === true && texts.every((text) => text === '')) {
-    mistakes.push(`${given?.name ?? mainName(spec)}: is required; expected ${expectedOf(spec)}`);
+    errors.push(`${given?.name ?? mainName(spec)}: is required; expected ${expectedOf(spec)}`);
     return undefined;
   }
   const read = parseSetting(spec, texts);
   if (read.isValid) return read.value;
   assert(given !== undefined, `${mainName(spec)}: the default in its declaration is not ${expectedOf(spec)}`);
   const shown = isSecret(spec) ? 'the value' : JSON.stringify(read.invalidText);
-  mistakes.push(`${given.name}: ${shown} is not ${expectedOf(spec)}`);
+  errors.push(`${given.name}: ${shown} is not ${expectedOf(spec)}`);
   return undefined;
 }
 
@@ -214,7 +214,7 @@ function findGiven<T extends SettingsTable>(
   spec: SettingSpec,
   flag: readonly string[] | undefined,
   inputs: SettingInputs<T>,
-  mistakes: string[],
+  errors: string[],
 ): Given | undefined {
   if (flag !== undefined)
     return {
@@ -223,16 +223,15 @@ function findGiven<T extends SettingsTable>(
       texts: spec.type === 'list' && spec.isSplit === true ? flag.flatMap(split) : flag,
     };
   return (
-    pickOne(fromEnvironment(spec, inputs, mistakes), mistakes) ??
-    pickOne(fromFile(spec, inputs, mistakes), mistakes)
+    pickOne(fromEnvironment(spec, inputs, errors), errors) ?? pickOne(fromFile(spec, inputs, errors), errors)
   );
 }
 
-function pickOne(candidates: readonly Given[], mistakes: string[]): Given | undefined {
+function pickOne(candidates: readonly Given[], errors: string[]): Given | undefined {
   const [first] = candidates;
   for (const other of candidates.slice(1)) {
     if (other.texts.join('\n') !== first?.texts.join('\n'))
-      mistakes.push(`${first?.name} and ${other.name} are both set and differ; remove one`);
+      errors.push(`${first?.name} and ${other.name} are both set and differ; remove one`);
   }
   return first;
 }
@@ -240,31 +239,31 @@ function pickOne(candidates: readonly Given[], mistakes: string[]): Given | unde
 function fromEnvironment<T extends SettingsTable>(
   spec: SettingSpec,
   inputs: SettingInputs<T>,
-  mistakes: string[],
+  errors: string[],
 ): readonly Given[] {
   return environmentNames(spec).flatMap((name, index): readonly Given[] => {
     const value = inputs.env[name];
     const path = inputs.env[`${name}__FILE`];
     if (value !== undefined && path !== undefined)
-      mistakes.push(`${name} and ${name}__FILE are both set; remove one`);
+      errors.push(`${name} and ${name}__FILE are both set; remove one`);
     const raw = value ?? (path === undefined ? undefined : `$__file{${path}}`);
     const source: SettingSource = { from: 'environment', name: value === undefined ? `${name}__FILE` : name };
     return raw === undefined
       ? []
-      : expandGiven(spec, source, raw, inputs, mistakes).filter((given) => isGiven(spec, given, index > 0));
+      : expandGiven(spec, source, raw, inputs, errors).filter((given) => isGiven(spec, given, index > 0));
   });
 }
 
 function fromFile<T extends SettingsTable>(
   spec: SettingSpec,
   inputs: SettingInputs<T>,
-  mistakes: string[],
+  errors: string[],
 ): readonly Given[] {
   return iniKeys(spec).flatMap(([section, key], index): readonly Given[] => {
     const entry = inputs.ini?.find(section, key);
     if (entry === undefined) return [];
     const name = `${inputs.ini?.name ?? ''} line ${entry.line}, ${section === '' ? '' : `[${section}] `}${key}`;
-    const given = expandGiven(spec, { from: 'file', name }, entry.value, inputs, mistakes);
+    const given = expandGiven(spec, { from: 'file', name }, entry.value, inputs, errors);
     return given.filter((each) => isGiven(spec, each, index > 0));
   });
 }
@@ -280,7 +279,7 @@ function expandGiven<T extends SettingsTable>(
   source: SettingSource,
   raw: string,
   inputs: SettingInputs<T>,
-  mistakes: string[],
+  errors: string[],
 ): readonly Given[] {
   const { readFile } = inputs;
   try {
@@ -293,7 +292,7 @@ function expandGiven<T extends SettingsTable>(
     });
     return [{ ...source, texts: spec.type === 'list' ? split(text) : [text] }];
   } catch (cause) {
-    mistakes.push(`${source.name}: ${messageOf(cause)}`);
+    errors.push(`${source.name}: ${messageOf(cause)}`);
     return [];
   }
 }

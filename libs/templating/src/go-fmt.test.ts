@@ -91,7 +91,7 @@ describe('verbs print values as in Go', () => {
   });
 });
 
-describe('mistakes in a format appear in the text', () => {
+describe('errors in a format appear in the text', () => {
   test.each<readonly [format: string, args: readonly Value[], expected: string]>([
     ['%d', ['s'], '%!d(string=s)'],
     ['%s', [3n], '%!s(int=3)'],

@@ -87,7 +87,7 @@ async function client(messages: number): Promise<void> {
   const next = <T>(): Promise<T> =>
     new Promise((got) => child.once('message', (message) => got(message as T)));
   const security = await grpcSecurity('alertmanager', { secretFile });
-  const link = dialGrpc(await next<string>(), { service: { security, role: 'receivers' } });
+  const link = dialGrpc(await next<string>(), { service: { security, serviceName: 'receivers' } });
   const childCpu = async (): Promise<number> => {
     const usage = next<NodeJS.CpuUsage>();
     child.send('cpu');

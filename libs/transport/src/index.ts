@@ -22,7 +22,7 @@ export { outboundMail } from './smtp/smtp-out.ts';
 export { dialerMetrics } from './http/dialer.ts';
 export { jetStreamPublisher } from './bus/jetstream.ts';
 export type { BusSettings } from './bus/bus-settings.ts';
-export { busTlsMistakes, type BusTls } from './bus/bus-tls.ts';
+export { busTlsErrors, type BusTls } from './bus/bus-tls.ts';
 export { memberlistCluster } from './gossip/memberlist-cluster.ts';
 export { systemResolver } from './gossip/resolver.ts';
 export { isGossipProtected, type GossipTransport } from './gossip/wire.ts';

@@ -8,7 +8,7 @@ import { loadConfiguration, type Configuration } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import type { MatcherMode } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
-import type { Mistake } from '@tocsin/settings';
+import type { DocumentError } from '@tocsin/settings';
 import type { CaseNote, ConformanceSet, Verdict } from '../conformance-set.ts';
 
 interface Judgement {
@@ -34,8 +34,8 @@ function load(text: string, mode: MatcherMode): Outcome {
     return { configuration: loadConfiguration(readYaml(text), text, { mode }), messages: [] };
   } catch (thrown) {
     if (!(thrown instanceof AppError) || thrown.code !== 'invalid') throw thrown;
-    const mistakes = (thrown.facts['mistakes'] ?? []) as readonly Mistake[];
-    return { messages: mistakes.map(({ message }) => message) };
+    const errors = (thrown.facts['errors'] ?? []) as readonly DocumentError[];
+    return { messages: errors.map(({ message }) => message) };
   }
 }
 

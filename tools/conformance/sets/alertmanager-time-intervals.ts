@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { messageOf } from '@tocsin/kernel';
 import { msOf, parseInstant, readTimeIntervalSpec, specContains } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import type { CaseNote, ConformanceSet, Verdict } from '../conformance-set.ts';
 
 interface IntervalCase {
@@ -18,9 +18,9 @@ function judge(one: IntervalCase): string | undefined {
   const instant = parseInstant(one.instant);
   if (instant === undefined) return `instant ${one.instant} can't be read`;
   try {
-    const mistakes = new Mistakes();
-    const spec = readTimeIntervalSpec(Field.root(readYaml(one.interval), mistakes));
-    mistakes.throwIfAny();
+    const errors = new DocumentErrors();
+    const spec = readTimeIntervalSpec(Field.root(readYaml(one.interval), errors));
+    errors.throwIfAny();
     const isActive = specContains(spec, msOf(instant));
     return isActive === one.active ? undefined : `active is ${isActive}, expected ${one.active}`;
   } catch (thrown) {

@@ -29,9 +29,9 @@ export const set: ConformanceSet = {
       (
         JSON.parse(output) as readonly {
           readonly file: string;
-          readonly mistakes: readonly { readonly message: string }[];
+          readonly errors: readonly { readonly message: string }[];
         }[]
-      ).map(({ file, mistakes }) => [file, mistakes.map(({ message }) => message)]),
+      ).map(({ file, errors }) => [file, errors.map(({ message }) => message)]),
     );
     const differences = files.flatMap(
       ([file, { amtool, ...more }]) =>

@@ -1,7 +1,7 @@
 /** Rule files that promtool accepts or refuses. We and it must agree on the verdict; the words are ours. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { decodeRuleFile, expressionMistake } from '@tocsin/evaluation';
+import { decodeRuleFile, expressionError } from '@tocsin/evaluation';
 import { messageOf } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { CaseNote, ConformanceSet } from '../conformance-set.ts';
@@ -16,15 +16,13 @@ interface RuleFileCase {
 /** '' when the file is good. */
 function refusalOf(yaml: string): string {
   try {
-    const { mistakes } = decodeRuleFile(readYaml(yaml), {
+    const { errors } = decodeRuleFile(readYaml(yaml), {
       file: 'rules.yml',
       intervalMs: 60_000,
       queryOffsetMs: 0,
-      checkExpression: expressionMistake,
+      checkExpression: expressionError,
     });
-    return mistakes
-      .map(({ column, line, message }) => `line ${line}, column ${column}: ${message}`)
-      .join('; ');
+    return errors.map(({ column, line, message }) => `line ${line}, column ${column}: ${message}`).join('; ');
   } catch (cause) {
     return messageOf(cause);
   }

@@ -22,7 +22,7 @@ describe('tocsin check-config', () => {
     expect(printed).toEqual(["Checking 'am.yml'  SUCCESS", ...FOUND, '  SUCCESS', '']);
   });
 
-  it('reports every mistake in all files and templates with its position, and exits with 1', async () => {
+  it('reports every error in all files and templates with its position, and exits with 1', async () => {
     const files = {
       'good.yml': GOOD,
       'bad.yml': 'route:\n  receiver: x\n  group_wait: soon\nreceivers: []\ntemplates: [bad.tmpl]\n',
@@ -145,7 +145,7 @@ receivers: [{name: a}]
           expect.stringMatching(/^line 2, column \d+: receiver "team": webhook_configs\[0\]: invalid URL/),
         ],
       },
-      { file: 'bad.yml', isValid: false, mistakes: [{ file: 'bad.yml', line: 1 }] },
+      { file: 'bad.yml', isValid: false, errors: [{ file: 'bad.yml', line: 1 }] },
     ]);
   });
 });

@@ -9,7 +9,7 @@ import {
   type CommandDeps,
   type ServerFeatures,
 } from '../command.ts';
-import { checkText, mistakesOf, mistakeText, type CheckedFile } from '../configuration-check.ts';
+import { checkText, errorsOf, errorText, type CheckedFile } from '../configuration-check.ts';
 import { printable } from '../output/table.ts';
 
 const STDIN = '/dev/stdin';
@@ -19,11 +19,11 @@ export const checkConfig: Command = {
   summary: 'checks configuration files and their templates in the same way as the server',
   details: [
     'Reads standard input if no FILE is given.',
-    'Prints every mistake as file:line:column, and warnings to standard error. The exit code is 1 if a file has a mistake.',
+    'Prints every error as file:line:column, and warnings to standard error. The exit code is 1 if a file has an error.',
     'docs/reference/lint.md explains the warnings about settings that are valid but do not do what was written.',
   ],
   flags: {
-    lint: { type: 'boolean', doc: 'treat warnings as mistakes, except those about deprecated settings' },
+    lint: { type: 'boolean', doc: 'treat warnings as errors, except those about deprecated settings' },
   },
   run: async (args, deps) => {
     const features = featuresOf(args);
@@ -34,7 +34,7 @@ export const checkConfig: Command = {
     for (const name of names) {
       const found = await checkFile(name, args.words.length === 0, features, deps);
       const checked = args.is('lint') ? withoutWarnings(found, name) : found;
-      if (checked.mistakes.length > 0) failed++;
+      if (checked.errors.length > 0) failed++;
       if (isJson) results.push(jsonOf(name, checked));
       else printChecked(name, checked, deps);
     }
@@ -43,9 +43,9 @@ export const checkConfig: Command = {
   },
 };
 
-/** Turns warnings into mistakes. Deprecated settings work as they should. */
-function withoutWarnings({ configuration, mistakes }: CheckedFile, file: string): CheckedFile {
-  if (configuration === undefined) return { configuration, mistakes };
+/** Turns warnings into errors. Deprecated settings work as they should. */
+function withoutWarnings({ configuration, errors }: CheckedFile, file: string): CheckedFile {
+  if (configuration === undefined) return { configuration, errors };
   const isDeprecation = (warning: string): boolean => / deprecated; use /.test(warning);
   const found = configuration.warnings
     .filter((warning) => !isDeprecation(warning))
@@ -55,7 +55,7 @@ function withoutWarnings({ configuration, mistakes }: CheckedFile, file: string)
     });
   return {
     configuration: { ...configuration, warnings: configuration.warnings.filter(isDeprecation) },
-    mistakes: [...found, ...mistakes],
+    errors: [...found, ...errors],
   };
 }
 
@@ -70,7 +70,7 @@ async function checkFile(
     text = isInput ? await deps.files.readInput() : await deps.files.readText(name);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return { configuration: undefined, mistakes: mistakesOf(error, name) };
+    return { configuration: undefined, errors: errorsOf(error, name) };
   }
   return checkText(isInput ? './-' : name, text, features, deps);
 }
@@ -85,9 +85,9 @@ function foundIn({ configuration }: CheckedFile): readonly (readonly [count: num
 }
 
 function printChecked(name: string, checked: CheckedFile, deps: CommandDeps): void {
-  const placed = checked.mistakes.map((mistake) => ({
-    isTemplate: mistake.isTemplate,
-    text: printable(mistakeText(mistake.file === './-' ? { ...mistake, file: name } : mistake)),
+  const placed = checked.errors.map((error) => ({
+    isTemplate: error.isTemplate,
+    text: printable(errorText(error.file === './-' ? { ...error, file: name } : error)),
   }));
   const [own, ofTemplates] = [
     placed.filter(({ isTemplate }) => !isTemplate),
@@ -118,7 +118,7 @@ function warningText(name: string, warning: string): string {
   return `${name}${line === 0 ? '' : `:${line}:${column}`}: warning: ${message}`;
 }
 
-/** A warning can begin with its position, like a mistake. */
+/** A warning can begin with its position, like an error. */
 function placeOf(warning: string): {
   readonly line: number;
   readonly column: number;
@@ -133,8 +133,8 @@ function placeOf(warning: string): {
 function jsonOf(name: string, checked: CheckedFile): unknown {
   return {
     file: name,
-    isValid: checked.mistakes.length === 0,
-    mistakes: checked.mistakes.map(({ file, line, column, path, message }) => ({
+    isValid: checked.errors.length === 0,
+    errors: checked.errors.map(({ file, line, column, path, message }) => ({
       file: file === './-' ? name : file,
       line,
       column,

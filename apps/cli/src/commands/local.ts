@@ -55,8 +55,8 @@ export const demo: Command = {
       mayUsePostgres: args.text('database') === 'auto',
       checkRouting: async (file, text) => {
         const { checkText } = await import('../configuration-check.ts');
-        const { mistakes } = await checkText(file, text, featuresOf(args), deps);
-        return mistakes.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+        const { errors } = await checkText(file, text, featuresOf(args), deps);
+        return errors.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
       },
     }),
 };

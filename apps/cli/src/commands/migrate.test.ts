@@ -21,7 +21,7 @@ describe('tocsin migrate check of an alertmanager.yml', () => {
     expect(off.printed.join('\n')).toMatch(/not supported .*Kafka is not supported; use nats_outputs/);
     const on = await check('am.yml', text, '--enable-feature=event-recorder');
     expect(on.code).toBe(1);
-    expect(on.printed[0]).toMatch(/^MISTAKE +am\.yml:3 .*Kafka is not supported/);
+    expect(on.printed[0]).toMatch(/^ERROR +am\.yml:3 .*Kafka is not supported/);
   });
 
   it('names everything unsupported with its line and what to do, and exits with 1', async () => {
@@ -37,10 +37,10 @@ receivers:
     const { code, printed } = await check('am.yml', text);
     expect(code).toBe(1);
     expect(printed).toEqual([
-      expect.stringMatching(/^MISTAKE +am\.yml:7 {2}.*no global SMTP smarthost set/),
-      expect.stringMatching(/^MISTAKE +am\.yml:7 {2}.*no global SMTP from set/),
-      expect.stringMatching(/^MISTAKE +am\.yml:8 {2}.*one of url or url_file/),
-      'Verdict: does not start. Fix what is marked MISTAKE (3).',
+      expect.stringMatching(/^ERROR +am\.yml:7 {2}.*no global SMTP smarthost set/),
+      expect.stringMatching(/^ERROR +am\.yml:7 {2}.*no global SMTP from set/),
+      expect.stringMatching(/^ERROR +am\.yml:8 {2}.*one of url or url_file/),
+      'Verdict: does not start. Fix what is marked ERROR (3).',
     ]);
   });
 });
@@ -95,7 +95,7 @@ capture = true
   });
 
   it('reports an invalid or missing file', async () => {
-    expect((await check('x.ini', 'what')).printed[0]).toMatch(/^MISTAKE +x\.ini {2}.*line 1/);
+    expect((await check('x.ini', 'what')).printed[0]).toMatch(/^ERROR +x\.ini {2}.*line 1/);
     expect((await ran(['migrate', 'check', 'none.ini'])).code).toBe(1);
   });
 });
@@ -131,10 +131,10 @@ contactPoints:
     );
   });
 
-  it('reports mistakes that stop the alertmanager, with their positions', async () => {
+  it('reports errors that stop the alertmanager, with their positions', async () => {
     const { code, printed } = await checkBoth('hook, group_wait: soon');
     expect(code).toBe(1);
-    expect(printed[0]).toMatch(/^MISTAKE +np\.yml:2 .*soon/);
+    expect(printed[0]).toMatch(/^ERROR +np\.yml:2 .*soon/);
   });
 
   it('warns about mail without a mail server, unless grafana.ini has one', async () => {
@@ -165,7 +165,7 @@ contactPoints:
     const without = await ran(['migrate', 'check', 'grafana'], { files });
     expect(without.code).toBe(1);
     expect(without.printed[0]).toMatch(
-      /^MISTAKE +grafana\/alerting {2}no data sources.*created on its web pages.*--datasource\.file.*: prom$/,
+      /^ERROR +grafana\/alerting {2}no data sources.*created on its web pages.*--datasource\.file.*: prom$/,
     );
     const complete = await ran(['migrate', 'check', 'grafana', 'own.yml'], { files });
     expect(complete.printed.join('\n')).not.toContain('no data sources');

@@ -11,7 +11,7 @@ import {
   type CommandDeps,
   type ServerFeatures,
 } from '../command.ts';
-import { mistakesOf } from '../configuration-check.ts';
+import { errorsOf } from '../configuration-check.ts';
 import { checkAlertmanager } from '../migrate/check-alertmanager.ts';
 import { checkProvisioning, isProvisioning } from '../migrate/check-provisioning.ts';
 import { checkGrafana } from '../migrate/check-grafana.ts';
@@ -23,8 +23,8 @@ export const migrateCheck: Command = {
   summary:
     "shows what works of an alertmanager.yml, a grafana.ini or Grafana's provisioning files, and what does not",
   details: [
-    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is a `MISTAKE` or something `BROKEN`.',
-    'Each line begins with what happens to this part of your files. `MISTAKE`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
+    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is a `ERROR` or something `BROKEN`.',
+    'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
   ],
   flags: {},
   run: async (args, deps) => {
@@ -65,7 +65,7 @@ async function check(
     return [];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return mistakesOf(error, file).map(({ file: at, line, message, path }) => ({ kind: 'mistake', file: at, line, key: path, message })); // prettier-ignore
+    return errorsOf(error, file).map(({ file: at, line, message, path }) => ({ kind: 'error', file: at, line, key: path, message })); // prettier-ignore
   }
 }
 
@@ -84,7 +84,7 @@ function verdict(findings: readonly Finding[]): string {
       .map(({ kind, count }) => `${LABELS[kind]} (${count})`)
       .join(' and ');
   if (findings.some(isBlocking))
-    return `Verdict: does not start. Fix what is marked ${marked('mistake', 'broken')}.`;
+    return `Verdict: does not start. Fix what is marked ${marked('error', 'broken')}.`;
   if (findings.some(isBroken))
     return `Verdict: starts, but not everything works. Fix what is marked ${marked('broken')}.`;
   const others = marked('unsupported', 'differs');

@@ -84,7 +84,7 @@ describe('tocsin config routes test', () => {
   });
 });
 
-it('reports the mistakes of an invalid file with their positions', async () => {
+it('reports the errors of an invalid file with their positions', async () => {
   const bad = { 'am.yml': CONFIG.replace('receiver: deep', 'receiver: shallow') };
   const { code, errors, printed } = await ran(['config', 'routes', ...local], { files: bad });
   expect({ code, printed }).toEqual({ code: 1, printed: [] });

@@ -21,7 +21,7 @@ import {
   type Command,
   type CommandDeps,
 } from '../command.ts';
-import { mistakesOf, mistakeText } from '../configuration-check.ts';
+import { errorsOf, errorText } from '../configuration-check.ts';
 import { labelWords } from '../matchers.ts';
 import { dateOf, printable } from '../output/table.ts';
 import { treeLines, type TreeNode } from '../output/tree.ts';
@@ -196,7 +196,7 @@ async function routing(args: Arguments, deps: CommandDeps): Promise<Configuratio
     return loadConfiguration(routingPart(document), text, { mode });
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    throw new CommandFailure(mistakesOf(error, file).map(mistakeText).join('\n'), { cause: error });
+    throw new CommandFailure(errorsOf(error, file).map(errorText).join('\n'), { cause: error });
   }
 }
 

@@ -7,7 +7,7 @@ const rule = (name: string, more = ''): string =>
   `groups: [{name: g, rules: [{alert: ${name}, expr: up == 0${more}}, {alert: ${name}, expr: up == 1}]}]`;
 
 describe('rules check', () => {
-  it('reports file, line and field of each mistake, and warns about doubtful rules', async () => {
+  it('reports file, line and field of each error, and warns about doubtful rules', async () => {
     const { code, printed } = await ran(['rules', 'check', 'good.yml', 'bad.yml'], {
       files: {
         'good.yml': rule('Down', ', labels: {now: "{{ $value }}"}'),

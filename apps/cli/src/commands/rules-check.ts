@@ -17,7 +17,7 @@ export const rulesCheck: Command = {
   words: 'FILE...',
   summary: 'checks rule files of Prometheus, Mimir, vmalert and Grafana in the same way as the scheduler',
   details: [
-    'If Prometheus is installed, it checks the expressions. Without it, only obvious mistakes are found.',
+    'If Prometheus is installed, it checks the expressions. Without it, only obvious errors are found.',
   ],
   flags: {
     'prometheus-bin': prometheusBin,

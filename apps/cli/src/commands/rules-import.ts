@@ -4,7 +4,7 @@ import {
   decodeRuleFile,
   encodeProvisioningFile,
   exportPrometheusGroup,
-  expressionMistake,
+  expressionError,
   fieldAt,
   folderUidOf,
   importPrometheusGroup,
@@ -13,8 +13,8 @@ import type { GrafanaGroup } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
-import { Field, formatYaml, Mistakes } from '@tocsin/settings';
-import type { JsonValue, Mistake } from '@tocsin/settings';
+import { Field, formatYaml, DocumentErrors } from '@tocsin/settings';
+import type { JsonValue, DocumentError } from '@tocsin/settings';
 import type { Arguments } from '../arguments.ts';
 import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 
@@ -58,7 +58,7 @@ export const rulesExport: Command = {
     for (const file of args.words) {
       const document = readYaml(await deps.files.readText(file));
       const read = decodeProvisioningFile(document, deps.sources.variables);
-      refuse(file, read.mistakes);
+      refuse(file, read.errors);
       for (const group of read.groups) {
         if (args.text('folder') !== '' && group.folder !== args.text('folder')) continue;
         if (names.has(group.name))
@@ -79,14 +79,14 @@ async function importedGroups(
   { files }: CommandDeps,
 ): Promise<readonly GrafanaGroup[]> {
   const document = readYaml(await files.readText(file));
-  const { groups, mistakes } = decodeRuleFile(document, {
+  const { groups, errors } = decodeRuleFile(document, {
     file,
     intervalMs: 60_000,
     queryOffsetMs: 0,
-    checkExpression: expressionMistake,
+    checkExpression: expressionError,
   });
-  refuse(file, mistakes);
-  const written = fieldAt(Field.root(document, new Mistakes()), 'groups')?.items() ?? [];
+  refuse(file, errors);
+  const written = fieldAt(Field.root(document, new DocumentErrors()), 'groups')?.items() ?? [];
   const folder = args.text('folder') || (file.split('/').at(-1) ?? file).replace(/\.\w+$/, '');
   return groups.flatMap((group, index) => {
     const node = written[index]?.node;
@@ -107,13 +107,13 @@ async function importedGroups(
   });
 }
 
-function refuse(file: string, mistakes: readonly Mistake[]): void {
-  const all = new Mistakes();
-  for (const mistake of mistakes) all.add(mistake, mistake.path, mistake.message, file);
+function refuse(file: string, errors: readonly DocumentError[]): void {
+  const all = new DocumentErrors();
+  for (const error of errors) all.add(error, error.path, error.message, file);
   ofFile(() => all.throwIfAny());
 }
 
-/** A mistake in a file gives exit code 1, not 2. */
+/** An error in a file gives exit code 1, not 2. */
 function ofFile<T>(read: () => T): T {
   try {
     return read();

@@ -106,7 +106,7 @@ tests:
     ]);
   });
 
-  it('reports every mistake in a test file, and runs the other files', async () => {
+  it('reports every error in a test file, and runs the other files', async () => {
     const { code, printed } = await ran(['rules', 'test', 'bad.yml', 'gone.yml', 't.yml'], {
       files: {
         ...files,

@@ -106,9 +106,9 @@ function failureOf(cause: unknown): Omit<NamedResult, 'name'> {
 }
 
 async function readTestFile(path: string, deps: CommandDeps): Promise<TestFile> {
-  const { file, mistakes } = decodeTestFile(readYaml(await deps.files.readText(path)));
-  if (mistakes.length === 0) return file;
-  const lines = mistakes.map(
+  const { file, errors } = decodeTestFile(readYaml(await deps.files.readText(path)));
+  if (errors.length === 0) return file;
+  const lines = errors.map(
     ({ column, line, message, path: field }) => `${path}:${line}:${column}: ${field}: ${message}`,
   );
   throw AppError.invalid(lines.join('\n'));

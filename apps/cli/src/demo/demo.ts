@@ -122,7 +122,7 @@ class Demo implements Controls {
   readonly #files: OwnFiles;
   readonly #http: OutboundHttp;
   #notice = '';
-  #mistakes: readonly string[] = [];
+  #errors: readonly string[] = [];
   #isStarted = false;
 
   constructor(input: DemoInput, plan: DemoPlan, terminal: Terminal, files: OwnFiles, http: OutboundHttp) {
@@ -148,13 +148,13 @@ class Demo implements Controls {
   async start(): Promise<void> {
     const { processes } = this.#plan;
     if (this.hasShopRoutes) await this.#files.addRoutes();
-    await this.processes.start(processes.filter(({ role }) => role !== 'scheduler'));
+    await this.processes.start(processes.filter(({ app }) => app !== 'scheduler'));
     await this.#readSilences();
     const isSilenced = this.shop.silences.some(
       ({ comment, endsAt }) => comment === shopSilence.comment && Date.parse(endsAt) > Date.now(),
     );
     if (!isSilenced) await this.#createSilence();
-    await this.processes.start(processes.filter(({ role }) => role === 'scheduler'));
+    await this.processes.start(processes.filter(({ app }) => app === 'scheduler'));
     await this.#readSilences();
   }
 
@@ -188,24 +188,24 @@ class Demo implements Controls {
   async #poll(): Promise<void> {
     for (let isFirst = true; !this.#terminal.isStopped; isFirst = false) {
       if (this.#files.haveChanged()) {
-        this.#mistakes = await this.#loadOwnFiles();
-        if (!isFirst && this.#mistakes.length === 0) this.say('Your rules and routes are loaded.');
+        this.#errors = await this.#loadOwnFiles();
+        if (!isFirst && this.#errors.length === 0) this.say('Your rules and routes are loaded.');
       }
       await this.#readSilences().catch(() => undefined);
       await pause(POLL_MS, undefined, { ref: false });
     }
   }
 
-  /** Returns the mistakes. Alertmanagers load first, so that the alerts of a new rule find their new route. */
+  /** Returns the errors. Alertmanagers load first, so that the alerts of a new rule find their new route. */
   async #loadOwnFiles(): Promise<readonly string[]> {
-    const mistakes = new Set(this.hasShopRoutes ? await this.#files.addRoutes() : []);
-    for (const role of ['alertmanager', 'scheduler'] as const) {
-      const reloads = this.processes.running(role).map(({ url }) => this.#call('POST', `${url}/-/reload`));
+    const errors = new Set(this.hasShopRoutes ? await this.#files.addRoutes() : []);
+    for (const app of ['alertmanager', 'scheduler'] as const) {
+      const reloads = this.processes.running(app).map(({ url }) => this.#call('POST', `${url}/-/reload`));
       for (const result of await Promise.allSettled(reloads))
         if (result.status === 'rejected')
-          mistakes.add(messageOf(result.reason).replaceAll(resolve(this.#input.folder) + sep, ''));
+          errors.add(messageOf(result.reason).replaceAll(resolve(this.#input.folder) + sep, ''));
     }
-    return [...mistakes];
+    return [...errors];
   }
 
   get #alertmanagerUrl(): string {
@@ -246,16 +246,16 @@ class Demo implements Controls {
         text: `${name === CHAT ? 'receiver' : 'database'} ${name} ${shop.isBroken(name) ? 'is BROKEN' : 'works'}`,
         isGood: !shop.isBroken(name),
       })),
-      cluster: (['scheduler', 'alertmanager', 'receivers', 'console'] as const).map((role) => {
-        const running = this.processes.running(role).length;
-        const planned = processes.filter((each) => each.role === role).length;
-        return { text: `${role} ${running} of ${planned}`, isGood: running === planned };
+      cluster: (['scheduler', 'alertmanager', 'receivers', 'console'] as const).map((app) => {
+        const running = this.processes.running(app).length;
+        const planned = processes.filter((each) => each.app === app).length;
+        return { text: `${app} ${running} of ${planned}`, isGood: running === planned };
       }),
       messages: shop.messages,
       tally: shop.tally(hasShopRoutes),
       isCountingLosses: hasShopRoutes,
       notice: this.#notice,
-      mistakes: this.#mistakes,
+      errors: this.#errors,
       help: [...keyHelp(shop), `Try: ${ownCommand()} why BackupMissing --url=${consoleUrl}`],
     };
   }

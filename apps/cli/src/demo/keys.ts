@@ -1,6 +1,6 @@
 /** What the keys of the demo do. Each returns what the user should expect. */
 import { messageOf } from '@tocsin/kernel';
-import type { PlannedProcess, Role } from './plan.ts';
+import type { PlannedProcess, App } from './plan.ts';
 import type { DemoProcesses } from './processes.ts';
 import type { RunningShop } from './running-shop.ts';
 import { CHAT, DATABASE } from './shop.ts';
@@ -50,10 +50,10 @@ function toggleChat({ shop, hasShopRoutes, say }: Controls): void {
   );
 }
 
-function kill(role: Role, { processes, say }: Controls): void {
-  const [first, second] = processes.running(role);
+function kill(app: App, { processes, say }: Controls): void {
+  const [first, second] = processes.running(app);
   if (first === undefined || second === undefined)
-    return say(`At least one ${role} must run. Press r to restart those that are dead.`);
+    return say(`At least one ${app} must run. Press r to restart those that are dead.`);
   processes.kill(first);
 }
 

@@ -13,7 +13,7 @@ const FIRST_TEXTS = {
     '# Your own route.routes and receivers, as in alertmanager.yml. They follow those of the shop.\n',
 };
 
-/** Returns the mistakes in the text of an alertmanager.yml. */
+/** Returns the errors in the text of an alertmanager.yml. */
 export type CheckRouting = (file: string, text: string) => Promise<readonly string[]>;
 
 export class OwnFiles {
@@ -22,7 +22,7 @@ export class OwnFiles {
   readonly #check: CheckRouting;
   #texts = '';
 
-  /** Writes `routing` to alertmanager.yml, which stays in use for as long as the user's routes have mistakes. */
+  /** Writes `routing` to alertmanager.yml, which stays in use for as long as the user's routes have errors. */
   constructor(folder: string, routing: JsonValue, check: CheckRouting) {
     this.#folder = folder;
     this.#routing = routing;
@@ -39,15 +39,15 @@ export class OwnFiles {
     return this.#texts !== before;
   }
 
-  /** Adds the user's routes to alertmanager.yml, or else returns their mistakes. */
+  /** Adds the user's routes to alertmanager.yml, or else returns their errors. */
   async addRoutes(): Promise<readonly string[]> {
     try {
       const own = jsonOf(readYaml(this.#read(OWN_ROUTES)));
       const routing = own === null || own === '' ? this.#routing : merged(this.#routing, own);
       const file = join(this.#folder, 'alertmanager.yml');
-      const mistakes = routing === this.#routing ? [] : await this.#check(file, JSON.stringify(routing));
-      if (mistakes.length === 0) this.#write(routing);
-      return mistakes.map((mistake) => `${OWN_ROUTES}: ${mistake}`);
+      const errors = routing === this.#routing ? [] : await this.#check(file, JSON.stringify(routing));
+      if (errors.length === 0) this.#write(routing);
+      return errors.map((error) => `${OWN_ROUTES}: ${error}`);
     } catch (error) {
       return [`${OWN_ROUTES}: ${messageOf(error)}`];
     }

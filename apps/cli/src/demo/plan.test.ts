@@ -20,15 +20,13 @@ describe('the plan of the demo', () => {
     const { processes } = demoPlan({ ...options, replicas });
     const ports = processes.flatMap((each) => each.ports.map(({ port }) => port));
     expect(new Set(ports).size).toBe(ports.length);
-    expect(processes.map(({ role }) => role).filter((role) => role === 'alertmanager')).toHaveLength(
-      replicas,
-    );
+    expect(processes.map(({ app }) => app).filter((app) => app === 'alertmanager')).toHaveLength(replicas);
   });
 
   it('connects every scheduler to every alertmanager, and every alertmanager to all its peers and receivers', () => {
     const { processes } = demoPlan(options);
-    const args = (role: string): (readonly string[])[] =>
-      processes.filter((each) => each.role === role).map((each) => each.args);
+    const args = (app: string): (readonly string[])[] =>
+      processes.filter((each) => each.app === app).map((each) => each.args);
     const count = (list: readonly string[], flag: string): number =>
       list.filter((arg) => arg.startsWith(`--${flag}=`)).length;
     expect(args('scheduler').map((list) => count(list, 'alertmanager.address'))).toEqual([3, 3, 3]);
@@ -48,7 +46,7 @@ describe('the plan of the demo', () => {
       rules: ['mine.yml'],
     });
     for (const { name, text } of files) if (name.endsWith('.yml')) expect(readYaml(text).kind).toBe('map');
-    const scheduler = processes.find(({ role }) => role === 'scheduler')?.args ?? [];
+    const scheduler = processes.find(({ app }) => app === 'scheduler')?.args ?? [];
     const named = scheduler.flatMap((arg) => /^--rules=[^=]+=\/f\/(.+)$/.exec(arg)?.[1] ?? []);
     expect(named.length).toBe(2);
     for (const name of named) expect([...files.map((file) => file.name), OWN_RULES]).toContain(name);

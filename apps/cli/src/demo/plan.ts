@@ -26,11 +26,11 @@ export interface PlannedPort {
   readonly isUdpToo: boolean;
 }
 
-export type Role = 'receivers' | 'alertmanager' | 'scheduler' | 'console';
+export type App = 'receivers' | 'alertmanager' | 'scheduler' | 'console';
 
 export interface PlannedProcess {
   readonly name: string;
-  readonly role: Role;
+  readonly app: App;
   readonly script: string;
   readonly args: readonly string[];
   /** Added to our own environment. Undefined removes a variable. */
@@ -98,12 +98,12 @@ function consoleProcess(options: DemoOptions, backends: readonly PlannedProcess[
   const port = CONSOLE_PORT + options.portOffset;
   return {
     name: 'console',
-    role: 'console',
+    app: 'console',
     script: `${options.apps}/console/main.js`,
     args: [
       withSecret(options),
       `--web.listen-address=${HOST}:${port}`,
-      ...backends.map(({ role, url }) => `--${role}.url=${url}`),
+      ...backends.map(({ app, url }) => `--${app}.url=${url}`),
     ],
     env: {},
     ports: [{ port, what: 'console', isUdpToo: false }],
@@ -118,7 +118,7 @@ function receiversProcess(options: DemoOptions, index: number, port: PortOf): Pl
   const [grpc, http] = [port(9098, index), port(9099, index)];
   return {
     name,
-    role: 'receivers',
+    app: 'receivers',
     script: `${options.apps}/receivers/main.js`,
     args: [
       withSecret(options),
@@ -147,7 +147,7 @@ function alertmanagerProcess(
   );
   return {
     name,
-    role: 'alertmanager',
+    app: 'alertmanager',
     script: `${options.apps}/alertmanager/main.js`,
     args: [
       withSecret(options),
@@ -176,7 +176,7 @@ function schedulerProcess(options: DemoOptions, index: number, port: PortOf, cou
   const http = port(9096, index);
   return {
     name,
-    role: 'scheduler',
+    app: 'scheduler',
     script: `${options.apps}/scheduler/main.js`,
     args: [
       withSecret(options),

@@ -3,10 +3,10 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createWriteStream, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError } from '@tocsin/kernel';
-import type { PlannedProcess, Role } from './plan.ts';
+import type { PlannedProcess, App } from './plan.ts';
 
-/** The roles stop in this order. Each has this much time, so that everything stops within 10 seconds. */
-const STOP_MS: readonly (readonly [Role, number])[] = [
+/** The apps stop in this order. Each has this much time, so that everything stops within 10 seconds. */
+const STOP_MS: readonly (readonly [App, number])[] = [
   ['console', 1_000],
   ['scheduler', 2_500],
   ['alertmanager', 4_000],
@@ -37,9 +37,9 @@ export class DemoProcesses {
     writeFileSync(join(folder, 'end-with-demo.cjs'), END_WITH_DEMO);
   }
 
-  /** Returns the processes of this role that run and were not killed. */
-  running(role: Role): readonly PlannedProcess[] {
-    return this.#plans.filter((plan) => plan.role === role && this.#running.get(plan)?.killed === false);
+  /** Returns the processes of this app that run and were not killed. */
+  running(app: App): readonly PlannedProcess[] {
+    return this.#plans.filter((plan) => plan.app === app && this.#running.get(plan)?.killed === false);
   }
 
   get dead(): readonly PlannedProcess[] {
@@ -95,8 +95,8 @@ export class DemoProcesses {
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    for (const [role, budgetMs] of STOP_MS) {
-      const children = [...this.#running].filter(([plan]) => plan.role === role);
+    for (const [app, budgetMs] of STOP_MS) {
+      const children = [...this.#running].filter(([plan]) => plan.app === app);
       await Promise.all(children.map(([, child]) => stopChild(child, budgetMs)));
     }
   }

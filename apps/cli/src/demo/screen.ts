@@ -15,15 +15,15 @@ export interface ScreenState {
   readonly isCountingLosses: boolean;
   /** Says what happened last, and what to expect. */
   readonly notice: string;
-  /** The mistakes in the user's own files. */
-  readonly mistakes: readonly string[];
+  /** The errors in the user's own files. */
+  readonly errors: readonly string[];
   readonly help: readonly string[];
 }
 
 const COLOURS = { plain: 0, bold: 1, red: 31, green: 32, yellow: 33, cyan: 36 } as const;
 type Part = readonly [colour: keyof typeof COLOURS, text: string];
 
-const MISTAKE_ROWS_MAX = 4;
+const ERROR_ROWS_MAX = 4;
 
 export function screenText(state: ScreenState, columns: number, rows: number): string {
   const { tally } = state;
@@ -40,13 +40,13 @@ export function screenText(state: ScreenState, columns: number, rows: number): s
     [],
     [[tally.duplicates.length + lostLines(tally).length > 0 ? 'red' : 'bold', countsLine(state)]],
   ];
-  const mistakes = state.mistakes.flatMap((text) => paragraph('red', text)).slice(0, MISTAKE_ROWS_MAX);
+  const errors = state.errors.flatMap((text) => paragraph('red', text)).slice(0, ERROR_ROWS_MAX);
   const tail = [
     ...lostLines(tally)
       .slice(-2)
       .map((line): Part[] => [['red', line]]),
     [],
-    ...mistakes,
+    ...errors,
     ...paragraph('cyan', state.notice),
     [],
     ...state.help.flatMap((line) => paragraph('plain', line)),

@@ -64,7 +64,7 @@ export class Terminal {
     for (const message of state.messages.slice(this.#printedMessages))
       this.print(messageLine(message, state.tally));
     this.#printedMessages = state.messages.length;
-    const lines = [...state.help, ...state.mistakes, ...lostLines(state.tally), countsLine(state)];
+    const lines = [...state.help, ...state.errors, ...lostLines(state.tally), countsLine(state)];
     for (const line of lines) if (!this.#printedLines.includes(line)) this.print(line);
     this.#printedLines = lines;
   }

@@ -5,7 +5,7 @@ import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { DocNode } from '@tocsin/settings';
 import type { ServerFeatures } from '../command.ts';
-import { checkText, type CheckDeps, type PlacedMistake } from '../configuration-check.ts';
+import { checkText, type CheckDeps, type PlacedError } from '../configuration-check.ts';
 import type { Finding } from './finding.ts';
 
 /** Sections that are valid but work differently than in Alertmanager, or need more than the file. */
@@ -27,10 +27,10 @@ export async function checkAlertmanager(
     document = readYaml(text);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return [{ kind: 'mistake', file, line: 0, key: '', message: error.message }];
+    return [{ kind: 'error', file, line: 0, key: '', message: error.message }];
   }
   return [
-    ...checked.mistakes.map(findingOf),
+    ...checked.errors.map(findingOf),
     ...sectionFindings(document, file),
     ...recorderFindings(checked.configuration, file),
     ...(checked.configuration?.warnings ?? []).map((message): Finding => ({
@@ -43,8 +43,8 @@ export async function checkAlertmanager(
   ];
 }
 
-const findingOf = ({ file, line, path, message }: PlacedMistake): Finding => ({
-  kind: 'mistake',
+const findingOf = ({ file, line, path, message }: PlacedError): Finding => ({
+  kind: 'error',
   file,
   line,
   key: path,

@@ -4,12 +4,12 @@ import { composeConfiguration, provisionedOrganisations, type ProvisioningFile }
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
 import { decodeProvisioningFile, EXPRESSION_SOURCE } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { settingsMistake, settingsWarnings } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
 import { loadRuleSet, RuleBook, schedulerDefaults } from '@tocsin/scheduler-service';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
 import type { CommandDeps, ServerFeatures } from '../command.ts';
-import { mistakesOf } from '../configuration-check.ts';
+import { errorsOf } from '../configuration-check.ts';
 import type { Finding, FindingKind } from './finding.ts';
 
 /** These keys do not exist in an Alertmanager configuration. Our own files of data sources have no `apiVersion`. */
@@ -54,7 +54,7 @@ export async function checkProvisioning(
   const queried = queriedUids(alerting, variables);
   if (queried.length > 0 && !files.some(hasDataSources))
     findings.push({
-      kind: 'mistake',
+      kind: 'error',
       file: folder,
       line: 0,
       key: '',
@@ -107,7 +107,7 @@ async function routingFindings(
       {
         readDocument: readYaml,
         readTemplates: () => Promise.resolve([]),
-        settingsMistake: (integration, settings) => settingsMistake(integration, settings, deps),
+        settingsError: (integration, settings) => settingsError(integration, settings, deps),
         settingsWarnings: settingsWarnings(deps),
       },
     );
@@ -122,7 +122,7 @@ async function routingFindings(
     ];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return mistakesOf(error, folder).map(({ file, line, message, path }) => ({ kind: 'mistake', file, line, key: path, message })); // prettier-ignore
+    return errorsOf(error, folder).map(({ file, line, message, path }) => ({ kind: 'error', file, line, key: path, message })); // prettier-ignore
   }
 }
 
@@ -160,7 +160,7 @@ function ruleFindings(
     ];
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return error.message.split('\n').map((line) => findingOf('mistake', line, folder));
+    return error.message.split('\n').map((line) => findingOf('error', line, folder));
   }
 }
 

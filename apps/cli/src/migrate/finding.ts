@@ -1,5 +1,5 @@
 /** What `tocsin migrate check` reports about one position in a file. */
-export type FindingKind = 'taken' | 'default' | 'needless' | 'differs' | 'unsupported' | 'broken' | 'mistake';
+export type FindingKind = 'taken' | 'default' | 'needless' | 'differs' | 'unsupported' | 'broken' | 'error';
 
 export interface Finding {
   readonly kind: FindingKind;
@@ -12,7 +12,7 @@ export interface Finding {
 }
 
 /** These have to be fixed before Tocsin can start. */
-export const isBlocking = ({ kind }: Finding): boolean => kind === 'mistake';
+export const isBlocking = ({ kind }: Finding): boolean => kind === 'error';
 /** Tocsin starts without these parts, and reports them as errors. */
 export const isBroken = ({ kind }: Finding): boolean => kind === 'broken';
 
@@ -23,5 +23,5 @@ export const LABELS: Readonly<Record<FindingKind, string>> = {
   differs: 'differs',
   unsupported: 'not supported',
   broken: 'BROKEN',
-  mistake: 'MISTAKE',
+  error: 'ERROR',
 };

@@ -41,10 +41,10 @@ export function sourceAt(url: string, { sources }: CommandDeps): LoadedSource {
   const text = JSON.stringify({
     datasources: [{ name: 'prometheus', type: 'prometheus', url, max_answer_bytes: ANSWER_BYTES_MAX }],
   });
-  const { dataSources, mistakes } = decodeDataSources(readYaml(text), sources.variables);
+  const { dataSources, errors } = decodeDataSources(readYaml(text), sources.variables);
   const [config] = dataSources;
-  if (config === undefined || mistakes.length > 0)
-    throw AppError.invalid(`${url}: ${mistakes[0]?.message ?? ''}`);
+  if (config === undefined || errors.length > 0)
+    throw AppError.invalid(`${url}: ${errors[0]?.message ?? ''}`);
   return { config, query: openDataSource(config, sources) };
 }
 

@@ -106,12 +106,12 @@ function readEntry(
     );
   const reading = schema.dialect === 'grafana' ? readContactPointSettings : readIntegration;
   const misspelt = misspeltKeys(entry);
-  const known = entry.mistakes.list.length;
+  const known = entry.errors.list.length;
   const read = reading(schema, given, global, context);
-  // Grafana ignores unknown keys, so they are mistakes only if settings are missing without them.
-  if (misspelt.length > 0 && entry.mistakes.list.length > known) {
-    entry.mistakes.list.splice(known);
-    for (const { at, message } of misspelt) entry.mistakes.add(at, entry.path, message);
+  // Grafana ignores unknown keys, so they are errors only if settings are missing without them.
+  if (misspelt.length > 0 && entry.errors.list.length > known) {
+    entry.errors.list.splice(known);
+    for (const { at, message } of misspelt) entry.errors.add(at, entry.path, message);
   } else
     context.warnings.push(...misspelt.map(({ at, message }) => `${placeOf(at)}${entry.path}: ${message}`));
   return {

@@ -4,7 +4,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import type { JsonValue } from '../configuration.ts';
 import {
   checkAtMostOne,
@@ -46,16 +46,16 @@ export const defaultHttpConfig: SettingMap = settingMap([
 /**
  * Reads a file that contains only one `http_config`, which tells a command-line tool how to reach a server. The
  * result contains the secrets. Relative file names start at `folder`. Throws AppError `invalid` with every
- * mistake.
+ * error.
  */
 export function loadHttpConfig(document: DocNode, folder: string): JsonValue {
-  const mistakes = new Mistakes();
-  const read = httpConfigJson(Field.root(document, mistakes), folder);
-  mistakes.throwIfAny();
+  const errors = new DocumentErrors();
+  const read = httpConfigJson(Field.root(document, errors), folder);
+  errors.throwIfAny();
   return read;
 }
 
-/** Like `loadHttpConfig`, for a part of another file, which collects the mistakes. */
+/** Like `loadHttpConfig`, for a part of another file, which collects the errors. */
 export const httpConfigJson = (field: Field, folder: string): JsonValue =>
   toJson(readHttpConfig(field, { mode: 'fallback', folder, warnings: [] }) ?? defaultHttpConfig);
 

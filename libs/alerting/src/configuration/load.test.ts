@@ -1,5 +1,5 @@
 import { AppError } from '@tocsin/kernel';
-import type { DocNode, Mistake } from '@tocsin/settings';
+import type { DocNode, DocumentError } from '@tocsin/settings';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Configuration, RouteNode } from '../configuration.ts';
@@ -27,13 +27,13 @@ function documentOf(value: Value): DocNode {
 const load = (value: Value, options: Partial<LoadOptions> = {}): Configuration =>
   loadConfiguration(documentOf(value), '', { mode: 'fallback', ...options });
 
-function mistakesOf(value: Value, options: Partial<LoadOptions> = {}): readonly string[] {
+function errorsOf(value: Value, options: Partial<LoadOptions> = {}): readonly string[] {
   try {
     load(value, options);
   } catch (thrown) {
     expect(thrown).toBeInstanceOf(AppError);
-    const mistakes = (thrown as AppError).facts['mistakes'] as readonly Mistake[];
-    return mistakes.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+    const errors = (thrown as AppError).facts['errors'] as readonly DocumentError[];
+    return errors.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
   }
   return [];
 }
@@ -99,9 +99,9 @@ describe('loadConfiguration', () => {
     expect(rest).toMatchObject({ inhibitRules: [], timeIntervals: [], templates: [], warnings: [] });
   });
 
-  it('reports all mistakes at once, each with the path of its field', () => {
+  it('reports all errors at once, each with the path of its field', () => {
     expect(
-      mistakesOf({
+      errorsOf({
         global: {
           resolve_timeout: 'soon',
           slack_api_url: 'x',
@@ -143,7 +143,7 @@ describe('loadConfiguration', () => {
     ]);
   });
 
-  it('reports mistakes in the order of the file, up to a limit', () => {
+  it('reports errors in the order of the file, up to a limit', () => {
     const scalar = (text: string, line: number, column: number): DocNode => ({
       kind: 'scalar',
       text,
@@ -237,7 +237,7 @@ describe('loadConfiguration', () => {
   });
 
   it('rejects an unknown list of integrations', () => {
-    expect(mistakesOf(withRoute({}, { receivers: [{ name: 'r', pigeon_configs: [] }] }))[0]).toContain(
+    expect(errorsOf(withRoute({}, { receivers: [{ name: 'r', pigeon_configs: [] }] }))[0]).toContain(
       'unknown field "pigeon_configs"',
     );
   });
@@ -419,7 +419,7 @@ describe('loadConfiguration', () => {
       'parse <secret>: invalid character " " in host name',
     ],
   ])('refuses %s', (_, http, message) => {
-    expect(mistakesOf(withHttp(http)).map((line) => line.replace(/^[^:]*: /, ''))).toContain(message);
+    expect(errorsOf(withHttp(http)).map((line) => line.replace(/^[^:]*: /, ''))).toContain(message);
   });
 
   it('never renders a secret, but renders the user and host of a proxy', () => {
@@ -456,8 +456,8 @@ describe('loadConfiguration', () => {
     expect(rendered).toContain('url: <secret>\n');
   });
 
-  it('never includes a secret in a mistake', () => {
-    const messages = mistakesOf(
+  it('never includes a secret in an error', () => {
+    const messages = errorsOf(
       withWebhook(
         { url: 'htp://u:S3CRET@a/', http_config: { proxy_url: 'http://u:S3CRET@ a' } },
         { global: { slack_api_url: 'http://u:S3CRET@ a/' } },
@@ -470,7 +470,7 @@ describe('loadConfiguration', () => {
   it('applies the dedup mode of a route to its children, and rejects unknown modes', () => {
     const { route } = load(withRoute({ dedup: 'claim', routes: [{}, { dedup: 'available' }] }));
     expect([route, ...route.routes].map(({ dedup }) => dedup)).toEqual(['claim', 'claim', 'available']);
-    expect(mistakesOf(withRoute({ dedup: 'maybe' }))).toEqual([
+    expect(errorsOf(withRoute({ dedup: 'maybe' }))).toEqual([
       'route.dedup: unknown dedup mode "maybe", expected available or claim',
     ]);
   });
@@ -482,7 +482,7 @@ describe('loadConfiguration', () => {
     expect(receivers[0]?.rateLimit).toEqual({ count: 30, perMs: 60_000 });
     expect(rendered).toContain('rate_limit: "30/1m"');
     for (const text of ['30', '0/1m', '30/0s', '1.5/1m', 'x/1m'])
-      expect(mistakesOf(withLimit(text))).toEqual([
+      expect(errorsOf(withLimit(text))).toEqual([
         `receivers[0].rate_limit: expected a number of notifications and a period, such as 30/1m, found "${text}"`,
       ]);
   });
@@ -514,8 +514,8 @@ describe('loadConfiguration', () => {
 
   it('checks label names by the rules of the matcher mode', () => {
     const config = withRoute({ group_by: ['my label'] }, { inhibit_rules: [{ equal: ['1'] }] });
-    expect(mistakesOf(config)).toEqual([]);
-    expect(mistakesOf(config, { mode: 'classic' })).toEqual([
+    expect(errorsOf(config)).toEqual([]);
+    expect(errorsOf(config, { mode: 'classic' })).toEqual([
       'route.group_by: invalid label name "my label" in group_by list',
       'inhibit_rules[0].equal: invalid label name "1" in equal list',
     ]);
@@ -524,8 +524,8 @@ describe('loadConfiguration', () => {
   it('accepts a Slack app token together with an API URL only when that is the app URL', () => {
     const global = (apiUrl: string): Value =>
       withRoute({}, { global: { slack_app_token: 't', slack_api_url: apiUrl } });
-    expect(mistakesOf(global('https://slack.com/api/chat.postMessage'))).toEqual([]);
-    expect(mistakesOf(global('https://hooks.slack.com/x'))).toEqual([
+    expect(errorsOf(global('https://slack.com/api/chat.postMessage'))).toEqual([]);
+    expect(errorsOf(global('https://hooks.slack.com/x'))).toEqual([
       'global: at most one of slack_app_token & slack_api_url must be configured',
     ]);
   });
@@ -537,18 +537,16 @@ describe('loadConfiguration', () => {
       route: { receiver: 'r' },
       receivers: [{ name: 'r', slack_configs: [{ channel: '#a', app_url: 'http://slack.test/' }] }],
     };
-    expect(mistakesOf(config)).toEqual([]);
+    expect(errorsOf(config)).toEqual([]);
   });
 
   it('rejects a pattern without a value, which would select the alerts without the label', () => {
     const empty = { match_re: { team: null } };
-    expect(mistakesOf(withRoute({ routes: [empty] }))).toEqual([
+    expect(errorsOf(withRoute({ routes: [empty] }))).toEqual([
       'route.routes[0].match_re.team: invalid regexp value for "team"',
     ]);
-    expect(mistakesOf(withRoute({}, { inhibit_rules: [{ source_match_re: { team: null } }] }))).toHaveLength(
-      1,
-    );
-    expect(mistakesOf(withRoute({ routes: [{ match_re: { team: '' } }] }))).toEqual([]);
+    expect(errorsOf(withRoute({}, { inhibit_rules: [{ source_match_re: { team: null } }] }))).toHaveLength(1);
+    expect(errorsOf(withRoute({ routes: [{ match_re: { team: '' } }] }))).toEqual([]);
   });
 
   it('rejects an empty URL instead of sending to the global one', () => {
@@ -557,7 +555,7 @@ describe('loadConfiguration', () => {
       route: { receiver: 'r' },
       receivers: [{ name: 'r', slack_configs: [{ channel: '#a', api_url: '' }] }],
     };
-    expect(mistakesOf(config)).toEqual([
+    expect(errorsOf(config)).toEqual([
       'receivers[0].slack_configs[0].api_url: unsupported scheme "" for URL',
     ]);
   });
@@ -598,8 +596,8 @@ describe('loadConfiguration', () => {
     }));
     fc.assert(
       fc.property(fc.dictionary(keys, tree, { maxKeys: 6 }), (top) => {
-        mistakesOf(top as Value);
-        mistakesOf({
+        errorsOf(top as Value);
+        errorsOf({
           route: { receiver: 'r' },
           receivers: [{ name: 'r' }],
           ...(top as { readonly [key: string]: Value }),
@@ -630,7 +628,7 @@ describe('fallbacks and canaries of receivers', () => {
   });
 
   it('reject unknown receivers, loops and messages that are too frequent', () => {
-    const mistakes = mistakesOf(
+    const errors = errorsOf(
       withReceivers(
         { name: 'a', fallback: 'b' },
         { name: 'b', fallback: 'a' },
@@ -638,7 +636,7 @@ describe('fallbacks and canaries of receivers', () => {
         { name: 'd', fallback: 'a' },
       ),
     );
-    expect(mistakes).toEqual([
+    expect(errors).toEqual([
       'receivers[2].canary: expected at least 1m, found 5s',
       'receivers[0]: fallback receivers form a loop: "a" -> "b" -> "a"',
       'receivers[1]: fallback receivers form a loop: "b" -> "a" -> "b"',
@@ -654,7 +652,7 @@ describe('watchdogs', () => {
     );
     expect(watchdogs).toMatchObject([{ forMs: 300_000, labels: new Map([['severity', 'page']]) }]);
     expect(rendered).toContain('  for: 5m\n  labels:\n    severity: page\n');
-    expect(mistakesOf(withRoute({}, { watchdogs: [{ for: '1m' }] }))).toEqual([
+    expect(errorsOf(withRoute({}, { watchdogs: [{ for: '1m' }] }))).toEqual([
       'watchdogs[0]: matchers are required; without them, any alert would satisfy the watchdog',
     ]);
   });

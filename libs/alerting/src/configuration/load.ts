@@ -2,8 +2,8 @@
  * @module alerting/configuration/load
  *
  * Turns a parsed file into the configuration that all other code uses. It reads every section, checks every
- * reference and reports all mistakes at once. The rules are in docs/spec/alertmanager.md 1. Where Alertmanager has
- * a text for a mistake, that text is used.
+ * reference and reports all errors at once. The rules are in docs/spec/alertmanager.md 1. Where Alertmanager has
+ * a text for an error, that text is used.
  *
  * Nothing is read from disk here. Templates and secret files are only named, and read where they are used.
  */
@@ -11,7 +11,7 @@ import { ruleRoute, type RuleSettings } from '../grafana/rule-routes.ts';
 import { reminderRoutes } from '../silence-reminders.ts';
 import { assert } from '@tocsin/kernel';
 import { goQuote, MAX_COMPILE_COST, sharePatternBudget, type MatcherMode } from '@tocsin/model';
-import { Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { encodeUtf8, md5 } from '@tocsin/wire';
 import type { Configuration } from '../configuration.ts';
 import { readEventRecorder } from './event-recorder.ts';
@@ -67,7 +67,7 @@ const KEYS = [
 
 /**
  * `rawText` is the source of `document` and is only needed for the hash. Throws AppError `invalid` with one line
- * per mistake, and the list of them in `facts.mistakes`.
+ * per error, and the list of them in `facts.errors`.
  */
 export function loadConfiguration(document: DocNode, rawText: string, options: LoadOptions): Configuration {
   const warnings = new Set<string>();
@@ -85,9 +85,9 @@ const WITHOUT_PATTERN =
   'Until then, a route with this pattern gets all alerts that its other matchers accept, and so do the routes after it. An inhibition rule with this pattern has no effect';
 
 function readConfiguration(document: DocNode, rawText: string, options: LoadOptions): Configuration {
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const environment = options.environment ?? ((): string => SECRET_TOKEN);
-  const root = Field.root(withVariables(document, environment, mistakes), mistakes);
+  const root = Field.root(withVariables(document, environment, errors), errors);
   if (root.isNull) root.fail('no route provided in config');
   const fields = setField(root)?.object(KEYS) ?? {};
   const context: ReadingContext = { mode: options.mode, folder: options.folder ?? '', warnings: [] };
@@ -108,8 +108,8 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
   const eventRecorder = readEventRecorder(fields.event_recorder, context);
   const watchdogs = (setField(fields.watchdogs)?.items() ?? []).map((each) => readWatchdog(each, context));
   if (route !== undefined) checkReferences(route, receiverNames, intervalNames);
-  mistakes.throwIfAny();
-  assert(route !== undefined, 'a missing route is a mistake');
+  errors.throwIfAny();
+  assert(route !== undefined, 'a missing route is an error');
 
   const tree = resolveRoutes(route);
   const all = receivers.map(({ receiver }) => receiver);

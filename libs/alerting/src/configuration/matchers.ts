@@ -67,7 +67,7 @@ type MapEntry = readonly [name: string, value: { readonly field: Field; readonly
 function readMap(field: Field | undefined): readonly MapEntry[] {
   return (setField(field)?.entries() ?? []).flatMap(([name, value, at]) => {
     if (!isClassicLabelName(name)) {
-      value.mistakes.add(at, value.path, `invalid label name ${goQuote(name)}`);
+      value.errors.add(at, value.path, `invalid label name ${goQuote(name)}`);
       return [];
     }
     const text = value.string();

@@ -1,5 +1,5 @@
 /**
- * Functions that read the values of every section. As in Alertmanager, null always means "not set". A mistake
+ * Functions that read the values of every section. As in Alertmanager, null always means "not set". An error
  * never stops the reading, so that all of them are reported at once.
  */
 import type { MatcherMode } from '@tocsin/model';

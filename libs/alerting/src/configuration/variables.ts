@@ -8,7 +8,7 @@
  * Alertmanager must keep its meaning. Contact points of Grafana are not changed either: provisioning files have
  * their own syntax, and people who edit contact points through the API must not be able to read our environment.
  */
-import { isNull, type DocEntry, type DocNode, type Mistakes } from '@tocsin/settings';
+import { isNull, type DocEntry, type DocNode, type DocumentErrors } from '@tocsin/settings';
 import {
   integrationSchemas,
   isTextRow,
@@ -20,8 +20,8 @@ import { SECRET_TOKEN } from './setting.ts';
 
 export type Environment = (name: string) => string | undefined;
 
-/** A variable that is not set is reported as a mistake at its position. */
-export function withVariables(document: DocNode, environment: Environment, mistakes: Mistakes): DocNode {
+/** A variable that is not set is reported as an error at its position. */
+export function withVariables(document: DocNode, environment: Environment, errors: DocumentErrors): DocNode {
   const expanded = (node: DocNode): DocNode => {
     if (node.kind !== 'scalar') return mapChildren(node, ({ value }) => expanded(value), expanded);
     if (!node.text.includes('${')) return node;
@@ -29,7 +29,7 @@ export function withVariables(document: DocNode, environment: Environment, mista
       if (dollar !== '') return all.slice(1);
       const value = environment(name);
       if (value === undefined)
-        mistakes.add(
+        errors.add(
           node,
           '',
           `the environment variable ${name} is not set; write $\${${name}} for the literal text`,

@@ -5,7 +5,15 @@
  * are parts of one Alertmanager configuration. These functions read such a part from the document of a
  * configuration, or return a document in which it is replaced. They do not check the result; the loader does.
  */
-import { documentOf, Field, isNull, jsonOf, Mistakes, type DocNode, type JsonValue } from '@tocsin/settings';
+import {
+  documentOf,
+  Field,
+  isNull,
+  jsonOf,
+  DocumentErrors,
+  type DocNode,
+  type JsonValue,
+} from '@tocsin/settings';
 import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import type { ContactPoint, ContactPointSettings } from './edited-contact-points.ts';
@@ -44,9 +52,9 @@ export const policyTreeIn = (document: DocNode): Fields =>
 
 /** `policy` is in the format of Grafana. Throws AppError `invalid` for invalid `object_matchers`. */
 export function withPolicyTree(document: DocNode, policy: DocNode): DocNode {
-  const mistakes = new Mistakes();
-  const route = readPolicy(Field.root(withoutUnset(policy), mistakes));
-  mistakes.throwIfAny();
+  const errors = new DocumentErrors();
+  const route = readPolicy(Field.root(withoutUnset(policy), errors));
+  errors.throwIfAny();
   return withEntries(document, [['route', route]]);
 }
 
@@ -188,7 +196,7 @@ function asTexts(node: DocNode): JsonValue {
       .filter(({ value }) => !isNull(value))
       .map(({ key, value }) => [
         key,
-        key === 'continue' ? Field.root(value, new Mistakes()).boolean() === true : asTexts(value),
+        key === 'continue' ? Field.root(value, new DocumentErrors()).boolean() === true : asTexts(value),
       ]),
   );
 }

@@ -275,7 +275,7 @@ inhibit_rules: [{source_matchers: [a=b], target_matchers: [c=d]}]`;
     );
   });
 
-  it('are rejected with file, line and field of each mistake', async () => {
+  it('are rejected with file, line and field of each error', async () => {
     const bad = `policies:
 - receiver: on-call
   routes:

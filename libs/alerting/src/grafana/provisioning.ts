@@ -6,7 +6,7 @@
  * routing. Parts of the configuration are replaced only by parts with the same name.
  *
  * Invariants
- *  - Every part keeps its position in its file, so that mistakes are reported where they were made.
+ *  - Every part keeps its position in its file, so that errors are reported where they were made.
  *  - One broken contact point affects only itself. `usable-parts.ts` removes it before the configuration is loaded.
  *  - Everything that is ignored is reported.
  */
@@ -14,7 +14,7 @@ import { fieldAt, interpolated, orgIdOf, ROUTE_LABELS } from '@tocsin/evaluation
 import { AppError } from '@tocsin/kernel';
 import { createMatcher, goQuote } from '@tocsin/model';
 import type { MatchType } from '@tocsin/model';
-import { Field, inFile, Mistakes } from '@tocsin/settings';
+import { Field, inFile, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, Position, VariableLookup } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
@@ -34,7 +34,7 @@ export interface ComposedConfiguration {
   readonly document: DocNode;
   readonly templates: readonly { readonly name: string; readonly text: string }[];
   readonly warnings: readonly string[];
-  /** Parts that were left out because of a mistake. */
+  /** Parts that were left out because of an error. */
   readonly problems: readonly string[];
   /** Absent if there are no provisioning files. */
   readonly provisioned?: Provisioned;
@@ -77,26 +77,26 @@ export function provisionedOrganisations(
   return found;
 }
 
-/** Throws AppError `invalid` with one line per mistake, which names the file. */
+/** Throws AppError `invalid` with one line per error, which names the file. */
 export function composeConfiguration(
   files: readonly ProvisioningFile[],
   { base, orgId, variables }: ComposeOptions,
 ): ComposedConfiguration {
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const warnings: string[] = [];
   const problems: string[] = [];
-  // Parts of other organisations are skipped before variables are replaced, so that their mistakes have no effect
+  // Parts of other organisations are skipped before variables are replaced, so that their errors have no effect
   // here.
   const raw = (section: string): readonly Field[] =>
     files
       .flatMap(({ document, file }) => {
         const node = entryOf(document, section);
-        return node === undefined ? [] : (new Field(inFile(node, file), section, mistakes).items() ?? []);
+        return node === undefined ? [] : (new Field(inFile(node, file), section, errors).items() ?? []);
       })
       .filter(({ node }) => organisationOf(node, variables) === orgId);
   const objects = (section: string): readonly Field[] =>
     raw(section).map(
-      ({ node, path }) => new Field(interpolated(node, section, variables, mistakes), path, mistakes),
+      ({ node, path }) => new Field(interpolated(node, section, variables, errors), path, errors),
     );
   const written = base === undefined ? undefined : inFile(base.document, base.file);
   const incomplete = new Set<string>();
@@ -118,7 +118,7 @@ export function composeConfiguration(
       ),
     );
   const templates = objects('templates').map(readTemplate);
-  mistakes.throwIfAny();
+  errors.throwIfAny();
 
   const groups = files.flatMap(({ document }) => itemsOf(entryOf(document, 'groups')));
   const own = groups.filter((group) => organisationOf(group, variables) === orgId);
@@ -143,7 +143,7 @@ export function composeConfiguration(
 }
 
 const organisationOf = (node: DocNode, variables: VariableLookup): number =>
-  orgIdOf(Field.root(node, new Mistakes()), variables);
+  orgIdOf(Field.root(node, new DocumentErrors()), variables);
 
 /** The default policy of a new Grafana. */
 function newPolicy(files: readonly ProvisioningFile[], written: DocNode | undefined): DocNode {
@@ -165,10 +165,10 @@ function readContactPoints(
 ): readonly DocNode[] {
   const points = new Map<string, { readonly at: Position; readonly integrations: DocNode[] }>();
   const expanded = (node: DocNode): DocNode | undefined => {
-    const mistakes = new Mistakes();
-    const result = interpolated(node, 'contactPoints', variables, mistakes);
-    problems.push(...mistakes.list.map((mistake) => warningAt(mistake, mistake.message)));
-    return mistakes.list.length === 0 ? result : undefined;
+    const errors = new DocumentErrors();
+    const result = interpolated(node, 'contactPoints', variables, errors);
+    problems.push(...errors.list.map((error) => warningAt(error, error.message)));
+    return errors.list.length === 0 ? result : undefined;
   };
   for (const { node } of fields) {
     const name = textOf(expanded(entryOf(node, 'name') ?? node)).trim();

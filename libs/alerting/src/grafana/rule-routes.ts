@@ -18,7 +18,7 @@ export interface RuleSettings {
   readonly settings: NotificationSettings;
 }
 
-/** `groups` come from provisioning files. Mistakes in rules are not reported here, but by the scheduler. */
+/** `groups` come from provisioning files. Errors in rules are not reported here, but by the scheduler. */
 export function ruleSettingsIn(
   groups: readonly DocNode[],
   variables: VariableLookup,

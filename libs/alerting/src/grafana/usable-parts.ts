@@ -8,7 +8,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import type { DocNode, Mistake, Position } from '@tocsin/settings';
+import type { DocNode, DocumentError, Position } from '@tocsin/settings';
 import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, withEntries } from './nodes.ts';
 import { DEFAULT_CONTACT_POINT, replaceByName, type ComposedConfiguration } from './provisioning.ts';
@@ -40,9 +40,9 @@ export async function loadUsableParts<T>(
     try {
       return await load({ ...composed, document: usable, problems, warnings });
     } catch (thrown) {
-      const mistakes = thrown instanceof AppError ? thrown.facts['mistakes'] : undefined;
-      const rest: DocNode | undefined = Array.isArray(mistakes)
-        ? withoutBrokenParts(document, mistakes as readonly Mistake[], lastValid, broken)
+      const errors = thrown instanceof AppError ? thrown.facts['errors'] : undefined;
+      const rest: DocNode | undefined = Array.isArray(errors)
+        ? withoutBrokenParts(document, errors as readonly DocumentError[], lastValid, broken)
         : undefined;
       if (rest === undefined) throw thrown;
       document = rest;
@@ -65,30 +65,30 @@ interface Part {
 }
 
 /**
- * Returns the document without the integrations and mute timings that have mistakes, and adds these to `problems`.
+ * Returns the document without the integrations and mute timings that have errors, and adds these to `problems`.
  * Contact points in `lastValid` are replaced instead, and removed from this map, because they are tried only once.
- * Returns undefined if all mistakes are in other parts.
+ * Returns undefined if all errors are in other parts.
  */
 function withoutBrokenParts(
   document: DocNode,
-  mistakes: readonly Mistake[],
+  errors: readonly DocumentError[],
   lastValid: Map<string, DocNode>,
   problems: string[],
 ): DocNode | undefined {
   const parts = removableParts(document);
   const broken = new Set<DocNode>();
   const found: string[] = [];
-  for (const mistake of mistakes) {
-    const part = parts.find(({ node, path }) => mistake.path.startsWith(path) || isAt(node, mistake));
+  for (const error of errors) {
+    const part = parts.find(({ node, path }) => error.path.startsWith(path) || isAt(node, error));
     if (part === undefined) continue;
     broken.add(part.node);
-    const inner = mistake.path.slice(part.path.length).replace(/^\./, '');
-    const message = mistake.message.replace(/^receiver ".*": \w+\[\d+\]: /, '');
+    const inner = error.path.slice(part.path.length).replace(/^\./, '');
+    const message = error.message.replace(/^receiver ".*": \w+\[\d+\]: /, '');
     const { kind, name } = part;
     const isKept = kind === 'contact point' && lastValid.has(name);
     found.push(
       problemAt(
-        mistake,
+        error,
         `${kind} ${goQuote(name)}: ${inner === '' ? '' : `${inner}: `}${message}; ${isKept ? 'its last valid version stays in use' : 'ignoring this part'}`,
       ),
     );

@@ -10,7 +10,7 @@ import {
   Field,
   formatDuration,
   type JsonValue,
-  Mistakes,
+  DocumentErrors,
   numberIn,
   parseDuration,
   parseGoDurationMs,
@@ -126,15 +126,15 @@ export function readContactPointSettings(
   };
 }
 
-/** Reads settings that are already JSON. Throws AppError `invalid` with every mistake. */
+/** Reads settings that are already JSON. Throws AppError `invalid` with every error. */
 export function readIntegrationJson(schema: IntegrationSchema, settings: JsonValue): ReadIntegration {
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const context: ReadingContext = { mode: 'fallback', folder: '', warnings: [] };
-  const field = Field.root(documentOf(settings), mistakes);
+  const field = Field.root(documentOf(settings), errors);
   const reading = schema.dialect === 'grafana' ? readContactPointSettings : readIntegration;
   const read = reading(schema, field, readGlobal(undefined, context), context);
-  if (mistakes.list.length === 0) return read;
-  const messages = mistakes.list.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
+  if (errors.list.length === 0) return read;
+  const messages = errors.list.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`));
   throw AppError.invalid(messages.join('; '));
 }
 
@@ -208,10 +208,10 @@ function readObject(rows: SettingRows, field: Field | undefined, reading: Readin
 
 function longForm({ shorthand }: ObjectRow, field: Field | undefined): Field | undefined {
   if (shorthand === undefined || field?.node.kind !== 'scalar' || field.isNull) return field;
-  const { node, path, mistakes } = field;
+  const { node, path, errors } = field;
   const { line, column } = node;
   const entries = [{ key: shorthand, value: node, line, column }];
-  return new Field({ kind: 'map', entries, line, column }, path, mistakes);
+  return new Field({ kind: 'map', entries, line, column }, path, errors);
 }
 
 function readValues(row: ValuesRow, field: Field | undefined): Setting | undefined {

@@ -179,7 +179,7 @@ export interface IntegrationSchema<S extends SettingRows = SettingRows> {
   readonly settings: S;
   /** Whether a missing setting gets the global value, which is the default. `written` contains the names set here. */
   readonly inherits?: (name: string, written: ReadonlySet<string>) => boolean;
-  /** Checks rules that involve several settings, and reports mistakes to `owner`. */
+  /** Checks rules that involve several settings, and reports errors to `owner`. */
   readonly check?: (settings: ReadonlyMap<string, Setting>, owner: Field) => void;
 }
 

@@ -5,7 +5,7 @@
  * They have a file of their own, because Alertmanager refuses a configuration with a section that it does not know.
  */
 import { LabelSet, readRelabelRules, relabel, type RelabelRule } from '@tocsin/model';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import type { PostedAlert } from './alert-store.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 
@@ -23,10 +23,10 @@ export class AlertRelabelling {
   async load(): Promise<void> {
     const text = await this.#parts.readRelabelConfig?.();
     if (text === undefined) return;
-    const mistakes = new Mistakes();
-    const root = Field.root(this.#parts.readDocument(text), mistakes).object(['alert_relabel_configs']);
+    const errors = new DocumentErrors();
+    const root = Field.root(this.#parts.readDocument(text), errors).object(['alert_relabel_configs']);
     const rules = readRelabelRules(root?.alert_relabel_configs);
-    mistakes.throwIfAny();
+    errors.throwIfAny();
     this.#rules = rules;
   }
 

@@ -3,14 +3,14 @@ import { msOf, type Alert, type Instant } from '@tocsin/model';
 import type { KnownText } from './alert-texts.ts';
 import type { HeldCopy } from '../replication/alert-copy.ts';
 import { markOf } from '../replication/checksums.ts';
-import type { AlertRouting } from '../groups/group.ts';
+import type { AlertReceivers } from '../groups/group.ts';
 import type { Pool } from '../memory/alert-memory.ts';
 
 /** An alert in memory. `alert` is replaced when it is sent again. */
 export interface HeldAlert {
   readonly alert: Alert;
   /** Cached by listings. Valid only for the dispatcher that created it. */
-  routing: AlertRouting | undefined;
+  receivers: AlertReceivers | undefined;
 }
 
 export class Held implements HeldAlert, HeldCopy {
@@ -34,7 +34,7 @@ export class Held implements HeldAlert, HeldCopy {
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;
-  routing: AlertRouting | undefined = undefined;
+  receivers: AlertReceivers | undefined = undefined;
   /** The memory that is charged for the alert, and where. */
   bytes: number;
   readonly pool: Pool;

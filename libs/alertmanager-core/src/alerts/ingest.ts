@@ -1,6 +1,11 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
 import { namedPolicies } from '@tocsin/alerting';
-import { AlertmanagerMethods, type AlertBatch, type AlertBatchAck, type WireAlert } from '@tocsin/contracts';
+import {
+  AlertmanagerMethods,
+  type AlertBatch,
+  type AlertBatchReceipt,
+  type WireAlert,
+} from '@tocsin/contracts';
 import {
   AppError,
   bidi,
@@ -65,7 +70,7 @@ export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
   ];
 }
 
-function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchAck {
+function takeBatch(deps: Deps, batch: AlertBatch): AlertBatchReceipt {
   if (batch.alerts.length > alertsPerBatchMax) {
     throw new AppError(
       'limit',

@@ -8,7 +8,7 @@
  * The limits are checked on the document, before anything is built from it. They do not apply to files, or to a
  * configuration that is already stored: an upgrade must not refuse what has worked before.
  */
-import { Mistakes, type DocNode } from '@tocsin/settings';
+import { DocumentErrors, type DocNode } from '@tocsin/settings';
 import type { TemplateFile } from './written-configuration.ts';
 
 /** Applies to routes, receivers, integrations and inhibition rules, each. */
@@ -27,7 +27,7 @@ const ROUTES_SIZE_MAX = 4_000_000;
 const INTEGRATIONS_SIZE_MAX = 16_000_000;
 const SIZE_PER_NODE = 16;
 
-/** Throws AppError `invalid` like `Mistakes`, for the first limit that is exceeded. Other mistakes are ignored. */
+/** Throws AppError `invalid` like `DocumentErrors`, for the first limit that is exceeded. Other errors are ignored. */
 export function checkApiLimits(document: DocNode, templates: readonly TemplateFile[]): void {
   checkRoutes(document);
   checkReceivers(document, templates);
@@ -175,13 +175,13 @@ function requiredLabelOf(route: DocNode): readonly [label: string, value: string
 
 function limit(at: DocNode, what: string, found: number, max: number): void {
   if (found <= max) return;
-  const mistakes = new Mistakes();
-  mistakes.add(
+  const errors = new DocumentErrors();
+  errors.add(
     at,
     '',
     `expected at most ${max} ${what}, found ${found} up to here; only a configuration file can have more`,
   );
-  mistakes.throwIfAny();
+  errors.throwIfAny();
 }
 
 const entriesOf = (node: DocNode): Extract<DocNode, { kind: 'map' }>['entries'] =>

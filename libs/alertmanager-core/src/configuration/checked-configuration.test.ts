@@ -2,19 +2,19 @@ import { describe, expect, it } from 'vitest';
 import { composeConfiguration } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
-import type { Mistake } from '@tocsin/settings';
+import type { DocumentError } from '@tocsin/settings';
 import { checkedConfiguration, withRunning } from './checked-configuration.ts';
 import type { TemplateFile, WrittenConfiguration } from './written-configuration.ts';
 
 interface Given {
   readonly files?: readonly TemplateFile[];
-  readonly mistake?: string;
+  readonly error?: string;
   readonly warnings?: readonly string[];
 }
 
 const check = (
   text: WrittenConfiguration,
-  { files = [], mistake, warnings = [] }: Given = {},
+  { files = [], error, warnings = [] }: Given = {},
 ): ReturnType<typeof checkedConfiguration> =>
   checkedConfiguration(
     text,
@@ -22,15 +22,15 @@ const check = (
     {
       readDocument: readYaml,
       readTemplates: () => Promise.resolve(files),
-      settingsMistake: () => mistake,
+      settingsError: () => error,
       settingsWarnings: () => Promise.resolve(warnings),
     },
   );
 
-async function mistakesOf(text: string, given: Given = {}): Promise<readonly string[]> {
+async function errorsOf(text: string, given: Given = {}): Promise<readonly string[]> {
   const thrown = await check(text, given).catch((error: unknown) => error);
   if (!(thrown instanceof AppError)) throw new Error('nothing was refused');
-  return (thrown.facts['mistakes'] as readonly Mistake[]).map(
+  return (thrown.facts['errors'] as readonly DocumentError[]).map(
     ({ file, line, column, message }) => `${file ?? ''}:${line}:${column}: ${message}`,
   );
 }
@@ -54,7 +54,7 @@ describe('checking a configuration', () => {
   it('refuses an invalid template with its file and line, even if nothing uses it', async () => {
     const files = [where, { name: 'dir/bad.tmpl', text: 'a\n{{ define "b" }{{ end }}' }];
     for (const text of [GOOD, GOOD.replace(/\{\{.*\}\}/, '')]) {
-      expect(await mistakesOf(text, { files })).toEqual([
+      expect(await errorsOf(text, { files })).toEqual([
         expect.stringMatching(/^dir\/bad\.tmpl:2:\d+: template: dir\/bad\.tmpl:2: unexpected "}"/),
       ]);
     }
@@ -70,7 +70,7 @@ receivers:
   - {type: oncall, settings: {url: 'http://h', message: '{{ template "g" }}'}}
 `;
     expect((await check(contactPoint, { files })).receivers[0]?.integrations).toHaveLength(2);
-    expect((await check(contactPoint, { files, mistake: 'wrong' })).warnings).toEqual([
+    expect((await check(contactPoint, { files, error: 'wrong' })).warnings).toEqual([
       expect.stringMatching(/^line 5, column 5: .*grafana_managed_receiver_configs\[0\]: wrong/),
       expect.stringMatching(/^line 6, column 5: .*grafana_managed_receiver_configs\[1\]: wrong/),
     ]);
@@ -111,7 +111,7 @@ receivers:
       const variables = { env: () => undefined, file: () => '' };
       return composeConfiguration(files, { orgId: 1, base: undefined, variables });
     };
-    const refused = await check(composed('http://old', '5'), { mistake: 'message: unclosed action' });
+    const refused = await check(composed('http://old', '5'), { error: 'message: unclosed action' });
     expect(refused.receivers.map(({ name }) => name)).toEqual(['grafana-default-email']);
     expect(refused.problems[0]).toMatch(/^all.json:1: contact point "a": message: unclosed action; ignoring/);
     const running = await check(composed('http://old', '5'));
@@ -149,16 +149,16 @@ receivers:
     ]);
   });
 
-  it('reports mistakes of the configuration and its templates together', async () => {
+  it('reports errors of the configuration and its templates together', async () => {
     const files = [{ name: 'bad.tmpl', text: '{{ nope }}' }];
-    expect(await mistakesOf(GOOD.replace('receiver: team', 'receiver: other'), { files })).toEqual([
+    expect(await errorsOf(GOOD.replace('receiver: team', 'receiver: other'), { files })).toEqual([
       ':1:8: undefined receiver "other" used in route',
       expect.stringContaining('bad.tmpl:1:'),
     ]);
   });
 
   it('loads settings that a receivers replica would refuse, as Alertmanager does, with a warning', async () => {
-    const { warnings } = await check(GOOD, { files: [where], mistake: 'url: not good' });
+    const { warnings } = await check(GOOD, { files: [where], error: 'url: not good' });
     expect(warnings).toEqual([
       'line 6, column 5: receiver "team": webhook_configs[0]: url: not good; its notifications fail until this is corrected',
     ]);

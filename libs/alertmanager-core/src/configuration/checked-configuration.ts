@@ -2,9 +2,9 @@
  * @module alertmanager-core/configuration/checked-configuration
  *
  * Turns the text of a configuration file into a configuration that can run. The server uses this at the start
- * and at reloads, and `tocsin check-config` uses it to report the same errors. Mistakes that would only show
+ * and at reloads, and `tocsin check-config` uses it to report the same errors. Errors that would only show
  * when a notification fails are found here: in the file, in templates, and in settings that a receivers
- * replica would refuse. All mistakes are reported at once.
+ * replica would refuse. All errors are reported at once.
  */
 import {
   CONTACT_POINT_KEY,
@@ -19,15 +19,15 @@ import {
 } from '@tocsin/alerting';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { Mistakes, type DocNode, type Mistake, type Position } from '@tocsin/settings';
+import { DocumentErrors, type DocNode, type DocumentError, type Position } from '@tocsin/settings';
 import { DEFAULT_TEMPLATE_SET, type TemplateSet } from '@tocsin/templating';
 import { checkApiLimits } from './api-limits.ts';
 import { unsupportedSettings, type FeatureSetting } from './feature-settings.ts';
 import {
-  integrationMistakes,
+  integrationErrors,
   integrationWarnings,
   withTemplates,
-  type IntegrationMistake,
+  type IntegrationError,
 } from './integration-settings.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import { unreadableFiles } from './secret-files.ts';
@@ -35,7 +35,7 @@ import { writtenText, type TemplateFile, type WrittenConfiguration } from './wri
 
 export interface ConfigurationSeams extends Pick<
   AlertmanagerParts,
-  'readDocument' | 'readTemplates' | 'settingsMistake' | 'settingsWarnings'
+  'readDocument' | 'readTemplates' | 'settingsError' | 'settingsWarnings'
 > {
   /** Set for a text that comes from a request. It has to keep the limits of `checkApiLimits`. */
   readonly isFromApi?: boolean;
@@ -52,15 +52,15 @@ export interface CheckedConfiguration extends Configuration {
   readonly templateSet: TemplateSet;
   /** The files that define the templates. */
   readonly templateFiles: readonly TemplateFile[];
-  /** Parts of provisioning files that were left out, or replaced, because of a mistake. */
+  /** Parts of provisioning files that were left out, or replaced, because of an error. */
   readonly problems: readonly string[];
   /** The document from which it was loaded, if there are provisioning files. */
   readonly provisioned?: DocNode;
 }
 
 /**
- * Rejects with AppError `invalid`, with one line for each mistake in the message, and the list (`Mistake`) in
- * `facts.mistakes`. Less serious problems are in `warnings`.
+ * Rejects with AppError `invalid`, with one line for each error in the message, and the list (`DocumentError`) in
+ * `facts.errors`. Less serious problems are in `warnings`.
  *
  * A broken contact point or template of a provisioning file only causes an entry in `problems`.
  */
@@ -91,24 +91,26 @@ async function check(
   const composed = typeof written === 'string' ? undefined : written;
   const document = composed?.document ?? seams.readDocument(text, { areMergesInOrder: true });
   if (seams.isFromApi === true)
-    checkApiLimits(document, await templatesOf(writtenGlobs(document), document, seams, new Mistakes()));
-  const mistakes = new Mistakes();
+    checkApiLimits(
+      document,
+      await templatesOf(writtenGlobs(document), document, seams, new DocumentErrors()),
+    );
+  const errors = new DocumentErrors();
   const rules = composed?.provisioned?.rules ?? [];
-  const loaded = load(document, text, { ...options, rules }, mistakes);
+  const loaded = load(document, text, { ...options, rules }, errors);
   const globs = loaded?.templates ?? writtenGlobs(document);
-  const named = await templatesOf(globs, document, seams, mistakes);
-  const own = parseTemplates(DEFAULT_TEMPLATE_SET, named, mistakes);
-  const brokenTemplates = new Mistakes();
+  const named = await templatesOf(globs, document, seams, errors);
+  const own = parseTemplates(DEFAULT_TEMPLATE_SET, named, errors);
+  const brokenTemplates = new DocumentErrors();
   const { parsed, set } = parseTemplates(own.set, composed?.templates ?? [], brokenTemplates);
   const configuration = loaded && withTemplates(loaded, [...own.parsed, ...parsed]);
-  const refused =
-    configuration === undefined ? [] : integrationMistakes(configuration, seams.settingsMistake);
-  const placeOf = ({ place, receiverIndex }: IntegrationMistake): Position =>
+  const refused = configuration === undefined ? [] : integrationErrors(configuration, seams.settingsError);
+  const placeOf = ({ place, receiverIndex }: IntegrationError): Position =>
     positionOf(document, ['receivers', receiverIndex, ...place]);
-  if (configuration !== undefined) checkRecorder(configuration, document, seams, mistakes);
+  if (configuration !== undefined) checkRecorder(configuration, document, seams, errors);
   if (configuration !== undefined && seams.featureSettings !== undefined)
     for (const path of unsupportedSettings(configuration, seams.featureSettings))
-      mistakes.add(
+      errors.add(
         positionOf(document, path),
         String(path.at(-1)),
         'this build lacks the feature; remove the setting',
@@ -117,8 +119,8 @@ async function check(
   if (composed?.provisioned !== undefined)
     for (const each of refused)
       if (each.place[0] === CONTACT_POINT_KEY && placeOf(each).file !== undefined)
-        mistakes.add(placeOf(each), '', each.message);
-  mistakes.throwIfAny();
+        errors.add(placeOf(each), '', each.message);
+  errors.throwIfAny();
   if (configuration === undefined) throw AppError.invalid('the configuration could not be read');
   // Alertmanager also starts without the file, and it may be created later.
   const unreadable = seams.readSecret && (await unreadableFiles(configuration.receivers, seams.readSecret));
@@ -168,24 +170,24 @@ async function integrationProblems(
   });
 }
 
-/** Returns undefined if there were mistakes. */
+/** Returns undefined if there were errors. */
 function load(
   document: DocNode,
   text: string,
   options: LoadOptions,
-  mistakes: Mistakes,
+  errors: DocumentErrors,
 ): Configuration | undefined {
   try {
     return loadConfiguration(document, text, options);
   } catch (thrown) {
-    const listed = thrown instanceof AppError ? thrown.facts['mistakes'] : undefined;
+    const listed = thrown instanceof AppError ? thrown.facts['errors'] : undefined;
     if (!Array.isArray(listed)) throw thrown;
-    for (const each of listed as readonly Mistake[]) mistakes.add(each, each.path, each.message);
+    for (const each of listed as readonly DocumentError[]) errors.add(each, each.path, each.message);
     return undefined;
   }
 }
 
-/** Reads `templates:` from a configuration that has mistakes elsewhere. */
+/** Reads `templates:` from a configuration that has errors elsewhere. */
 function writtenGlobs(document: DocNode): readonly string[] {
   const list = nodeAt(document, ['templates']);
   if (list?.kind !== 'list') return [];
@@ -196,14 +198,14 @@ async function templatesOf(
   globs: readonly string[],
   document: DocNode,
   seams: ConfigurationSeams,
-  mistakes: Mistakes,
+  errors: DocumentErrors,
 ): Promise<readonly TemplateFile[]> {
   if (globs.length === 0) return [];
   try {
     return await seams.readTemplates(globs);
   } catch (thrown) {
     if (!(thrown instanceof AppError)) throw thrown;
-    mistakes.add(positionOf(document, ['templates']), 'templates', thrown.message);
+    errors.add(positionOf(document, ['templates']), 'templates', thrown.message);
     return [];
   }
 }
@@ -211,14 +213,14 @@ async function templatesOf(
 interface ParsedTemplates {
   /** The known templates and those from files. */
   readonly set: TemplateSet;
-  /** Files without mistakes, in their original order. */
+  /** Files without errors, in their original order. */
   readonly parsed: readonly TemplateFile[];
 }
 
 function parseTemplates(
   known: TemplateSet,
   files: readonly TemplateFile[],
-  mistakes: Mistakes,
+  errors: DocumentErrors,
 ): ParsedTemplates {
   let set = known;
   const parsed: TemplateFile[] = [];
@@ -231,7 +233,7 @@ function parseTemplates(
       const { line, column } = thrown.facts;
       // Template columns start at 0, document columns at 1.
       const at = { line: Number(line ?? 1), column: Number(column ?? 0) + 1 };
-      mistakes.add(at, '', thrown.message, file.name);
+      errors.add(at, '', thrown.message, file.name);
     }
   }
   return { set, parsed };
@@ -241,18 +243,18 @@ function checkRecorder(
   { eventRecorder }: Configuration,
   document: DocNode,
   { checkEventRecorder }: ConfigurationSeams,
-  mistakes: Mistakes,
+  errors: DocumentErrors,
 ): void {
   try {
     checkEventRecorder?.(eventRecorder);
   } catch (thrown) {
     if (!(thrown instanceof AppError)) throw thrown;
-    mistakes.add(positionOf(document, ['event_recorder']), '', thrown.message);
+    errors.add(positionOf(document, ['event_recorder']), '', thrown.message);
   }
 }
 
 /**
- * These are warnings, not mistakes, because Alertmanager ignores such labels, and a configuration that works
+ * These are warnings, not errors, because Alertmanager ignores such labels, and a configuration that works
  * there must work here.
  */
 function routeLabelWarnings(

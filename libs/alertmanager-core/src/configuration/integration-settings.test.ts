@@ -1,7 +1,7 @@
 import type { Configuration, JsonValue } from '@tocsin/alerting';
 import { LabelSet } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
-import { integrationMistakes, settingsOf, withTemplates } from './integration-settings.ts';
+import { integrationErrors, settingsOf, withTemplates } from './integration-settings.ts';
 
 const configurationOf = (...settings: readonly JsonValue[]): Configuration => ({
   resolveTimeoutMs: 300_000,
@@ -58,17 +58,17 @@ describe('settings of an integration', () => {
     expect(rendering?.settings).toEqual({ url: 'http://h/{{ template "x" }}', templates });
   });
 
-  it('are all checked when the configuration is loaded, and mistakes are reported with their position', () => {
+  it('are all checked when the configuration is loaded, and errors are reported with their position', () => {
     const refuse = (_integration: string, json: string): string | undefined =>
       json.includes('bad') ? 'url: not good' : undefined;
-    const mistakes = integrationMistakes(
+    const errors = integrationErrors(
       configurationOf({ url: 'bad1' }, { url: 'ok' }, { url: 'bad2' }),
       refuse,
     );
-    expect(mistakes.map(({ receiverIndex, place, message }) => [receiverIndex, place[1], message])).toEqual([
+    expect(errors.map(({ receiverIndex, place, message }) => [receiverIndex, place[1], message])).toEqual([
       [0, 0, 'receiver "r": webhook_configs[0]: url: not good'],
       [0, 2, 'receiver "r": webhook_configs[2]: url: not good'],
     ]);
-    expect(integrationMistakes(configurationOf({ url: 'ok' }), refuse)).toEqual([]);
+    expect(integrationErrors(configurationOf({ url: 'ok' }), refuse)).toEqual([]);
   });
 });

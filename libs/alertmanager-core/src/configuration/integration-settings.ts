@@ -58,7 +58,7 @@ export function withTemplates(
  * An invalid setting, with which every notification would fail. It must be found when the configuration is
  * loaded.
  */
-export interface IntegrationMistake {
+export interface IntegrationError {
   /** Index of the receiver in the configuration. */
   readonly receiverIndex: number;
   readonly place: IntegrationConfig['place'];
@@ -77,8 +77,8 @@ const NOT_TRIED = 'not tried with sample alerts, because the templates before it
 export async function integrationWarnings(
   configuration: Configuration,
   settingsWarnings: NonNullable<AlertmanagerParts['settingsWarnings']>,
-): Promise<readonly IntegrationMistake[]> {
-  const found = new Map<string, { readonly first: IntegrationMistake; others: number }>();
+): Promise<readonly IntegrationError[]> {
+  const found = new Map<string, { readonly first: IntegrationError; others: number }>();
   const isSpent = watchTemplateWork(TRIAL_STEPS);
   for (const [receiverIndex, { name, integrations }] of configuration.receivers.entries()) {
     for (const integration of integrations) {
@@ -109,16 +109,16 @@ function sampleContent({ path }: FileSetting): string {
   return name.endsWith('url_file') ? 'https://example.com/' : name.endsWith('id_file') ? '1' : 'sample';
 }
 
-export function integrationMistakes(
+export function integrationErrors(
   configuration: Configuration,
-  settingsMistake: AlertmanagerParts['settingsMistake'],
-): readonly IntegrationMistake[] {
+  settingsError: AlertmanagerParts['settingsError'],
+): readonly IntegrationError[] {
   return configuration.receivers.flatMap(({ name, integrations }, receiverIndex) =>
     integrations.flatMap((integration) => {
-      const mistake = settingsMistake(integration.type, canonicalJson(integration.settings));
-      if (mistake === undefined) return [];
+      const error = settingsError(integration.type, canonicalJson(integration.settings));
+      if (error === undefined) return [];
       const { place } = integration;
-      const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${mistake}`;
+      const message = `receiver ${JSON.stringify(name)}: ${place[0]}[${place[1]}]: ${error}`;
       return [{ receiverIndex, place, message }];
     }),
   );

@@ -27,10 +27,10 @@ export function reloads({ loader, onReloaded, parts, relabelling, tenants }: Dep
   const reloadAll = async (): Promise<void> => {
     const done = await Promise.allSettled([reloadDefault(), tenants.load(), relabelling.load()]);
     onReloaded(true);
-    const mistakes = done.flatMap((each) =>
+    const errors = done.flatMap((each) =>
       each.status === 'fulfilled' ? (each.value ?? []) : [messageOf(each.reason)],
     );
-    if (mistakes.length > 0) throw AppError.invalid(mistakes.join('\n'));
+    if (errors.length > 0) throw AppError.invalid(errors.join('\n'));
   };
   let isFullReloadDue = false;
   const reloadDue = serialised(async () => {

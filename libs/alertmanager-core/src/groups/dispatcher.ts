@@ -41,7 +41,7 @@ import { isResolvedAt, type Alert, type Fingerprint, type LabelSet, type Tenant 
 import { compareUtf8 } from '@tocsin/wire';
 import type { Emit } from '../emit.ts';
 import type { GroupState } from './group-state.ts';
-import type { AlertRouting, Group, IdleFlush } from './group.ts';
+import type { AlertReceivers, Group, IdleFlush } from './group.ts';
 import type { Report } from '../hooks.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { about, type CoveredUntil } from '../notification/flush-context.ts';
@@ -130,22 +130,22 @@ interface Membership {
 }
 
 /** Limit for remembered combinations of routes. Usually there are at most a few hundred. */
-const ROUTINGS_MAX = 10_000;
+const RECEIVER_LISTS_MAX = 10_000;
 /** Limit for remembered sets of groups that start with the same group. */
 const MEMBERSHIPS_SHARED_MAX = 8;
 
 const NO_GROUPS: readonly ScheduledGroup[] = [];
 
 export class Dispatcher {
-  /** Identifies routings of this dispatcher. */
-  readonly routingKey: object = {};
+  /** Marks the lists of receivers that this dispatcher has made. */
+  readonly identity: object = {};
   readonly #deps: Deps;
   readonly #root: RouteNode;
   readonly #runners = new Map<string, ScheduledGroup>();
   /** Remembered, so that an alert that is sent again needs no new search of the routing tree. */
   readonly #memberships = new Map<Fingerprint, Membership>();
   readonly #running = new Set<Promise<CoveredUntil>>();
-  readonly #routings = new Map<string, AlertRouting>();
+  readonly #receiverLists = new Map<string, AlertReceivers>();
   #ordered: readonly Group[] | undefined;
   #isStopped = false;
   /** Groups whose flush is due but has to wait for a later pass of the event loop, in the order in which they fell due. */
@@ -187,16 +187,16 @@ export class Dispatcher {
   }
 
   /** Returns the receivers of an alert. Alerts with the same routes share one object. */
-  routingOf({ labels }: Pick<Alert, 'labels'>): AlertRouting {
+  receiversOf({ labels }: Pick<Alert, 'labels'>): AlertReceivers {
     const routes = matchRoutes(this.#root, labels);
     const id = routes.map((route) => route.id).join('\u0000');
-    let routing = this.#routings.get(id);
-    if (routing === undefined) {
-      if (this.#routings.size >= ROUTINGS_MAX) this.#routings.clear();
-      routing = { key: this.routingKey, receivers: routes.map(({ receiver }) => receiver) };
-      this.#routings.set(id, routing);
+    let receivers = this.#receiverLists.get(id);
+    if (receivers === undefined) {
+      if (this.#receiverLists.size >= RECEIVER_LISTS_MAX) this.#receiverLists.clear();
+      receivers = { key: this.identity, names: routes.map(({ receiver }) => receiver) };
+      this.#receiverLists.set(id, receivers);
     }
-    return routing;
+    return receivers;
   }
 
   insert(alert: Alert): void {

@@ -33,9 +33,9 @@ export interface Group {
 export type IdleFlush = 'recorded' | 'unrecorded' | undefined;
 
 /** The receivers of an alert under one configuration. */
-export interface AlertRouting {
+export interface AlertReceivers {
   /** Identifies the dispatcher. A reference to the dispatcher would keep it in memory after a reload. */
   readonly key: object;
   /** The receivers in the order of the routes. One may occur several times. */
-  readonly receivers: readonly string[];
+  readonly names: readonly string[];
 }

@@ -3,9 +3,9 @@
  * `limits` applies to all tenants, `overrides` to a single one.
  */
 import type { Tenant } from '@tocsin/model';
-import { Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import type { AlertmanagerSettings } from '../settings.ts';
-import { tenantNameMistake } from './tenant-name.ts';
+import { tenantNameError } from './tenant-name.ts';
 
 /** 0 means no limit. */
 export interface TenantLimits {
@@ -39,21 +39,21 @@ export const limitsOfFlags = (settings: AlertmanagerSettings): TenantLimits => (
   configurationBytes: CONFIGURATION_BYTES,
 });
 
-/** Throws AppError `invalid` with all mistakes in the file, which is then ignored. */
+/** Throws AppError `invalid` with all errors in the file, which is then ignored. */
 export function readTenantLimits(
   document: DocNode,
   otherwise: TenantLimits,
 ): (tenant: Tenant) => TenantLimits {
-  const mistakes = new Mistakes();
-  const root = Field.root(document, mistakes).object(['limits', 'overrides']);
+  const errors = new DocumentErrors();
+  const root = Field.root(document, errors).object(['limits', 'overrides']);
   const forAll = { ...otherwise, ...limitsIn(root?.limits) };
   const overrides = new Map<Tenant, TenantLimits>();
   for (const [tenant, field] of root?.overrides?.entries() ?? []) {
-    const mistake = tenantNameMistake(tenant);
-    if (mistake !== undefined) field.fail(`tenant ${mistake}`);
+    const error = tenantNameError(tenant);
+    if (error !== undefined) field.fail(`tenant ${error}`);
     overrides.set(tenant, { ...forAll, ...limitsIn(field) });
   }
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return (tenant) => overrides.get(tenant) ?? forAll;
 }
 

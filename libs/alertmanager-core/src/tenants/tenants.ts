@@ -27,7 +27,7 @@ import { writtenText, type WrittenConfiguration } from '../configuration/written
 import { StoredByTenant } from './stored-by-tenant.ts';
 import { limitsOfFlags, readTenantLimits, type TenantLimits } from './tenant-limits.ts';
 import { tenantMetrics as metrics } from './tenant-metrics.ts';
-import { tenantNameMistake } from './tenant-name.ts';
+import { tenantNameError } from './tenant-name.ts';
 import type { TenantFile, TenantSource } from './tenant-source.ts';
 
 /** Limit for tenants in addition to the default one. */
@@ -120,7 +120,7 @@ export class Tenants {
 
   /**
    * Reads limits and configurations, and adds, changes or removes tenants accordingly. Rejects with AppError
-   * if the limits or the folder cannot be read. Returns the mistakes of single tenants.
+   * if the limits or the folder cannot be read. Returns the errors of single tenants.
    */
   async load(
     stored: StoredByTenant = new StoredByTenant(this.#deps.parts.store),
@@ -131,29 +131,29 @@ export class Tenants {
     const limitsOf = await this.#limits(source);
     const files = await source.list();
     this.#limitsOf = limitsOf;
-    const mistakes: string[] = [];
+    const errors: string[] = [];
     const kept = new Set<Tenant>();
     for (const file of files) {
-      if (this.#isStopping) return mistakes;
-      const mistake = this.#refusalOf(file, kept);
-      if (mistake === undefined) {
+      if (this.#isStopping) return errors;
+      const refusal = this.#refusalOf(file, kept);
+      if (refusal === undefined) {
         kept.add(file.tenant);
         const found = await this.#take(file, limitsOf(file.tenant), stored).catch((error: unknown) => [
           messageOf(error),
         ]);
-        mistakes.push(...found.map((each) => `tenant ${file.tenant}: ${each}`));
+        errors.push(...found.map((each) => `tenant ${file.tenant}: ${each}`));
       } else {
-        parts.logger.error('Ignoring the configuration of a tenant', { file: file.path, err: mistake });
-        mistakes.push(`${file.path}: ${mistake}`);
+        parts.logger.error('Ignoring the configuration of a tenant', { file: file.path, err: refusal });
+        errors.push(`${file.path}: ${refusal}`);
       }
       // Reading a configuration may take long, so other work gets a turn.
       await delay(parts.timers, 0);
     }
     for (const name of [...this.#known.keys()]) if (!kept.has(name)) this.#remove(name);
-    return mistakes;
+    return errors;
   }
 
-  /** Adds, changes or removes one tenant, without reading anything else. A mistake is logged and in its status. */
+  /** Adds, changes or removes one tenant, without reading anything else. An error is logged and in its status. */
   async update(name: Tenant, file: TenantFile | undefined): Promise<void> {
     if (this.#isStopping || !this.areMany) return;
     if (file !== undefined)
@@ -229,8 +229,8 @@ export class Tenants {
   }
 
   #refusalOf({ tenant }: TenantFile, kept: ReadonlySet<Tenant>): string | undefined {
-    const mistake = tenantNameMistake(tenant);
-    if (mistake !== undefined) return `the name of the file is the tenant's, ${mistake}`;
+    const error = tenantNameError(tenant);
+    if (error !== undefined) return `the name of the file is the tenant's, ${error}`;
     if (kept.has(tenant)) return `tenant ${tenant} has another file already; expected one`;
     return kept.size < tenantsMax ? undefined : `there are ${tenantsMax} tenants already`;
   }

@@ -35,7 +35,7 @@ function rememberingReader(): (json: string) => readonly RawAlert[] {
     const read: readonly PostedAlert[] = reader.read(requestOf(json), '', texts);
     for (const { known } of read)
       if (known !== undefined)
-        texts.keep(known, { alert: { ...NO_ALERT, labels: known.labels }, routing: undefined });
+        texts.keep(known, { alert: { ...NO_ALERT, labels: known.labels }, receivers: undefined });
     return read;
   };
 }

@@ -5,7 +5,7 @@
  * compact JSON that Go writes. So this reader cuts the fields of each alert out of the text and looks up the
  * text of its labels (alert-texts.ts). An alert that is held already is not parsed, checked or hashed again.
  *
- * If the reader finds anything unexpected (white space, escapes, an unknown or repeated field, a mistake), it
+ * If the reader finds anything unexpected (white space, escapes, an unknown or repeated field, an error), it
  * gives up, and `readAlerts` parses the whole body and reports what is wrong. The reader never accepts what
  * `readAlerts` refuses: it trusts a piece of text only after `JSON.parse` and the same checks accepted it once.
  *

@@ -95,8 +95,8 @@ export function getAlerts(
     jsonList(candidates, timers, (held) => {
       const { alert } = held;
       if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return undefined;
-      if (held.routing?.key !== dispatcher.routingKey) held.routing = dispatcher.routingOf(alert);
-      const names = held.routing.receivers;
+      if (held.receivers?.key !== dispatcher.identity) held.receivers = dispatcher.receiversOf(alert);
+      const names = held.receivers.names;
       if (receivers.isGiven && !names.some(isReceiver)) return undefined;
       const status = statusOf(tenant, alert, NOT_MUTED, now);
       return passes(status) ? alertJson(alert, status, names) : undefined;

@@ -1,4 +1,4 @@
-import { settingsMistake, settingsWarnings } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
 import { watchTemplateWork } from '@tocsin/templating';
 import { encodeUtf8 } from '@tocsin/wire';
@@ -79,7 +79,7 @@ describe('validation of a configuration', () => {
     expect(warned.notChecked.join()).toContain('templates: the files are not read');
   });
 
-  it('reports every mistake with line, column, field and message, in YAML and in JSON', async () => {
+  it('reports every error with line, column, field and message, in YAML and in JSON', async () => {
     const alertmanager = await started();
     const bad = `${good}time_intervals: soon\n`.replace('receiver: other', 'receiver: nobody');
     const wanted = [
@@ -159,7 +159,7 @@ describe('validation of a configuration', () => {
     });
   });
 
-  it('refuses deep nesting, nested aliases and endless lists of mistakes', async () => {
+  it('refuses deep nesting, nested aliases and endless lists of errors', async () => {
     const alertmanager = await started();
     const aliases = `a: &a [x,x,x,x,x,x,x,x,x]\n${[...'bcdefghij']
       .map(
@@ -174,11 +174,11 @@ describe('validation of a configuration', () => {
       expect(valid).toBe(false);
       expect(errors.length).toBeGreaterThan(0);
     }
-    const mistakes = await verdictOf(
+    const errors = await verdictOf(
       alertmanager,
       Array.from({ length: 5_000 }, (_, index) => `k${index}: x`).join('\n'),
     );
-    expect(mistakes.errors.length).toBeLessThanOrEqual(100);
+    expect(errors.errors.length).toBeLessThanOrEqual(100);
   });
 
   it('queues a few requests and refuses more, so that it never blocks the thread for long', async () => {
@@ -198,8 +198,8 @@ it('checks the settings of integrations as a reload does', async () => {
     turn,
     configuration: good,
     readDocument: readYaml,
-    settingsMistake: (integration, json) =>
-      settingsMistake(integration, json, { readDocument: readYaml, environment: () => undefined }),
+    settingsError: (integration, json) =>
+      settingsError(integration, json, { readDocument: readYaml, environment: () => undefined }),
   });
   await alertmanager.start();
   const bad = good.replace(

@@ -18,7 +18,7 @@ import type { ValidationTurns } from '../http/validation-turns.ts';
 /** Maximum size of the body in bytes. The server itself loads larger files, too. */
 export const validateBytesMax: number = 256 * 1024;
 
-interface ShownMistake {
+interface ShownError {
   readonly line?: number;
   readonly column?: number;
   readonly path?: string;
@@ -74,13 +74,11 @@ async function verdict(
 
 const routesIn = ({ routes }: RouteNode): number => routes.reduce((sum, each) => sum + routesIn(each), 1);
 
-/** One entry per mistake, with its position in the text if it has one. */
-export function errorsOf({ message, facts }: AppError): readonly ShownMistake[] {
-  const { mistakes } = facts;
-  if (!Array.isArray(mistakes)) return [{ message }];
-  return mistakes.map((mistake: string | ShownMistake) =>
-    typeof mistake === 'string' ? { message: mistake } : mistake,
-  );
+/** One entry per error, with its position in the text if it has one. */
+export function errorsOf({ message, facts }: AppError): readonly ShownError[] {
+  const { errors } = facts;
+  if (!Array.isArray(errors)) return [{ message }];
+  return errors.map((error: string | ShownError) => (typeof error === 'string' ? { message: error } : error));
 }
 
 function notChecked({ templates: globs }: Configuration, given: readonly TemplateFile[]): readonly string[] {

@@ -1,5 +1,5 @@
 /** Finds out whose alerts a request is about. The headers are those of Mimir and Cortex, and of Grafana. */
-import { tenantNameMistake } from '@tocsin/alertmanager-core';
+import { tenantNameError } from '@tocsin/alertmanager-core';
 import { AppError, impliedTenant, type HttpRequest } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { last } from './query.ts';
@@ -24,7 +24,7 @@ export function namedTenant(request: HttpRequest): Tenant | undefined {
 }
 
 function checked(source: string, name: string): Tenant {
-  const mistake = tenantNameMistake(name);
-  if (mistake !== undefined) throw AppError.invalid(`${source} ${mistake}`);
+  const error = tenantNameError(name);
+  if (error !== undefined) throw AppError.invalid(`${source} ${error}`);
   return name;
 }

@@ -70,7 +70,7 @@ export function v2Api(
         request,
         (allowed) =>
           (match.route.isAdminApi ? refusedCaller(deps, allowed) : undefined) ??
-          mediaTypeMistake(match.route, allowed) ??
+          mediaTypeError(match.route, allowed) ??
           answered(deps, match, allowed),
         deps.tenantNameOf(request),
       );
@@ -94,7 +94,7 @@ function answered(
 /**
  * Refuses requests with unsupported media types. Like upstream, it checks `Accept` only if there is no body.
  */
-function mediaTypeMistake(
+function mediaTypeError(
   { consumes, produces }: DescribedRoute,
   request: HttpRequest,
 ): HttpResponse | undefined {

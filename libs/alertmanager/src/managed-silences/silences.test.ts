@@ -228,9 +228,9 @@ it.each([
   ['/recurring', { schedule: { ...NIGHTLY, timeZone: 'Local' } }, 'schedule.timeZone'],
   ['/recurring', { schedule: { ...NIGHTLY, weekdays: ['mon'] } }, 'schedule.weekdays'],
   ['/recurring', { schedule: { ...NIGHTLY, to: '25:00' } }, 'schedule.to'],
-])('names the mistake in POST silences%s with %j', async (path, body, mistake) => {
+])('names the error in POST silences%s with %j', async (path, body, error) => {
   await start();
-  expect(reasonOf((await post(path, { ...USUAL, ...body })).body)).toContain(mistake);
+  expect(reasonOf((await post(path, { ...USUAL, ...body })).body)).toContain(error);
 });
 
 it('links tickets in comments', async () => {

@@ -26,10 +26,10 @@ export interface AlertQuery {
   readonly page: number;
 }
 
-/** A query, with the mistake in the address, if any, and the text of its filter. */
+/** A query, with the error in the address, if any, and the text of its filter. */
 export interface ReadQuery {
   readonly query: AlertQuery;
-  readonly mistake: string | undefined;
+  readonly error: string | undefined;
   readonly typed: string;
 }
 
@@ -39,20 +39,20 @@ export const GROUP_LABELS_MAX = 20;
 
 export function readAlertQuery(request: HttpRequest, mode: MatcherMode): ReadQuery {
   const matchers = new Map<string, Matcher>();
-  const mistakes: string[] = [];
+  const errors: string[] = [];
   const typed: string[] = [];
   for (const text of all(request, 'filter')) {
     try {
       for (const matcher of parseMatchers(text, mode).matchers) matchers.set(matcher.toString(), matcher);
       if (matchers.size > MATCHERS_MAX) throw AppError.invalid(`more than ${MATCHERS_MAX} matchers`);
     } catch (error) {
-      mistakes.push(messageOf(error));
+      errors.push(messageOf(error));
       typed.push(text);
     }
   }
   const receiver = last(request, 'receiver') ?? '';
-  const receiverMistake = mistakeIn(receiver);
-  if (receiverMistake !== undefined) mistakes.push(receiverMistake);
+  const receiverError = errorIn(receiver);
+  if (receiverError !== undefined) errors.push(receiverError);
   const groupBy = readGrouping(request);
   return {
     query: {
@@ -68,7 +68,7 @@ export function readAlertQuery(request: HttpRequest, mode: MatcherMode): ReadQue
       groupBy,
       page: pageOf(request),
     },
-    mistake: mistakes.length === 0 ? undefined : mistakes.join('; '),
+    error: errors.length === 0 ? undefined : errors.join('; '),
     typed: typed.join(', '),
   };
 }
@@ -86,7 +86,7 @@ function readGrouping(request: HttpRequest): readonly string[] | undefined {
   return isCustom ? names.slice(0, GROUP_LABELS_MAX) : undefined;
 }
 
-function mistakeIn(receiver: string): string | undefined {
+function errorIn(receiver: string): string | undefined {
   if (receiver === '') return undefined;
   try {
     compileAnchored(receiver);
@@ -99,7 +99,7 @@ function mistakeIn(receiver: string): string | undefined {
 /** Selects receivers by name, or by the regular expression that links in messages contain. */
 export function receiverPasses(wanted: string): (name: string) => boolean {
   if (wanted === '') return () => true;
-  if (mistakeIn(wanted) !== undefined) return (name) => name === wanted;
+  if (errorIn(wanted) !== undefined) return (name) => name === wanted;
   const regex = compileAnchored(wanted);
   return (name) => name === wanted || regex.matches(name);
 }

@@ -51,14 +51,14 @@ ${pager(listing.page, listing.pages, (page) => alertsLink(read.query, { page }))
 }
 
 function filterForm({ read, listing, receivers }: AlertsPage): Markup {
-  const { query, mistake, typed } = read;
+  const { query, error, typed } = read;
   return markup`<form class="filter" method="get" action="alerts" role="search" data-filter>
 <div class="field grow">
 <label for="q">Filter</label>
 <div class="chips">${query.matchers.map((matcher) => chip(matcher.toString(), query))}
 <input id="q" name="filter" value="${typed}" placeholder='alertname="DiskFull", team=~"a|b"' ${asTyped}
- data-search aria-describedby="q-help"${mistake !== undefined && markup` aria-invalid="true"`}></div>
-<p id="q-help" class="hint">${mistake === undefined ? FILTER_HINT : markup`<span class="mistake">${icons.warning}${mistake}. This part is left out.</span>`}</p>
+ data-search aria-describedby="q-help"${error !== undefined && markup` aria-invalid="true"`}></div>
+<p id="q-help" class="hint">${error === undefined ? FILTER_HINT : markup`<span class="error">${icons.warning}${error}. This part is left out.</span>`}</p>
 </div>
 <div class="field"><label for="receiver">Receiver</label>
 <select id="receiver" name="receiver"><option value="">All</option>${receiverOptions(receivers, query.receiver)}</select></div>

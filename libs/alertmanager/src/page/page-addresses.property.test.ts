@@ -52,8 +52,8 @@ describe('address of the list of alerts', () => {
         (query) => {
           const link = alertsLink(query, { page: query.page });
           const pairs = readForm(link.slice('alerts?'.length)) ?? [];
-          const { query: again, mistake } = readAlertQuery(request(pairs), 'utf8');
-          expect(mistake).toBeUndefined();
+          const { query: again, error } = readAlertQuery(request(pairs), 'utf8');
+          expect(error).toBeUndefined();
           expect({ ...again, matchers: again.matchers.map(String) }).toEqual({
             ...query,
             matchers: query.matchers.map(String),
@@ -97,7 +97,7 @@ describe('address of the list of alerts', () => {
       ]),
       'fallback',
     );
-    expect(read.mistake).toMatch(/more than 50 matchers.*receiver: /);
+    expect(read.error).toMatch(/more than 50 matchers.*receiver: /);
     expect(read.typed).toContain('a==');
     expect(read.query.matchers).toHaveLength(MATCHERS_MAX);
     expect(read.query.groupBy).toHaveLength(GROUP_LABELS_MAX);

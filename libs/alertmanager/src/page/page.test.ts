@@ -202,7 +202,7 @@ describe('list of alerts', () => {
     expect(await shown('active=false&active=true&silenced=false')).toContain('2 alerts');
   });
 
-  it('keeps an invalid filter in the form and explains the mistake', async () => {
+  it('keeps an invalid filter in the form and explains the error', async () => {
     const browser = await open();
     const page = await browser.get('/alerts?filter=%22%3E%3Cscript%3E');
     expect(page.status).toBe(400);
@@ -372,7 +372,7 @@ describe('silence pages', () => {
     const [, hint = ''] =
       new RegExp(`<p id="${field}-help" class="hint">(.*?)</p>`, 's').exec(page.text) ?? [];
     expect(plainOf(hint)).toContain(words);
-    expect(hint).toContain('mistake');
+    expect(hint).toContain('error');
     const { do: _do, previewed: _previewed, ...kept } = typed;
     expect(browser.formOf(page)).toMatchObject(kept);
     expect(await silencesOf(browser)).toEqual([]);

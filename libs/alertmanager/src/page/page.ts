@@ -226,7 +226,7 @@ async function alertsPage({ parts }: PageDeps, visit: Visit): Promise<HttpRespon
   const listing = await listAlerts(tenant, read.query, now, breathe);
   const receivers = tenant.configuration.receivers.map(({ name }) => name);
   const main = alertsMain({ read, listing, receivers, names: namesOf(visit), now });
-  return show({ title: 'Alerts', place: 'alerts', root, main }, read.mistake === undefined ? 200 : 400);
+  return show({ title: 'Alerts', place: 'alerts', root, main }, read.error === undefined ? 200 : 400);
 }
 
 const namesOf = ({ request, tenant }: Visit): Names => ({

@@ -4,11 +4,11 @@ import type { Hits } from './hits.ts';
 import { hitsMarkup, verdict } from './hits-view.ts';
 import { markup, type Markup } from './markup.ts';
 import { asTyped, notice } from './parts-of-pages.ts';
-import { DURATIONS, type FormField, type Mistakes, type SilenceForm } from './silence-form.ts';
+import { DURATIONS, type FormField, type FormErrors, type SilenceForm } from './silence-form.ts';
 
 interface SilenceFormPage {
   readonly form: SilenceForm;
-  readonly mistakes: Mistakes;
+  readonly errors: FormErrors;
   /** Undefined while the matchers are invalid. */
   readonly hits: Hits | undefined;
   /** Canonical text of the matchers that `hits` are of. */
@@ -22,16 +22,16 @@ interface SilenceFormPage {
 }
 
 export function silenceFormMain(page: SilenceFormPage): Markup {
-  const { form, mistakes, hits, previewed, isChange, remark, action, root } = page;
-  const general = mistakes.get('form');
-  const links = [...mistakes.keys()].map(
+  const { form, errors, hits, previewed, isChange, remark, action, root } = page;
+  const general = errors.get('form');
+  const links = [...errors.keys()].map(
     (name, index) => markup`${index > 0 && ', '}<a href="#${name}">${name}</a>`,
   );
   const rows = Math.min(12, Math.max(3, form.matchers.split('\n').length + 1));
   const verb = isChange ? 'Save silence' : 'Create silence';
   return markup`<h1>${isChange ? 'Edit silence' : 'New silence'}</h1>
 ${general !== undefined && notice('bad', markup`<p>${general}</p>`)}
-${mistakes.size > 0 && general === undefined && notice('bad', markup`<p>Not saved: see ${links}.</p>`)}
+${errors.size > 0 && general === undefined && notice('bad', markup`<p>Not saved: see ${links}.</p>`)}
 ${remark !== undefined && notice('warning', markup`<p>${remark}</p>`)}
 <form class="silence-form" method="post" action="${action}">
 <input type="hidden" name="previewed" value="${previewed}">
@@ -74,15 +74,15 @@ const durationInput = (value: string, attributes: Markup): Markup =>
 <span class="quick">${DURATIONS.map((each) => markup`<button type="button" class="button" data-duration="${each}" hidden>${each}</button>`)}</span>`;
 
 function field(
-  { mistakes }: SilenceFormPage,
+  { errors }: SilenceFormPage,
   name: FormField,
   label: string,
   hint: string,
   input: (attributes: Markup) => Markup,
 ): Markup {
-  const mistake = mistakes.get(name);
-  const attributes = markup` aria-describedby="${name}-help"${mistake !== undefined && markup` aria-invalid="true"`}`;
-  const help = markup`${mistake !== undefined && markup`<span class="mistake">${icons.warning}${mistake}</span> `}${hint}`;
+  const error = errors.get(name);
+  const attributes = markup` aria-describedby="${name}-help"${error !== undefined && markup` aria-invalid="true"`}`;
+  const help = markup`${error !== undefined && markup`<span class="error">${icons.warning}${error}</span> `}${hint}`;
   return markup`<div class="field"><label for="${name}">${label}</label>
 ${input(attributes)}
 <p id="${name}-help" class="hint">${help}</p></div>`;

@@ -2,7 +2,7 @@
  * @module alertmanager/page/silence-form
  *
  * Converts the fields of the silence form to a silence and back. Fields are parsed only here, so that a form
- * with a mistake is shown again exactly as it was typed.
+ * with an error is shown again exactly as it was typed.
  */
 import type { MatcherSet, Silence, SilenceRequest } from '@tocsin/alerting';
 import { AppError, messageOf, type WallMs } from '@tocsin/kernel';
@@ -40,7 +40,7 @@ export interface SilenceForm {
   readonly previewed: string;
 }
 
-export type Mistakes = ReadonlyMap<FormField | 'form', string>;
+export type FormErrors = ReadonlyMap<FormField | 'form', string>;
 
 const DURATION_BY_DEFAULT = '2h';
 /** Offered beside the field. */
@@ -116,9 +116,9 @@ export function readMatchers(text: string, mode: MatcherMode): readonly Matcher[
 interface FormReading {
   /** Undefined if they are invalid. */
   readonly matchers: readonly Matcher[] | undefined;
-  /** Undefined when there are mistakes. */
+  /** Undefined when there are errors. */
   readonly wish: SilenceRequest | undefined;
-  readonly mistakes: Mistakes;
+  readonly errors: FormErrors;
 }
 
 /** `known` is the silence to change, or to recreate if `again` is set. */
@@ -131,13 +131,13 @@ export function readSilenceForm(
     readonly annotations?: LabelSet | undefined;
   },
 ): FormReading {
-  const mistakes = new Map<FormField, string>();
+  const errors = new Map<FormField, string>();
   const attempt = <T>(field: FormField, read: () => T): T | undefined => {
     try {
       return read();
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      mistakes.set(field, messageOf(error));
+      errors.set(field, messageOf(error));
       return undefined;
     }
   };
@@ -146,11 +146,11 @@ export function readSilenceForm(
   const startsAt = attempt('starts', () => startOf(form.starts, known, now));
   const endsAt = startsAt && attempt('duration', () => endOf(form, startsAt, known));
   if (form.ends.trim() !== '' && parseInstant(form.ends.trim()) === undefined)
-    mistakes.set('ends', invalidTime(form.ends));
-  if (form.author.trim() === '') mistakes.set('author', 'say who makes this silence');
-  if (form.comment.trim() === '') mistakes.set('comment', 'say why: somebody will wonder at night');
-  if (matchers === undefined || startsAt === undefined || endsAt === undefined || mistakes.size > 0)
-    return { matchers, wish: undefined, mistakes };
+    errors.set('ends', invalidTime(form.ends));
+  if (form.author.trim() === '') errors.set('author', 'say who makes this silence');
+  if (form.comment.trim() === '') errors.set('comment', 'say why: somebody will wonder at night');
+  if (matchers === undefined || startsAt === undefined || endsAt === undefined || errors.size > 0)
+    return { matchers, wish: undefined, errors };
   const wish: SilenceRequest = {
     id: known?.id ?? '',
     matcherSets: [matchers.map(({ name, type, value }) => ({ name, type, value }))],
@@ -160,7 +160,7 @@ export function readSilenceForm(
     comment: form.comment.trim().replaceAll('\r\n', '\n'),
     annotations: context.annotations ?? known?.annotations ?? LabelSet.empty,
   };
-  return { matchers, wish, mistakes };
+  return { matchers, wish, errors };
 }
 
 const invalidTime = (text: string): string =>

@@ -26,7 +26,7 @@ import {
   linesOf,
   readMatchers,
   readSilenceForm,
-  type Mistakes,
+  type FormErrors,
   type SilenceForm,
 } from './silence-form.ts';
 import { SILENCES_PER_PAGE, SILENCE_STATES, silenceMain, silencesMain } from './silences-view.ts';
@@ -52,7 +52,7 @@ export function silencePages(
   return {
     list: (visit) => listPage(deps, visit),
     one: (visit, id) =>
-      withSilence(visit, id, (silence) => silencePage(visit, silence, { mistake: undefined, until: '' })),
+      withSilence(visit, id, (silence) => silencePage(visit, silence, { error: undefined, until: '' })),
     blank: (visit) => form.blank(visit),
     create: (visit) => form.posted(visit, undefined),
     edit: (visit, id) => withSilence(visit, id, (silence) => form.edit(visit, silence)),
@@ -136,7 +136,7 @@ function countStates(silences: readonly Silence[], now: number): Record<SilenceS
 async function silencePage(
   { request, tenant, now, root, breathe, show }: Visit,
   silence: Silence,
-  extension: { readonly mistake: string | undefined; readonly until: string },
+  extension: { readonly error: string | undefined; readonly until: string },
 ): Promise<HttpResponse> {
   const excess = tenant.log.silences.unappliedReason(silence.id);
   const hits = await hitsOf(
@@ -148,7 +148,7 @@ async function silencePage(
   );
   const done = DONE.get(last(request, 'done') ?? '');
   const main = silenceMain({ silence, hits, excess, done, ...extension, root, now });
-  const status = extension.mistake === undefined ? 200 : 400;
+  const status = extension.error === undefined ? 200 : 400;
   return show({ title: 'Silence', place: 'silences', root, main }, status);
 }
 
@@ -183,7 +183,7 @@ async function extend(deps: PageDeps, visit: Visit, silence: Silence): Promise<H
     return seeOther(`../${id}?done=extended`);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return silencePage(visit, silence, { mistake: error.message, until });
+    return silencePage(visit, silence, { error: error.message, until });
   }
 }
 
@@ -227,7 +227,7 @@ class FormPages {
 
   edit(visit: Visit, silence: Silence): Promise<HttpResponse> | HttpResponse {
     if (!isEditable(silence, visit.now)) return notEditable(visit);
-    return this.#show(visit, formOfSilence(silence, false), NO_MISTAKES, silence);
+    return this.#show(visit, formOfSilence(silence, false), NO_ERRORS, silence);
   }
 
   async posted(visit: Visit, known: Silence | undefined): Promise<HttpResponse> {
@@ -235,18 +235,18 @@ class FormPages {
     if (known !== undefined && !isEditable(known, now)) return notEditable(visit);
     const { parts } = this.#deps;
     const form = formOf(fields);
-    const { matchers, wish, mistakes } = readSilenceForm(form, {
+    const { matchers, wish, errors } = readSilenceForm(form, {
       mode: parts.settings.matcherMode,
       now,
       known,
       annotations: this.#annotations(visit, known),
     });
-    if (wish === undefined) return this.#show(visit, form, mistakes, known, isPreview(visit) ? 200 : 400);
+    if (wish === undefined) return this.#show(visit, form, errors, known, isPreview(visit) ? 200 : 400);
     const isSeen = matchers !== undefined && linesOf(matchers) === form.previewed;
     const refusal = this.#refusalOf(visit, wish);
     if (refusal !== undefined) return this.#show(visit, form, refusal, known, 400);
-    if (isPreview(visit)) return this.#show(visit, form, NO_MISTAKES, known);
-    if (!isSeen) return this.#show(visit, form, NO_MISTAKES, known, 200, LOOK_FIRST);
+    if (isPreview(visit)) return this.#show(visit, form, NO_ERRORS, known);
+    if (!isSeen) return this.#show(visit, form, NO_ERRORS, known, 200, LOOK_FIRST);
     const id = await storeSilence(callOf(this.#deps, visit), wish);
     const done = known === undefined ? 'created' : known.id === id ? 'updated' : 'replaced';
     return known === undefined
@@ -259,8 +259,8 @@ class FormPages {
     return (known ?? visibleSilence(tenant, request.scope, last(request, 'from') ?? ''))?.annotations;
   }
 
-  /** Finds the mistakes that storing the silence would report, without storing it. */
-  #refusalOf(visit: Visit, wish: SilenceRequest): Mistakes | undefined {
+  /** Finds the errors that storing the silence would report, without storing it. */
+  #refusalOf(visit: Visit, wish: SilenceRequest): FormErrors | undefined {
     try {
       checkSilence(callOf(this.#deps, visit), wish);
       return undefined;
@@ -273,7 +273,7 @@ class FormPages {
   async #show(
     visit: Visit,
     form: SilenceForm,
-    mistakes: Mistakes = NO_MISTAKES,
+    errors: FormErrors = NO_ERRORS,
     known?: Silence,
     status: number = 200,
     remark?: string,
@@ -285,7 +285,7 @@ class FormPages {
     const from = last(request, 'from');
     const main = silenceFormMain({
       form,
-      mistakes,
+      errors,
       hits,
       previewed: matchers === undefined ? '' : linesOf(matchers),
       isChange: known !== undefined,
@@ -306,7 +306,7 @@ class FormPages {
   }
 }
 
-const NO_MISTAKES: Mistakes = new Map();
+const NO_ERRORS: FormErrors = new Map();
 const LOOK_FIRST = 'Not saved yet. Check below what this silence would hide, then save again.';
 
 const isPreview = ({ fields }: Visit): boolean => fieldOf(fields, 'do') === 'preview';

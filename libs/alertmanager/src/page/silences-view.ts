@@ -111,17 +111,17 @@ interface SilencePage {
   /** A message about the change that was just made. */
   readonly done: string | undefined;
   /** The text that was typed to extend the silence, and what is wrong with it. */
-  readonly mistake: string | undefined;
+  readonly error: string | undefined;
   readonly until: string;
   readonly root: string;
   readonly now: WallMs;
 }
 
 export function silenceMain(shown: SilencePage): Markup {
-  const { silence, hits, excess, done, mistake, root, now } = shown;
+  const { silence, hits, excess, done, error, root, now } = shown;
   const { comment, createdBy, startsAt, endsAt, updatedAt, annotations, id } = silence;
   const state = silenceState(silence, now);
-  return markup`${done !== undefined && notice('good', markup`<p>${done}</p>`)}${state === 'expired' && mistake !== undefined && notice('bad', markup`<p>${mistake}</p>`)}
+  return markup`${done !== undefined && notice('good', markup`<p>${done}</p>`)}${state === 'expired' && error !== undefined && notice('bad', markup`<p>${error}</p>`)}
 <div class="row">${silenceStateMarkup(state)}<h1>Silence</h1></div>
 <p class="comment">${userText(comment === '' ? '(no comment)' : comment, COMMENT_MAX)}</p>
 ${state !== 'expired' && notApplied(excess)}
@@ -141,7 +141,7 @@ ${hitsMarkup(hits, root)}`;
 }
 const COMMENT_MAX = 4_000;
 
-function actions({ silence, hits, mistake, until, root }: SilencePage): Markup {
+function actions({ silence, hits, error, until, root }: SilencePage): Markup {
   const { id } = silence;
   const isEditable = silence.matcherSets.length === 1;
   return markup`<h2>Change it</h2>
@@ -150,8 +150,8 @@ function actions({ silence, hits, mistake, until, root }: SilencePage): Markup {
 ${['1h', '4h', '1d'].map((by) => markup`<button class="button" name="by" value="${by}">+${by}</button>`)}
 <label for="until">or to</label>
 <input id="until" name="until" value="${until}" placeholder="2026-11-21 14:05 (UTC)" ${asTyped}
- aria-describedby="until-help"${mistake !== undefined && markup` aria-invalid="true"`}><button class="button" name="by" value="">Set end</button>
-<p id="until-help" class="hint">${mistake !== undefined && markup`<span class="mistake">${icons.warning}${mistake}</span>`}</p>
+ aria-describedby="until-help"${error !== undefined && markup` aria-invalid="true"`}><button class="button" name="by" value="">Set end</button>
+<p id="until-help" class="hint">${error !== undefined && markup`<span class="error">${icons.warning}${error}</span>`}</p>
 </fieldset></form>
 <div class="row">${isEditable ? markup`<a class="button" href="${root}silences/${id}/edit">Edit</a>` : markup`<p class="quiet">It has several sets of matchers, which this form cannot show: extend or expire it.</p>`}
 <details><summary class="button">Expire…</summary>

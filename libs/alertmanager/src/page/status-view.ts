@@ -63,6 +63,6 @@ function loadOf({ loading }: StatusPage): Markup {
   const running = markup`<p><span class="state good">${icons.good}Loaded</span> ${atMs(loadedAt)}, hash <code>${String(hash)}</code>; secrets are masked.</p>`;
   if (lastReload.isSuccessful) return running;
   const refused = markup`<p>Reload refused ${atMs(lastReload.at)}. The previous configuration, shown below, is still in use.</p>
-<pre class="mistake">${lastReload.error}</pre>`;
+<pre class="error">${lastReload.error}</pre>`;
   return markup`${notice('bad', refused)}${running}`;
 }

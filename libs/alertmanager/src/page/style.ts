@@ -65,8 +65,8 @@ fieldset { border: 0; min-width: 0; }
 .field { display: grid; gap: .2rem; align-content: start; min-width: 0; }
 .field > input, .field > textarea { width: 100%; }
 .grow { flex: 1 1 22rem; }
-.mistake { color: var(--active); font-weight: 600; white-space: pre-wrap; overflow-wrap: anywhere; }
-.mistake .icon { vertical-align: -.2em; }
+.error { color: var(--active); font-weight: 600; white-space: pre-wrap; overflow-wrap: anywhere; }
+.error .icon { vertical-align: -.2em; }
 
 .ack { max-width: 30rem; }
 .ack form { display: grid; gap: .8rem; }
@@ -167,7 +167,7 @@ td:first-child { white-space: nowrap; font-variant-numeric: tabular-nums; }
 th { color: var(--quiet); font-weight: 600; }
 .scroll { overflow-x: auto; }
 pre { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: .8rem 1rem; overflow: auto; max-height: 40rem; }
-pre.mistake { white-space: pre-wrap; border: 0; background: none; padding: 0; }
+pre.error { white-space: pre-wrap; border: 0; background: none; padding: 0; }
 dialog { border: 1px solid var(--line); border-radius: 8px; background: var(--card); color: var(--text); padding: 1rem 1.3rem; }
 dialog::backdrop { background: rgb(0 0 0 / .45); }
 .keys { display: grid; gap: .3rem; margin-block: .7rem 1rem; }
@@ -186,7 +186,7 @@ dialog::backdrop { background: rgb(0 0 0 / .45); }
   .filter { padding: .6rem .75rem; gap: .5rem .75rem; }
   .filter > .field:has(> .button) { padding-top: 0; order: 2; flex: 1 1 100%; }
   .filter > .field > .button { justify-content: center; }
-  .filter .hint:not(:has(.mistake)) { display: none; }
+  .filter .hint:not(:has(.error)) { display: none; }
   .filter fieldset { display: grid; grid-template-columns: 1fr 1fr; gap: .1rem .5rem; }
   .filter legend { position: absolute; clip-path: inset(50%); }
   .filter select { max-width: 100%; }

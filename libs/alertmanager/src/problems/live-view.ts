@@ -87,7 +87,7 @@ export class LiveView {
     const { dispatcher, inhibitor } = running;
     const silences = [...log.silences.entries()].filter((silence) => silenceState(silence, now) === 'active');
     const before = this.#conditions;
-    this.#conditions = [dispatcher.routingKey, inhibitor.version, isGateOpen, ...silences];
+    this.#conditions = [dispatcher.identity, inhibitor.version, isGateOpen, ...silences];
     return (
       now < this.at ||
       before.length !== this.#conditions.length ||

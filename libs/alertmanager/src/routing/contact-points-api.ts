@@ -97,8 +97,8 @@ async function edit(
     all: readonly ContactPoint[],
   ): ContactPointChange & Required<Omit<AuditedChange, 'tenant'>> => {
     const { point, uid } = plan(all);
-    const mistake = point && deps.contactPoints?.mistakeOf(point);
-    if (mistake !== undefined) throw AppError.invalid(mistake);
+    const error = point && deps.contactPoints?.errorOf(point);
+    if (error !== undefined) throw AppError.invalid(error);
     if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
       requireNotInFile(deps, request, point.name);
     const before = all.find((each) => each.uid === uid);

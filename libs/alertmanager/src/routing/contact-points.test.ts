@@ -4,7 +4,7 @@ import { TestAlertmanager, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
 import { AlertmanagerMethods } from '@tocsin/contracts';
 import { routingLabels } from '@tocsin/evaluation';
 import { AppError, loopback, RuleTable, type SecretBox } from '@tocsin/kernel';
-import { settingsMistake } from '@tocsin/receivers-service';
+import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { expect, it } from 'vitest';
 
@@ -31,7 +31,7 @@ const replica = (
     turn: () => setImmediate(),
     configuration,
     contactPoints: { store, box: own },
-    settingsMistake: (type, json) => settingsMistake(type, json, { readDocument: readYaml }),
+    settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
   });
 
 async function storedPassword(store: RuleTable): Promise<unknown> {

@@ -12,7 +12,7 @@
  */
 import { loadConfiguration, routedReceivers, withContactPoints, type ContactPoint } from '@tocsin/alerting';
 import {
-  integrationMistakes,
+  integrationErrors,
   writtenText,
   type AlertmanagerParts,
   type WrittenConfiguration,
@@ -27,7 +27,7 @@ import {
   type SecretBox,
 } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { documentOf, type Mistake } from '@tocsin/settings';
+import { documentOf, type DocumentError } from '@tocsin/settings';
 import { ContactPointBook } from './contact-point-book.ts';
 
 export interface EncryptedStorage {
@@ -43,14 +43,14 @@ const TENANT = 'contact-points/';
 
 type Parts = Pick<
   AlertmanagerParts,
-  'clock' | 'timers' | 'logger' | 'settings' | 'settingsMistake' | 'readDocument'
+  'clock' | 'timers' | 'logger' | 'settings' | 'settingsError' | 'readDocument'
 >;
 
 export class ContactPoints {
   readonly #parts: Parts;
   readonly #edited: EditedTexts<ContactPointBook>;
   /** Results of earlier checks, since each takes half a millisecond. */
-  readonly #mistakes = new WeakMap<ContactPoint, string | undefined>();
+  readonly #errors = new WeakMap<ContactPoint, string | undefined>();
 
   constructor(parts: Parts, { box, copy, store }: EncryptedStorage) {
     this.#parts = parts;
@@ -67,7 +67,7 @@ export class ContactPoints {
   }
 
   get valid(): readonly ContactPoint[] {
-    return this.all.filter((point) => this.mistakeOf(point) === undefined);
+    return this.all.filter((point) => this.errorOf(point) === undefined);
   }
 
   /**
@@ -95,8 +95,8 @@ export class ContactPoints {
     if (composed?.isComplete === true || (points.length === 0 && this.#edited.hasTexts)) return written;
     const document = composed?.document ?? this.#parts.readDocument(writtenText(written));
     const bad = points.flatMap((point) => {
-      const mistake = this.mistakeOf(point);
-      return mistake === undefined ? [] : [{ point, mistake }];
+      const error = this.errorOf(point);
+      return error === undefined ? [] : [{ point, error }];
     });
     const isBad = new Set(bad.map(({ point }) => point));
     // While the store is unreachable, it may contain any receiver that a route names.
@@ -116,8 +116,8 @@ export class ContactPoints {
       problems: [
         ...(composed?.problems ?? []),
         ...bad.map(
-          ({ mistake, point }) =>
-            `contact point ${goQuote(point.name)} (${point.uid}) is invalid and is ignored: ${mistake}`,
+          ({ error, point }) =>
+            `contact point ${goQuote(point.name)} (${point.uid}) is invalid and is ignored: ${error}`,
         ),
       ],
     };
@@ -126,22 +126,22 @@ export class ContactPoints {
   /**
    * Returns why the contact point is invalid, checked alone and without the templates of the configuration.
    */
-  mistakeOf(point: ContactPoint): string | undefined {
-    if (!this.#mistakes.has(point)) this.#mistakes.set(point, this.#judge(point));
-    return this.#mistakes.get(point);
+  errorOf(point: ContactPoint): string | undefined {
+    if (!this.#errors.has(point)) this.#errors.set(point, this.#judge(point));
+    return this.#errors.get(point);
   }
 
   #judge(point: ContactPoint): string | undefined {
-    const { settings, settingsMistake } = this.#parts;
+    const { settings, settingsError } = this.#parts;
     const alone = documentOf({ route: { receiver: point.name }, receivers: [] });
     try {
       const mode = settings.matcherMode;
       const configuration = loadConfiguration(withContactPoints(alone, [point]), '', { mode });
-      return integrationMistakes(configuration, settingsMistake)[0]?.message;
+      return integrationErrors(configuration, settingsError)[0]?.message;
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
-      const mistakes = (thrown.facts['mistakes'] ?? []) as readonly Mistake[];
-      return mistakes
+      const errors = (thrown.facts['errors'] ?? []) as readonly DocumentError[];
+      return errors
         .map(({ message, path }) => [path.replace(/^.*_configs\[0\]\.?/, ''), message])
         .map(([path, message]) => (path === '' ? message : `${path}: ${message}`))
         .join('; ');

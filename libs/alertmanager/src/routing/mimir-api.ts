@@ -10,7 +10,7 @@
  * Why: docs/adr/0094-mimirs-paths-have-a-prefix.md
  */
 import { AppError, hasRight, type HttpRequest, type RouteAccess } from '@tocsin/kernel';
-import { Field, formatYaml, Mistakes, type DocNode } from '@tocsin/settings';
+import { Field, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
 import type { Answer, OtherRoute } from '../http/route.ts';
@@ -107,16 +107,16 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
 
 /** Unknown fields are ignored, because Grafana adds some. Throws AppError `invalid`. */
 function readUpload(body: DocNode): Routing {
-  const mistakes = new Mistakes();
-  const root = Field.root(body, mistakes);
+  const errors = new DocumentErrors();
+  const root = Field.root(body, errors);
   const fields = new Map(root.entries()?.map(([key, field]) => [key, field]));
   const config = fields.get('alertmanager_config')?.string() ?? '';
-  if (config.trim() === '' && mistakes.list.length === 0)
+  if (config.trim() === '' && errors.list.length === 0)
     root.fail('alertmanager_config: expected the text of a configuration, found nothing');
   const templates = (fields.get('template_files')?.entries() ?? []).map(([name, field]) => ({
     name,
     text: field.string() ?? '',
   }));
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return { config, templates, withoutProvenance: [] };
 }

@@ -12,7 +12,7 @@ import {
   type HttpResponse,
   type RouteAccess,
 } from '@tocsin/kernel';
-import { documentOf, formatDocument, type DocNode, type Mistake } from '@tocsin/settings';
+import { documentOf, formatDocument, type DocNode, type DocumentError } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import type { Answer, HttpApiDeps, OtherRoute } from '../http/route.ts';
 import type { ContactPoints } from './contact-points.ts';
@@ -121,8 +121,8 @@ export async function changePart(
   } catch (error) {
     if (change === undefined || !(error instanceof AppError) || error.code !== 'invalid') throw error;
     // Line numbers would refer to a text that the caller has never seen.
-    const mistakes = error.facts['mistakes'] as readonly Mistake[] | undefined;
-    const why = mistakes?.map(({ message, path }) => [path, message].filter(Boolean).join(': ')).join('\n');
+    const errors = error.facts['errors'] as readonly DocumentError[] | undefined;
+    const why = errors?.map(({ message, path }) => [path, message].filter(Boolean).join(': ')).join('\n');
     if (change.after !== undefined) throw AppError.invalid(why ?? error.message);
     throw new AppError('conflict', `${change.object} is still in use; without it: ${why ?? error.message}`);
   }

@@ -11,7 +11,7 @@ import {
 import {
   checkApiLimits,
   checkedConfiguration,
-  integrationMistakes,
+  integrationErrors,
   type AlertmanagerParts,
   type TemplateFile,
 } from '@tocsin/alertmanager-core';
@@ -50,7 +50,7 @@ export function writtenRouting(
 }
 
 /**
- * Rejects with AppError `invalid` if `next` cannot be loaded, or has a mistake that `trusted` does not have.
+ * Rejects with AppError `invalid` if `next` cannot be loaded, or has an error that `trusted` does not have.
  *
  * A configuration can send any file or environment variable to a webhook. So `next` may only name those that are
  * already named in `trusted`, which returns the current routing and the operator's file.
@@ -61,7 +61,7 @@ export async function checkRouting(
   folder: string,
   parts: AlertmanagerParts,
 ): Promise<void> {
-  const { environment, readDocument, settings, settingsMistake } = parts;
+  const { environment, readDocument, settings, settingsError } = parts;
   const options = { mode: settings.matcherMode, retentionMs: settings.retentionMs, folder };
   const written = writtenRouting(next, readDocument);
   const masked = maskedSecretIn(written.document);
@@ -74,7 +74,7 @@ export async function checkRouting(
     ...configuration.receivers.flatMap(({ integrations }) =>
       integrations.flatMap(({ files }) => files.map(({ file }) => notAllowed(`the file ${file}`))),
     ),
-    ...integrationMistakes(configuration, settingsMistake).map(({ message }) => message),
+    ...integrationErrors(configuration, settingsError).map(({ message }) => message),
   ];
   let accepted: ReadonlySet<string> | undefined;
   const requireAccepted = async (needs: readonly string[]): Promise<void> => {
@@ -94,7 +94,7 @@ export async function checkRouting(
   };
 
   checkApiLimits(written.document, written.templates);
-  // Variables come first, because the message about a mistake could quote their values.
+  // Variables come first, because the message about an error could quote their values.
   await requireAccepted(loaded(written, options, undefined).variables);
   const seams = { ...parts, readSecret: undefined };
   const configuration = await checkedConfiguration(written, { ...options, environment }, seams);

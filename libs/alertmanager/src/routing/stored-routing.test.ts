@@ -11,7 +11,7 @@ import type { TenantSource } from '@tocsin/alertmanager-core';
 import { RuleTable, unnamed } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
-import { settingsMistake } from '@tocsin/receivers-service';
+import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
 
@@ -45,7 +45,7 @@ async function started(options: Partial<TestAlertmanagerOptions> = {}): Promise<
     readDocument: readYaml,
     contactPoints: { store, box },
     routing: { store, box, isApiOwned: () => true },
-    settingsMistake: (type, json) => settingsMistake(type, json, { readDocument: readYaml }),
+    settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
     ...options,
   });
   await alertmanager.start();

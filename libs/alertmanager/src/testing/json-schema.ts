@@ -1,6 +1,6 @@
 /**
  * Checks a value against the part of JSON Schema that the OpenAPI document uses. An unknown keyword is
- * reported as a mistake.
+ * reported as an error.
  */
 type Json = Readonly<Record<string, unknown>>;
 
@@ -33,36 +33,36 @@ const FORMATS: ReadonlyMap<string, RegExp> = new Map([
 const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Returns all mistakes with their paths. `components` are the schemas that `$ref` refers to. */
-export function schemaMistakes(schema: Json, value: unknown, components: Json, at = '$'): readonly string[] {
+/** Returns all errors with their paths. `components` are the schemas that `$ref` refers to. */
+export function schemaErrors(schema: Json, value: unknown, components: Json, at = '$'): readonly string[] {
   const unknown = Object.keys(schema).filter((key) => !KNOWN.has(key));
   if (unknown.length > 0) return [`${at}: the schema uses ${unknown.join(', ')}`];
   if (typeof schema['$ref'] === 'string') {
     const target = components[schema['$ref'].replace('#/components/schemas/', '')];
     return isObject(target)
-      ? schemaMistakes(target, value, components, at)
+      ? schemaErrors(target, value, components, at)
       : [`${at}: ${schema['$ref']} leads nowhere`];
   }
   if (Array.isArray(schema['anyOf'])) {
-    const each = schema['anyOf'].map((one) => schemaMistakes(one as Json, value, components, at));
-    return each.some((mistakes) => mistakes.length === 0) ? [] : each.flat();
+    const each = schema['anyOf'].map((one) => schemaErrors(one as Json, value, components, at));
+    return each.some((errors) => errors.length === 0) ? [] : each.flat();
   }
   if ('const' in schema) return value === schema['const'] ? [] : [`${at}: expected another value`];
   switch (schema['type']) {
     case undefined:
       return [];
     case 'object':
-      return isObject(value) ? objectMistakes(schema, value, components, at) : [`${at}: expected an object`];
+      return isObject(value) ? objectErrors(schema, value, components, at) : [`${at}: expected an object`];
     case 'array':
-      return Array.isArray(value) ? arrayMistakes(schema, value, components, at) : [`${at}: expected a list`];
+      return Array.isArray(value) ? arrayErrors(schema, value, components, at) : [`${at}: expected a list`];
     case 'string':
-      return typeof value === 'string' ? stringMistakes(schema, value, at) : [`${at}: expected a string`];
+      return typeof value === 'string' ? stringErrors(schema, value, at) : [`${at}: expected a string`];
     case 'integer':
       return Number.isInteger(value)
-        ? numberMistakes(schema, value as number, at)
+        ? numberErrors(schema, value as number, at)
         : [`${at}: expected a whole number`];
     case 'number':
-      return typeof value === 'number' ? numberMistakes(schema, value, at) : [`${at}: expected a number`];
+      return typeof value === 'number' ? numberErrors(schema, value, at) : [`${at}: expected a number`];
     case 'null':
       return value === null ? [] : [`${at}: expected null`];
     case 'boolean':
@@ -72,7 +72,7 @@ export function schemaMistakes(schema: Json, value: unknown, components: Json, a
   }
 }
 
-function objectMistakes(schema: Json, value: Json, components: Json, at: string): readonly string[] {
+function objectErrors(schema: Json, value: Json, components: Json, at: string): readonly string[] {
   const properties = isObject(schema['properties']) ? schema['properties'] : {};
   const required = Array.isArray(schema['required']) ? (schema['required'] as string[]) : [];
   const rest = schema['additionalProperties'];
@@ -80,12 +80,12 @@ function objectMistakes(schema: Json, value: Json, components: Json, at: string)
     ...required.filter((name) => !Object.hasOwn(value, name)).map((name) => `${at}.${name}: missing`),
     ...Object.entries(value).flatMap(([name, each]) => {
       const own = Object.hasOwn(properties, name) ? properties[name] : rest;
-      return isObject(own) ? schemaMistakes(own, each, components, `${at}.${name}`) : [];
+      return isObject(own) ? schemaErrors(own, each, components, `${at}.${name}`) : [];
     }),
   ];
 }
 
-function arrayMistakes(
+function arrayErrors(
   schema: Json,
   value: readonly unknown[],
   components: Json,
@@ -96,16 +96,12 @@ function arrayMistakes(
     ...(value.length < Number(minItems) ? [`${at}: fewer than ${String(minItems)} items`] : []),
     ...(value.length > Number(maxItems) ? [`${at}: more than ${String(maxItems)} items`] : []),
     ...(isObject(items)
-      ? value.flatMap((each, index) => schemaMistakes(items, each, components, `${at}[${index}]`))
+      ? value.flatMap((each, index) => schemaErrors(items, each, components, `${at}[${index}]`))
       : [`${at}: the schema has no items`]),
   ];
 }
 
-function stringMistakes(
-  { enum: words, pattern, format }: Json,
-  value: string,
-  at: string,
-): readonly string[] {
+function stringErrors({ enum: words, pattern, format }: Json, value: string, at: string): readonly string[] {
   const rule = typeof format === 'string' ? FORMATS.get(format) : undefined;
   const isGood =
     (!Array.isArray(words) || words.includes(value)) &&
@@ -114,7 +110,7 @@ function stringMistakes(
   return isGood ? [] : [`${at}: ${JSON.stringify(value)} does not fit`];
 }
 
-function numberMistakes({ minimum, maximum }: Json, value: number, at: string): readonly string[] {
+function numberErrors({ minimum, maximum }: Json, value: number, at: string): readonly string[] {
   const isGood =
     (typeof minimum !== 'number' || value >= minimum) && (typeof maximum !== 'number' || value <= maximum);
   return isGood ? [] : [`${at}: ${value} is out of bounds`];

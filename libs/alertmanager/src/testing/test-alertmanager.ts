@@ -57,7 +57,7 @@ export interface TestAlertmanagerOptions {
   /** Default: only the default tenant. */
   readonly tenants?: TenantSource;
   /** Default: accepts all settings. */
-  readonly settingsMistake?: AlertmanagerParts['settingsMistake'];
+  readonly settingsError?: AlertmanagerParts['settingsError'];
   readonly settingsWarnings?: AlertmanagerParts['settingsWarnings'];
   /** Default: there are no files. */
   readonly readSecret?: AlertmanagerParts['readSecret'];
@@ -302,7 +302,7 @@ export class TestAlertmanager {
       readSecret:
         this.#options.readSecret ??
         ((path) => Promise.reject(new AppError('not-found', `${path}: no such file`))),
-      settingsMistake: this.#options.settingsMistake ?? ((): undefined => undefined),
+      settingsError: this.#options.settingsError ?? ((): undefined => undefined),
       ...(this.#options.settingsWarnings && { settingsWarnings: this.#options.settingsWarnings }),
       readConfiguration: () =>
         Promise.resolve(

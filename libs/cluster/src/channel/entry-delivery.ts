@@ -49,7 +49,7 @@ export class EntryDelivery {
     this.arm();
   }
 
-  onAck(seqs: readonly number[]): void {
+  onReceipt(seqs: readonly number[]): void {
     for (const seq of seqs) {
       const sentAt = this.outbox.sentAt(seq);
       const items = this.outbox.acknowledge(seq);

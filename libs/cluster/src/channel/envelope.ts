@@ -20,7 +20,7 @@ export type EnvelopeBody =
   | Hello
   | Heartbeat
   | Entries
-  | Acknowledgement
+  | Receipt
   | Claim
   | ClaimAnswer
   | ClaimBatch
@@ -118,8 +118,8 @@ export interface BlobBatch {
   readonly blob: Uint8Array;
 }
 
-interface Acknowledgement {
-  readonly type: 'ack';
+interface Receipt {
+  readonly type: 'receipt';
   readonly seqs: readonly number[];
 }
 
@@ -127,7 +127,7 @@ const VERSION = 1;
 const MAX_TEXT_BYTES = 1024;
 const MAX_CAPABILITIES = 64;
 const MAX_BATCHES = 4096;
-/** Limit for the acknowledgements, the questions and the answers of one envelope. */
+/** Limit for the receipts, the questions and the answers of one envelope. */
 export const MAX_LIST = 4096;
 /** The sender lists at most this many in one heartbeat. */
 export const MAX_LEASES = 4096;
@@ -138,7 +138,7 @@ const FIELDS: Readonly<Record<EnvelopeBody['type'], number>> = {
   hello: 4,
   heartbeat: 5,
   entries: 6,
-  ack: 7,
+  receipt: 7,
   claim: 8,
   'claim-answer': 9,
   stalled: 10,
@@ -161,8 +161,8 @@ function writeBody(writer: ProtoWriter, body: EnvelopeBody): void {
       return writeHeartbeat(writer, body);
     case 'entries':
       return writeEntries(writer, body);
-    case 'ack':
-      return writeAck(writer, body);
+    case 'receipt':
+      return writeReceipt(writer, body);
     case 'claim':
       return writeQuestion(writer, body);
     case 'claim-answer':
@@ -235,7 +235,7 @@ function writeEntries(writer: ProtoWriter, { batches }: Entries): void {
 }
 
 /** Sequence numbers are packed, as in proto3. */
-function writeAck(writer: ProtoWriter, { seqs }: Acknowledgement): void {
+function writeReceipt(writer: ProtoWriter, { seqs }: Receipt): void {
   const start = writer.open(1);
   for (const seq of seqs) writer.varint(seq);
   writer.close(start);
@@ -255,7 +255,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
     else if (fields.field === FIELDS.hello) body = fields.message(readHello);
     else if (fields.field === FIELDS.heartbeat) body = fields.message(readHeartbeat);
     else if (fields.field === FIELDS.entries) body = fields.message(readEntries);
-    else if (fields.field === FIELDS.ack) body = fields.message(readAck);
+    else if (fields.field === FIELDS.receipt) body = fields.message(readReceipt);
     else if (fields.field === FIELDS.claim) body = fields.message(readClaim);
     else if (fields.field === FIELDS['claim-answer']) body = fields.message(readClaimAnswer);
     else if (fields.field === FIELDS.claims) body = fields.message(readClaims);
@@ -422,7 +422,7 @@ function readBatch(fields: ProtoReader): BlobBatch {
   return { channel, blob };
 }
 
-function readAck(fields: ProtoReader): Acknowledgement {
+function readReceipt(fields: ProtoReader): Receipt {
   const seqs: number[] = [];
   while (fields.next()) {
     if (fields.field !== 1) {
@@ -430,11 +430,11 @@ function readAck(fields: ProtoReader): Acknowledgement {
       continue;
     }
     fields.packed((numbers) => {
-      checkCount(seqs.length, MAX_LIST, 'acknowledgements');
+      checkCount(seqs.length, MAX_LIST, 'receipts');
       seqs.push(numbers.uint());
     });
   }
-  return { type: 'ack', seqs };
+  return { type: 'receipt', seqs };
 }
 
 function checkCount(count: number, limit: number, what: string): void {

@@ -154,7 +154,7 @@ export class Outbox {
     }
   }
 
-  /** When the envelope was first sent; undefined if it is not waiting for an acknowledgement. */
+  /** When the envelope was first sent; undefined if it is not waiting for a receipt. */
   sentAt(seq: number): MonoMs | undefined {
     return this.#pending.get(seq)?.sentAt;
   }

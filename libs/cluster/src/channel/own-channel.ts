@@ -42,7 +42,7 @@ const OVER_TCP = 'over-tcp';
 const ALERTS = 'alerts';
 /** Capability in a Hello: "I understand lasting connections, batches of claims, comparisons of logs and `gapMs`". */
 const FLOW_CONTROL = 'flow-control';
-/** Claims, answers and acknowledgements that follow others within this time wait, and share a message. */
+/** Claims, answers and receipts that follow others within this time wait, and share a message. */
 const URGENT_GAP_MS = 25;
 /** The gap of a replica that is short of CPU. It does not apply to an objection, because silence counts as consent. */
 const SLOW_URGENT_GAP_MS = 250;
@@ -389,7 +389,7 @@ export class OwnChannel {
 
   /** Tells a replica that our main thread has merged one of its envelopes. */
   acknowledge(peerName: string, seq: number): void {
-    this.#urgentTo(peerName)?.urgent.acks.push(seq);
+    this.#urgentTo(peerName)?.urgent.receipts.push(seq);
   }
 
   /** `data` is the content of a message with the key `OWN_CHANNEL`. Throws AppError `invalid`. */
@@ -443,8 +443,8 @@ export class OwnChannel {
         return;
       case 'entries':
         return this.#deps.onEntries(peer.name, seq, body.batches);
-      case 'ack':
-        return peer.entries.onAck(body.seqs);
+      case 'receipt':
+        return peer.entries.onReceipt(body.seqs);
       case 'alerts':
         if (peer.exchangesAlerts) this.#deps.onAlerts(peer.name, body.message);
         return;

@@ -4,7 +4,7 @@
  * The lasting connections to one other Tocsin replica (docs/adr/0106-flow-control-between-replicas.md).
  *
  * Each replica dials one connection to the other and sends its batches on it. Urgent messages, such as claims,
- * acknowledgements and large heartbeats, travel backwards on the connection that the other one has dialled.
+ * receipts and large heartbeats, travel backwards on the connection that the other one has dialled.
  * So they never wait behind a batch.
  *
  * Invariants

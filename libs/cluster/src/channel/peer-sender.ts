@@ -14,7 +14,7 @@ const OVER_TCP_MAX_MS = 600_000;
 const SMALL_STREAMS_MAX = 8;
 /** The same for messages about alerts. Lost ones are repaired by later exchanges. */
 const ALERT_STREAMS_MAX = 8;
-/** This many questions, answers or acknowledgements fit into a packet. */
+/** This many questions, answers or receipts fit into a packet. */
 const PACKET_LIST = 20;
 
 export interface SenderDeps {
@@ -28,10 +28,10 @@ type Deps = SenderDeps & { peer: string; link: PeerLink; nextSeq(): number; onRe
 
 export class PeerSender {
   /** These wait for `flushUrgent`, so that they can share a message. */
-  readonly urgent: { questions: Question[]; answers: Answer[]; acks: number[] } = {
+  readonly urgent: { questions: Question[]; answers: Answer[]; receipts: number[] } = {
     questions: [],
     answers: [],
-    acks: [],
+    receipts: [],
   };
   hasRepeatedQuestion = false;
   readonly #deps: Deps;
@@ -97,7 +97,7 @@ export class PeerSender {
   }
 
   flushUrgent(hasFlowControl: boolean): void {
-    const { questions, answers, acks } = this.urgent;
+    const { questions, answers, receipts } = this.urgent;
     const size = this.#deps.link.isOpen ? MAX_LIST : PACKET_LIST;
     if (!hasFlowControl) {
       for (const { id, key } of questions.splice(0)) this.send({ type: 'claim', id, key });
@@ -108,7 +108,7 @@ export class PeerSender {
       const body = { questions: some, answers: answers.splice(0, size - some.length) };
       this.#sendUrgent({ type: 'claims', ...body }, this.hasRepeatedQuestion);
     }
-    while (acks.length > 0) this.#sendUrgent({ type: 'ack', seqs: acks.splice(0, size) }, false);
+    while (receipts.length > 0) this.#sendUrgent({ type: 'receipt', seqs: receipts.splice(0, size) }, false);
     this.hasRepeatedQuestion = false;
   }
 

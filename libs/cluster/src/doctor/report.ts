@@ -184,7 +184,7 @@ export interface SchedulerReport {
   readonly rulesHash?: string;
   /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
   readonly unknownRouting?: readonly string[];
-  /** Mistakes in rule files, and why the last reload has failed. */
+  /** Errors in rule files, and why the last reload has failed. */
   readonly invalidFiles: readonly string[];
   /** Rules whose last evaluation has failed, one line each. */
   readonly failingRules: readonly string[];

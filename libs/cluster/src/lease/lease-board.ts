@@ -56,7 +56,7 @@ interface LeaseBoardDeps extends Seams {
 type OwnLease =
   | { readonly state: 'claiming'; readonly since: MonoMs; readonly claim: PendingClaim }
   | { readonly state: 'sending'; readonly since: MonoMs }
-  | { readonly state: 'awaiting-acks'; readonly since: MonoMs; readonly acks: AwaitedAcks }
+  | { readonly state: 'awaiting-receipts'; readonly since: MonoMs; readonly receipts: AwaitedReceipts }
   | { readonly state: 'failed'; readonly since: MonoMs; readonly pauseUntil: MonoMs };
 
 interface PendingClaim {
@@ -69,7 +69,7 @@ interface PendingClaim {
   readonly resolve: (isWon: boolean | Promise<boolean>) => void;
 }
 
-interface AwaitedAcks {
+interface AwaitedReceipts {
   readonly entry: EntryStamp;
   readonly asked: number;
   readonly waitingFor: Set<string>;
@@ -168,8 +168,8 @@ export class LeaseBoard implements Leases {
       for (const peer of senders) this.#countDuplicate(peer, notificationId);
     }
     if (this.#present.size === 0) return this.#drop(key);
-    const acks = { entry, asked: this.#present.size, waitingFor: new Set(this.#present) };
-    this.#hold(key, { state: 'awaiting-acks', since: this.#deps.clock.mono(), acks });
+    const receipts = { entry, asked: this.#present.size, waitingFor: new Set(this.#present) };
+    this.#hold(key, { state: 'awaiting-receipts', since: this.#deps.clock.mono(), receipts });
     this.#settlingByEntry.set(entryId(entry), key);
   }
 
@@ -207,7 +207,7 @@ export class LeaseBoard implements Leases {
     for (const name of this.#peerLeases.keys()) if (!names.has(name)) this.#peerLeases.delete(name);
     for (const [key, lease] of [...this.#own]) {
       if (lease.state === 'claiming') this.#countAnswers(key, lease.claim);
-      if (lease.state === 'awaiting-acks') this.#countAcks(key, lease.acks);
+      if (lease.state === 'awaiting-receipts') this.#countReceipts(key, lease.receipts);
     }
     for (const key of [...this.#watchers.keys()]) this.#changed(key);
   }
@@ -229,7 +229,7 @@ export class LeaseBoard implements Leases {
     const own = this.#own.get(key);
     const isHeld =
       own?.state === 'sending' ||
-      own?.state === 'awaiting-acks' ||
+      own?.state === 'awaiting-receipts' ||
       (own?.state === 'claiming' && this.#winsAgainst(own.claim, peer));
     this.#deps.post({ type: 'claim-answer', peer, id, isHeld });
     if (isHeld) return;
@@ -256,10 +256,10 @@ export class LeaseBoard implements Leases {
     for (const entry of entries) {
       const key = this.#settlingByEntry.get(entryId(entry));
       const lease = key === undefined ? undefined : this.#own.get(key);
-      if (key === undefined || lease?.state !== 'awaiting-acks' || isBefore(entry, lease.acks.entry))
+      if (key === undefined || lease?.state !== 'awaiting-receipts' || isBefore(entry, lease.receipts.entry))
         continue;
-      lease.acks.waitingFor.delete(peer);
-      this.#countAcks(key, lease.acks);
+      lease.receipts.waitingFor.delete(peer);
+      this.#countReceipts(key, lease.receipts);
     }
   }
 
@@ -272,7 +272,7 @@ export class LeaseBoard implements Leases {
     const leases: LeaseReport[] = [];
     for (const [key, lease] of [...this.#own]) {
       const ageMs = now - lease.since;
-      if (lease.state === 'awaiting-acks' && ageMs > ACKS_MAX_MS) this.#settled(key, lease.acks);
+      if (lease.state === 'awaiting-receipts' && ageMs > ACKS_MAX_MS) this.#settled(key, lease.receipts);
       else if (lease.state === 'failed' && ageMs > FAILURE_KEPT_MS) this.#drop(key);
       else if (leases.length < MAX_LEASES) {
         const hasFailed = lease.state === 'failed';
@@ -351,12 +351,12 @@ export class LeaseBoard implements Leases {
 
   // ---- deliveries -------------------------------------------------------------------------------------
 
-  #countAcks(key: LeaseKey, acks: AwaitedAcks): void {
-    for (const peer of acks.waitingFor) if (!this.#present.has(peer)) acks.waitingFor.delete(peer);
-    if (acks.waitingFor.size === 0) this.#settled(key, acks);
+  #countReceipts(key: LeaseKey, receipts: AwaitedReceipts): void {
+    for (const peer of receipts.waitingFor) if (!this.#present.has(peer)) receipts.waitingFor.delete(peer);
+    if (receipts.waitingFor.size === 0) this.#settled(key, receipts);
   }
 
-  #settled(key: LeaseKey, { asked, waitingFor }: AwaitedAcks): void {
+  #settled(key: LeaseKey, { asked, waitingFor }: AwaitedReceipts): void {
     this.#deps.meter.observe(clusterMetrics.entryReach, (asked - waitingFor.size) / asked, {});
     this.#drop(key);
   }
@@ -406,7 +406,7 @@ export class LeaseBoard implements Leases {
     const own = this.#own.get(key);
     if (own === undefined) return;
     this.#own.delete(key);
-    if (own.state === 'awaiting-acks') this.#settlingByEntry.delete(entryId(own.acks.entry));
+    if (own.state === 'awaiting-receipts') this.#settlingByEntry.delete(entryId(own.receipts.entry));
     if (own.state === 'claiming') {
       this.#stopAsking(key, own.claim);
       own.claim.resolve(false);

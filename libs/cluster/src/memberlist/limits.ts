@@ -50,4 +50,4 @@ export const MAX_BUFFERED_BYTES: number = 96 * 1024 * 1024;
 /** Answers that sockets are still sending, of all connections together. */
 export const MAX_ANSWER_BYTES: number = 256 * 1024 * 1024;
 /** Pings that wait for an ack, including those on behalf of others. */
-export const MAX_AWAITED_ACKS = 4096;
+export const AWAITED_REPLIES_MAX = 4096;

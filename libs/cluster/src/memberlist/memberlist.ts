@@ -24,7 +24,7 @@ import type {
 import { hostPortOf } from './address.ts';
 import { pingerOver } from '../doctor/pinger.ts';
 import type { PingAddress } from '../doctor/pinger.ts';
-import { AwaitedAcks } from './awaited-acks.ts';
+import { AwaitedReplies } from './awaited-replies.ts';
 import { ThrottledWarnings } from './throttled-warnings.ts';
 import { dialLasting, sendMessage, sendRequest, serveStreams } from './exchange.ts';
 import type { ExchangeDeps } from './exchange.ts';
@@ -112,7 +112,7 @@ export class Memberlist {
   readonly #delegate: MemberlistDelegate;
   readonly #exchange: ExchangeDeps;
   readonly #complaints: ThrottledWarnings;
-  readonly #acks: AwaitedAcks;
+  readonly #replies: AwaitedReplies;
   readonly #roster: Roster;
   readonly #packets: PacketSide;
   readonly #prober: Prober;
@@ -131,8 +131,8 @@ export class Memberlist {
     this.#delegate = delegate;
     this.#exchange = { timers: deps.timers, streams: deps.streams, timeoutMs: options.tcpTimeoutMs };
     this.#complaints = new ThrottledWarnings(deps.clock, deps.logger);
-    this.#acks = new AwaitedAcks(deps.timers);
-    this.ping = pingerOver(deps.packets, deps.clock, this.#acks);
+    this.#replies = new AwaitedReplies(deps.timers);
+    this.ping = pingerOver(deps.packets, deps.clock, this.#replies);
     this.#roster = new Roster({
       ...deps,
       ...options,
@@ -321,7 +321,7 @@ export class Memberlist {
     this.#roster.stop();
     this.#prober.stop();
     this.#oldSelf.stop();
-    this.#acks.clear();
+    this.#replies.clear();
   }
 
   // ---- parts and their rhythm -----------------------------------------------------------------------
@@ -331,7 +331,7 @@ export class Memberlist {
     return new PacketSide({
       link: this.#deps.packets,
       roster: this.#roster,
-      acks: this.#acks,
+      replies: this.#replies,
       overheadBytes: this.#options.packetOverheadBytes,
       gossipNodes: this.#options.gossipNodes,
       probeTimeoutMs: this.#options.probeTimeoutMs,
@@ -354,7 +354,7 @@ export class Memberlist {
     return new Prober({
       clock,
       timers,
-      acks: this.#acks,
+      replies: this.#replies,
       probeIntervalMs,
       probeTimeoutMs,
       nextTarget: () => this.#roster.nextToProbe(),

@@ -74,7 +74,7 @@ export interface IndirectPing {
   readonly sourceNode: string;
 }
 
-export interface Ack {
+export interface PingReply {
   readonly type: 'ack';
   readonly payload: Uint8Array | undefined;
   readonly seqNo: number;
@@ -121,7 +121,7 @@ export interface User {
   readonly payload: Uint8Array;
 }
 
-export type PacketMessage = Ping | IndirectPing | Ack | Nack | Suspect | Dead | Alive | User;
+export type PacketMessage = Ping | IndirectPing | PingReply | Nack | Suspect | Dead | Alive | User;
 export type StructMessage = Exclude<PacketMessage, User> | Err;
 
 export interface PushPullHeader {
@@ -187,7 +187,7 @@ export function readStructMessage(type: number, reader: RawReader): StructMessag
     case messageType.indirectPing:
       return readIndirectPing(reader);
     case messageType.ack:
-      return readAck(reader);
+      return readPingReply(reader);
     case messageType.nack:
       return readNack(reader);
     case messageType.suspect:
@@ -248,15 +248,16 @@ const readIndirectPing = (reader: RawReader): IndirectPing =>
     indirectPingReaders,
   );
 
-const ackReaders: FieldReaders<Ack> = {
+const pingReplyReaders: FieldReaders<PingReply> = {
   Payload: (into, r) => (into.payload = r.bytes('Payload', MAX_STREAM_BYTES)),
   SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)),
 };
-const readAck = (reader: RawReader): Ack =>
-  readStruct(reader, { type: 'ack', payload: undefined, seqNo: 0 }, ackReaders);
+const readPingReply = (reader: RawReader): PingReply =>
+  readStruct(reader, { type: 'ack', payload: undefined, seqNo: 0 }, pingReplyReaders);
 
-const nackReaders: FieldReaders<Nack> = { SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)) };
-const readNack = (reader: RawReader): Nack => readStruct(reader, { type: 'nack', seqNo: 0 }, nackReaders);
+const npingReplyReaders: FieldReaders<Nack> = { SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)) };
+const readNack = (reader: RawReader): Nack =>
+  readStruct(reader, { type: 'nack', seqNo: 0 }, npingReplyReaders);
 
 const errReaders: FieldReaders<Err> = {
   Error: (into, r) => (into.error = r.text('Error', MAX_ERROR_BYTES)),

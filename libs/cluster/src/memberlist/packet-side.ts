@@ -7,7 +7,7 @@
 import { AppError } from '@tocsin/kernel';
 import type { HostPort, PacketLink } from '@tocsin/kernel';
 import { hostPortOf } from './address.ts';
-import type { AwaitedAcks } from './awaited-acks.ts';
+import type { AwaitedReplies } from './awaited-replies.ts';
 import { PACKET_BYTES } from './limits.ts';
 import { encodeMessage } from './messages.ts';
 import type { IndirectPing, PacketMessage, Ping, StructMessage } from './messages.ts';
@@ -27,7 +27,7 @@ import type { Roster } from './roster.ts';
 interface PacketSideDeps {
   readonly link: PacketLink;
   readonly roster: Roster;
-  readonly acks: AwaitedAcks;
+  readonly replies: AwaitedReplies;
   /** Bytes that label and encryption add to each packet. */
   readonly overheadBytes: number;
   readonly gossipNodes: number;
@@ -161,9 +161,9 @@ export class PacketSide {
       case 'indirect-ping':
         return this.#onIndirectPing(message, from);
       case 'ack':
-        return this.#deps.acks.ack(message.seqNo);
+        return this.#deps.replies.ack(message.seqNo);
       case 'nack':
-        return this.#deps.acks.nack(message.seqNo);
+        return this.#deps.replies.nack(message.seqNo);
       case 'alive':
         return this.#deps.roster.onAlive(message);
       case 'suspect':
@@ -186,7 +186,7 @@ export class PacketSide {
     if (target === undefined || request.port === 0) return;
     const asker = sourceOf(request, from);
     const reply = (message: StructMessage): void => this.#sendWithGossip(asker, encodeMessage(message));
-    const seqNo = this.#deps.acks.await(this.#deps.probeTimeoutMs, {
+    const seqNo = this.#deps.replies.await(this.#deps.probeTimeoutMs, {
       onAck: () => reply({ type: 'ack', seqNo: request.seqNo, payload: undefined }),
       onTimeout: () => {
         if (request.nack) reply({ type: 'nack', seqNo: request.seqNo });

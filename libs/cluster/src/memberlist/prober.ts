@@ -9,7 +9,7 @@
  * is less careful: after a pause, it suspects the member that it was probing.
  */
 import type { Cancel, Clock, HostPort, MonoMs, Timers } from '@tocsin/kernel';
-import type { AwaitedAcks } from './awaited-acks.ts';
+import type { AwaitedReplies } from './awaited-replies.ts';
 import { nextHealthScore } from './formulas.ts';
 import type { NodeRecord } from './node-table.ts';
 
@@ -25,7 +25,7 @@ export type ConnectionPing = () => 'answered' | 'pending' | 'silent';
 interface ProberDeps {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly acks: AwaitedAcks;
+  readonly replies: AwaitedReplies;
   readonly probeIntervalMs: number;
   readonly probeTimeoutMs: number;
   nextTarget(): NodeRecord | undefined;
@@ -106,9 +106,9 @@ class Probe {
   }
 
   start(): void {
-    const { clock, timers, acks, probeTimeoutMs } = this.#deps;
+    const { clock, timers, replies, probeTimeoutMs } = this.#deps;
     this.#sentAt = clock.mono();
-    this.#seqNo = acks.await(this.#intervalMs, {
+    this.#seqNo = replies.await(this.#intervalMs, {
       onAck: () => this.#onAck(),
       onNack: () => void this.#nacks++,
       onTimeout: () => this.#onTimeout(),
@@ -121,7 +121,7 @@ class Probe {
 
   cancel(): void {
     this.#cancelIndirect();
-    if (this.#seqNo !== undefined) this.#deps.acks.forget(this.#seqNo);
+    if (this.#seqNo !== undefined) this.#deps.replies.forget(this.#seqNo);
   }
 
   #onAck(): void {

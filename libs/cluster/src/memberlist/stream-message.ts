@@ -23,7 +23,7 @@ import {
   writePushPullHeader,
   writeUserHeader,
 } from './messages.ts';
-import type { Ack, Err, Ping, PushNode, PushPullHeader, User } from './messages.ts';
+import type { PingReply, Err, Ping, PushNode, PushPullHeader, User } from './messages.ts';
 import { compressMessage } from './packet.ts';
 import { RawReader, RawWriter, TruncatedError } from './raw-msgpack.ts';
 import type { SignedInts } from './raw-msgpack.ts';
@@ -35,7 +35,7 @@ export interface PushPull {
   readonly userState: Uint8Array;
 }
 
-export type StreamMessage = PushPull | User | Ping | Ack | Err;
+export type StreamMessage = PushPull | User | Ping | PingReply | Err;
 
 const LZW_ALGORITHM = 0;
 /** First bytes of messages from members that use encryption or TLS while this one does not. */

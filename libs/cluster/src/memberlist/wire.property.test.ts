@@ -421,7 +421,7 @@ describe('cluster messages', () => {
       type: fc.constant('entries' as const),
       batches: fc.array(fc.record({ channel: name, blob: bytes(500) }), { maxLength: 5 }),
     }),
-    fc.record({ type: fc.constant('ack' as const), seqs: fc.array(fc.maxSafeNat(), { maxLength: 50 }) }),
+    fc.record({ type: fc.constant('receipt' as const), seqs: fc.array(fc.maxSafeNat(), { maxLength: 50 }) }),
   );
   const envelope = fc.record({ from: name, seq: fc.maxSafeNat(), body });
 

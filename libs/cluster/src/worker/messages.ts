@@ -47,7 +47,7 @@ export type ToWorker =
       readonly isRepeated: boolean;
     }
   /** The main thread has merged the entries that came with these receipts. */
-  | { readonly type: 'ack'; readonly acks: readonly EntriesReceipt[] }
+  | { readonly type: 'receipts'; readonly receipts: readonly EntriesReceipt[] }
   /**
    * After a stall: read what waits in the sockets, do a push/pull with a living member, then answer
    * `caught-up`. Requests that arrive meanwhile share the next catch-up, and only the newest is answered.

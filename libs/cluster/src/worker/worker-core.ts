@@ -251,8 +251,8 @@ class WorkerCore implements GossipCore {
         return this.#channel.answerClaim(message.peer, message.id, message.isHeld);
       case 'alerts':
         return this.#channel.sendAlerts(message.peer, message.message, message.isRepeated);
-      case 'ack':
-        for (const { peer, seq } of message.acks) this.#channel.acknowledge(peer, seq);
+      case 'receipts':
+        for (const { peer, seq } of message.receipts) this.#channel.acknowledge(peer, seq);
         return;
       case 'catch-up':
         return this.#catchUps.request(message.id);

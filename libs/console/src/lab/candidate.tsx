@@ -1,4 +1,4 @@
-/** A pasted configuration: its mistakes at their lines, or the alerts whose receivers it would change. */
+/** A pasted configuration: its errors at their lines, or the alerts whose receivers it would change. */
 import type { WhatIf } from '@tocsin/api';
 import { useRef, type ReactElement } from 'react';
 import { Blank } from '../shared/page.tsx';
@@ -70,7 +70,7 @@ export function Candidate({ answer, isOutdated, onChange, pick, text }: Props): 
           ))}
           {alerts === null && errors.length === 0 && (
             <Blank title="What would change?">
-              Paste a configuration to see its mistakes, and which alerts would go elsewhere.
+              Paste a configuration to see its errors, and which alerts would go elsewhere.
             </Blank>
           )}
         </div>

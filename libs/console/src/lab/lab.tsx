@@ -78,7 +78,7 @@ export function Lab(): ReactElement {
             {error !== null ? (
               <Blank title="Cannot try this">{error.message}</Blank>
             ) : data?.errors.length ? (
-              <Blank title="The pasted configuration has mistakes">Correct them below, or clear it.</Blank>
+              <Blank title="The pasted configuration has errors">Correct them below, or clear it.</Blank>
             ) : (
               <Blank title="Who would be notified?">Enter labels, or pick an alert.</Blank>
             )}

@@ -11,7 +11,7 @@ import { ExpressionField } from './expression-field.tsx';
 import { schedulerPath } from './parts.tsx';
 import type { Labels } from './rule-words.ts';
 
-/** The scheduler says where in the request a mistake is, which means nothing in a form. */
+/** The scheduler says where in the request an error is, which means nothing in a form. */
 const PLACE_IN_REQUEST = /line 1, column 1: (?:steps\.)?/g;
 
 export function Editor({ page: { definition: latest, rule } }: { readonly page: RulePage }): ReactElement {

@@ -44,7 +44,7 @@ export function AllRules(): ReactElement {
       <MissingSchedulers names={data.missingReplicas} />
       {data.problems.length > 0 && (
         <div className="notice bad">
-          <b>Rule files have mistakes.</b> Their last valid version is evaluated, if there was one.
+          <b>Rule files have errors.</b> Their last valid version is evaluated, if there was one.
           {data.problems.map((problem) => (
             <p key={problem} className="mono">
               {problem}

@@ -13,12 +13,12 @@ export const tocsinDescriptor: object = {
                     "StreamAlerts": {
                       "requestType": "AlertBatch",
                       "requestStream": true,
-                      "responseType": "AlertBatchAck",
+                      "responseType": "AlertBatchReceipt",
                       "responseStream": true
                     },
                     "PostAlerts": {
                       "requestType": "AlertBatch",
-                      "responseType": "AlertBatchAck"
+                      "responseType": "AlertBatchReceipt"
                     },
                     "ListRouting": {
                       "requestType": "ListRoutingRequest",
@@ -89,7 +89,7 @@ export const tocsinDescriptor: object = {
                     }
                   }
                 },
-                "AlertBatchAck": {
+                "AlertBatchReceipt": {
                   "fields": {
                     "number": {
                       "type": "int64",
@@ -180,7 +180,7 @@ export const tocsinDescriptor: object = {
                         "hello",
                         "heartbeat",
                         "entries",
-                        "ack",
+                        "receipt",
                         "claim",
                         "claimAnswer",
                         "stalled",
@@ -214,8 +214,8 @@ export const tocsinDescriptor: object = {
                       "type": "Entries",
                       "id": 6
                     },
-                    "ack": {
-                      "type": "Ack",
+                    "receipt": {
+                      "type": "Receipt",
                       "id": 7
                     },
                     "claim": {
@@ -445,7 +445,7 @@ export const tocsinDescriptor: object = {
                     }
                   }
                 },
-                "Ack": {
+                "Receipt": {
                   "fields": {
                     "seqs": {
                       "rule": "repeated",

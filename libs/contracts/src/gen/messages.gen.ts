@@ -137,11 +137,11 @@ function readAlertmanagerAlertBatch(reader: ProtoReader): any {
   return message;
 }
 
-function writeAlertmanagerAlertBatchAck(writer: ProtoWriter, message: any): void {
+function writeAlertmanagerAlertBatchReceipt(writer: ProtoWriter, message: any): void {
   if (message.number) writer.int(1, message.number);
   if (message.rejections !== undefined) for (const each of message.rejections) { const start = writer.open(2); writeAlertmanagerRejection(writer, each); writer.close(start); }
 }
-function readAlertmanagerAlertBatchAck(reader: ProtoReader): any {
+function readAlertmanagerAlertBatchReceipt(reader: ProtoReader): any {
   const message = {
     number: 0,
     rejections: [],
@@ -972,7 +972,7 @@ export const messageTypes: ReadonlyMap<string, MessageType> = new Map<string, Me
   ['google.protobuf.Timestamp', { write: writeTimestamp, read: readTimestamp }],
   ['tocsin.alertmanager.v1.Alert', { write: writeAlertmanagerAlert, read: readAlertmanagerAlert }],
   ['tocsin.alertmanager.v1.AlertBatch', { write: writeAlertmanagerAlertBatch, read: readAlertmanagerAlertBatch }],
-  ['tocsin.alertmanager.v1.AlertBatchAck', { write: writeAlertmanagerAlertBatchAck, read: readAlertmanagerAlertBatchAck }],
+  ['tocsin.alertmanager.v1.AlertBatchReceipt', { write: writeAlertmanagerAlertBatchReceipt, read: readAlertmanagerAlertBatchReceipt }],
   ['tocsin.alertmanager.v1.ListRoutingRequest', { write: writeAlertmanagerListRoutingRequest, read: readAlertmanagerListRoutingRequest }],
   ['tocsin.alertmanager.v1.ListRoutingResponse', { write: writeAlertmanagerListRoutingResponse, read: readAlertmanagerListRoutingResponse }],
   ['tocsin.alertmanager.v1.Rejection', { write: writeAlertmanagerRejection, read: readAlertmanagerRejection }],

@@ -54,7 +54,7 @@ const TOKENS_MAX = 1_000;
 const TOKEN =
   /\s*(?:(?<number>0[xX][0-9a-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?)|\$(?:\{(?<braced>[^{}]+)\}|(?<variable>[\p{L}\p{N}_]+))|(?<name>[\p{L}_][\p{L}\p{N}_]*)|(?<symbol>\|\||&&|\*\*|[=!<>]=|[-+*/%!<>()]))/uy;
 
-/** Throws AppError `invalid` with the column of the mistake. */
+/** Throws AppError `invalid` with the column of the error. */
 export function parseMath(text: string): MathNode {
   const parser = new MathParser(tokensOf(text));
   return parser.parse();
@@ -84,7 +84,7 @@ function tokensOf(text: string): readonly Token[] {
     const groups = TOKEN.exec(text)?.groups;
     if (groups === undefined) {
       const rest = text.slice(at).trimStart();
-      throw mistake(text.length - rest.length + 1, `unexpected ${JSON.stringify(rest.slice(0, 1))}`);
+      throw error(text.length - rest.length + 1, `unexpected ${JSON.stringify(rest.slice(0, 1))}`);
     }
     const { braced, name, number, symbol, variable = braced } = groups;
     const token = number ?? variable ?? name ?? symbol ?? '';
@@ -98,14 +98,14 @@ function tokensOf(text: string): readonly Token[] {
             : 'symbol';
     tokens.push({ kind, text: token, column: at + 1 });
     if (tokens.length > TOKENS_MAX)
-      throw mistake(at + 1, `expected at most ${TOKENS_MAX} numbers, names and operators`);
+      throw error(at + 1, `expected at most ${TOKENS_MAX} numbers, names and operators`);
     at = TOKEN.lastIndex;
   }
   tokens.push({ kind: 'end', text: '', column: end + 1 });
   return tokens;
 }
 
-const mistake = (column: number, message: string): AppError =>
+const error = (column: number, message: string): AppError =>
   AppError.invalid(`math expression, column ${column}: ${message}`);
 
 class MathParser {
@@ -124,7 +124,7 @@ class MathParser {
 
   get #next(): Token {
     const token = this.#tokens[this.#at] ?? this.#tokens.at(-1);
-    if (token === undefined) throw mistake(1, 'expected an expression');
+    if (token === undefined) throw error(1, 'expected an expression');
     return token;
   }
 
@@ -167,7 +167,7 @@ class MathParser {
     const name = FUNCTIONS.find((each) => each === text);
     if (!isConstant && name === undefined) {
       const known = [...FUNCTIONS, ...Object.keys(CONSTANTS)].join(', ');
-      throw mistake(column, `unknown function ${JSON.stringify(text)}; expected one of ${known}`);
+      throw error(column, `unknown function ${JSON.stringify(text)}; expected one of ${known}`);
     }
     this.#symbol('(');
     if (name !== undefined) return { kind: 'call', name, operand: this.#closed() };
@@ -190,9 +190,6 @@ class MathParser {
 
   #unexpected(expected: string): AppError {
     const { column, kind, text } = this.#next;
-    return mistake(
-      column,
-      `expected ${expected}, found ${kind === 'end' ? 'the end' : JSON.stringify(text)}`,
-    );
+    return error(column, `expected ${expected}, found ${kind === 'end' ? 'the end' : JSON.stringify(text)}`);
   }
 }

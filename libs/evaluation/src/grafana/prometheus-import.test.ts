@@ -46,13 +46,13 @@ const options: PrometheusImport = {
 
 function imported(yaml: string): GrafanaGroup {
   const root = readYaml(yaml);
-  const { groups, mistakes } = decodeRuleFile(root, {
+  const { groups, errors } = decodeRuleFile(root, {
     file: 'f',
     intervalMs: 60_000,
     queryOffsetMs: 0,
     checkExpression: () => undefined,
   });
-  expect(mistakes).toEqual([]);
+  expect(errors).toEqual([]);
   const [group] = groups;
   const list = root.kind === 'map' ? root.entries[0]?.value : undefined;
   const document: DocNode | undefined = list?.kind === 'list' ? list.items[0] : undefined;

@@ -5,8 +5,8 @@
  * sections, such as contact points, are read by the alertmanager.
  */
 import { messageOf } from '@tocsin/kernel';
-import { expandVariables, Field, Mistakes } from '@tocsin/settings';
-import type { DocEntry, DocNode, JsonValue, Mistake, VariableLookup } from '@tocsin/settings';
+import { expandVariables, Field, DocumentErrors } from '@tocsin/settings';
+import type { DocEntry, DocNode, JsonValue, DocumentError, VariableLookup } from '@tocsin/settings';
 import type { GrafanaGroup } from './rule.ts';
 import { encodeGrafanaGroup } from './rule-encoder.ts';
 import { decodeGrafanaGroup, fieldAt, folderUidOf } from './rule-decoder.ts';
@@ -14,13 +14,13 @@ import { decodeGrafanaGroup, fieldAt, folderUidOf } from './rule-decoder.ts';
 export interface ProvisionedRules {
   readonly groups: readonly (GrafanaGroup & { readonly orgId: number })[];
   readonly deleted: readonly { readonly orgId: number; readonly uid: string }[];
-  /** Groups and rules with mistakes are left out. */
-  readonly mistakes: readonly Mistake[];
+  /** Groups and rules with errors are left out. */
+  readonly errors: readonly DocumentError[];
   /** UIDs of the rules that were left out. */
   readonly brokenUids: ReadonlySet<string>;
   /** Groups that were left out, as `folder UID;name`. */
   readonly brokenGroups: ReadonlySet<string>;
-  readonly warnings: readonly Mistake[];
+  readonly warnings: readonly DocumentError[];
 }
 
 const SECTIONS: ReadonlySet<string> = new Set(
@@ -33,20 +33,20 @@ const SECTIONS: ReadonlySet<string> = new Set(
 
 /** Never throws. */
 export function decodeProvisioningFile(root: DocNode, variables: VariableLookup): ProvisionedRules {
-  const mistakes = new Mistakes();
-  const warnings = new Mistakes();
+  const errors = new DocumentErrors();
+  const warnings = new DocumentErrors();
   const brokenUids = new Set<string>();
   const brokenGroups = new Set<string>();
-  const file = Field.root(root, mistakes);
+  const file = Field.root(root, errors);
   const expanded = ({ node, path }: Field, section: string): Field =>
-    new Field(interpolated(node, section, variables, mistakes), path, mistakes);
-  // Rules are expanded one by one, so that a mistake concerns only one of them.
+    new Field(interpolated(node, section, variables, errors), path, errors);
+  // Rules are expanded one by one, so that an error concerns only one of them.
   const expandedExceptRules = ({ key, value }: DocEntry): DocNode =>
-    key === 'rules' ? value : interpolated(value, `groups.${key}`, variables, mistakes);
+    key === 'rules' ? value : interpolated(value, `groups.${key}`, variables, errors);
   for (const [key, , at] of file.entries() ?? [])
     if (!SECTIONS.has(key)) warnings.add(at, '', `unknown section ${JSON.stringify(key)} is ignored`);
   const groups = (fieldAt(file, 'groups')?.items() ?? []).flatMap((given) => {
-    const each = new Field(withValues(given.node, expandedExceptRules), given.path, mistakes);
+    const each = new Field(withValues(given.node, expandedExceptRules), given.path, errors);
     const folder = fieldAt(each, 'folder');
     const path = folder?.string() ?? '';
     const hasFolder = path.trim() !== '';
@@ -66,18 +66,14 @@ export function decodeProvisioningFile(root: DocNode, variables: VariableLookup)
     orgId: orgIdOf(each, variables),
     uid: fieldAt(expanded(each, 'deleteRules'), 'uid')?.string() ?? '',
   }));
-  return { groups, deleted, mistakes: mistakes.list, warnings: warnings.list, brokenUids, brokenGroups };
+  return { groups, deleted, errors: errors.list, warnings: warnings.list, brokenUids, brokenGroups };
 }
 
 /** `owner` is an object of a file whose variables need not be replaced yet. */
 export function orgIdOf(owner: Field, variables: VariableLookup): number {
   const field = fieldAt(owner, 'orgId');
   if (field?.node.kind !== 'scalar') return 1;
-  const id = new Field(
-    interpolated(field.node, 'orgId', variables, owner.mistakes),
-    field.path,
-    owner.mistakes,
-  );
+  const id = new Field(interpolated(field.node, 'orgId', variables, owner.errors), field.path, owner.errors);
   return id.isNull || id.string() === '' ? 1 : Math.max(id.integer() ?? 1, 1);
 }
 
@@ -107,17 +103,17 @@ export function interpolated(
   node: DocNode,
   path: string,
   variables: VariableLookup,
-  mistakes: Mistakes,
+  errors: DocumentErrors,
 ): DocNode {
   if (LITERAL.has(path)) return node;
-  const each = (inner: DocNode, at: string): DocNode => interpolated(inner, at, variables, mistakes);
+  const each = (inner: DocNode, at: string): DocNode => interpolated(inner, at, variables, errors);
   if (node.kind === 'list') return { ...node, items: node.items.map((item) => each(item, path)) };
   if (node.kind === 'map') return withValues(node, ({ key, value }) => each(value, below(path, key)));
   if (!node.text.includes('$')) return node;
   try {
     return { ...node, text: interpolate(node.text, variables) };
   } catch (cause) {
-    mistakes.add(node, '', messageOf(cause));
+    errors.add(node, '', messageOf(cause));
     return node;
   }
 }

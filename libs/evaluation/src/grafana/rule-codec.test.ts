@@ -1,5 +1,5 @@
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, Mistakes } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import type { VariableLookup } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
 import { decodeProvisioningFile, encodeProvisioningFile } from './provisioning-file.ts';
@@ -38,14 +38,14 @@ const variables: VariableLookup = {
   file: () => 'hidden\n',
 };
 const decodeFile = (file: unknown): ProvisionedRules => decodeProvisioningFile(documentOf(file), variables);
-const mistakesOf = (file: unknown): readonly string[] =>
-  decodeFile(file).mistakes.map(({ message, path }) => `${path}: ${message}`);
+const errorsOf = (file: unknown): readonly string[] =>
+  decodeFile(file).errors.map(({ message, path }) => `${path}: ${message}`);
 
 function decode(format: RuleFormat, group: unknown, more: Partial<RuleDecoding> = {}): GrafanaGroup {
-  const mistakes = new Mistakes();
-  const field = Field.root(documentOf(group), mistakes);
+  const errors = new DocumentErrors();
+  const field = Field.root(documentOf(group), errors);
   const decoded = decodeGrafanaGroup(field, 'Infra', { format, folderUid: 'Infra', ...more });
-  expect(mistakes.list).toEqual([]);
+  expect(errors.list).toEqual([]);
   if (decoded === undefined) throw new Error('no group');
   return decoded;
 }
@@ -148,16 +148,16 @@ describe('Grafana rules', () => {
 
   it('keep the policy tree that they choose', () => {
     const file = fileWith(aRule({ notification_settings: { policy: 'quiet' } }));
-    const { groups, mistakes } = decodeFile(file);
-    expect(mistakes).toEqual([]);
+    const { groups, errors } = decodeFile(file);
+    expect(errors).toEqual([]);
     expect(JSON.parse(JSON.stringify(encodeProvisioningFile(groups)))).toMatchObject({
       groups: [{ rules: [{ notification_settings: { policy: 'quiet' } }] }],
     });
   });
 
   it('get the defaults of Grafana for missing fields in a file', () => {
-    const { groups, mistakes, warnings } = decodeFile(fileWith(aRule()));
-    expect([...mistakes, ...warnings]).toEqual([]);
+    const { groups, errors, warnings } = decodeFile(fileWith(aRule()));
+    expect([...errors, ...warnings]).toEqual([]);
     expect(groups[0]).toMatchObject({ orgId: 1, folder: 'Infra/Web shop', name: 'web', intervalMs: 30_000 });
     expect(groups[0]?.rules[0]).toMatchObject({
       kind: 'grafana-alerting',
@@ -194,7 +194,7 @@ describe('Grafana rules', () => {
         annotations: { cost: '$TEAM' },
       }),
     );
-    expect(mistakesOf(fileWith(aRule({ for: '$__vault{x}' })))[0]).toContain('$__vault{…} is not known');
+    expect(errorsOf(fileWith(aRule({ for: '$__vault{x}' })))[0]).toContain('$__vault{…} is not known');
     const rule = decodeFile(file).groups[0]?.rules[0];
     expect(rule?.labels.get('team')).toBe('db db db hidden $TEAM');
     expect(rule?.labels.get('model')).toBe('db ');
@@ -202,7 +202,7 @@ describe('Grafana rules', () => {
     expect(rule?.kind === 'grafana-alerting' && rule.annotations.get('cost')).toBe('$TEAM');
   });
 
-  it('report each mistake with group, rule, field, value and what was expected', () => {
+  it('report each error with group, rule, field, value and what was expected', () => {
     const web = 'group "web", rule 1 "High errors"';
     const cases: readonly (readonly [more: object, complaint: string])[] = [
       [{ uid: '' }, `${web}.uid: expected 1 to 40 letters, digits, - and _, found ""`],
@@ -260,25 +260,25 @@ describe('Grafana rules', () => {
         `${web}.record.from: expected a refId of the data (A, B), found "X"`,
       ],
     ];
-    for (const [more, complaint] of cases) expect(mistakesOf(fileWith(aRule(more)))).toEqual([complaint]);
-    expect(mistakesOf(fileWith(aRule({ data: [] })))).toContain(`${web}.data: expected at least one query`);
-    expect(mistakesOf(fileWith(aRule({ title: '' })))).toEqual([
+    for (const [more, complaint] of cases) expect(errorsOf(fileWith(aRule(more)))).toEqual([complaint]);
+    expect(errorsOf(fileWith(aRule({ data: [] })))).toContain(`${web}.data: expected at least one query`);
+    expect(errorsOf(fileWith(aRule({ title: '' })))).toEqual([
       'group "web", rule 1 "".title: expected a title that is not empty',
     ]);
-    expect(mistakesOf(fileWith(aRule(), aRule()))).toHaveLength(2);
-    expect(mistakesOf({ groups: [{ name: 'g', interval: '15s', rules: [] }] })).toEqual([
+    expect(errorsOf(fileWith(aRule(), aRule()))).toHaveLength(2);
+    expect(errorsOf({ groups: [{ name: 'g', interval: '15s', rules: [] }] })).toEqual([
       'groups[0]: expected a folder that is not empty',
       'groups[0].interval: expected a multiple of 10s, found "15s"',
     ]);
   });
 
   it('cause warnings for unknown fields, but not for those of the alertmanager', () => {
-    const { mistakes, warnings } = decodeFile({
+    const { errors, warnings } = decodeFile({
       ...fileWith(aRule({ keepFiringfor: '5m' })),
       contactPoints: [{ orgId: 1 }],
       policys: [],
     });
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     expect(warnings.map(({ message }) => message)).toEqual([
       'unknown section "policys" is ignored',
       'unknown field "keepFiringfor" is ignored',

@@ -1,7 +1,7 @@
 /**
  * @module evaluation/grafana/rule-decoder
  *
- * Reads Grafana rules and groups in all of their formats and reports every mistake (docs/spec/rules.md 1.1 to
+ * Reads Grafana rules and groups in all of their formats and reports every error (docs/spec/rules.md 1.1 to
  * 1.4).
  *
  * Like Grafana, we ignore unknown fields, because newer releases write more of them. In files they cause a
@@ -11,7 +11,7 @@ import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import { Field, jsonOf, parseDuration } from '@tocsin/settings';
-import type { Mistakes } from '@tocsin/settings';
+import type { DocumentErrors } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
 import { EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
@@ -36,10 +36,10 @@ export interface RuleDecoding {
   readonly before?: ((uid: string) => GrafanaRule | undefined) | undefined;
   /** Creates a UID for rules that have none. Without this function a UID is required. */
   readonly newUid?: (() => string) | undefined;
-  readonly warnings?: Mistakes | undefined;
+  readonly warnings?: DocumentErrors | undefined;
   /** Replaces variables in a rule of a group. */
   readonly expand?: ((rule: Field) => Field) | undefined;
-  /** Gets the UIDs of rules with mistakes. */
+  /** Gets the UIDs of rules with errors. */
   readonly brokenUids?: Set<string> | undefined;
 }
 
@@ -75,8 +75,8 @@ const DEFAULTS = {
 } as const satisfies Partial<GrafanaAlertRule>;
 
 /**
- * `folder` is the full path, for formats that do not contain it. Mistakes are added to `field.mistakes`. Rules with
- * mistakes are left out. Returns undefined if there are others, such as an invalid interval.
+ * `folder` is the full path, for formats that do not contain it. Errors are added to `field.errors`. Rules with
+ * errors are left out. Returns undefined if there are others, such as an invalid interval.
  */
 export function decodeGrafanaGroup(
   field: Field,
@@ -85,12 +85,12 @@ export function decodeGrafanaGroup(
 ): GrafanaGroup | undefined {
   if (field.entries() === undefined) return undefined;
   const { brokenUids, expand, format } = decoding;
-  const { list } = field.mistakes;
+  const { list } = field.errors;
   const before = list.length;
   let inRules = 0;
   const at = (names: Names): Field | undefined => fieldAt(field, names[format]);
   const name = requiredText(field, at(GROUP_NAMES.name), 'a group name');
-  const group = new Field(field.node, `group ${JSON.stringify(name)}`, field.mistakes);
+  const group = new Field(field.node, `group ${JSON.stringify(name)}`, field.errors);
   const titles = new Set<string>();
   const uids = new Set<string>();
   const rules: GrafanaRule[] = [];
@@ -112,17 +112,17 @@ export function decodeGrafanaGroup(
   return { folder, folderUid: decoding.folderUid, name, intervalMs, rules };
 }
 
-/** `place` comes before the name of the field in mistakes. */
+/** `place` comes before the name of the field in errors. */
 export function decodeGrafanaRule(
   given: Field,
   decoding: RuleDecoding,
   place: string,
 ): GrafanaRule | undefined {
-  const root = new Field(given.node, place, given.mistakes);
+  const root = new Field(given.node, place, given.errors);
   if (root.entries() === undefined) return undefined;
   const title = fieldAt(root, RULE_NAMES.title[decoding.format]);
   const called = title?.node.kind === 'scalar' ? ` ${JSON.stringify(title.node.text)}` : '';
-  return new RuleReading(new Field(given.node, `${place}${called}`, given.mistakes), decoding).rule();
+  return new RuleReading(new Field(given.node, `${place}${called}`, given.errors), decoding).rule();
 }
 
 class RuleReading {
@@ -144,7 +144,7 @@ class RuleReading {
     const name = title === '' ? before.name : title;
     checkName(titleField ?? this.#rule, name, 'a title');
     const record = this.#at('record');
-    const mistakesBefore = this.#rule.mistakes.list.length;
+    const errorsBefore = this.#rule.errors.list.length;
     const data = this.#data() ?? before.data;
     if (data.length === 0) this.#fail('data', 'expected at least one query');
     const annotations = this.#annotations();
@@ -159,14 +159,14 @@ class RuleReading {
     };
     if (record !== undefined && !record.isNull) {
       const rule = this.#recordingRule(base, record);
-      this.#checkPipeline(data, rule.from, mistakesBefore);
+      this.#checkPipeline(data, rule.from, errorsBefore);
       return rule;
     }
     const given = this.#at('condition')?.string() ?? '';
     const condition = given === '' ? before.condition : given;
     if (!data.some(({ refId }) => refId === condition))
       this.#fail('condition', unknownRefId(condition, data));
-    this.#checkPipeline(data, condition, mistakesBefore);
+    this.#checkPipeline(data, condition, errorsBefore);
     return {
       ...base,
       kind: 'grafana-alerting',
@@ -237,9 +237,9 @@ class RuleReading {
     return uid;
   }
 
-  /** Checks the pipeline only if all queries are valid, so that a rule without mistakes can always be run. */
-  #checkPipeline(data: readonly GrafanaQuery[], refId: string, mistakesBefore: number): void {
-    if (this.#rule.mistakes.list.length > mistakesBefore) return;
+  /** Checks the pipeline only if all queries are valid, so that a rule without errors can always be run. */
+  #checkPipeline(data: readonly GrafanaQuery[], refId: string, errorsBefore: number): void {
+    if (this.#rule.errors.list.length > errorsBefore) return;
     try {
       new Pipeline(data, refId);
     } catch (cause) {

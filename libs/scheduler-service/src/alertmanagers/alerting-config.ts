@@ -7,7 +7,7 @@
 import { httpConfigJson, httpConfigKeys } from '@tocsin/alerting';
 import { readRelabelRules } from '@tocsin/model';
 import type { RelabelRule } from '@tocsin/model';
-import { Field, jsonOf, Mistakes, parseDuration } from '@tocsin/settings';
+import { Field, jsonOf, DocumentErrors, parseDuration } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 
 export interface AlertingConfig {
@@ -82,16 +82,16 @@ const ALERTMANAGER_KEYS = [
 ] as const;
 const TIMEOUT_MS = 10_000;
 
-/** Throws AppError `invalid`, which lists all mistakes. Relative paths start at `folder`. */
+/** Throws AppError `invalid`, which lists all errors. Relative paths start at `folder`. */
 export function readAlertingConfig(root: DocNode, folder: string): AlertingConfig {
-  const mistakes = new Mistakes();
-  const alerting = Field.root(root, mistakes).object(FILE_KEYS)?.alerting;
+  const errors = new DocumentErrors();
+  const alerting = Field.root(root, errors).object(FILE_KEYS)?.alerting;
   const fields = alerting?.object(['alert_relabel_configs', 'alertmanagers']);
   const config = {
     alertRelabelRules: readRelabelRules(fields?.alert_relabel_configs),
     alertmanagers: fields?.alertmanagers?.items()?.map((field) => readAlertmanagers(field, folder)) ?? [],
   };
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return config;
 }
 
@@ -118,13 +118,13 @@ function readAlertmanagers(field: Field, folder: string): AlertmanagersConfig {
 
 /** Separates the fields of `http_config` from all others. */
 function partsOf(field: Field): readonly [http: Field, own: Field] {
-  const { mistakes, node, path } = field;
-  if (node.kind !== 'map') return [new Field({ ...node, kind: 'map', entries: [] }, path, mistakes), field];
+  const { errors, node, path } = field;
+  if (node.kind !== 'map') return [new Field({ ...node, kind: 'map', entries: [] }, path, errors), field];
   const part = (ofHttp: boolean): Field =>
     new Field(
       { ...node, entries: node.entries.filter(({ key }) => httpConfigKeys.has(key) === ofHttp) },
       path,
-      mistakes,
+      errors,
     );
   return [part(true), part(false)];
 }
@@ -137,7 +137,7 @@ function choiceOf<W extends string>(field: Field | undefined, words: readonly [W
   return found ?? words[0];
 }
 
-/** Also reads the items of discovered files. Returns undefined if there is a mistake. */
+/** Also reads the items of discovered files. Returns undefined if there is an error. */
 export function readTargetGroup(field: Field): TargetGroup | undefined {
   const fields = field.object(['targets', 'labels']);
   if (fields === undefined) return undefined;

@@ -158,7 +158,7 @@ describe('the discovery of alertmanagers', () => {
       () => '',
       (cause: unknown) => (cause as AppError).message,
     );
-    for (const mistake of [
+    for (const error of [
       'alertmanagers[0]: unknown field "kubernetes_sd_configs"',
       'alertmanagers[0].static_configs[0].targets[0]: expected host:port, found "a b"',
       'alertmanagers[0].scheme: expected one of http, https, found "ftp"',
@@ -169,7 +169,7 @@ describe('the discovery of alertmanagers', () => {
       'alertmanagers[1].dns_sd_configs[0]: expected at least one name',
       'alertmanagers[1].file_sd_configs[0].files[0]: expected the path of .yml, .yaml or .json files',
     ]) {
-      expect(message).toContain(`etc/prometheus.yml: line 1, column 1: alerting.${mistake}`);
+      expect(message).toContain(`etc/prometheus.yml: line 1, column 1: alerting.${error}`);
     }
     expect(discovery.links()).toHaveLength(2);
     await settled();

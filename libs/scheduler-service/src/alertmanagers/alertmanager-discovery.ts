@@ -8,7 +8,7 @@
 import { AppError, messageOf } from '@tocsin/kernel';
 import type { Cancel, Logger, RpcLink, Timers } from '@tocsin/kernel';
 import type { RelabelRule } from '@tocsin/model';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import type { ReadDocument } from '@tocsin/settings';
 import { noAlertingConfig, readAlertingConfig, readTargetGroup } from './alerting-config.ts';
 import type { AlertingConfig, AlertmanagersConfig, DnsDiscovery, TargetGroup } from './alerting-config.ts';
@@ -208,10 +208,10 @@ export class AlertmanagerDiscovery implements AlertmanagerDirectory {
     const files = await this.#parts.readFiles(glob);
     return files.flatMap(({ file, text }) =>
       inFile(file, () => {
-        const mistakes = new Mistakes();
-        const items = Field.root(this.#parts.readDocument(text), mistakes).items() ?? [];
+        const errors = new DocumentErrors();
+        const items = Field.root(this.#parts.readDocument(text), errors).items() ?? [];
         const groups = items.flatMap((item) => readTargetGroup(item) ?? []);
-        mistakes.throwIfAny();
+        errors.throwIfAny();
         return groups.map(({ labels, targets }) => groupOf(targets, [...labels, ['__meta_filepath', file]]));
       }),
     );

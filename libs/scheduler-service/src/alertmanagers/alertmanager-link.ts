@@ -5,7 +5,7 @@
  * answers. The sender (alertmanager-sender.ts) is responsible for the queue, retries and metrics.
  */
 import { AlertmanagerMethods } from '@tocsin/contracts';
-import type { AlertBatch, AlertBatchAck, ListRoutingResponse } from '@tocsin/contracts';
+import type { AlertBatch, AlertBatchReceipt, ListRoutingResponse } from '@tocsin/contracts';
 import type { Cancel, RpcLink, RpcStream, StreamHandlers } from '@tocsin/kernel';
 import type { RelabelRule } from '@tocsin/model';
 
@@ -17,7 +17,7 @@ export interface AlertmanagerLink {
   /** Whether the link closes the stream itself if an answer takes too long. Otherwise the sender does. */
   readonly hasTimeouts: boolean;
   /** Every batch is acknowledged with its number, or the stream ends. */
-  open(handlers: StreamHandlers<AlertBatchAck>): RpcStream<AlertBatch>;
+  open(handlers: StreamHandlers<AlertBatchReceipt>): RpcStream<AlertBatch>;
   /** What the rules of a tenant can choose for their notifications. Missing if the protocol has no such request. */
   readonly listRouting?: (tenant: string) => Promise<ListRoutingResponse>;
 }
@@ -38,7 +38,7 @@ export interface AlertmanagerDirectory {
   onChange(changed: () => void): Cancel;
   /**
    * Reads the configuration again. Call the returned function to apply it. Rejects with AppError, which lists
-   * all mistakes.
+   * all errors.
    */
   reload(): Promise<() => void>;
 }

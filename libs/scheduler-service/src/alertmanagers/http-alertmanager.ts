@@ -12,7 +12,7 @@
  * Alertmanagers before 0.27 reject label names that Prometheus 3 allows. When that happens for the first
  * time, the names are converted like in Grafana, from then on for all alerts.
  */
-import type { AlertBatch, AlertBatchAck, Rejection, WireAlert } from '@tocsin/contracts';
+import type { AlertBatch, AlertBatchReceipt, Rejection, WireAlert } from '@tocsin/contracts';
 import { AppError, messageOf } from '@tocsin/kernel';
 import type { RpcStream, StreamHandlers } from '@tocsin/kernel';
 import { classicLabelNames, formatMillis, isClassicLabelName, LabelSet, relabel } from '@tocsin/model';
@@ -57,7 +57,7 @@ export class HttpAlertmanager implements AlertmanagerLink {
     this.#post = post;
   }
 
-  open(handlers: StreamHandlers<AlertBatchAck>): RpcStream<AlertBatch> {
+  open(handlers: StreamHandlers<AlertBatchReceipt>): RpcStream<AlertBatch> {
     let isOpen = true;
     const close = (): void => void (isOpen = false);
     return {

@@ -6,7 +6,7 @@
 import { decodeGrafanaRule, encodeGrafanaRule } from '@tocsin/evaluation';
 import type { GrafanaRule } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { documentOf, Field, Mistakes } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import type { JsonValue } from '@tocsin/settings';
 
 /** Determines who may change a rule: everybody, the provisioning API, or the import of Prometheus rules. */
@@ -72,13 +72,13 @@ export function definitionOf(text: string): Definition {
   const read = JSON.parse(text) as EditedGroup | EditedFolder | (EditedRule & { readonly folderUid: string });
   if (read.kind !== 'grafana') return read;
   const { folderUid, ...definition } = read;
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const rule = decodeGrafanaRule(
-    Field.root(documentOf(read.rule), mistakes),
+    Field.root(documentOf(read.rule), errors),
     { format: 'file', folderUid },
     'rule',
   );
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   if (rule === undefined) throw AppError.invalid('rule: expected an object');
   return { ...definition, rule };
 }

@@ -16,8 +16,8 @@ import { parseFloatText } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { Field, Mistakes, parseDuration } from '@tocsin/settings';
-import type { DocNode, Mistake } from '@tocsin/settings';
+import { Field, DocumentErrors, parseDuration } from '@tocsin/settings';
+import type { DocNode, DocumentError } from '@tocsin/settings';
 import { parseSeriesName, parseSeriesValues } from './input-series.ts';
 import type { InputSeries } from './input-series.ts';
 
@@ -110,13 +110,13 @@ const TEST_FIELDS = [
   'notification_test',
 ] as const;
 
-/** Never throws. If there are mistakes, the tests are incomplete. */
+/** Never throws. If there are errors, the tests are incomplete. */
 export function decodeTestFile(root: DocNode): {
   readonly file: TestFile;
-  readonly mistakes: readonly Mistake[];
+  readonly errors: readonly DocumentError[];
 } {
-  const mistakes = new Mistakes();
-  const fields = Field.root(root, mistakes).object(FILE_FIELDS);
+  const errors = new DocumentErrors();
+  const fields = Field.root(root, errors).object(FILE_FIELDS);
   const evaluationIntervalMs = durationOf(fields?.evaluation_interval) || 60_000;
   const file = {
     ruleFiles: textsOf(fields?.rule_files),
@@ -126,7 +126,7 @@ export function decodeTestFile(root: DocNode): {
     isFuzzy: fields?.fuzzy_compare?.boolean() ?? false,
     tests: (fields?.tests?.items() ?? []).map((field, index) => testOf(field, index, evaluationIntervalMs)),
   };
-  return { file, mistakes: mistakes.list };
+  return { file, errors: errors.list };
 }
 
 function testOf(field: Field, index: number, evaluationIntervalMs: number): RuleTest {

@@ -42,7 +42,7 @@ export class TestSource {
     this.#prometheus = prometheus;
     this.#accepts = accepts;
     this.query = {
-      expressionMistake: (expr) => this.#mistake(expr),
+      expressionError: (expr) => this.#error(expr),
       link: (expr) => prometheus?.link(expr) ?? '',
       write: (samples, at) => Promise.resolve(this.store.write(samples, at)),
       size: () => Promise.resolve(this.store.names.size),
@@ -121,8 +121,8 @@ export class TestSource {
     return evaluateSet(parseSetExpression(expr), this.store.samplesAt(at));
   }
 
-  #mistake(expr: string): string | undefined {
-    if (this.#prometheus !== undefined) return this.#prometheus.expressionMistake(expr);
+  #error(expr: string): string | undefined {
+    if (this.#prometheus !== undefined) return this.#prometheus.expressionError(expr);
     try {
       parseSetExpression(expr);
       return undefined;

@@ -1,4 +1,4 @@
-import { documentOf, Field, Mistakes } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import { decodeGrafanaRule, type GrafanaRule } from '@tocsin/evaluation';
 import { expect, it } from 'vitest';
 import type { AlertmanagerLink } from '../alertmanagers/alertmanager-link.ts';
@@ -9,7 +9,7 @@ import { checkRouting, checkTenant } from './check-routing.ts';
 const rule = (settings: object): GrafanaRule => {
   const data = [{ refId: 'A', datasourceUid: 'd', relativeTimeRange: { from: 60, to: 0 }, model: {} }];
   const body = { uid: 'u', title: 'Disk', condition: 'A', data, notification_settings: settings };
-  const field = Field.root(documentOf(body), new Mistakes());
+  const field = Field.root(documentOf(body), new DocumentErrors());
   const decoded = decodeGrafanaRule(field, { format: 'provisioning', folderUid: 'f' }, 'rule');
   if (decoded === undefined) throw new Error('no rule');
   return decoded;

@@ -29,12 +29,12 @@ const DEFAULT_TENANT_ALIAS = 'anonymous';
 
 /** Rejects with AppError `invalid` if notification settings name something that does not exist, as Grafana does. */
 export async function checkRouting(rules: readonly GrafanaRule[], deps: Deps): Promise<void> {
-  const mistakes = await routingMistakes(rules, deps);
-  if (mistakes.length > 0) throw AppError.invalid(mistakes.join('\n'));
+  const errors = await routingErrors(rules, deps);
+  if (errors.length > 0) throw AppError.invalid(errors.join('\n'));
 }
 
 /** Returns a line for each unknown name. Alerts of a rule with an unknown receiver reach the default policy. */
-export async function routingMistakes(
+export async function routingErrors(
   rules: readonly GrafanaRule[],
   { alertmanagers, settings: { tenant } }: Deps,
 ): Promise<readonly string[]> {

@@ -2,7 +2,7 @@
 import { decodeGrafanaGroup, decodeGrafanaRule, fieldAt, checkUid } from '@tocsin/evaluation';
 import type { GrafanaGroup, GrafanaRule, RuleFormat } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { Field, Mistakes } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { grafanaGroups } from './catalogue.ts';
 import { foldersOf, type Folder } from './folders.ts';
@@ -27,18 +27,18 @@ export const folderOf = (deps: RuleApiDeps, folderUid: string): string =>
 export const newUid = ({ random }: Pick<RuleApiDeps, 'random'>): string =>
   [...random.bytes(NEW_UID_BYTES * 2)].map((byte) => UID_DIGITS[byte % UID_DIGITS.length]).join('');
 
-/** Throws AppError `invalid`, which lists all mistakes. */
+/** Throws AppError `invalid`, which lists all errors. */
 export function readGroup(
   body: DocNode,
   folderUid: string,
   format: RuleFormat,
   deps: RuleApiDeps,
 ): GroupBody {
-  const mistakes = new Mistakes();
-  const field = Field.root(body, mistakes);
+  const errors = new DocumentErrors();
+  const field = Field.root(body, errors);
   const known = new Map<string, number>();
   const group = decodeGrafanaGroup(field, folderOf(deps, folderUid), decodingOf(folderUid, format, deps));
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   if (group === undefined) throw AppError.invalid('expected a group');
   for (const [index, each] of (fieldAt(field, 'rules')?.items() ?? []).entries()) {
     const version = versionOf(each, format);
@@ -59,8 +59,8 @@ export interface RuleBody {
  * Reads a rule in the format of the provisioning API. If `uid` is not empty, it replaces the one in the body.
  */
 export function readRule(body: DocNode, uid: string, deps: RuleApiDeps): RuleBody {
-  const mistakes = new Mistakes();
-  const field = Field.root(body, mistakes);
+  const errors = new DocumentErrors();
+  const field = Field.root(body, errors);
   const textAt = (name: string): string => fieldAt(field, name)?.string() ?? '';
   const folderUid = textAt('folderUID');
   const groupName = textAt('ruleGroup');
@@ -68,7 +68,7 @@ export function readRule(body: DocNode, uid: string, deps: RuleApiDeps): RuleBod
   if (groupName === '') (fieldAt(field, 'ruleGroup') ?? field).fail('expected a ruleGroup');
   const decoding = decodingOf(folderUid, 'provisioning', deps);
   const rule = decodeGrafanaRule(field, uid === '' ? decoding : { ...decoding, newUid: () => uid }, 'rule');
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   if (rule === undefined) throw AppError.invalid('expected a rule');
   const version = versionOf(field, 'provisioning');
   const named = uid === '' ? rule : { ...rule, uid };

@@ -15,7 +15,7 @@ import {
 import type { PrometheusImport, RuleGroup } from '@tocsin/evaluation';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, Mistakes } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { deleteRules, editPrometheusGroup, replaceGroup } from '../edited-rules/rule-edits.ts';
 import type { Edit } from '../edited-rules/rule-edits.ts';
@@ -252,11 +252,11 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
 
 /** Throws AppError `invalid`. */
 function groupsByNamespace(body: DocNode): readonly (readonly [string, DocNode])[] {
-  const mistakes = new Mistakes();
-  const groups = (Field.root(body, mistakes).entries() ?? []).flatMap(([namespace, list]) =>
+  const errors = new DocumentErrors();
+  const groups = (Field.root(body, errors).entries() ?? []).flatMap(([namespace, list]) =>
     (list.items() ?? []).map((group) => [namespace, group.node] as const),
   );
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return groups;
 }
 
@@ -268,7 +268,7 @@ const combined = (edits: readonly Edit[]): Edit => ({
   deleted: edits.flatMap(({ deleted }) => deleted),
 });
 
-/** Throws AppError `invalid`, which lists all mistakes. */
+/** Throws AppError `invalid`, which lists all errors. */
 export function readRuleGroup(
   namespace: string,
   written: JsonValue,
@@ -279,14 +279,14 @@ export function readRuleGroup(
   const labels = Object.keys((written as { readonly labels?: object } | null)?.labels ?? {}).length;
   if (labels > RULE_LABELS_MAX)
     throw AppError.invalid(`labels: expected at most ${RULE_LABELS_MAX} labels, found ${labels}`);
-  const { groups, mistakes, warnings } = decodeEditedGroup({ namespace, group: written }, source, settings);
+  const { groups, errors, warnings } = decodeEditedGroup({ namespace, group: written }, source, settings);
   const [group] = groups;
-  if (mistakes.length === 0 && group !== undefined) {
+  if (errors.length === 0 && group !== undefined) {
     for (const rule of group.rules) checkRuleSize(rule);
     return group;
   }
   // In a file, a group of an unsupported type is only a warning.
-  const reasons = mistakes.length > 0 ? mistakes : warnings;
+  const reasons = errors.length > 0 ? errors : warnings;
   throw AppError.invalid(reasons.map(({ message, path }) => `${path}: ${message}`).join('\n'));
 }
 
@@ -346,10 +346,10 @@ const importOf = (
 function notificationsOf(call: ApiCall): PrometheusImport['notificationSettings'] {
   const text = call.header(NOTIFICATIONS);
   if (text === '') return undefined;
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   try {
-    const settings = notificationSettingsOf(new Field(documentOf(JSON.parse(text)), NOTIFICATIONS, mistakes));
-    mistakes.throwIfAny();
+    const settings = notificationSettingsOf(new Field(documentOf(JSON.parse(text)), NOTIFICATIONS, errors));
+    errors.throwIfAny();
     return settings;
   } catch (cause) {
     throw AppError.invalid(`${NOTIFICATIONS}: ${messageOf(cause)}`);

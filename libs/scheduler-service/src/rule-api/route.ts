@@ -7,7 +7,7 @@
 import { AppError, BODY_BYTES, inErrorForm, isOwnApi, messageOf } from '@tocsin/kernel';
 import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
-import type { DocNode, Mistake, ReadDocument, YamlValue } from '@tocsin/settings';
+import type { DocNode, DocumentError, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import type { LabelTest } from '../access/visible-rules.ts';
@@ -186,7 +186,7 @@ export function refusalOf(cause: unknown, { path }: HttpRequest): HttpResponse {
 
 /** The error of a document lists all wrong fields. Problem details name the first one. */
 function factsOf({ facts }: AppError): AppError['facts'] {
-  const [first] = (facts['mistakes'] ?? []) as readonly Partial<Mistake>[];
+  const [first] = (facts['errors'] ?? []) as readonly Partial<DocumentError>[];
   if (first?.message === undefined) return facts;
   return {
     field: first.path || 'body',

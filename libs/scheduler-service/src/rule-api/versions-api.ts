@@ -25,7 +25,7 @@ export const versionRoutes: readonly ApiRoute[] = [
     right: 'view',
     scope: 'unrelated',
     id: 'getRuleFiles',
-    summary: 'Rule files with their mistakes. If a file is invalid, its last valid version is evaluated',
+    summary: 'Rule files with their errors. If a file is invalid, its last valid version is evaluated',
     status: 200,
     answer: (_, { ruleSet }) => {
       const { files, hash, problems } = ruleSet();

@@ -1,13 +1,13 @@
 /**
  * @module scheduler-service/rules/loaded-file
  *
- * Loads one rule file. If it is invalid, the groups of its last valid version stay in use, so that a mistake
+ * Loads one rule file. If it is invalid, the groups of its last valid version stay in use, so that an error
  * does not stop alerts. In a provisioning file of Grafana, this is true for each group and rule.
  */
 import { decodeProvisioningFile, decodeRuleFile } from '@tocsin/evaluation';
 import type { GrafanaGroup, ProvisionedRules, RuleGroup } from '@tocsin/evaluation';
 import { messageOf } from '@tocsin/kernel';
-import type { Mistake, ReadDocument, VariableLookup } from '@tocsin/settings';
+import type { DocumentError, ReadDocument, VariableLookup } from '@tocsin/settings';
 import type { LoadedGroup, LoadedSource } from './rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
 
@@ -24,7 +24,7 @@ export interface LoadedFile {
   readonly groups: readonly LoadedGroup[];
   /** UIDs of rules that a provisioning file deletes. */
   readonly deletedUids: readonly string[];
-  /** The mistakes in the file, one per line: `rules.yml: line 7, column 3: …`. */
+  /** The errors in the file, one per line: `rules.yml: line 7, column 3: …`. */
   readonly problems: readonly string[];
   /** Fields that are accepted but should be checked, in the same format. */
   readonly warnings: readonly string[];
@@ -60,12 +60,12 @@ export function loadRuleFile(
         file: index === 0 ? file : `${file}#${NAMESPACE.exec(document)?.[1] ?? index}`,
         intervalMs: settings.evaluationIntervalMs,
         queryOffsetMs: settings.queryOffsetMs,
-        checkExpression: (expr) => known?.query.expressionMistake(expr),
+        checkExpression: (expr) => known?.query.expressionError(expr),
       }),
     );
     return {
       groups: decoded.flatMap((each) => each.groups),
-      mistakes: decoded.flatMap((each) => each.mistakes),
+      errors: decoded.flatMap((each) => each.errors),
       warnings: decoded.flatMap((each) => each.warnings),
     };
   });
@@ -83,7 +83,7 @@ export function loadRuleFile(
 
 const NAMESPACE = /^namespace:\s*['"]?([^'"\s#]+)/m;
 
-/** The YAML documents that contain more than comments. Line breaks in front keep the positions of mistakes right. */
+/** The YAML documents that contain more than comments. Line breaks in front keep the positions of errors right. */
 function documentsIn(text: string): readonly string[] {
   const documents: string[] = [];
   let line = 0;
@@ -124,7 +124,7 @@ export function loadProvisioningFile(
   };
 }
 
-/** Adds the last valid versions of groups and rules that have mistakes now. */
+/** Adds the last valid versions of groups and rules that have errors now. */
 function withLastGood(
   { brokenGroups, brokenUids }: ProvisionedRules,
   groups: readonly GrafanaGroup[],
@@ -152,7 +152,7 @@ const isUnchanged = (
 
 const asText = (text: FileText): string => (typeof text === 'string' ? text : '');
 
-function reading<T extends { readonly mistakes: readonly Mistake[] }>(
+function reading<T extends { readonly errors: readonly DocumentError[] }>(
   { file, text }: { readonly file: string; readonly text: FileText },
   problems: string[],
   decode: () => T,
@@ -163,7 +163,7 @@ function reading<T extends { readonly mistakes: readonly Mistake[] }>(
   }
   try {
     const decoded = decode();
-    problems.push(...decoded.mistakes.map((mistake) => lineOf(file, mistake)));
+    problems.push(...decoded.errors.map((error) => lineOf(file, error)));
     return decoded;
   } catch (cause) {
     problems.push(`${file}: ${messageOf(cause)}`);
@@ -171,5 +171,5 @@ function reading<T extends { readonly mistakes: readonly Mistake[] }>(
   }
 }
 
-export const lineOf = (file: string, { column, line, message, path }: Mistake): string =>
+export const lineOf = (file: string, { column, line, message, path }: DocumentError): string =>
   `${file}: line ${line}, column ${column}: ${path === '' ? '' : `${path}: `}${message}`;

@@ -9,7 +9,7 @@ import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf } from '@tocsin/eva
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';
 import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, inFile, Mistakes } from '@tocsin/settings';
+import { documentOf, Field, inFile, DocumentErrors } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import type { EditedGroup } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
@@ -75,7 +75,7 @@ export interface RuleSet {
   readonly unsupported: ReadonlyMap<string, string>;
   /** By name, ordered like the flags. */
   readonly files: ReadonlyMap<string, LoadedFile>;
-  /** All mistakes in the files, one per line: `rules.yml: line 7, column 3: …`. */
+  /** All errors in the files, one per line: `rules.yml: line 7, column 3: …`. */
   readonly problems: readonly string[];
   /** Rules that are in several provisioning files. */
   readonly warnings: readonly string[];
@@ -286,7 +286,7 @@ export const decodeEditedGroup = (
     file: namespace,
     intervalMs: settings.evaluationIntervalMs,
     queryOffsetMs: settings.queryOffsetMs,
-    checkExpression: (expr) => source.query.expressionMistake(expr),
+    checkExpression: (expr) => source.query.expressionError(expr),
     isEdited: true,
   });
 
@@ -338,7 +338,7 @@ export const sourcesQueriedBy = (
   ...new Set(queries.flatMap(({ dataSourceUid }) => sources.get(dataSourceUid) ?? [])),
 ];
 
-/** If there are mistakes, the last valid data sources stay in use. Without any, this throws AppError `invalid`. */
+/** If there are errors, the last valid data sources stay in use. Without any, this throws AppError `invalid`. */
 function loadSources(
   given: ConfigurationFiles['dataSources'],
   deps: RuleSetDeps,
@@ -347,9 +347,9 @@ function loadSources(
 ): Pick<RuleSet, 'sources' | 'unsupported'> {
   const files = [given].flat();
   const document = joinedSources(files, deps, problems);
-  const { dataSources, mistakes } = decodeDataSources(document, deps.variables);
+  const { dataSources, errors } = decodeDataSources(document, deps.variables);
   const unsupported = unsupportedTypes(document);
-  problems.push(...mistakes.map((mistake) => lineOf(mistake.file ?? files[0]?.file ?? '', mistake)));
+  problems.push(...errors.map((error) => lineOf(error.file ?? files[0]?.file ?? '', error)));
   if (problems.length > 0) {
     if (before === undefined) throw AppError.invalid(problems.join('\n'), { problems });
     return { sources: before.sources, unsupported: new Map([...before.unsupported, ...unsupported]) };
@@ -383,17 +383,17 @@ function joinedSources(
   });
   const [only] = documents;
   if (only !== undefined && files.length === 1) return only.document;
-  /** By name. Those without a valid name are kept, so that their mistakes are reported. */
+  /** By name. Those without a valid name are kept, so that their errors are reported. */
   const sources = new Map<string | DocNode, DocNode>();
   for (const { document, file } of documents) {
-    const mistakes = new Mistakes();
-    const root = Field.root(inFile(document, file), mistakes);
+    const errors = new DocumentErrors();
+    const root = Field.root(inFile(document, file), errors);
     for (const source of (root.entries() ?? []).find(([key]) => key === 'datasources')?.[1].items() ?? []) {
       if (orgIdOf(source, variables) !== settings.orgId) continue;
       const name = fieldAt(source, 'name')?.node;
       sources.set(name?.kind === 'scalar' ? name.text : source.node, source.node);
     }
-    problems.push(...mistakes.list.map((mistake) => lineOf(file, mistake)));
+    problems.push(...errors.list.map((error) => lineOf(file, error)));
   }
   const at = { line: 1, column: 1 };
   const version: DocNode = { kind: 'scalar', text: '1', isPlain: true, ...at };

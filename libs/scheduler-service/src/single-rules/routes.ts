@@ -27,7 +27,7 @@ export const singleRuleRoutes: readonly ApiRoute[] = [
     right: 'view',
     scope: 'checked',
     id: 'getRuleSummaries',
-    summary: 'The id and state of each rule on this scheduler, and the mistakes in rule files',
+    summary: 'The id and state of each rule on this scheduler, and the errors in rule files',
     query: { only: '`failing` leaves out all other rules.' },
     status: 200,
     answer: (call, deps) => ruleSummaries(deps, call.query('only') === 'failing'),

@@ -1,7 +1,7 @@
 /** Changes some fields of one stored rule and keeps all others, including those that the console does not show. */
 import { decodeGrafanaRule, encodeGrafanaRule, type GrafanaQuery } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { documentOf, Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { keyOf, textOf, type RulesDefinition, type EditedRule } from '../edited-rules/definition.ts';
 import { PROMETHEUS_CONDITION } from '../history/prometheus-transitions.ts';
 import { defaultSource, readRuleGroup } from '../rule-api/prometheus-api.ts';
@@ -25,11 +25,11 @@ export interface RulePatch {
   readonly annotations?: Texts;
 }
 
-/** Throws AppError `invalid`, which lists all mistakes. */
+/** Throws AppError `invalid`, which lists all errors. */
 export function readPatch(body: DocNode, found: FoundRule): RulePatch {
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const fields =
-    Field.root(body, mistakes).object(['version', 'isPaused', 'steps', 'for', 'labels', 'annotations']) ?? {};
+    Field.root(body, errors).object(['version', 'isPaused', 'steps', 'for', 'labels', 'annotations']) ?? {};
   const mapOf = (
     field: Field | undefined,
     read: (value: Field, name: string) => unknown,
@@ -43,7 +43,7 @@ export function readPatch(body: DocNode, found: FoundRule): RulePatch {
     labels: mapOf(fields.labels, (value) => value.string()),
     annotations: mapOf(fields.annotations, (value) => value.string()),
   };
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined));
 }
 
@@ -58,9 +58,9 @@ function readStep(field: Field, refId: string, found: FoundRule): string | reado
   }
   const text = field.string() ?? '';
   const query = 'data' in found.rule ? found.rule.data.find((each) => each.refId === refId) : undefined;
-  const mistake =
-    step.kind === 'promql' ? sourceOf(found.loaded, query)?.query.expressionMistake(text) : undefined;
-  return mistake === undefined ? text : field.fail(mistake);
+  const error =
+    step.kind === 'promql' ? sourceOf(found.loaded, query)?.query.expressionError(text) : undefined;
+  return error === undefined ? text : field.fail(error);
 }
 
 /** Returns what would be stored. Throws AppError `conflict` or `invalid`. */
@@ -104,13 +104,13 @@ function patchedGrafanaRule(definition: EditedRule, steps: Steps, fields: RulePa
     );
   const data = before.data.map((query) => patchedQuery(query, steps[query.refId]));
   const written = documentOf({ ...encodeGrafanaRule({ ...before, data }, 'file'), ...fields });
-  const mistakes = new Mistakes();
+  const errors = new DocumentErrors();
   const rule = decodeGrafanaRule(
-    Field.root(written, mistakes),
+    Field.root(written, errors),
     { format: 'file', folderUid: before.folderUid },
     'rule',
   );
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return { ...definition, rule: rule ?? before };
 }
 

@@ -37,7 +37,7 @@ export interface RuleSummary {
 
 export interface RuleSummaries {
   readonly rules: readonly RuleSummary[];
-  /** The mistakes in rule files. */
+  /** The errors in rule files. */
   readonly problems: readonly string[];
 }
 

@@ -46,7 +46,7 @@ export interface RecordedRange {
  */
 export interface DataSource {
   /** Validates an expression when a rule file is loaded. Returns the error, or undefined if it is valid. */
-  expressionMistake(expr: string): string | undefined;
+  expressionError(expr: string): string | undefined;
   /** Runs the query of a Prometheus rule. */
   instant(expr: string, at: WallMs, options: QueryOptions): Promise<QueryResult>;
   /**

@@ -37,7 +37,7 @@ export const exposition: SourceType = sourceType({
       throw new AppError('limit', `the query gave ${samples.length} samples, expected at most ${samplesMax}`);
     };
     return {
-      expressionMistake(expr) {
+      expressionError(expr) {
         try {
           parseSelector(expr);
           return undefined;

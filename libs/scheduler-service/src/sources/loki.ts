@@ -34,7 +34,7 @@ export const loki: SourceType = sourceType({
     const instant = (expr: string, at: WallMs, options: QueryOptions): Promise<SeriesAnswer> =>
       ask('query', Object.entries({ query: expr, time: nanos(at) }), options);
     return {
-      expressionMistake: (expr) => (expr.trim() === '' ? 'expected a LogQL expression' : undefined),
+      expressionError: (expr) => (expr.trim() === '' ? 'expected a LogQL expression' : undefined),
       link: (expr) => `${linkBase(values)}/loki/api/v1/query?query=${formEscape(expr)}`,
       async instant(expr, at, options) {
         const answer = await instant(expr, at, options);

@@ -78,11 +78,11 @@ describe.skipIf(missingProgram('mariadbd', 'mariadb-server') !== undefined)('MyS
     });
     const given = own.filter(([name]) => !settings.includes(`${name}:`)).map((pair) => pair.join(': '));
     const text = `datasources: [{name: shop, type: mysql, ${[...given, settings].join(', ')}}]`;
-    const { dataSources, mistakes } = decodeDataSources(readYaml(text), {
+    const { dataSources, errors } = decodeDataSources(readYaml(text), {
       env: (name) => (name === 'CA' ? certificate.certificate : undefined),
       file: () => '',
     });
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     const [config] = dataSources;
     if (config === undefined) throw new Error('no source');
     return openDataSource(config, {

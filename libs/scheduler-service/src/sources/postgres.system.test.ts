@@ -50,11 +50,11 @@ describe.skipIf(noDebianPostgres() !== undefined)('PostgreSQL', () => {
     const { hostname, password, pathname, port, username } = new URL(url);
     const text = `datasources: [{name: shop, type: postgres, url: "${hostname}:${port}", sslmode: disable,
       user: "${username}", password: "${password}", database: "${pathname.slice(1)}" ${settings}}]`;
-    const { dataSources, mistakes } = decodeDataSources(readYaml(text), {
+    const { dataSources, errors } = decodeDataSources(readYaml(text), {
       env: () => undefined,
       file: () => '',
     });
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     const [config] = dataSources;
     if (config === undefined) throw new Error('no source');
     return { config, query: openDataSource(config, deps) };

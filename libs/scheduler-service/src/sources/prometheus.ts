@@ -2,7 +2,7 @@
 import { formEscape } from '@tocsin/http-client';
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
-import { expressionMistake } from '@tocsin/evaluation';
+import { expressionError } from '@tocsin/evaluation';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from './data-source.ts';
@@ -119,7 +119,7 @@ export const prometheus: SourceType = sourceType({
     };
     return {
       ...(values.remoteWrite === '' ? {} : { write }),
-      expressionMistake,
+      expressionError,
       link: (expr) => `${linkBase(values)}/graph?g0.expr=${formEscape(expr)}&g0.tab=1`,
       async instant(expr, at, options) {
         const answer = await instant(expr, at, options);

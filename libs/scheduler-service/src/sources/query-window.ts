@@ -79,7 +79,7 @@ function ownInterval(query: GrafanaQuery): number | undefined {
   try {
     return parseDuration(text.replace(/^>=?\s*/, '')) || undefined;
   } catch {
-    throw mistake(query, 'interval', `expected a duration, found ${JSON.stringify(text)}`);
+    throw error(query, 'interval', `expected a duration, found ${JSON.stringify(text)}`);
   }
 }
 
@@ -121,7 +121,7 @@ export const itemsIn = (value: unknown): readonly unknown[] =>
 /** Throws AppError `invalid` if the field is missing. */
 export function requiredText(query: GrafanaQuery, field: string, expected: string): string {
   const text = textIn(query, field);
-  if (text.trim() === '') throw mistake(query, field, `expected ${expected}`);
+  if (text.trim() === '') throw error(query, field, `expected ${expected}`);
   return text;
 }
 
@@ -130,5 +130,5 @@ export function numberIn(query: GrafanaQuery, field: string, otherwise: number):
   return typeof value === 'number' && value > 0 ? value : otherwise;
 }
 
-export const mistake = (query: GrafanaQuery, field: string, message: string): AppError =>
+export const error = (query: GrafanaQuery, field: string, message: string): AppError =>
   AppError.invalid(`query ${query.refId}: ${field}: ${message}`);

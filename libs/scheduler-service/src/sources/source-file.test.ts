@@ -11,12 +11,12 @@ const variables = {
 };
 const decode = (text: string): ReturnType<typeof decodeDataSources> =>
   decodeDataSources(readYaml(text), variables);
-const mistakesOf = (text: string): readonly string[] =>
-  decode(text).mistakes.map(({ line, message, path }) => `${line} ${path}: ${message}`);
+const errorsOf = (text: string): readonly string[] =>
+  decode(text).errors.map(({ line, message, path }) => `${line} ${path}: ${message}`);
 
 describe('the file of data sources', () => {
   it('uses a single data source as the default and its name as UID, and reads secrets from files and the environment', () => {
-    const { dataSources, mistakes } = decode(`
+    const { dataSources, errors } = decode(`
 datasources:
   - name: main
     type: prometheus
@@ -26,7 +26,7 @@ datasources:
     basic_auth: {username: me, password: '\${PASSWORD}'}
     bearer_token: $__file{/token}
 `);
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     expect(dataSources).toMatchObject([
       {
         name: 'main',
@@ -45,9 +45,9 @@ datasources:
     ]);
   });
 
-  it('names every mistake with its line', () => {
+  it('names every error with its line', () => {
     expect(
-      mistakesOf(`datasources:
+      errorsOf(`datasources:
   - {name: a=b, type: prometheus, url: 'ftp://x', timeout: '5', is_default: maybe}
   - {name: c, type: prometheus, url: 'http://c', is_default: true, headers: {bad header: x}, user: u}
   - {name: c, type: exposition, url: 'http://c', is_default: true}
@@ -83,7 +83,7 @@ datasources:
   });
 
   it('can be a Grafana provisioning file, whose unsupported types are ignored', () => {
-    const { dataSources, mistakes } = decode(`
+    const { dataSources, errors } = decode(`
 apiVersion: 1
 prune: true
 datasources:
@@ -137,7 +137,7 @@ datasources:
   - {name: Arrow, type: influxdb, url: 'http://influx:8086', jsonData: {version: SQL}}
   - {name: Safe, type: mysql, url: db, user: u, database: a, jsonData: {tlsAuthWithCACert: true}, secureJsonData: {tlsCACert: PEM}}
 `);
-    expect(mistakes).toEqual([]);
+    expect(errors).toEqual([]);
     expect(dataSources).toMatchObject([
       {
         name: 'My Prometheus',

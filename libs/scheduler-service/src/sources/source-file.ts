@@ -12,8 +12,8 @@
  * `${NAME}` for environment variables and `$__file{path}` for the content of a file.
  */
 import { assert, messageOf } from '@tocsin/kernel';
-import { Field, Mistakes } from '@tocsin/settings';
-import type { DocNode, Mistake, VariableLookup } from '@tocsin/settings';
+import { Field, DocumentErrors } from '@tocsin/settings';
+import type { DocNode, DocumentError, VariableLookup } from '@tocsin/settings';
 import type { DataSource } from './data-source.ts';
 import { fromGrafana } from './grafana-data-sources.ts';
 import { httpConfigOf, usesHttp } from './source-http.ts';
@@ -82,15 +82,15 @@ export const commonSettings = {
 export const isSourceName = (text: string): boolean =>
   new RegExp(commonSettings.name.form.pattern).test(text);
 
-/** Never throws. If there are mistakes, the list is incomplete. */
+/** Never throws. If there are errors, the list is incomplete. */
 export function decodeDataSources(
   root: DocNode,
   variables: VariableLookup,
-): { readonly dataSources: readonly DataSourceConfig[]; readonly mistakes: readonly Mistake[] } {
-  const mistakes = new Mistakes();
+): { readonly dataSources: readonly DataSourceConfig[]; readonly errors: readonly DocumentError[] } {
+  const errors = new DocumentErrors();
   const isGrafana = root.kind === 'map' && root.entries.some(({ key }) => key === 'apiVersion');
   const dataSources: DataSourceConfig[] = [];
-  for (const field of listOf(Field.root(root, mistakes), isGrafana)) {
+  for (const field of listOf(Field.root(root, errors), isGrafana)) {
     const config = sourceOf(field, variables, isGrafana);
     if (config === undefined) continue;
     for (const key of ['name', 'uid'] as const) {
@@ -103,7 +103,7 @@ export function decodeDataSources(
   }
   const [only] = dataSources;
   if (only !== undefined && dataSources.length === 1) dataSources[0] = { ...only, isDefault: true };
-  return { dataSources, mistakes: mistakes.list };
+  return { dataSources, errors: errors.list };
 }
 
 function listOf(root: Field, isGrafana: boolean): readonly Field[] {
@@ -115,7 +115,7 @@ function listOf(root: Field, isGrafana: boolean): readonly Field[] {
       .items() ?? [];
   return sources.flatMap(({ node, path }) => {
     const ours = node.kind === 'map' ? fromGrafana(node) : undefined;
-    return ours === undefined ? [] : [new Field(ours, path, root.mistakes)];
+    return ours === undefined ? [] : [new Field(ours, path, root.errors)];
   });
 }
 

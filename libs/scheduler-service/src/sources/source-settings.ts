@@ -40,8 +40,8 @@ export type SettingValues<T extends SourceSettings> = {
 };
 
 /**
- * Reads the settings of one data source, and reports mistakes with their position in the file. If `isStrict`
- * is set, unknown settings are mistakes.
+ * Reads the settings of one data source, and reports errors with their position in the file. If `isStrict`
+ * is set, unknown settings are errors.
  */
 export function readSettings<T extends SourceSettings>(
   field: Field,
@@ -82,7 +82,7 @@ function gather(
         each.startsWith(prefix) ? (each.slice(prefix.length).split('.')[0] ?? '') : [],
       );
       const expected = [...new Set(known)].join(', ');
-      field.mistakes.add(at, field.path, `unknown field ${JSON.stringify(key)}; expected one of ${expected}`);
+      field.errors.add(at, field.path, `unknown field ${JSON.stringify(key)}; expected one of ${expected}`);
     }
   }
 }

@@ -16,11 +16,11 @@ const time = new VirtualTime();
 /** Opens a data source from its description in the file. `answer` plays the HTTP server. */
 function open(settings: string, answer: (sent: Sent) => readonly [status: number, body: string]) {
   const sent: Sent[] = [];
-  const { dataSources, mistakes } = decodeDataSources(readYaml(`datasources: [{name: main, ${settings}}]`), {
+  const { dataSources, errors } = decodeDataSources(readYaml(`datasources: [{name: main, ${settings}}]`), {
     env: () => undefined,
     file: () => '',
   });
-  expect(mistakes).toEqual([]);
+  expect(errors).toEqual([]);
   const [config] = dataSources;
   if (config === undefined) throw new Error('no source');
   const source: DataSource = openDataSource(config, {

@@ -114,7 +114,7 @@ export function openSqlSource(
       : found.map((value) => (value.kind === 'series' ? withoutGaps(value, fill, window) : value));
   };
   return {
-    expressionMistake: (expr) => (expr.trim() === '' ? 'expected an SQL query' : undefined),
+    expressionError: (expr) => (expr.trim() === '' ? 'expected an SQL query' : undefined),
     link: () => '',
     // The only thing we can check is whether the database answers.
     size: async (_at, options) => (await read('SELECT 1', options)).length,

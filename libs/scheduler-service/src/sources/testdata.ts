@@ -8,7 +8,7 @@ import type { GrafanaQuery, Point, Series, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import type { DataSource } from './data-source.ts';
-import { mistake, numberIn, queryWindow, textIn } from './query-window.ts';
+import { error, numberIn, queryWindow, textIn } from './query-window.ts';
 import type { QueryWindow } from './query-window.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
@@ -24,7 +24,7 @@ export const testdata: SourceType = sourceType({
   doc: "Example data to try out Grafana rules, with the scenarios of Grafana's TestData source.",
   settings: {},
   open: (_values, { samplesMax }, { timers }): DataSource => ({
-    expressionMistake: () => NO_EXPRESSIONS,
+    expressionError: () => NO_EXPRESSIONS,
     instant: () => Promise.reject(AppError.invalid(NO_EXPRESSIONS)),
     link: () => '',
     size: () => Promise.resolve(1),
@@ -32,7 +32,7 @@ export const testdata: SourceType = sourceType({
       const id = textIn(query, 'scenarioId') || 'random_walk';
       const scenario = SCENARIOS.get(id);
       if (scenario === undefined)
-        throw mistake(
+        throw error(
           query,
           'scenarioId',
           `${id} is not known; expected one of ${[...SCENARIOS.keys()].join(', ')}`,
@@ -107,7 +107,7 @@ function predictablePulse(query: GrafanaQuery, { from, to }: QueryWindow): reado
   const number = (name: string, otherwise: number): number => {
     const value = Number(given[name] ?? otherwise);
     if (Number.isFinite(value)) return value;
-    throw mistake(query, `pulseWave.${name}`, `expected a number, found ${JSON.stringify(given[name])}`);
+    throw error(query, `pulseWave.${name}`, `expected a number, found ${JSON.stringify(given[name])}`);
   };
   const stepMs = Math.max(number('timeStep', 60) * 1000, Math.ceil((to - from) / POINTS_MAX), 1);
   const onCount = number('onCount', 3);
@@ -131,7 +131,7 @@ function csvMetricValues(query: GrafanaQuery, { from, to }: QueryWindow): readon
   const points = words.map((word, index): Point => {
     const value = word === 'null' ? null : Number(word);
     if (Number.isNaN(value))
-      throw mistake(query, 'stringInput', `expected numbers, found ${JSON.stringify(word)}`);
+      throw error(query, 'stringInput', `expected numbers, found ${JSON.stringify(word)}`);
     return { at: Math.round(from + index * step), value };
   });
   return [{ kind: 'series', labels: labelsOf(query, 0, 1), points }];

@@ -15,9 +15,9 @@ export function openSource(
   env: Readonly<Record<string, string>> = {},
 ): DataSource {
   const variables = { env: (name: string) => env[name], file: () => '' };
-  const { dataSources, mistakes } = decodeDataSources(file, variables);
+  const { dataSources, errors } = decodeDataSources(file, variables);
   const [config] = dataSources;
-  if (config === undefined || mistakes.length > 0) throw new Error(JSON.stringify(mistakes));
+  if (config === undefined || errors.length > 0) throw new Error(JSON.stringify(errors));
   return openDataSource(config, {
     clock: time,
     timers: time,

@@ -3,7 +3,7 @@
  * alertmanagers that accept alerts, hang or are unreachable, and a store that survives restarts.
  */
 import { AlertmanagerMethods } from '@tocsin/contracts';
-import type { AlertBatch, AlertBatchAck, Rejection, WireAlert } from '@tocsin/contracts';
+import type { AlertBatch, AlertBatchReceipt, Rejection, WireAlert } from '@tocsin/contracts';
 import { AppError, loopback, bidi, noTracer, RuleTable } from '@tocsin/kernel';
 import type {
   Clock,
@@ -210,7 +210,7 @@ export class FakeAlertmanager {
   constructor(target: string) {
     const inner = loopback(
       [
-        bidi(AlertmanagerMethods.streamAlerts, (reply: RpcStream<AlertBatchAck>) => ({
+        bidi(AlertmanagerMethods.streamAlerts, (reply: RpcStream<AlertBatchReceipt>) => ({
           onMessage: (batch: AlertBatch) => {
             if (this.mode !== 'accepts') return;
             this.batches.push(batch);

@@ -28,11 +28,11 @@ export function watchProblems({ alertmanagers, world }: Universe, lengthMs: numb
   };
   for (let turn = 1; turn * SAMPLE_EVERY_MS < lengthMs; turn++)
     world.at(turn * SAMPLE_EVERY_MS, () => void ask(turn));
-  return (evidence) => samples.flatMap((sample) => mistakesIn(sample, evidence));
+  return (evidence) => samples.flatMap((sample) => errorsIn(sample, evidence));
 }
 
 /** During faults a replica may lack the latest message, but it must never claim a delivery that did not happen. */
-function mistakesIn({ at, page, replica }: Sample, evidence: Evidence): readonly Violation[] {
+function errorsIn({ at, page, replica }: Sample, evidence: Evidence): readonly Violation[] {
   const { arrivals } = evidence.universe.sink;
   const isCalm = faultyMs(evidence.faults, at - RECOVERY_MS, at) === 0;
   return page.problems.flatMap(({ example, receivers }) =>

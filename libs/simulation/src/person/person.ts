@@ -11,7 +11,7 @@
  *   C17  No escalation says something false.
  *   C18  Resent dead letters bring neither old news as if it were new, nor the same message twice.
  *
- * It must not import code of the product, because it would then share the product's mistakes.
+ * It must not import code of the product, because it would then share the product's errors.
  *
  * Why: docs/adr/0116-a-model-of-the-person.md
  */

@@ -143,7 +143,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       events: { ...this.sink(), query: () => ({ events: [], lastId: '', isGap: false }) },
       readTemplates: () => Promise.resolve([]),
       readSecret: (path) => this.#readSecret(path),
-      settingsMistake: () => undefined,
+      settingsError: () => undefined,
       readConfiguration: () => Promise.resolve(this.setUp.configuration ?? universe.configuration),
       readDocument: readYaml,
       ...(this.setUp.ledger && { ledger: this.setUp.ledger }),

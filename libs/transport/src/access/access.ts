@@ -76,7 +76,7 @@ export interface Admitted extends Caller {
 
 export type Admission = Admitted | { readonly refusal: Refusal; readonly isSlowed: boolean };
 
-/** Rejects with AppError `invalid`, which names the file and its mistakes. */
+/** Rejects with AppError `invalid`, which names the file and its errors. */
 export async function openAccess(options: AccessOptions): Promise<Access> {
   const { clusterSecretFile: path, securityFile } = options.settings;
   return new Access(

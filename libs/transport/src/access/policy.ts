@@ -18,7 +18,7 @@ export interface PolicyDeps {
   readonly logger: Logger;
 }
 
-/** Rejects with AppError `invalid`, which names the file and its mistakes. */
+/** Rejects with AppError `invalid`, which names the file and its errors. */
 export function openPolicy(path: string, deps: PolicyDeps): Promise<FreshFiles<Policy>> {
   const read = (): ReturnType<typeof load> =>
     load(path, deps).catch((cause: unknown) => {

@@ -1,8 +1,8 @@
-/** Parses `--security.file` (docs/reference/access.md). Unknown fields are mistakes, so that no typo widens a grant. */
+/** Parses `--security.file` (docs/reference/access.md). Unknown fields are errors, so that no typo widens a grant. */
 import { BlockList, isIP } from 'node:net';
 import { AppError, ROLES, type Grant, type Role } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
-import { Field, Mistakes, type DocNode } from '@tocsin/settings';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { isLoopbackHost } from '../listen-address.ts';
 
 export interface OidcSettings {
@@ -39,10 +39,10 @@ export interface SecurityFile {
   readonly hosts: readonly string[];
 }
 
-/** Throws AppError `invalid`, which lists all mistakes with their lines. */
+/** Throws AppError `invalid`, which lists all errors with their lines. */
 export function readSecurityFile(document: DocNode): SecurityFile {
-  const mistakes = new Mistakes();
-  const root = Field.root(document, mistakes);
+  const errors = new DocumentErrors();
+  const root = Field.root(document, errors);
   // A file is empty for a moment while it is overwritten, which must not lock everybody out.
   if (root.isNull) root.fail('the file is empty; expected oidc, proxy, tokens or anonymous');
   const fields = root.object(['oidc', 'proxy', 'tokens', 'anonymous', 'grants', 'hosts']) ?? {};
@@ -54,14 +54,14 @@ export function readSecurityFile(document: DocNode): SecurityFile {
     grants: (fields.grants?.items() ?? []).map(personalGrantOf),
     hosts: listOf(fields.hosts, hostOf),
   };
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return file;
 }
 
 const required = (parent: Field, name: string, field: Field | undefined): string =>
   (field?.string() || parent.fail(`${name} is required`)) ?? '';
 
-/** An empty list is a mistake: `matchers: []` may come from a broken template, and would allow everything. */
+/** An empty list is an error: `matchers: []` may come from a broken template, and would allow everything. */
 function listOf<T>(field: Field | undefined, parse: (text: string) => T): readonly T[] {
   const items = field?.items();
   if (items?.length === 0) field?.fail('expected at least one entry, found none');

@@ -30,18 +30,18 @@ export interface BusTlsOptions {
   readonly ciphers?: string;
 }
 
-/** Returns all mistakes that can be found without reading files. */
-export function busTlsMistakes(tls: BusTls): readonly string[] {
-  const mistakes = tls.cipherSuites
+/** Returns all errors that can be found without reading files. */
+export function busTlsErrors(tls: BusTls): readonly string[] {
+  const errors = tls.cipherSuites
     .filter((suite) => !cipherSuites.has(suite))
     .map((suite) => `cipher suite ${suite}: expected one of ${[...cipherSuites.keys()].join(', ')}`);
   if (versionOf(tls.minVersion) === undefined && tls.minVersion !== '')
-    mistakes.push(
+    errors.push(
       `TLS version ${tls.minVersion}: expected VersionTLS10, VersionTLS11, VersionTLS12 or VersionTLS13`,
     );
   if ((tls.certPath === '') !== (tls.keyPath === ''))
-    mistakes.push('a client certificate needs both a certificate file and a key file');
-  return mistakes;
+    errors.push('a client certificate needs both a certificate file and a key file');
+  return errors;
 }
 
 const versionOf = (name: string): SecureVersion | undefined => tlsVersions.get(name.replace(/^Version/, ''));

@@ -5,8 +5,8 @@ import {
   status as Status,
   type ServerInterceptor,
 } from '@grpc/grpc-js';
-import { mayCall, type ServiceRole } from '@tocsin/contracts';
-import { roleOf } from '../secret/certificates.ts';
+import { mayCall, type ServiceName } from '@tocsin/contracts';
+import { serviceNameOf } from '../secret/certificates.ts';
 import type { GrpcFailure } from '../errors.ts';
 import type { GrpcSecurity } from './security.ts';
 
@@ -16,8 +16,8 @@ type AuthContext = ReturnType<Parameters<ServerInterceptor>[1]['getAuthContext']
 export const callerOf = (
   { credentials }: GrpcSecurity,
   { sslPeerCertificate }: AuthContext,
-): ServiceRole | undefined =>
-  sslPeerCertificate && credentials && roleOf(sslPeerCertificate, credentials.value.uriPrefix);
+): ServiceName | undefined =>
+  sslPeerCertificate && credentials && serviceNameOf(sslPeerCertificate, credentials.value.uriPrefix);
 
 /** Health checks are always allowed, because load balancers and probes have no certificate. */
 const isOpen = (path: string): boolean => path.startsWith('/grpc.health.v1.Health/');
@@ -25,7 +25,7 @@ const isOpen = (path: string): boolean => path.startsWith('/grpc.health.v1.Healt
 function refusalOf(
   { words }: GrpcSecurity,
   path: string,
-  caller: ServiceRole | undefined,
+  caller: ServiceName | undefined,
 ): GrpcFailure | undefined {
   if (isOpen(path) || (caller !== undefined && mayCall(caller, path))) return undefined;
   if (caller !== undefined)

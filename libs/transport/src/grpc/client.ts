@@ -15,7 +15,7 @@ import {
   type ServiceError,
   type StatusObject,
 } from '@grpc/grpc-js';
-import type { ServiceRole } from '@tocsin/contracts';
+import type { ServiceName } from '@tocsin/contracts';
 import {
   AppError,
   messageOf,
@@ -48,8 +48,8 @@ const FLOW_CONTROL_WINDOW_BYTES = 1024 * 1024;
 export interface DialGrpcOptions {
   /** TLS settings for services that do not belong to Tocsin. */
   readonly tls?: HttpTls;
-  /** For another service of Tocsin: how connections are protected, and which role it must have. */
-  readonly service?: { readonly security: GrpcSecurity; readonly role: ServiceRole };
+  /** For another service of Tocsin: how connections are protected, and which service name it must have. */
+  readonly service?: { readonly security: GrpcSecurity; readonly serviceName: ServiceName };
   /**
    * Distributes calls over all addresses of the host name. Otherwise the first one that answers gets all
    * calls. Default: true.
@@ -111,7 +111,7 @@ const pinging = (ping: DialGrpcOptions['ping'] = PING_MS): Readonly<Record<strin
 
 function credentialsOf(target: string, { tls, service }: DialGrpcOptions): ChannelCredentials {
   if (service?.security.credentials !== undefined)
-    return new MutualTlsCredentials(service.security, service.security.credentials, service.role);
+    return new MutualTlsCredentials(service.security, service.security.credentials, service.serviceName);
   if (service !== undefined && !isLocal(target)) service.security.warnUnencrypted(target);
   if (tls === undefined) return grpcCredentials.createInsecure();
   try {

@@ -9,7 +9,7 @@ import {
   AlertmanagerMethods,
   ReceiversMethods,
   type DescribeResponse,
-  type ServiceRole,
+  type ServiceName,
 } from '@tocsin/contracts';
 import { AppError, noMeter, unary, type CallContext } from '@tocsin/kernel';
 import { captureLogger, type CaptureLogger } from '@tocsin/kernel/testing';
@@ -41,13 +41,16 @@ interface Side {
   readonly logger?: CaptureLogger;
 }
 
-/** Starts a receivers service that returns the role of its caller. */
+/** Starts a receivers service that returns the service name of its caller. */
 async function serve(side: Side, address = '127.0.0.1:0', given?: GrpcSecurity): Promise<string> {
-  const describeCaller = unary(ReceiversMethods.describe, (_, { role }: CallContext): DescribeResponse => ({
-    integrations: [],
-    version: role ?? 'nobody',
-    descriptionsJson: '',
-  }));
+  const describeCaller = unary(
+    ReceiversMethods.describe,
+    (_, { serviceName }: CallContext): DescribeResponse => ({
+      integrations: [],
+      version: serviceName ?? 'nobody',
+      descriptionsJson: '',
+    }),
+  );
   const security = given ?? (await grpcSecurity('receivers', side));
   const logger = captureLogger();
   const serving = await serveGrpc({ address, handlers: [describeCaller], security, logger, meter: noMeter });
@@ -58,9 +61,9 @@ async function serve(side: Side, address = '127.0.0.1:0', given?: GrpcSecurity):
 const askWith = async (
   address: string,
   security: GrpcSecurity,
-  role: ServiceRole = 'receivers',
+  serviceName: ServiceName = 'receivers',
 ): Promise<string> => {
-  const link = dialGrpc(address, { service: { security, role } });
+  const link = dialGrpc(address, { service: { security, serviceName } });
   try {
     return (await link.call(ReceiversMethods.describe, {}, { deadlineMs: 15_000 })).version;
   } catch (error) {
@@ -69,13 +72,13 @@ const askWith = async (
     link.close();
   }
 };
-const ask = async (address: string, side: Side, role: ServiceRole = 'alertmanager'): Promise<string> =>
-  askWith(address, await grpcSecurity(role, side));
+const ask = async (address: string, side: Side, serviceName: ServiceName = 'alertmanager'): Promise<string> =>
+  askWith(address, await grpcSecurity(serviceName, side));
 
 const NO_SECRET = 'unauthenticated: /tocsin.receivers.v1.ReceiversService/Describe';
 
 describe('a port protected by the cluster secret', () => {
-  it('lets an alertmanager call the receivers, and no other role', async () => {
+  it('lets an alertmanager call the receivers, and no other service', async () => {
     const shared = { secretFile: secretFile() };
     const address = await serve(shared);
     expect(await ask(address, shared)).toBe('alertmanager');
@@ -154,11 +157,11 @@ describe('a port protected by the cluster secret', () => {
     expect(security.problems).toEqual(['10.0.0.7: three']);
   });
 
-  it('is rejected by a client that expects another role', async () => {
+  it('is rejected by a client that expects another service name', async () => {
     const shared = { secretFile: secretFile() };
     const address = await serve(shared);
     const scheduler = await grpcSecurity('scheduler', shared);
-    const link = dialGrpc(address, { service: { security: scheduler, role: 'alertmanager' } });
+    const link = dialGrpc(address, { service: { security: scheduler, serviceName: 'alertmanager' } });
     ends.push(() => link.close());
     const alerts = { number: 1, tenant: '', alerts: [], sender: '', traceparent: '' };
     await expect(link.call(AlertmanagerMethods.postAlerts, alerts, { deadlineMs: 15_000 })).rejects.toThrow(

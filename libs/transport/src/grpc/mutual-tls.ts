@@ -7,10 +7,10 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { ChannelCredentials, credentials as grpcCredentials, type experimental } from '@grpc/grpc-js';
-import type { ServiceRole } from '@tocsin/contracts';
+import type { ServiceName } from '@tocsin/contracts';
 import { messageOf } from '@tocsin/kernel';
 import type { FreshFiles } from '../fresh-files.ts';
-import { roleOf, type Credentials } from '../secret/certificates.ts';
+import { serviceNameOf, type Credentials } from '../secret/certificates.ts';
 import type { GrpcSecurity } from './security.ts';
 
 /** Both sides are services of Tocsin, so only the newest version is needed. */
@@ -23,11 +23,11 @@ type Connector = experimental.SecureConnector;
 export class MutualTlsCredentials extends ChannelCredentials {
   readonly #security: GrpcSecurity;
   readonly #files: FreshFiles<Credentials>;
-  readonly #server: ServiceRole;
+  readonly #server: ServiceName;
   #context: { readonly of: Credentials; readonly secure: SecureContext } | undefined;
 
-  /** `server` is the role that the other side must have. */
-  constructor(security: GrpcSecurity, files: FreshFiles<Credentials>, server: ServiceRole) {
+  /** `server` is the service name that the other side must have. */
+  constructor(security: GrpcSecurity, files: FreshFiles<Credentials>, server: ServiceName) {
     super();
     this.#security = security;
     this.#files = files;
@@ -81,7 +81,7 @@ export class MutualTlsCredentials extends ChannelCredentials {
         socket,
         secureContext: this.#secureContext(),
         rejectUnauthorized: false,
-        // Certificates contain no host names. The role is checked below instead.
+        // Certificates contain no host names. The service name is checked below instead.
         checkServerIdentity: () => undefined,
       });
       const fail = (why: string): void => {
@@ -95,14 +95,14 @@ export class MutualTlsCredentials extends ChannelCredentials {
       secured.once('error', () => fail(`the other side does not use TLS; ${hint}`));
       secured.once('secureConnect', () => {
         clearTimeout(timer);
-        const role = roleOf(secured.getPeerCertificate(), uriPrefix);
-        if (secured.authorized && role === this.#server) return resolve(secured);
+        const serviceName = serviceNameOf(secured.getPeerCertificate(), uriPrefix);
+        if (secured.authorized && serviceName === this.#server) return resolve(secured);
         // The connection is closed gracefully, so that our certificate arrives and the other side can log the
         // problem as well.
         secured.end();
         fail(
           secured.authorized
-            ? `expected ${this.#server}, found ${role ?? 'a certificate without a role'}; correct the address`
+            ? `expected ${this.#server}, found ${serviceName ?? 'a certificate without a service name'}; correct the address`
             : `${unknown}; ${hint}`,
         );
       });

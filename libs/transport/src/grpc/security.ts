@@ -6,7 +6,7 @@
  * host, and `tocsin doctor` shows them.
  */
 import type { Socket } from 'node:net';
-import type { ServiceRole } from '@tocsin/contracts';
+import type { ServiceName } from '@tocsin/contracts';
 import type { Clock, Logger, MonoMs } from '@tocsin/kernel';
 import type { ReadDocument, SettingValues } from '@tocsin/settings';
 import type { FreshFiles } from '../fresh-files.ts';
@@ -38,7 +38,7 @@ export const PROTECT_HINT =
   'Create a secret with "tocsin secret create FILE" and give the file to all services as --cluster.secret-file; --grpc.insecure opens the port without protection';
 
 interface GrpcSecurityOptions {
-  readonly role: ServiceRole;
+  readonly serviceName: ServiceName;
   readonly settings: SettingValues<typeof linkSettings>;
   readonly readFile: (path: string) => Promise<string>;
   readonly readDocument: ReadDocument;
@@ -79,7 +79,7 @@ export class GrpcSecurity {
 
   /** Rejects with AppError `invalid` that names the setting and the file. */
   static async open(options: GrpcSecurityOptions): Promise<GrpcSecurity> {
-    const { settings, role, logger } = options;
+    const { settings, serviceName, logger } = options;
     if (settings.grpcInsecure)
       logger.warn(
         'With --grpc.insecure, anyone who can reach the gRPC port can use it; remove the flag when all services have the cluster secret',
@@ -88,7 +88,7 @@ export class GrpcSecurity {
     if (files !== '')
       return new GrpcSecurity(options, await openCertificateFiles({ ...options, path: files }));
     if (secrets === '') return new GrpcSecurity(options, undefined);
-    const derive = (known: Secrets): Credentials => credentialsOf(known, role);
+    const derive = (known: Secrets): Credentials => credentialsOf(known, serviceName);
     return new GrpcSecurity(options, await openSecrets({ ...options, path: secrets, derive }));
   }
 

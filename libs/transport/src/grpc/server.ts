@@ -184,7 +184,7 @@ class Calls {
     return {
       traceparent: String(call.metadata.get('traceparent')[0] ?? ''),
       peer: call.getPeer(),
-      role: callerOf(this.#security, call.getAuthContext()),
+      serviceName: callerOf(this.#security, call.getAuthContext()),
     };
   }
 

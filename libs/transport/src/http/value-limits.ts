@@ -5,7 +5,7 @@
  * nothing else runs meanwhile. So the server counts the parts of a large body in one pass before a handler sees it.
  *
  * The content type is ignored, because not every handler looks at it. The count does not validate either: up to the
- * first mistake it sees what `JSON.parse` sees, and there `JSON.parse` stops.
+ * first error it sees what `JSON.parse` sees, and there `JSON.parse` stops.
  *
  * Why: docs/adr/0110-callers-share-the-server.md
  */

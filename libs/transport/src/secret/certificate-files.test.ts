@@ -15,8 +15,12 @@ const dir = mkdtempSync(join(tmpdir(), 'tocsin-certificates-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
 /** Writes the files of one service. The certificate authority is derived from `secrets`. */
-function write(name: string, secrets: Secrets, role: 'receivers' | 'alertmanager' = 'receivers'): string {
-  const { cert, key, ca } = credentialsOf(secrets, role);
+function write(
+  name: string,
+  secrets: Secrets,
+  serviceName: 'receivers' | 'alertmanager' = 'receivers',
+): string {
+  const { cert, key, ca } = credentialsOf(secrets, serviceName);
   for (const [file, text] of Object.entries({ cert, key, ca }))
     writeFileSync(join(dir, `${name}.${file}`), text);
   const path = join(dir, `${name}.yml`);
@@ -30,9 +34,9 @@ const authority = (): Secrets => readSecrets(newSecret());
 it('lets services with certificates of the same authority connect, even after renewed files', async () => {
   const [old, fresh] = [authority(), authority()];
   const receivers = write('receivers', old);
-  const describe = unary(ReceiversMethods.describe, (_, { role }): DescribeResponse => ({
+  const describe = unary(ReceiversMethods.describe, (_, { serviceName }): DescribeResponse => ({
     integrations: [],
-    version: role ?? 'nobody',
+    version: serviceName ?? 'nobody',
     descriptionsJson: '',
   }));
   const serving = await serveGrpc({
@@ -44,7 +48,7 @@ it('lets services with certificates of the same authority connect, even after re
   });
   const ask = async (tlsConfigFile: string): Promise<string> => {
     const security = await grpcSecurity('alertmanager', { tlsConfigFile });
-    const link = dialGrpc(serving.address, { service: { security, role: 'receivers' } });
+    const link = dialGrpc(serving.address, { service: { security, serviceName: 'receivers' } });
     try {
       return (await link.call(ReceiversMethods.describe, {}, { deadlineMs: 15_000 })).version;
     } catch (error) {

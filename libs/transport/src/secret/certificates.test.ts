@@ -2,13 +2,13 @@ import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { credentialsOf, roleOf } from './certificates.ts';
+import { credentialsOf, serviceNameOf } from './certificates.ts';
 import { newSecret, readSecrets, type Secrets } from './cluster-secret.ts';
 
 const PREFIX = 'tocsin://cluster/';
 const secret = (): Secrets => readSecrets(newSecret());
 
-/** Connects two services by TLS and returns the role that each of them sees. */
+/** Connects two services by TLS and returns the service name that each of them sees. */
 async function meet(server: Secrets, client: Secrets): Promise<readonly (string | undefined)[]> {
   const listener = createServer({
     ...credentialsOf(server, 'receivers'),
@@ -27,19 +27,19 @@ async function meet(server: Secrets, client: Secrets): Promise<readonly (string 
   });
   await new Promise((resolve) => dialled.once('secureConnect', resolve));
   const seen = [await accepted, dialled].map((socket) =>
-    socket.authorized ? roleOf(socket.getPeerCertificate(), PREFIX) : undefined,
+    socket.authorized ? serviceNameOf(socket.getPeerCertificate(), PREFIX) : undefined,
   );
   dialled.destroy();
   listener.close();
   return seen;
 }
 
-it('lets processes with the same secret verify the role of each other', async () => {
+it('lets processes with the same secret verify the service name of each other', async () => {
   const shared = secret();
   expect(await meet(shared, shared)).toEqual(['alertmanager', 'receivers']);
 });
 
-it('does not verify roles between processes with different secrets', async () => {
+it('does not verify service names between processes with different secrets', async () => {
   expect(await meet(secret(), secret())).toEqual([undefined, undefined]);
 });
 
@@ -63,10 +63,10 @@ it('creates certificates that are valid even if a clock is wrong', () => {
   }
 });
 
-it('reads the role only from a URI with the configured prefix', () => {
-  const role = (subjectaltname: string): string | undefined =>
-    roleOf({ subjectaltname }, 'spiffe://a/tocsin/');
-  expect(role('DNS:a.example.org, URI:spiffe://a/tocsin/scheduler')).toBe('scheduler');
+it('reads the service name only from a URI with the configured prefix', () => {
+  const serviceName = (subjectaltname: string): string | undefined =>
+    serviceNameOf({ subjectaltname }, 'spiffe://a/tocsin/');
+  expect(serviceName('DNS:a.example.org, URI:spiffe://a/tocsin/scheduler')).toBe('scheduler');
   for (const other of [
     '',
     'DNS:spiffe://a/tocsin/alertmanager',
@@ -74,5 +74,5 @@ it('reads the role only from a URI with the configured prefix', () => {
     'URI:spiffe://a/tocsin/alertmanager/other',
     'DNS:"a, URI:spiffe://a/tocsin/alertmanager, b"',
   ])
-    expect(role(other)).toBeUndefined();
+    expect(serviceName(other)).toBeUndefined();
 });

@@ -12,7 +12,7 @@
  */
 import { createECDH, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
-import { serviceRoles, type ServiceRole } from '@tocsin/contracts';
+import { serviceNames, type ServiceName } from '@tocsin/contracts';
 import { deriveKey, type Secrets } from './cluster-secret.ts';
 import { alternativeNames, certificate, isAuthority, type Authority } from './x509.ts';
 
@@ -22,24 +22,24 @@ export interface Credentials {
   readonly key: string;
   /** The trusted authorities, one for each secret. */
   readonly ca: string;
-  /** Each certificate contains a URI that consists of this prefix and the role of the service. */
+  /** Each certificate contains a URI that consists of this prefix and the name of the service. */
   readonly uriPrefix: string;
 }
 
 const DERIVED_PREFIX = 'tocsin://cluster/';
 
 /**
- * Creates a certificate for `role`. It is signed with the first secret, and certificates of all secrets are
+ * Creates a certificate for `serviceName`. It is signed with the first secret, and certificates of all secrets are
  * trusted.
  */
-export function credentialsOf(secrets: Secrets, role: ServiceRole): Credentials {
+export function credentialsOf(secrets: Secrets, serviceName: ServiceName): Credentials {
   const authorities = secrets.map(authorityOf);
   const [authority] = authorities;
   if (authority === undefined) throw new Error('at least one secret is needed');
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const extensions = [alternativeNames({ uri: `${DERIVED_PREFIX}${role}` })];
+  const extensions = [alternativeNames({ uri: `${DERIVED_PREFIX}${serviceName}` })];
   return {
-    cert: certificate({ subject: role, publicKey, authority, extensions }),
+    cert: certificate({ subject: serviceName, publicKey, authority, extensions }),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
     ca: authorities
       .map((each) =>
@@ -55,16 +55,16 @@ export function credentialsOf(secrets: Secrets, role: ServiceRole): Credentials 
   };
 }
 
-/** Reads the role from a URI in a certificate. */
-export function roleOf(
+/** Reads the service name from a URI in a certificate. */
+export function serviceNameOf(
   { subjectaltname = '' }: Partial<PeerCertificate>,
   uriPrefix: string,
-): ServiceRole | undefined {
+): ServiceName | undefined {
   // Node.js quotes names that contain a comma. They are rejected, because one such name could look like
   // several.
   if (subjectaltname.includes('"')) return undefined;
   const names = subjectaltname.split(', ');
-  return serviceRoles.find((role) => names.includes(`URI:${uriPrefix}${role}`));
+  return serviceNames.find((serviceName) => names.includes(`URI:${uriPrefix}${serviceName}`));
 }
 
 /** The order of the curve P-256. Private keys are numbers from 1 to this limit. */

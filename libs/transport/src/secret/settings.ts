@@ -13,7 +13,7 @@ export const linkSettings = {
     type: 'path',
     flag: 'grpc.tls-config',
     default: '',
-    doc: 'YAML file with certificates of your own authority for gRPC between the services, instead of those derived from --cluster.secret-file: `cert_file`, `key_file`, `ca_file`, and `uri_prefix`. The certificate of each service needs a URI name that consists of the prefix and its role (scheduler, alertmanager or receivers), such as spiffe://example.org/tocsin/alertmanager. Changed files are used for the next connection.',
+    doc: 'YAML file with certificates of your own authority for gRPC between the services, instead of those derived from --cluster.secret-file: `cert_file`, `key_file`, `ca_file`, and `uri_prefix`. The certificate of each service needs a URI name that consists of the prefix and its service name (scheduler, alertmanager or receivers), such as spiffe://example.org/tocsin/alertmanager. Changed files are used for the next connection.',
   },
   grpcInsecure: {
     type: 'bool',

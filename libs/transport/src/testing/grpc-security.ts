@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { ServiceRole } from '@tocsin/contracts';
+import type { ServiceName } from '@tocsin/contracts';
 import type { Logger } from '@tocsin/kernel';
 import { nodeClock, readYaml } from '@tocsin/runtime';
 import { GrpcSecurity } from '../grpc/security.ts';
@@ -14,7 +14,7 @@ const silent: Logger = {
 
 /** Creates the security of a service. Without a secret file its connections are not protected. */
 export const grpcSecurity = (
-  role: ServiceRole,
+  serviceName: ServiceName,
   {
     secretFile = '',
     tlsConfigFile = '',
@@ -28,7 +28,7 @@ export const grpcSecurity = (
   } = {},
 ): Promise<GrpcSecurity> =>
   GrpcSecurity.open({
-    role,
+    serviceName,
     settings: { clusterSecretFile: secretFile, grpcTlsConfig: tlsConfigFile, grpcInsecure: isInsecure },
     readDocument: readYaml,
     logger,

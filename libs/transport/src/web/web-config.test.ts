@@ -9,7 +9,7 @@ import { alternativeNames } from './web-tls.ts';
 
 const HASH = '$2y$10$QOauhQNbBCuQDKes6eFzPeMqBSjb7Mr5DUmpZ/VcEd00UAV/LDeSi';
 const read = (value: unknown): WebConfig => readWebConfig(documentOf(value));
-const mistakesOf = (value: unknown): string => {
+const errorsOf = (value: unknown): string => {
   try {
     read(value);
   } catch (thrown) {
@@ -129,18 +129,18 @@ describe('the web configuration', () => {
     [{ rate_limit: { interval: '-1s', burst: 1 } }, 'expected a duration'],
     [[], 'expected a map'],
   ])('rejects %j and explains what was expected', (value, message) => {
-    expect(mistakesOf(value)).toContain(message);
+    expect(errorsOf(value)).toContain(message);
   });
 
-  it('reports all mistakes at once, each with its line', () => {
-    expect(mistakesOf({ rate_limit: { burst: 'x', interval: 'y' }, other: 1 })).toMatch(
+  it('reports all errors at once, each with its line', () => {
+    expect(errorsOf({ rate_limit: { burst: 'x', interval: 'y' }, other: 1 })).toMatch(
       /^line 2, .*burst.*\nline 3, .*interval.*\nline 4, .*other/,
     );
   });
 
   it('never quotes an invalid hash, which may be the password itself', () => {
     for (const hash of ['hunter2', '$2y$99$hunter2', `${HASH}hunter2`, HASH.slice(1)]) {
-      const message = mistakesOf({ basic_auth_users: { alice: hash } });
+      const message = errorsOf({ basic_auth_users: { alice: hash } });
       expect(message).toContain('basic_auth_users.alice: expected a bcrypt hash');
       expect(message).not.toContain('hunter2');
     }
@@ -148,12 +148,12 @@ describe('the web configuration', () => {
 
   it('accepts all common variants of bcrypt hashes', () => {
     for (const letter of ['a', 'b', 'y'])
-      expect(mistakesOf({ basic_auth_users: { alice: HASH.replace('2y', `2${letter}`) } })).toBe('');
+      expect(errorsOf({ basic_auth_users: { alice: HASH.replace('2y', `2${letter}`) } })).toBe('');
   });
 
   it('never crashes, whatever the document contains', () => {
     fc.assert(
-      fc.property(fc.json(), (json) => void mistakesOf(JSON.parse(json))),
+      fc.property(fc.json(), (json) => void errorsOf(JSON.parse(json))),
       { numRuns: 500 },
     );
   });

@@ -2,14 +2,14 @@
  * @module transport/web/web-config
  *
  * Validates `--web.config.file`, which has the format of Prometheus' exporter-toolkit
- * (docs/spec/alertmanager.md 7.6). It works on document nodes, so that every mistake is reported with its
+ * (docs/spec/alertmanager.md 7.6). It works on document nodes, so that every error is reported with its
  * line. It does not read other files: a certificate is a path or a text, and `web-tls.ts` loads it.
  *
  * Unknown fields are errors, because each field protects something and a typo must not be ignored. Error
  * messages never contain a key or a hash.
  */
 import { AppError, type TlsVersion } from '@tocsin/kernel';
-import { Field, Mistakes, parseGoDurationMs, type DocNode } from '@tocsin/settings';
+import { Field, DocumentErrors, parseGoDurationMs, type DocNode } from '@tocsin/settings';
 import { clientAuths, cipherSuites, curves, tlsVersions, type ClientAuth } from './tls-names.ts';
 
 /**
@@ -59,12 +59,12 @@ const WEB_USERS_MAX = 10_000;
 const LIST_MAX = 1_000;
 
 /**
- * Throws AppError `invalid` with all mistakes, one per line: `line 2, column 3: tls_server_config.cert_file:
+ * Throws AppError `invalid` with all errors, one per line: `line 2, column 3: tls_server_config.cert_file:
  * …`.
  */
 export function readWebConfig(document: DocNode): WebConfig {
-  const mistakes = new Mistakes();
-  const root = Field.root(document, mistakes).object([
+  const errors = new DocumentErrors();
+  const root = Field.root(document, errors).object([
     'tls_server_config',
     'http_server_config',
     'basic_auth_users',
@@ -78,11 +78,11 @@ export function readWebConfig(document: DocNode): WebConfig {
     users: root?.basic_auth_users === undefined ? new Map() : readUsers(root.basic_auth_users),
     rateLimit: root?.rate_limit === undefined ? undefined : readRateLimit(root.rate_limit),
   };
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return config;
 }
 
-/** Returns undefined when the section contains no certificate, or after a mistake. */
+/** Returns undefined when the section contains no certificate, or after an error. */
 export function readServerTls(field: Field): WebTls | undefined {
   const given = field.object([
     'cert',

@@ -10,7 +10,7 @@ import { isIPv6, SocketAddress } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
 import { createSecureContext, type SecureContextOptions, type TLSSocket, type TlsOptions } from 'node:tls';
 import { messageOf } from '@tocsin/kernel';
-import { Mistakes } from '@tocsin/settings';
+import { DocumentErrors } from '@tocsin/settings';
 import { peerCertificateOf } from '../tls/peer-certificate.ts';
 import { tls13Suites } from './tls-names.ts';
 import type { Pem, WebTls } from './web-config.ts';
@@ -63,8 +63,8 @@ export async function readPems<Options extends SecureContextOptions>(
   },
 ): Promise<Options & { readonly cert?: string; readonly key?: string; readonly ca?: string }> {
   const { configPath, readFile, more } = from;
-  const mistakes = new Mistakes();
-  const add = ({ field }: Pem, message: string): void => mistakes.add(field.node, field.path, message);
+  const errors = new DocumentErrors();
+  const add = ({ field }: Pem, message: string): void => errors.add(field.node, field.path, message);
   const read = async (pem: Pem | undefined): Promise<string> => {
     if (pem === undefined) return '';
     if (!pem.isFile) return pem.text;
@@ -76,7 +76,7 @@ export async function readPems<Options extends SecureContextOptions>(
     }
   };
   const [cert, key, ca] = await Promise.all([read(pems.cert), read(pems.key), read(pems.ca)]);
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   const check = (pem: Pem | undefined, what: string, use: () => unknown): void => {
     if (pem === undefined) return;
     try {
@@ -89,7 +89,7 @@ export async function readPems<Options extends SecureContextOptions>(
   check(pems.key, 'not a private key in PEM format without a password', () => createSecureContext({ key }));
   // OpenSSL accepts any text as a list of authorities. One without a certificate would lock out all clients.
   check(pems.ca, 'not a certificate in PEM format', () => new X509Certificate(ca));
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   const options = {
     ...more,
     ...(cert === '' ? {} : { cert }),
@@ -98,7 +98,7 @@ export async function readPems<Options extends SecureContextOptions>(
   };
   const together = (): unknown => createSecureContext(options);
   check(pems.key, 'does not match the certificate or the other settings', together);
-  mistakes.throwIfAny();
+  errors.throwIfAny();
   return options;
 }
 

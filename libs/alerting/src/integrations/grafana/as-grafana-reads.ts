@@ -9,7 +9,7 @@ import type { SettingRow, SettingRows } from '../setting-rows.ts';
 
 /** Adds a warning for every setting that is ignored. */
 export const normalizeSettings = (rows: SettingRows, field: Field, warnings: string[]): Field =>
-  new Field(objectNode(rows, field.node, field.path, warnings), field.path, field.mistakes);
+  new Field(objectNode(rows, field.node, field.path, warnings), field.path, field.errors);
 
 /** Returns the setting that Grafana finds under this name. */
 export function settingName(rows: SettingRows, written: string): string | undefined {
@@ -56,7 +56,7 @@ export function withSecureSettings(settings: Field, secure: Field | undefined): 
       value.kind === 'scalar' && value.text === '' ? merged : placed(merged, path.split('.'), value),
     settings.node,
   );
-  return new Field(node, settings.path, settings.mistakes);
+  return new Field(node, settings.path, settings.errors);
 }
 
 function placed(node: DocNode, [name = '', ...inner]: readonly string[], value: DocNode): DocNode {

@@ -8,7 +8,7 @@ import { encodeUtf8 } from '@tocsin/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alertmanager.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
-import { schemaMistakes } from '../../testing/json-schema.ts';
+import { schemaErrors } from '../../testing/json-schema.ts';
 import { watchersMax } from '../../api-v2/watch.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -96,7 +96,7 @@ async function ask(
     expect(content, `${method} ${target}: ${type ?? 'no type'} is not documented`).toBeDefined();
     const value: unknown = (type ?? '').endsWith('json') ? JSON.parse(text) : text;
     expect(
-      schemaMistakes(content?.schema ?? {}, value, document.components.schemas),
+      schemaErrors(content?.schema ?? {}, value, document.components.schemas),
       `${method} ${target} ${text}`,
     ).toEqual([]);
   }

@@ -1,6 +1,6 @@
 /** Builds a search with aggregations from the fields of Grafana's query editor. */
 import type { GrafanaQuery } from '@tocsin/evaluation';
-import { itemsIn, mistake, textIn, withVariables } from '../query-window.ts';
+import { itemsIn, error, textIn, withVariables } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
 
 export type Facts = Readonly<Record<string, unknown>>;
@@ -34,11 +34,11 @@ export function searchOf(query: GrafanaQuery): Search {
   };
   const [first] = found.metrics;
   if (textIn(query, 'queryType').toLowerCase() === 'ppl')
-    throw mistake(query, 'queryType', 'PPL is not supported; use Lucene');
+    throw error(query, 'queryType', 'PPL is not supported; use Lucene');
   if (first === undefined || DOCUMENTS.has(first.type))
-    throw mistake(query, 'metrics', 'expected a metric, because a rule evaluates numbers and no documents');
+    throw error(query, 'metrics', 'expected a metric, because a rule evaluates numbers and no documents');
   if (found.groups.length === 0)
-    throw mistake(query, 'bucketAggs', 'expected a group, such as date_histogram or terms');
+    throw error(query, 'bucketAggs', 'expected a group, such as date_histogram or terms');
   return found;
 }
 

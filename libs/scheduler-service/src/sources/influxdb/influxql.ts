@@ -4,7 +4,7 @@ import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Point, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
-import { itemsIn, mistake, requiredText, textIn } from '../query-window.ts';
+import { itemsIn, error, requiredText, textIn } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
 import { tableValues } from '../table.ts';
 
@@ -27,7 +27,7 @@ function built(query: GrafanaQuery): string {
   const selected = itemsIn(query.model['select']).map((parts) =>
     itemsIn(parts).reduce<string>((inner, part) => partOf(part as Facts, inner), ''),
   );
-  if (selected.length === 0) throw mistake(query, 'select', 'expected the fields to select');
+  if (selected.length === 0) throw error(query, 'select', 'expected the fields to select');
   const [measurement, policy, order, limit, seriesLimit, zone] = [
     requiredText(query, 'measurement', 'the name of a measurement'),
     ...['policy', 'orderByTime', 'limit', 'slimit', 'tz'].map((field) => textIn(query, field)),

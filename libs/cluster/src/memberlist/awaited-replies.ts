@@ -1,11 +1,11 @@
 /**
- * Pings that wait for an ack, by sequence number. Other acks are ignored, so late or forged ones have no
+ * Pings that wait for an ack, by sequence number. Other replies are ignored, so late or forged ones have no
  * effect.
  */
 import type { Cancel, Timers } from '@tocsin/kernel';
-import { MAX_AWAITED_ACKS } from './limits.ts';
+import { AWAITED_REPLIES_MAX } from './limits.ts';
 
-interface AckHandler {
+interface ReplyHandler {
   readonly onAck: () => void;
   readonly onNack?: () => void;
   /** No ack came in time. */
@@ -14,9 +14,9 @@ interface AckHandler {
 
 const MAX_SEQ_NO = 0xffff_ffff;
 
-export class AwaitedAcks {
+export class AwaitedReplies {
   readonly #timers: Timers;
-  readonly #handlers = new Map<number, { readonly handler: AckHandler; readonly cancel: Cancel }>();
+  readonly #handlers = new Map<number, { readonly handler: ReplyHandler; readonly cancel: Cancel }>();
   #lastSeqNo = 0;
 
   constructor(timers: Timers) {
@@ -24,8 +24,8 @@ export class AwaitedAcks {
   }
 
   /** Returns the sequence number, or undefined if too many pings are waiting already. */
-  await(timeoutMs: number, handler: AckHandler): number | undefined {
-    if (this.#handlers.size >= MAX_AWAITED_ACKS) return undefined;
+  await(timeoutMs: number, handler: ReplyHandler): number | undefined {
+    if (this.#handlers.size >= AWAITED_REPLIES_MAX) return undefined;
     this.#lastSeqNo = this.#lastSeqNo === MAX_SEQ_NO ? 1 : this.#lastSeqNo + 1;
     const seqNo = this.#lastSeqNo;
     const cancel = this.#timers.after(timeoutMs, () => {

@@ -6,11 +6,7 @@ import { integrations } from './integrations.ts';
  * Validates the settings of an integration when the configuration is loaded, and returns the error that
  * otherwise only the first notification would reveal.
  */
-export function settingsMistake(
-  integration: string,
-  settingsJson: string,
-  deps: ReadDeps,
-): string | undefined {
+export function settingsError(integration: string, settingsJson: string, deps: ReadDeps): string | undefined {
   const definition = integrations.get(integration);
   if (definition === undefined)
     return `integration ${integration} is not supported: expected one of ${[...integrations.keys()].join(', ')}`;
