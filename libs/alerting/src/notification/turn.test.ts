@@ -29,6 +29,14 @@ describe('the turn of a replica', () => {
     expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + (15 + 2 * 60) * SECOND);
   });
 
+  it.each([
+    [134, 139],
+    [138, 140],
+  ])('waits for a lease that begins after %i seconds, near the limit, until %i', (since, until) => {
+    const now = FLUSH + since * SECOND;
+    expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + until * SECOND);
+  });
+
   it.each<[string, TurnQuestion, number]>([
     ['the first replica sends at once', asked([]), 0],
     ['a replica waits one peer timeout for each one before it', asked([there, there]), 30],

@@ -18,6 +18,11 @@ import type { MonoMs } from '@tocsin/kernel';
 /** How long to wait for the attempt of another replica: at least 10 seconds, at most four peer timeouts. */
 const EXTENSION_MIN_MS = 10_000;
 const EXTENSION_PEER_TIMEOUTS = 4;
+/**
+ * One peer whose requests hang can use up the time for leases of all others at about the same moment. The first of
+ * them then takes over, and the rest must give it time to send.
+ */
+const LAST_LEASE_MS = 5_000;
 /** Replicas flush the same group within this time of each other. */
 const FLUSH_SPREAD_MS = 1_000;
 /**
@@ -91,7 +96,10 @@ export function turnOf(question: TurnQuestion): Turn {
     // Peers that take the lease again and again must not extend the wait without end. There is time for each once.
     const lastLeaseAt =
       Math.max(ownAt, question.waitingSince) + Math.max(0, question.peers - 1) * extensionMs;
-    const at = Math.min(Math.max(ownAt, heldSince), lastLeaseAt) + extensionMs;
+    const at = Math.max(
+      Math.min(Math.max(ownAt, heldSince), lastLeaseAt) + extensionMs,
+      Math.min(heldSince, lastLeaseAt + extensionMs) + LAST_LEASE_MS,
+    );
     if (now < at) return { at, reason: 'lease' };
   }
   // A pause that the destination asked of one replica applies to all of them.

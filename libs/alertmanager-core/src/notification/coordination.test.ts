@@ -73,7 +73,7 @@ describe('a notification is sent at its latest start', () => {
     cluster.leases = { ...noLeases, holderOf };
     await alertmanager.post(down(alertmanager));
     await alertmanager.run(3 * MINUTE);
-    expect(messages(alertmanager)).toEqual([`${10 + 2 * 15 + 2 * 60} firing`]);
+    expect(messages(alertmanager)).toEqual([`${10 + 2 * 15 + 2 * 60 + 5} firing`]);
   });
 });
 

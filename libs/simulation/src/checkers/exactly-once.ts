@@ -16,6 +16,8 @@ import { hasFiredAgainUnseen, type Checker, type Evidence, type Violation } from
 const DECISION_SLACK_MS = 30_000;
 /** Time until a sent notification is recorded in another process. */
 const IN_FLIGHT_MS = 1_000;
+/** Time from the decision until the request arrives, if nothing pauses. */
+const TRANSIT_MS = 50;
 /** Time to reconnect to the bus and exchange entries. */
 const BUS_RETURN_MS = 1_500;
 /**
@@ -25,6 +27,8 @@ const BUS_RETURN_MS = 1_500;
 const ABSENT_AFTER_MS = 1_500;
 /** A notification is overdue after 4.5 seconds (ADR 104). Its wait may have begun a little before the fault. */
 const OVERDUE_AFTER_MS = 4_000;
+/** A lease that begins just before the limit for leases still gets this long (ADR 104). */
+const LAST_LEASE_MS = 5_000;
 /** After a partition, members may still act on outdated knowledge for this long. */
 const HEAL_MS = 15_000;
 
@@ -96,7 +100,7 @@ export function excuse(evidence: Evidence, { original, again }: Duplicate): stri
     if (
       fault.kind === 'starvation' &&
       fault.nodes.includes(again.by) &&
-      within(again.at, fault.at + OVERDUE_AFTER_MS, fault.until)
+      within(again.at, fault.at + OVERDUE_AFTER_MS, fault.until + TRANSIT_MS)
     )
       return `overdue: ${fault.text}`;
     // A request that waited in a paused receivers replica is sent when that continues.
@@ -147,12 +151,12 @@ function hasWaitedForAllLeases({ universe }: Evidence, { original, again }: Dupl
   );
   const due = flush?.event.decision;
   if (flush === undefined || due?.type !== 'flush-due') return false;
-  // A replica that loses a claim waits for its turn again, so the time counts from the flush.
+  // The time counts from the flush, because the turn comes at once if the earlier replicas have given up.
   return events.some(
     ({ at, event: { decision } }) =>
       decision.type === 'waited-for-turn' &&
       decision.groupKey === due.groupKey &&
-      at - flush.at >= decision.position * timings.peerTimeoutMs + leasesMs,
+      at - flush.at >= leasesMs + LAST_LEASE_MS,
   );
 }
 

@@ -90,6 +90,7 @@ it.each([
     20813000151,
     'the first replica lost a claim, and then sent without one while a third replica was sending',
   ],
+  ['starved', 20813010016, 'a peer that hung used up the time for leases, so two others sent at once'],
   ['digests', 20813000029, 'the leases of a killed replica outlasted its restart, and delayed notifications'],
 ] as const)('%s seed %i keeps every promise: %s', async (name, seed, _why) => {
   const scenario = scenarios.find((each) => each.name === name);
