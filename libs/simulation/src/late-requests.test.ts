@@ -212,7 +212,7 @@ it('does not let an end that has waited end a new episode that only the peers ha
     await cluster.run(2_000);
     await sender.resume(0);
     await cluster.run(MINUTE);
-    expect(sender.notified('DiskFull')).toMatch(/^firing,resolved,.*firing$/);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved,firing');
   }));
 
 it.each([
