@@ -40,14 +40,20 @@ export interface Notified {
   readonly replaces: Pick<NflogEntry, 'at' | 'expiresAt'> | undefined;
 }
 
+/**
+ * Without its entry, a new episode gets the notification id of the last one. Receivers know an id for this long, and
+ * would drop the message as a duplicate.
+ */
+const LIFETIME_MIN_MS = 10 * 60_000;
+
 /** How long an entry is useful. */
 export const nflogLifetimeMs = (repeatIntervalMs: number, retentionMs: number): number =>
-  Math.min(retentionMs, 2 * repeatIntervalMs);
+  Math.min(retentionMs, Math.max(2 * repeatIntervalMs, LIFETIME_MIN_MS));
 
 /**
  * Creates the log entry of a notification that was sent.
  *
- * It expires after the retention period or two repeat intervals, whichever is shorter, but never before the
+ * It expires after two repeat intervals, but at least 10 minutes and at most the retention period, and never before the
  * entry that it replaces. Otherwise, after an interval was shortened, a replica that was disconnected could
  * bring the old entry back, and alerts that fire again would count as notified.
  */

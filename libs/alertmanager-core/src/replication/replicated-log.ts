@@ -349,8 +349,7 @@ export class ReplicatedLog {
     );
   }
 
-  /** Removes expired entries from memory. */
-  /** @param earliestMs How far the earliest clock that may be right is ahead of ours; 0 or less. */
+  /** Removes expired entries from memory. `earliestMs`, 0 or less, is the offset of the earliest clock that may be right. */
   collectGarbage(earliestMs: number): void {
     const { clock, meter } = this.#deps;
     const now = clock.wall();
