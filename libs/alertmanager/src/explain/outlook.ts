@@ -12,7 +12,6 @@ import {
 import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { instantOf, isResolvedAt, type Alert, type AlertHash, type LabelSet } from '@tocsin/model';
-import { acksOf } from '../acks/tenant-acks.ts';
 import { suppressionAt, type Suppression, type Suppressors } from './suppression.ts';
 
 /** Maximum number of other alerts that are checked for suppression. The rest counts as not suppressed. */
@@ -104,12 +103,12 @@ function acknowledgedUntil(
   { group, labels, now }: OutlookQuestion,
 ): WallMs | undefined {
   const own = group?.alerts.get(labels.fingerprint);
-  if (group === undefined || own === undefined || acksOf(tenant).of(own) === undefined) return undefined;
-  const alerts = [...group.alerts.values()].filter(
-    (alert) => alert === own || !isSuppressed(tenant, alert, now),
+  const heldUntil = (alerts: readonly Alert[]): WallMs | undefined =>
+    tenant.hooks.holdsRepeat(alerts.map((alert) => ({ alert, isResolved: isResolvedAt(alert, now) })))?.until;
+  if (group === undefined || own === undefined || heldUntil([own]) === undefined) return undefined;
+  return heldUntil(
+    [...group.alerts.values()].filter((alert) => alert === own || !isSuppressed(tenant, alert, now)),
   );
-  return acksOf(tenant).holding(alerts.map((alert) => ({ alert, isResolved: isResolvedAt(alert, now) })))
-    ?.until;
 }
 
 /** Predicts the notifications of any one integration if the alert is alone in a group that begins at `startsAt`. */
