@@ -199,6 +199,23 @@ it.each([
   }),
 );
 
+it('takes an end just after a pause for an end, if the alert is too young to have expired', () =>
+  withSender(
+    async (sender, cluster) => {
+      cluster.at(0).pause();
+      await cluster.run(25_000);
+      const start = cluster.now;
+      sender.post([0], 'DiskFull', start, start + 40_000);
+      await cluster.run(2_000);
+      await sender.resume(0);
+      await cluster.run(8_000);
+      sender.post([0], 'DiskFull', start, cluster.now);
+      await cluster.run(15_000);
+      expect(sender.notified('DiskFull')).toBe('firing,resolved');
+    },
+    { alertmanagers: 1 },
+  ));
+
 it('does not let an end that has waited end a new episode that only the peers have got', () =>
   withSender(async (sender, cluster) => {
     const start = cluster.now;

@@ -201,8 +201,8 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     if (held === undefined || (start > heldEnd && start < end)) {
       if (end <= unreadSince && !isExtension && !this.mayBeUnread(incoming)) return incoming;
     } else if (!isExtension) {
-      // A repeat would last longer. Only half of its time counts, because senders have queues, too.
-      if (end <= unreadSince + held.validMs / 2) return incoming;
+      // A repeat is sent after the start and would last longer. Only half of its time counts, because senders have queues.
+      if (end <= Math.max(unreadSince, start < end ? start : 0) + held.validMs / 2) return incoming;
       const isEnded = isEndedBySender(statedOf(held.alert));
       if (isEnded && (end <= heldEnd || held.validMs <= CLOCK_TOLERANCE_MS)) return incoming;
       // A request that was sent after a reported end lasts for the whole validity beyond it.
