@@ -213,7 +213,7 @@ describe('a dead letter', () => {
     const { alertmanager, id } = await dead();
     const { body } = await alertmanager.request('GET', '/api/v2/tocsin/explain?filter=instance%3Da');
     expect((body as { summary: string[] }).summary).toContain(
-      `The notification to team by webhook is a dead letter (refused for good); see tocsin deadletter show ${id.slice(0, 12)}.`,
+      `The notification to team by webhook became a dead letter (refused for good); see tocsin deadletter show ${id.slice(0, 12)}, or tocsin notifications list if it was resent.`,
     );
   });
 });

@@ -205,7 +205,10 @@ function undeliveredWords({ history, receiver }: ExplainContext): readonly strin
     ({ decision }) => receiver === undefined || decision.receiver.groupName === receiver,
   );
   if (last === undefined || !isEvent(last, 'dead-letter')) return [];
-  return [`The notification to ${named(last.decision.receiver)} is ${deadLetterWords(last.decision)}.`];
+  // Any replica can resend or delete a letter, and the history of this one does not show that.
+  return [
+    `The notification to ${named(last.decision.receiver)} became ${deadLetterWords(last.decision)}, or tocsin notifications list if it was resent.`,
+  ];
 }
 
 function pendingWords({ tenant, isPast, at }: ExplainContext, { silences }: Facts): readonly string[] {
