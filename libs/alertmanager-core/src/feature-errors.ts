@@ -32,7 +32,7 @@ export class FeatureErrors {
     });
   };
 
-  /** Returns timers whose callbacks may throw. A promise that a callback starts must pass its error to `add` itself. */
+  /** Returns timers whose callbacks may throw. A callback starts promises with `inBackground`. */
   timersOf(feature: string): Timers {
     const { timers } = this.#seams;
     const after: Timers['after'] = (delayMs, run) =>

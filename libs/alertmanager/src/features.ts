@@ -58,7 +58,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     deadLetters,
     receiverChecks,
     clusterCheck(attempts),
-    routing(given, life),
+    routing({ ...given, timers: errors.timersOf('routing') }, life),
     recorder(partsOf('recorder'), given.recorder, life),
     explain,
     problems(views),

@@ -26,3 +26,15 @@ export function withTimeout<T>(timers: Timers, limitMs: number, what: string, wo
     );
   });
 }
+
+/**
+ * Starts a task that nobody waits for. If it throws or rejects, a timer throws that error, so it is treated like any
+ * other error in these timers: those of a feature log and count it, and all others end the process.
+ */
+export function inBackground(timers: Timers, task: () => unknown): void {
+  new Promise((resolve) => resolve(task())).catch((error: unknown) =>
+    timers.after(0, () => {
+      throw error;
+    }),
+  );
+}

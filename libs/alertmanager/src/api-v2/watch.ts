@@ -14,7 +14,15 @@
  *  - A watcher counts towards the limit from its first `next()`, so a body that nobody reads takes no place.
  */
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { AppError, Shares, type Cancel, type Claim, type MonoMs, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  inBackground,
+  Shares,
+  type Cancel,
+  type Claim,
+  type MonoMs,
+  type WallMs,
+} from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
 import type { ProblemFeed, Snapshots } from '../problems/problem-feed.ts';
 import { apiMetrics, type ApiLimit } from '../http/api-metrics.ts';
@@ -149,7 +157,7 @@ export class WatchHub {
     this.#parts.timers.after(PROBLEMS_MS, () => {
       const snapshots: Snapshots = new Map();
       const compared = [...this.#watchers].map((watcher) => watcher.compareProblems(snapshots));
-      void Promise.all(compared).then(() => this.#compareSoon());
+      inBackground(this.#parts.timers, () => Promise.all(compared).finally(() => this.#compareSoon()));
     });
   }
 

@@ -106,7 +106,9 @@ export class ClusterCheck {
 
   start(): Cancel {
     // Two replicas may start at the same time. In the second round, at least one reads the row of the other.
-    void this.#exchangeSigns().then(() => this.#exchangeSigns());
+    this.#exchangeSigns()
+      .then(() => this.#exchangeSigns())
+      .catch(this.#onError);
     for (const check of checkNames) this.#core.parts.meter.set(metrics.clusterFindings, 0, { check });
     this.announceStatus();
     this.#after(FIRST_CHECK_MS);

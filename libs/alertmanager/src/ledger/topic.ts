@@ -1,5 +1,6 @@
 /** Collects the records of one topic and tenant, hands them to the store in batches, and finds them again. */
 import {
+  inBackground,
   nextSlice,
   runInOrder,
   SLICE_COST,
@@ -60,7 +61,8 @@ export class Topic<T extends object> {
   }
 
   #writeInOrder(): void {
-    runInOrder(this.#deps.timers, 'history', SLICE_COST, () => this.write());
+    const { timers } = this.#deps;
+    runInOrder(timers, 'history', SLICE_COST, () => inBackground(timers, () => this.write()));
   }
 
   write(): void {

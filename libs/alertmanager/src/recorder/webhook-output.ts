@@ -7,7 +7,7 @@
  *
  * Several workers can deliver events in a different order. `@timestamp` shows the original one.
  */
-import { backOffMs, messageOf, type Cancel } from '@tocsin/kernel';
+import { backOffMs, inBackground, messageOf, type Cancel } from '@tocsin/kernel';
 import {
   FailureLog,
   countDelivered,
@@ -93,12 +93,13 @@ export class WebhookOutput implements EventOutput {
       const events = this.#take();
       this.#busy++;
       this.#inFlight += events.length;
-      void this.#deliver(events).then(() => {
+      const done = (): void => {
         this.#busy--;
         this.#inFlight -= events.length;
         this.#work();
         if (this.waiting === 0) this.#onIdle();
-      });
+      };
+      inBackground(this.#deps.timers, () => this.#deliver(events).finally(done));
     }
   }
 

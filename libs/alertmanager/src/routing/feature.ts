@@ -1,7 +1,7 @@
 /** Lets people edit contact points and routing through the APIs of Grafana and Mimir. */
 import { withContactPoints, type ContactPoint } from '@tocsin/alerting';
 import { checkApiLimits, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
-import { AppError } from '@tocsin/kernel';
+import { AppError, inBackground } from '@tocsin/kernel';
 import { documentOf } from '@tocsin/settings';
 import type { Feature } from '../feature.ts';
 import { ContactPoints, type EncryptedStorage } from './contact-points.ts';
@@ -58,7 +58,7 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
         checkLimits: (name, text) => tenants.checkLimits(name, text),
       });
     },
-    on: { reloaded: ({ isFull }) => isFull && void stored?.importFiles() },
+    on: { reloaded: ({ isFull }) => isFull && inBackground(parts.timers, () => stored?.importFiles()) },
     otherRoutes(given) {
       const deps: RoutingDeps = {
         ...given,

@@ -22,7 +22,14 @@ import {
   type TenantFile,
   type WrittenConfiguration,
 } from '@tocsin/alertmanager-core';
-import { AppError, EditedTexts, IMPORTED_BY, messageOf, type SharedEdits } from '@tocsin/kernel';
+import {
+  AppError,
+  EditedTexts,
+  IMPORTED_BY,
+  inBackground,
+  messageOf,
+  type SharedEdits,
+} from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { formatDocument, type DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
@@ -104,7 +111,7 @@ export class StoredRouting {
     this.#follower = follower;
     this.#edited.onChange = async () => {
       await follower.reloadChanged();
-      void this.importFiles();
+      inBackground(this.#parts.timers, () => this.importFiles());
     };
     return this.#edited.onChange();
   }
