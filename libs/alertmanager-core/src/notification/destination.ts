@@ -17,6 +17,7 @@ import { CircuitBreaker, type Obstacle, type RateLimit, type Slot } from '@tocsi
 import type { NotifyOutcome } from '@tocsin/contracts';
 import {
   AppError,
+  backOffMs,
   messageOf,
   type Cancel,
   type Clock,
@@ -348,7 +349,7 @@ export class Destination {
       });
       // If a digest was refused for good, the next one would be refused, too.
       this.#lostDigests += outcome.status === 'retry' ? 1 : DIGEST_TRIES;
-      this.#digestNotBefore = this.#deps.clock.mono() + DIGEST_RETRY_MS * this.#lostDigests;
+      this.#digestNotBefore = this.#deps.clock.mono() + backOffMs(this.#lostDigests - 1, DIGEST_RETRY_MS);
     }
     this.#isSendingDigest = false;
     this.leave(slot, outcome, DIGEST_PAUSE_MAX_MS);
