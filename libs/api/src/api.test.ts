@@ -25,10 +25,12 @@ it.each([
 it('reads the last of a repeated parameter, and prefers the path to the query', () => {
   const query = [
     ['fingerprint', 'a'],
-    ['fingerprint', 'b'],
+    ['fingerprint', '000000000000000b'],
     ['id', 'c'],
   ] as const;
-  expect(readInput(getAcks, { query, inPath: {}, body: undefined })).toEqual({ fingerprint: 'b' });
+  expect(readInput(getAcks, { query, inPath: {}, body: undefined })).toEqual({
+    fingerprint: '000000000000000b',
+  });
   expect(readInput(deleteAck, { query, inPath: { id: 'd' }, body: undefined })).toEqual({ id: 'd' });
 });
 

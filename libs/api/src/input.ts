@@ -28,13 +28,14 @@ export function readInput<E extends Endpoint>(endpoint: E, { query, inPath = {},
 
 /** Converts the texts of a query. What cannot be converted stays a text, so that the error shows it as it was sent. */
 function parameterOf(schema: v.GenericSchema, written: readonly string[]): unknown {
-  const { isCommaList, type } = unwrapped(schema);
+  const { expected, isCommaList, type } = unwrapped(schema);
   const last = written.at(-1);
-  if (last === undefined || type === 'string') return last;
+  if (last === undefined || (type === 'string' && expected === undefined)) return last;
   if (type === 'array')
     return isCommaList ? [...new Set(written.flatMap((text) => text.split(',')))].filter(Boolean) : written;
   if (last === '') return undefined;
-  if (type === 'boolean') return isTrueWord(last);
+  if (type === 'boolean')
+    return isTrueWord(last) || (!/^(?:false|0|no|n|off|f|disabled)$/i.test(last) && last);
   return /^\d+$/.test(last) && v.is(schema, Number(last)) ? Number(last) : last;
 }
 
@@ -86,7 +87,11 @@ export function errorOf(root: Shape, issue: v.BaseIssue<unknown>): AppError {
     return unexpected(field(), `${limit} ${unit}${requirement === 1 ? '' : 's'}`, (input as string).length);
   }
   if (type === 'integer') return unexpected(field(), 'a whole number', input);
-  return unexpected(field(), kind === 'schema' ? wordsFor(shape) : (issue.expected ?? type), input);
+  return unexpected(
+    field(),
+    kind === 'schema' || type === 'regex' ? wordsFor(shape) : (issue.expected ?? type),
+    input,
+  );
 }
 
 function wordsFor({ expected, item, options = [], type }: Shape): string {

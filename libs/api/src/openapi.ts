@@ -24,7 +24,7 @@ export function parametersOf(fields: v.ObjectEntries, path = '') {
 export function operationOf(endpoint: Endpoint): { readonly responses: Readonly<Record<string, object>> } {
   const { body, description, id, output, path, produces, summary } = endpoint;
   const parameters = parametersOf(endpoint.parameters?.entries ?? {}, path);
-  const canBeWrong = body !== undefined || parameters.some((each) => each.in === 'query' && each.required);
+  const canBeWrong = body !== undefined || parameters.some((each) => each.in === 'query');
   const errors = {
     ...(canBeWrong && { 400: 'The request is invalid.' }),
     ...(body === undefined

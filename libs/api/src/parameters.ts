@@ -11,6 +11,17 @@ export const repeated = (description: string) => v.optional(described(texts, des
 export const flagOr = (byDefault: boolean, description: string) =>
   v.optional(described(flag, description), byDefault);
 
+export const optionalFingerprint = (description: string) =>
+  v.optional(
+    Object.assign(v.pipe(text, v.regex(/^[0-9a-f]{16}$/), v.description(description)), {
+      expected: '16 lower-case hex digits',
+    }),
+  );
+
+/** Chooses whether other replicas are asked. */
+export const optionalReplicas = (description: string) =>
+  v.optional(described(v.picklist(['all', 'own']), description));
+
 export function wholeNumber(min: number, max: number, byDefault: number, description: string) {
   const schema = v.pipe(number, v.integer(), v.minValue(min), v.maxValue(max), v.description(description));
   const expected = `a whole number ${min === 0 ? 'up' : `from ${min}`} to ${max}`;

@@ -5,7 +5,7 @@
  * Prometheus, Grafana and Mimir keep their own forms, and share code with our routes. So errors are converted before
  * they are sent.
  */
-import { AppError } from './errors.ts';
+import { AppError, messageOf } from './errors.ts';
 import type { HttpResponse } from './http.ts';
 
 export const OWN_API_ROOT = '/api/v2/tocsin/';
@@ -42,6 +42,24 @@ export function unexpected(field: string, expected: string, found: unknown): App
     value,
     expected,
   });
+}
+
+/**
+ * Returns what `parse` makes of a value. If it throws, the error has the facts of `unexpected`, and the parser's own
+ * message after `prefix`.
+ */
+export function parseField<V, T>(
+  field: string,
+  expected: string,
+  value: V,
+  parse: (value: V) => T,
+  prefix = `${field}: `,
+): T {
+  try {
+    return parse(value);
+  } catch (error) {
+    throw AppError.invalid(prefix + messageOf(error), unexpected(field, expected, value).facts);
+  }
 }
 
 function shown(value: unknown): string {

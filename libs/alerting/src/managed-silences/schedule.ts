@@ -7,7 +7,7 @@
  * A time that occurs twice starts a window at its first occurrence and ends one at its second. If the start is
  * skipped, the whole window moves forward with the clock, as the jobs do whose noise it hides.
  */
-import { AppError, messageOf, type WallMs } from '@tocsin/kernel';
+import { AppError, parseField, type WallMs } from '@tocsin/kernel';
 import {
   checkLocation,
   parseDaysOfMonth,
@@ -49,12 +49,18 @@ interface ParsedSchedule {
 
 /** Throws AppError `invalid`, which names the field. */
 export function parseSchedule({ from, to, weekdays, daysOfMonth }: Schedule): ParsedSchedule {
-  const fromMs = inField('from', () => parseTimeOfDay(from)) * 60_000;
-  const toMs = inField('to', () => parseTimeOfDay(to)) * 60_000;
+  const fromMs = parseField('schedule.from', 'a time such as 22:00', from, parseTimeOfDay) * 60_000;
+  const toMs = parseField('schedule.to', 'a time such as 06:00', to, parseTimeOfDay) * 60_000;
   const days = {
-    ...(weekdays.length > 0 && { weekdays: inField('weekdays', () => weekdays.map(parseWeekdays)) }),
+    ...(weekdays.length > 0 && {
+      weekdays: weekdays.map((each) =>
+        parseField('schedule.weekdays', 'days such as monday:friday', each, parseWeekdays),
+      ),
+    }),
     ...(daysOfMonth.length > 0 && {
-      daysOfMonth: inField('daysOfMonth', () => daysOfMonth.map(parseDaysOfMonth)),
+      daysOfMonth: daysOfMonth.map((each) =>
+        parseField('schedule.daysOfMonth', 'days such as 1:5', each, parseDaysOfMonth),
+      ),
     }),
   };
   return { days, fromMs, lengthMs: (toMs - fromMs + DAY_MS) % DAY_MS || DAY_MS };
@@ -66,15 +72,7 @@ export function checkTimeZone(timeZone: string): void {
     throw AppError.invalid(
       `schedule.timeZone: expected a name such as Europe/Berlin or UTC, found "${timeZone}"`,
     );
-  inField('timeZone', () => checkLocation(timeZone));
-}
-
-function inField<T>(field: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw AppError.invalid(`schedule.${field}: ${messageOf(error)}`);
-  }
+  parseField('schedule.timeZone', 'a zone such as Europe/Berlin', timeZone, checkLocation);
 }
 
 /** Yields the windows that end after `now` and start within `aheadMs`, the earliest first. */

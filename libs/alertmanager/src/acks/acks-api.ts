@@ -15,9 +15,9 @@ import {
   AppError,
   authorOf,
   isInScope,
+  parseField,
   requireInScope,
   unexpected,
-  messageOf,
   type LabelScope,
 } from '@tocsin/kernel';
 import { isResolvedAt, type Alert } from '@tocsin/model';
@@ -90,21 +90,15 @@ export function listAcks(
   return { acks, foreignMembers: foreignMembersOf(parts) };
 }
 
-function inField<T>(field: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw AppError.invalid(`${field}: ${messageOf(error)}`, { field });
-  }
-}
-
 /** Throws AppError `invalid`, which names the field. */
 export function detailsOf(
   fields: TypeOf<typeof ackDetails>,
 ): Pick<AckRequest, 'createdBy' | 'note' | 'durationMs'> {
   const duration = fields.duration.trim();
   const durationMs =
-    duration === '' ? ACK_DURATION_MAX_MS : inField('duration', () => parseDuration(duration));
+    duration === ''
+      ? ACK_DURATION_MAX_MS
+      : parseField('duration', 'a duration such as 4h', duration, parseDuration);
   if (durationMs < 1_000 || durationMs > ACK_DURATION_MAX_MS)
     throw unexpected('duration', '1s to 24h', duration);
   return { createdBy: fields.createdBy.trim(), note: fields.note.trim(), durationMs };
@@ -115,7 +109,7 @@ export async function createAck(
   { input: { body }, request, tenant }: Call<typeof postAck>,
 ): Promise<ShownAck> {
   const { filter, fingerprints, problem } = body;
-  const matchers = inField('filter', () => parseFilter(filter, settings.matcherMode));
+  const matchers = parseFilter(filter, settings.matcherMode);
   if (problem === undefined && fingerprints === undefined && matchers.length === 0)
     throw AppError.invalid('expected one of problem, fingerprints, filter to select alerts, found none');
   const { createdBy, note, durationMs } = detailsOf(body);

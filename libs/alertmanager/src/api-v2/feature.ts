@@ -162,7 +162,8 @@ function events(
   { input, request, tenant }: Call<typeof getEvents>,
 ): Output<typeof getEvents> {
   const { after: afterId, fingerprint, group_key: groupKey, limit, notification_id: notificationId } = input;
-  const type = input.type as Decision['type'] | undefined;
+  // This compiles only while the endpoint lists all types of the model.
+  const type: Decision['type'] extends typeof input.type ? typeof input.type : never = input.type;
   return parts.events.query({
     limit,
     tenant: tenant.tenant,

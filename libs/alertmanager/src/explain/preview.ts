@@ -13,7 +13,7 @@ import {
 } from '@tocsin/alerting';
 import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getPreview, Preview, PreviewedItem, PreviewedRoute } from '@tocsin/api';
-import { AppError, messageOf, requireInScope, unexpected, type WallMs } from '@tocsin/kernel';
+import { parseField, requireInScope, unexpected, type WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import type { Call } from '../http/handle.ts';
@@ -153,12 +153,7 @@ function assumptions({ tenant, resolvesAt }: PreviewContext): readonly string[] 
 /** Reads a duration in the format of the configuration, above zero and at most 30 days. */
 function durationOf(name: string, written = ''): number | undefined {
   if (written === '') return undefined;
-  let ms: number;
-  try {
-    ms = parseDuration(written);
-  } catch (error) {
-    throw AppError.invalid(`${name}: ${messageOf(error)}`);
-  }
+  const ms = parseField(name, 'a duration such as 4h', written, parseDuration);
   if (ms <= 0 || ms > TIMELINE_SPAN_MAX_MS)
     throw unexpected(name, 'a duration above 0 and at most 30d', written);
   return ms;

@@ -2,20 +2,19 @@
 import { matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getExplanation, Input } from '@tocsin/api';
-import { AppError, isInScope, unexpected, type LabelScope, type WallMs } from '@tocsin/kernel';
+import { AppError, isInScope, parseField, unexpected, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
   goQuote,
   isResolvedAt,
   isValidLabelName,
-  parseMatcher,
   parseMatchers,
   type Alert,
   type EventLog,
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
-import { parseFilter, timeOf } from '../http/query.ts';
+import { matcherIn, parseFilter, timeOf } from '../http/query.ts';
 import { histories } from '../ledger/ledger.ts';
 import { isEvent } from './history.ts';
 
@@ -66,8 +65,8 @@ const held = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
 export function labelsOf(written: readonly string[], mode: MatcherMode): LabelSet {
   const matchers = written.flatMap((text) =>
     text.trimStart().startsWith('{')
-      ? parseMatchers(text, mode).matchers
-      : [parseMatcher(text, mode).matcher],
+      ? parseField('labels', 'labels such as {a="b"}', text, () => parseMatchers(text, mode)).matchers
+      : [matcherIn('labels', text, mode)],
   );
   if (matchers.length > LABELS_MAX) throw unexpected('labels', `at most ${LABELS_MAX}`, matchers.length);
   const seen = new Set<string>();
@@ -90,8 +89,6 @@ async function byFingerprint(
   log: EventLog,
   fingerprint: string,
 ): Promise<Target> {
-  if (!/^[0-9a-f]{16}$/.test(fingerprint))
-    throw unexpected('fingerprint', '16 lower-case hex digits', fingerprint);
   const alert = tenant.alerts.get(fingerprint);
   if (alert !== undefined) return { labels: alert.labels, alert };
   const labels = receivedLabels(tenant, log).get(fingerprint);

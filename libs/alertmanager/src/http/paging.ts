@@ -52,7 +52,7 @@ export function readPageRequest(
 function readCursor(cursor: string, sort: string): Position {
   const [of, key, id] = partsOf(cursor);
   if (of === undefined || key === undefined || id === undefined)
-    throw AppError.invalid('cursor: expected the next of an answer of this list, found something else');
+    throw unexpected('cursor', 'the next of an answer of this list', cursor);
   if (of !== sort) {
     throw AppError.invalid(
       `cursor: it goes on in the order of sort=${of}, but sort=${sort} is asked for; leave the cursor out to begin anew`,

@@ -2,7 +2,7 @@
 import { matchesAll } from '@tocsin/alerting';
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import { isTrueWord } from '@tocsin/api';
-import { AppError, messageOf, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import { AppError, parseField, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import {
   compileAnchored,
   matchingWork,
@@ -60,18 +60,18 @@ export function timeOf(name: string, written = ''): WallMs | undefined {
 
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */
 export const filters = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
-  parseFilter(all(request, 'filter'), mode);
+  parseFilter(all(request, 'filter'), mode, '');
 
 /** Each matcher of a filter may have to be compared with every alert. */
 const FILTER_MATCHERS_MAX = 100;
 
 /** Throws AppError `invalid`. The matchers throw like those of `withinWork`. */
-export function parseFilter(texts: readonly string[], mode: Mode): readonly Matcher[] {
+export function parseFilter(texts: readonly string[], mode: Mode, prefix?: string): readonly Matcher[] {
   if (texts.length > FILTER_MATCHERS_MAX)
     throw AppError.invalid(
       `expected at most ${FILTER_MATCHERS_MAX} matchers in a filter, found ${texts.length}`,
     );
-  return withinWork(texts.map((text) => parseMatcher(text, mode).matcher));
+  return withinWork(texts.map((text) => matcherIn('filter', text, mode, prefix)));
 }
 
 /** Maximum cost of all filters of a request, in the units of regex-cost.ts. It corresponds to 200 ms. */
@@ -111,7 +111,15 @@ export interface ReceiverFilter {
 export function receiverFilter(request: HttpRequest, mode: Mode): ReceiverFilter {
   const pattern = last(request, 'receiver') ?? '';
   const regex =
-    pattern === '' ? undefined : prefixed('failed to parse receiver param: ', () => compileAnchored(pattern));
+    pattern === ''
+      ? undefined
+      : parseField(
+          'receiver',
+          'a regular expression',
+          pattern,
+          compileAnchored,
+          'failed to parse receiver param: ',
+        );
   const matchers = receiverMatchers(request, mode);
   return {
     isGiven: regex !== undefined || matchers.length > 0,
@@ -121,14 +129,11 @@ export function receiverFilter(request: HttpRequest, mode: Mode): ReceiverFilter
 }
 
 export const receiverMatchers = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
-  prefixed('failed to parse receiver_matchers param: ', () =>
-    all(request, 'receiver_matchers').map((text) => parseMatcher(text, mode).matcher),
+  all(request, 'receiver_matchers').map((text) =>
+    matcherIn('receiver_matchers', text, mode, 'failed to parse receiver_matchers param: '),
   );
 
-function prefixed<T>(prefix: string, run: () => T): T {
-  try {
-    return run();
-  } catch (error) {
-    throw AppError.invalid(`${prefix}${messageOf(error)}`);
-  }
-}
+/** Throws like `parseField`. */
+export const matcherIn = (field: string, text: string, mode: Mode, prefix?: string): Matcher =>
+  parseField(field, 'a matcher such as severity="critical"', text, () => parseMatcher(text, mode), prefix)
+    .matcher;

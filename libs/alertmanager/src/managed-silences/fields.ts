@@ -1,8 +1,15 @@
 /** Parses the texts in the bodies of Tocsin's own routes for silences. Every error names the field. */
 import type { MatcherSet, SilenceRequest } from '@tocsin/alerting';
 import type { Input, postSilences } from '@tocsin/api';
-import { AppError, messageOf, unexpected } from '@tocsin/kernel';
-import { LabelSet, parseInstant, parseMatchers, type Instant, type MatcherMode } from '@tocsin/model';
+import { parseField, unexpected } from '@tocsin/kernel';
+import {
+  LabelSet,
+  parseInstant,
+  parseMatchers,
+  type Instant,
+  type Matcher,
+  type MatcherMode,
+} from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
 import { readLabels } from '../http/post-body.ts';
 
@@ -34,14 +41,14 @@ export function matcherSetsOf(
   const texts = [matchers].flat();
   if (texts.length === 0 || texts.length > max)
     throw unexpected('matchers', `a list of 1 to ${max} texts`, texts);
-  try {
-    return texts.map((text) =>
-      parseMatchers(text, mode).matchers.map(({ name, type, value }) => ({ name, type, value })),
-    );
-  } catch (error) {
-    throw AppError.invalid(`matchers: ${messageOf(error)}`, { field: 'matchers' });
-  }
+  return texts.map((text) =>
+    matcherSetOf(text, mode).map(({ name, type, value }) => ({ name, type, value })),
+  );
 }
+
+/** Throws AppError `invalid`, which names the field `matchers`. */
+export const matcherSetOf = (text: string, mode: MatcherMode): readonly Matcher[] =>
+  parseField('matchers', 'matchers such as {team="db"}', text, () => parseMatchers(text, mode)).matchers;
 
 export function descriptionOf(
   body: PostedSilences,

@@ -2,13 +2,14 @@
 import { matchesAll, setSilence } from '@tocsin/alerting';
 import type { getSilenceImpact, Input, SilenceImpact } from '@tocsin/api';
 import { isInScope, messageOf, type Timers } from '@tocsin/kernel';
-import { instantOf, LabelSet, parseMatchers, type Alert, type Matcher } from '@tocsin/model';
+import { instantOf, LabelSet, type Alert, type Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { liveCandidates } from '../api-v2/live-alerts.ts';
 import { withinWork } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
 import { silenceSettings, type SilenceCall } from '../api-v2/silence-changes.ts';
+import { matcherSetOf } from './fields.ts';
 
 const LISTED_MAX = 20;
 
@@ -41,7 +42,7 @@ export async function silenceImpact(
 }
 
 function readSets({ settings }: SilenceCall, texts: readonly string[]): readonly (readonly Matcher[])[] {
-  const sets = texts.map((text) => parseMatchers(text, settings.matcherMode).matchers);
+  const sets = texts.map((text) => matcherSetOf(text, settings.matcherMode));
   const bounded = [...withinWork(sets.flat())];
   return sets.map(({ length }) => bounded.splice(0, length));
 }

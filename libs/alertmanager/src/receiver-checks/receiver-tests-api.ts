@@ -82,8 +82,13 @@ function chosen({ configuration }: TenantAlertmanager, body: Body): ReceiverConf
       (integration === undefined || each.integration === integration) &&
       (index === undefined || each.index === index),
   );
-  if (integrations.length === 0)
-    throw new AppError('not-found', `receiver ${JSON.stringify(name)} has no such integration`);
+  if (integrations.length === 0) {
+    const known = receiver.integrations.map((each) => `${each.integration}[${each.index}]`).join(', ');
+    throw new AppError(
+      'not-found',
+      `receiver ${JSON.stringify(name)} has no such integration: ${JSON.stringify({ integration, index })}; it has ${known || 'none'}`,
+    );
+  }
   return { ...receiver, integrations };
 }
 

@@ -1,4 +1,5 @@
 /** With acknowledgements, people say that they are working on alerts. */
+import { optionalFingerprint } from '../parameters.ts';
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
@@ -47,7 +48,7 @@ export const getAcks = {
   right: 'view',
   scope: 'checked',
   summary: 'Who is working on which alerts, newest first',
-  parameters: v.object({ fingerprint: v.optional(described(text, 'Only acknowledgements of this alert.')) }),
+  parameters: v.object({ fingerprint: optionalFingerprint('Only acknowledgements of this alert.') }),
   output: v.object({
     acks: v.array(ack),
     foreignMembers: described(

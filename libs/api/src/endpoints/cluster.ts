@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { flagOr, missingReplicas, optionalText, reading } from '../parameters.ts';
+import { flagOr, missingReplicas, optionalReplicas, reading } from '../parameters.ts';
 import { count, described, flag, labels, number, optionalFields, text, texts, word } from '../schemas.ts';
 
 const onlyTrue = v.literal(true);
@@ -158,7 +158,7 @@ export const getCluster = {
   description: 'Times are milliseconds since 1970.',
   parameters: v.object({
     fresh: flagOr(false, 'Examine the peers again. This takes some seconds if one is unreachable.'),
-    replicas: optionalText('`all`: adds what each replica reports, and compares the reports.'),
+    replicas: optionalReplicas('`all`: adds what each replica reports, and compares the reports.'),
   }),
   output: v.object({
     ...report.entries,

@@ -1,14 +1,12 @@
 /** Notifications that could not be delivered (docs/reference/dead-letters.md). */
+import { optionalReplicas } from '../parameters.ts';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
 import { count, described, labels, text, time, word } from '../schemas.ts';
 
 const id = described(text, 'The ID, or its beginning.');
-const replicas = v.optional(
-  described(
-    text,
-    '`all` includes other replicas. The header `Tocsin-Missing-Replicas` names those that did not answer.',
-  ),
+const replicas = optionalReplicas(
+  '`all` includes other replicas. The header `Tocsin-Missing-Replicas` names those that did not answer.',
 );
 const UNKNOWN = 'No dead letter has this ID.';
 

@@ -4,7 +4,16 @@
  */
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { INVALID, missingReplicas, optionalText, optionalTime, reading, repeated } from '../parameters.ts';
+import {
+  INVALID,
+  missingReplicas,
+  optionalFingerprint,
+  optionalReplicas,
+  optionalText,
+  optionalTime,
+  reading,
+  repeated,
+} from '../parameters.ts';
 import {
   count,
   described,
@@ -199,10 +208,10 @@ export const getExplanation = {
   parameters: v.object({
     labels: givenLabels,
     filter: repeated('One matcher. All together must find one alert.'),
-    fingerprint: optionalText('The alert with this fingerprint.'),
+    fingerprint: optionalFingerprint('The alert with this fingerprint.'),
     receiver: optionalText('Only what concerns this receiver, by its exact name.'),
     at: optionalTime('The time to explain. The default is now.'),
-    replicas: optionalText('`all`: the story also contains what the other replicas have done.'),
+    replicas: optionalReplicas('`all`: the story also contains what the other replicas have done.'),
   }),
   output: v.object({
     summary: described(texts, 'Sentences for people. The first is the direct answer.'),

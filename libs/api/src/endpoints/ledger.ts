@@ -5,6 +5,8 @@ import {
   filter,
   INVALID,
   missingReplicas,
+  optionalFingerprint,
+  optionalReplicas,
   optionalText,
   optionalTime,
   reading,
@@ -26,7 +28,7 @@ import {
 
 export const NOTIFICATIONS_MAX = 1_000;
 
-const replicas = optionalText('`own`: only what this replica knows. By default, all replicas are asked.');
+const replicas = optionalReplicas('`own`: only what this replica knows. By default, all replicas are asked.');
 const errors = { ...INVALID, 503: 'The store is unreachable.' };
 const OUTCOMES = ['delivered', 'unconfirmed', 'retrying', 'failed'] as const;
 
@@ -84,7 +86,7 @@ export const getNotifications = {
     outcome: v.optional(described(v.picklist([...OUTCOMES, 'duplicate']), 'Only this outcome.')),
     replica: optionalText('Only notifications that this replica has tried to send.'),
     filter: repeated('One matcher. Only notifications with an alert that matches all of them.'),
-    fingerprint: optionalText('Only notifications that contain this alert.'),
+    fingerprint: optionalFingerprint('Only notifications that contain this alert.'),
     limit: wholeNumber(1, NOTIFICATIONS_MAX, 100, 'Maximum number of notifications.'),
     replicas,
   }),
@@ -149,7 +151,7 @@ export const getEpisodes = {
   summary: 'When alerts started and ended firing in the last 30 days, and which of them flap',
   parameters: v.object({
     filter,
-    fingerprint: optionalText('Only episodes of this alert.'),
+    fingerprint: optionalFingerprint('Only episodes of this alert.'),
     problem: optionalText('Only alerts that the current routes assign to the problem with this key.'),
     from: optionalTime('Only episodes that had not ended at this time. The default is a day before `to`.'),
     to: optionalTime('Only episodes that had started at this time. The default is now.'),

@@ -1,7 +1,7 @@
 /** What one replica says about itself. */
 import * as v from 'valibot';
 import type { Endpoint } from '../endpoint.ts';
-import { INVALID, optionalText, reading, wholeNumber } from '../parameters.ts';
+import { INVALID, optionalFingerprint, optionalText, reading, wholeNumber } from '../parameters.ts';
 import { count, described, flag, number, optionalFields, text, texts } from '../schemas.ts';
 
 export const getOwnStatus = {
@@ -25,15 +25,46 @@ export const getOwnStatus = {
   }),
 } satisfies Endpoint;
 
+const eventType = v.picklist([
+  'rule-state-changed',
+  'rule-evaluation-failed',
+  'source-outage',
+  'alert-received',
+  'alert-rejected',
+  'alert-routed',
+  'group-created',
+  'group-gone',
+  'gate-opened',
+  'flush-due',
+  'inhibited',
+  'silenced',
+  'muted',
+  'waited-for-turn',
+  'waits-for-destination',
+  'deduplicated',
+  'attempted',
+  'delivered',
+  'gave-up',
+  'dead-letter',
+  'resolved-not-sent',
+  'flush-ended-early',
+  'notified-elsewhere',
+  'silence-changed',
+  'acknowledgement-changed',
+  'dropped-at-limit',
+  'configuration-loaded',
+  'configuration-refused',
+]);
+
 export const getEvents = {
   ...reading,
   id: 'getEvents',
   path: 'events',
   summary: 'The newest decisions of this replica, oldest first',
   parameters: v.object({
-    type: optionalText('Only events of this type.'),
+    type: v.optional(described(eventType, 'Only events of this type.')),
     group_key: optionalText('Only events about this group.'),
-    fingerprint: optionalText('Only events about this alert.'),
+    fingerprint: optionalFingerprint('Only events about this alert.'),
     notification_id: optionalText('Only events about this notification.'),
     limit: wholeNumber(1, 1_000, 100, 'Events in the answer.'),
     after: optionalText('`lastId` of an earlier answer. Only later events are returned.'),

@@ -2,7 +2,16 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { flagOr, INVALID, optionalText, pageEnd, paging, reading, silenceSelection } from '../parameters.ts';
+import {
+  flagOr,
+  INVALID,
+  optionalFingerprint,
+  optionalText,
+  pageEnd,
+  paging,
+  reading,
+  silenceSelection,
+} from '../parameters.ts';
 import { count, described, flag, givenLabels, labels, text, time, word } from '../schemas.ts';
 
 export const SILENCES_CREATED_MAX = 100;
@@ -163,7 +172,7 @@ export const getSilenceImpact = {
       described(v.pipe(v.array(matchers), v.maxLength(SILENCES_CREATED_MAX)), 'One for each silence.'),
       [],
     ),
-    fingerprint: v.optional(described(text, '`hidesFingerprint` says whether this alert would be hidden.')),
+    fingerprint: optionalFingerprint('`hidesFingerprint` says whether this alert would be hidden.'),
   }),
   output: v.object({
     firing: count,

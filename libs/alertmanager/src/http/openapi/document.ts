@@ -43,7 +43,7 @@ export function openApiDocument(version: string, routes: readonly V2Route[]): ob
       title: 'Tocsin alertmanager API',
       version: version === '' ? 'unknown' : version,
       description:
-        'API v2 of Prometheus Alertmanager, and below /tocsin what only Tocsin has. Unknown query parameters are ignored; of a repeated one that stands for one value the last counts. The words true, 1, yes, on, t, y, ok, selected, checked and enabled are true in any case, and other words are false. Where the server has several tenants, the header X-Scope-OrgID (or X-Grafana-Org-Id) says whose alerts, silences and configuration are meant; without it they are those of the default tenant. With a security file, `security` lists the roles that may call an operation; others get 401 or 403.',
+        'API v2 of Prometheus Alertmanager, and below /tocsin what only Tocsin has. Unknown query parameters are ignored; of a repeated one that stands for one value the last counts. The words true, 1, yes, on, t, y, ok, selected, checked and enabled are true in any case, and other words are false. Below /tocsin, only false, 0, no, off, f, n and disabled are false, and other words are refused. Where the server has several tenants, the header X-Scope-OrgID (or X-Grafana-Org-Id) says whose alerts, silences and configuration are meant; without it they are those of the default tenant. With a security file, `security` lists the roles that may call an operation; others get 401 or 403.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     // Relative to where this document is served, so that a route prefix needs no mention.

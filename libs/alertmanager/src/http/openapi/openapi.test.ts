@@ -122,6 +122,7 @@ async function requestDeadLetters(): Promise<void> {
   for (const method of ['GET', 'DELETE']) {
     await ask(method, path, { headers: { accept: 'text/html' } });
     await ask(method, 'tocsin/deadletters?id=x');
+    await ask(method, 'tocsin/deadletters?id=x&replicas=x');
   }
   await ask('GET', path);
   await ask('DELETE', 'tocsin/deadletters');
@@ -153,7 +154,7 @@ async function requestOwnSilences(): Promise<void> {
     '?usage=true',
     '?id=x',
     '/recurring',
-    '/impact?matchers=a%3D1&fingerprint=x',
+    '/impact?matchers=a%3D1&fingerprint=0123456789abcdef',
     '/impact?matchers=x',
   ])
     await ask('GET', path + below);
@@ -245,32 +246,28 @@ describe('the OpenAPI document', () => {
       'tocsin/alerts/counts': `${states}&by=a&limit=1`,
       'tocsin/silences': 'filter=a%3Db&active=true&expired=true&pending=true&limit=1&sort=id&cursor=',
       'tocsin/watch': 'kind=alert&filter=a%3D1&lastEventId=x&fold=1',
-      'tocsin/events': 'limit=5&type=alert-received&fingerprint=x&group_key=x&notification_id=x&after=x',
+      'tocsin/events':
+        'limit=5&type=alert-received&fingerprint=0123456789abcdef&group_key=x&notification_id=x&after=x',
       'tocsin/explain': 'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all',
       'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
       'tocsin/cluster': 'fresh=true&replicas=all',
       'tocsin/problems': `${states}&q=x&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
       'tocsin/receivers/health': 'replicas=own',
       'tocsin/notifications':
-        'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=x&replicas=own&limit=1',
+        'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=0123456789abcdef&replicas=own&limit=1',
       'tocsin/episodes':
-        'filter=a%3D1&fingerprint=x&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
+        'filter=a%3D1&fingerprint=0123456789abcdef&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
       'tocsin/integrations': '',
       'tocsin/status': '',
     };
     const bad: Readonly<Record<string, string>> = {
       receivers: 'receiver_matchers=x',
+      'tocsin/cluster': 'fresh=x',
+      'tocsin/receivers/health': 'replicas=x',
       'tocsin/events': 'limit=x',
       'tocsin/notifications': 'limit=x',
     };
-    const cannotBeWrong = [
-      'status',
-      'openapi.json',
-      'tocsin/cluster',
-      'tocsin/integrations',
-      'tocsin/receivers/health',
-      'tocsin/status',
-    ];
+    const cannotBeWrong = ['status', 'openapi.json', 'tocsin/integrations', 'tocsin/status'];
     for (const [path, query] of Object.entries(lists)) {
       const isStream = path === 'tocsin/watch';
       await ask(
@@ -319,7 +316,13 @@ describe('the OpenAPI document', () => {
     for (const body of ['{}', '{"problem":"x","createdBy":"nina"}'])
       await ask('POST', 'tocsin/acks', { body });
     const taken = await ask('POST', 'tocsin/acks', { body: '{"filter":["a!=x"],"createdBy":"nina"}' });
-    for (const path of ['acks', 'acks?fingerprint=0', 'problems?tiles=a']) await ask('GET', `tocsin/${path}`);
+    for (const path of [
+      'acks',
+      'acks?fingerprint=0',
+      'acks?fingerprint=0123456789abcdef',
+      'problems?tiles=a',
+    ])
+      await ask('GET', `tocsin/${path}`);
     for (const ack of [(JSON.parse(taken.text) as { id: string }).id, 'unknown'])
       await ask('DELETE', `tocsin/acks/${ack}`);
     for (const body of [{ labels: { a: '1' }, config }, { config: 'route: 5' }, {}])
