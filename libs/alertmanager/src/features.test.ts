@@ -33,6 +33,19 @@ describe('the core without any feature', () => {
 });
 
 describe('a build that lacks a feature', () => {
+  it('keeps the silences of API v2 without managed silences', async () => {
+    const onCall = await OnCall.started({
+      turn,
+      configuration: onCallConfiguration(),
+      features: (all) => all.filter(({ name }) => name !== 'managed-silences'),
+    });
+    await onCall.silence(30);
+    await onCall.fire('a');
+    await onCall.runToMinute(2);
+    expect(await onCall.json('GET', '/api/v2/silences')).toHaveLength(1);
+    expect(onCall.messages).toEqual([]);
+  });
+
   it.each([
     ['escalation', 'escalate_after', onCallConfiguration(ESCALATING)],
     ['receiver-checks', 'canary', onCallConfiguration({ team: { canary: '6h' } })],

@@ -25,6 +25,7 @@ import { alertPage } from './alert-pages.ts';
 import { AlertReader } from './alert-reader.ts';
 import { getAlerts, getGroups, postAlerts } from './alerts-api.ts';
 import { validateConfiguration } from './config-validate.ts';
+import { silenceRoutes } from './silences-api.ts';
 import { WatchView } from './watch-view.ts';
 import type { WatchHub } from './watch.ts';
 
@@ -90,6 +91,7 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       consumes: ['application/yaml', 'application/x-yaml', 'text/yaml', 'text/plain', 'application/json'],
       answer: (request) => validateConfiguration(turns, deps.judgeConfiguration, request),
     },
+    ...silenceRoutes(deps),
     handleAsText(getAlertPage, (call) => alertPage(call, mode, clock.wall(), timers)),
     handle(getAlertCounts, (call) => alertCounts(call, mode, clock.wall(), { timers, meter, views })),
     handleAsText(getWatch, (call) => watch(watches, views, call, parts)),

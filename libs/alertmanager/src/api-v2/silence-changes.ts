@@ -22,7 +22,6 @@ import {
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { AppError, authorOf, requireMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import { formatMillis, LabelSet } from '@tocsin/model';
-import { managedSilencesOf } from '../managed-silences/managed-silences.ts';
 
 /** One request about silences. */
 export interface SilenceCall {
@@ -97,16 +96,13 @@ function growthOf({ tenant }: SilenceCall, { id, changed }: SilenceChange): numb
 export async function applyChange(
   call: SilenceCall,
   { id, changed }: SilenceChange,
-  behaviour?: SilenceBehaviour,
+  behaviour?: { readonly value: SilenceBehaviour; readonly store: (silence: Silence) => Promise<void> },
 ): Promise<string> {
   const { log } = call.tenant;
   const kind = log.silences.get(id) === undefined ? 'created' : 'updated';
-  for (const silence of changed) audit(call, silence, silence.id === id ? behaviour : undefined);
+  for (const silence of changed) audit(call, silence, silence.id === id ? behaviour?.value : undefined);
   const newest = changed.at(-1);
-  await Promise.all([
-    newest && behaviour && managedSilencesOf(call.tenant).setBehaviour(newest, behaviour),
-    log.changeSilences(changed, kind),
-  ]);
+  await Promise.all([newest && behaviour?.store(newest), log.changeSilences(changed, kind)]);
   return id;
 }
 

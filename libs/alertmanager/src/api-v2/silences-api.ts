@@ -1,7 +1,21 @@
 /** `/api/v2/silences` and `/api/v2/silence/{id}`. */
-import { silenceState, type Silence, type SilenceState } from '@tocsin/alerting';
-import type { getSilencePage, Input, ShownSilence, SilenceDetails, SilencePage } from '@tocsin/api';
-import { areMatchersInScope, nextSlice, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
+import { silenceState, type Silence, type SilenceMatcher, type SilenceState } from '@tocsin/alerting';
+import type {
+  getSilencePage,
+  Input,
+  ShownMatcher,
+  ShownSilence,
+  SilenceDetails,
+  SilencePage,
+} from '@tocsin/api';
+import {
+  areMatchersInScope,
+  BODY_BYTES,
+  nextSlice,
+  type HttpResponse,
+  type Timers,
+  type WallMs,
+} from '@tocsin/kernel';
 import { LabelSet, formatMillis, instantOf, type MatchType } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { hiddenBySilence } from '../page/hits.ts';
@@ -11,14 +25,48 @@ import { PageCollector, instantKey, readPageRequest } from '../http/paging.ts';
 import { readSilence, type PostedMatcher } from '../http/post-body.ts';
 import { filters, flag } from '../http/query.ts';
 import { endSilences, storeSilence, type SilenceCall } from './silence-changes.ts';
-import { detailsOf, shownMatcher } from '../managed-silences/shown.ts';
+import type { Answer, HttpApiDeps, V2Route } from '../http/route.ts';
 import { inSlices } from '../http/slices.ts';
 
 // Upstream also accepts ids without dashes, although no silence has one.
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
 const STATES: readonly SilenceState[] = ['active', 'pending', 'expired'];
 
-export function getSilences(call: SilenceCall, timers: Timers): HttpResponse {
+export const silenceCalls =
+  ({ parts: { clock, settings }, newId }: HttpApiDeps) =>
+  ({ tenant, request }: Pick<SilenceCall, 'tenant' | 'request'>): SilenceCall => ({
+    tenant,
+    request,
+    settings,
+    now: clock.wall(),
+    newId,
+  });
+
+export function silenceRoutes(deps: HttpApiDeps): readonly V2Route[] {
+  const callOf = silenceCalls(deps);
+  const route = (
+    method: string,
+    path: string,
+    answer: (call: SilenceCall, id: string) => Answer,
+    action?: string,
+  ): V2Route => ({
+    method,
+    path: `/api/v2/${path}`,
+    right: method === 'GET' ? 'view' : 'respond',
+    scope: 'checked',
+    ...(method === 'POST' && { bodyBytesMax: BODY_BYTES.list }),
+    ...(action !== undefined && { action }),
+    answer: (request, tenant, { silenceID = '' }) => answer(callOf({ tenant, request }), silenceID),
+  });
+  return [
+    route('GET', 'silences', (call) => getSilences(call, deps.parts.timers)),
+    route('POST', 'silences', postSilence, 'silence.save'),
+    route('GET', 'silence/{silenceID}', withSilence),
+    route('DELETE', 'silence/{silenceID}', withSilence, 'silence.expire'),
+  ];
+}
+
+function getSilences(call: SilenceCall, timers: Timers): HttpResponse {
   const found = querySilences(call);
   return okJson(jsonList(found, timers, (silence) => silenceJson(silence, call.now)));
 }
@@ -31,12 +79,21 @@ const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
   ['createdBy', ({ createdBy }) => createdBy],
 ]);
 
+interface PageDeps {
+  readonly timers: Timers;
+  readonly startedAt: WallMs;
+  readonly detailsOf: (
+    call: SilenceCall,
+    silence: Silence,
+    hidden: ReadonlyMap<string, number> | undefined,
+  ) => SilenceDetails;
+}
+
 /** `/api/v2/tocsin/silences` returns the same silences, sorted and in pages, with their total number. */
 export async function silencePage(
   call: SilenceCall,
   input: Input<typeof getSilencePage>,
-  timers: Timers,
-  startedAt: WallMs,
+  { detailsOf, startedAt, timers }: PageDeps,
 ): Promise<SilencePage> {
   const { tenant, now } = call;
   const wanted = readPageRequest(input, {
@@ -65,7 +122,7 @@ function querySilences({ tenant, request, settings, now }: SilenceCall): readonl
     .filter(({ matcherSets }) => areMatchersInScope(request.scope, matcherSets));
 }
 
-export async function postSilence(call: SilenceCall): Promise<HttpResponse> {
+async function postSilence(call: SilenceCall): Promise<HttpResponse> {
   const posted = readSilence(bodyText(call.request));
   const wish = {
     id: posted.id,
@@ -81,7 +138,7 @@ export async function postSilence(call: SilenceCall): Promise<HttpResponse> {
   return ok({ silenceID: await storeSilence(call, wish) });
 }
 
-export async function withSilence(call: SilenceCall, id: string): Promise<HttpResponse> {
+async function withSilence(call: SilenceCall, id: string): Promise<HttpResponse> {
   const { tenant, request, now } = call;
   if (!UUID.test(id))
     return malformed(422, 601, `silenceID in path must be of type uuid: ${JSON.stringify(id)}`);
@@ -121,3 +178,10 @@ function shownSilence(silence: Silence, now: WallMs, details?: SilenceDetails): 
     ...details,
   };
 }
+
+export const shownMatcher = ({ name, type, value }: SilenceMatcher): ShownMatcher => ({
+  isEqual: type === '=' || type === '=~',
+  isRegex: type === '=~' || type === '!~',
+  name,
+  value,
+});

@@ -4,9 +4,10 @@ import type { Input, postRecurringSilence, ShownRecurringSilence } from '@tocsin
 import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope, type Timers } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { checkSilence, silenceSettings, withAuthor, type SilenceCall } from '../api-v2/silence-changes.ts';
+import { shownMatcher } from '../api-v2/silences-api.ts';
 import { descriptionOf, matcherSetsOf } from './fields.ts';
 import { managedSilencesOf } from './managed-silences.ts';
-import { shownMatcher, ticketsOf } from './shown.ts';
+import { ticketsOf } from './shown.ts';
 
 const UPCOMING_MS = 14 * 86_400_000;
 

@@ -56,7 +56,11 @@ export async function saveSilences(call: SilenceCall, body: PostedSilences): Pro
     known === undefined ? SILENCES_CREATED_MAX : 1,
   ))
     changes.push(checkSilence(call, { matcherSets: [set], ...wish }, changes));
-  return { silenceIDs: await Promise.all(changes.map((change) => applyChange(call, change, behaviour))) };
+  const managed = behaviour && {
+    value: behaviour,
+    store: (silence: Silence) => managedSilencesOf(call.tenant).setBehaviour(silence, behaviour),
+  };
+  return { silenceIDs: await Promise.all(changes.map((change) => applyChange(call, change, managed))) };
 }
 
 function readBehaviour(

@@ -1,19 +1,12 @@
 /** What Tocsin's own list says about a silence in addition to the fields of API v2. */
-import type { Silence, SilenceMatcher } from '@tocsin/alerting';
+import type { Silence } from '@tocsin/alerting';
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
-import type { ShownMatcher, SilenceDetails, Ticket } from '@tocsin/api';
+import type { SilenceDetails, Ticket } from '@tocsin/api';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import type { SilenceCall } from '../api-v2/silence-changes.ts';
 import { managedSilencesOf } from './managed-silences.ts';
-
-export const shownMatcher = ({ name, type, value }: SilenceMatcher): ShownMatcher => ({
-  isEqual: type === '=' || type === '=~',
-  isRegex: type === '=~' || type === '!~',
-  name,
-  value,
-});
 
 /** `hidden` has the number of alerts that each silence hides now, if the caller asked for it. */
 export function detailsOf(
