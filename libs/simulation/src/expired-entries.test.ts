@@ -1,4 +1,6 @@
 /** Without a log entry, two episodes get the same notification id, and receivers take the second for a duplicate. */
+import { nflogLifetimeMs } from '@tocsin/alerting';
+import { outcomeKeptMs } from '@tocsin/contracts';
 import { expect, it } from 'vitest';
 import { withCluster } from './world/test-cluster.ts';
 
@@ -25,3 +27,7 @@ it.each([
       expect(sink.arrivals.map(({ firing }) => firing.length)).toEqual([1, 0, 1, 0]);
     }),
 );
+
+it('keeps log entries for at least as long as receivers remember a notification id', () => {
+  expect(nflogLifetimeMs(1_000, Infinity)).toBeGreaterThanOrEqual(outcomeKeptMs);
+});
