@@ -8,6 +8,12 @@ import { HOST, freePort, has, stageOfTest, until } from '../support/processes.ts
 const SCRIPT_BYTES_MAX = 180_000;
 const DOCUMENT_BYTES_MAX = 40_000;
 
+async function postAlert(url: string, labels: object): Promise<{ fingerprint?: string }[]> {
+  const headers = { 'Content-Type': 'application/json' };
+  await fetch(`${url}api/v2/alerts`, { method: 'POST', headers, body: JSON.stringify([{ labels }]) });
+  return (await (await fetch(`${url}api/v2/alerts`)).json()) as { fingerprint: string }[];
+}
+
 describe.skipIf(!has('chromium'))('the console', () => {
   it('answers the questions of an on-call engineer, also when a replica is missing', async (context) => {
     const stage = stageOfTest(context);
@@ -158,7 +164,14 @@ describe.skipIf(!has('chromium'))('the console', () => {
       expect(await landed('#/silences/new?filter=%7Balertname%3D"Disk"%7D')).toContain('silences?silence=');
       expect(await page.innerText('.silence-chip')).toContain('alertname="Disk"');
       expect(await landed('#/silences')).toBe('silences');
-      expect(await landed('#/status')).toBe('plain/status');
+      expect(await landed('#/status')).toBe('cluster/configuration');
+      expect(await page.innerText('.cluster-yaml')).toContain('receiver: a');
+      const [{ fingerprint = '' } = {}] = await postAlert(url, { alertname: 'Disk', path: 'a,"b' });
+      await page.goto(`${url}plain/silences/new?alert=${fingerprint}`);
+      await page.waitForSelector('.silence-chip:has-text("path")');
+      expect(await page.locator('.silence-chip').count()).toBe(2);
+      await page.goto(`${url}alerting/silence/new?matcher=path%3Da%2C%22b`);
+      await page.waitForSelector('.silence-impact:has-text("1 alert")');
       expect(await landed('#/settings')).toBe('');
       // From a page that is open, as when a hash is typed.
       await page.evaluate("location.hash = '#/silences'");
@@ -166,4 +179,46 @@ describe.skipIf(!has('chromium'))('the console', () => {
       expect(pageErrors).toEqual([]);
     },
   );
+
+  it('shows the running configuration, why a reload was refused, and who did it, without secrets', async (context) => {
+    const stage = stageOfTest(context);
+    const port = await freePort();
+    const config = (more: string): string =>
+      stage.file(
+        'alertmanager.yml',
+        `global: { smtp_auth_password: hunter2 }\nroute: { receiver: a${more} }\nreceivers: [{ name: a }]\n`,
+      );
+    await stage.app('alertmanager', 'alertmanager', [
+      `--config.file=${config('')}`,
+      `--storage.path=${stage.dir}/data`,
+      `--web.listen-address=${HOST}:${port}`,
+      '--cluster.listen-address=',
+    ]);
+    const url = `http://${HOST}:${port}/`;
+    config(', group_wait: soon');
+    expect((await fetch(`${url}-/reload`, { method: 'POST' })).status).toBe(500);
+    await fetch(`${url}api/v2/tocsin/silences`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ matchers: 'team=db', duration: '1h', createdBy: 'ann', comment: '<b>why</b>' }),
+    });
+    const { page, pageErrors } = await openTab(await startBrowser(stage));
+    await page.goto(url);
+    await page.click('[role=alert]:has-text("A reload was refused") a');
+    expect(await page.innerText('.notice.bad')).toMatch(/was refused[^]*group_wait[^]*soon/);
+    expect(await page.innerText('.cluster-yaml')).toContain('smtp_auth_password: <secret>');
+    expect(await page.content()).not.toContain('hunter2');
+    expect(await screenProblems(page, 'configuration')).toEqual([]);
+
+    await page.click('text=Audit trail');
+    await page.waitForSelector('.cluster-audit tr:has-text("reload"):has-text("failed")');
+    expect(await page.innerText('main')).toContain('Records may be missing');
+    expect(await screenProblems(page, 'audit')).toEqual([]);
+    await page.selectOption('select[aria-label=Result]', 'done');
+    await page.waitForSelector('.cluster-audit tr:has-text("reload")', { state: 'detached' });
+    await page.click('text=silence.save');
+    expect(await page.innerText('.cluster-record')).toContain('"comment": "<b>why</b>"');
+    expect(await screenProblems(page, 'audit-record')).toEqual([]);
+    expect(pageErrors).toEqual([]);
+  });
 });

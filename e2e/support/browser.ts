@@ -39,10 +39,7 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
 }
 
 /** Returns the serious and critical accessibility problems that axe finds, one per line. */
-export async function accessibilityProblems(
-  page: Page,
-  rules?: readonly string[],
-): Promise<readonly string[]> {
+async function accessibilityProblems(page: Page, rules?: readonly string[]): Promise<readonly string[]> {
   // The legacy mode does not open a second tab, which is only needed for frames.
   const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
   const { violations } = await (rules === undefined ? axe : axe.withRules([...rules])).analyze();
@@ -94,10 +91,3 @@ export async function screenProblems(page: Page, name: string): Promise<readonly
 /** Returns by how many pixels the page is wider than the window. */
 export const overflow = (page: Page): Promise<number> =>
   page.evaluate<number>('document.documentElement.scrollWidth - window.innerWidth');
-/** Returns the ID or the text of the focused element. */
-export const focused = (page: Page): Promise<string> =>
-  page.evaluate<string>('document.activeElement.id || document.activeElement.textContent');
-export const outlineOfFocus = (page: Page): Promise<string> =>
-  page.evaluate<string>('getComputedStyle(document.activeElement).outlineStyle');
-export const background = (page: Page): Promise<string> =>
-  page.evaluate<string>('getComputedStyle(document.documentElement).backgroundColor');

@@ -238,7 +238,7 @@ it('reveals no secret when everything fails', async () => {
   );
   const sections = ['contact-points', 'policies', 'templates'];
   const exported = sections.map((section) => `/api/v1/provisioning/${section}/export`);
-  for (const path of [...readable, ...exported, '/plain/', '/plain/status']) await ask('GET', path);
+  for (const path of [...readable, ...exported]) await ask('GET', path);
   await ask('POST', '/api/v2/config/validate', { config: written });
 
   written = JSON.stringify(configuration).replaceAll(/(hidden\d+x)/g, '$1{{ nope }}\\n');

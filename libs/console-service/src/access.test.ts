@@ -12,7 +12,6 @@ it('refuses its own routes without a login and to senders, and offers them to li
   const front = new TestConsole(turn);
   await front.start(['http://a:1'], ['http://s:1']);
   for (const { path, right, scope } of ownRoutes) {
-    if (path.startsWith('/alerting/')) continue;
     const askAs = (identity: Identity): Promise<unknown> => front.request('GET', path, { identity });
     await expect(askAs(nobody), path).rejects.toMatchObject({ code: 'unauthenticated' });
     if (right === 'any') continue;

@@ -16,7 +16,7 @@ import type { ConsoleParts } from './parts.ts';
 import { needsPlainApi, plainApi } from './plain/plain-api.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
-const NOT_PAGES = /^\/(?:api|mimir|alertmanager|prometheus|plain|auth|-|alerting\/grafana)\//;
+const NOT_PAGES = /^\/(?:api|mimir|alertmanager|prometheus|auth|-)\//;
 /** The page opens without its data after this time, which is long enough to get past a hung replica. */
 const FIRST_DATA_MS = 4_000;
 
@@ -41,7 +41,7 @@ export function clusterHttp(
     timers: parts.timers,
     random: parts.random,
     hasBackends: true,
-    plainPage: () => undefined,
+    hasRules: () => proxy.cluster.scheduler.backends.length > 0,
     api: (request) =>
       withTimeout(
         parts.timers,

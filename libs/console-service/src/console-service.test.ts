@@ -266,6 +266,23 @@ describe('in front of Prometheus Alertmanagers', () => {
 });
 
 describe('the console service', () => {
+  it('redirects old addresses within their cluster, without the help of a backend', async () => {
+    a.isTocsin = false;
+    await front.start(['eu=http://a:1', 'us=http://b:1'], ['us=http://c:1']);
+    for (const [old, now] of Object.entries({
+      '/plain/status': '/cluster/configuration',
+      '/alerting/silence/new?matcher=a%3Db': '/silences/new?filter=a="b"',
+      '/alerting/grafana/x/view': '/?filter=__alert_rule_uid__="x"&suppressed=true',
+      '/clusters/us/plain/alerts?tenant=t': '/clusters/us/?tenant=t',
+      '/clusters/us/alerting/grafana/x/view?tenant=t': '/clusters/us/rules/x?tenant=t',
+    })) {
+      const { headers } = await front.request('GET', old);
+      const { href } = new URL(headers['Location'] ?? '', `http://front${old}`);
+      expect(decodeURIComponent(href)).toBe(`http://front${now}`);
+    }
+    expect(received()).toEqual([0, 0, 0]);
+  });
+
   it('keeps %2F in paths, and serves each cluster below its name', async () => {
     await front.start(['eu=http://a:1', 'us=http://b:1'], ['us=http://c:1/rules/']);
     const path = '/prometheus/config/v1/rules/team/a%2Fb%20c?x=%26';

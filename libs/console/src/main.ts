@@ -8,16 +8,13 @@ import '@fontsource-variable/inter/wght.css';
 import { createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './frame/app.tsx';
-import { newAddress, silenceAddress } from './frame/old-links.ts';
+import { newAddress } from './frame/old-links.ts';
 import { inTenant, root } from './shared/server.ts';
 import './style.css';
 import './shared/parts.css';
 
 const followOldLink = (): boolean => {
-  const path = location.pathname.slice(root.length);
-  const address = path.startsWith('silences/')
-    ? silenceAddress(path, location.search)
-    : newAddress(location.hash);
+  const address = newAddress(location.pathname.slice(root.length), location.search, location.hash);
   if (address !== undefined) location.replace(inTenant(root + address));
   return address !== undefined;
 };

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Returns an empty map if the program runs from its sources. Then only the plain pages are served. */
+/** Returns an empty map if the program runs from its sources. */
 export function readConsoleFiles(folder: URL): ReadonlyMap<string, Uint8Array> {
   const path = fileURLToPath(folder);
   if (!existsSync(path)) return new Map();

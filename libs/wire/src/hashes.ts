@@ -5,7 +5,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { encodeUtf8 } from './utf8.ts';
 
-export { bytesToHex };
+export { bytesToHex, sha256 };
 
 /** MD5 and SHA-1 are only for values that must be the same as in other programs, and never for security. */
 export { md5 } from '@noble/hashes/legacy.js';

@@ -59,8 +59,6 @@ async function expectKeptButNotApplied(alertmanager: TestAlertmanager): Promise<
   expect((await alertmanager.request('GET', '/api/v2/tocsin/cluster')).body).toMatchObject({
     findings: [{ check: 'silence-not-applied', seen: [expect.stringContaining(ID) as string] }],
   });
-  for (const page of ['/plain/silences', `/plain/silences/${ID}`])
-    expect((await alertmanager.request('GET', page)).body).toContain('This silence hides no alert');
   expect(alertmanager.logger.lines).toContainEqual({
     level: 'warn',
     message: 'Silence has no effect, so its alerts are notified; expire it and create a simpler one',

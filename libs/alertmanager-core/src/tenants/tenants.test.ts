@@ -149,7 +149,6 @@ describe('a request', () => {
     expect(body).toMatch(/tenant "nobody" is not configured: expected nobody\.yml.*X-Scope-OrgID/);
     const odd = await alertmanager.request('GET', '/api/v2/alerts', undefined, '../etc');
     expect(odd).toMatchObject({ status: 400, body: expect.stringContaining('X-Scope-OrgID "../etc"') });
-    expect((await alertmanager.request('GET', '/plain/', undefined, 'nobody')).status).toBe(404);
   });
 
   it('for any tenant goes to the default one if there are no others, so that no alert is lost', async () => {

@@ -85,12 +85,11 @@ beforeEach(async () => {
 /** Fills the parameter of a route with each of the values that it accepts. */
 function linesOf(key: string, values: readonly string[]): readonly string[] {
   const [parameter, pattern = '.+'] = /\{\w+(?::(.+))?\}/.exec(key) ?? [];
-  const line = key.replace(/ \/(?!api\/|mimir\/|-\/|ack\/)/, ' /plain/');
-  if (parameter === undefined) return [line];
+  if (parameter === undefined) return [key];
   const fitting = [...values, ...pattern.split('|')].filter((value) =>
     new RegExp(`^(?:${pattern})$`).test(value),
   );
-  return fitting.map((value) => line.replace(parameter, value));
+  return fitting.map((value) => key.replace(parameter, value));
 }
 
 async function knownIds(): Promise<readonly string[]> {
@@ -144,9 +143,7 @@ it('tells the server the route of every request before its body is read', async 
 
 it('has only these exceptions: routes without a login, without a record, and closed to limited responders', () => {
   expect({
-    public: keysWhere(
-      ({ right }, key) => right === 'public' && !/\/alerting\/|\.(?:css|js|ico|svg)$/.test(key),
-    ),
+    public: keysWhere(({ right }) => right === 'public'),
     unrecorded: keysWhere(
       ({ action, right }, key) => !key.startsWith('GET') && right !== 'public' && action === undefined,
     ),
@@ -222,7 +219,7 @@ it('shows nothing of another team on any route or in any document of the console
 }, 120_000);
 
 it('shows a limited caller the own alerts, and that another one inhibits them', async () => {
-  for (const path of ['/', '/plain/', '/api/v2/alerts', '/api/v2/alerts/groups', `${OWN}/events`])
+  for (const path of ['/', '/api/v2/alerts', '/api/v2/alerts/groups', `${OWN}/events`])
     expect((await ask(limited, `GET ${path}`)).text, path).toContain('Full');
   const { text } = await ask(limited, `GET ${OWN}/explain?filter=alertname=Slow`);
   expect(text).toContain('inhibited by an alert outside of your scope');
@@ -276,7 +273,6 @@ it('lets a limited caller change nothing of another team', async () => {
       .sort();
   };
   const [ids, before] = [await knownIds(), await foreign()];
-  const form = { 'content-type': 'application/x-www-form-urlencoded', 'sec-fetch-site': 'same-origin' };
   alertmanager.only.answer = () => ({});
   for (const key of keysWhere(({ right }) => right === 'respond'))
     for (const id of ids)
@@ -289,10 +285,7 @@ it('lets a limited caller change nothing of another team', async () => {
         { id, ...silenceFor('db', 'mine') },
       ])
         for (const line of linesOf(key, [id]))
-          expect(
-            (await ask(limited, `${line}?id=${id}`, body, line.includes('/plain/') ? form : {})).text,
-            line,
-          ).not.toContain('hush');
+          expect((await ask(limited, `${line}?id=${id}`, body)).text, line).not.toContain('hush');
   expect(await foreign()).toEqual(before);
   const { status, text } = await ask(limited, 'POST /api/v2/silences', silenceFor('web', 'mine'));
   expect([status, JSON.parse(text)]).toEqual([403, expect.stringContaining('team="db" is missing')]);

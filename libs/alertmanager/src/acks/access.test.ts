@@ -71,7 +71,5 @@ it('accepts a link without a login, but only for the tenant that signed it', asy
   const { headers } = await ask(onCall, stranger, 'POST', link);
   const page = await ask(onCall, stranger, 'GET', new URL(headers['Location'] ?? '', link).href);
   expect(page.body).toContain('Acknowledged by');
-  const style = /href="([^"]+\.css)"/.exec(page.body as string)?.[1] ?? '';
-  expect((await ask(onCall, stranger, 'GET', new URL(style, link).href)).status).toBe(200);
   expect(await onCall.json('GET', ACKS)).toMatchObject({ acks: [] });
 });

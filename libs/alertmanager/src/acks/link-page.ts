@@ -3,11 +3,11 @@ import type { Ack } from '@tocsin/alerting';
 import { ACK_NAME_LENGTH_MAX, ACK_NOTE_LENGTH_MAX } from '@tocsin/api';
 import type { HttpResponse, WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
-import { stylePath } from '../page/assets.ts';
-import { answerHtml } from '../page/layout.ts';
-import { markup, userText, type Markup } from '../page/markup.ts';
-import { counted, formatSpan } from '../page/words.ts';
+import { encodeBase64, encodeUtf8, sha256 } from '@tocsin/wire';
+import { NEVER_KEPT } from '../http/answer.ts';
 import { commonLabelsOf } from './acks-api.ts';
+import { LINK_STYLE } from './link-style.ts';
+import { Markup, markup, userText } from './markup.ts';
 
 interface LinkView {
   readonly alerts: readonly Alert[];
@@ -46,40 +46,53 @@ export function linkPage({ ack, alerts, hasForeignMembers, name, now, story }: L
   return page(
     200,
     alertname,
-    markup`<p><b class="active">${counted(alerts.length, 'alert fires', 'alerts fire')}.</b> ${userText(first?.annotations.get('summary') ?? '', 160)}</p>
+    markup`<p><b class="active">${alerts.length === 1 ? '1 alert fires' : `${alerts.length} alerts fire`}.</b> ${userText(first?.annotations.get('summary') ?? '', 160)}</p>
 ${ack === undefined ? formOf(name, '') : markup`${takenBy(ack, now)}<details><summary>Take over, or change the note</summary>${formOf(name, ack.note)}</details>`}
 <p class="hint">An acknowledgement stops repeats and escalation until these alerts end, for at most 24 hours. New and resolved alerts are still sent.
 ${hasForeignMembers && 'This cluster also has Prometheus Alertmanagers, which still repeat.'}</p>
-<ul class="labels">${Object.entries(labels).map(([label, value]) => markup`<li><span class="label"><span class="label-name">${userText(label)}=</span>${userText(value)}</span></li>`)}</ul>
+<ul class="labels">${Object.entries(labels).map(([label, value]) => markup`<li><span>${userText(label)}=</span>${userText(value)}</li>`)}</ul>
 <p><a href="${story}">Open in the console</a></p>`,
   );
 }
 
 const takenBy = ({ createdAt, createdBy, note }: Ack, now: WallMs): Markup =>
-  markup`<div class="notice good" role="status"><p><b>✓ Acknowledged by ${userText(createdBy)}</b> ${now - createdAt < 60_000 ? 'just now' : `${formatSpan(now - createdAt)} ago`}. ${userText(note)}</p></div>`;
+  markup`<div class="notice" role="status"><p><b>✓ Acknowledged by ${userText(createdBy)}</b> ${ageOf(now - createdAt)}. ${userText(note)}</p></div>`;
+
+function ageOf(ms: number): string {
+  const minutes = Math.floor(ms / 60_000);
+  if (minutes < 1) return 'just now';
+  return `${minutes < 60 ? '' : `${Math.floor(minutes / 60)}h `}${minutes % 60}m ago`;
+}
 
 const formOf = (name: string, note: string): Markup => markup`<form method="post">
-<label class="field">Your name <input name="createdBy" value="${name}" maxlength="${ACK_NAME_LENGTH_MAX}" autocomplete="name"></label>
-<label class="field">Note (optional) <input name="note" value="${note}" maxlength="${ACK_NOTE_LENGTH_MAX}"></label>
-<button class="button primary">I take it</button>
+<label>Your name <input name="createdBy" value="${name}" maxlength="${String(ACK_NAME_LENGTH_MAX)}" autocomplete="name"></label>
+<label>Note (optional) <input name="note" value="${note}" maxlength="${String(ACK_NOTE_LENGTH_MAX)}"></label>
+<button>I take it</button>
 </form>`;
 
-const page = (status: number, title: string, main: Markup): HttpResponse =>
-  answerHtml(
-    status,
-    markup`<!doctype html>
+const page = (status: number, title: string, main: Markup): HttpResponse => ({
+  status,
+  headers: {
+    'Content-Type': 'text/html; charset=utf-8',
+    'Content-Security-Policy': `default-src 'none'; style-src 'sha256-${encodeBase64(sha256(encodeUtf8(LINK_STYLE)), 'standard')}'; img-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'`,
+    'X-Content-Type-Options': 'nosniff',
+    // With `no-referrer` browsers would also hide the origin when they post the form.
+    'Referrer-Policy': 'same-origin',
+    ...NEVER_KEPT,
+  },
+  body: markup`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <title>${title} · Tocsin</title>
-<link rel="stylesheet" href="../${stylePath}">
+<style>${new Markup(LINK_STYLE)}</style>
 <link rel="icon" href="../favicon.ico" type="image/svg+xml">
 </head>
-<body><main class="wide ack"><h1>${userText(title)}</h1>
+<body><main><h1>${userText(title)}</h1>
 ${main}
 </main></body>
 </html>
-`,
-  );
+`.text,
+});

@@ -6,12 +6,13 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { ackDetails, readFields } from '@tocsin/api';
 import { AppError, authorOf, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
+import { NEVER_KEPT } from '../http/answer.ts';
+import { encode, queryOf } from '../http/links.ts';
 import { last } from '../http/query.ts';
 import type { HttpApiDeps, OtherRoute } from '../http/route.ts';
-import { seeOther } from '../page/layout.ts';
-import { cookieOf, encode, queryOf, readForm } from '../page/links.ts';
 import type { LinkTarget } from './ack-links.ts';
 import { detailsOf, foreignMembersOf, problemKeyOf, shownAck } from './acks-api.ts';
+import { cookieOf, readForm } from './form.ts';
 import { linkPage, refusalPage } from './link-page.ts';
 import { acksOf, ackStates } from './tenant-acks.ts';
 
@@ -91,5 +92,7 @@ async function acknowledge(deps: HttpApiDeps, request: HttpRequest, token: strin
   const ack = await acksOf(tenant).create(alerts, { ...details, ...author, createdBy, isByLink: true });
   request.audit?.({ tenant: tenant.tenant, object: ack.id, after: shownAck(tenant, ack, alerts) });
   const cookie = `${NAME_COOKIE}=${encode(details.createdBy)}; Max-Age=${A_YEAR_SECONDS}; HttpOnly; SameSite=Lax`;
-  return seeOther(token + queryOf(request.query), cookie);
+  // After a redirect, reloading the page does not acknowledge again.
+  const headers = { Location: token + queryOf(request.query), 'Set-Cookie': cookie, ...NEVER_KEPT };
+  return { status: 303, headers, body: '' };
 }

@@ -4,6 +4,7 @@ import type { AlertmanagerParts, AlertmanagerSettings, TenantAlertmanager } from
 import {
   getAlertCounts,
   getAlertPage,
+  getConfiguration,
   getEvents,
   getIntegrations,
   getOwnStatus,
@@ -98,6 +99,12 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
     handle(getEvents, (call) => events(deps, call)),
     handle(getIntegrations, describeIntegrations),
     handle(getOwnStatus, ({ tenant }) => ownStatus(deps, tenant)),
+    handle(getConfiguration, ({ tenant: { configuration, tenant } }) => ({
+      replica: deps.core.replicaNames.replacer()(settings.replica),
+      yaml: configuration.rendered,
+      warnings: configuration.warnings,
+      ...deps.core.configurationStatus(tenant),
+    })),
   ];
 }
 

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager/api-v2/silence-changes
  *
- * Every change of a silence by a caller goes through this module: API v2, Tocsin's own routes and the plain pages.
+ * Every change of a silence by a caller goes through this module: API v2 and Tocsin's own routes.
  * It applies the scope of the caller, the policy and the limits, and describes the change for the audit trail. Of
  * several changes, all are checked before the first is applied.
  */

@@ -8,17 +8,16 @@ import type {
   SilenceDetails,
   SilencePage,
 } from '@tocsin/api';
+import { areMatchersInScope, BODY_BYTES, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
 import {
-  areMatchersInScope,
-  BODY_BYTES,
-  nextSlice,
-  type HttpResponse,
-  type Timers,
-  type WallMs,
-} from '@tocsin/kernel';
-import { LabelSet, formatMillis, instantOf, type MatchType } from '@tocsin/model';
+  LabelSet,
+  formatMatcher,
+  formatMillis,
+  instantOf,
+  isResolvedAt,
+  type MatchType,
+} from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
-import { hiddenBySilence } from '../page/hits.ts';
 import { empty, malformed, ok, okJson } from '../http/answer.ts';
 import { jsonList } from '../http/json-slices.ts';
 import { PageCollector, instantKey, readPageRequest } from '../http/paging.ts';
@@ -95,7 +94,7 @@ export async function silencePage(
   input: Input<typeof getSilencePage>,
   { detailsOf, startedAt, timers }: PageDeps,
 ): Promise<SilencePage> {
-  const { tenant, now } = call;
+  const { now } = call;
   const wanted = readPageRequest(input, {
     isField: (field) => SORT_KEYS.has(field),
     fields: [...SORT_KEYS.keys()].join(', '),
@@ -105,13 +104,36 @@ export async function silencePage(
   const collector = new PageCollector<Silence>(wanted);
   const onlyId = input.id?.toLowerCase();
   const found = querySilences(call).filter(({ id }) => onlyId === undefined || id === onlyId);
-  await inSlices(found, timers, (silence) => collector.add(silence, key(silence), silence.id));
+  const words = searchable(input.q ?? '')
+    .split(/\s+/, WORDS_MAX)
+    .filter(Boolean);
+  await inSlices(found, timers, (silence) => {
+    if (words.length === 0 || hasWords(silence, words)) collector.add(silence, key(silence), silence.id);
+  });
   const { items, next, total } = collector.page();
-  const hidden = input.usage
-    ? await hiddenBySilence(tenant, now, () => nextSlice(timers, 'history'))
-    : undefined;
+  const hidden = input.usage ? await hiddenBySilence(call, timers) : undefined;
   const silences = items.map((silence) => shownSilence(silence, now, detailsOf(call, silence, hidden)));
   return { next, silences, total, usageSince: hidden && formatMillis(instantOf(startedAt)) };
+}
+
+const WORDS_MAX = 20;
+const searchable = (text: string): string => text.replaceAll('"', '').toLowerCase();
+
+function hasWords({ comment, createdBy, id, matcherSets }: Silence, words: readonly string[]): boolean {
+  const matchers = matcherSets.flat().map(({ name, type, value }) => formatMatcher(name, type, value));
+  const text = searchable([id, ...matchers, comment, createdBy].join(' '));
+  return words.every((word) => text.includes(word));
+}
+
+/** Counts the firing alerts that each active silence hides. */
+async function hiddenBySilence({ now, tenant }: SilenceCall, timers: Timers): Promise<Map<string, number>> {
+  const counts = new Map<string, number>();
+  await inSlices([...tenant.alerts.alerts()], timers, (alert) => {
+    if (isResolvedAt(alert, now)) return;
+    for (const id of tenant.log.silences.mutedBy(alert.labels, alert.labels.fingerprint, now))
+      counts.set(id, (counts.get(id) ?? 0) + 1);
+  });
+  return counts;
 }
 
 function querySilences({ tenant, request, settings, now }: SilenceCall): readonly Silence[] {

@@ -90,22 +90,55 @@ describe('the console', () => {
     expect((await get(alertmanager, '/assets/b.js')).status).toBe(404);
   });
 
-  it('redirects the previous addresses of the plain pages', async () => {
+  it('says that it is missing if the program runs from its sources', async () => {
+    const { status, text } = await get(await started(new Map()), '/');
+    expect([status, text]).toEqual([404, expect.stringContaining('do not contain the console')]);
+  });
+});
+
+describe('an old address', () => {
+  const ID = '00000000-0000-4000-8000-000000000000';
+  /** Returns where a browser arrives if a proxy has added a prefix. */
+  async function arrival(alertmanager: TestAlertmanager, target: string): Promise<string> {
+    const { headers, status } = await get(alertmanager, target);
+    expect(status, target).toBe(302);
+    const { href } = new URL(headers['Location'] ?? '', `http://am/prefix${target}`);
+    return decodeURIComponent(href).replace('http://am/prefix', '');
+  }
+
+  it('leads to the same thing in the console, in the same tenant', async () => {
     const alertmanager = await started();
-    const locationOf = async (target: string, of = alertmanager): Promise<string> => {
-      const { headers, status } = await get(of, target);
-      expect(status).toBe(307);
-      const { pathname, search } = new URL(headers['Location'] ?? '', `http://am${target}`);
-      return pathname + search;
-    };
-    expect(await locationOf('/silences/new?filter=a%3D%22b%22', await started(new Map()))).toBe(
-      '/plain/silences/new?filter=a%3D%22b%22',
-    );
-    expect(await locationOf('/status')).toBe('/plain/status');
-    expect(await locationOf('/plain')).toBe('/plain/');
-    expect(await locationOf('/alerts?filter=a%3Db&silenced=true')).toBe('/?filter=a%3Db&silenced=true');
-    const fromSources = await started(new Map());
-    expect(await locationOf('/', fromSources)).toBe('/plain/');
-    expect(await locationOf('/alerts/0123456789abcdef', fromSources)).toBe('/plain/alerts/0123456789abcdef');
+    for (const [old, now] of Object.entries({
+      '/plain': '/',
+      '/plain/?tenant=a': '/?tenant=a',
+      '/alerts?filter=a%3Db&silenced=true': '/?filter=a=b&silenced=true',
+      '/plain/alerts?receiver=db': '/?receiver=db',
+      '/plain/alerts/0123456789abcdef?tenant=a': '/alerts/0123456789abcdef?tenant=a',
+      '/plain/silences?state=expired': '/silences?state=expired',
+      '/plain/silences/new?filter=a%3Db': '/silences/new?filter=a=b',
+      [`/plain/silences/${ID}/edit`]: `/silences/${ID}/edit`,
+      '/status': '/cluster/configuration',
+      '/plain/status?tenant=a': '/cluster/configuration?tenant=a',
+      '/alerting/list?orgId=1&tenant=a': '/?tenant=a',
+      '/alerting/silences': '/silences',
+      [`/alerting/silence/${ID}/edit?alertmanager=grafana`]: `/silences/${ID}`,
+      '/alerting/silence/new?matcher=alertname%3DHigh+CPU&matcher=path%3Da"b&matcher=x%3D~(&tenant=a':
+        '/silences/new?filter=alertname="High CPU"&filter=path="a\\"b"&filter=x=~"("&tenant=a',
+      '/alerting/grafana/abc/view?orgId=1': '/?filter=__alert_rule_uid__="abc"&suppressed=true',
+    })) {
+      expect(await arrival(alertmanager, old)).toBe(now);
+      expect((await get(alertmanager, now)).status, now).toBe(200);
+    }
+  });
+
+  it('cannot lead to another site, or out of the prefix', async () => {
+    const alertmanager = await started();
+    for (const rest of ['/evil.test', 'https://evil.test', '%5Cevil.test', 'silences//evil.test', 'plain/x'])
+      expect(await arrival(alertmanager, `/plain/${rest}`)).toBe('/');
+  });
+
+  it('says that nothing was saved if a form is sent to it', async () => {
+    const answer = await (await started()).request('POST', '/plain/silences/new');
+    expect(answer).toMatchObject({ status: 410, body: expect.stringContaining('Nothing was saved') });
   });
 });

@@ -2,8 +2,7 @@
  * @module alertmanager/console/console
  *
  * Serves the console (`libs/console`), the page that people open. It is an application that runs in the browser. The
- * data of its first view is already in the document, so that nobody waits for a second request. Pages that work without
- * scripts are below `/plain/`.
+ * data of its first view is already in the document, so that nobody waits for a second request.
  */
 import { answerIfValid, getProblems } from '@tocsin/api';
 import {
@@ -16,10 +15,11 @@ import {
   type Timers,
 } from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
+import { NEVER_KEPT, otherMethod, text as textAnswer } from '../http/answer.ts';
+import { rootFrom, type Pair } from '../http/links.ts';
 import type { Answer } from '../http/route.ts';
-import { NEVER_KEPT } from '../page/layout.ts';
-import { queryOf, rootFrom, type Pair } from '../page/links.ts';
 import { withCaller } from './first-caller.ts';
+import { redirectOf } from './old-addresses.ts';
 import { PAGES, type ConsolePage } from './pages.ts';
 
 /** The files that Vite has built, by path. Compressed ones also exist with `.br` and `.gz`. Empty if it was not built. */
@@ -28,17 +28,14 @@ export type ConsoleFiles = ReadonlyMap<string, Uint8Array>;
 interface Deps {
   readonly files: ConsoleFiles;
   readonly api: HttpHandler;
-  /** Returns undefined if there is no page with this path. */
-  readonly plainPage: (request: HttpRequest) => Answer | undefined;
   readonly timers: Timers;
   readonly random: Random;
   /** The console service sets this, so that each document contains the list of its backends. */
   readonly hasBackends?: boolean;
+  /** Tells whether the console can show rules, which it reads from schedulers. */
+  readonly hasRules?: () => boolean;
 }
 
-export const PLAIN = '/plain';
-/** Addresses that the plain pages had before, and that are in messages and bookmarks. */
-const MOVED = /^\/(?:silences(?:\/.*)?|status)$/;
 const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;
 /** The problems that the first view contains. The browser requests all others right after. */
 const FIRST_PROBLEMS = 25;
@@ -68,32 +65,34 @@ export function consoleHandler(deps: Deps): (request: HttpRequest) => Answer | u
   const index = deps.files.get('index.html');
   const template = index === undefined ? undefined : decodeUtf8(index);
   return (request) => {
-    const { path, query } = request;
-    if (path.startsWith(`${PLAIN}/`)) return deps.plainPage({ ...request, path: path.slice(PLAIN.length) });
-    const isReading = request.method === 'GET' || request.method === 'HEAD';
-    const page = isReading ? PAGES.find((each) => each.path.test(path)) : undefined;
-    if (page !== undefined && template !== undefined) return documentOf(deps, template, request, page);
-    if (path === PLAIN || MOVED.test(path))
-      return moved(`${rootFrom(path)}plain${path === PLAIN ? '/' : path}${queryOf(query)}`);
-    if (path === '/alerts')
-      return moved(`./${template === undefined ? 'plain/alerts' : ''}${queryOf(query)}`);
-    if (isReading && (VIEW.test(path) || page !== undefined)) {
-      if (template === undefined)
-        return moved(`${rootFrom(path)}plain/${path.startsWith('/alerts/') ? path.slice(1) : ''}`);
-      return documentOf(deps, template, request);
-    }
-    return fileOf(deps.files, request) ?? deps.plainPage(request);
+    const { method, path } = request;
+    const page = PAGES.find((each) => each.path.test(path));
+    if (page === undefined && !VIEW.test(path))
+      return fileOf(deps.files, request) ?? redirectOf(request, deps.hasRules?.() === true);
+    if (method !== 'GET' && method !== 'HEAD') return otherMethod(method, ['GET', 'HEAD']);
+    return template === undefined ? NOT_BUILT : documentOf(deps, template, request, page);
   };
 }
 
-/** The status keeps the method, so that a form that was opened before an update can still be sent. */
-const moved = (location: string): HttpResponse => ({
-  status: 307,
-  headers: { Location: location, ...NEVER_KEPT },
-  body: '',
-});
+const NOT_BUILT = textAnswer(
+  404,
+  'This program runs from its sources, which do not contain the console. Start its bundle; the API works.\n',
+);
+
+const ICON: HttpResponse = {
+  status: 200,
+  headers: {
+    'Content-Type': 'image/svg+xml',
+    'Cache-Control': 'public, max-age=86400',
+    'X-Content-Type-Options': 'nosniff',
+  },
+  body:
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><rect width="32" height="32" rx="7" fill="#b42318"/>' +
+    '<path d="M16 6a7 7 0 0 1 7 7c0 6.5 2.5 8.5 2.5 8.5h-19S9 19.5 9 13a7 7 0 0 1 7-7Zm-2.5 18.5a2.6 2.6 0 0 0 5 0" fill="none" stroke="#fff" stroke-width="2.6" stroke-linejoin="round" stroke-linecap="round"/></svg>',
+};
 
 function fileOf(files: ConsoleFiles, { headers, path }: HttpRequest): HttpResponse | undefined {
+  if (path === '/favicon.ico') return ICON;
   const name = path.slice(1);
   const body = path.startsWith('/assets/') ? files.get(name) : undefined;
   if (body === undefined) return undefined;

@@ -2,6 +2,7 @@
 import {
   getAlertPage,
   getCluster,
+  getConfiguration,
   getDeadLetters,
   getNotifications,
   getProblems,
@@ -40,6 +41,9 @@ export const PAGES: readonly ConsolePage[] = [
   },
   { path: /^\/rules(?:\/[\w-]+)?$/, answers: ({ path }) => [path.slice(1)] },
   { path: /^\/cluster$/, answers: () => [pathOf(getCluster, { replicas: 'all' }), 'backends'] },
+  { path: /^\/cluster\/configuration$/, answers: () => [getConfiguration.path] },
+  // Its request depends on the filters, and is refused for most people.
+  { path: /^\/cluster\/audit$/ },
   { path: /^\/lab$/, answers: () => [pathOf(getAlertPage, { limit: 30 })] },
   // Its requests depend on the time zone of the browser.
   { path: /^\/handover$/ },

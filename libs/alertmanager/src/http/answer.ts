@@ -105,3 +105,10 @@ export function refusalOf(error: AppError): HttpResponse {
       return refused(403, error.message);
   }
 }
+
+/** With these headers, browsers and proxies do not keep a page. */
+export const NEVER_KEPT = {
+  'Cache-Control': 'no-cache, no-store, must-revalidate',
+  Pragma: 'no-cache',
+  Expires: '0',
+};

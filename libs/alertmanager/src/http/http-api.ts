@@ -2,7 +2,7 @@
  * @module alertmanager/http/http-api
  *
  * All HTTP requests to an alertmanager: API v2 (`v2-routes.ts`), health, reload and Grafana's paths
- * (`other-routes.ts`), the console (`console/`), and pages that work without scripts (`page/`). Paths come without the route prefix.
+ * (`other-routes.ts`), and the console (`console/`). Paths come without the route prefix.
  */
 import {
   AppError,
@@ -15,9 +15,8 @@ import {
   type RouteFinder,
 } from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
-import { consoleHandler, PLAIN, type ConsoleFiles } from '../console/console.ts';
+import { consoleHandler, type ConsoleFiles } from '../console/console.ts';
 import type { Feature, RouteDeps } from '../feature.ts';
-import { pageHandler, pageRouter } from '../page/page.ts';
 import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
 import { apiMetrics } from './api-metrics.ts';
@@ -42,7 +41,6 @@ export function httpApi(
       deps,
       features.flatMap((each) => each.otherRoutes?.(deps) ?? []),
     ),
-    pages: pageRouter(deps),
   };
   const v2 = v2Api(deps, routers.v2);
   const other = otherApi(deps, routers.other);
@@ -83,7 +81,6 @@ export function httpApi(
   const page = consoleHandler({
     files: consoleFiles,
     api: (request) => api(request, request.path),
-    plainPage: pageHandler(routers.pages),
     timers: deps.parts.timers,
     random: deps.parts.random,
   });
@@ -100,11 +97,8 @@ export function httpApi(
     return safely(request, () => other(request, path) ?? page(request) ?? notFound);
   };
   const routeOf: RouteFinder = (request) => {
-    const { method, path } = request;
-    const target = { method, path: cleanPath(pathBeforeBody(request)) };
-    const match = routers.v2.find(target) ?? routers.other.find(target);
-    if (match !== undefined || !path.startsWith(`${PLAIN}/`)) return match?.route;
-    return routers.pages.find({ method, path: path.slice(PLAIN.length) })?.route;
+    const target = { method: request.method, path: cleanPath(pathBeforeBody(request)) };
+    return (routers.v2.find(target) ?? routers.other.find(target))?.route;
   };
   return { http: (request) => sharePatternBudget(() => respond(fromMimirLayout(request))), routeOf };
 }

@@ -145,24 +145,21 @@ describe('a recurring silence', () => {
   });
 });
 
+it('finds silences by words in their matchers, comment and author', async () => {
+  await start();
+  const id = await create({ duration: '1h' });
+  await create({ duration: '1h', matchers: 'team=web', comment: 'Deploy' });
+  for (const words of ['team%3Ddb', 'ops-12%20ANN', id])
+    expect((await list(`q=${words}`)).map((silence) => silence.id)).toEqual([id]);
+  expect(await list('q=ops-12%20deploy')).toEqual([]);
+});
+
 describe('the policy', () => {
   const silencePolicy = { maxDurationMs: 4 * HOUR, minMatchers: 2 };
 
   it('refuses a long silence on every way to create one', async () => {
     await start({ silencePolicy });
     const id = await create({ duration: '4h' });
-    const form = { 'content-type': 'application/x-www-form-urlencoded', 'sec-fetch-site': 'same-origin' };
-    const page = await alertmanager.settled(
-      Promise.resolve(
-        alertmanager.service.http({
-          method: 'POST',
-          path: `/plain/silences/${id}/extend`,
-          query: [],
-          headers: form,
-          body: encodeUtf8('by=1h'),
-        }),
-      ),
-    );
     const answers = [
       await post('', { ...USUAL, duration: '5h' }),
       await post('/extend', { ids: [id], by: '1h' }),
@@ -172,7 +169,6 @@ describe('the policy', () => {
         id: '',
         endsAt: alertmanager.time(5 * HOUR),
       }),
-      { body: await textOf(page) },
     ];
     for (const { body } of answers) expect(reasonOf(body)).toContain('--silences.max-duration allows 4h');
   });

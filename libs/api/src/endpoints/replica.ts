@@ -4,6 +4,12 @@ import type { Endpoint } from '../endpoint.ts';
 import { INVALID, optionalFingerprint, optionalText, reading, wholeNumber } from '../parameters.ts';
 import { count, described, flag, number, optionalFields, text, texts } from '../schemas.ts';
 
+const loading = v.object({
+  hash: count,
+  loadedAt: number,
+  lastReload: v.object({ at: number, isSuccessful: flag, error: text }),
+});
+
 export const getOwnStatus = {
   ...reading,
   id: 'getOwnStatus',
@@ -16,12 +22,23 @@ export const getOwnStatus = {
     version: text,
     startedAt: number,
     isReady: flag,
-    configuration: v.object({
-      hash: count,
-      loadedAt: number,
-      lastReload: v.object({ at: number, isSuccessful: flag, error: text }),
-    }),
+    configuration: loading,
     counts: v.object({ alerts: count, groups: count, silences: count }),
+  }),
+} satisfies Endpoint;
+
+export const getConfiguration = {
+  ...reading,
+  id: 'getConfiguration',
+  path: 'configuration',
+  scope: 'unrelated',
+  summary: 'The configuration that this replica runs, and how its last reload went',
+  description: 'Times are milliseconds since 1970.',
+  output: v.object({
+    replica: text,
+    yaml: described(text, 'Secrets are masked.'),
+    warnings: texts,
+    ...loading.entries,
   }),
 } satisfies Endpoint;
 

@@ -92,6 +92,9 @@ export const getSilencePage = {
   parameters: v.object({
     ...silenceSelection,
     id: optionalText('Only the silence with this ID.'),
+    q: optionalText(
+      'Words that all occur in the ID, matchers, comment or author. Case and quotes are ignored.',
+    ),
     usage: flagOr(false, 'Each silence also says how many alerts it hides, and when it last hid one.'),
     ...paging('id, startsAt, endsAt, updatedAt or createdBy', '-startsAt'),
   }),

@@ -16,7 +16,7 @@ export const kindOf = (path: string): BackendKind =>
 
 /** Tells whether the answer describes one replica, so that consecutive requests should reach the same one. */
 export const isAboutReplica = (path: string): boolean =>
-  /^\/api\/v[12]\/tocsin\/(?:events|cluster|status|deadletters|audit)(?:\/|$)/.test(path);
+  /^\/api\/v[12]\/tocsin\/(?:events|cluster|status|configuration|deadletters|audit)(?:\/|$)/.test(path);
 
 export const isReading = ({ method }: HttpRequest): boolean =>
   method === 'GET' || method === 'HEAD' || method === 'OPTIONS';

@@ -59,14 +59,4 @@ export const ruleRoutes: readonly OwnRoute[] = [
     summary: 'The number of messages that were delivered in the last 7 days, by the name of their alerts',
     answer: (request, { parts, proxy }) => ruleMessages(request, proxy, parts.clock.wall()),
   },
-  {
-    method: 'GET',
-    path: '/alerting/grafana/{uid}/view',
-    right: 'public',
-    summary: 'Redirects the link in the alerts of a Grafana rule to the page of the rule',
-    answer: (request, { parameters: { uid = '' }, proxy }) =>
-      proxy.cluster.scheduler.backends.length === 0
-        ? proxy.forward(request)
-        : { status: 302, headers: { Location: `../../../rules/${encodeURIComponent(uid)}` }, body: '' },
-  },
 ];

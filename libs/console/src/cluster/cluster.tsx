@@ -2,18 +2,30 @@
 import { getCluster } from '@tocsin/api';
 import type { BackendList } from '@tocsin/console-service';
 import type { ReactElement } from 'react';
+import { Route, Switch } from 'wouter';
 import { PageHead, Pending } from '../shared/page.tsx';
 import { useAnswer, useEndpoint } from '../shared/queries.ts';
-import { inTenant, isBehindConsoleService, root } from '../shared/server.ts';
+import { isBehindConsoleService } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { Audit } from './audit.tsx';
 import { Charts } from './charts.tsx';
 import { noticesOf, summaryOf } from './cluster-facts.ts';
+import { Configuration } from './configuration.tsx';
 import { Members } from './members.tsx';
 import { serviceGroups } from './service-facts.ts';
 import { Services } from './services.tsx';
+import { ClusterTabs } from './tabs.tsx';
 import './cluster.css';
 
-export function Cluster(): ReactElement {
+export const Cluster = (): ReactElement => (
+  <Switch>
+    <Route path="/cluster/configuration" component={Configuration} />
+    <Route path="/cluster/audit" component={Audit} />
+    <Route component={Health} />
+  </Switch>
+);
+
+function Health(): ReactElement {
   const { data: cluster, error } = useEndpoint(
     getCluster,
     { replicas: 'all' },
@@ -29,11 +41,7 @@ export function Cluster(): ReactElement {
   return (
     <div className="page">
       <PageHead title="Cluster" summary={cluster && summaryOf(cluster, failing.length > 0)}>
-        {replicas.length > 0 && (
-          <a className="button not-phone" href={inTenant(`${root}plain/status`)}>
-            Running configuration
-          </a>
-        )}
+        <ClusterTabs />
       </PageHead>
       <UpdateErrors of={{ 'the cluster': cluster ? error : null, 'the schedulers': checked.error }} />
       {cluster &&

@@ -18,6 +18,7 @@ import { client } from '../shared/queries.ts';
 import { Toasts } from '../shared/toast.tsx';
 import { replicasQuery } from '../shared/replicas.ts';
 import { Palette } from './palette.tsx';
+import { ReloadBanner } from './reload-banner.tsx';
 import { Search } from './search.tsx';
 import { forgetFirstData, inTenant, isPlainCluster, root } from '../shared/server.ts';
 import { Story } from '../story/story.tsx';
@@ -87,6 +88,7 @@ function Frame({
         <Account />
       </header>
       <AccessBanner />
+      <ReloadBanner />
       <main id="main" tabIndex={-1}>
         {children}
       </main>

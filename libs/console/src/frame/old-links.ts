@@ -1,25 +1,37 @@
-/** Alertmanager's own page keeps its addresses behind the hash. Messages and bookmarks contain such links. */
+/**
+ * Messages and bookmarks contain links to Alertmanager's own page, which keeps its addresses behind the hash. The paths
+ * below `silences/` have the same form. `old-addresses.ts` in the alertmanager redirects to those.
+ */
 import { matchersOf } from '../shared/view.ts';
 
-/** Returns an address relative to the first page, or undefined if the hash is not such a link. */
-export function newAddress(hash: string): string | undefined {
-  const [, path = '', query = ''] = /^#\/([^?]*)(\?.*)?$/.exec(hash) ?? [];
-  if (!hash.startsWith('#/')) return undefined;
-  const place = path.replace(/\/+$/, '');
-  if (/^silences(?:\/|$)/.test(place)) return silenceAddress(place, query);
-  if (place === 'status') return 'plain/status';
-  return place === 'alerts' ? query : '';
+/** `path` and the result are relative to the first page. Returns undefined if the address is not an old one. */
+export function newAddress(path: string, search: string, hash: string): string | undefined {
+  const [, inHash, query = search] = /^#\/([^?]*)(\?.*)?$/.exec(hash) ?? [];
+  const given = new URLSearchParams(query);
+  const isOldList = path === 'silences' && (given.has('filter') || given.get('state') === 'expired');
+  if (inHash === undefined && !isOldList && !path.startsWith('silences/')) return undefined;
+  const place = (inHash ?? path).replace(/\/+$/, '');
+  if (place === 'alerts') return query;
+  const isSilence = /^silences(?:\/|$)/.test(place);
+  const parameters = new URLSearchParams(isSilence ? silenceParameters(place, given) : {});
+  const tenant = given.get('tenant');
+  if (tenant !== null) parameters.set('tenant', tenant);
+  const page = isSilence ? 'silences' : place === 'status' ? 'cluster/configuration' : '';
+  return `${page}?${parameters.toString()}`.replace(/\?$/, '');
 }
 
-/** Also understands the paths below `/silences/` that the plain pages had, and to which Grafana's links lead. */
-export function silenceAddress(path: string, query: string): string {
-  const given = new URLSearchParams(query);
+function silenceParameters(path: string, given: URLSearchParams): Record<string, string> {
   const [id] = /[0-9a-f-]{36}/i.exec(given.get('from') ?? path) ?? [];
-  if (id !== undefined) return `silences?edit-silence=${id}`;
+  if (id !== undefined) return { 'edit-silence': id };
   const matchers = given.getAll('filter').flatMap(matchersOf);
-  const comment = given.get('comment');
-  const parameters = path.endsWith('/new')
-    ? { silence: matchers.join(','), ...(comment !== null && { 'silence-comment': comment }) }
-    : { ...(matchers.length > 0 && { find: matchers.join(' ') }) };
-  return `silences?${new URLSearchParams(parameters).toString()}`.replace(/\?$/, '');
+  if (!path.endsWith('/new'))
+    return {
+      ...(matchers.length > 0 && { find: matchers.join(' ') }),
+      ...(given.get('state') === 'expired' && { state: 'ended' }),
+    };
+  const [alert, comment] = [given.get('alert'), given.get('comment')];
+  return {
+    ...(alert === null ? { silence: matchers.join(',') } : { 'silence-alert': alert }),
+    ...(comment !== null && { 'silence-comment': comment }),
+  };
 }

@@ -1,5 +1,4 @@
 import { Component, type ReactNode } from 'react';
-import { inTenant, root } from '../shared/server.ts';
 
 interface State {
   readonly error?: Error;
@@ -24,9 +23,6 @@ export class PageBoundary extends Component<{ readonly children: ReactNode }, St
             <button type="button" className="button main" onClick={() => location.reload()}>
               Reload
             </button>
-            <a className="button" href={inTenant(`${root}plain/`)}>
-              Open the plain pages
-            </a>
           </p>
         </div>
       </div>

@@ -16,6 +16,8 @@ const ACTIONS = [
   { text: 'Create a silence', address: '/silences?silence=', right: 'respond' },
   { text: 'Test a route', address: '/lab', right: 'view' },
   { text: 'Check a configuration', address: '/lab', right: 'edit' },
+  { text: 'Show the running configuration', address: '/cluster/configuration', right: 'view' },
+  { text: 'Show the audit trail', address: '/cluster/audit', right: 'administer' },
   { text: 'Show failed notifications', address: '/delivery?outcome=failed', right: 'view' },
   { text: 'Show duplicates', address: '/delivery?outcome=duplicate', right: 'view' },
   { text: 'Show silenced and inhibited problems', address: '/?suppressed=true', right: 'view' },

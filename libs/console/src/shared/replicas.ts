@@ -7,12 +7,19 @@ interface Replicas {
   readonly missing: readonly string[];
   /** The replica that answers has not fetched all alerts of its peers yet. */
   readonly isIncomplete: boolean;
+  readonly isReloadRefused: boolean;
 }
 
-const replicasOf = ({ awaitedPeers, members, missingMembers = [] }: ShownCluster): Replicas => ({
+const replicasOf = ({
+  awaitedPeers,
+  findings = [],
+  members,
+  missingMembers = [],
+}: ShownCluster): Replicas => ({
   present: members.filter(({ isAbsent }) => !isAbsent).length,
   missing: [...members.filter(({ isAbsent }) => isAbsent), ...missingMembers].map(({ name }) => name),
   isIncomplete: awaitedPeers !== undefined,
+  isReloadRefused: findings.some(({ check }) => check === 'configuration-invalid'),
 });
 
 export const replicasQuery: {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { newAddress } from '../frame/old-links.ts';
 import {
   isMatcher,
   matcher,
@@ -36,21 +35,6 @@ describe('the address of a view', () => {
       suppressed: true,
     });
   });
-});
-
-it('finds the new addresses of Alertmanager’s pages behind the hash', () => {
-  const id = '00000000-0000-4000-8000-000000000000';
-  expect(newAddress('#/alerts?receiver=team-db&filter=%7Ba%3D%22b%22%7D')).toBe(
-    '?receiver=team-db&filter=%7Ba%3D%22b%22%7D',
-  );
-  expect(newAddress('#/silences/new?filter=%7B%7D')).toBe('silences?silence=');
-  expect(newAddress(`#/silences/${id}`)).toBe(`silences?edit-silence=${id}`);
-  expect(newAddress(`#/silences/edit/${id}`)).toBe(`silences?edit-silence=${id}`);
-  expect(newAddress('#/silences')).toBe('silences');
-  expect(newAddress('#/status')).toBe('plain/status');
-  expect(newAddress('#/settings')).toBe('');
-  expect(newAddress('#/https://example.com')).toBe('');
-  expect(newAddress('#main')).toBeUndefined();
 });
 
 it('writes equal matchers in the same way', () => {

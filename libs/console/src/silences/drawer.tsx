@@ -1,10 +1,10 @@
 /** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
-import { getRecurringSilences, getSilencePage } from '@tocsin/api';
+import { getExplanation, getRecurringSilences, getSilencePage, type ShownSilence } from '@tocsin/api';
 import { useEffect, useRef, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
-import { matchersOf } from '../shared/view.ts';
+import { matchersOf, matchersOfLabels } from '../shared/view.ts';
 import { deleteRecurring, expireSilences } from './changes.ts';
 import { BLANK, draftOfRecurring, draftOfSilence } from './draft.ts';
 import { focusEmptyField } from './focus.ts';
@@ -22,6 +22,8 @@ export function Drawer(): ReactElement {
   // The browser returns the focus to where it was only if the dialog is closed before it is removed.
   const close = (): void => dialog.current?.close();
   const [id, recurringId] = [parameters.get('edit-silence'), parameters.get('edit-recurring')];
+  const alert = parameters.get('silence-alert');
+  const comment = parameters.get('silence-comment') ?? '';
   const lists = parameters.has('silence') ? parameters.getAll('silence').map(matchersOf) : BLANK.lists;
   return (
     <dialog ref={dialog} className="silence-drawer" aria-labelledby="silence-title" onClose={closeDrawer}>
@@ -35,11 +37,10 @@ export function Drawer(): ReactElement {
         <EditSilence id={id} close={close} />
       ) : recurringId !== null ? (
         <EditRecurring id={recurringId} close={close} />
+      ) : alert !== null ? (
+        <SilenceAlert id={alert} comment={comment} close={close} />
       ) : (
-        <SilenceForm
-          first={{ ...BLANK, lists, comment: parameters.get('silence-comment') ?? '' }}
-          close={close}
-        />
+        <SilenceForm first={{ ...BLANK, lists, comment }} close={close} />
       )}
     </dialog>
   );
@@ -48,6 +49,13 @@ export function Drawer(): ReactElement {
 interface EditProps {
   readonly id: string;
   readonly close: () => void;
+}
+
+function SilenceAlert({ id, comment, close }: EditProps & { readonly comment: string }): ReactElement {
+  const { data, error } = useEndpoint(getExplanation, { fingerprint: id }, { refetchInterval: false });
+  if (data === undefined) return <Pending what="the alert" error={error} />;
+  const lists = [matchersOfLabels(data.alert.labels)];
+  return <SilenceForm first={{ ...BLANK, lists, comment }} close={close} />;
 }
 
 function EditSilence({ id, close }: EditProps): ReactElement {
@@ -84,7 +92,27 @@ function EditSilence({ id, close }: EditProps): ReactElement {
           </button>
         )}
       </p>
+      <Details silence={silence} />
     </SilenceForm>
+  );
+}
+
+function Details({ silence }: { readonly silence: ShownSilence }): ReactElement {
+  const { annotations = {}, id, startsAt, status, updatedAt } = silence;
+  const now = new Date().toISOString();
+  return (
+    <details className="dim">
+      <summary>Details</summary>
+      <p>
+        {status.state === 'pending' ? 'Starts' : 'Started'} <Time at={startsAt} now={now} />, last changed{' '}
+        <Time at={updatedAt} now={now} />.
+      </p>
+      {[['ID', id], ...Object.entries(annotations)].map(([name, value], index) => (
+        <p key={index}>
+          {name}: <span className="mono">{value}</span>
+        </p>
+      ))}
+    </details>
   );
 }
 

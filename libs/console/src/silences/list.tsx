@@ -90,8 +90,8 @@ export function SilenceList(props: Props): ReactElement {
       )}
       {page.next !== undefined && (
         <p className="empty">
-          This page covers {formatCount(page.silences.length)} of {formatCount(page.total)} silences.{' '}
-          <code>tocsin silence query</code> searches all.
+          This page covers {formatCount(page.silences.length)} of {formatCount(page.total)} silences. Search
+          to find the others.
         </p>
       )}
     </div>

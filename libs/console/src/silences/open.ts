@@ -5,7 +5,13 @@ import { navigate } from 'wouter/use-browser-location';
 /** Each list of matchers, written like `team="db"`, becomes one silence. */
 export type MatcherLists = readonly (readonly string[])[];
 
-export const DRAWER_PARAMETERS = ['silence', 'edit-silence', 'edit-recurring', 'silence-comment'] as const;
+export const DRAWER_PARAMETERS = [
+  'silence',
+  'edit-silence',
+  'edit-recurring',
+  'silence-alert',
+  'silence-comment',
+] as const;
 
 function show(name: (typeof DRAWER_PARAMETERS)[number], values: readonly string[]): void {
   const parameters = new URLSearchParams(location.search);

@@ -12,6 +12,7 @@ import { useNow } from '../shared/live.ts';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useSettled } from '../shared/use-settled.ts';
 import { formatCount } from '../shared/words.ts';
 import { Calendar } from './calendar.tsx';
 import { HOUR_MS } from './draft.ts';
@@ -19,6 +20,9 @@ import { SilenceList } from './list.tsx';
 import { openSilence } from './open.ts';
 import { RecurringTable } from './rows.tsx';
 import './silences.css';
+
+const CURRENT = { expired: false, sort: 'endsAt' };
+const ENDED = { active: false, pending: false, sort: '-endsAt' };
 
 /** The document contains the first silences. If there are more, they are requested right after. */
 function useSilences(
@@ -36,10 +40,19 @@ function useSilences(
 export function Silences(): ReactElement {
   const [parameters] = useParameters();
   const isEnded = parameters.get('state') === 'ended';
-  const current = useSilences({ expired: false, sort: 'endsAt' });
-  const ended = useSilences({ active: false, pending: false, sort: '-endsAt' }, isEnded);
+  const current = useSilences(CURRENT);
+  const ended = useSilences(ENDED, isEnded);
   const { data: recurring = [], error: recurringError } = useEndpoint(getRecurringSilences, {});
-  const { page, error } = isEnded ? ended : current;
+  const listed = isEnded ? ended : current;
+  // The browser searches the silences that it has. If there are more, the server searches all.
+  const q = useSettled(parameters.get('find')?.trim() ?? '');
+  const found = useEndpoint(
+    getSilencePage,
+    { ...(isEnded ? ENDED : CURRENT), q, usage: true, limit: 1_000 },
+    { enabled: q !== '' && listed.page?.next !== undefined },
+  );
+  const page = found.data ?? listed.page;
+  const error = found.error ?? listed.error;
   const now = useNow(10_000);
   const mayChange = useMe().may('respond');
   return (

@@ -151,7 +151,7 @@ async function requestOwnSilences(): Promise<void> {
   const schedule = { from: '22:00', to: '06:00', timeZone: 'UTC' };
   const { id } = await post('/recurring', { ...usual, schedule }, { id: NOBODY });
   for (const below of [
-    '?usage=true',
+    '?usage=true&q=',
     '?id=x',
     '/recurring',
     '/impact?matchers=a%3D1&fingerprint=0123456789abcdef',
@@ -259,6 +259,7 @@ describe('the OpenAPI document', () => {
         'filter=a%3D1&fingerprint=0123456789abcdef&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
       'tocsin/integrations': '',
       'tocsin/status': '',
+      'tocsin/configuration': '',
     };
     const bad: Readonly<Record<string, string>> = {
       receivers: 'receiver_matchers=x',
@@ -267,7 +268,13 @@ describe('the OpenAPI document', () => {
       'tocsin/events': 'limit=x',
       'tocsin/notifications': 'limit=x',
     };
-    const cannotBeWrong = ['status', 'openapi.json', 'tocsin/integrations', 'tocsin/status'];
+    const cannotBeWrong = [
+      'status',
+      'openapi.json',
+      'tocsin/integrations',
+      'tocsin/status',
+      'tocsin/configuration',
+    ];
     for (const [path, query] of Object.entries(lists)) {
       const isStream = path === 'tocsin/watch';
       await ask(

@@ -1,20 +1,19 @@
 /**
  * Builds HTML from values. Every string that is inserted into `markup` is escaped, both in elements and in quoted
- * attributes, so it can never open a tag. Only a `Markup` is inserted unchanged: the results of `markup` and the icons.
+ * attributes, so it can never open a tag. Only a `Markup` is inserted unchanged.
  */
-import { formatCount } from './words.ts';
 
 export class Markup {
   readonly text: string;
 
-  /** `text` must be safe HTML. Use `markup` outside of this file and `icons.ts`. */
+  /** `text` must be safe HTML. Use `markup` for everything but constants. */
   constructor(text: string) {
     this.text = text;
   }
 }
 
-/** `undefined` and `false` print nothing. Numbers get thousands separators. */
-type Slot = string | number | Markup | readonly Slot[] | undefined | false;
+/** `undefined` and `false` print nothing. */
+type Slot = string | Markup | readonly Slot[] | undefined | false;
 
 export function markup(parts: TemplateStringsArray, ...slots: readonly Slot[]): Markup {
   let text = parts[0] ?? '';
@@ -26,7 +25,6 @@ function textOf(slot: Slot): string {
   if (slot === undefined || slot === false) return '';
   if (slot instanceof Markup) return slot.text;
   if (typeof slot === 'string') return escapeText(slot);
-  if (typeof slot === 'number') return formatCount(slot);
   let text = '';
   for (const each of slot) text += textOf(each);
   return text;
@@ -47,12 +45,7 @@ const SPECIAL: ReadonlyMap<string, string> = new Map([
 const escapeText = (text: string): string =>
   text.replace(/[&<>"'\r\u0000]/g, (character) => SPECIAL.get(character) ?? '');
 
-/** Accepts only http and https, because a link in an alert must never run a script. */
-export function webHref(url: string): string | undefined {
-  return /^https?:\/\/[^\s\u0000-\u0020]+$/i.test(url) ? url : undefined;
-}
-
-/** Lists cut longer texts at this length. The tooltip shows more. */
+/** Longer texts are cut at this length. The tooltip shows more. */
 const TEXT_SHOWN_MAX = 160;
 const TITLE_MAX = 4_096;
 

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cut, markup, userText, webHref, type Markup } from './markup.ts';
+import { encode, queryOf } from '../http/links.ts';
+import { cookieOf, readForm } from './form.ts';
+import { cut, markup, userText, type Markup } from './markup.ts';
 
 /** Decodes character references as a browser does. */
 const ENTITIES: ReadonlyMap<string, string> = new Map([
@@ -74,8 +76,8 @@ describe('markup', () => {
 
   it('includes only markup unescaped, also in lists, and omits undefined and false', () => {
     const item = (text: string): Markup => markup`<li>${text}</li>`;
-    expect(markup`<ul>${['<', 'a'].map(item)}${undefined}${false}</ul>${1234567}`.text).toBe(
-      '<ul><li>&lt;</li><li>a</li></ul>1,234,567',
+    expect(markup`<ul>${['<', 'a'].map(item)}${undefined}${false}</ul>`.text).toBe(
+      '<ul><li>&lt;</li><li>a</li></ul>',
     );
   });
 
@@ -86,41 +88,17 @@ describe('markup', () => {
   });
 });
 
-describe('links from outside', () => {
-  it.each([
-    'javascript:alert(1)',
-    'javascript://%0aalert(1)',
-    ' javascript:alert(1)',
-    'JaVaScRiPt:alert(1)',
-    'data:text/html,<script>',
-    'vbscript:x',
-    '//evil.example/',
-    '/relative',
-    'file:///etc/passwd',
-    'http://a b',
-    'https:',
-    'http://x\njavascript:alert(1)',
-    '',
-  ])('are not links: %j', (url) => expect(webHref(url)).toBeUndefined());
-
-  it('always have the scheme http or https', () => {
-    const scheme = fc.constantFrom(
-      'http://',
-      'https://',
-      'HTTP://',
-      'javascript:',
-      'data:',
-      '\u0001http://',
-      '',
-    );
-    fc.assert(
-      fc.property(scheme, nasty, (start, rest) => {
-        const href = webHref(start + rest);
-        if (href === undefined) return;
-        const base = 'https://page.test/';
-        if (URL.canParse(href, base)) expect(['http:', 'https:']).toContain(new URL(href, base).protocol);
-      }),
-    );
-    expect(webHref('http://prometheus:9090/graph?g0.expr=up%3D%3D0')).toBeDefined();
-  });
+it('reads forms and cookies back as they were written', () => {
+  const text = fc.string({ unit: 'grapheme' });
+  fc.assert(
+    fc.property(fc.array(fc.tuple(text, text), { minLength: 1, maxLength: 6 }), (pairs) => {
+      expect(readForm(queryOf(pairs).slice(1))).toEqual(pairs);
+      const [[, value] = ['', '']] = pairs;
+      expect(cookieOf(`other=1; author=${encode(value)}; x`, 'author')).toBe(value);
+    }),
+  );
+  expect(readForm('a=%zz')).toBeUndefined();
+  expect(readForm('a+b=c%20d')).toEqual([['a b', 'c d']]);
+  expect(cookieOf('author=%zz', 'author')).toBe('');
+  expect(encode('\ud800')).toBe('%EF%BF%BD');
 });

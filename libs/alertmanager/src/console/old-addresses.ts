@@ -1,0 +1,57 @@
+/**
+ * Redirects addresses that are in bookmarks and in messages which were sent already: those of the former pages below
+ * `/plain/`, and those of Grafana's pages, to which its templates link. The browser goes on from `silences/…`, because
+ * Alertmanager's links have the same form behind a hash, which no server sees (`old-links.ts` in `libs/console`).
+ *
+ * Every target is relative and begins with a path of this table, so no request can choose another site.
+ */
+import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
+import { formatMatcher, type MatchType } from '@tocsin/model';
+import { NEVER_KEPT, text } from '../http/answer.ts';
+import { queryOf, rootFrom, type Pair } from '../http/links.ts';
+import { all } from '../http/query.ts';
+
+type Target = readonly [path: string, query: readonly Pair[]];
+
+/** Returns undefined if the path is none of these. `hasRules` tells whether the console has pages for rules. */
+export function redirectOf(request: HttpRequest, hasRules: boolean): HttpResponse | undefined {
+  const [path, query = []] = formerPage(request) ?? grafanaPage(request, hasRules) ?? [];
+  if (path === undefined) return undefined;
+  // After a redirect, a form that was opened before an update would seem to have been saved.
+  if (request.method !== 'GET' && request.method !== 'HEAD')
+    return text(410, 'Nothing was saved, because this form no longer exists. Reload the previous page.\n');
+  const location = rootFrom(request.path) + path + queryOf(query);
+  return { status: 302, headers: { Location: location, ...NEVER_KEPT }, body: '' };
+}
+
+function formerPage({ path, query }: HttpRequest): Target | undefined {
+  if (!/^\/(?:plain(?:\/.*)?|alerts|status)$/s.test(path)) return undefined;
+  const page = path.replace(/^(?:\/plain)?\/?/, '');
+  if (page === 'status') return ['cluster/configuration', query];
+  return [/^(?:alerts\/[0-9a-f]{16}|silences(?:\/[\w-]+){0,2})$/.test(page) ? page : '', query];
+}
+
+function grafanaPage(request: HttpRequest, hasRules: boolean): Target | undefined {
+  const tenant = request.query.filter(([name]) => name === 'tenant');
+  const [, page = request.path, id = ''] =
+    /^(\/alerting\/\w+)\/([\w-]+)\/(?:edit|view)$/.exec(request.path) ?? [];
+  if (page === '/alerting/list' || page === '/alerting/groups') return ['', tenant];
+  if (page === '/alerting/silences') return ['silences', tenant];
+  if (page === '/alerting/silence/new') {
+    const comment = request.query.filter(([name]) => name === 'comment');
+    return ['silences/new', [...all(request, 'matcher').map(filterOf), ...comment, ...tenant]];
+  }
+  if (id === '') return undefined;
+  if (page === '/alerting/silence') return [`silences/${id}`, tenant];
+  if (page !== '/alerting/grafana') return undefined;
+  // Somebody who follows the link of a rule wants to see its alerts even if they are suppressed.
+  return hasRules
+    ? [`rules/${id}`, tenant]
+    : ['', [filterOf(`__alert_rule_uid__=${id}`), ['suppressed', 'true'], ...tenant]];
+}
+
+/** Grafana does not quote values: `matcher=host=web 1`. */
+function filterOf(written: string): Pair {
+  const [, name = written, operator = '=', value = ''] = /^(.*?)(=~|!~|!=|=)(.*)$/s.exec(written) ?? [];
+  return ['filter', formatMatcher(name, operator as MatchType, value)];
+}

@@ -1,0 +1,80 @@
+/** The configuration that runs, which may differ from the file, and why a reload was refused. */
+import { getCluster, getConfiguration } from '@tocsin/api';
+import type { ReactElement } from 'react';
+import { copyText } from '../shared/clipboard.ts';
+import { PageHead, Pending } from '../shared/page.tsx';
+import { useAnswer, useEndpoint } from '../shared/queries.ts';
+import { RequestError } from '../shared/server.ts';
+import { Time } from '../shared/time.tsx';
+import { UpdateErrors } from '../shared/update-errors.tsx';
+import { iso } from './cluster-facts.ts';
+import { ClusterTabs } from './tabs.tsx';
+
+const EVERY = { refetchInterval: 15_000, meta: { isCostly: true } };
+
+export function Configuration(): ReactElement {
+  const own = useEndpoint(getConfiguration, {}, EVERY);
+  // Prometheus Alertmanager and older releases have the text only in API v2.
+  const isOnlyV2 = own.error instanceof RequestError && [404, 501].includes(own.error.status);
+  const v2 = useAnswer<{ config?: { original?: string } }>('/api/v2/status', { ...EVERY, enabled: isOnlyV2 });
+  const { findings = [] } = useEndpoint(getCluster, {}, EVERY).data ?? {};
+  const data = isOnlyV2 ? undefined : own.data;
+  const yaml = isOnlyV2 ? v2.data?.config?.original : data?.yaml;
+  const { error } = isOnlyV2 ? v2 : own;
+  const time = (at: number): ReactElement => <Time at={iso(at)} now={iso(Date.now())} withSeconds />;
+  const isRefused = data?.lastReload.isSuccessful === false;
+  return (
+    <div className="page">
+      <PageHead
+        title="Configuration"
+        summary={
+          data && (
+            <>
+              {data.replica} loaded it at {time(data.loadedAt)}
+            </>
+          )
+        }
+      >
+        <ClusterTabs />
+      </PageHead>
+      <UpdateErrors of={{ 'the configuration': yaml === undefined ? null : error }} />
+      {isRefused && (
+        <div className="notice bad">
+          <p>
+            <b>The reload at {time(data.lastReload.at)} was refused.</b> The configuration below is still in
+            use. Correct the file and reload; do not restart before that.
+          </p>
+          <pre className="code">{data.lastReload.error}</pre>
+        </div>
+      )}
+      {findings
+        .filter(({ check }) => check === 'configuration' || (check === 'configuration-invalid' && !isRefused))
+        .map(({ check, fix, seen }) => (
+          <p key={check} className="notice">
+            <b>{seen.join('; ')}.</b> <span className="dim">{fix}</span>
+          </p>
+        ))}
+      {data?.warnings.map((warning, index) => (
+        <p key={index} className="notice">
+          <b>Warning:</b> {warning}
+        </p>
+      ))}
+      {yaml === undefined ? (
+        <Pending what="the configuration" error={error} />
+      ) : (
+        <section className="list" aria-label="Running configuration">
+          <div className="toolbar">
+            <button type="button" className="button" onClick={() => void copyText(yaml)}>
+              Copy
+            </button>
+            <span className="dim">
+              Secrets are masked, so this text cannot replace the file.
+              {isOnlyV2 && ' This alertmanager does not say whether its last reload worked.'}
+            </span>
+          </div>
+          <pre className="code cluster-yaml">{yaml}</pre>
+        </section>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { newAddress } from './old-links.ts';
+
+const ID = '00000000-0000-4000-8000-000000000000';
+
+it.each([
+  ['#/alerts?receiver=team-db&filter=%7Ba%3D%22b%22%7D', '?receiver=team-db&filter={a="b"}'],
+  ['#/silences/new?filter=%7B%7D', 'silences?silence='],
+  ['#/silences/new?filter={a="b",c=~"d"}&tenant=t', 'silences?silence=a="b",c=~"d"&tenant=t'],
+  [`#/silences/${ID}`, `silences?edit-silence=${ID}`],
+  [`#/silences/edit/${ID}`, `silences?edit-silence=${ID}`],
+  ['#/silences', 'silences'],
+  ['?tenant=t#/status', 'cluster/configuration?tenant=t'],
+  ['#/settings', ''],
+  ['#/https://example.com', ''],
+  ['#///example.com', ''],
+  ['silences/new?alert=0123456789abcdef', 'silences?silence-alert=0123456789abcdef'],
+  ['silences/new?filter=a%3Db&comment=why', 'silences?silence=a="b"&silence-comment=why'],
+  [`silences/new?from=${ID}`, `silences?edit-silence=${ID}`],
+  [`silences/${ID}/edit?tenant=t`, `silences?edit-silence=${ID}&tenant=t`],
+  ['silences?state=expired&filter=deploy', 'silences?find=deploy&state=ended'],
+  ['silences?state=ended&find=deploy', undefined],
+  ['?filter=a%3Db#main', undefined],
+])('finds the new address of %s', (old, expected) => {
+  const { hash, pathname, search } = new URL(old, 'http://am/');
+  const address = newAddress(pathname.slice(1), search, hash);
+  expect(address && decodeURIComponent(address)).toBe(expected);
+});
