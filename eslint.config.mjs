@@ -9,7 +9,7 @@ const below = {
   domain: ['layer:kernel', 'layer:domain'],
   endpoint: ['layer:kernel'],
   client: ['layer:kernel', 'layer:domain'],
-  service: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:client'],
+  service: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:endpoint', 'layer:client'],
   api: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:endpoint', 'layer:service', 'layer:api'],
   // From the layer `api`, code for the browser imports only types.
   browser: ['layer:kernel', 'layer:domain', 'layer:endpoint', 'layer:api', 'layer:browser'],

@@ -32,7 +32,7 @@ export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
   domain: ['kernel', 'domain'],
   endpoint: ['kernel'],
   client: ['kernel', 'domain'],
-  service: ['kernel', 'contract', 'domain', 'client'],
+  service: ['kernel', 'contract', 'domain', 'endpoint', 'client'],
   api: ['kernel', 'contract', 'domain', 'endpoint', 'service', 'api'],
   browser: ['kernel', 'domain', 'endpoint', 'api', 'browser'],
   adapter: ['kernel', 'contract', 'domain', 'service', 'adapter'],

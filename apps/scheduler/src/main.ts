@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { getSchedulerEvents } from '@tocsin/api';
 import {
   AppError,
   AuditTrail,
@@ -240,8 +241,8 @@ async function main(): Promise<void> {
     body: `${JSON.stringify(events.query({}))}\n`,
   });
   const handler: HttpHandler = (request) =>
-    request.path === '/api/v1/tocsin/events' && request.method === 'GET'
-      ? guarded({ right: 'view' }, request, listEvents, values.tenant)
+    request.path === getSchedulerEvents.path && request.method === 'GET'
+      ? guarded(getSchedulerEvents, request, listEvents, values.tenant)
       : service.http(request);
   const front = await webSecurity(values.webConfigFile, logger);
   life.onStop('stop checking passwords', 1_000, () => front.security?.stop() ?? Promise.resolve());

@@ -2,7 +2,7 @@ export * from './alertmanager.ts';
 export { cleanPath } from './http/clean-path.ts';
 export { meOf } from './access/me-api.ts';
 export { foreignProblemPage, type ApiGroup } from './problems/foreign-problems.ts';
-export { last, oneOf, wholeNumber } from './http/query.ts';
+export { last } from './http/query.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { tenantOfRequest } from './http/tenant-of-request.ts';
 export { endHttpSpan, tracedHttp } from './http/traced-http.ts';

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import type { Arguments, Endpoint, Output } from './endpoint.ts';
 import { errorOf } from './input.ts';
 
-/** `path` is below `/api/v2/tocsin/`. Resolves with the parsed JSON of a successful answer, and rejects otherwise. */
+/** `path` is like that of an endpoint. Resolves with the parsed JSON of a successful answer, and rejects otherwise. */
 type Send = (method: Endpoint['method'], path: string, body: unknown) => Promise<unknown>;
 
 /** Returns the parameters that are not in the path, in the order of the declaration. */
@@ -20,7 +20,7 @@ export function queryOf<E extends Endpoint>(
 const textsOf = (given: object, name: string): readonly string[] =>
   [(given as Readonly<Record<string, string | number | boolean | undefined>>)[name] ?? []].flat().map(String);
 
-/** Returns the path below `/api/v2/tocsin/`, with its query. */
+/** Returns the path of the endpoint with its parameters. */
 export function pathOf<E extends Endpoint>(endpoint: E, given: Arguments<E>): string {
   const query = queryOf(endpoint, given).map(([name, text]) => `${name}=${encodeURIComponent(text)}`);
   const path = endpoint.path.replaceAll(/\{(\w+)\}/g, (_, name: string) =>

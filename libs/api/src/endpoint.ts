@@ -1,7 +1,7 @@
 /**
  * @module api/endpoint
  *
- * An endpoint below `/api/v2/tocsin/` is declared once, as plain data in `endpoints/`. The server's validation
+ * An endpoint that only Tocsin has is declared once, as plain data in `endpoints/`. The server's validation
  * (`input.ts`), the OpenAPI document (`openapi.ts`), the client (`client.ts`) and the types all come from it.
  *
  * Clients check answers, also those of replicas of another release. So a field that is added to an output must be
@@ -15,8 +15,8 @@ import type * as v from 'valibot';
 export interface Endpoint extends RouteAccess {
   /** The `operationId` in the OpenAPI document. */
   readonly id: string;
-  readonly method: 'GET' | 'POST' | 'DELETE';
-  /** Below `/api/v2/tocsin/`, like `acks/{id}`. */
+  readonly method: 'GET' | 'POST' | 'PATCH' | 'DELETE';
+  /** Below `/api/v2/tocsin/`, like `acks/{id}`. Those of the scheduler begin with a slash, and are complete. */
   readonly path: string;
   /** If false, an endpoint that is not a GET is as open as those of upstream. */
   readonly isAdminApi?: boolean;

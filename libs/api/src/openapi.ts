@@ -1,10 +1,21 @@
 /** Describes endpoints in OpenAPI 3.1. */
+import {
+  describeAccess,
+  ERROR_MEDIA_TYPE,
+  errorSchema,
+  OWN_API_ROOT,
+  SECURITY_SCHEMES,
+} from '@tocsin/kernel';
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import type { Endpoint } from './endpoint.ts';
 
 export function jsonSchemaOf(schema: v.GenericSchema): ReturnType<typeof toJsonSchema> {
-  const { $schema: _, ...rest } = toJsonSchema(schema, { target: 'draft-2020-12' });
+  const { $schema: _, ...rest } = toJsonSchema(schema, {
+    target: 'draft-2020-12',
+    // A custom schema describes itself in its metadata.
+    overrideSchema: ({ valibotSchema }) => (valibotSchema.type === 'custom' ? {} : undefined),
+  });
   return rest;
 }
 
@@ -49,3 +60,22 @@ export function operationOf(endpoint: Endpoint): { readonly responses: Readonly<
   };
   return operation;
 }
+
+/** Returns a document without `info`, for the scheduler and the console service. */
+export function documentOf(endpoints: readonly Endpoint[]) {
+  const paths: Record<string, Record<string, object>> = {};
+  const content = { [ERROR_MEDIA_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } };
+  for (const endpoint of endpoints) {
+    const operation = operationOf(endpoint);
+    (paths[fullPathOf(endpoint)] ??= {})[endpoint.method.toLowerCase()] = {
+      ...operation,
+      ...describeAccess(endpoint),
+      responses: { 200: operation.responses[200], default: { description: 'An error.', content } },
+    };
+  }
+  const components = { securitySchemes: SECURITY_SCHEMES, schemas: { Error: errorSchema() } };
+  return { openapi: '3.1.0', paths, components };
+}
+
+export const fullPathOf = ({ path }: Pick<Endpoint, 'path'>): string =>
+  path.startsWith('/') ? path : OWN_API_ROOT + path;

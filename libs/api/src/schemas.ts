@@ -15,6 +15,16 @@ export const givenLabels = v.pipe(
   v.unknown(),
   v.metadata({ type: 'object', additionalProperties: { type: 'string' } }),
 );
+const isTextMap = (value: unknown): boolean =>
+  value instanceof Object && !Array.isArray(value) && Object.values(value).every((each) => v.is(text, each));
+/** For inputs with any names. */
+export const textMap = Object.assign(
+  v.pipe(
+    v.custom<Readonly<Record<string, string>>>(isTextMap),
+    v.metadata({ type: 'object', additionalProperties: { type: 'string' } }),
+  ),
+  { expected: 'an object of strings' },
+);
 
 /**
  * One of these words, in an output. Clients also accept other words, because a newer release may have more of them.

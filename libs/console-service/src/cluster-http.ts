@@ -34,7 +34,7 @@ export function clusterHttp(
         ? plainApi(request, proxy, parts.clock.wall())
         : proxy.forward(request);
     const { parameters, route } = match;
-    return guarded(route, request, () => route.answer(request, { clusters, parameters, parts, proxy }));
+    return guarded(route, request, () => route.answer({ clusters, parts, proxy, request }, parameters));
   };
   const page = consoleHandler({
     files: parts.files,

@@ -1,79 +1,70 @@
 /** The routes that the console service answers itself, and their OpenAPI document. */
 import {
-  describeAccess,
-  SECURITY_SCHEMES,
-  type HttpHandler,
-  type HttpRequest,
-  type Route,
-} from '@tocsin/kernel';
+  documentOf,
+  fullPathOf,
+  getBackendAnswer,
+  getBackends,
+  getRule,
+  getRuleDetails,
+  getRuleMessages,
+  getRules,
+  getRuleSummaries,
+  readInput,
+  type Endpoint,
+  type Input,
+} from '@tocsin/api';
+import type { HttpHandler, HttpRequest, Route } from '@tocsin/kernel';
 import { json } from './answers.ts';
 import { backendList, type Cluster } from './backends/cluster.ts';
-import { BACKEND_PATHS, readBackend } from './backends/read-backend.ts';
+import { readBackend } from './backends/read-backend.ts';
 import type { ConsoleParts } from './parts.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
-import { ruleRoutes } from './rules/routes.ts';
+import { askSchedulers } from './rules/ask-schedulers.ts';
+import { mergedList, mergedRule } from './rules/merged-rules.ts';
+import { ruleMessages } from './rules/rule-messages.ts';
 
-interface RouteContext {
-  readonly parameters: Readonly<Record<string, string>>;
+export interface Call {
+  readonly request: HttpRequest;
   readonly proxy: ClusterProxy;
   readonly clusters: readonly Cluster[];
   readonly parts: ConsoleParts;
 }
 
-export interface OwnRoute extends Route {
-  readonly method: 'GET';
-  readonly summary: string;
-  readonly query?: Readonly<Record<string, string>>;
-  readonly answer: (request: HttpRequest, context: RouteContext) => ReturnType<HttpHandler>;
+interface OwnRoute extends Route {
+  readonly endpoint: Endpoint;
+  readonly answer: (call: Call, inPath: Readonly<Record<string, string>>) => ReturnType<HttpHandler>;
 }
 
+/** Handlers return whole responses, because they pass on the refusals of backends. */
+const handle = <E extends Endpoint>(
+  endpoint: E,
+  handler: (call: Call, input: Input<E>) => ReturnType<HttpHandler>,
+): OwnRoute => ({
+  ...endpoint,
+  path: fullPathOf(endpoint),
+  endpoint,
+  answer: (call, inPath) => handler(call, readInput(endpoint, { query: call.request.query, inPath })),
+});
+
+/** The backends limit their answers to the caller's scope. */
 export const ownRoutes: readonly OwnRoute[] = [
-  ...ruleRoutes,
-  {
-    method: 'GET',
-    path: '/api/v2/tocsin/backends',
-    right: 'view',
-    scope: 'unrelated',
-    summary: 'The alertmanagers and schedulers of this cluster, with their health and version',
-    answer: (_, { clusters, parts, proxy }) => json(backendList(proxy.cluster, clusters, parts.version)),
-  },
-  {
-    method: 'GET',
-    path: '/api/v2/tocsin/backends/read',
-    right: 'view',
-    scope: 'checked',
-    summary: 'The answer of one backend; further query parameters are passed on',
-    query: { address: 'The address of the backend.', path: `One of ${BACKEND_PATHS.join(', ')}.` },
-    answer: (request, { proxy }) => readBackend(request, proxy.cluster),
-  },
-  {
-    method: 'GET',
-    path: '/api/v2/tocsin/console/openapi.json',
-    right: 'any',
-    summary: 'This document',
-    answer: (_, { parts }) =>
+  handle(getRules, (call, input) =>
+    askSchedulers(call, getRuleSummaries, getRuleSummaries.path, (answers) => mergedList(answers, input)),
+  ),
+  handle(getRule, (call, { uid }) =>
+    askSchedulers(call, getRuleDetails, `${getRuleSummaries.path}/${uid}`, mergedRule),
+  ),
+  handle(getRuleMessages, ruleMessages),
+  handle(getBackends, ({ clusters, parts, proxy }) =>
+    json(backendList(proxy.cluster, clusters, parts.version)),
+  ),
+  handle(getBackendAnswer, readBackend),
+  handle(
+    { id: 'getOpenApi', method: 'GET', path: 'console/openapi.json', right: 'any', summary: 'This document' },
+    ({ parts: { version } }) =>
       json({
-        openapi: '3.1.0',
-        info: { title: 'Tocsin console service', version: parts.version },
-        components: { securitySchemes: SECURITY_SCHEMES },
-        paths: Object.fromEntries(
-          ownRoutes.map((route) => [
-            route.path,
-            { get: { ...operationOf(route), ...describeAccess(route) } },
-          ]),
-        ),
+        info: { title: 'Tocsin console service', version },
+        ...documentOf(ownRoutes.map(({ endpoint }) => endpoint)),
       }),
-  },
+  ),
 ];
-
-function operationOf({ path, query = {}, summary }: OwnRoute): object {
-  const schema = { type: 'string' };
-  return {
-    summary,
-    parameters: [
-      ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({ name, in: 'path', required: true, schema })),
-      ...Object.entries(query).map(([name, description]) => ({ name, in: 'query', description, schema })),
-    ],
-    responses: { default: { description: summary } },
-  };
-}

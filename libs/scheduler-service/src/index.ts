@@ -35,13 +35,3 @@ export type { Message, TestDeps, TestResult } from './replay/run-test.ts';
 export { decodeTestFile } from './replay/test-file.ts';
 export type { RuleTest, TestFile } from './replay/test-file.ts';
 export type { ReplayDeps } from './replay/replay.ts';
-export type { RuleVersion } from './rule-api/versions-api.ts';
-export type { RuleChart } from './single-rules/rule-chart.ts';
-export type { RulePatch } from './single-rules/rule-patch.ts';
-export type {
-  InstanceEvaluation,
-  RuleDefinition,
-  RuleDetails,
-  RuleSummaries,
-  RuleSummary,
-} from './single-rules/rule-views.ts';

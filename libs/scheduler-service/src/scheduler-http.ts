@@ -4,6 +4,7 @@
  * The HTTP API. It answers questions about rules and alerts like Prometheus, so that existing tools and
  * Grafana's list of rules work with a scheduler. It also has the usual three paths below `/-/`.
  */
+import { getOwnership, getSchedulerStatus } from '@tocsin/api';
 import { adminApiRefusal, AppError, guarded, messageOf, Router } from '@tocsin/kernel';
 import type { HttpHandler, HttpRequest, HttpResponse, Route, RouteFinder, RouteMatch } from '@tocsin/kernel';
 import { labelTestOf, visibleGroups } from './access/visible-rules.ts';
@@ -80,18 +81,10 @@ export const httpRoutes: readonly HttpRoute[] = [
     scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, externalAlertmanagersJson(alertmanagers)),
   },
+  { ...getOwnership, method: GET, answer: (_, source) => json(200, source.ownership()) },
   {
+    ...getSchedulerStatus,
     method: GET,
-    path: '/api/v1/tocsin/ownership',
-    right: 'view',
-    scope: 'unrelated',
-    answer: (_, source) => json(200, source.ownership()),
-  },
-  {
-    method: GET,
-    path: '/api/v1/tocsin/status',
-    right: 'view',
-    scope: 'checked',
     answer: async (request, source) =>
       json(200, statusJson(await source.status(), groupsFor(request, source), request.scope !== undefined)),
   },

@@ -1,23 +1,15 @@
 /** `GET /api/v1/tocsin/status`: what `tocsin doctor` needs to know about a scheduler. */
+import type { ShownScheduler } from '@tocsin/api';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
-import type { AlertmanagerState } from './alertmanager-sender.ts';
 import type { ShownGroup } from './rules/group-runner.ts';
 import type { ConfigurationFiles } from './rules/rule-set.ts';
 
 const LINES_MAX = 1_000;
 const ERROR_CHARS_MAX = 300;
 
-/** Clients depend on these names. `SchedulerReport` in `libs/cluster` describes them. */
-export interface SchedulerStatus {
-  readonly name: string;
-  readonly isReady: boolean;
-  readonly isEvaluating: boolean;
-  readonly rulesHash: string;
-  readonly unknownRouting: readonly string[];
-  readonly invalidFiles: readonly string[];
-  readonly alertmanagers: readonly AlertmanagerState[];
-  readonly databaseTrouble: string | undefined;
-}
+export type SchedulerStatus = Required<
+  Omit<ShownScheduler, 'rules' | 'failingRules' | 'isLimited' | 'databaseTrouble'>
+> & { readonly databaseTrouble: string | undefined };
 
 /** Paths and data sources are left out, because they may differ between machines on purpose. */
 export function rulesHashOf({ provisioning, rules }: ConfigurationFiles, revision: number): string {

@@ -1,6 +1,6 @@
 /** Finds the alertmanagers and schedulers behind the URLs of `tocsin doctor`, and asks them for their reports. */
 import { AlertDigest } from '@tocsin/alertmanager';
-import { checkedAnswer, getCluster } from '@tocsin/api';
+import { answerIfValid, checkedAnswer, getBackends, getCluster, getSchedulerStatus } from '@tocsin/api';
 import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
 import { listOf, withoutPassword } from '../alertmanager-client.ts';
@@ -38,12 +38,11 @@ export async function findServers(
   const behind = async (url: string): Promise<readonly ReturnType<typeof direct>[]> => {
     const client = deps.client(url);
     // If the server fails, the request for its report says so.
-    const answer = await client.get('tocsin/backends').catch((error: unknown) => {
+    const answer = await client.get(`tocsin/${getBackends.path}`).catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error;
     });
-    const { backends } = (answer ?? {}) as { readonly backends?: readonly Backend[] };
     return (
-      backends?.map(({ address, kind }) => ({
+      answerIfValid(getBackends, answer)?.backends.map(({ address, kind }) => ({
         kind,
         address,
         read: (path, query = '') =>
@@ -78,9 +77,7 @@ function rethrow(error: unknown): never {
 
 async function schedulerReport(read: Read): Promise<SchedulerReport> {
   try {
-    const answer = (await read('/api/v1/tocsin/status')) as SchedulerReport | null | undefined;
-    if (answer && Array.isArray(answer.failingRules)) return answer;
-    throw new AppError('unavailable', 'expected the answer of a scheduler, found one without "failingRules"');
+    return checkedAnswer(getSchedulerStatus, await read(getSchedulerStatus.path));
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }

@@ -30,26 +30,6 @@ export function last(request: HttpRequest, name: string): string | undefined {
 export const all = (request: HttpRequest, name: string): string[] =>
   request.query.filter(([key]) => key === name).map(([, value]) => value);
 
-/** Throws AppError `invalid` for anything but a number from 0 to `max`. */
-export function wholeNumber(request: HttpRequest, name: string, byDefault: number, max: number): number {
-  const text = last(request, name) ?? '';
-  const number = text === '' ? byDefault : Number(text);
-  if (Number.isInteger(number) && number >= 0 && number <= max) return number;
-  throw unexpected(name, `a whole number up to ${max}`, text);
-}
-
-/** Returns undefined if the parameter is missing. Throws AppError `invalid` for an unknown word. */
-export function oneOf<T extends string>(
-  request: HttpRequest,
-  name: string,
-  words: readonly T[],
-): T | undefined {
-  const written = last(request, name);
-  const word = words.find((each) => each === written);
-  if (written === undefined || word !== undefined) return word;
-  throw unexpected(name, `one of ${words.join(', ')}`, written);
-}
-
 /** Reads the time in the parameter `name`, which may be absent or empty. Throws AppError `invalid`. */
 export function timeOf(name: string, written = ''): WallMs | undefined {
   if (written === '') return undefined;

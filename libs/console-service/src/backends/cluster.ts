@@ -1,3 +1,4 @@
+import type { BackendList } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import type { ConsoleParts } from '../parts.ts';
@@ -7,27 +8,6 @@ import { Pool } from './pool.ts';
 
 export interface Cluster extends Readonly<Record<BackendKind, Pool>> {
   readonly name: string;
-}
-
-/** The answer of `GET /api/v2/tocsin/backends`. */
-export interface BackendList {
-  readonly cluster: string;
-  /** All clusters. Each is served below `/clusters/NAME/`, and the first one also at the root. */
-  readonly clusters: readonly string[];
-  /** The version of the console service. */
-  readonly version: string;
-  readonly backends: readonly ShownBackend[];
-}
-
-interface ShownBackend {
-  readonly kind: BackendKind;
-  readonly address: string;
-  readonly name: string;
-  readonly isHealthy: boolean;
-  readonly since: string;
-  readonly error: string | null;
-  readonly version: string | null;
-  readonly isTocsin: boolean;
 }
 
 /** Returns the clusters in the order of the flags. Throws AppError `invalid`, which names the flag. */

@@ -12,8 +12,8 @@ it('reads only the reports of its own backends, and never asks another one inste
   };
   expect(await read('address=b:1&path=/api/v2/tocsin/cluster&fresh=true')).toMatch(/^200 "b"/);
   expect(front.server('b').received).toMatchObject([{ target: '/api/v2/tocsin/cluster?fresh=true' }]);
-  expect(await read('address=c:1&path=/api/v2/status')).toMatch(/^400 .*address: expected/);
-  expect(await read('address=b:1&path=/metrics')).toMatch(/^400 .*path: expected/);
+  await expect(read('address=c:1&path=/api/v2/status')).rejects.toThrow(/^address: expected/);
+  await expect(read('address=b:1&path=/metrics')).rejects.toThrow(/^path: expected/);
   for (const state of ['down', 'hung'] as const) {
     front.server('b').state = state;
     expect(await read('address=b:1&path=/api/v2/status')).toMatch(/^502/);

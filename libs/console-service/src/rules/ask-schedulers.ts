@@ -1,7 +1,9 @@
-import { messageOf, type Cancel, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
+import { checkedAnswer, type Endpoint, type Output } from '@tocsin/api';
+import { messageOf, type Cancel, type HttpResponse } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { failure, json, textOf } from '../answers.ts';
-import type { Backend } from '../backends/backend.ts';
+import { readOf } from '../backends/forwarded-request.ts';
+import type { Call } from '../own-routes.ts';
 import { NO_SCHEDULERS } from '../proxy/cluster-proxy.ts';
 import type { Asked } from './merged-rules.ts';
 
@@ -12,16 +14,18 @@ const OTHERS_MS = 1_000;
 
 /**
  * Sends a read to all reachable schedulers, and answers with what `merge` makes of their JSON. If none has an answer,
- * the refusal of one is passed on.
+ * the refusal of one is passed on. A scheduler whose answer does not fit the declaration counts as missing.
  */
-export async function askSchedulers<T>(
-  backends: readonly Backend[],
-  request: HttpRequest,
-  merge: (answers: ReadonlyMap<string, T>) => object,
-  { clock, timers }: Seams,
+export async function askSchedulers<E extends Endpoint>(
+  { parts: { clock, timers }, proxy, request: given }: Call,
+  endpoint: E,
+  path: string,
+  merge: (answers: ReadonlyMap<string, Output<E>>) => object,
 ): Promise<HttpResponse> {
+  const { backends } = proxy.cluster.scheduler;
+  const request = readOf(given, path, given.query);
   if (backends.length === 0) return NO_SCHEDULERS;
-  const answers = new Map<string, T>();
+  const answers = new Map<string, Output<E>>();
   const missing = new Map(backends.map(({ error, name }) => [name, error ?? 'it runs an older release']));
   const schedulers = [...missing.keys()];
   const reachable = backends.filter(({ isReachable }) => isReachable);
@@ -34,7 +38,8 @@ export async function askSchedulers<T>(
     [...open].map(async ([backend, sent]) => {
       try {
         const response = await sent.response.finally(() => open.delete(backend));
-        if (response.status === 200) answers.set(backend.name, JSON.parse(textOf(response)) as T);
+        if (response.status === 200)
+          answers.set(backend.name, checkedAnswer(endpoint, JSON.parse(textOf(response))));
         else refusal = response;
         if (response.status === 200 || response.status === 404) missing.delete(backend.name);
         if (answers.size > 0)

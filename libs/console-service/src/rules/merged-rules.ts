@@ -2,79 +2,30 @@
  * Merges what the schedulers say about their rules. The worst state wins, because a rule that fails on one scheduler
  * is one failure away from not being evaluated at all.
  */
-import type {
-  InstanceEvaluation,
-  RuleDefinition,
-  RuleDetails,
-  RuleSummaries,
-  RuleSummary,
-} from '@tocsin/scheduler-service';
+import {
+  RULE_STATES,
+  type getRules,
+  type Input,
+  type RuleDetails,
+  type RuleList,
+  type RulePage,
+  type RuleRow,
+  type RuleSummaries,
+  type RuleSummary,
+} from '@tocsin/api';
 import { compareUtf8 } from '@tocsin/wire';
 
-export type RuleState = RuleSummary['state'];
-/** The order of the list. */
-export const STATES: readonly RuleState[] = [
-  'failing',
-  'firing',
-  'pending',
-  'no-data',
-  'paused',
-  'normal',
-  'waiting',
-];
 const PROBLEMS_MAX = 20;
 /** The number of instances on a page, times the number of schedulers that evaluate them. */
 const INSTANCE_CELLS_MAX = 45;
 
-export interface RuleRow extends Omit<RuleSummary, 'isEvaluatedHere'> {
-  readonly evaluatedBy: readonly string[];
-  readonly failingOn: readonly string[];
-}
-
 /** The parts of both answers that say whom the console service has asked. */
-export interface Asked {
-  readonly at: string;
-  readonly schedulers: readonly string[];
-  /** The schedulers that did not answer. */
-  readonly missingReplicas: readonly string[];
-}
-
-export interface RuleList extends Asked {
-  readonly rules: readonly RuleRow[];
-  /** The number of rules that match state and search. */
-  readonly total: number;
-  /** The number of all rules, by state. */
-  readonly counts: Readonly<Partial<Record<RuleState, number>>>;
-  readonly problems: readonly string[];
-}
-
-export interface RulePage extends Asked {
-  readonly rule: RuleRow;
-  readonly definition: RuleDefinition;
-  /** The state on each scheduler of `rule.evaluatedBy`, in the same order. */
-  readonly evaluators: readonly (RuleSummary & {
-    readonly scheduler: string;
-    readonly hasOtherDefinition: boolean;
-  })[];
-  /** Each instance has one list of evaluations for each of these schedulers. */
-  readonly instances: readonly {
-    readonly labels: Readonly<Record<string, string>>;
-    readonly evaluations: readonly (readonly InstanceEvaluation[])[];
-  }[];
-  readonly instanceCount: number;
-}
-
-interface RuleSelection {
-  readonly state: RuleState | undefined;
-  readonly search: string;
-  readonly offset: number;
-  readonly limit: number;
-}
+export type Asked = Pick<RuleList, 'at' | 'schedulers' | 'missingReplicas'>;
 
 type Report = readonly [scheduler: string, summary: RuleSummary];
 
 const byState = (left: Pick<RuleRow, 'state'>, right: Pick<RuleRow, 'state'>): number =>
-  STATES.indexOf(left.state) - STATES.indexOf(right.state);
+  RULE_STATES.indexOf(left.state) - RULE_STATES.indexOf(right.state);
 
 /** `reports` must not be empty. */
 function rowOf(reports: readonly Report[]): RuleRow {
@@ -97,13 +48,13 @@ function rowOf(reports: readonly Report[]): RuleRow {
 
 export function mergedList(
   answers: ReadonlyMap<string, RuleSummaries>,
-  { limit, offset, search, state }: RuleSelection,
+  { limit, offset, search = '', state }: Input<typeof getRules>,
 ): Omit<RuleList, keyof Asked> {
   const reports = new Map<string, readonly Report[]>();
   for (const [scheduler, { rules }] of answers)
     for (const rule of rules) reports.set(rule.id, [...(reports.get(rule.id) ?? []), [scheduler, rule]]);
   const rows = [...reports.values()].map(rowOf);
-  const counts: Partial<Record<RuleState, number>> = {};
+  const counts: Record<string, number> = {};
   for (const row of rows) counts[row.state] = (counts[row.state] ?? 0) + 1;
   const words = search.toLowerCase().split(/\s+/);
   const wanted = rows

@@ -1,28 +1,18 @@
 /** Counts the messages of the last 7 days by the name of their alerts, to show which rules are noisy. */
-import { checkedAnswer, getNotifications, queryOf } from '@tocsin/api';
-import { OWN_API_ROOT, type HttpRequest, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { checkedAnswer, getNotifications, queryOf, type RuleMessages } from '@tocsin/api';
+import { OWN_API_ROOT, type HttpResponse } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
 import { json, textOf } from '../answers.ts';
 import { readOf } from '../backends/forwarded-request.ts';
-import type { ClusterProxy } from '../proxy/cluster-proxy.ts';
+import type { Call } from '../own-routes.ts';
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 const PAGES_MAX = 5;
 
-export interface RuleMessages {
-  readonly counts: readonly (readonly [alertname: string, messages: number])[];
-  /** There may be more: a replica did not answer, there are too many, or some were not grouped by `alertname`. */
-  readonly isMinimum: boolean;
-}
-
-export async function ruleMessages(
-  request: HttpRequest,
-  proxy: ClusterProxy,
-  now: WallMs,
-): Promise<HttpResponse> {
+export async function ruleMessages({ parts, proxy, request }: Call): Promise<HttpResponse> {
   const counts = new Map<string, number>();
   const wanted = {
-    from: formatMillis(instantOf(now - WEEK_MS)),
+    from: formatMillis(instantOf(parts.clock.wall() - WEEK_MS)),
     outcome: 'delivered',
     limit: 1_000,
   } as const;

@@ -1,6 +1,5 @@
-import type { SentNotification } from '@tocsin/api';
+import type { RuleSummary, SentNotification } from '@tocsin/api';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { RuleSummary } from '@tocsin/scheduler-service';
 import { beforeEach, expect, it } from 'vitest';
 import { json, textOf } from '../answers.ts';
 import { TestConsole } from '../testing/test-console.ts';
@@ -60,6 +59,12 @@ it('names a hung scheduler after a second, and never reports "no rules" when non
     code: 503,
     message: 'no scheduler answers (s1: no answer; s2: connection refused)',
   });
+});
+
+it('counts a scheduler as missing if its answer does not fit, and names a wrong parameter', async () => {
+  front.server('s1').answer = () => json({ rules: [{ id: 'A' }], problems: [] });
+  expect(await read('rules')).toMatchObject({ total: 3, missingReplicas: ['s1'] });
+  await expect(read('rules?limit=501')).rejects.toMatchObject({ facts: { field: 'limit', value: '"501"' } });
 });
 
 it('says that counts of messages are a minimum if some are not grouped by alertname', async () => {

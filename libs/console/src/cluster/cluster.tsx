@@ -1,10 +1,9 @@
 /** Whether the cluster is healthy, and who sends. */
-import { getCluster } from '@tocsin/api';
-import type { BackendList } from '@tocsin/console-service';
+import { getBackends, getCluster } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Route, Switch } from 'wouter';
 import { PageHead, Pending } from '../shared/page.tsx';
-import { useAnswer, useEndpoint } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { isBehindConsoleService } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { Audit } from './audit.tsx';
@@ -33,7 +32,7 @@ function Health(): ReactElement {
       meta: { isCostly: true },
     },
   );
-  const checked = useAnswer<BackendList>('backends', { enabled: isBehindConsoleService });
+  const checked = useEndpoint(getBackends, {}, { enabled: isBehindConsoleService });
   // Older releases and Prometheus Alertmanager report only their members.
   const { now = Date.now(), replicas = [] } = cluster ?? {};
   const groups = serviceGroups(replicas, checked.data?.backends ?? [], now);

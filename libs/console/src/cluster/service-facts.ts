@@ -1,6 +1,6 @@
 /** The state of the processes around the alertmanagers, from the replicas and from the console service. */
 import type { ReplicaDetails } from '@tocsin/api';
-import type { BackendList } from '@tocsin/console-service';
+import type { BackendList } from '@tocsin/api';
 import { formatAge, formatTime, listed } from '../shared/words.ts';
 import { iso } from './cluster-facts.ts';
 

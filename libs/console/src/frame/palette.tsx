@@ -1,12 +1,12 @@
 /** Ctrl+K finds pages, receivers, rules and actions. */
 import { keepPreviousData } from '@tanstack/react-query';
-import type { RuleList } from '@tocsin/console-service';
+import { getRules } from '@tocsin/api';
 import { useEffect, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { Dialog } from '../shared/dialog.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { hasSchedulers } from '../rules/badge.tsx';
 import { useSettled } from '../shared/use-settled.ts';
 import { PLACES } from './places.tsx';
@@ -60,14 +60,18 @@ function Finder({ close }: { readonly close: () => void }): ReactElement {
   const [, navigate] = useLocation();
   const { may } = useMe();
   const receivers = new Set(useReceiverHealth().data?.receivers.map(({ receiver }) => receiver));
-  const search = encodeURIComponent(useSettled(typed.trim()));
+  const search = useSettled(typed.trim());
   const { rules = [] } =
-    useAnswer<RuleList>(`rules?search=${search}&limit=100`, {
-      enabled: hasSchedulers && search !== '',
-      placeholderData: keepPreviousData,
-      refetchInterval: false,
-      meta: { isCostly: true },
-    }).data ?? {};
+    useEndpoint(
+      getRules,
+      { search, limit: 100 },
+      {
+        enabled: hasSchedulers && search !== '',
+        placeholderData: keepPreviousData,
+        refetchInterval: false,
+        meta: { isCostly: true },
+      },
+    ).data ?? {};
   const option = (text: string, hint: string, address: string): Option => ({
     text,
     hint,

@@ -5,11 +5,12 @@ import {
   getNotifications,
   getProblems,
   getReceiversHealth,
+  getRules,
   getSilencePage,
   type NotificationPage,
 } from '@tocsin/api';
 import { isHeartbeat } from '../shared/problem.ts';
-import { call, isBehindConsoleService, read } from '../shared/server.ts';
+import { call, isBehindConsoleService } from '../shared/server.ts';
 import type { Facts, Messages } from './report.ts';
 import { iso, type Shift } from './shift.ts';
 
@@ -25,7 +26,7 @@ export async function readFacts(shift: Shift): Promise<Facts> {
     orError(call(getAcks, {})),
     orError(call(getSilencePage, { expired: false, usage: true, sort: 'endsAt', limit: 500 })),
     orError(call(getReceiversHealth, {})),
-    isBehindConsoleService ? orError(read<Facts['rules']>('rules?limit=500')) : undefined,
+    isBehindConsoleService ? orError(call(getRules, { limit: 500 })) : undefined,
     orError(call(getEpisodes, { from, state: 'ended', sort: 'longest', fold: 1 })),
     orError(readMessages(from)),
   ]);

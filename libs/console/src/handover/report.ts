@@ -10,7 +10,7 @@ import type {
   ReceiversHealth,
   SilencePage,
 } from '@tocsin/api';
-import type { RuleList, RuleRow } from '@tocsin/console-service';
+import type { RuleList, RuleRow } from '@tocsin/api';
 import {
   isHeartbeat,
   nameOf,

@@ -1,6 +1,6 @@
-import type { RuleList } from '@tocsin/console-service';
+import { getRules } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { firstData } from '../shared/server.ts';
 
 export const hasSchedulers: boolean =
@@ -9,7 +9,7 @@ export const hasSchedulers: boolean =
 /** Shows the number of failing rules. */
 export function RulesBadge(): ReactElement | false {
   const options = { enabled: hasSchedulers, refetchInterval: 15_000, meta: { isCostly: true } };
-  const { data, error } = useAnswer<RuleList>('rules?only=failing&limit=0', options);
+  const { data, error } = useEndpoint(getRules, { only: 'failing', limit: 0 }, options);
   if (error !== null)
     return (
       <span className="badge" title={error.message}>

@@ -1,10 +1,10 @@
 import { useQuery } from '@tanstack/react-query';
-import type { RuleChart, RulePatch } from '@tocsin/console-service';
+import { getRuleChart, previewRuleChart, type RuleChart, type RulePatch } from '@tocsin/api';
 import { lazy, Suspense, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
-import { read, write } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
-import { OWN_PACE, schedulerPath } from './parts.tsx';
+import { OWN_PACE } from './parts.tsx';
 
 const Plot = lazy(async () => ({ default: (await import('./plot.tsx')).Plot }));
 
@@ -23,10 +23,11 @@ export function ChartOfRule({
 }): ReactElement {
   const [parameters, change] = useParameters();
   const minutes = parameters.get('minutes') ?? '60';
-  const path = `${schedulerPath(id)}/chart?minutes=${encodeURIComponent(minutes)}`;
+  const given = { uid: id, minutes: Number(minutes) };
   const { data, error } = useQuery({
-    queryKey: [path, preview],
-    queryFn: () => (preview === undefined ? read<RuleChart>(path) : write<RuleChart>('POST', path, preview)),
+    queryKey: [getRuleChart.id, given, preview],
+    queryFn: () =>
+      preview === undefined ? call(getRuleChart, given) : call(previewRuleChart, { ...given, body: preview }),
     refetchInterval: ({ state }) =>
       preview === undefined && (state.data?.recorded === undefined ? EVERY_MS : RECORDED_EVERY_MS),
     // A preview is recorded in the audit trail, so it only runs on request.

@@ -1,18 +1,17 @@
 /** Edits a rule. Only the fields that were touched are sent, together with the version that they are based on. */
 import { useMutation } from '@tanstack/react-query';
-import type { RuleDefinition, RulePage, RulePatch } from '@tocsin/console-service';
+import { patchRule, type RuleDefinition, type RulePage, type RulePatch } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { client } from '../shared/queries.ts';
-import { write } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { ChartOfRule } from './chart.tsx';
 import { ExpressionField } from './expression-field.tsx';
-import { schedulerPath } from './parts.tsx';
 import type { Labels } from './rule-words.ts';
 
 /** The scheduler says where in the request an error is, which means nothing in a form. */
-const PLACE_IN_REQUEST = /line 1, column 1: (?:steps\.)?/g;
+const PLACE_IN_REQUEST = /line 1, column 1: |^steps\./g;
 
 export function Editor({ page: { definition: latest, rule } }: { readonly page: RulePage }): ReactElement {
   const [definition] = useState(latest);
@@ -24,10 +23,7 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
     setPatch((before) => ({ ...before, ...more, steps: { ...before.steps, ...more.steps } }));
   const save = useMutation({
     mutationFn: (sent: RulePatch) =>
-      write<{ readonly uid: string }>('PATCH', schedulerPath(rule.id), {
-        version: definition.version,
-        ...sent,
-      }),
+      call(patchRule, { uid: rule.id, body: { version: definition.version, ...sent } }),
     onSuccess({ uid }) {
       toast(`${rule.name} is saved.`);
       close(uid);

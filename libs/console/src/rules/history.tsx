@@ -1,4 +1,4 @@
-import type { InstanceEvaluation } from '@tocsin/console-service';
+import type { InstanceEvaluation } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Blank, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';

@@ -1,5 +1,5 @@
 /** Shows the schedulers side by side, so that one that disagrees stands out. */
-import type { InstanceEvaluation, RulePage } from '@tocsin/console-service';
+import type { InstanceEvaluation, RulePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Blank, useParameters } from '../shared/page.tsx';
 import { formatCount, formatTime } from '../shared/words.ts';

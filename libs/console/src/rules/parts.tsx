@@ -1,5 +1,5 @@
 /** The parts that the list and the page of a rule share. */
-import type { RuleRow, RuleState } from '@tocsin/console-service';
+import type { RuleRow, RuleState } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { formatAge, listed } from '../shared/words.ts';
@@ -9,9 +9,6 @@ import { STATE_SIGNS, stateWord, type Labels } from './rule-words.ts';
 export const OWN_PACE = { meta: { isCostly: true } } as const;
 /** An evaluation is overdue after this many intervals. */
 const OVERDUE_INTERVALS = 3;
-
-/** The path of a rule in the API of the schedulers. */
-export const schedulerPath = (id: string): string => `/api/v1/tocsin/rules/${id}`;
 
 /** Without a login, a flag of the schedulers decides. If they refuse, their answer names it. */
 export function useMayEdit(labels: Labels): boolean {

@@ -1,5 +1,5 @@
 /** Draws a chart with uPlot. A canvas knows no CSS, so it is drawn again when its size or the colour scheme changes. */
-import type { RuleChart } from '@tocsin/console-service';
+import type { RuleChart } from '@tocsin/api';
 import { useEffect, useRef, useState, type ReactElement } from 'react';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';

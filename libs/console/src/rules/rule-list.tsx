@@ -1,14 +1,21 @@
 import { keepPreviousData } from '@tanstack/react-query';
-import type { RuleList, RuleMessages, RuleRow, RuleState } from '@tocsin/console-service';
+import {
+  getRuleMessages,
+  getRules,
+  RULE_STATES,
+  type RuleList,
+  type RuleMessages,
+  type RuleRow,
+} from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Link } from 'wouter';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
-import { useAnswer } from '../shared/queries.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { counted, formatCount, listed } from '../shared/words.ts';
 import { LastEvaluation, MissingSchedulers, OWN_PACE, State } from './parts.tsx';
-import { failureOf, formatMs, STATE_SIGNS, stateWord } from './rule-words.ts';
+import { failureOf, formatMs, stateWord } from './rule-words.ts';
 
 /** The server returns this many by default. */
 const PAGE_RULES = 50;
@@ -16,11 +23,12 @@ const MESSAGES_EVERY_MS = 300_000;
 
 export function AllRules(): ReactElement {
   const [parameters] = useParameters();
-  const query = new URLSearchParams(
-    [...parameters].filter(([name]) => ['state', 'search', 'offset'].includes(name)),
-  ).toString();
-  const path = query === '' ? 'rules' : `rules?${query}`;
-  const { data, error, isPlaceholderData } = useAnswer<RuleList>(path, {
+  const given = {
+    state: RULE_STATES.find((state) => state === parameters.get('state')),
+    search: parameters.get('search') ?? undefined,
+    offset: Number(parameters.get('offset')) || undefined,
+  };
+  const { data, error, isPlaceholderData } = useEndpoint(getRules, given, {
     placeholderData: keepPreviousData,
     ...OWN_PACE,
   });
@@ -63,7 +71,7 @@ export function AllRules(): ReactElement {
           {data.rules.length === 0 ? (
             <Blank title="No rule matches" />
           ) : (
-            <Table list={data} key={`${path} ${isPlaceholderData}`} />
+            <Table list={data} key={JSON.stringify([given, isPlaceholderData])} />
           )}
         </div>
       )}
@@ -75,9 +83,7 @@ function Filters({ list: { counts, rules, total } }: { readonly list: RuleList }
   const [parameters, change] = useParameters();
   const chosen = parameters.get('state');
   const offset = Number(parameters.get('offset'));
-  const states = (Object.keys(STATE_SIGNS) as RuleState[]).filter(
-    (state) => state in counts || state === chosen,
-  );
+  const states = RULE_STATES.filter((state) => state in counts || state === chosen);
   const turn = (by: number): void => change({ offset: offset + by > 0 ? String(offset + by) : '' });
   return (
     <div className="toolbar">
@@ -128,12 +134,16 @@ function Filters({ list: { counts, rules, total } }: { readonly list: RuleList }
 /** Rows keep their place while the pointer or the focus is on them. */
 function Table({ list }: { readonly list: RuleList }): ReactElement {
   const [held, hold] = useState<readonly RuleRow[]>();
-  const { data: messages } = useAnswer<RuleMessages>('rule-messages', {
-    refetchInterval: MESSAGES_EVERY_MS,
-    staleTime: MESSAGES_EVERY_MS,
-    refetchOnWindowFocus: false,
-    ...OWN_PACE,
-  });
+  const { data: messages } = useEndpoint(
+    getRuleMessages,
+    {},
+    {
+      refetchInterval: MESSAGES_EVERY_MS,
+      staleTime: MESSAGES_EVERY_MS,
+      refetchOnWindowFocus: false,
+      ...OWN_PACE,
+    },
+  );
   const rows = held?.map((row) => list.rules.find(({ id }) => id === row.id) ?? row) ?? list.rules;
   const isOutdated =
     rows.length !== list.rules.length || rows.some((row, index) => row !== list.rules[index]);

@@ -1,13 +1,13 @@
 import { keepPreviousData } from '@tanstack/react-query';
-import type { RuleDefinition, RulePage } from '@tocsin/console-service';
+import { getRule, patchRule, type RuleDefinition, type RulePage } from '@tocsin/api';
 import { lazy, Suspense, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { copyText } from '../shared/clipboard.ts';
 import { useKeys } from '../shared/keys.ts';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
-import { useAction, useAnswer } from '../shared/queries.ts';
-import { RequestError, write } from '../shared/server.ts';
+import { useAction, useEndpoint } from '../shared/queries.ts';
+import { call, RequestError } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { matchersOfLabels } from '../shared/view.ts';
@@ -16,7 +16,7 @@ import { openSilence, useSilenceTarget } from '../silences/open.ts';
 import { ChartOfRule } from './chart.tsx';
 import { History } from './history.tsx';
 import { Instances } from './instances.tsx';
-import { MissingSchedulers, OWN_PACE, schedulerPath, State, useMayEdit } from './parts.tsx';
+import { MissingSchedulers, OWN_PACE, State, useMayEdit } from './parts.tsx';
 import { failureOf } from './rule-words.ts';
 import { Versions } from './versions.tsx';
 
@@ -26,8 +26,11 @@ export function OneRule({ id }: { readonly id: string }): ReactElement {
   const [parameters] = useParameters();
   const [, navigate] = useLocation();
   const instance = parameters.get('instance');
-  const path = `rules/${id}${instance === null ? '' : `?instance=${encodeURIComponent(instance)}`}`;
-  const { data: page, error } = useAnswer<RulePage>(path, { placeholderData: keepPreviousData, ...OWN_PACE });
+  const given = { uid: id, instance: instance ?? undefined };
+  const { data: page, error } = useEndpoint(getRule, given, {
+    placeholderData: keepPreviousData,
+    ...OWN_PACE,
+  });
   const isEditing = parameters.has('edit');
   useKeys(isEditing ? {} : { Escape: () => navigate('/rules') });
   if (page === undefined) return <NoRule error={error} />;
@@ -108,7 +111,7 @@ function RuleActions({ page: { definition, rule } }: { readonly page: RulePage }
   const silenced = [matchersOfLabels(labels)];
   useSilenceTarget(() => silenced);
   const pause = useAction('Cannot change the rule', async (isPaused: boolean): Promise<void> => {
-    await write('PATCH', schedulerPath(rule.id), { isPaused });
+    await call(patchRule, { uid: rule.id, body: { isPaused } });
     toast(`${rule.name} ${isPaused ? 'is paused' : 'is evaluated again'}.`, {
       label: 'Undo',
       run: () => pause.mutate(!isPaused),

@@ -1,5 +1,5 @@
 /** Puts the facts about rules into words. */
-import type { InstanceEvaluation, RuleRow, RuleState, RuleVersion } from '@tocsin/console-service';
+import type { InstanceEvaluation, RuleRow, RuleState, RuleVersion } from '@tocsin/api';
 import { listed } from '../shared/words.ts';
 
 export type Labels = Readonly<Record<string, string>>;

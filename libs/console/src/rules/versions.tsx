@@ -1,13 +1,13 @@
-import type { RuleVersion } from '@tocsin/console-service';
+import { getRuleVersions, restoreRule } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
-import { useAction, useAnswer } from '../shared/queries.ts';
-import { write } from '../shared/server.ts';
+import { useAction, useEndpoint } from '../shared/queries.ts';
+import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { toast } from '../shared/toast.tsx';
-import { OWN_PACE, schedulerPath, useMayEdit } from './parts.tsx';
+import { OWN_PACE, useMayEdit } from './parts.tsx';
 import { changesOf, type Labels } from './rule-words.ts';
 
 const FIRST_VERSIONS = 8;
@@ -24,15 +24,16 @@ export function Versions({
   const [shown, setShown] = useState(FIRST_VERSIONS);
   const [, navigate] = useLocation();
   const mayRestore = useMayEdit(labels);
-  const { data, error } = useAnswer<readonly RuleVersion[]>(`${schedulerPath(id)}/versions`, {
-    refetchInterval: 30_000,
-    ...OWN_PACE,
-  });
+  const { data, error } = useEndpoint(
+    getRuleVersions,
+    { uid: id },
+    {
+      refetchInterval: 30_000,
+      ...OWN_PACE,
+    },
+  );
   const restore = useAction('Cannot restore the version', async (version: number) => {
-    const { uid } = await write<{ readonly uid: string }>(
-      'POST',
-      `${schedulerPath(id)}/restore?version=${version}`,
-    );
+    const { uid } = await call(restoreRule, { uid: id, version });
     toast(`Version ${version} is restored.`);
     navigate(`/rules/${uid}`, { replace: true });
   });

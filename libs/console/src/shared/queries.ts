@@ -49,7 +49,7 @@ export function useEndpoint<E extends Endpoint>(
   return useQuery({ queryKey, queryFn: () => call(endpoint, given), staleTime: 1_000, ...options });
 }
 
-/** Works like `useEndpoint`, for the routes of the console service and the schedulers. It does not check answers. */
+/** Works like `useEndpoint`, for the APIs of Alertmanager and Grafana. It does not check answers. */
 export const useAnswer = <T>(
   path: string,
   options: Omit<UseQueryOptions<T>, 'queryKey' | 'queryFn'> = {},

@@ -2,11 +2,13 @@
 import {
   answerIfValid,
   callEndpoint,
+  getBackends,
   getCluster,
   getMe,
   getProblems,
   getReceiversHealth,
   type Arguments,
+  type BackendList,
   type Endpoint,
   type Me,
   type Output,
@@ -14,7 +16,6 @@ import {
   type ReceiversHealth,
   type ShownCluster,
 } from '@tocsin/api';
-import type { BackendList } from '@tocsin/console-service';
 import { errorTextOf } from '@tocsin/kernel';
 
 /** Address of the first page, relative to the current one. Proxies may add a prefix that the server does not know. */
@@ -40,6 +41,7 @@ function readFirstData(): FirstData {
   const given = JSON.parse(document.getElementById('data')?.textContent || '{}') as FirstData;
   return {
     ...given,
+    ...('backends' in given && { backends: answerIfValid(getBackends, given.backends) ?? null }),
     me: answerIfValid(getMe, given.me),
     problems: answerIfValid(getProblems, given.problems),
     receivers: answerIfValid(getReceiversHealth, given.receivers),

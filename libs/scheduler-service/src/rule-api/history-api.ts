@@ -1,12 +1,7 @@
 /** State history and the last evaluations: docs/reference/state-history.md. */
-import { TextAnswer } from './route.ts';
+import { getEvaluations } from '@tocsin/api';
+import { handle, TextAnswer } from './route.ts';
 import type { ApiRoute } from './route.ts';
-
-const selection = {
-  ruleUID: 'Only this rule.',
-  labels_NAME:
-    'Only instances with this value of the label NAME. If there are several such parameters, all must match.',
-};
 
 export const historyRoutes: readonly ApiRoute[] = [
   {
@@ -17,7 +12,9 @@ export const historyRoutes: readonly ApiRoute[] = [
     id: 'getRuleHistory',
     summary: "Changes of alert states, the newest first, as Grafana's data frame",
     query: {
-      ...selection,
+      ruleUID: 'Only this rule.',
+      labels_NAME:
+        'Only instances with this value of the label NAME. If there are several such parameters, all must match.',
       from: 'Seconds since the epoch. Default: 6 hours before `to`.',
       to: 'Seconds since the epoch. Default: now.',
       previous: 'Previous state. `Alerting` also matches `Alerting (NoData)`.',
@@ -30,16 +27,9 @@ export const historyRoutes: readonly ApiRoute[] = [
     answer: async ({ parameters }, { history, isVisible }) =>
       new TextAnswer('application/json', await history.recorded(parameters, isVisible)),
   },
-  {
-    method: 'GET',
-    path: '/api/v1/tocsin/evaluations',
-    right: 'view',
-    scope: 'checked',
-    id: 'getEvaluations',
-    summary: 'The last evaluations of each alert instance, with values, state and error',
-    query: selection,
-    status: 200,
-    answer: ({ parameters }, { history, isVisible }) =>
+  handle(
+    getEvaluations,
+    (_, { history, isVisible }, { parameters }) =>
       new TextAnswer('application/json', history.evaluations(parameters, isVisible)),
-  },
+  ),
 ];

@@ -1,17 +1,24 @@
 /** Generates the OpenAPI document of the rule APIs from their routes. */
-import { describeAccess, ERROR_MEDIA_TYPE, errorSchema, isOwnApi, SECURITY_SCHEMES } from '@tocsin/kernel';
+import { documentOf, getOwnership, getSchedulerEvents, getSchedulerStatus } from '@tocsin/api';
+import { describeAccess } from '@tocsin/kernel';
 import { errorStatuses } from './route.ts';
 import type { ApiRoute } from './route.ts';
 
 export function openApiDocument(routes: readonly ApiRoute[]): object {
-  const paths: Record<string, Record<string, object>> = {};
-  for (const route of routes)
+  const own = documentOf([
+    ...routes.flatMap(({ endpoint }) => endpoint ?? []),
+    getSchedulerStatus,
+    getOwnership,
+    getSchedulerEvents,
+  ]);
+  const { components, paths } = own;
+  for (const route of routes.filter(({ endpoint }) => endpoint === undefined))
     (paths[route.path] ??= {})[route.method.toLowerCase()] = {
       ...operationOf(route),
       ...describeAccess(route),
     };
   return {
-    openapi: '3.1.0',
+    ...own,
     info: {
       title: 'Tocsin scheduler API',
       version: '1',
@@ -19,11 +26,10 @@ export function openApiDocument(routes: readonly ApiRoute[]): object {
         "Rules: Grafana's provisioning and ruler APIs, the ruler API of Mimir, the import of Prometheus' rules, and below /api/v1/tocsin what only Tocsin has.",
     },
     servers: [{ url: '../..' }],
-    paths,
     components: {
-      securitySchemes: SECURITY_SCHEMES,
+      ...components,
       schemas: {
-        Error: errorSchema(),
+        ...components.schemas,
         Refusal: {
           type: 'object',
           description: 'The message names the field, what was found and what was expected.',
@@ -47,9 +53,7 @@ function operationOf({ body, headers = {}, id, path, query = {}, status, summary
   });
   const refusal = {
     description: 'The request was rejected; see the message.',
-    content: isOwnApi(path)
-      ? { [ERROR_MEDIA_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } }
-      : { 'application/json': { schema: { $ref: '#/components/schemas/Refusal' } } },
+    content: { 'application/json': { schema: { $ref: '#/components/schemas/Refusal' } } },
   };
   return {
     operationId: id,

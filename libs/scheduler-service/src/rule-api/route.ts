@@ -4,6 +4,7 @@
  * Common parts of the APIs for rules: routes with their OpenAPI descriptions, parsed requests, and answers.
  * Errors contain the fields of both Prometheus and Grafana, except those of our own endpoints.
  */
+import { readInput, type Endpoint, type Input, type Output } from '@tocsin/api';
 import { AppError, BODY_BYTES, inErrorForm, isOwnApi, messageOf } from '@tocsin/kernel';
 import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
@@ -50,8 +51,23 @@ export interface ApiRoute extends Route {
   readonly body?: string;
   /** Whether it reads from a data source. That needs the same login as a change, but is not recorded. */
   readonly isQuery?: boolean;
+  /** Our own routes are declared in `libs/api`, which describes their parameters and body. */
+  readonly endpoint?: Endpoint;
   readonly status: 200 | 201 | 202 | 204;
   readonly answer: (call: ApiCall, deps: RuleApiDeps) => Promise<Answer> | Answer;
+}
+
+/** Connects an endpoint with its handler, which refuses a request by throwing AppError. */
+export function handle<E extends Endpoint & { readonly output: object }>(
+  endpoint: E,
+  handler: (input: Input<E>, deps: RuleApiDeps, call: ApiCall) => Output<E> | Promise<Output<E>> | TextAnswer,
+): ApiRoute {
+  const { body, ...route } = endpoint as Endpoint;
+  const answer: ApiRoute['answer'] = (call, deps) => {
+    const sent = { query: call.parameters, inPath: call.inPath, body: body && call.json() };
+    return handler(readInput(endpoint, sent), deps, call) as Answer;
+  };
+  return { ...route, endpoint, status: 200, answer };
 }
 
 /** Routes that change rules do it through `edited`, which checks the scope and describes the change. */
@@ -92,18 +108,18 @@ export class TextAnswer {
 
 export class ApiCall {
   readonly request: HttpRequest;
-  readonly #names: Readonly<Record<string, string>>;
+  readonly inPath: Readonly<Record<string, string>>;
   readonly #readDocument: ReadDocument;
 
   constructor(request: HttpRequest, names: Readonly<Record<string, string>>, readDocument: ReadDocument) {
     this.request = request;
-    this.#names = names;
+    this.inPath = names;
     this.#readDocument = readDocument;
   }
 
   /** A part of the path, or '' if the route has none with this name. */
   part(name: string): string {
-    return this.#names[name] ?? '';
+    return this.inPath[name] ?? '';
   }
 
   /** '' if missing. */
@@ -127,10 +143,20 @@ export class ApiCall {
 
   /** Parses the body as JSON or YAML. Throws AppError `invalid`. */
   body(): DocNode {
+    return this.header('content-type').includes('json')
+      ? this.#parsed(documentOf)
+      : this.#readDocument(bodyText(this.request));
+  }
+
+  /** Parses the body as JSON, whatever its media type is. Throws AppError `invalid`. */
+  json(): unknown {
+    return this.#parsed((value) => value);
+  }
+
+  #parsed<T>(convert: (value: unknown) => T): T {
     const text = bodyText(this.request);
-    if (!this.header('content-type').includes('json')) return this.#readDocument(text);
     try {
-      return documentOf(JSON.parse(text));
+      return convert(JSON.parse(text));
     } catch (cause) {
       throw AppError.invalid(`body: ${messageOf(cause)}`, { field: 'body', expected: 'JSON' });
     }

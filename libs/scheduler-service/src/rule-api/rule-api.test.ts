@@ -433,8 +433,13 @@ describe('the OpenAPI document', () => {
     const ids = Object.values(paths).flatMap((methods) =>
       Object.values(methods).map((each) => each.operationId),
     );
-    expect(ids).toHaveLength(ruleRoutes.length);
-    expect(new Set(ids).size).toBe(ruleRoutes.length);
+    expect(ids).toEqual(expect.arrayContaining([...ruleRoutes.map(({ id }) => id), 'getSchedulerStatus']));
+    expect(new Set(ids).size).toBe(ids.length);
+    expect(paths['/api/v1/tocsin/rules/{uid}']?.['patch']).toMatchObject({
+      requestBody: {
+        content: { 'application/json': { schema: { properties: { labels: { type: 'object' } } } } },
+      },
+    });
     expect(JSON.stringify(paths[`${RULES}/{uid}`])).toContain('"in":"path"');
     expect((await replica.ask('PATCH', RULES)).status).toBe(405);
     expect((await replica.ask('GET', '/api/v1/nope')).status).toBe(0);

@@ -2,6 +2,7 @@
  * Evaluates rules on request: tests unsaved rules without sending their alerts, and evaluates existing groups
  * in addition to their schedule.
  */
+import { evaluateGroup, type Input, type Output } from '@tocsin/api';
 import { decodeGrafanaRule, fieldAt, folderUidOf, ruleFileJson } from '@tocsin/evaluation';
 import type { GrafanaGroup } from '@tocsin/evaluation';
 import { AppError, BODY_BYTES } from '@tocsin/kernel';
@@ -18,7 +19,7 @@ import type { LoadedGroup } from '../rules/rule-set.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
 import { decodingOf, folderOf } from './grafana-rules-body.ts';
 import { defaultSource, readRuleGroup } from './prometheus-api.ts';
-import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
+import { handle, type Answer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 /** The labels and annotations of all alerts in the answer, which is built at once. */
 const ANSWER_LENGTH_MAX = 16_000_000;
@@ -50,17 +51,7 @@ export const trialRoutes: readonly ApiRoute[] = [
     status: 200,
     answer: (call, deps) => trial(call, prometheusTrial(call.body(), deps), deps),
   },
-  {
-    method: 'POST',
-    path: '/api/v1/tocsin/evaluate',
-    right: 'edit',
-    action: 'rule.evaluate',
-    id: 'evaluateGroup',
-    summary: 'Evaluates a group in addition to its schedule, and returns the state of its rules',
-    query: { file: 'File or folder of the group. Required.', group: 'Name of the group. Required.' },
-    status: 200,
-    answer: evaluateNow,
-  },
+  handle(evaluateGroup, evaluateNow),
 ];
 
 async function trial(call: ApiCall, loaded: LoadedGroup, deps: RuleApiDeps): Promise<Answer> {
@@ -126,8 +117,10 @@ function alertJson({ wire }: OutgoingAlert): object {
   };
 }
 
-async function evaluateNow(call: ApiCall, deps: RuleApiDeps): Promise<Answer> {
-  const [file, name] = [call.query('file'), call.query('group')];
+async function evaluateNow(
+  { file, group: name }: Input<typeof evaluateGroup>,
+  deps: RuleApiDeps,
+): Promise<Output<typeof evaluateGroup>> {
   const group = deps.groups.find((each) => each.file === file && each.name === name);
   if (group === undefined)
     throw new AppError('not-found', `there is no group ${JSON.stringify(name)} in ${JSON.stringify(file)}`);

@@ -2,6 +2,7 @@
  * APIs that only Tocsin has: who changed which field of a rule, restoring versions, and the state of rule
  * files.
  */
+import { getRuleFiles, getRuleVersions, restoreRule, type Output, type RuleVersion } from '@tocsin/api';
 import { encodeGrafanaRule } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
@@ -13,79 +14,43 @@ import { findRule } from '../single-rules/find-rule.ts';
 import { versionsOfRule, withRuleAt } from '../single-rules/group-rules.ts';
 import { saveChanged } from '../single-rules/rule-patch.ts';
 import { checkNotProvisioned, ruleJson, shownRule } from './catalogue.ts';
-import { changing, type ApiRoute, type RuleApiDeps } from './route.ts';
+import { handle, type ApiRoute, type RuleApiDeps } from './route.ts';
 import { VERSIONS_MAX } from './ruler-api.ts';
 
-const ROOT = '/api/v1/tocsin';
-
 export const versionRoutes: readonly ApiRoute[] = [
-  {
-    method: 'GET',
-    path: `${ROOT}/rule-files`,
-    right: 'view',
-    scope: 'unrelated',
-    id: 'getRuleFiles',
-    summary: 'Rule files with their errors. If a file is invalid, its last valid version is evaluated',
-    status: 200,
-    answer: (_, { ruleSet }) => {
-      const { files, hash, problems } = ruleSet();
-      return {
-        hash,
-        problems,
-        files: [...files.values()].map((file) => ({
-          file: file.file,
-          isBroken: file.problems.length > 0,
-          groups: file.groups.length,
-          rules: file.groups.reduce((sum, { group }) => sum + group.rules.length, 0),
-          problems: file.problems,
-          warnings: file.warnings,
-        })),
-      };
-    },
-  },
-  {
-    method: 'GET',
-    path: `${ROOT}/rules/{uid}/versions`,
-    right: 'view',
-    scope: 'unrelated',
-    id: 'getRuleVersions',
-    summary: 'Who changed what in a rule, the newest first',
-    status: 200,
-    answer: async (call, deps) => {
-      const versions = await versionsOf(call.part('uid'), deps);
-      return versions.map(({ at, by, fields, isDeleted, version }, index): RuleVersion => ({
-        version,
-        at: formatMillis(instantOf(at)),
-        by,
-        isDeleted,
-        changes: isDeleted ? [] : changesBetween(versions[index + 1]?.fields ?? {}, fields),
-      }));
-    },
-  },
-  {
-    method: 'POST',
-    path: `${ROOT}/rules/{uid}/restore`,
-    ...changing('rule.restore'),
-    id: 'restoreRule',
-    summary: 'Restores an earlier version of a rule, or a deleted rule',
-    query: { version: 'Default: the latest one.' },
-    status: 200,
-    answer: async (call, deps) => {
-      const uid = call.part('uid');
-      const versions = await versionsOf(uid, deps);
-      const wanted = call.query('version');
-      const found = wanted === '' ? versions[0] : versions.find(({ version }) => String(version) === wanted);
-      if (found === undefined)
-        throw new AppError('not-found', `rule ${uid} has no version ${JSON.stringify(wanted)}`);
-      return found.restore(call.user);
-    },
-  },
+  handle(getRuleFiles, (_, { ruleSet }) => {
+    const { files, hash, problems } = ruleSet();
+    return {
+      hash,
+      problems,
+      files: [...files.values()].map((file) => ({
+        file: file.file,
+        isBroken: file.problems.length > 0,
+        groups: file.groups.length,
+        rules: file.groups.reduce((sum, { group }) => sum + group.rules.length, 0),
+        problems: file.problems,
+        warnings: file.warnings,
+      })),
+    };
+  }),
+  handle(getRuleVersions, async ({ uid }, deps) => {
+    const versions = await versionsOf(uid, deps);
+    return versions.map(({ at, by, fields, isDeleted, version }, index) => ({
+      version,
+      at: formatMillis(instantOf(at)),
+      by,
+      isDeleted,
+      changes: isDeleted ? [] : changesBetween(versions[index + 1]?.fields ?? {}, fields),
+    }));
+  }),
+  handle(restoreRule, async ({ uid, version: wanted }, deps, { user }) => {
+    const found = (await versionsOf(uid, deps)).find(({ version }) => version === (wanted ?? version));
+    if (found === undefined) throw new AppError('not-found', `rule ${uid} has no version ${wanted}`);
+    return found.restore(user);
+  }),
 ];
 
-export interface RuleVersion extends Pick<Version, 'version' | 'by' | 'isDeleted'> {
-  readonly at: string;
-  readonly changes: readonly FieldChange[];
-}
+type Restored = Promise<Output<typeof restoreRule>>;
 
 interface Version {
   readonly version: number;
@@ -93,8 +58,7 @@ interface Version {
   readonly by: string;
   readonly isDeleted: boolean;
   readonly fields: Readonly<Record<string, JsonValue>>;
-  /** Resolves with the answer, which contains the `uid` that the rule has now. */
-  readonly restore: (by: string) => Promise<object>;
+  readonly restore: (by: string) => Restored;
 }
 
 /** Throws AppError `not-found`. */
@@ -123,7 +87,7 @@ async function versionsOf(uid: string, deps: RuleApiDeps): Promise<readonly Vers
 }
 
 /** Restores the rule at its previous position in its group. */
-async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): Promise<object> {
+async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): Restored {
   const { folder, group: name, intervalMs, position, provenance, rule } = definition;
   const { folderUid, uid } = rule;
   checkNotProvisioned(deps, { folderUid, name }, [uid]);
@@ -133,18 +97,10 @@ async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): P
     const rules = group.rules.filter((each) => each.uid !== uid).toSpliced(position, 0, rule);
     return replaceGroup(book, { ...group, rules }, { channel, provenance, groupRulesMax: 0 });
   });
-  return ruleJson(shownRule(deps, uid), 'provisioning', deps.settings.orgId);
+  return { ...ruleJson(shownRule(deps, uid), 'provisioning', deps.settings.orgId), uid };
 }
 
-interface FieldChange {
-  readonly field: string;
-  /** Missing if the field did not exist before. */
-  readonly before?: JsonValue;
-  /** Missing if the field was removed. */
-  readonly after?: JsonValue;
-}
-
-function changesBetween(old: Version['fields'], fresh: Version['fields']): readonly FieldChange[] {
+function changesBetween(old: Version['fields'], fresh: Version['fields']): RuleVersion['changes'] {
   return [...new Set([...Object.keys(old), ...Object.keys(fresh)])]
     .filter((field) => JSON.stringify(old[field]) !== JSON.stringify(fresh[field]))
     .map((field) => ({

@@ -1,10 +1,9 @@
+import type { RuleChart, RuleSummaries } from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { World, type Running } from '../testing/world.ts';
-import type { RuleChart } from './rule-chart.ts';
-import type { RuleSummaries } from './rule-views.ts';
 
 const RULES = '/api/v1/tocsin/rules';
 const PAGE_URL = 'http://shop:8080/metrics';

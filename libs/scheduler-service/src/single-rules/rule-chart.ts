@@ -1,4 +1,5 @@
 /** Queries the past of the series that a rule compares with its threshold. */
+import type { RuleChart } from '@tocsin/api';
 import {
   EXPRESSION_SOURCE,
   splitThreshold,
@@ -22,29 +23,6 @@ const SERIES_MAX = 20;
 const RANGE_MIN_MS = 60_000;
 /** The console waits 8 seconds for an answer. */
 const OPTIONS = { timeoutMs: 7_000, traceparent: '' };
-
-export interface RuleChart {
-  /** It is false if the data source only knows the present. */
-  readonly hasHistory: boolean;
-  /** All times are seconds since the Unix epoch. */
-  readonly from: number;
-  readonly to: number;
-  readonly times: readonly number[];
-  /** Each series has one value for each time. Of more than 20, these are the ten highest and the ten lowest. */
-  readonly series: readonly {
-    readonly labels: Readonly<Record<string, string>>;
-    readonly values: readonly (number | null)[];
-  }[];
-  readonly seriesCount: number;
-  readonly thresholds: readonly number[];
-  /** It is set if the series come from the memory of this scheduler, and not from the data source. */
-  readonly recorded?: {
-    /** The time of the oldest sample, or null if the expression has not been evaluated. */
-    readonly since: number | null;
-    /** Whether a limit has left series out. */
-    readonly isIncomplete: boolean;
-  };
-}
 
 type Line = Pick<Series, 'labels' | 'points'>;
 
@@ -84,7 +62,7 @@ export async function ruleChart(
     from: span.from / 1000,
     to: span.to / 1000,
     seriesCount: visible.length,
-    thresholds,
+    thresholds: thresholds.filter(Number.isFinite),
     ...(recorded && { recorded }),
     ...tableOf(extremesOf(visible), span, recorded !== undefined),
   };

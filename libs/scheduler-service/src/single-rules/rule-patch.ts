@@ -1,7 +1,8 @@
 /** Changes some fields of one stored rule and keeps all others, including those that the console does not show. */
+import type { RulePatch } from '@tocsin/api';
 import { decodeGrafanaRule, encodeGrafanaRule, type GrafanaQuery } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
-import { documentOf, Field, DocumentErrors, type DocNode } from '@tocsin/settings';
+import { AppError, unexpected } from '@tocsin/kernel';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import { keyOf, textOf, type RulesDefinition, type EditedRule } from '../edited-rules/definition.ts';
 import { PROMETHEUS_CONDITION } from '../history/prometheus-transitions.ts';
 import { defaultSource, readRuleGroup } from '../rule-api/prometheus-api.ts';
@@ -11,63 +12,32 @@ import { idOf, type FoundRule, type LoadedRule } from './find-rule.ts';
 import { ruleAt, withRuleAt } from './group-rules.ts';
 import { conditionOf, sourceOf, stepsOf, textFieldOf } from './rule-steps.ts';
 
-type Texts = Readonly<Record<string, string>>;
-
-/** Fields that are missing stay as they are. */
-export interface RulePatch {
-  /** The change is refused if the rule no longer has this version. */
-  readonly version?: number;
-  readonly isPaused?: boolean;
-  /** The new text, or the new thresholds, by refId. */
-  readonly steps?: Readonly<Record<string, string | readonly number[]>>;
-  readonly for?: string;
-  readonly labels?: Texts;
-  readonly annotations?: Texts;
-}
-
-/** Throws AppError `invalid`, which lists all errors. */
-export function readPatch(body: DocNode, found: FoundRule): RulePatch {
-  const errors = new DocumentErrors();
-  const fields =
-    Field.root(body, errors).object(['version', 'isPaused', 'steps', 'for', 'labels', 'annotations']) ?? {};
-  const mapOf = (
-    field: Field | undefined,
-    read: (value: Field, name: string) => unknown,
-  ): object | undefined =>
-    field && Object.fromEntries((field.entries() ?? []).map(([name, value]) => [name, read(value, name)]));
-  const patch = {
-    version: fields.version?.integer(),
-    isPaused: fields.isPaused?.boolean(),
-    steps: mapOf(fields.steps, (value, refId) => readStep(value, refId, found)),
-    for: fields.for?.string(),
-    labels: mapOf(fields.labels, (value) => value.string()),
-    annotations: mapOf(fields.annotations, (value) => value.string()),
-  };
-  errors.throwIfAny();
-  return Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined));
-}
-
-function readStep(field: Field, refId: string, found: FoundRule): string | readonly number[] | undefined {
+/** Throws AppError `invalid`. */
+function checkStep(refId: string, change: Steps[string], found: FoundRule): void {
+  const field = `steps.${refId}`;
   const step = stepsOf(found).find((each) => each.refId === refId);
   if (step === undefined || step.kind === 'other')
-    return field.fail('expected the refId of a query, a calculation or a threshold');
+    throw unexpected('steps', 'the refId of a query, a calculation or a threshold', refId);
   if (step.kind === 'threshold') {
-    const numbers = (field.items() ?? []).map((item) => Number(item.string() || NaN));
-    const isValid = numbers.length === step.thresholds.length && numbers.every(Number.isFinite);
-    return isValid ? numbers : field.fail(`expected a list like ${JSON.stringify(step.thresholds)}`);
+    if (
+      typeof change === 'string' ||
+      change.length !== step.thresholds.length ||
+      !change.every(Number.isFinite)
+    )
+      throw unexpected(field, `a list like ${JSON.stringify(step.thresholds)}`, change);
+    return;
   }
-  const text = field.string() ?? '';
+  if (typeof change !== 'string') throw unexpected(field, 'a string', change);
   const query = 'data' in found.rule ? found.rule.data.find((each) => each.refId === refId) : undefined;
   const error =
-    step.kind === 'promql' ? sourceOf(found.loaded, query)?.query.expressionError(text) : undefined;
-  return error === undefined ? text : field.fail(error);
+    step.kind === 'promql' ? sourceOf(found.loaded, query)?.query.expressionError(change) : undefined;
+  if (error !== undefined)
+    throw AppError.invalid(`${field}: ${error}`, unexpected(field, 'PromQL', change).facts);
 }
 
 /** Returns what would be stored. Throws AppError `conflict` or `invalid`. */
-export function patched(
-  { file = 'a file', position, rule, stored }: FoundRule,
-  patch: RulePatch,
-): RulesDefinition {
+export function patched(found: FoundRule, patch: RulePatch): RulesDefinition {
+  const { file = 'a file', position, rule, stored } = found;
   if (stored === undefined)
     throw new AppError(
       'conflict',
@@ -79,6 +49,7 @@ export function patched(
       'conflict',
       `${stored.by || 'somebody'} has changed the rule: version is ${stored.version}, expected ${version}`,
     );
+  for (const [refId, change] of Object.entries(steps)) checkStep(refId, change, found);
   const { definition } = stored;
   if (definition.kind === 'grafana') return patchedGrafanaRule(definition, steps, fields);
   const expr = steps[PROMETHEUS_CONDITION];

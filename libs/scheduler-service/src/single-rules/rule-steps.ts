@@ -1,19 +1,9 @@
 /** Describes the queries and expressions of a rule in words. A Prometheus rule has one step. */
+import type { RuleStep } from '@tocsin/api';
 import { EXPRESSION_SOURCE, type GrafanaQuery, type QueryModel } from '@tocsin/evaluation';
 import { PROMETHEUS_CONDITION } from '../history/prometheus-transitions.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import type { LoadedRule } from './find-rule.ts';
-
-export interface RuleStep {
-  readonly refId: string;
-  /** The name of the data source. It is empty for an expression. */
-  readonly source: string;
-  /** Steps of the kinds `promql` and `text` have a text that can be edited. */
-  readonly kind: 'promql' | 'text' | 'threshold' | 'other';
-  readonly text: string;
-  /** For the kind `threshold`, these are the one or two numbers that follow the text. */
-  readonly thresholds: readonly number[];
-}
 
 export function stepsOf({ loaded, rule }: LoadedRule): readonly RuleStep[] {
   if ('data' in rule) return rule.data.map((query) => stepOf(query, sourceOf(loaded, query)));
@@ -50,7 +40,7 @@ export const conditionOf = (model: QueryModel): Condition | undefined =>
 
 export function thresholdsOf(model: QueryModel): readonly number[] {
   const { params = [], type = '' } = conditionOf(model)?.evaluator ?? {};
-  return params.slice(0, type.includes('range') ? 2 : 1);
+  return params.slice(0, type.includes('range') ? 2 : 1).filter(Number.isFinite);
 }
 
 const COMPARISONS: Readonly<Record<string, string>> = {

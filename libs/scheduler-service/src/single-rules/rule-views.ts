@@ -1,4 +1,5 @@
 /** What this scheduler knows about its rules. The console service merges the answers of all schedulers. */
+import type { RuleDefinition, RuleDetails, RuleSummaries, RuleSummary } from '@tocsin/api';
 import { encodeProvisioningFile, type Rule } from '@tocsin/evaluation';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, type LabelSet } from '@tocsin/model';
@@ -10,70 +11,11 @@ import type { RuleApiDeps } from '../rule-api/route.ts';
 import type { ShownGroup } from '../rules/group-runner.ts';
 import { isAlerting, type ShownRule } from '../rules/rule-runner.ts';
 import { idOf, type FoundRule } from './find-rule.ts';
-import { stepsOf, type RuleStep } from './rule-steps.ts';
+import { stepsOf } from './rule-steps.ts';
 
 const INSTANCES_MAX = 100;
 
 type Texts = Readonly<Record<string, string>>;
-
-export interface RuleSummary {
-  readonly id: string;
-  readonly name: string;
-  /** The file, folder or namespace of the group. */
-  readonly folder: string;
-  readonly group: string;
-  readonly isRecording: boolean;
-  /** A rule is `waiting` until its first evaluation. */
-  readonly state: 'failing' | 'firing' | 'pending' | 'no-data' | 'paused' | 'normal' | 'waiting';
-  readonly error: string;
-  /** The number of instances that are not normal. */
-  readonly instances: number;
-  readonly intervalMs: number;
-  readonly lastEvaluation: string | null;
-  readonly durationMs: number;
-  /** It is false if this scheduler only repeats what another one has reported. */
-  readonly isEvaluatedHere: boolean;
-}
-
-export interface RuleSummaries {
-  readonly rules: readonly RuleSummary[];
-  /** The errors in rule files. */
-  readonly problems: readonly string[];
-}
-
-export interface RuleDefinition {
-  readonly steps: readonly RuleStep[];
-  readonly for: string;
-  readonly labels: Texts;
-  readonly annotations: Texts;
-  readonly isPaused: boolean;
-  /** A `provisioned` or `imported` rule was written by a tool, which may write it again. */
-  readonly origin: 'file' | 'edited' | 'provisioned' | 'imported';
-  readonly file: string | null;
-  /** It is 0 for a rule from a file. */
-  readonly version: number;
-  /** The rule as it would be written in a file. */
-  readonly yaml: string;
-}
-
-export interface InstanceEvaluation {
-  readonly at: string;
-  /** The state in Grafana's words, like `Alerting` or `Normal (NoData)`. */
-  readonly state: string;
-  readonly values: Readonly<Record<string, number | string>>;
-  readonly error: string;
-}
-
-export interface RuleDetails {
-  readonly summary: RuleSummary;
-  readonly definition: RuleDefinition;
-  /** Up to 100 instances, the firing ones first. The evaluations of each begin with the oldest. */
-  readonly instances: readonly {
-    readonly labels: Texts;
-    readonly evaluations: readonly InstanceEvaluation[];
-  }[];
-  readonly instanceCount: number;
-}
 
 const iso = (at: WallMs): string => formatMillis(instantOf(at));
 const textsOf = (labels: LabelSet): Texts => Object.fromEntries(labels.pairs);

@@ -1,11 +1,25 @@
+import {
+  checkedAnswer,
+  evaluateGroup,
+  getEvaluations,
+  getOwnership,
+  getRuleChart,
+  getRuleDetails,
+  getRuleFiles,
+  getRuleSummaries,
+  getRuleVersions,
+  getSchedulerStatus,
+  type RuleChart,
+  type RuleDetails,
+  type RuleSummaries,
+  type RuleSummary,
+  type RuleVersion,
+} from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { RuleVersion } from '../rule-api/versions-api.ts';
 import { labelsOf, SOURCE_URL, World, type FakeAlertmanager, type Running } from '../testing/world.ts';
-import type { RuleChart } from './rule-chart.ts';
-import type { RuleDetails, RuleSummaries, RuleSummary } from './rule-views.ts';
 
 const MINUTE = 60_000;
 const RULES = '/api/v1/tocsin/rules';
@@ -123,6 +137,41 @@ describe.each([
     });
   });
 
+  it('keeps labels with names that are special in JavaScript', async () => {
+    const labels = { prototype: 'a', constructor: 'b' };
+    const { uid } = await call<{ uid: string }>('PATCH', await pathOf(name), { labels });
+    expect((await call<RuleDetails>('GET', `${RULES}/${uid}`)).definition.labels).toEqual(labels);
+  });
+
+  it('is described by answers that fit their declarations', async () => {
+    const { folder = '', group = '', id = '' } = (await summaryOf(name)) ?? {};
+    const query = [
+      ['file', folder],
+      ['group', group],
+    ] as const;
+    for (const endpoint of [
+      getRuleSummaries,
+      getRuleDetails,
+      getRuleChart,
+      getRuleVersions,
+      getRuleFiles,
+      getEvaluations,
+      getSchedulerStatus,
+      getOwnership,
+      evaluateGroup,
+    ]) {
+      const path = endpoint.path.replace('{uid}', id);
+      const [{ body }] = await Promise.all([
+        scheduler.http({ method: endpoint.method, path, query, headers: {}, body: new Uint8Array() }),
+        world.time.pass(1_000),
+      ]);
+      let text = '';
+      for await (const slice of typeof body === 'string' ? [body] : (body as AsyncIterable<string>))
+        text += slice;
+      expect(() => checkedAnswer(endpoint, JSON.parse(text)), text).not.toThrow();
+    }
+  });
+
   it('refuses an invalid edit, and one that would overwrite that of somebody else', async () => {
     const path = await pathOf(name);
     await expect(call('PATCH', path, { steps: invalidSteps })).rejects.toThrow(/^400 .*steps\./);
@@ -191,6 +240,8 @@ it.each([
     { field: 'minutes', value: '"0"', expected: expect.stringContaining('a whole number') as string },
   ],
   ['PATCH', '', '{"for":[]}', { field: 'for', expected: 'a string' }],
+  ['PATCH', '', '{"labels":{"a":[]}}', { field: 'labels', expected: 'an object of strings' }],
+  ['PATCH', '', '{"steps":{"Z":"up"}}', { field: 'steps', value: '"Z"' }],
   ['PATCH', '', '{', { field: 'body', expected: 'JSON' }],
 ])('refuses %s with problem details that name the field (%#)', async (method, below, body, facts) => {
   const answer = await scheduler.http({

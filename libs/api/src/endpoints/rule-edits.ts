@@ -1,0 +1,103 @@
+/** Changes one rule on a scheduler, and shows its chart and its versions. */
+import { BODY_BYTES } from '@tocsin/kernel';
+import * as v from 'valibot';
+import type { Endpoint, TypeOf } from '../endpoint.ts';
+import { reading, wholeNumber } from '../parameters.ts';
+import { count, described, flag, labels, number, optionalFields, text, textMap, time } from '../schemas.ts';
+
+const RULE = '/api/v1/tocsin/rules/{uid}';
+const ofRule = v.object({ uid: text });
+const changing = {
+  right: 'edit',
+  scope: 'checked',
+  isAuditedFirst: true,
+  bodyBytesMax: BODY_BYTES.document,
+  output: v.object({ uid: described(text, 'The id that the rule has now.') }),
+} as const;
+
+export const patchRule = {
+  ...changing,
+  id: 'patchRule',
+  method: 'PATCH',
+  path: RULE,
+  action: 'rule.save',
+  summary: 'Pauses, resumes or edits a rule that does not come from a file. Missing fields stay as they are',
+  parameters: ofRule,
+  body: v.strictObject(
+    optionalFields({
+      version: described(count, 'The change is refused if the rule no longer has this version.'),
+      isPaused: flag,
+      steps: described(v.record(text, v.union([text, v.array(number)])), 'Text or thresholds, by refId.'),
+      for: text,
+      labels: textMap,
+      annotations: textMap,
+    }),
+  ),
+} satisfies Endpoint;
+export type RulePatch = TypeOf<typeof patchRule.body>;
+
+export const getRuleChart = {
+  ...reading,
+  id: 'getRuleChart',
+  path: `${RULE}/chart`,
+  summary: 'The series that a rule watches, and its thresholds',
+  description: 'Times are seconds since 1970.',
+  parameters: v.object({ uid: text, minutes: wholeNumber(1, 10_080, 60, 'How far the chart looks back.') }),
+  output: v.object({
+    hasHistory: described(flag, 'False if the data source only knows the present.'),
+    from: number,
+    to: number,
+    times: v.array(number),
+    series: described(
+      v.array(v.object({ labels, values: v.array(v.nullable(number)) })),
+      'Each has one value for each time. Of more than 20, these are the ten highest and the ten lowest.',
+    ),
+    seriesCount: count,
+    thresholds: v.array(number),
+    recorded: v.exactOptional(
+      described(
+        v.object({ since: v.nullable(number), isIncomplete: flag }),
+        'For series from the memory of the scheduler: their oldest sample, and whether a limit has left some out.',
+      ),
+    ),
+  }),
+} satisfies Endpoint;
+export type RuleChart = TypeOf<typeof getRuleChart.output>;
+
+export const previewRuleChart = {
+  ...getRuleChart,
+  id: 'previewRuleChart',
+  method: 'POST',
+  right: 'edit',
+  bodyBytesMax: BODY_BYTES.form,
+  action: 'rule.test',
+  summary: 'The chart that a rule would have after a change. Nothing is saved',
+  body: patchRule.body,
+} satisfies Endpoint;
+
+const change = v.object({ field: text, ...optionalFields({ before: v.unknown(), after: v.unknown() }) });
+const version = v.object({ version: count, at: time, by: text, isDeleted: flag, changes: v.array(change) });
+export type RuleVersion = TypeOf<typeof version>;
+
+export const getRuleVersions = {
+  ...reading,
+  id: 'getRuleVersions',
+  path: `${RULE}/versions`,
+  scope: 'unrelated',
+  summary: 'Who changed what in a rule, the newest first',
+  parameters: ofRule,
+  output: v.array(version),
+} satisfies Endpoint;
+
+export const restoreRule = {
+  ...changing,
+  id: 'restoreRule',
+  method: 'POST',
+  path: `${RULE}/restore`,
+  action: 'rule.restore',
+  summary: 'Restores an earlier version of a rule, or a deleted rule',
+  parameters: v.object({
+    uid: text,
+    version: v.optional(described(count, 'The default is the latest one.')),
+  }),
+} satisfies Endpoint;

@@ -1,0 +1,109 @@
+/** What one scheduler says about itself and its groups. */
+import * as v from 'valibot';
+import type { Endpoint, TypeOf } from '../endpoint.ts';
+import { optionalText, reading } from '../parameters.ts';
+import { count, described, flag, labels, optionalFields, text, texts, time } from '../schemas.ts';
+import { getEvents } from './replica.ts';
+
+const likePrometheus = <E extends v.ObjectEntries>(data: E) =>
+  v.object({ status: text, data: v.object(data) });
+
+/** `SchedulerReport` in `libs/cluster` explains the fields, and the compiler compares both. */
+export const getSchedulerStatus = {
+  ...reading,
+  id: 'getSchedulerStatus',
+  path: '/api/v1/tocsin/status',
+  summary: 'What `tocsin doctor` needs to know about this scheduler',
+  output: v.object({
+    name: text,
+    isReady: flag,
+    rules: count,
+    invalidFiles: texts,
+    failingRules: texts,
+    alertmanagers: v.array(
+      v.object({ address: text, ...optionalFields({ error: text, isUntried: v.literal(true) }) }),
+    ),
+    ...optionalFields({
+      isEvaluating: flag,
+      rulesHash: text,
+      unknownRouting: texts,
+      databaseTrouble: text,
+      isLimited: v.literal(true),
+    }),
+  }),
+} satisfies Endpoint;
+export type ShownScheduler = TypeOf<typeof getSchedulerStatus.output>;
+
+export const getOwnership = {
+  ...reading,
+  id: 'getOwnership',
+  path: '/api/v1/tocsin/ownership',
+  scope: 'unrelated',
+  summary: 'Which scheduler evaluates which group',
+  output: likePrometheus({
+    replicas: v.array(v.object({ name: text, state: text })),
+    groups: v.array(v.object({ file: text, name: text, replicationFactor: text, evaluatedBy: texts })),
+  }),
+} satisfies Endpoint;
+
+export const getSchedulerEvents = {
+  id: 'getSchedulerEvents',
+  method: 'GET',
+  path: '/api/v1/tocsin/events',
+  right: 'view',
+  summary: getEvents.summary,
+  output: getEvents.output,
+} satisfies Endpoint;
+
+export const getRuleFiles = {
+  ...reading,
+  id: 'getRuleFiles',
+  path: '/api/v1/tocsin/rule-files',
+  scope: 'unrelated',
+  summary: 'Rule files with their errors. If a file is invalid, its last valid version is evaluated',
+  output: v.object({
+    hash: text,
+    problems: texts,
+    files: v.array(
+      v.object({ file: text, isBroken: flag, groups: count, rules: count, problems: texts, warnings: texts }),
+    ),
+  }),
+} satisfies Endpoint;
+
+export const getEvaluations = {
+  ...reading,
+  id: 'getEvaluations',
+  path: '/api/v1/tocsin/evaluations',
+  summary: 'The last evaluations of each alert instance, with values, state and error',
+  description: 'Each parameter `labels_NAME` selects the instances with this value of the label NAME.',
+  parameters: v.object({ ruleUID: optionalText('Only this rule.') }),
+  output: likePrometheus({
+    instances: v.array(
+      v.object({
+        ruleUID: text,
+        ruleTitle: text,
+        group: text,
+        folder: text,
+        condition: text,
+        labels,
+        evaluations: v.array(
+          v.object({ time, previous: text, state: text, values: v.unknown(), error: v.optional(text) }),
+        ),
+      }),
+    ),
+  }),
+} satisfies Endpoint;
+
+export const evaluateGroup = {
+  id: 'evaluateGroup',
+  method: 'POST',
+  path: '/api/v1/tocsin/evaluate',
+  right: 'edit',
+  action: 'rule.evaluate',
+  summary: 'Evaluates a group in addition to its schedule, and returns the state of its rules',
+  parameters: v.object({ file: described(text, 'File or folder of the group.'), group: text }),
+  output: v.object({
+    evaluatedAt: text,
+    rules: v.array(v.object({ name: text, state: text, health: text, lastError: text })),
+  }),
+} satisfies Endpoint;
