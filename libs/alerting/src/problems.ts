@@ -8,7 +8,14 @@
  * Alerts are added and removed one by one, and only the problems that have changed are summarised again.
  */
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type Alert, type Fingerprint, type LabelPair, type LabelSet } from '@tocsin/model';
+import {
+  isMarkedAsHeartbeat,
+  msOf,
+  type Alert,
+  type Fingerprint,
+  type LabelPair,
+  type LabelSet,
+} from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 
 /** The part of a group that identifies a problem. */
@@ -108,6 +115,14 @@ export class ProblemIndex<G extends ProblemGroup> {
     ));
   }
 }
+
+const NO_TROUBLE = /^(?:watchdog|dead-?man'?s-?(?:snitch|switch)|infoinhibitor)$/i;
+
+/** Heartbeats report no trouble. They show that alerting works, or exist only to inhibit other alerts. */
+export const isHeartbeatAlert = (labels: LabelSet): boolean =>
+  isMarkedAsHeartbeat(labels) ||
+  labels.get('severity') === 'none' ||
+  NO_TROUBLE.test(labels.get('alertname') ?? '');
 
 /** Removes a key whose count becomes 0. */
 export function addCount<K>(counts: Map<K, number>, key: K, change: number): void {

@@ -2,6 +2,7 @@
 import {
   addCount,
   AlertTally,
+  isHeartbeatAlert,
   isUnsuppressed,
   likelyCause,
   matchesAll,
@@ -49,6 +50,7 @@ export function foreignProblemPage(
     );
   return pageOf(viewOf(members, isSelected, now), readInput(getProblems, request), {
     cause: likelyCause(viewOf(members, () => true, now).problems, ({ rank }) => rank === 0),
+    heartbeats: [...members.values()].filter(({ alert }) => isHeartbeatAlert(alert.labels)),
     isStarting: false,
     silences,
     acks: { isEmpty: true, version: 0, of: () => undefined },

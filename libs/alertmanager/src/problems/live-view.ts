@@ -14,6 +14,7 @@
 import {
   addCount,
   AlertTally,
+  isHeartbeatAlert,
   isUnsuppressed,
   likelyCause,
   ProblemIndex,
@@ -38,6 +39,7 @@ export class LiveView {
   readonly tally: AlertTally = new AlertTally(() => this.#members.values());
   /** The number of alerts that each receiver gets. */
   readonly receivers: Map<string, number> = new Map();
+  readonly heartbeats: Set<Member> = new Set();
   readonly #tenant: TenantAlertmanager;
   readonly #members = new Map<Fingerprint, Member>();
   readonly #index = new ProblemIndex<Group>(rankOf);
@@ -136,6 +138,7 @@ export class LiveView {
     const { fingerprint } = member.alert.labels;
     if (change === 1) this.#members.set(fingerprint, member);
     else this.#members.delete(fingerprint);
+    if (isHeartbeatAlert(member.alert.labels)) this.heartbeats[change === 1 ? 'add' : 'delete'](member);
     this.#index.count(member, change);
     this.tally.count(member, change);
     if (!isUnsuppressed(member)) return;

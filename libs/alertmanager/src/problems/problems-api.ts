@@ -11,6 +11,7 @@ import {
   silenceState,
   timeMute,
   type Problem,
+  type ProblemMember,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type {
@@ -43,12 +44,13 @@ export async function problemPage(
   views: LiveViews,
   { input, request, tenant }: Omit<Call<typeof getProblems>, 'headers'>,
 ): Promise<ProblemPage> {
-  const [view, { cause }] = await Promise.all([
+  const [view, { cause, heartbeats }] = await Promise.all([
     views.of(tenant, request),
     views.of(tenant, { ...request, query: [] }),
   ]);
   return pageOf(view, input, {
     cause,
+    heartbeats,
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
     acks: acksOf(tenant),
@@ -67,6 +69,7 @@ export interface ProblemView<G extends AnyGroup> extends Pick<LiveView, 'at' | '
 /** What a page says besides the selected alerts. Less of this is known about a Prometheus Alertmanager. */
 interface Facts<G extends AnyGroup> extends AckSource {
   readonly cause: ReturnType<typeof likelyCause<Problem<G>>>;
+  readonly heartbeats: Iterable<ProblemMember>;
   readonly isStarting: boolean;
   readonly silences: number;
   readonly newestOf: (alert: Alert) => Alert;
@@ -103,6 +106,7 @@ export function pageOf<G extends AnyGroup>(
       cause === undefined
         ? null
         : { key: cause.problem.key, why: cause.why, problem: shown(facts, cause.problem, view.at) },
+    ...lastHeartbeat(facts),
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
       label,
@@ -117,6 +121,17 @@ export function pageOf<G extends AnyGroup>(
     ...(tiles === undefined ? {} : { tiles: tilesOf(facts, view.problems, tiles, view.at) }),
     next: offset + limit < kept.length ? offset + limit : null,
   };
+}
+
+function lastHeartbeat<G extends AnyGroup>(facts: Facts<G>): Pick<ProblemPage, 'heartbeat'> {
+  let last: Alert | undefined;
+  for (const member of facts.heartbeats) {
+    const alert = facts.newestOf(member.alert);
+    if (last === undefined || msOf(alert.updatedAt) > msOf(last.updatedAt)) last = alert;
+  }
+  return last === undefined
+    ? {}
+    : { heartbeat: { name: last.labels.get('alertname') ?? '', receivedAt: iso(msOf(last.updatedAt)) } };
 }
 
 function sumOf<G extends AnyGroup>(facts: Facts<G>, problems: readonly Problem<G>[]): FoldedProblems {

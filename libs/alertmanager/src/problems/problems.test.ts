@@ -117,6 +117,21 @@ describe('the list of problems', () => {
     );
   });
 
+  it('says when the last heartbeat was received, also if the list is filtered, until it ends', async () => {
+    const alertmanager = await incident();
+    expect((await pageOf(alertmanager)).heartbeat).toBeUndefined();
+    for (let times = 0; times < 2; times++) {
+      await alertmanager.run(10 * SECOND);
+      const sentAt = Date.parse(alertmanager.time());
+      await alertmanager.post({ labels: { alertname: 'Watchdog' }, endsAt: alertmanager.time(MINUTE) });
+      await alertmanager.run(SECOND);
+      const { heartbeat } = await pageOf(alertmanager, '?q=disk');
+      expect([heartbeat?.name, Date.parse(heartbeat?.receivedAt ?? '')]).toEqual(['Watchdog', sentAt]);
+    }
+    await alertmanager.run(MINUTE);
+    expect((await pageOf(alertmanager)).heartbeat).toBeUndefined();
+  });
+
   it('shows a new alert within a second', async () => {
     const alertmanager = await incident();
     await pageOf(alertmanager);

@@ -125,6 +125,12 @@ export const getProblems = {
       v.nullable(v.object({ key: text, why: word(['inhibits-others', 'began-first']), problem })),
       'The likely cause of everything that fires, also if the list is filtered.',
     ),
+    heartbeat: v.exactOptional(
+      described(
+        v.object({ name: text, receivedAt: time }),
+        'Of the heartbeats that still fire, the one that was received last, also if the list is filtered.',
+      ),
+    ),
     started: described(
       v.array(v.object({ critical: count, others: count })),
       'Alerts that began in each of the last 60 minutes, oldest first.',
