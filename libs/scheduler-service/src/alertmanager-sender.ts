@@ -127,6 +127,11 @@ export class AlertmanagerSender {
     return this.#queue.size + unacknowledged;
   }
 
+  /** The reason why alerts wait, if the last attempt to send them has failed. */
+  get stuckBy(): string | undefined {
+    return this.queueLength > 0 ? this.#error : undefined;
+  }
+
   /** Finds out whether the alertmanager would accept alerts now, as far as its protocol allows. Never rejects. */
   async probe(): Promise<AlertmanagerState> {
     const address = this.target;
@@ -138,7 +143,7 @@ export class AlertmanagerSender {
         cause instanceof AppError && cause.code === 'not-found' && !cause.message.includes('tenant');
       if (!isOld) return { address, error: messageOf(cause) };
     }
-    if (this.#error !== undefined && this.queueLength > 0) return { address, error: this.#error };
+    if (this.stuckBy !== undefined) return { address, error: this.stuckBy };
     return this.#hasDelivered || this.#link.listRouting !== undefined
       ? { address }
       : { address, isUntried: true };

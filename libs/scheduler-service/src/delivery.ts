@@ -65,6 +65,12 @@ export class Delivery {
     });
   }
 
+  /** Whether alerts wait that no alertmanager accepts. */
+  get isCutOff(): boolean {
+    const senders = [...this.#senders.values()];
+    return senders.length > 0 && senders.every(({ stuckBy }) => stuckBy !== undefined);
+  }
+
   probe(): Promise<readonly AlertmanagerState[]> {
     return Promise.all([...this.#senders.values()].map((sender) => sender.probe()));
   }

@@ -276,6 +276,10 @@ class RunningScheduler {
       history: this.#history,
       ruleSet: () => this.#ruleSet,
       groups: this.groups,
+      outages: () => ({
+        isCutOff: this.#delivery.isCutOff,
+        isDatabaseUnreachable: this.#parts.store.unreachable !== undefined,
+      }),
       isEvaluating: (groupKey) => this.#runners.get(groupKey)?.isStarted === true,
       evaluateNow: async (groupKey) => {
         const group = this.#running().find(({ key }) => key === groupKey);

@@ -70,7 +70,32 @@ export function mergedList(
     0,
     PROBLEMS_MAX,
   );
-  return { rules: wanted.slice(offset, offset + limit), total: wanted.length, counts, problems };
+  return {
+    rules: wanted.slice(offset, offset + limit),
+    total: wanted.length,
+    counts,
+    problems,
+    ...healthOf(answers),
+  };
+}
+
+function healthOf(answers: ReadonlyMap<string, RuleSummaries>): Pick<RuleList, 'health'> {
+  const all = [...answers].flatMap(([name, { health }]) => (health ? [{ name, ...health }] : []));
+  if (all.length === 0) return {};
+  const evaluating = all.filter(({ lastEvaluation }) => lastEvaluation !== null);
+  return {
+    health: {
+      active: Math.max(...all.map(({ active }) => active)),
+      overdue: evaluating.length === 0 ? 0 : Math.min(...evaluating.map(({ overdue }) => overdue)),
+      lastEvaluation:
+        evaluating
+          .map(({ lastEvaluation }) => lastEvaluation ?? '')
+          .sort(compareUtf8)
+          .at(-1) ?? null,
+      cutOff: all.flatMap(({ isCutOff, name }) => (isCutOff ? name : [])).sort(compareUtf8),
+      isDatabaseUnreachable: all.some((each) => each.isDatabaseUnreachable),
+    },
+  };
 }
 
 /** `answers` must not be empty. */

@@ -47,6 +47,21 @@ it('lists failing rules first, with the worst state among the schedulers that ev
   expect(await read('rules?state=normal')).toMatchObject({ counts: { failing: 1 }, rules: [{ name: 'A' }] });
 });
 
+it('reports the newest evaluation of all schedulers, and names those that cannot deliver', async () => {
+  expect(await read('rules?only=failing')).not.toHaveProperty('health');
+  const answer = (lastEvaluation: string, overdue: number, isCutOff: boolean) => () =>
+    json({
+      rules: [],
+      problems: [],
+      health: { active: 3, overdue, lastEvaluation, isCutOff, isDatabaseUnreachable: false },
+    });
+  front.server('s1').answer = answer('2026-11-22T00:00:00.000Z', 3, false);
+  front.server('s2').answer = answer('2026-11-22T00:10:00.000Z', 1, true);
+  expect(await read('rules?only=failing')).toMatchObject({
+    health: { overdue: 1, lastEvaluation: '2026-11-22T00:10:00.000Z', cutOff: ['s2'] },
+  });
+});
+
 it('names a hung scheduler after a second, and never reports "no rules" when none answers', async () => {
   front.server('s1').state = 'hung';
   const answer = await front.request('GET', '/api/v2/tocsin/rules');

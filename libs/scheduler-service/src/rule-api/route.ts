@@ -28,6 +28,8 @@ export interface RuleApiDeps extends SourceDeps {
   readonly ruleSet: () => RuleSet;
   /** The groups with their states. */
   readonly groups: readonly ShownGroup[];
+  /** Tells whether alerts wait that no alertmanager accepts, and whether the database is unreachable. */
+  readonly outages: () => { readonly isCutOff: boolean; readonly isDatabaseUnreachable: boolean };
   /** Tells whether this scheduler evaluates a group itself. */
   readonly isEvaluating: (groupKey: string) => boolean;
   /** Evaluates a group in addition to its schedule. Returns false if another scheduler evaluates it. */

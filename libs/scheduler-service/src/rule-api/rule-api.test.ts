@@ -64,6 +64,7 @@ class Replica {
       history: new History(parts.settings, parts),
       ruleSet: () => loadRuleSet(files, this.edited.book, parts),
       groups: [],
+      outages: () => ({ isCutOff: false, isDatabaseUnreachable: false }),
       isEvaluating: () => false,
       evaluateNow: () => Promise.resolve(false),
     };

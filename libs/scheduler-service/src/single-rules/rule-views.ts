@@ -14,6 +14,8 @@ import { idOf, type FoundRule } from './find-rule.ts';
 import { stepsOf } from './rule-steps.ts';
 
 const INSTANCES_MAX = 100;
+/** An evaluation is overdue after this many intervals. */
+const OVERDUE_INTERVALS = 3;
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -26,7 +28,20 @@ export function ruleSummaries(deps: RuleApiDeps, isOnlyFailing: boolean): RuleSu
       .filter((shown) => !isOnlyFailing || stateOf(shown) === 'failing')
       .map((shown) => summaryOf(shown, group, deps)),
   );
-  return { rules, problems: deps.ruleSet().problems };
+  return { rules, problems: deps.ruleSet().problems, health: healthOf(deps) };
+}
+
+function healthOf({ clock, groups, outages }: RuleApiDeps): NonNullable<RuleSummaries['health']> {
+  const now = clock.wall();
+  let [active, overdue, last] = [0, 0, 0];
+  for (const { intervalMs, runners } of groups)
+    for (const { rule, status } of runners) {
+      if (rule.isPaused === true) continue;
+      active++;
+      if (now - (status.lastEvaluation ?? now) > OVERDUE_INTERVALS * intervalMs) overdue++;
+      last = Math.max(last, status.lastEvaluation ?? 0);
+    }
+  return { active, overdue, lastEvaluation: last === 0 ? null : iso(last), ...outages() };
 }
 
 function summaryOf(shown: ShownRule, group: ShownGroup, deps: RuleApiDeps): RuleSummary {

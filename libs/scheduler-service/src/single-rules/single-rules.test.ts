@@ -96,6 +96,17 @@ beforeEach(async () => {
   await world.time.pass(12 * MINUTE);
 });
 
+it('reports its last evaluation with the failing rules, and alerts that no alertmanager accepts', async () => {
+  const read = (): Promise<RuleSummaries> => call('GET', RULES, {}, { query: [['only', 'failing']] });
+  const { health, rules } = await read();
+  expect(rules).toEqual([]);
+  expect(health).toMatchObject({ active: 4, overdue: 0, isCutOff: false, isDatabaseUnreachable: false });
+  expect(world.time.wall() - Date.parse(health?.lastEvaluation ?? '')).toBeLessThanOrEqual(MINUTE);
+  alertmanager.mode = 'hangs';
+  await world.time.pass(3 * MINUTE);
+  expect((await read()).health?.isCutOff).toBe(true);
+});
+
 describe.each([
   ['Prometheus', 'Hot', { query: 'cpu > 95' }, { query: 'cpu >' }],
   ['Grafana', 'Busy', { C: [95] }, { C: ['much'] }],
