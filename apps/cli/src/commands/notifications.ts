@@ -89,6 +89,10 @@ export const notificationsShow: Command = {
     ]);
     const head = ['Attempt', 'Replica', 'Status', 'HTTP', 'Took', 'Error'];
     for (const line of table([head, ...attempts])) deps.print(line.trimEnd());
+    if (found.attemptsLeftOut !== undefined)
+      deps.print(
+        `${found.mayHaveEarlierAttempts === true ? 'At least ' : ''}${found.attemptsLeftOut} earlier failed attempts are left out.`,
+      );
     for (const { text } of found.messages?.slice(0, 1) ?? []) {
       deps.print('');
       for (const line of text.split('\n')) deps.print(printable(line.trimEnd()));

@@ -4,7 +4,7 @@
  * notification of each group and integration, and no details.
  */
 import type { NflogEntry } from '@tocsin/alerting';
-import type { getNotifications, LoggedNotification, SentNotification } from '@tocsin/api';
+import type { getNotifications, LoggedNotification, NotificationPage, SentNotification } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import { iso } from '../explain/words.ts';
@@ -45,7 +45,7 @@ export function onlyLogged(
   entries: readonly NflogEntry[],
   listed: readonly SentNotification[],
   since: WallMs,
-): readonly LoggedNotification[] {
+): Pick<NotificationPage, 'logged' | 'loggedLeftOut'> {
   const deliveredAt = new Map(
     listed
       .filter(({ outcome }) => outcome === 'delivered' || outcome === 'unconfirmed')
@@ -53,7 +53,7 @@ export function onlyLogged(
       .map((each) => [keyOf(each), Date.parse(each.attempts.at(-1)?.at ?? each.at)]),
   );
   // An entry without firing alerts is also written when nothing was sent.
-  return entries
+  const found = entries
     .filter(({ at, firing }) => firing.length > 0 && msOf(at) > since)
     .map(({ at, firing, groupKey, receiver: { groupName, index, integration } }) => ({
       at: msOf(at),
@@ -64,7 +64,10 @@ export function onlyLogged(
       firing: firing.length,
     }))
     .filter((each) => (deliveredAt.get(keyOf(each)) ?? 0) < each.at - CLOCK_SKEW_MS)
-    .sort((left, right) => right.at - left.at)
-    .slice(0, LISTED_MAX)
-    .map((each) => ({ ...each, at: iso(each.at) }));
+    .sort((left, right) => right.at - left.at);
+  const logged = found.slice(0, LISTED_MAX).map((each) => ({ ...each, at: iso(each.at) }));
+  return {
+    ...(logged.length > 0 && { logged }),
+    ...(found.length > LISTED_MAX && { loggedLeftOut: found.length - LISTED_MAX }),
+  };
 }

@@ -20,13 +20,15 @@ import { timeOf } from '../http/query.ts';
 import type { Ledger } from './ledger.ts';
 import { onlyLogged, wantedEntries } from './logged-notifications.ts';
 import { filtered, NO_FILTERS } from './notification-filter.ts';
-import { mergedNotifications, sentNotifications } from './sent-notifications.ts';
+import { readAttempts, type ReadAttempts } from './read-attempts.ts';
+import { mergedNotifications, sentNotifications, shortened } from './sent-notifications.ts';
 import { visibleNotifications } from './visible-notifications.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** A notification has several attempts if its receiver fails or replicas send it twice. */
-const ATTEMPTS_PER_NOTIFICATION = 4;
+/** A list shows this many of the latest attempts of each notification. Questions about one notification or alert get more. */
+const ATTEMPTS_LISTED = 10;
 const ATTEMPTS_SHOWN_MAX = 100;
+const LATER_ATTEMPTS_MAX = 4_000;
 const MESSAGES_SHOWN_MAX = 5;
 /** Attempts of one flush are seldom further apart. */
 const RETRIES_LAST_MS = 10 * 60_000;
@@ -58,7 +60,7 @@ export async function notificationPage(
   );
   const { matcherMode } = deps.parts.settings;
   const notifications = await filtered(found.notifications, call, matcherMode, named);
-  return withNames({ ...found, ...(logged.length > 0 && { logged }), notifications }, named);
+  return withNames({ ...found, ...logged, notifications }, named);
 }
 
 type Named = (replica: string) => string;
@@ -99,26 +101,18 @@ async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<Notifica
   const { fingerprint, limit, receiver } = input;
   const to = timeOf('to', input.to) ?? deps.parts.clock.wall();
   const from = timeOf('from', input.from) ?? to - DAY_MS;
-  const attemptsMax = limit * ATTEMPTS_PER_NOTIFICATION;
   const [own, others] = await Promise.all([
-    deps.ledger.search('attempts', {
-      tenant,
-      from,
-      to,
-      limit: attemptsMax,
-      receiver,
-      fingerprint,
-    }),
+    readAttempts(deps.ledger, { tenant, from, to, limit, receiver, fingerprint }),
     othersOf(deps, tenant, input),
   ]);
   const pages = others.answers;
   const all = mergedNotifications([
-    ...(await withoutLater(deps.ledger, tenant, sentNotifications(own), to)),
+    ...(await withoutLater(deps.ledger, tenant, ownNotifications(own), to)),
     ...pages.flatMap(({ notifications }) => notifications),
   ]);
   // A replica that has more may have older notifications than the others, so the page ends where its part ends.
   const ends = pages.flatMap(({ next }) => (next === null ? [] : [Date.parse(next)]));
-  if (own.length === attemptsMax) ends.push((own.at(-1)?.at ?? from) - 1);
+  if (own.unreadFrom !== undefined) ends.push(own.unreadFrom);
   const end = Math.max(-Infinity, ...ends);
   const complete = all.filter(({ at }) => Date.parse(at) > end);
   // Notifications of the same millisecond are never on different pages.
@@ -126,11 +120,22 @@ async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<Notifica
   const shown = complete.filter(({ at }) => Date.parse(at) >= last);
   const next = shown.length < complete.length ? last - 1 : end;
   return {
-    notifications: shown,
+    notifications: shown.map((each) =>
+      shortened(each, fingerprint === undefined ? ATTEMPTS_LISTED : ATTEMPTS_SHOWN_MAX),
+    ),
     next: next === -Infinity ? null : formatMillis(instantOf(next)),
     missingReplicas: others.missing,
   };
 }
+
+/** Only a notification that has failed is expected to have further attempts. */
+const ownNotifications = ({ attempts, unreadFrom }: ReadAttempts): readonly SentNotification[] =>
+  sentNotifications(attempts).map((each) =>
+    unreadFrom !== undefined &&
+    each.attempts.some(({ attempt, status }) => attempt > 1 || status !== 'delivered')
+      ? { ...each, mayHaveEarlierAttempts: true }
+      : each,
+  );
 
 /**
  * A notification that was retried may have been delivered after `to`. It belongs to the previous page, and must not
@@ -149,7 +154,7 @@ async function withoutLater(
     tenant,
     from: to + 1,
     to: to + RETRIES_LAST_MS,
-    limit: NOTIFICATIONS_MAX * ATTEMPTS_PER_NOTIFICATION,
+    limit: LATER_ATTEMPTS_MAX,
   });
   const laterIds = new Set(later.map(({ notificationId }) => notificationId));
   return found.filter((each) => !isOpen(each) || !laterIds.has(each.id));
@@ -163,12 +168,12 @@ async function details(
   const { tenant } = owner;
   const always = { from: 0, to: Number.MAX_SAFE_INTEGER, limit: ATTEMPTS_SHOWN_MAX };
   const [attempts, messages, others] = await Promise.all([
-    deps.ledger.search('attempts', { ...always, tenant, notificationId: id }),
+    readAttempts(deps.ledger, { ...always, tenant, notificationId: id }),
     deps.ledger.search('messages', { ...always, tenant, notificationId: id }),
     othersOf(deps, tenant, input),
   ]);
   const known = others.answers.flatMap(({ notifications }) => notifications);
-  const [found, second] = mergedNotifications([...sentNotifications(attempts), ...known]);
+  const [found, second] = mergedNotifications([...ownNotifications(attempts), ...known]);
   const quoted = JSON.stringify(id.slice(0, 100));
   const unknown = new AppError('not-found', `no notification has the id ${quoted}`);
   if (found === undefined) throw unknown;
@@ -178,7 +183,10 @@ async function details(
     replica,
     text,
   }));
-  const whole = { ...found, messages: [...own, ...known.flatMap((each) => each.messages ?? [])] };
+  const whole = {
+    ...shortened(found, ATTEMPTS_SHOWN_MAX),
+    messages: [...own, ...known.flatMap((each) => each.messages ?? [])],
+  };
   const notifications = await visibleNotifications(owner, request.scope, [whole]);
   if (notifications.length === 0) throw unknown;
   return { notifications, next: null, missingReplicas: others.missing };

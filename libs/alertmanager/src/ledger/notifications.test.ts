@@ -55,6 +55,45 @@ describe('the list of sent notifications', () => {
     expect(whole?.messages?.map(({ text }) => text)).toEqual(['{"text":"Down"}']);
   });
 
+  it('lists a notification that is retried once, beside the others, and counts all its attempts', async () => {
+    const alertmanager = await started();
+    for (const name of ['A', 'B', 'C']) await post(alertmanager, name);
+    await alertmanager.run(MINUTE);
+    alertmanager.only.answer = () => ({
+      status: 'retry',
+      reason: 'serverError',
+      error: 'busy',
+      statusCode: 503,
+    });
+    await post(alertmanager, 'Full');
+    await alertmanager.run(20 * MINUTE);
+    const tried = alertmanager.only.requests.length - 3;
+    expect(tried).toBeGreaterThan(110);
+    const { next, notifications } = await pageOf(alertmanager, '?limit=4');
+    expect([next, ...notifications.map(({ outcome }) => outcome)]).toEqual([
+      null,
+      'retrying',
+      'delivered',
+      'delivered',
+      'delivered',
+    ]);
+    const [listed] = notifications;
+    const [whole] = (await pageOf(alertmanager, `?id=${listed?.id}`)).notifications;
+    expect(listed).toMatchObject({ attempts: { length: 11 }, attemptsLeftOut: tried - 11 });
+    expect(whole).toMatchObject({ attempts: { length: 101 }, attemptsLeftOut: tried - 101 });
+    expect(whole?.attempts[0]).toEqual(listed?.attempts[0]);
+    expect(listed).not.toHaveProperty('mayHaveEarlierAttempts');
+
+    // A page that is full before it has found the first attempt says that its count is a minimum.
+    alertmanager.only.answer = ({ receiver }) =>
+      receiver?.groupName === 'team' ? {} : { status: 'retry', reason: 'serverError', statusCode: 503 };
+    await post(alertmanager, 'D');
+    await alertmanager.run(20_000);
+    expect((await pageOf(alertmanager, '?limit=1')).notifications).toMatchObject([
+      { id: listed?.id, mayHaveEarlierAttempts: true },
+    ]);
+  });
+
   it('is filtered by labels of alerts that ended long ago', async () => {
     const alertmanager = await started();
     await post(alertmanager, 'Down', 5 * MINUTE);

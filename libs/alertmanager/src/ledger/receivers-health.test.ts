@@ -47,6 +47,36 @@ describe('the health of receivers', () => {
     });
   });
 
+  it('fails from the first 503 of any replica, and counts what all of them wait with once', async () => {
+    const [own, peer] = [0, 1].map(
+      () =>
+        new TestAlertmanager({
+          turn: () => new Promise((resolve) => setImmediate(resolve)),
+          configuration: configurationOf(),
+        }),
+    ) as [TestAlertmanager, TestAlertmanager];
+    const healthOf = async (
+      one: TestAlertmanager,
+    ): Promise<ReceiversHealth['receivers'][number] | undefined> =>
+      ((await one.request('GET', '/api/v2/tocsin/receivers/health')).body as ReceiversHealth).receivers[0];
+    for (const each of [peer, own]) {
+      await each.start();
+      each.only.answer = () => ({ status: 'retry', reason: 'serverError', error: 'busy', statusCode: 503 });
+      await each.run(each === own ? MINUTE : 0);
+      await each.post(...['A', 'B', 'C'].map((alertname) => ({ labels: { alertname } })));
+      await each.run(10_050);
+      expect(await healthOf(each)).toMatchObject({ state: 'failing', statusCode: 503 });
+      await each.run(MINUTE / 2);
+    }
+    const { failingSince, waiting } = (await healthOf(peer)) ?? {};
+    expect(waiting).toBeGreaterThan(0);
+    own.service.peerRequests.ask = async (tenant, request) => ({
+      answers: new Map([['peer', JSON.parse(await peer.service.peerRequests.answer(tenant, request))]]),
+      missing: [],
+    });
+    expect(await healthOf(own)).toMatchObject({ state: 'failing', failingSince, waiting });
+  });
+
   it('remembers a refusal after a crash, until the settings of the receiver change', async () => {
     const alertmanager = new TestAlertmanager({
       turn: () => new Promise((resolve) => setImmediate(resolve)),

@@ -6,6 +6,7 @@ import type { IntegrationHealth, PeerRequests, TenantAlertmanager } from '@tocsi
 import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
 import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf } from '@tocsin/model';
+import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers } from '../http/peers.ts';
 import { lastDeliveries, lastUnconfirmed } from '../receiver-checks/last-deliveries.ts';
@@ -105,10 +106,18 @@ function ownHealth(
 /** The replica that tried last knows best. */
 function combined(left: ReceiverHealth, right: ReceiverHealth): ReceiverHealth {
   const newest = (right.lastTriedAt ?? '') > (left.lastTriedAt ?? '') ? right : left;
+  const lastDeliveredAt = latest(left.lastDeliveredAt, right.lastDeliveredAt);
+  // Replicas take turns, so each of them noticed the failure at another time.
+  const first = [left, right]
+    .flatMap(({ failingSince }) => failingSince ?? [])
+    .filter((since) => since >= (lastDeliveredAt ?? ''))
+    .sort(compareUtf8)[0];
   return {
     ...newest,
-    lastDeliveredAt: latest(left.lastDeliveredAt, right.lastDeliveredAt),
-    waiting: left.waiting + right.waiting,
+    lastDeliveredAt,
+    failingSince: newest.failingSince && (first ?? newest.failingSince),
+    // All replicas wait with the same notifications.
+    waiting: Math.max(left.waiting, right.waiting),
   };
 }
 

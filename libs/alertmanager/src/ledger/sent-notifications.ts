@@ -56,15 +56,39 @@ type Part = Omit<SentNotification, 'at' | 'outcome' | 'deliveredBy' | 'isDuplica
 
 /** Combines what several replicas know about the same notifications. Returns them newest first. */
 export function mergedNotifications(parts: readonly Part[]): readonly SentNotification[] {
-  const byId = new Map<string, Part>();
+  const byId = new Map<string, [Part, ...Part[]]>();
   for (const part of parts) {
     const known = byId.get(part.id);
-    byId.set(
-      part.id,
-      known === undefined ? part : { ...known, attempts: [...known.attempts, ...part.attempts] },
-    );
+    if (known === undefined) byId.set(part.id, [part]);
+    else known.push(part);
   }
-  return [...byId.values()].map(summarised).sort((left, right) => timeOf(right) - timeOf(left));
+  return [...byId.values()]
+    .map((same) => summarised(joined(same)))
+    .sort((left, right) => timeOf(right) - timeOf(left));
+}
+
+const joined = (parts: readonly [Part, ...Part[]]): Part => ({
+  ...withLeftOut(
+    parts[0],
+    parts.reduce((sum, { attemptsLeftOut = 0 }) => sum + attemptsLeftOut, 0),
+  ),
+  ...(parts.some((each) => each.mayHaveEarlierAttempts) && { mayHaveEarlierAttempts: true }),
+  attempts: parts.flatMap(({ attempts }) => attempts),
+});
+
+const withLeftOut = <T extends Part>(part: T, attemptsLeftOut: number): T =>
+  attemptsLeftOut === 0 ? part : { ...part, attemptsLeftOut };
+
+/** Keeps the `latest` attempts, all deliveries and the first attempt of each replica, and counts the others. */
+export function shortened(notification: SentNotification, latest: number): SentNotification {
+  const { attempts: all, attemptsLeftOut = 0 } = notification;
+  if (all.length <= latest) return notification;
+  const firsts = new Map(all.toReversed().map((each) => [each.replica, each]));
+  const attempts = all.filter(
+    (each, index) =>
+      index >= all.length - latest || each.status === 'delivered' || firsts.get(each.replica) === each,
+  );
+  return withLeftOut({ ...notification, attempts }, attemptsLeftOut + all.length - attempts.length);
 }
 
 function summarised(part: Part): SentNotification {

@@ -64,6 +64,12 @@ const notification = v.object({
   fingerprints: described(texts, 'The first 1,000 alerts.'),
   digestOf: described(v.nullable(count), 'The number of notifications in a digest, otherwise null.'),
   attempts: described(v.array(attempt), 'Oldest first.'),
+  attemptsLeftOut: v.exactOptional(
+    described(count, 'Failed attempts between the first and the latest ones that `attempts` does not list.'),
+  ),
+  mayHaveEarlierAttempts: v.exactOptional(
+    described(flag, 'The search ended before it was sure to have found the first attempt.'),
+  ),
   messages: v.exactOptional(
     described(
       v.array(v.object({ at: time, replica: text, text })),
@@ -98,6 +104,7 @@ export const getNotifications = {
         'Sent according to the notification log, but in no ledger that answered. Only on the first page, without other filters than `receiver`.',
       ),
     ),
+    loggedLeftOut: v.exactOptional(described(count, 'Older ones that `logged` does not list.')),
     next: described(v.nullable(time), 'Pass this as `to` to get older ones. Null if there are none.'),
     missingReplicas,
   }),

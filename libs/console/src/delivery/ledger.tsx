@@ -1,6 +1,7 @@
 import { keepPreviousData } from '@tanstack/react-query';
 import { getNotifications, pathOf, type NotificationPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { attemptCount } from '../shared/attempts.ts';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -76,7 +77,7 @@ export function Ledger({
           )}
         </div>
       </section>
-      {data?.logged && <OnlyLogged logged={data.logged} now={now} />}
+      {data?.logged && <OnlyLogged logged={data.logged} leftOut={data.loggedLeftOut ?? 0} now={now} />}
     </>
   );
 }
@@ -154,7 +155,7 @@ function Row({ now, open, sent }: RowProps & { readonly sent: Sent }): ReactElem
         ) : (
           deciding && <AttemptResult attempt={deciding} />
         )}
-        {attempts.length > 1 && <span className="dim"> · {attempts.length} attempts</span>}
+        {attempts.length > 1 && <span className="dim"> · {attemptCount([sent])} attempts</span>}
       </td>
       <td className="right dim not-phone">{deciding && formatDelay(deciding.latencyMs)}</td>
       <td className={isDuplicate ? 'warn-text' : 'dim not-phone'}>

@@ -1,6 +1,7 @@
 import type { SentNotification } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
+import { attemptCount } from '../shared/attempts.ts';
 import { Dialog } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';
@@ -105,7 +106,11 @@ function Facts({ now, sent }: { readonly sent: SentNotification; readonly now: s
           </tbody>
         </table>
       </div>
-      {attempts.length > ATTEMPTS_MAX && <p className="dim">These are the last {ATTEMPTS_MAX} attempts.</p>}
+      {attempts.length > ATTEMPTS_MAX && (
+        <p className="dim">
+          These are the last {ATTEMPTS_MAX} of {attemptCount([sent])} attempts.
+        </p>
+      )}
       {traceId !== '' && (
         <p className="dim">
           Trace <span className="mono">{traceId}</span>

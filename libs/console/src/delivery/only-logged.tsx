@@ -1,7 +1,7 @@
 import type { NotificationPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Time } from '../shared/time.tsx';
-import { formatCount } from '../shared/words.ts';
+import { counted, formatCount } from '../shared/words.ts';
 import { GroupName } from './group-name.tsx';
 
 /** A group key ends with the labels of its group. */
@@ -11,9 +11,13 @@ function labelsOf(groupKey: string): Readonly<Record<string, string>> {
 }
 
 export const OnlyLogged = ({
+  leftOut,
   logged,
   now,
-}: Required<Pick<NotificationPage, 'logged'>> & { readonly now: string }): ReactElement => (
+}: Required<Pick<NotificationPage, 'logged'>> & {
+  readonly leftOut: number;
+  readonly now: string;
+}): ReactElement => (
   <section className="delivery-logged">
     <h2>
       Sent, details unknown <span>the sender is unreachable, or has not recorded them</span>
@@ -36,6 +40,11 @@ export const OnlyLogged = ({
           ))}
         </tbody>
       </table>
+      {leftOut > 0 && (
+        <p className="message dim">
+          {counted(leftOut, 'older notification')} not shown. Choose a receiver to see more.
+        </p>
+      )}
     </div>
   </section>
 );

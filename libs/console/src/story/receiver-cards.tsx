@@ -1,6 +1,7 @@
 import { useState, type ReactElement, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
+import { attemptCount } from '../shared/attempts.ts';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useSentMessage } from '../shared/sent-message.ts';
 import { isFailure, isPartlyNotified, isUnnotified, type ReceiverCard } from './story-facts.ts';
@@ -52,11 +53,13 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   const { error, facts, sent, verdict } = card;
   const next = facts?.next?.sendsAt ?? null;
   if (isUnnotified(card) && sent[0] !== undefined) {
-    const attempts = sent.filter(({ outcome }) => isFailure(outcome)).flatMap((each) => each.attempts);
+    const failed = sent.filter(({ outcome }) => isFailure(outcome));
+    const [attempts, count] = [failed.flatMap((each) => each.attempts), attemptCount(failed)];
     const first = attempts.reduce((oldest, each) => (each.at < oldest ? each.at : oldest), sent[0].at);
     return (
       <>
-        Failed {attempts.length === 1 ? 'once' : `${attempts.length} times`}, first at{' '}
+        Failed {attempts.length === 1 ? count.replace('1', 'once') : `${count} times`},{' '}
+        {count.startsWith('at least') ? 'already' : 'first'} at{' '}
         <Time at={first} now={at} withSeconds strong />: <b>{error}</b>.
         {next !== null && (
           <>

@@ -174,6 +174,15 @@ export function timelineOf(
       items.push({ at, tone: isDelivered ? 'good' : 'bad', text, replicas: [replica] });
     }
   }
+  for (const {
+    attempts: [first],
+    attemptsLeftOut,
+    receiver,
+  } of notifications)
+    if (first !== undefined && attemptsLeftOut !== undefined) {
+      const text = `${attemptsLeftOut} further failed attempts to notify ${receiver} are not shown`;
+      items.push({ at: first.at, tone: 'bad', text, replicas: [] });
+    }
   const next = groupedBy(
     groups.flatMap(({ integrations }) => integrations),
     // Groups that were created together are checked together.
