@@ -25,6 +25,14 @@ it('explains a missing member once, and keeps the findings about other addresses
   expect(summaryOf({ ...cluster, findings: [] })).toBe('Needs attention: 2 of 3 replicas, a sends first');
 });
 
+it('is not healthy while a replica does not answer, or a service of a single alertmanager fails', () => {
+  const members = ['a', 'b'].map((name) => ({ name, isTocsin: true }));
+  const cluster = { status: 'ready', members, findings: [] } as unknown as ShownCluster;
+  expect(summaryOf(cluster)).toMatch(/^Healthy/);
+  expect(summaryOf({ ...cluster, missingReplicas: ['b'] })).toMatch(/^Needs attention/);
+  expect(summaryOf({ ...cluster, status: 'disabled' }, true)).toMatch(/^Needs attention/);
+});
+
 it('counts messages in a shared database once, and leaves uncounted hours unknown', () => {
   const messages = { since: 99 * HOUR, hours: [{ replica: 'a', at: 100 * HOUR, count: 7 }] };
   const [first] = messageSeries(

@@ -7,18 +7,19 @@ const HOUR_MS = 60 * MINUTE_MS;
 
 export const iso = (at: number): string => new Date(at).toISOString();
 
+/** `isInDoubt` says that a service around the alertmanagers fails, or that its state is unknown. */
 export function summaryOf(
-  { findings, members, missingMembers = [], status }: ShownCluster,
-  isServiceFailing = false,
+  { findings, members, missingMembers = [], missingReplicas = [], status }: ShownCluster,
+  isInDoubt = false,
 ): string {
-  if (status === 'disabled') return 'One alertmanager without a cluster';
   if (status === 'settling') return 'This replica waits for its peers, and sends nothing yet';
+  const isFine = !isInDoubt && findings.every(({ severity }) => severity === 'notice');
+  if (status === 'disabled')
+    return `${isFine ? 'One' : 'Needs attention: one'} alertmanager without a cluster`;
   const present = members.filter(({ isAbsent }) => !isAbsent);
   const expected = members.length + missingMembers.length;
-  const isHealthy =
-    !isServiceFailing &&
-    present.length === expected &&
-    findings.every(({ severity }) => severity === 'notice');
+  const isSilent = members.some(({ isTocsin, name }) => isTocsin && missingReplicas.includes(name));
+  const isHealthy = isFine && !isSilent && present.length === expected;
   return `${isHealthy ? 'Healthy' : 'Needs attention'}: ${present.length} of ${counted(expected, 'replica')}, ${present[0]?.name} sends first`;
 }
 

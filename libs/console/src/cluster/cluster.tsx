@@ -6,6 +6,7 @@ import { PageHead, Pending } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { isBehindConsoleService } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useAssurance } from '../shared/use-assurance.ts';
 import { Audit } from './audit.tsx';
 import { Charts } from './charts.tsx';
 import { noticesOf, summaryOf } from './cluster-facts.ts';
@@ -37,12 +38,22 @@ function Health(): ReactElement {
   const { now = Date.now(), replicas = [] } = cluster ?? {};
   const groups = serviceGroups(replicas, checked.data?.backends ?? [], now);
   const failing = groups.flatMap(({ services }) => services).filter(({ isFailing }) => isFailing);
+  const doubts = useAssurance(undefined).doubts.filter(({ place }) => place === 'Cluster');
+  const isInDoubt = failing.length > 0 || checked.error !== null || doubts.length > 0;
   return (
     <div className="page">
-      <PageHead title="Cluster" summary={cluster && summaryOf(cluster, failing.length > 0)}>
+      <PageHead
+        title="Cluster"
+        summary={cluster && (error === null ? summaryOf(cluster, isInDoubt) : 'Its state is unknown')}
+      >
         <ClusterTabs />
       </PageHead>
       <UpdateErrors of={{ 'the cluster': cluster ? error : null, 'the schedulers': checked.error }} />
+      {doubts.map(({ text, title }) => (
+        <p key={text} className="notice">
+          <b>{title}.</b> <span className="dim">{text}.</span>
+        </p>
+      ))}
       {cluster &&
         noticesOf(cluster, now).map(({ fix, text }) => (
           <p key={text} className="notice">

@@ -3,10 +3,11 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
 import { useNow } from '../shared/live.ts';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
-import { isFailing, useReceiverHealth } from '../shared/receiver-health.ts';
+import { useReceiverHealth } from '../shared/receiver-health.ts';
+import { receiversSummary } from '../shared/receiver-words.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
-import { counted, listed } from '../shared/words.ts';
+import { listed } from '../shared/words.ts';
 import { DeadLetters } from './dead-letters.tsx';
 import { Ledger } from './ledger.tsx';
 import { MessageDialog } from './message-dialog.tsx';
@@ -22,11 +23,10 @@ export function Delivery(): ReactElement {
   const { data: replicas } = useQuery(replicasQuery);
   const { missingReplicas = [], receivers = [] } = health ?? {};
   const missing = [...new Set([...missingReplicas, ...(replicas?.missing ?? [])])];
-  const failing = receivers.filter(isFailing).length;
   const summary =
-    failing === 0
-      ? 'No receiver is failing'
-      : `${counted(failing, 'receiver')} ${failing === 1 ? 'is' : 'are'} failing`;
+    error === null
+      ? receiversSummary({ missingReplicas: missing, receivers })
+      : 'The state of the receivers is unknown';
   const id = parameters.get('id');
   return (
     <div className="page">

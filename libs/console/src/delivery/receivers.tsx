@@ -2,7 +2,7 @@ import type { DeadLetterSummary, ReceiverHealth } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useParameters } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';
-import { isFailing } from '../shared/receiver-health.ts';
+import { isFailing } from '../shared/receiver-words.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
 import { ResendButton, TestButton } from './receiver-actions.tsx';
@@ -39,6 +39,8 @@ export function Receivers({
   const shown = Math.min(ROWS_AT_ONCE, sorted.filter((each) => rankOf(each) > 0).length) + unfolded;
   const folded = sorted.slice(shown);
   const failing = folded.filter(isFailing).length;
+  const unused = folded.filter(({ state }) => state === 'unused').length;
+  const unconfirmed = folded.filter(({ state }) => state === 'unconfirmed').length;
   const latest =
     folded
       .map(({ lastDeliveredAt }) => lastDeliveredAt ?? '')
@@ -62,7 +64,17 @@ export function Receivers({
             <tr>
               <th scope="row">{counted(folded.length, shown === 0 ? 'receiver' : 'other')}</th>
               <td>
-                {failing > 0 ? <b className="bad">✕ {failing} failing</b> : <Working at={latest} now={now} />}
+                {failing > 0 ? (
+                  <b className="bad">✕ {failing} failing</b>
+                ) : unconfirmed > 0 ? (
+                  <span className="warn-text">? {unconfirmed} unconfirmed</span>
+                ) : unused > 0 && latest !== '' ? (
+                  <span className="dim">
+                    {folded.length - unused} working, {unused} untried
+                  </span>
+                ) : (
+                  <Working at={latest} now={now} />
+                )}
               </td>
               <td className="fill not-phone" />
               <td />

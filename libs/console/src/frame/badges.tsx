@@ -1,19 +1,30 @@
-/** The numbers in the navigation that say where something is wrong. */
+/** The signs in the navigation that say where something is wrong, or unknown. */
 import { useQuery } from '@tanstack/react-query';
 import type { ReactElement } from 'react';
-import { isFailing, useReceiverHealth } from '../shared/receiver-health.ts';
+import { useReceiverHealth } from '../shared/receiver-health.ts';
+import { isFailing } from '../shared/receiver-words.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 
-const badge = (count: number | undefined, meaning: string, className: string): ReactElement | null =>
-  count ? (
+const badge = (sign: number | string | undefined, meaning: string, className: string): ReactElement | null =>
+  sign ? (
     <span className={className}>
-      {count}
+      {sign}
       <span className="hidden"> {meaning}</span>
     </span>
   ) : null;
 
-export const DeliveryBadge = (): ReactElement | null =>
-  badge(useReceiverHealth().data?.receivers.filter(isFailing).length, 'failing', 'badge');
+const UNKNOWN = badge('?', 'unknown', 'badge warn');
 
-export const ClusterBadge = (): ReactElement | null =>
-  badge(useQuery(replicasQuery).data?.missing.length, 'missing', 'badge warn');
+export function DeliveryBadge(): ReactElement | null {
+  const { data, error } = useReceiverHealth();
+  return error === null ? badge(data?.receivers.filter(isFailing).length, 'failing', 'badge') : UNKNOWN;
+}
+
+export function ClusterBadge(): ReactElement | null {
+  const { data, error } = useQuery(replicasQuery);
+  if (error !== null) return UNKNOWN;
+  return (
+    badge(data?.missing.length, 'missing', 'badge warn') ??
+    badge(data?.isDatabaseUnreachable ? '!' : '', 'database unreachable', 'badge warn')
+  );
+}

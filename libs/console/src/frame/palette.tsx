@@ -7,7 +7,7 @@ import { useMe } from '../access/use-me.ts';
 import { Dialog } from '../shared/dialog.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { useEndpoint } from '../shared/queries.ts';
-import { hasSchedulers } from '../rules/badge.tsx';
+import { hasSchedulers } from '../shared/server.ts';
 import { useSettled } from '../shared/use-settled.ts';
 import { PLACES } from './places.tsx';
 import { useOptions, type Option } from './use-options.tsx';

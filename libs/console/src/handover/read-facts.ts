@@ -10,7 +10,8 @@ import {
   type NotificationPage,
 } from '@tocsin/api';
 import { isHeartbeat } from '../shared/problem.ts';
-import { call, isBehindConsoleService } from '../shared/server.ts';
+import { replicasQuery } from '../shared/replicas.ts';
+import { call, hasSchedulers } from '../shared/server.ts';
 import type { Facts, Messages } from './report.ts';
 import { iso, type Shift } from './shift.ts';
 
@@ -21,16 +22,17 @@ const orError = <T>(reading: Promise<T>): Promise<T | Error> =>
 
 export async function readFacts(shift: Shift): Promise<Facts> {
   const from = iso(shift.since);
-  const [problems, acks, silences, receivers, rules, episodes, messages] = await Promise.all([
+  const [problems, replicas, acks, silences, receivers, rules, episodes, messages] = await Promise.all([
     orError(call(getProblems, { limit: 100, fold: 12 })),
+    orError(replicasQuery.queryFn()),
     orError(call(getAcks, {})),
     orError(call(getSilencePage, { expired: false, usage: true, sort: 'endsAt', limit: 500 })),
     orError(call(getReceiversHealth, {})),
-    isBehindConsoleService ? orError(call(getRules, { limit: 500 })) : undefined,
+    hasSchedulers ? orError(call(getRules, { only: 'failing', limit: 500 })) : undefined,
     orError(call(getEpisodes, { from, state: 'ended', sort: 'longest', fold: 1 })),
     orError(readMessages(from)),
   ]);
-  return { shift, problems, acks, silences, receivers, rules, episodes, messages };
+  return { shift, problems, replicas, acks, silences, receivers, rules, episodes, messages };
 }
 
 async function readMessages(from: string): Promise<Messages> {

@@ -11,6 +11,7 @@ const textOf = (facts: Partial<Facts>): string =>
     reportOf({
       shift: shiftOf('8h', NOW),
       problems: down,
+      replicas: down,
       acks: down,
       silences: down,
       receivers: down,
@@ -48,7 +49,10 @@ describe('a handover', () => {
     const lines = textOf({})
       .split('\n')
       .filter((line) => /^[^#]/.test(line));
-    expect(new Set(lines)).toEqual(new Set(['Unknown: the store is unreachable']));
+    expect([...new Set(lines)]).toEqual([
+      expect.stringMatching(/^> Cannot confirm that rules are evaluated/),
+      'Unknown: the store is unreachable',
+    ]);
   });
 
   it('lists only silences that really end in the next shift, in UTC', () => {
@@ -78,6 +82,9 @@ describe('a handover', () => {
     const text = textOf({
       messages: { sent, unknownBefore: null, missingReplicas: ['alertmanager-2'] },
       rules: {
+        at: iso(NOW),
+        counts: { failing: 1 },
+        problems: [],
         missingReplicas: ['scheduler-1'],
         rules: [{ id: '7', name: 'Lag', state: 'failing', error: 'no such table' }],
       },

@@ -8,9 +8,11 @@ import type {
   NotificationPage,
   ProblemPage,
   ReceiversHealth,
+  RuleList,
+  RuleRow,
   SilencePage,
 } from '@tocsin/api';
-import type { RuleList, RuleRow } from '@tocsin/api';
+import { assuranceOf, type Assurance, type RuleSigns, type Signs } from '../shared/assurance.ts';
 import {
   isHeartbeat,
   nameOf,
@@ -20,6 +22,7 @@ import {
   shownProblems,
   whereOf,
 } from '../shared/problem.ts';
+import { isFailing, receiversSummary } from '../shared/receiver-words.ts';
 import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
 import { matcherText } from '../silences/draft.ts';
 import { iso, type Shift } from './shift.ts';
@@ -34,17 +37,18 @@ export interface Messages {
   readonly missingReplicas: readonly string[];
 }
 
-interface Rules extends Pick<RuleList, 'missingReplicas'> {
+interface Rules extends RuleSigns, Pick<RuleList, 'missingReplicas'> {
   readonly rules: readonly Pick<RuleRow, 'id' | 'name' | 'state' | 'error'>[];
 }
 
 export interface Facts {
   readonly shift: Shift;
   readonly problems: ProblemPage | Error;
+  readonly replicas: Signs['replicas'];
   readonly acks: AckList | Error;
   readonly silences: SilencePage | Error;
   readonly receivers: ReceiversHealth | Error;
-  /** Undefined in an alertmanager, which does not know the rules. */
+  /** It is undefined if no schedulers are known. */
   readonly rules: Rules | Error | undefined;
   readonly episodes: EpisodePage | Error;
   readonly messages: Messages | Error;
@@ -85,11 +89,12 @@ export interface Report {
 }
 
 export function reportOf(facts: Facts): Report {
-  const { acks, episodes, messages, problems, receivers, rules, shift, silences } = facts;
+  const { acks, episodes, messages, problems, receivers, replicas, rules, shift, silences } = facts;
+  const { doubts, quiet } = assuranceOf({ problems, replicas, rules: rules ?? 'no schedulers' });
   return {
     shift,
     open: [
-      section('Open problems', problems, openProblems),
+      section('Open problems', problems, (page) => ({ ...openProblems(page), ...ifQuiet(page, quiet) })),
       section('Acknowledged', acks, (list) => acknowledged(list, known(problems))),
       section('Silences that end in the next shift', silences, (page) => endingSilences(page, shift)),
       section('Failing receivers', receivers, failingReceivers),
@@ -100,7 +105,7 @@ export function reportOf(facts: Facts): Report {
       section('Noisiest rules', episodes, (page) => noisiest(page, known(messages))),
     ],
     messages,
-    warnings: warningsOf(facts),
+    warnings: [...doubts.map(({ text, title }) => `${title}. ${text}.`), ...warningsOf(facts)],
   };
 }
 
@@ -123,6 +128,11 @@ function warningsOf({ episodes, messages, problems, receivers, rules }: Facts): 
     unknownBefore !== null &&
       `There are too many messages, so those before ${unknownBefore} are not counted.`,
   ].filter((warning) => warning !== false);
+}
+
+function ifQuiet(page: ProblemPage, { kind, text, title, tone }: Assurance['quiet']): Partial<Content> {
+  if (!page.problems.every(isHeartbeat)) return {};
+  return { empty: `${kind}. ${title}. ${text}`, ...(tone === 'doubtful' && { isUnknown: true }) };
 }
 
 function openProblems(page: ProblemPage): Content {
@@ -182,10 +192,10 @@ const endingSilences = ({ silences }: SilencePage, { nextEndsAt }: Shift): Conte
   }),
 });
 
-const failingReceivers = ({ receivers }: ReceiversHealth): Content => ({
-  empty: 'No receiver is failing.',
+const failingReceivers = ({ missingReplicas, receivers }: ReceiversHealth): Content => ({
+  empty: `${receiversSummary({ missingReplicas, receivers })}.`,
   entries: receivers
-    .filter(({ state }) => state === 'refused' || state === 'failing' || state === 'paused')
+    .filter(isFailing)
     .map(({ error, failingSince, integration, receiver, state, statusCode }) => ({
       name: receiver,
       href: `/delivery?receiver=${encodeURIComponent(receiver)}`,
@@ -196,7 +206,8 @@ const failingReceivers = ({ receivers }: ReceiversHealth): Content => ({
     })),
 });
 
-const failingRules = ({ rules }: Rules): Content => ({
+const failingRules = ({ counts: { failing = 0 }, rules }: Rules): Content => ({
+  note: failing > rules.length ? `the first ${rules.length} of ${formatCount(failing)}` : '',
   empty: 'No rule is failing.',
   entries: rules
     .filter(({ state }) => state === 'failing')

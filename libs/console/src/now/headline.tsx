@@ -1,28 +1,22 @@
-import {
-  getEvents,
-  type NotifiedReceiver,
-  type ProblemPage,
-  type ReceiversHealth,
-  type ShownProblem,
-} from '@tocsin/api';
+import type { NotifiedReceiver, ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Actions } from '../shared/actions.tsx';
+import type { Assurance } from '../shared/assurance.ts';
 import { isHeartbeat, mostUrgent, nameOf, whereOf } from '../shared/problem.ts';
-import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, formatAge, formatCount, listed, unconfirmedWords } from '../shared/words.ts';
+import { Quiet } from './quiet.tsx';
 
 interface Props {
   readonly page: ProblemPage;
   readonly health: ReceiversHealth | undefined;
   readonly isCalm: boolean;
-  readonly isIncomplete: boolean;
+  readonly quiet: Assurance['quiet'];
 }
 
 /** The likely cause, or what can be said without one. It always has the same place, so that nothing moves. */
-export function Headline({ page, health, isCalm, isIncomplete }: Props): ReactElement {
-  if (isCalm && (page.isStarting || isIncomplete)) return <Starting />;
-  if (isCalm) return <Calm page={page} health={health} />;
+export function Headline({ page, health, isCalm, quiet }: Props): ReactElement {
+  if (isCalm) return <Quiet page={page} health={health} quiet={quiet} />;
   if (page.cause !== null) return <Cause page={page} problem={page.cause.problem} why={page.cause.why} />;
   return <Overview page={page} />;
 }
@@ -122,65 +116,3 @@ function Overview({ page }: { readonly page: ProblemPage }): ReactElement {
     </section>
   );
 }
-
-function Calm({ page, health }: Pick<Props, 'page' | 'health'>): ReactElement {
-  const last = (health?.receivers ?? []).reduce<ReceiversHealth['receivers'][number] | undefined>(
-    (found, each) => ((each.lastDeliveredAt ?? '') > (found?.lastDeliveredAt ?? '') ? each : found),
-    undefined,
-  );
-  const heartbeat = page.problems.find(isHeartbeat);
-  const hidden = page.counts.inhibited + page.counts.silenced;
-  const isQuestionable =
-    health !== undefined && !last?.lastDeliveredAt && heartbeat === undefined && hidden === 0;
-  const { data: received } = useEndpoint(
-    getEvents,
-    { type: 'alert-received', limit: 1 },
-    { enabled: isQuestionable },
-  );
-  // Silence is no good sign if nobody sends alerts.
-  if (isQuestionable && received === undefined) return <section className="headline" aria-busy />;
-  if (isQuestionable && received?.events.length === 0) return <NoAlertsYet />;
-  return (
-    <section className="headline calm" aria-label="Overview">
-      <p className="kind">All quiet</p>
-      <h1>Nothing is firing</h1>
-      <p>
-        {last?.lastDeliveredAt ? (
-          <>
-            Last message at <Time at={last.lastDeliveredAt} now={page.at} strong /> to {last.receiver},
-            delivered.
-          </>
-        ) : (
-          health !== undefined && 'No message has been sent yet.'
-        )}
-        {heartbeat !== undefined && (
-          <>
-            {' '}
-            {nameOf(heartbeat)} received{' '}
-            <b>{formatAge(Date.parse(page.at) - Date.parse(heartbeat.receivedAt))}</b> ago.
-          </>
-        )}
-        {hidden > 0 && ` ${counted(hidden, 'alert')} ${hidden === 1 ? 'is' : 'are'} silenced or inhibited.`}
-      </p>
-    </section>
-  );
-}
-
-const Starting = (): ReactElement => (
-  <section className="headline" aria-label="Overview">
-    <p className="kind warn">This replica is starting</p>
-    <h1>It does not know yet what is firing</h1>
-    <p>It waits for the state of the other replicas. This page updates itself.</p>
-  </section>
-);
-
-const NoAlertsYet = (): ReactElement => (
-  <section className="headline" aria-label="Overview">
-    <p className="kind warn">Does Prometheus send its alerts here?</p>
-    <h1>No alert has arrived yet</h1>
-    <p>
-      This replica has received no alert since it started. Let Prometheus send alerts to every replica; this
-      one is <code>{location.host}</code>.
-    </p>
-  </section>
-);

@@ -14,8 +14,9 @@ import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { isPlainCluster, firstData } from '../shared/server.ts';
-import { Trouble } from './trouble.tsx';
+import { Doubts, Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useAssurance } from '../shared/use-assurance.ts';
 import { useSettled } from '../shared/use-settled.ts';
 import { useView } from '../shared/use-view.ts';
 import type { View } from '../shared/view.ts';
@@ -58,6 +59,7 @@ export function Now(): ReactElement {
   });
   const { data: health, error: healthError } = useReceiverHealth();
   const { data: replicas } = useQuery(replicasQuery);
+  const { doubts, quiet } = useAssurance(error ?? page);
   useTitle('Now', { data: page, error });
 
   const problems = useMemo(() => (page === undefined ? [] : shownProblems(page)), [page]);
@@ -76,9 +78,10 @@ export function Now(): ReactElement {
   return (
     <>
       <div className="head">
-        <Headline page={page} health={health} isCalm={isCalm} isIncomplete={isIncomplete} />
+        <Headline page={page} health={health} isCalm={isCalm} quiet={quiet} />
         <Figures page={page} />
       </div>
+      <Doubts doubts={doubts.filter(({ text }) => !isCalm || quiet.text !== `${text}.`)} />
       <Trouble page={page} health={health} missing={missing} isIncomplete={isIncomplete} />
       {isPlainCluster && (
         <p className="message dim">

@@ -1,12 +1,26 @@
 import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
-import { isFailing } from '../shared/receiver-health.ts';
+import type { Doubt } from '../shared/assurance.ts';
+import { isFailing } from '../shared/receiver-words.ts';
 import { shortError } from '../shared/problem.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed } from '../shared/words.ts';
 
 const SHOWN_MAX = 3;
+
+/** A line for each reason why the problems on this page may not be all. */
+export const Doubts = ({ doubts }: { readonly doubts: readonly Doubt[] }): readonly ReactElement[] =>
+  doubts.map(({ place, text, title }) => (
+    <div key={text} className="trouble doubt">
+      <span>
+        <b className="warn-text">! {title}.</b> {text}.
+      </span>
+      <Link className="link" href={`/${place.toLowerCase()}`}>
+        {place}
+      </Link>
+    </div>
+  ));
 
 /** One line about what does not work in Tocsin itself. Nothing if all is well. */
 export function Trouble({

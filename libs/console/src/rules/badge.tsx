@@ -1,27 +1,17 @@
-import { getRules } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { useEndpoint } from '../shared/queries.ts';
-import { firstData } from '../shared/server.ts';
+import { ruleDoubts } from '../shared/assurance.ts';
+import { useRuleSigns } from '../shared/use-assurance.ts';
 
-export const hasSchedulers: boolean =
-  firstData.backends?.backends.some(({ kind }) => kind === 'scheduler') === true;
-
-/** Shows the number of failing rules. */
+/** Shows the number of failing rules, or else a sign if rules may not be evaluated. */
 export function RulesBadge(): ReactElement | false {
-  const options = { enabled: hasSchedulers, refetchInterval: 15_000, meta: { isCostly: true } };
-  const { data, error } = useEndpoint(getRules, { only: 'failing', limit: 0 }, options);
-  if (error !== null)
-    return (
-      <span className="badge" title={error.message}>
-        ?
-      </span>
-    );
+  const rules = useRuleSigns();
+  const [doubt] = ruleDoubts(rules);
+  const failing = typeof rules === 'object' && 'counts' in rules ? rules.counts.failing : undefined;
   return (
-    data !== undefined &&
-    data.total > 0 && (
-      <span className="badge">
-        {data.total}
-        <span className="hidden"> failing</span>
+    doubt !== undefined && (
+      <span className="badge" title={`${doubt.title}. ${doubt.text}.`}>
+        {failing ?? (rules instanceof Error ? '?' : '!')}
+        <span className="hidden"> {failing === undefined ? doubt.title : 'failing'}</span>
       </span>
     )
   );

@@ -13,9 +13,9 @@ import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
-import { counted, formatCount, listed } from '../shared/words.ts';
+import { formatCount, listed } from '../shared/words.ts';
 import { LastEvaluation, MissingSchedulers, OWN_PACE, State } from './parts.tsx';
-import { failureOf, formatMs, stateWord } from './rule-words.ts';
+import { failureOf, formatMs, rulesSummary, stateWord } from './rule-words.ts';
 
 /** The server returns this many by default. */
 const PAGE_RULES = 50;
@@ -41,13 +41,9 @@ export function AllRules(): ReactElement {
       </div>
     );
   const all = Object.values(data.counts).reduce((sum, count) => sum + count, 0);
-  const { failing = 0, firing = 0 } = data.counts;
   return (
     <div className="page">
-      <PageHead
-        title="Rules"
-        summary={`${counted(all, 'rule')} on ${counted(data.schedulers.length, 'scheduler')}: ${failing || 'none'} failing, ${firing || 'none'} firing`}
-      />
+      <PageHead title="Rules" summary={error === null ? rulesSummary(data) : 'Their state is unknown'} />
       <UpdateErrors of={{ 'the rules': error }} />
       <MissingSchedulers names={data.missingReplicas} />
       {data.problems.length > 0 && (

@@ -1,6 +1,6 @@
 /** Puts the facts about rules into words. */
-import type { InstanceEvaluation, RuleRow, RuleState, RuleVersion } from '@tocsin/api';
-import { listed } from '../shared/words.ts';
+import type { InstanceEvaluation, RuleList, RuleRow, RuleState, RuleVersion } from '@tocsin/api';
+import { counted, listed } from '../shared/words.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -17,6 +17,25 @@ export const STATE_SIGNS: Readonly<Record<RuleState, string>> = {
 
 export const stateWord = (state: RuleState): string =>
   state === 'waiting' ? 'not run yet' : state.replace('-', ' ');
+
+/** A rule that was not evaluated neither fails nor fires, so the summary counts those, too. */
+export function rulesSummary({
+  counts,
+  health,
+  missingReplicas,
+  schedulers,
+}: Pick<RuleList, 'counts' | 'health' | 'missingReplicas' | 'schedulers'>): string {
+  const { failing, firing, waiting } = counts;
+  const all = Object.values(counts).reduce((sum, count) => sum + count, 0);
+  const answering = missingReplicas.length === 0 ? '' : `${schedulers.length - missingReplicas.length} of `;
+  const states = [
+    health?.overdue && `${health.overdue} overdue`,
+    waiting && `${waiting} not run yet`,
+    `${failing ?? 'none'} failing`,
+    `${firing ?? 'none'} firing`,
+  ];
+  return `${counted(all, 'rule')} on ${answering}${counted(schedulers.length, 'scheduler')}: ${states.filter(Boolean).join(', ')}`;
+}
 
 /** Translates a state of the history, like `Alerting (NoData)`. */
 export function stateOf({

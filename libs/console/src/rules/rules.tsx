@@ -2,8 +2,7 @@
 import type { ReactElement } from 'react';
 import { useRoute } from 'wouter';
 import { PageHead } from '../shared/page.tsx';
-import { isBehindConsoleService, root } from '../shared/server.ts';
-import { hasSchedulers } from './badge.tsx';
+import { hasSchedulers, isBehindConsoleService, root } from '../shared/server.ts';
 import { AllRules } from './rule-list.tsx';
 import { OneRule } from './rule-page.tsx';
 import './rules.css';

@@ -1,5 +1,5 @@
 import type { UseQueryResult } from '@tanstack/react-query';
-import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
+import { getReceiversHealth, type ReceiversHealth } from '@tocsin/api';
 import { useEndpoint } from './queries.ts';
 import { firstData, isPlainCluster } from './server.ts';
 
@@ -12,6 +12,3 @@ export const useReceiverHealth = (): UseQueryResult<ReceiversHealth> =>
       ...(firstData.receivers && { initialData: firstData.receivers }),
     },
   );
-
-export const isFailing = ({ state }: ReceiverHealth): boolean =>
-  state === 'refused' || state === 'failing' || state === 'paused';

@@ -53,6 +53,8 @@ function readFirstData(): FirstData {
 export let firstData: FirstData = readFirstData();
 /** It is false if an alertmanager has served this page, which knows no schedulers. */
 export const isBehindConsoleService: boolean = firstData.backends !== undefined;
+export const hasSchedulers: boolean =
+  firstData.backends?.backends.some(({ kind }) => kind === 'scheduler') === true;
 const alertmanagers =
   firstData.backends?.backends.filter(({ isHealthy, kind }) => isHealthy && kind === 'alertmanager') ?? [];
 /** Prometheus Alertmanager reports no notifications and no changes, and has no acknowledgements. */

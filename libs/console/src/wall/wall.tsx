@@ -3,12 +3,15 @@ import { useQuery } from '@tanstack/react-query';
 import { getProblems, getReceiversHealth, type ProblemPage, type Tile } from '@tocsin/api';
 import type { CSSProperties, ReactElement } from 'react';
 import { useLocation } from 'wouter';
+import type { Assurance } from '../shared/assurance.ts';
 import { useKeys } from '../shared/keys.ts';
 import { STALE_MS, useNow } from '../shared/live.ts';
 import { useParameters } from '../shared/page.tsx';
 import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { replicasQuery } from '../shared/replicas.ts';
+import { isPlainCluster } from '../shared/server.ts';
+import { useAssurance } from '../shared/use-assurance.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { counted, formatAge, formatCount, formatTime, listed } from '../shared/words.ts';
 import { layoutOf } from './layout.ts';
@@ -31,17 +34,18 @@ export function Wall(): ReactElement {
     dataUpdatedAt,
     error,
   } = useEndpoint(getProblems, wanted, { refetchIntervalInBackground: true });
-  const isIncomplete = useQuery(replicasQuery).data?.isIncomplete === true;
   const now = useNow(1_000);
   useTitle('Wall', { data: page, error });
   useKeys({ Escape: () => navigate('/') });
   const time = (at: number): string => formatTime(new Date(at).toISOString(), new Date(now).toISOString());
   const isStale = page !== undefined && now - dataUpdatedAt > STALE_MS;
+  const { doubts, quiet } = useAssurance(isStale ? (error ?? new Error('Tocsin does not answer')) : page);
+  const lead = page && leadOf(page, quiet);
   const { columns, hidden, shown } = layoutOf(page?.tiles ?? [], parameters.getAll('tile'));
   const selection = [...parameters.getAll('filter'), ...parameters.getAll('receiver')];
   return (
     <div className={isStale ? 'wall wall-stale' : 'wall'}>
-      {page === undefined ? (
+      {lead === undefined ? (
         <Lead
           isCritical={error !== null}
           kind="No data"
@@ -49,7 +53,7 @@ export function Wall(): ReactElement {
           text={error?.message ?? ''}
         />
       ) : (
-        <Lead {...leadOf({ ...page, isStarting: page.isStarting || isIncomplete })} />
+        <Lead {...lead} />
       )}
       <div className="wall-clock">
         <time>{time(now)}</time>
@@ -61,6 +65,7 @@ export function Wall(): ReactElement {
             <WallTile key={tile.value} tile={tile} label={parameters.get('by') || 'team'} at={page.at} />
           ))}
       </ul>
+      <Doubts doubts={doubts.filter(({ title }) => title !== lead?.title)} />
       <p className="wall-foot">
         <span>
           {page &&
@@ -81,17 +86,18 @@ interface LeadProps {
   readonly title: string;
   readonly text: string;
   readonly isCritical?: boolean;
+  readonly tone?: Assurance['quiet']['tone'];
 }
 
-function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: ProblemPage): LeadProps {
+function leadOf(
+  { at, cause, counts, problems, tiles = [] }: ProblemPage,
+  quiet: Assurance['quiet'],
+): LeadProps {
   const open = counts.unacknowledgedCritical ?? counts.critical;
   const problem = cause?.problem ?? problems.find((each) => !isHeartbeat(each));
   if (problem === undefined) {
-    if (isStarting) return { kind: 'Not known yet', title: 'Tocsin is starting', text: '' };
     const isFiring = tiles.some(({ acknowledged, unacknowledged }) => acknowledged + unacknowledged > 0);
-    return isFiring
-      ? { kind: 'Now', title: counted(counts.problems - 1, 'problem'), text: '' }
-      : { kind: 'All quiet', title: 'Nothing is firing', text: '' };
+    return isFiring ? { kind: 'Now', title: counted(counts.problems - 1, 'problem'), text: '' } : quiet;
   }
   const ack = problem.acknowledgement;
   const taken =
@@ -107,13 +113,22 @@ function leadOf({ at, cause, counts, isStarting, problems, tiles = [] }: Problem
   };
 }
 
-const Lead = ({ isCritical, kind, text, title }: LeadProps): ReactElement => (
-  <header className={isCritical ? 'wall-lead wall-alarm' : 'wall-lead'}>
+const Lead = ({ isCritical, kind, text, title, tone }: LeadProps): ReactElement => (
+  <header
+    className={
+      isCritical ? 'wall-lead wall-alarm' : tone === 'doubtful' ? 'wall-lead wall-doubt' : 'wall-lead'
+    }
+  >
     <p>{kind}</p>
     <h1>{title}</h1>
     <p>{text}</p>
   </header>
 );
+
+const Doubts = ({ doubts }: Pick<Assurance, 'doubts'>): ReactElement | false =>
+  doubts.length > 0 && (
+    <p className="wall-doubt wall-doubts">! {[...new Set(doubts.map(({ title }) => title))].join(' · ')}</p>
+  );
 
 function WallTile({
   at,
@@ -147,16 +162,17 @@ function WallTile({
 
 /** A quiet wall means little while people cannot be notified. */
 function OwnTrouble(): ReactElement {
-  const { data: health } = useEndpoint(getReceiversHealth, {});
+  const { data: health, error } = useEndpoint(getReceiversHealth, {}, { enabled: !isPlainCluster });
   const { data: replicas } = useQuery(replicasQuery);
   const namesOf = (...states: readonly string[]): readonly string[] => [
     ...new Set(
       health?.receivers.filter(({ state }) => states.includes(state)).map(({ receiver }) => receiver),
     ),
   ];
-  const [failing, unconfirmed] = [namesOf('refused', 'failing'), namesOf('unconfirmed')];
+  const [failing, unconfirmed] = [namesOf('refused', 'failing', 'paused'), namesOf('unconfirmed')];
   const missing = replicas?.missing ?? [];
   const parts = [
+    error !== null && 'state of the receivers unknown',
     failing.length > 0 && `${listed(failing)} cannot be notified`,
     unconfirmed.length > 0 && `messages to ${listed(unconfirmed)} are unconfirmed`,
     missing.length > 0 && `${listed(missing)} missing`,
