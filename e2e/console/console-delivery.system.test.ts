@@ -43,12 +43,16 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
       .toEqual(['HighErrorRate search-api · eu-1']);
     await page.click('.delivery-open');
     await page.reload();
-    expect(await page.innerText('dialog pre')).toContain('"receiver": "oncall-pager"');
+    expect(await page.innerText('dialog .sent-parts')).toMatch(
+      /^HighErrorRate · firing.*service\s+search-api/s,
+    );
     expect(await screenProblems(page, 'message')).toEqual([]);
+    await page.click('text=Show the raw request');
+    expect(await page.innerText('dialog pre')).toContain('"receiver": "oncall-pager"');
     await page.click('text=Who else was notified?');
     await page.waitForSelector('.cards .failed button:text("Send it again")');
     await page.click('text=See the message');
-    expect(await page.innerText('.cards pre')).toContain('search-api');
+    expect(await page.innerText('.cards .sent-parts')).toContain('search-api');
   });
 
   it('filters by suggested values, and finds a receiver with Ctrl+K', async () => {
@@ -80,9 +84,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
   it('tests a route in two steps, and compares a configuration, while a replica is down', async () => {
     await open('Lab');
     await page.getByLabel('Labels').fill('alertname=Slow\nseverity=critical\nteam=search');
-    expect(await page.innerText('.lab-messages')).toMatch(
-      /oncall-pager.*first.*"alertname": "Slow".*search-chat/s,
-    );
+    expect(await page.innerText('.lab-messages')).toMatch(/oncall-pager.*first.*Slow · firing.*search-chat/s);
     await page.fill(
       '[aria-label=Configuration]',
       runningConfig().replace('group_wait: 1s', 'group_wait: soon'),

@@ -1,6 +1,7 @@
 import type { SentNotification } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
+import { Message } from '../message/message.tsx';
 import { attemptCount } from '../shared/attempts.ts';
 import { Dialog } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
@@ -42,7 +43,7 @@ export function MessageDialog({
   readonly now: string;
   readonly onClose: () => void;
 }): ReactElement {
-  const { error, sent, text } = useSentMessage(id);
+  const { error, request, sent, whyNone } = useSentMessage(id);
   return (
     <Dialog label="Notification" className="delivery-message" onClose={onClose}>
       <header>
@@ -59,7 +60,11 @@ export function MessageDialog({
           <h3>
             <b>Message as sent</b> <span className="dim">without secrets</span>
           </h3>
-          <pre className="code">{text}</pre>
+          {request === undefined ? (
+            <p className="dim">{whyNone}</p>
+          ) : (
+            <Message integration={sent.integration} request={request} />
+          )}
         </>
       )}
     </Dialog>

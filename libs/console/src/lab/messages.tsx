@@ -1,7 +1,8 @@
 import type { WhatIf } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Message } from '../message/message.tsx';
 import { Time } from '../shared/time.tsx';
-import { formatAge, formatMessage, shortReason, withLocalTimes } from '../shared/words.ts';
+import { formatAge, shortReason, withLocalTimes } from '../shared/words.ts';
 
 const STEPS_MAX = 3;
 
@@ -42,9 +43,11 @@ export function Messages({
                   {problem}
                 </p>
               ))}
-              <pre className="code" tabIndex={0}>
-                {text === '' ? 'The text is unknown until it is sent.' : formatMessage(text)}
-              </pre>
+              {text === '' ? (
+                <p className="dim">The text is unknown until it is sent.</p>
+              ) : (
+                <Message integration={integration} request={text} />
+              )}
             </details>
           ))}
         </li>

@@ -1,13 +1,17 @@
 import { getNotifications, type SentNotification } from '@tocsin/api';
 import { useMe } from '../access/use-me.ts';
 import { useEndpoint } from './queries.ts';
-import { formatMessage } from './words.ts';
 
-/** Reads a notification with its attempts. `text` is its latest message, or says why there is none. */
+/** Reads a notification with its attempts. `request` is its latest message; without one, `whyNone` says why. */
 export function useSentMessage(
   id: string,
   enabled = true,
-): { readonly sent: SentNotification | undefined; readonly text: string; readonly error: Error | null } {
+): {
+  readonly sent: SentNotification | undefined;
+  readonly request: string | undefined;
+  readonly whyNone: string;
+  readonly error: Error | null;
+} {
   const { data, error } = useEndpoint(
     getNotifications,
     { id },
@@ -23,6 +27,7 @@ export function useSentMessage(
   return {
     sent,
     error,
-    text: latest === undefined ? whyNone : formatMessage(latest.text),
+    request: latest?.text,
+    whyNone,
   };
 }

@@ -1,6 +1,7 @@
 import { useState, type ReactElement, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
+import { Message } from '../message/message.tsx';
 import { attemptCount } from '../shared/attempts.ts';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useSentMessage } from '../shared/sent-message.ts';
@@ -42,7 +43,9 @@ export const ReceiverCards = ({
           <CardText card={card} at={at} />
         </p>
         {card.sent[0] !== undefined && (
-          <Message id={card.sent[0].id}>{isUnnotified(card) && <Repair sent={card.sent[0]} />}</Message>
+          <SentMessage id={card.sent[0].id}>
+            {isUnnotified(card) && <Repair sent={card.sent[0]} />}
+          </SentMessage>
         )}
       </li>
     ))}
@@ -92,9 +95,9 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
 }
 
 /** The message as it was sent, without secrets. */
-function Message({ children, id }: { readonly id: string; readonly children: ReactNode }): ReactElement {
+function SentMessage({ children, id }: { readonly id: string; readonly children: ReactNode }): ReactElement {
   const [isOpen, setOpen] = useState(false);
-  const { error, sent, text } = useSentMessage(id, isOpen);
+  const { error, request, sent, whyNone } = useSentMessage(id, isOpen);
   return (
     <>
       <div className="actions">
@@ -104,7 +107,13 @@ function Message({ children, id }: { readonly id: string; readonly children: Rea
         {children}
       </div>
       {isOpen && error !== null && <p className="bad">{error.message}</p>}
-      {isOpen && sent !== undefined && <pre tabIndex={0}>{text}</pre>}
+      {isOpen &&
+        sent !== undefined &&
+        (request === undefined ? (
+          <p>{whyNone}</p>
+        ) : (
+          <Message integration={sent.integration} request={request} />
+        ))}
     </>
   );
 }

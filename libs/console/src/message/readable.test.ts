@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+import { withAddresses } from './plain-text.ts';
+import { readableMessage } from './readable.ts';
+
+interface Case {
+  readonly id: string;
+  readonly integration: string;
+  readonly notifications: readonly { readonly requests: readonly { body?: string; raw?: string }[] }[];
+}
+const file = '../../../../conformance/receivers/golden-requests.json';
+const { cases } = (await import(file)) as { cases: readonly Case[] };
+
+/** Returns the first message that the real Alertmanager sent in a recorded case. */
+function recorded(id: string): string {
+  const { body = '', raw = body } =
+    cases.find((each) => each.id === id)?.notifications[0]?.requests.at(-1) ?? {};
+  return raw;
+}
+const shown = (request: string, integration = 'webhook'): string =>
+  readableMessage(request, integration)
+    .parts.flatMap(({ fields, text, title }) => [title, text, ...fields.map((field) => field.join(': '))])
+    .filter(Boolean)
+    .join('\n');
+
+describe('a message as people read it', () => {
+  it.each(['slack', 'msteams', 'msteamsv2', 'discord', 'pagerduty', 'opsgenie', 'victorops', 'email'])(
+    'has the title of %s',
+    (integration) => {
+      const { isCut, parts } = readableMessage(recorded(`${integration}-01`), integration);
+      expect([parts[0]?.title, isCut]).toEqual([
+        expect.stringMatching(/^\[FIRING:2\] HighLatency \(/),
+        false,
+      ]);
+    },
+  );
+
+  it.each([
+    'msteams',
+    'msteamsv2',
+    'discord',
+    'telegram',
+    'pagerduty',
+    'opsgenie',
+    'email',
+    'webhook',
+    'sns',
+  ])('has the text of %s without markup, escapes and keys', (integration) => {
+    const text = shown(recorded(`${integration}-01`), integration);
+    expect(text).toContain('p99 > 2s <for> 5m & rising');
+    expect(text).not.toMatch(/<\/|&amp;|=3D|\\u00|\{"|[\da-f]{64}/);
+  });
+
+  it("has the blocks and fields of Slack, and a link's address beside its label", () => {
+    const request = JSON.stringify({
+      blocks: [
+        { type: 'header', text: { type: 'plain_text', text: 'Disk full' } },
+        { type: 'section', text: { type: 'mrkdwn', text: '*Now:* <https://evil.test|https://wiki.test>' } },
+      ],
+      attachments: [{ color: 'danger', fields: [{ title: 'Team', value: 'db', short: true }] }],
+    });
+    expect(readableMessage(request, 'slack').parts).toEqual([
+      { title: 'Disk full', text: 'Now: https://wiki.test (https://evil.test)', fields: [['Team', 'db']] },
+    ]);
+  });
+
+  it('decodes the subject and body of a mail, and leaves out its scripts', () => {
+    const body = btoa('<script>alert(1)</script><p>a &lt;b&gt;</p><img src=x onerror=alert(1)>');
+    const mail = `Subject: =?utf-8?q?gr=C3=B6=C3=9Fer?=\r\n =?utf-8?b?IHN0aWxs?=\r\nMIME-Version: 1.0\r\nContent-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\n${body}`;
+    expect(shown(mail, 'email')).toBe('größer still\na <b>');
+  });
+
+  it('reads a form, unknown JSON and plain text', () => {
+    expect(shown('--x\r\nContent-Disposition: form-data; name="text"\r\n\r\nDisk full\r\n--x--')).toBe(
+      'Disk full',
+    );
+    expect(shown('{"host":"db-1","tags":["a","b"],"priority":{"name":"High"}}')).toBe(
+      'host: db-1\ntags: a, b\npriority: High',
+    );
+    expect(shown('[FIRING] a=b')).toBe('[FIRING] a=b');
+  });
+
+  it.each(['webhook-01', 'slack-02', 'email-01'])('shows the beginning of %s wherever it was cut', (id) => {
+    const request = recorded(id).trim();
+    for (let length = 400; length < request.length - 5; length += id === 'email-01' ? 37 : 1) {
+      const { isCut, parts } = readableMessage(request.slice(0, length), id);
+      expect([length, isCut, parts.length > 0]).toEqual([length, true, true]);
+    }
+  });
+
+  it('says when it shows only some of the alerts', () => {
+    const alerts = Array.from({ length: 50 }, () => ({ status: 'firing', labels: { alertname: 'Down' } }));
+    expect(readableMessage(JSON.stringify({ receiver: 'team', alerts }), 'webhook')).toMatchObject({
+      parts: { length: 12 },
+      isShortened: true,
+    });
+  });
+
+  it('links only web addresses', () => {
+    const text =
+      'javascript:alert(1) data:text/html,https://x.test (https://a.test/b?c=d). See http://e.test/f.';
+    expect(withAddresses(text).filter((_, index) => index % 2 === 1)).toEqual([
+      'https://a.test/b?c=d',
+      'http://e.test/f',
+    ]);
+  });
+});
