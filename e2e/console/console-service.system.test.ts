@@ -230,6 +230,20 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       hung.process.signal('SIGCONT');
     });
 
+    it('warns on Now, Wall and Handover when no scheduler answers', async () => {
+      await schedulers[1]?.process.kill();
+      const warning = ':has-text("Cannot confirm that rules are evaluated")';
+      await page.goto(front.url);
+      await page.waitForSelector(`.doubt${warning}:has-text("No scheduler answers")`);
+      expect(await screenProblems(page, 'now-doubt')).toEqual([]);
+      await page.goto(`${front.url}/handover`);
+      await page.waitForSelector(`.notice${warning}`);
+      // Nothing fires in this selection.
+      await page.goto(`${front.url}/wall?filter=team%3Dnobody`);
+      await page.waitForSelector(`.wall-doubt${warning}`);
+      expect(await page.innerText('main')).not.toContain('All quiet');
+    });
+
     it('passes an event stream on, and ends it when it stops', async () => {
       expect(await (await fetch(`${open.url}/metrics`)).text()).toMatch(/backend_up\{.*scheduler.*\} 0/);
       const stream = await fetch(`${open.url}/api/v2/tocsin/watch`);
