@@ -34,8 +34,8 @@ export const preview: Command = {
 };
 
 function previewText(answer: Preview, clock: LocalClock): readonly string[] {
-  const routes = answer.routes.flatMap(({ routeId, receiver, items, end, reachedAt, isGroupThere }) => [
-    `Receiver ${receiver} (route ${routeId}${isGroupThere ? '; joins an existing group' : ''})`,
+  const routes = answer.routes.flatMap(({ receiver, items, end, reachedAt, isGroupThere }) => [
+    `Receiver ${receiver}${isGroupThere ? ' (joins an existing group)' : ''}`,
     ...(items.length === 0 ? [end === 'limit' ? '  not computed' : '  no notification is sent'] : []),
     ...items.map((item) => {
       const what =

@@ -88,7 +88,7 @@ describe('tocsin why', () => {
     expect(text).toContain(
       `  ${local(START + 10 * SECOND)}  20s ago  team by webhook: delivered (first notification)`,
     );
-    expect(text).toMatch(/Next\n {2}Next flush at .*would not send .* nothing new; next reminder at /);
+    expect(text).toMatch(/Next\n {2}Next check at .*would not send .* nothing new; next reminder at /);
     expect(text).not.toMatch(/\dT\d\d:/);
   });
 
@@ -194,7 +194,7 @@ describe('tocsin preview', () => {
     const { code, text } = await ran(args, { 'http://a': alertmanager });
     expect(code).toBe(0);
     expect(text.split('\n').slice(0, 4)).toEqual([
-      'Receiver team (route {})',
+      'Receiver team',
       `  ${local(START + 10 * SECOND)}  T+10s         webhook notifies (first notification)`,
       `  ${local(START + 61 * MINUTE + 10 * SECOND)}  T+1h1m10s     webhook notifies (repeat interval elapsed)`,
       `  ${local(START + 65 * MINUTE + 10 * SECOND)}  T+1h5m10s     webhook notifies: resolved (all alerts resolved)`,

@@ -1,13 +1,24 @@
 /** Prints an explanation: first the answer, then what happened, then what comes next. */
+import type { Verdict } from '@tocsin/api';
 import { fromNow, localised, localTime, printable, zoneName, type LocalClock } from './local-time.ts';
 import type { MergedStory } from './merge.ts';
 
 /** Maximum number of events. The oldest are left out. */
 const STORY_LINES = 60;
 
+/** Older releases say "flush". */
+const isNext = (sentence: string): boolean => /^(?:Next|First) (?:check|flush)/.test(sentence);
+
+const VERDICT_WORDS: Readonly<Partial<Record<Verdict, string>>> = {
+  'not-wanted': 'not sent on purpose',
+  'resolved-untold': 'resolved before anybody was notified',
+  'no-group': 'the alert is in no group',
+  'not-reached': 'no route leads to the receiver',
+};
+const verdictWords = (verdict: Verdict): string => VERDICT_WORDS[verdict] ?? verdict.replace('-', ' ');
+
 export function storyText(story: MergedStory, clock: LocalClock): readonly string[] {
   const [first] = story.answers;
-  const isNext = (sentence: string): boolean => /^(?:Next flush|First flush|After the flush)/.test(sentence);
   const answer = story.summary.filter((sentence) => !isNext(sentence));
   const next = story.summary.filter(isNext);
   const lines = [
@@ -21,7 +32,7 @@ export function storyText(story: MergedStory, clock: LocalClock): readonly strin
     '',
     'Replicas',
     ...story.answers.map(
-      ({ url, explanation }) => `  ${explanation.replica}  ${url}  ${explanation.verdict}`,
+      ({ url, explanation }) => `  ${explanation.replica}  ${url}  ${verdictWords(explanation.verdict)}`,
     ),
     ...story.unanswered.map(({ url, error }) => `  no answer from ${url}: ${error}`),
   ];

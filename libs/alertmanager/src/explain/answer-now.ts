@@ -29,7 +29,6 @@ interface Case {
   readonly now: WallMs;
   /** How long this replica waits for those with an earlier position. */
   readonly turnWaitMs: number;
-  readonly position: number;
 }
 
 /** Answers for the current time. */
@@ -41,9 +40,19 @@ export function answerNow(about: Case): Answer {
   return (
     answerElsewhere(about) ??
     answerSuppressed(about) ??
-    answerAttempted(about) ?? { verdict: 'waiting', text: `Not notified yet: ${waitingWords(about)}.` }
+    answerAttempted(about) ?? {
+      // A message that waits behind failing ones is failing, too, although it has no attempt of its own.
+      verdict: currentWait(about) === 'unreachable' ? 'retrying' : 'waiting',
+      text: `Not notified yet: ${waitingWords(about)}.`,
+    }
   );
 }
+
+const currentWait = ({
+  events,
+  group: { flushingSince = Infinity },
+}: Pick<Case, 'events' | 'group'>): keyof typeof destinationWords | undefined =>
+  latest(events, ['waits-for-destination'], ({ at }) => at >= flushingSince)?.decision.reason;
 
 function answerFiring(about: Case, entry: NflogEntry): Answer {
   const { suppression, group, tenant, now, events } = about;
@@ -65,8 +74,7 @@ function notifiedWords({ tenant, receiver, events, alert }: Case, entry: NflogEn
   const head = `Notified ${named(receiver)} at ${iso(msOf(entry.at))}`;
   const doubt = isUnconfirmedEntry(entry) ? ', but unconfirmed' : '';
   const origin = tenant.log.originOf(entry);
-  if (origin?.isRestored === true)
-    return `${head}${doubt}, before this replica started, according to the stored notification log`;
+  if (origin?.isRestored === true) return `${head}${doubt}, before this replica started`;
   if (origin !== undefined) {
     const who = origin.by === '' ? 'another replica' : `replica ${origin.by}`;
     return `${head} by ${who}${doubt}; this replica did not have to send anything`;
@@ -93,7 +101,7 @@ function answerSuppressed({ tenant, group, suppression, now }: Case): Answer | u
   if (!tenant.isGateOpen) {
     return {
       verdict: 'waiting',
-      text: 'Not notified yet: the cluster has not settled. When it has, this replica flushes everything that is due.',
+      text: 'Not notified yet: this replica is starting and waits for the others. Then it sends everything that is due.',
     };
   }
   if (suppression === undefined) return undefined;
@@ -108,7 +116,7 @@ function answerAttempted({ alert, events, group, now, receiver }: Case): Answer 
   const last = latest(events, ['delivered', 'gave-up', 'attempted']);
   if (last === undefined || !isFailure(last)) return undefined;
   const isOver = last.decision.type === 'gave-up' || group.flushingSince === undefined;
-  const next = isOver ? `; trying again at the next flush, ${iso(group.nextFlushAt)}` : '; trying again soon';
+  const next = isOver ? `; trying again at ${iso(group.nextFlushAt)}` : '; trying again soon';
   const partly = isResolvedAt(alert, now) ? undefined : partlyWords(events, alert.labels.hash);
   const head = partly ?? `Not notified${isOver ? '' : ' yet'}:`;
   return {
@@ -117,31 +125,31 @@ function answerAttempted({ alert, events, group, now, receiver }: Case): Answer 
   };
 }
 
-function waitingWords({ group, events, now, turnWaitMs, position, tenant }: Case): string {
+function waitingWords({ group, events, now, turnWaitMs, tenant }: Case): string {
   const { flushingSince, lastFlushAt, nextFlushAt, route } = group;
   if (flushingSince !== undefined && now < flushingSince + turnWaitMs) {
-    return `this replica is in position ${position} and waits until ${iso(flushingSince + turnWaitMs)}, in case an earlier one sends the notification`;
+    return `this replica waits until ${iso(flushingSince + turnWaitMs)}, in case another one sends first`;
   }
   if (flushingSince !== undefined) {
-    const wait = latest(events, ['waits-for-destination'], ({ at }) => at >= flushingSince);
-    const why = wait === undefined ? '' : ` and waits because ${destinationWords[wait.decision.reason]}`;
-    return `the flush of ${iso(flushingSince)} is in progress${why}`;
+    const wait = currentWait({ events, group });
+    const why = wait === undefined ? 'is being sent' : `waits because ${destinationWords[wait]}`;
+    return `the message of ${iso(flushingSince)} ${why}`;
   }
   const held = latest(
     events,
     ['silenced', 'inhibited', 'muted'],
     (event) => lastFlushAt !== undefined && event.at >= lastFlushAt,
   );
-  const next = `the next flush is at ${iso(nextFlushAt)}`;
+  const next = `the next check is at ${iso(nextFlushAt)}`;
   if (held !== undefined)
-    return `at the last flush, ${iso(held.at)}, it was ${heldWords(tenant, held)}; this is no longer the case, and ${next}`;
+    return `at the last check, ${iso(held.at)}, it was ${heldWords(tenant, held)}; this is no longer the case, and ${next}`;
   if (lastFlushAt === undefined) {
     const made = latest(events, ['group-created']);
     return made?.decision.flushAt === nextFlushAt && nextFlushAt - made.at === route.groupWaitMs
-      ? `its group waits for more alerts (group_wait ${duration(route.groupWaitMs)}); the first flush is at ${iso(nextFlushAt)}`
-      : `its group has not been flushed yet; ${next}`;
+      ? `its group waits for more alerts (group_wait ${duration(route.groupWaitMs)}); the first check is at ${iso(nextFlushAt)}`
+      : `its group has not been checked yet; ${next}`;
   }
-  return `its group was last flushed at ${iso(lastFlushAt)}, and ${next} (group_interval ${duration(route.groupIntervalMs)})`;
+  return `its group was last checked at ${iso(lastFlushAt)}, and ${next} (group_interval ${duration(route.groupIntervalMs)})`;
 }
 
 function answerResolved(about: Case): Answer {
@@ -166,7 +174,7 @@ function answerResolved(about: Case): Answer {
   const failed = failure === undefined ? '' : ` ${failure.text}`;
   return {
     verdict: failure?.verdict ?? 'waiting',
-    text: `${notified}; not notified yet that it resolved at ${ended}: the next flush is at ${iso(group.nextFlushAt)}.${held}${failed}`,
+    text: `${notified}; not notified yet that it resolved at ${ended}: the next check is at ${iso(group.nextFlushAt)}.${held}${failed}`,
   };
 }
 

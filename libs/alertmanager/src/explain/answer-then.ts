@@ -30,7 +30,7 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
     const until = made === undefined ? '' : ` until ${iso(made.decision.flushAt)} (group_wait)`;
     return {
       verdict: 'waiting',
-      text: `Not notified by then: ${named(receiver)} was waiting for the flush of its group${until}.`,
+      text: `Not notified by then: ${named(receiver)} was waiting for the first check of its group${until}.`,
     };
   }
   const { decision } = last;
@@ -67,7 +67,7 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
     case 'muted':
       return {
         verdict: 'suppressed',
-        text: `${head}: at the flush of ${iso(last.at)} it was ${heldWords(tenant, { ...last, decision })}.`,
+        text: `${head}: at the check of ${iso(last.at)} it was ${heldWords(tenant, { ...last, decision })}.`,
       };
   }
 }
@@ -93,7 +93,7 @@ function thenDeduplicated(
   if (entry === undefined)
     return {
       verdict: 'resolved-untold',
-      text: `Not notified: at the flush of ${iso(at)} it had resolved, and ${named(receiver)} had not been notified that it was firing.`,
+      text: `Not notified: at the check of ${iso(at)} it had resolved, and ${named(receiver)} had not been notified that it was firing.`,
     };
   const sent = events.findLast(
     (event): event is EventOf<'delivered'> =>

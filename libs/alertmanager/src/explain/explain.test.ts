@@ -17,6 +17,7 @@ import {
 } from '../testing/test-alertmanager.ts';
 import { configurationOf, type TestConfigurationOptions } from '../testing/configuration.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
+import { roughDuration } from './words.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 /** A Sunday. */
@@ -625,6 +626,39 @@ describe('explain and preview requests', () => {
     );
     await expect(explained(alertmanager, 'filter=alertname=~"Nothing.*"')).rejects.toThrow(/404/);
     await expect(explained(alertmanager, 'fingerprint=0123456789abcdef')).rejects.toThrow(/404/);
+  });
+
+  it('use no words of the machine', async () => {
+    const alertmanager = await started({
+      wanted: {
+        receivers: ['payments', 'search'],
+        routes: [
+          { matchers: ['team="payments"'], routes: [{ matchers: ['tier="1"'], receiver: 'payments' }] },
+          { matchers: ['team=~"search|a}:{b"'], receiver: 'search' },
+        ],
+      },
+    });
+    await posted(alertmanager, {}, { team: 'search' });
+    await alertmanager.run(3 * MINUTE);
+    const { story, summary } = await explained(alertmanager, 'filter=team=search&receiver=payments');
+    expect(summary[0]).toContain('its route needs team="payments", but the alert has team="search"');
+    const texts = [...summary, ...story.map(({ text }) => text)].join('\n');
+    expect(texts).toContain('the group {alertname="Down"} was created');
+    expect(texts).not.toMatch(/\{\}|gate|flush|log entry|position/);
+    expect([15_071, 71.4].map(roughDuration)).toEqual(['15s', '71ms']);
+  });
+
+  it('call a message failing that waits behind failing ones', async () => {
+    const alertmanager = await started();
+    alertmanager.only.answer = () => ({ status: 'retry', reason: 'serverError', statusCode: 503 });
+    await posted(alertmanager, {}, { alertname: 'First' });
+    await alertmanager.run(25_000);
+    await posted(alertmanager);
+    await alertmanager.run(100);
+    expect(await explained(alertmanager)).toMatchObject({
+      verdict: 'retrying',
+      summary: expect.arrayContaining([expect.stringContaining('waits because the receiver is unreachable')]),
+    });
   });
 
   it('do not change which notifications are sent', async () => {

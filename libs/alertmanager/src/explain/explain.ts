@@ -92,7 +92,7 @@ function explanationOf(
   const { labels, alert } = target;
   const groups = isPast || alert === undefined ? [] : groupsNow(context, alert);
   const answers = groups.length > 0 ? groups.flatMap((group) => group.integrations) : answersThen(context);
-  const shown = receiver === undefined ? undefined : receiverFacts(tenant, routing, receiver);
+  const shown = receiver === undefined ? undefined : receiverFacts(tenant, routing, labels, receiver);
   const isIncomplete = isLogIncomplete(context);
   const facts = {
     alert: alertFacts(context),

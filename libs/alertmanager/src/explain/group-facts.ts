@@ -81,7 +81,6 @@ function integrationsNow(context: ExplainContext, group: Group, alert: Alert): r
         ?.receiver,
       now: at,
       turnWaitMs: turnDelayMs(position, parts.settings.peerTimeoutMs),
-      position,
     });
     return {
       receiver,

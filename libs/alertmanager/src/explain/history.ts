@@ -15,12 +15,13 @@ import {
 import {
   ackWords,
   deliveredWords,
-  duration,
   failureWords,
+  groupWords,
   iso,
   list,
   named,
   problemWords,
+  roughDuration,
   silenceWords,
 } from './words.ts';
 
@@ -175,15 +176,15 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'alert-rejected':
       return `alert refused: ${decision.error}`;
     case 'alert-routed':
-      return `routed to ${decision.routes.length === 0 ? 'no group' : list(decision.routes.map(({ receiver, routeId }) => `${receiver} (route ${routeId})`))}`;
+      return `routed to ${decision.routes.length === 0 ? 'no group' : list(decision.routes.map(({ receiver }) => receiver))}`;
     case 'group-created':
-      return `group ${decision.groupKey} created; its first flush is at ${iso(decision.flushAt)}`;
+      return `${groupWords(decision.groupKey)} was created; its first check is at ${iso(decision.flushAt)}`;
     case 'group-gone':
-      return `group ${decision.groupKey} deleted: all its alerts were resolved`;
+      return `${groupWords(decision.groupKey)} was closed, because all its alerts are resolved`;
     case 'gate-opened':
-      return 'readiness gate opened: notifications can be sent';
+      return 'the replica has started and can send notifications';
     case 'flush-due':
-      return `flush of group ${decision.groupKey}`;
+      return `${groupWords(decision.groupKey)} is checked for news`;
     case 'inhibited': {
       const source = tenant.alerts.get(decision.by);
       return `suppressed: inhibited by ${source?.labels.toString() ?? decision.by} (rule ${decision.rule})`;
@@ -195,7 +196,7 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
         ? `suppressed: outside the active time interval ${list(decision.by)}`
         : `suppressed: muted by time interval ${list(decision.by)}`;
     case 'waited-for-turn':
-      return `waited ${duration(decision.waitMs)} for its turn (position ${decision.position}${turnWords[decision.reason]})`;
+      return `waited ${roughDuration(decision.waitMs)} ${turnWords[decision.reason]}`;
     case 'waits-for-destination':
       return `${named(decision.receiver)}: waits because ${destinationWords[decision.reason]}`;
     case 'acknowledgement-changed':
@@ -215,17 +216,17 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'dead-letter':
       return `${named(decision.receiver)}: ${deadLetterWords(decision)}`;
     case 'resolved-not-sent':
-      return `${named(decision.receiver)}: the resolve is not sent because send_resolved is false`;
+      return `${named(decision.receiver)}: the end of the alert is not sent because send_resolved is false`;
     case 'flush-ended-early':
-      return `flush of group ${decision.groupKey} ended early: ${decision.error}`;
+      return `the check of ${groupWords(decision.groupKey)} ended early: ${decision.error}`;
     case 'notified-elsewhere':
       return `${named(decision.receiver)}: notified at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}`;
     case 'silence-changed':
-      return `silence ${silenceWords(tenant, decision.silence)} ${decision.change === 'merged' ? 'received from a peer' : decision.change}`;
+      return `silence ${silenceWords(tenant, decision.silence)} ${decision.change === 'merged' ? 'received from another replica' : decision.change}`;
     case 'dropped-at-limit':
-      return `group ${decision.what} could not be created: the limit of ${decision.value} groups is reached`;
+      return `${groupWords(decision.what)} could not be created: the limit of ${decision.value} groups is reached`;
     case 'configuration-loaded':
-      return `configuration ${decision.hash} loaded`;
+      return `configuration loaded (version ${decision.hash.slice(0, 6)})`;
     case 'configuration-refused':
       return `configuration refused: ${decision.error}`;
     case 'rule-state-changed':
@@ -237,18 +238,18 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
 }
 
 const turnWords: Readonly<Record<Extract<Decision, { type: 'waited-for-turn' }>['reason'], string>> = {
-  position: '',
-  'earlier-replicas-gone': '; the replicas before it were unreachable or had given up',
-  lease: '; another replica was sending',
+  position: 'in case another replica sends first',
+  'earlier-replicas-gone': 'until the replicas before it were unreachable or had given up',
+  lease: 'while another replica was sending',
 };
 
 export const destinationWords: Readonly<
   Record<Extract<Decision, { type: 'waits-for-destination' }>['reason'], string>
 > = {
-  unreachable: 'its destination is unreachable and gets only one notification at a time',
-  paused: 'its destination asked for a pause',
-  'rate-limit': 'its receiver has reached its rate_limit',
-  busy: 'its destination has too many requests in progress',
+  unreachable: 'the receiver is unreachable, and is tried with one notification at a time',
+  paused: 'the receiver asked for a pause',
+  'rate-limit': 'the receiver has reached its rate_limit',
+  busy: 'the receiver has too many requests in progress',
 };
 
 function receivedWords(decision: Extract<Decision, { type: 'alert-received' }>): string {
@@ -285,5 +286,5 @@ const attemptWords = ({
 function entryWords(entry: Extract<Decision, { type: 'deduplicated' }>['entry'], replica: string): string {
   if (entry === undefined) return ': no alert is firing, and nobody was notified of one';
   const who = entry.isOwn ? replica : (entry.by ?? 'another replica or before a restart');
-  return `: already notified at ${iso(entry.at)} (log entry of ${who})`;
+  return `: already notified at ${iso(entry.at)} by ${who}`;
 }

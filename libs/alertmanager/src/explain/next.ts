@@ -61,7 +61,7 @@ export function nextOf(
     );
   if (held?.kind === 'suppressed') {
     const then =
-      message === undefined ? '' : `; the flush at ${iso(message.at)} would send (${message.reason})`;
+      message === undefined ? '' : `; the check at ${iso(message.at)} would send (${message.reason})`;
     const why = suppressionWords(tenant, group.route, held.by, nextFlushAt, at);
     return facts(`${head}: would not send to ${receiver}: ${why}${then}.`);
   }
@@ -76,9 +76,9 @@ function nextFlushWords(
   isGateOpen: boolean,
   { flushes, lastFlushAt, flushingSince, nextFlushAt }: Group,
 ): string {
-  if (!isGateOpen) return 'First flush when the cluster has settled';
-  if (flushingSince !== undefined) return `Next flush after the current one, at ${iso(nextFlushAt)}`;
-  return `${flushes === 0 && lastFlushAt === undefined ? 'First' : 'Next'} flush at ${iso(nextFlushAt)}`;
+  if (!isGateOpen) return 'First check when this replica has started';
+  if (flushingSince !== undefined) return `Next check after the current one, at ${iso(nextFlushAt)}`;
+  return `${flushes === 0 && lastFlushAt === undefined ? 'First' : 'Next'} check at ${iso(nextFlushAt)}`;
 }
 
 const repeats = (at: WallMs | undefined): string =>

@@ -121,7 +121,7 @@ function previewItem(
   }
 }
 
-function summaryOf({ receiver, items, end, routeId }: PreviewedRoute): readonly string[] {
+function summaryOf({ receiver, items, end }: PreviewedRoute): readonly string[] {
   const sentences = items.map((item) => {
     const after = `T+${duration(item.afterMs)}`;
     switch (item.kind) {
@@ -138,15 +138,17 @@ function summaryOf({ receiver, items, end, routeId }: PreviewedRoute): readonly 
     end === 'limit'
       ? 'not computed, because the answer already has the maximum length'
       : 'no notification is sent';
-  return [`Receiver ${receiver} (route ${routeId}): ${why}.`];
+  return [`Receiver ${receiver}: ${why}.`];
 }
 
 function assumptions({ tenant, resolvesAt }: PreviewContext): readonly string[] {
   return [
     resolvesAt === undefined ? 'The alert keeps firing.' : `The alert resolves at ${iso(resolvesAt)}.`,
     'All other alerts that are firing now keep firing, and keep inhibiting others.',
-    'Every notification is delivered at once, by the replica in position 0.',
-    ...(tenant.isGateOpen ? [] : ['The cluster has not settled yet. Nothing is sent until it has.']),
+    'Every notification is delivered at once, by the replica that sends first.',
+    ...(tenant.isGateOpen
+      ? []
+      : ['This replica is starting. Nothing is sent until it has the state of the others.']),
   ];
 }
 

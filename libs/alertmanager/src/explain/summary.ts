@@ -13,7 +13,7 @@ import type {
 import { deadLetterWords, isEvent, latest } from './history.ts';
 import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
-import { iso, list, named, silenceWords } from './words.ts';
+import { groupWords, iso, list, named, silenceWords } from './words.ts';
 
 export type IntegrationAnswer = Pick<IntegrationFacts, 'receiver' | 'verdict' | 'answer'>;
 
@@ -117,7 +117,7 @@ function answerWithoutIntegrations(context: ExplainContext, facts: Facts): Direc
     return {
       verdict: 'no-group',
       sentences: [
-        `Not notified: the alert is in no group, because at ${iso(dropped.at)} the limit of ${value} groups was reached and group ${what} could not be created. Use fewer labels in group_by.`,
+        `Not notified: the alert is in no group, because at ${iso(dropped.at)} the limit of ${value} groups was reached and ${groupWords(what)} could not be created. Use fewer labels in group_by.`,
       ],
     };
   }
@@ -131,7 +131,7 @@ function answerWithoutIntegrations(context: ExplainContext, facts: Facts): Direc
     verdict: isPast && facts.isIncomplete ? 'unknown' : 'not-received',
     sentences: [
       isPast
-        ? `Not notified by then, as far as this replica knows: it has no events about this alert before ${iso(context.at)}.`
+        ? `Not notified by then, as far as this replica knows: it has no record of this alert before ${iso(context.at)}.`
         : `Not notified: this replica has no alert with these labels, and has not received one since ${history.since === undefined ? 'this replica started' : iso(history.since)}.`,
       ...(isPast ? [] : routesIfItFiredNow(context)),
     ],
@@ -155,8 +155,8 @@ function answerOfEnded({ target, isPast, at }: ExplainContext, isKnown: boolean)
     verdict: 'unknown',
     sentences: [
       isKnown
-        ? 'The alert was received, but this replica has no events about its notification.'
-        : `This replica has no events about this alert before ${iso(at)}.`,
+        ? 'The alert was received, but this replica has no record of its notification.'
+        : `This replica has no record of this alert before ${iso(at)}.`,
     ],
   };
 }
@@ -166,7 +166,7 @@ function routesIfItFiredNow({ tenant, routing, target, now }: ExplainContext): r
   return routing.matched.map((route) => {
     const by = suppressionAt(tenant, route, target.labels, now);
     const held = by === undefined ? '' : `, but it is ${suppressionWords(tenant, route, by, now)}`;
-    return `If it fired now, it would go to ${route.receiver} (route ${route.id}) with the first flush of a new group at ${iso(newGroupFlushAt(tenant, route, now))}${held}.`;
+    return `If it fired now, it would go to ${route.receiver} at ${iso(newGroupFlushAt(tenant, route, now))}${held}.`;
   });
 }
 
@@ -187,9 +187,8 @@ function earlierWords(
       !current.some(({ key, route }) => key === decision.groupKey && route.id === decision.routeId),
   );
   if (earlier === undefined) return [];
-  const { reason, groupKey } = earlier.decision;
   return [
-    `Earlier, in group ${groupKey}: ${named(earlier.decision.receiver)} was notified at ${iso(earlier.at)} (${reason}).`,
+    `Before the routes changed, ${named(earlier.decision.receiver)} was notified at ${iso(earlier.at)} (${earlier.decision.reason}).`,
   ];
 }
 
@@ -225,5 +224,5 @@ function incompleteWords(
 ): readonly string[] {
   if (!isIncomplete || (!isPast && target.alert === undefined && history.events.length === 0)) return [];
   const since = history.since === undefined ? 'is empty' : `starts at ${iso(history.since)}`;
-  return [`Earlier decisions are unknown, because the event log of this replica ${since}.`];
+  return [`Earlier decisions are unknown, because the history of this replica ${since}.`];
 }

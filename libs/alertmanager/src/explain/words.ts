@@ -9,6 +9,15 @@ import { managedSilencesOf } from '../managed-silences/managed-silences.ts';
 export const iso = (at: WallMs): string => formatMillis(instantOf(at));
 export const isoOrNull = (at: WallMs | undefined): string | null => (at === undefined ? null : iso(at));
 export const duration = (ms: number): string => formatDuration(ms);
+/** Nobody needs the milliseconds of a measured time above a second. */
+export const roughDuration = (ms: number): string =>
+  duration(ms < 1_000 ? Math.round(ms) : Math.round(ms / 1_000) * 1_000);
+
+/** `the group {alertname="Down"}`. A group key begins with the path of its route, which means nothing to people. */
+export function groupWords(groupKey: string): string {
+  const labels = /^\{\}(?:\/\{(?:[^"}]|"(?:[^"\\]|\\.)*")*\})*:(\{.+\})$/s.exec(groupKey)?.[1];
+  return labels === undefined ? 'its group' : `the group ${labels}`;
+}
 
 /** `team by webhook`, `team by webhook[1]`. */
 export const named = ({ groupName, integration, index }: ReceiverRef): string =>
@@ -29,12 +38,11 @@ export function silenceWords(tenant: Pick<TenantAlertmanager, 'hooks' | 'log'>, 
 
 export const list = (names: readonly string[]): string => names.join(', ');
 
-/** Describes a failure within a sentence: `failure: HTTP 500: no such channel`. */
+/** Describes a failure within a sentence: `HTTP 500: no such channel`. Its category is only shown if nothing else is known. */
 export function failureWords(failure: string, statusCode: number, error: string): string {
-  const http = statusCode === 0 ? '' : `HTTP ${statusCode}`;
-  const details = [http, error].filter((each) => each !== '').join(': ');
-  const head = failure === '' ? 'other' : failure;
-  return details === '' ? head : `${head}: ${details}`;
+  const http = statusCode === 0 || error.includes(`status code ${statusCode}`) ? '' : `HTTP ${statusCode}`;
+  const category = failure.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  return [http, error].filter((each) => each !== '').join(': ') || category || 'no reason is known';
 }
 
 interface Delivered {

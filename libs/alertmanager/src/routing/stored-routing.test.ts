@@ -346,7 +346,7 @@ describe("Grafana's provisioning API", () => {
     await alertmanager.post({ labels: { alertname: 'Down' } });
     const { fingerprint } = LabelSet.fromObject({ alertname: 'Down' });
     const { body } = await alertmanager.request('GET', `/api/v2/tocsin/explain?fingerprint=${fingerprint}`);
-    expect(JSON.stringify(body).match(/configuration \w+ loaded/g)).toHaveLength(1);
+    expect(JSON.stringify(body).match(/configuration loaded/g)).toHaveLength(1);
   });
 
   it('leaves the meaning of the rest of the configuration as it was', async () => {

@@ -23,12 +23,12 @@ export const Routes = ({ routing }: Pick<Explanation, 'routing'>): ReactElement 
 function reasonOf({ continue: goesOn, matchers, outcome, refusedBy = '' }: Tried): string {
   switch (outcome) {
     case 'matched':
-      return goesOn ? 'matches, goes on' : 'matches';
+      return goesOn ? 'matches, and later routes are tried too' : 'matches';
     case 'passed-on':
-      return 'a route below took it';
+      return 'matches, and a route inside it took the alert';
     case 'refused':
-      return matchers.length > 1 ? `not ${refusedBy}` : 'does not match';
+      return matchers.length > 1 ? `does not match ${refusedBy}` : 'does not match';
     case 'not-tried':
-      return 'not tried';
+      return 'not tried, because an earlier route took the alert';
   }
 }

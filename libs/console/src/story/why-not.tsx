@@ -20,7 +20,9 @@ export function WhyNot({
   );
   const names = [...new Set((health?.receivers ?? []).map((each) => each.receiver))];
   const [first = ''] = data?.summary ?? [];
-  const others = (data?.receiver?.reasons ?? []).filter((reason) => !first.includes(reason));
+  const others = (data?.receiver?.reasons ?? [])
+    .filter((reason) => !first.includes(reason))
+    .map((reason) => `Also: ${reason}.`);
   return (
     <div className="why-not">
       <label>
