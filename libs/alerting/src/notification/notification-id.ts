@@ -48,6 +48,9 @@ export function leaseKey(tenant: Tenant, groupKey: string, receiver: ReceiverRef
   return xxh64Hex(bytes);
 }
 
+/** The group key of the message that replays a dead letter whose alerts have ended. */
+export const replayKey = (letterId: string): string => `replay:${letterId}`;
+
 // Each field has its length in front. Otherwise moving a character from one field to the next would keep the ID.
 function lengthPrefixed(fields: readonly string[]): Uint8Array {
   let size = 0;

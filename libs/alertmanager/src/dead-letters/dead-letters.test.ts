@@ -213,7 +213,22 @@ describe('a dead letter', () => {
     const { alertmanager, id } = await dead();
     const { body } = await alertmanager.request('GET', '/api/v2/tocsin/explain?filter=instance%3Da');
     expect((body as { summary: string[] }).summary).toContain(
-      `The notification to team by webhook became a dead letter (refused for good); see tocsin deadletter show ${id.slice(0, 12)}, or tocsin notifications list if it was resent.`,
+      `The notification to team by webhook became a dead letter (refused for good); see tocsin deadletter show ${id.slice(0, 12)}.`,
     );
+  });
+
+  it.each([
+    ['have ended', 0, /a dead letter, and was resent at \S+ with its alerts as resolved/],
+    ['fire', HOUR, /a dead letter, and was delivered later, at /],
+  ])('is explained as resent if its alerts %s', async (_, firesForMs, words) => {
+    const { alertmanager, id } = await dead();
+    if (firesForMs > 0) await alertmanager.post(down('a', { endsAt: alertmanager.time(firesForMs) }));
+    else await alertmanager.run(MINUTE);
+    alertmanager.only.answer = () => ({});
+    await resend(alertmanager, id);
+    const { body } = await alertmanager.request('GET', '/api/v2/tocsin/explain?filter=instance%3Da');
+    const text = (body as { summary: string[] }).summary.join(' ');
+    expect(text).toMatch(words);
+    expect(text).not.toContain('deadletter show');
   });
 });

@@ -10,7 +10,7 @@
  *
  * Why: docs/adr/0121-a-resend-is-a-flush.md
  */
-import { isListed, leaseKey, type IntegrationConfig } from '@tocsin/alerting';
+import { isListed, leaseKey, replayKey, type IntegrationConfig } from '@tocsin/alerting';
 import {
   labelSetOf,
   type Group,
@@ -109,7 +109,7 @@ function replayOf(
   const { alertsLeftOut, id, lastAt, payload, receiver, since } = letter;
   const more = alertsLeftOut === 0 ? '' : ` ${alertsLeftOut} more alerts were in it.`;
   return {
-    groupKey: `replay:${id}`,
+    groupKey: replayKey(id),
     receiver,
     integration,
     groupLabels: payload.groupLabels,

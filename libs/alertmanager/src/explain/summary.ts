@@ -1,6 +1,6 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
-import type { Silence } from '@tocsin/alerting';
-import { isHeldInOutage, isResolvedAt, msOf } from '@tocsin/model';
+import { replayKey, type Silence } from '@tocsin/alerting';
+import { isHeldInOutage, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
 import type {
   Explanation,
@@ -197,17 +197,34 @@ function outageWords({ target: { alert }, isPast, now }: ExplainContext): readon
   return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
 }
 
-function undeliveredWords({ history, receiver }: ExplainContext): readonly string[] {
-  const last = latest(
-    history.events,
-    ['dead-letter', 'delivered'],
-    ({ decision }) => receiver === undefined || decision.receiver.groupName === receiver,
-  );
-  if (last === undefined || !isEvent(last, 'dead-letter')) return [];
-  // Any replica can resend or delete a letter, and the history of this one does not show that.
-  return [
-    `The notification to ${named(last.decision.receiver)} became ${deadLetterWords(last.decision)}, or tocsin notifications list if it was resent.`,
-  ];
+/** Says for each integration what has become of its last dead letter. */
+function undeliveredWords({ at, history: { events }, receiver, tenant }: ExplainContext): readonly string[] {
+  const letters = events
+    .filter((event) => isEvent(event, 'dead-letter'))
+    .filter(({ decision }) => receiver === undefined || decision.receiver.groupName === receiver);
+  const lastOfEach = new Map(letters.map((letter) => [named(letter.decision.receiver), letter]));
+  return [...lastOfEach].map(([name, { at: diedAt, decision }]) => {
+    const head = `The notification to ${name} became`;
+    const isSame = (other: ReceiverRef): boolean => isSameReceiver(other, decision.receiver);
+    // Any replica may have sent a replay, and all of them have its log entry.
+    const replayedAt = letters
+      .flatMap(
+        (each) => tenant.log.nflog.get(replayKey(each.decision.notificationId), decision.receiver) ?? [],
+      )
+      .map((entry) => msOf(entry.at))
+      .find((time) => time >= Math.floor(diedAt) && time <= Math.ceil(at));
+    if (replayedAt !== undefined)
+      return `${head} a dead letter, and was resent at ${iso(replayedAt)} with its alerts as resolved.`;
+    const later = events.find(
+      (event) =>
+        (isEvent(event, 'delivered') || isEvent(event, 'notified-elsewhere')) &&
+        event.at >= diedAt &&
+        isSame(event.decision.receiver),
+    );
+    return later === undefined
+      ? `${head} ${deadLetterWords(decision)}.`
+      : `${head} a dead letter, and was delivered later, at ${iso(later.at)}.`;
+  });
 }
 
 function pendingWords({ tenant, isPast, at }: ExplainContext, { silences }: Facts): readonly string[] {
