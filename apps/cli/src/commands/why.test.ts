@@ -99,6 +99,31 @@ describe('tocsin why', () => {
     expect(text).toContain('Alert {alertname="Down", instance="a"}');
   });
 
+  it('answers for each alert that matches, also if each replica has another one', async () => {
+    const [first, second] = [await started('am-0'), await started('am-1')];
+    await fire(first);
+    await first.run(30 * SECOND);
+    await fire(second, { instance: 'b' });
+    const { code, text } = await ran(['why', '--url', 'http://a', '--url', 'http://b', 'Down'], {
+      'http://a': first,
+      'http://b': second,
+    });
+    expect(code).toBe(0);
+    expect(text).toMatch(/^2 alerts match \(notified: 1, waiting: 1\)/);
+    expect(text).toMatch(/instance="a"\}\n.*\n {2}Notified team[^]*instance="b"\}\n.*\n {2}Not notified yet/);
+  });
+
+  it('answers for the newest 20 alerts, and says how many it leaves out', async () => {
+    const alertmanager = await started();
+    for (let index = 0; index < 22; index++) await fire(alertmanager, { instance: String(index) });
+    await alertmanager.run(30 * SECOND);
+    await alertmanager.post({ labels: { alertname: 'Down', instance: 'newest' } });
+    const { text } = await ran(['why', '--url', 'http://a', 'Down'], { 'http://a': alertmanager });
+    expect(text).toMatch(/^23 alerts match; these are the newest 20 .*\n\nAlert .*"newest"/);
+    expect(text.match(/^Alert /gm)).toHaveLength(20);
+    expect(text).toContain('3 more are left out');
+  });
+
   it('asks several replicas, starts with the sender and names unreachable ones', async () => {
     const [sender, other] = [await started('am-0'), await started('am-1')];
     await fire(sender);

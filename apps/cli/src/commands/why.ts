@@ -7,8 +7,16 @@ import { call } from '../call-endpoint.ts';
 import { outputOf, url as urlFlag, type Command, type CommandDeps } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 import { readAt, type LocalClock } from '../why/local-time.ts';
-import { mergeStories, type ReplicaAnswer, type ReplicaSilence } from '../why/merge.ts';
-import { storyText } from '../why/story-text.ts';
+import {
+  mergeStories,
+  severalOf,
+  type MergedStories,
+  type MergedStory,
+  type ReplicaAnswer,
+  type ReplicaSilence,
+  type Several,
+} from '../why/merge.ts';
+import { storiesText, storyText } from '../why/story-text.ts';
 
 /** Maximum number of replicas in one command. */
 const REPLICAS_MAX = 32;
@@ -16,7 +24,10 @@ const REPLICAS_MAX = 32;
 export const why: Command = {
   words: 'MATCHER...',
   summary: 'explains why somebody was, or was not, notified of an alert',
-  details: ['Repeat --url for every replica, because each knows only its own decisions.'],
+  details: [
+    'Repeat --url for every replica, because each knows only its own decisions.',
+    'If several alerts match, it gives the short answer for the newest 20.',
+  ],
   flags: {
     url: { ...urlFlag, isList: true },
     fingerprint: { type: 'string', doc: 'fingerprint of the alert, instead of matchers' },
@@ -29,17 +40,38 @@ export const why: Command = {
     const urls = [...new Set(args.all('url'))];
     if (urls.length > REPLICAS_MAX)
       throw AppError.invalid(`--url: at most ${REPLICAS_MAX}, found ${urls.length}`);
-    const replies = await Promise.all(urls.map((url) => ask(deps, url, query)));
-    const answers = replies.filter((reply) => 'explanation' in reply);
-    const failures = replies.filter((reply) => 'cause' in reply);
-    const [failure] = failures;
-    if (answers.length === 0 && failure !== undefined) throw allFailed(failures);
-    const unanswered = failures.map(({ url, error }): ReplicaSilence => ({ url, error }));
-    const story = mergeStories(answers, unanswered);
-    if (outputOf(args) === 'json') return deps.print(JSON.stringify(story));
-    for (const line of storyText(story, clock)) deps.print(line);
+    const story = await storyOf(deps, urls, query);
+    const several = severalOf(story);
+    const answer = several && (await storiesOf(deps, story, query, several));
+    if (outputOf(args) === 'json') return deps.print(JSON.stringify(answer ?? story));
+    for (const line of answer ? storiesText(answer, clock) : storyText(story, clock)) deps.print(line);
   },
 };
+
+async function storyOf(deps: CommandDeps, urls: readonly string[], query: Question): Promise<MergedStory> {
+  const replies = await Promise.all(urls.map((url) => ask(deps, url, query)));
+  const answers = replies.filter((reply) => 'explanation' in reply);
+  const failures = replies.filter((reply) => 'cause' in reply);
+  if (answers.length === 0) throw allFailed(failures);
+  return mergeStories(
+    answers,
+    failures.map(({ url, error }): ReplicaSilence => ({ url, error })),
+  );
+}
+
+/** Asks for one alert after the other, and only the replicas that have answered before. */
+async function storiesOf(
+  deps: CommandDeps,
+  { answers, unanswered }: MergedStory,
+  { at, receiver }: Question,
+  { fingerprints, total }: Several,
+): Promise<MergedStories> {
+  const urls = answers.map(({ url }) => url);
+  const alerts: MergedStory[] = [];
+  for (const fingerprint of fingerprints)
+    alerts.push(await storyOf(deps, urls, { at, fingerprint, receiver }));
+  return { alerts, leftOut: total - alerts.length, unanswered };
+}
 
 type Question = EndpointArguments<typeof getExplanation>;
 type Failure = ReplicaSilence & { readonly cause: AppError };
@@ -68,6 +100,7 @@ function queryOf(args: Arguments, clock: LocalClock): Question {
     throw AppError.invalid('name the alert with either MATCHER... or --fingerprint');
   return {
     filter: matcherWords(args.words, 'fallback').map(String),
+    matches: 'all',
     fingerprint: fingerprint || undefined,
     receiver: args.flags.get('receiver'),
     at: args.flags.has('at') ? formatMillis(instantOf(readAt(clock, args.text('at')))) : undefined,

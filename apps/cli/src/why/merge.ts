@@ -22,6 +22,30 @@ export interface MergedStory {
   readonly story: readonly StoryItem[];
 }
 
+/** The answer for matchers that select several alerts. */
+export interface MergedStories {
+  readonly alerts: readonly MergedStory[];
+  /** The number of further alerts that match. */
+  readonly leftOut: number;
+  readonly unanswered: readonly ReplicaSilence[];
+}
+
+export type Several = NonNullable<Explanation['matches']>;
+
+const ALERTS_MAX = 20;
+
+/** Returns the alerts that the replicas have found, or undefined if it is only one. Each may have found others. */
+export function severalOf({ answers }: MergedStory): Several | undefined {
+  const found = answers
+    .map(({ explanation }) => explanation)
+    .filter(({ alert, matches }) => alert.state !== 'unknown' || matches !== undefined)
+    .map(({ alert, matches }) => matches ?? { total: 1, fingerprints: [alert.fingerprint] })
+    .sort((left, right) => right.total - left.total);
+  const all = [...new Set(found.flatMap(({ fingerprints }) => fingerprints))];
+  const total = Math.max(all.length, found[0]?.total ?? 0);
+  return total > 1 ? { total, fingerprints: all.slice(0, ALERTS_MAX) } : undefined;
+}
+
 /** The replica that sent the notification knows most. One that never received the alert knows least. */
 const RANK: Readonly<Record<Verdict, number>> = {
   notified: 1,

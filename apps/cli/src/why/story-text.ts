@@ -1,7 +1,7 @@
 /** Prints an explanation: first the answer, then what happened, then what comes next. */
 import type { Verdict } from '@tocsin/api';
 import { fromNow, localised, localTime, printable, zoneName, type LocalClock } from './local-time.ts';
-import type { MergedStory } from './merge.ts';
+import type { MergedStories, MergedStory } from './merge.ts';
 
 /** Maximum number of events. The oldest are left out. */
 const STORY_LINES = 60;
@@ -35,6 +35,32 @@ export function storyText(story: MergedStory, clock: LocalClock): readonly strin
       ({ url, explanation }) => `  ${explanation.replica}  ${url}  ${verdictWords(explanation.verdict)}`,
     ),
     ...story.unanswered.map(({ url, error }) => `  no answer from ${url}: ${error}`),
+  ];
+  return lines.map((line) => printable(localised(clock, line)));
+}
+
+/** Prints only the answer for each alert, after a line that counts the verdicts. */
+export function storiesText(
+  { alerts, leftOut, unanswered }: MergedStories,
+  clock: LocalClock,
+): readonly string[] {
+  const counts = [...new Set(alerts.map(({ verdict }) => verdict))].map(
+    (verdict) => `${verdictWords(verdict)}: ${alerts.filter((each) => each.verdict === verdict).length}`,
+  );
+  const shown = leftOut === 0 ? '' : `; these are the newest ${alerts.length}`;
+  const lines = [
+    `${alerts.length + leftOut} alerts match${shown} (${counts.join(', ')}).`,
+    ...alerts.flatMap(({ answers: [first], summary }) => [
+      '',
+      ...(first === undefined ? [] : alertLines({ ...first.explanation.alert, source: null }, clock)),
+      ...summary.filter((sentence) => !isNext(sentence)).map((sentence) => `  ${sentence}`),
+    ]),
+    '',
+    ...(leftOut === 0
+      ? []
+      : [`${leftOut} more ${leftOut === 1 ? 'is' : 'are'} left out. Add matchers to see others.`]),
+    'To see all that happened to one alert, run tocsin why --fingerprint FINGERPRINT.',
+    ...unanswered.map(({ url, error }) => `No answer from ${url}: ${error}`),
   ];
   return lines.map((line) => printable(localised(clock, line)));
 }

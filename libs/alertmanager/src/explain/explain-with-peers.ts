@@ -24,13 +24,21 @@ async function merged(deps: Deps, call: Call<typeof getExplanation>): Promise<Ex
   const own = await explain(deps, call).catch(async (error: unknown) => {
     if (!(error instanceof AppError) || error.code !== 'not-found') throw error;
     // This replica may have been down for as long as the alert fired.
-    const { answers } = await askOthers(deps.peerRequests, tenant.tenant, getExplanation, input);
+    // The others would also list matches outside of the caller's scope.
+    const matches = request.scope === undefined ? input.matches : undefined;
+    const { answers } = await askOthers(deps.peerRequests, tenant.tenant, getExplanation, {
+      ...input,
+      matches,
+    });
     const known = answers.find(({ alert }) => isInScope(request.scope, alert.labels));
     if (known === undefined) throw error;
     return withHiddenInhibitors(request.scope, { ...known, story: [] });
   });
-  // Others do not know the caller's scope, so a filter could lead them to another alert.
-  const asked = request.scope === undefined ? input : { ...input, fingerprint: own.alert.fingerprint };
+  // Others do not know the caller's scope, and may find other alerts first, so a filter could lead them to another one.
+  const asked =
+    request.scope === undefined && own.matches === undefined
+      ? input
+      : { ...input, fingerprint: own.alert.fingerprint };
   const { answers, missing } = await askOthers(deps.peerRequests, tenant.tenant, getExplanation, asked);
   // With a shared store, a replica may also have the decisions of another one.
   const all = [own, ...withHiddenInhibitors(request.scope, answers)];

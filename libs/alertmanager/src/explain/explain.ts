@@ -120,6 +120,7 @@ function explanationOf(
     alert: facts.alert,
     routing: isPast ? [] : routing.tried.map((tried) => routeFacts(tried)),
     ...(shown === undefined ? {} : { receiver: shown }),
+    ...(target.matches && { matches: target.matches }),
     groups,
     ...contributed,
     inhibition: facts.inhibition,

@@ -1,13 +1,14 @@
 /** Finds the alert that a request is about. */
 import { matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { getExplanation, Input } from '@tocsin/api';
+import type { Explanation, getExplanation, Input } from '@tocsin/api';
 import { AppError, isInScope, parseField, unexpected, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
   LabelSet,
   goQuote,
   isResolvedAt,
   isValidLabelName,
+  msOf,
   parseMatchers,
   type Alert,
   type EventLog,
@@ -22,6 +23,8 @@ import { isEvent } from './history.ts';
 const LABELS_MAX = 256;
 /** Maximum number of alerts that an error message lists. */
 const NAMED_MAX = 10;
+/** Maximum number of alerts that an answer lists in `matches`. */
+const MATCHES_MAX = 20;
 /** Maximum number of past episodes among which a filter looks for its alert. */
 const EPISODES_MAX = 1_000;
 
@@ -31,16 +34,18 @@ export interface Target {
   readonly alert: Alert | undefined;
   /** When it fired last, if it was found among the stored episodes. */
   readonly episode?: Episode;
+  /** The alerts that the filter has found, if there are several. This one is the first. */
+  readonly matches?: NonNullable<Explanation['matches']>;
 }
 
 /**
  * Requests name the alert by `labels` (all of them; the alert does not have to exist), by `fingerprint`, or
- * by `filter` (matchers that match only this alert). Throws AppError `invalid` or `not-found`.
+ * by `filter` (matchers that match only this alert, unless `matches` is `all`). Throws AppError `invalid` or `not-found`.
  */
 export async function targetOf(
   tenant: TenantAlertmanager,
   log: EventLog,
-  { filter, fingerprint, labels }: Input<typeof getExplanation>,
+  { filter, fingerprint, labels, matches }: Input<typeof getExplanation>,
   scope: LabelScope,
   mode: MatcherMode,
   now: WallMs,
@@ -53,7 +58,13 @@ export async function targetOf(
       'labels, fingerprint or filter is needed: labels={alertname="X",instance="y"} names one alert, filter=alertname="X" finds one',
     );
   }
-  return byFilter(tenant, log, matchers, scope, now);
+  const found = await byFilter(tenant, log, matchers, scope, now);
+  const [first] = found;
+  if (first === undefined) return described(matchers);
+  if (found.length === 1) return first;
+  if (matches !== 'all') throw ambiguous(found.map((each) => each.labels));
+  const fingerprints = found.slice(0, MATCHES_MAX).map((each) => each.labels.fingerprint);
+  return { ...first, matches: { total: found.length, fingerprints } };
 }
 
 const held = (tenant: TenantAlertmanager, labels: LabelSet): Target => ({
@@ -126,27 +137,30 @@ function receivedLabels(tenant: TenantAlertmanager, log: EventLog): ReadonlyMap<
   return found;
 }
 
+/** Returns the firing alerts that match, or else the ended ones, newest first. */
 async function byFilter(
   tenant: TenantAlertmanager,
   log: EventLog,
   matchers: readonly Matcher[],
   scope: LabelScope,
   now: WallMs,
-): Promise<Target> {
+): Promise<readonly Target[]> {
   const isWanted = (labels: LabelSet): boolean => isInScope(scope, labels) && matchesAll(matchers, labels);
   const found = [...tenant.alerts.alerts()].filter(({ labels }) => isWanted(labels));
   const firing = found.filter((alert) => !isResolvedAt(alert, now));
-  const [only] = firing.length === 1 ? firing : found;
-  if (only !== undefined && (firing.length === 1 || found.length === 1))
-    return { labels: only.labels, alert: only };
-  if (found.length > 1) throw ambiguous((firing.length > 0 ? firing : found).map(({ labels }) => labels));
+  if (found.length > 0)
+    return (firing.length > 0 ? firing : found)
+      .sort((left, right) => msOf(right.startsAt) - msOf(left.startsAt))
+      .map((alert) => ({ labels: alert.labels, alert }));
   const recent = [...receivedLabels(tenant, log).values()].filter(isWanted);
   const gone =
     recent.length > 0
       ? recent.map((labels) => held(tenant, labels))
       : (await endedAlerts(tenant, undefined, matchers)).filter(({ labels }) => isWanted(labels));
-  if (gone.length > 1) throw ambiguous(gone.map(({ labels }) => labels));
-  if (gone[0] !== undefined) return gone[0];
+  return gone.toReversed();
+}
+
+function described(matchers: readonly Matcher[]): Target {
   if (!matchers.every(({ type, value }) => type === '=' && value !== ''))
     throw new AppError('not-found', `no alert here matches ${matchers.map(String).join(', ')}`);
   // Matchers that all use `=` describe an alert completely, even if it was never received.

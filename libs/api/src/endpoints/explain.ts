@@ -199,6 +199,11 @@ const ofFeatures = v.object(
 /** What features contribute. The fields are missing if there is nothing to say. */
 export type FeatureFacts = TypeOf<typeof ofFeatures>;
 
+const matches = described(
+  v.object({ total: count, fingerprints: described(texts, 'The newest 20.') }),
+  'Only with `matches=all`, if the filter finds several alerts. Ended alerts only count if none fires.',
+);
+
 export const getExplanation = {
   ...reading,
   id: 'explain',
@@ -208,6 +213,12 @@ export const getExplanation = {
   parameters: v.object({
     labels: givenLabels,
     filter: repeated('One matcher. All together must find one alert.'),
+    matches: v.optional(
+      described(
+        v.picklist(['all']),
+        '`all`: if `filter` finds several alerts, the answer is about the newest and lists them.',
+      ),
+    ),
     fingerprint: optionalFingerprint('The alert with this fingerprint.'),
     receiver: optionalText('Only what concerns this receiver, by its exact name.'),
     at: optionalTime('The time to explain. The default is now.'),
@@ -232,7 +243,7 @@ export const getExplanation = {
     silences: described(v.array(silence), 'Active and pending ones, and those that ended during the alert.'),
     story: described(v.array(storyItem), 'Oldest first.'),
     ...ofFeatures.entries,
-    ...optionalFields({ receiver, missingReplicas }),
+    ...optionalFields({ receiver, matches, missingReplicas }),
   }),
   errors: { ...INVALID, 404: 'This replica does not know the alert.' },
 } satisfies Endpoint;
