@@ -64,12 +64,14 @@ function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
         Failed {attempts.length === 1 ? count.replace('1', 'once') : `${count} times`},{' '}
         {count.startsWith('at least') ? 'already' : 'first'} at{' '}
         <Time at={first} now={at} withSeconds strong />: <b>{error}</b>.
-        {next !== null && (
-          <>
-            {' '}
-            Next try at <Time at={next} now={at} withSeconds strong />.
-          </>
-        )}
+        {verdict === 'retrying'
+          ? ' Tocsin keeps trying.'
+          : next !== null && (
+              <>
+                {' '}
+                Next try at <Time at={next} now={at} withSeconds strong />.
+              </>
+            )}
       </>
     );
   }
