@@ -73,6 +73,13 @@ export type InstanceEvaluation = TypeOf<typeof evaluation>;
 const only = v.optional(described(v.picklist(['failing']), 'Leaves out all other rules, which costs less.'));
 const instance = optionalText('Only instances whose labels contain this text.');
 const problems = described(texts, 'The errors in rule files.');
+/** It covers all rules, also if only some are listed. Older schedulers do not report it. */
+const health = {
+  active: described(count, 'Rules that are not paused.'),
+  overdue: described(count, 'Active rules that were not evaluated in time.'),
+  lastEvaluation: v.nullable(time),
+  isDatabaseUnreachable: flag,
+};
 const asked = { at: time, schedulers: texts, missingReplicas };
 
 export const getRuleSummaries = {
@@ -81,7 +88,13 @@ export const getRuleSummaries = {
   path: '/api/v1/tocsin/rules',
   summary: 'The id and state of each rule on this scheduler, and the errors in rule files',
   parameters: v.object({ only }),
-  output: v.object({ rules: v.array(summary), problems }),
+  output: v.object({
+    rules: v.array(summary),
+    problems,
+    health: v.exactOptional(
+      v.object({ ...health, isCutOff: described(flag, 'No alertmanager accepts its alerts.') }),
+    ),
+  }),
 } satisfies Endpoint;
 export type RuleSummaries = TypeOf<typeof getRuleSummaries.output>;
 
@@ -121,6 +134,12 @@ export const getRules = {
     total: described(count, 'The number of rules that match state and search.'),
     counts: described(v.record(text, count), 'The number of all rules, by state.'),
     problems,
+    health: v.exactOptional(
+      v.object({
+        ...health,
+        cutOff: described(texts, 'No alertmanager accepts the alerts of these schedulers.'),
+      }),
+    ),
   }),
 } satisfies Endpoint;
 export type RuleList = TypeOf<typeof getRules.output>;

@@ -5,8 +5,7 @@
  * heartbeat, or a recent evaluation by a scheduler. It also needs the absence of doubts, such as schedulers that do not
  * answer. Now, Wall and Handover all read the result of `assuranceOf`, so they cannot disagree.
  */
-import type { ProblemPage } from '@tocsin/api';
-import type { RuleList } from '@tocsin/console-service';
+import type { ProblemPage, RuleList } from '@tocsin/api';
 import type { Replicas } from './replicas.ts';
 import { counted, formatAge, listed } from './words.ts';
 

@@ -1,8 +1,8 @@
 import { useQuery } from '@tanstack/react-query';
-import type { RuleList } from '@tocsin/console-service';
+import { getRules } from '@tocsin/api';
 import { assuranceOf, type Assurance, type Signs } from './assurance.ts';
 import { replicasQuery } from './replicas.ts';
-import { hasSchedulers, read } from './server.ts';
+import { call, hasSchedulers } from './server.ts';
 
 /** Each request goes to all schedulers. */
 const RULES_EVERY_MS = 10_000;
@@ -11,7 +11,7 @@ export function useRuleSigns(): Signs['rules'] {
   const { data } = useQuery({
     queryKey: ['rule-signs'],
     // An error is kept like an answer. Otherwise the warning would vanish during each new attempt.
-    queryFn: () => read<RuleList>('rules?only=failing&limit=0').catch((error: unknown) => error as Error),
+    queryFn: () => call(getRules, { only: 'failing', limit: 0 }).catch((error: unknown) => error as Error),
     enabled: hasSchedulers,
     staleTime: 1_000,
     refetchInterval: RULES_EVERY_MS,
