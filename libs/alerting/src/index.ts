@@ -38,6 +38,8 @@ export * from './inhibit.ts';
 export * from './mute.ts';
 export * from './timeline.ts';
 export * from './problems.ts';
+export * from './problem-key.ts';
+export * from './likely-cause.ts';
 export * from './content-hash.ts';
 export * from './configuration/index.ts';
 export * from './integrations/index.ts';

@@ -1,6 +1,6 @@
 import { instantOf, LabelSet, type Alert } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
-import { likelyCause, commonPartsOf, ProblemIndex, type Problem } from './problems.ts';
+import { commonPartsOf, ProblemIndex, type Problem } from './problems.ts';
 
 const MINUTE = 60_000;
 const rank = (severity: string): number => ['critical', 'warning'].indexOf(severity) >>> 0;
@@ -10,7 +10,7 @@ const alertOf = (labels: Readonly<Record<string, string>>, minute = 0): Alert =>
   startsAt: instantOf(minute * MINUTE),
   endsAt: instantOf(1e12),
   isTimeout: false,
-  updatedAt: instantOf(0),
+  updatedAt: instantOf(minute * MINUTE),
   generatorUrl: '',
   traceparent: '',
 });
@@ -24,20 +24,16 @@ function problemsOf(added: readonly Added[], groupBy: readonly string[]): readon
     { group: groupOf({ alertname: alert.labels.get('alertname') ?? '' }) },
     { group: { labels: alert.labels.filter((name) => groupBy.includes(name)) } },
   ];
-  const byFingerprint = new Map(added.map(([alert]) => [alert.labels.fingerprint, groups(alert)]));
+  const members = added.map(([alert, state, source]) => ({
+    alert,
+    groups: groups(alert),
+    inhibitedBy: source?.labels.fingerprint,
+    isSilenced: state === 'silenced',
+  }));
   const index = new ProblemIndex(rank);
-  for (const [alert, state, source] of added)
-    index.count(
-      {
-        alert,
-        groups: groups(alert),
-        inhibitedBy: source?.labels.fingerprint,
-        isSilenced: state === 'silenced',
-      },
-      1,
-    );
+  for (const member of members) index.count(member, 1);
   return index
-    .problems((source) => byFingerprint.get(source) ?? [])
+    .problems((source) => members.find(({ alert }) => alert.labels.fingerprint === source))
     .map((problem) => ({ ...problem, ...commonPartsOf(problem) }));
 }
 
@@ -54,12 +50,13 @@ describe('problems', () => {
       ],
       ['alertname', 'service'],
     );
-    expect(problems.map(({ labels }) => labels.get('service'))).toEqual(['shop', 'search']);
-    expect(problems[0]).toMatchObject({
-      severity: 'critical',
+    expect(problems.map(({ labels }) => labels.get('service'))).toEqual(['search', 'shop']);
+    // A silenced alert gives the problem neither its severity nor its age.
+    expect(problems[1]).toMatchObject({
+      severity: 'warning',
       firing: 1,
       silenced: 1,
-      since: 3 * MINUTE,
+      since: 5 * MINUTE,
       commonLabels: [
         ['alertname', 'Down'],
         ['service', 'shop'],
@@ -79,40 +76,8 @@ describe('problems', () => {
       ['alertname'],
     );
     expect(problems.map(({ firing, inhibited, inhibits }) => [firing, inhibited, inhibits])).toEqual([
-      [1, 0, 2],
       [0, 2, 0],
+      [1, 0, 2],
     ]);
-  });
-});
-
-describe('the likely cause', () => {
-  const problem = (
-    name: string,
-    minute: number,
-    inhibits = 0,
-    firing = 1,
-  ): Parameters<typeof likelyCause>[0][0] & {
-    readonly name: string;
-  } => ({ name, since: minute * MINUTE, inhibits, firing });
-  const causeOf = (...problems: readonly ReturnType<typeof problem>[]): unknown => {
-    const cause = likelyCause(problems, ({ name }) => !name.startsWith('minor'));
-    return cause && [cause.problem.name, cause.why];
-  };
-
-  it('is the problem that inhibits most', () => {
-    expect(causeOf(problem('early', 0), problem('some', 10, 2), problem('most', 11, 9))).toEqual([
-      'most',
-      'inhibits-others',
-    ]);
-    expect(causeOf(problem('silenced', 0, 9, 0), problem('other', 1))).toBeUndefined();
-  });
-
-  it('otherwise is the critical problem that began clearly before the others', () => {
-    expect(
-      causeOf(problem('minor', 0), problem('first', 7), problem('next', 10), problem('last', 11)),
-    ).toEqual(['first', 'began-first']);
-    expect(causeOf(problem('first', 9), problem('next', 10))).toBeUndefined();
-    expect(causeOf(problem('yesterday', 0), problem('next', 600))).toBeUndefined();
-    expect(causeOf(problem('alone', 0))).toBeUndefined();
   });
 });

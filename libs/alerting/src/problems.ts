@@ -1,102 +1,105 @@
 /**
  * @module alerting/problems
  *
- * Turns thousands of alerts into the few problems that people think in. A problem is a set of alerts with the same
- * group labels. Where routes group differently, the group with the most labels counts, since it says most about where
- * the trouble is.
+ * Turns thousands of alerts into the few problems that people think in. `problem-key.ts` says what a problem is.
  *
  * Alerts are added and removed one by one, and only the problems that have changed are summarised again.
  */
 import type { WallMs } from '@tocsin/kernel';
-import {
-  isMarkedAsHeartbeat,
-  msOf,
-  type Alert,
-  type Fingerprint,
-  type LabelPair,
-  type LabelSet,
-} from '@tocsin/model';
+import { msOf, type Alert, type Fingerprint, type LabelPair, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-
-/** The part of a group that identifies a problem. */
-interface ProblemGroup {
-  readonly labels: LabelSet;
-}
-
-/** All groups of an alert. Alerts in the same groups should share the array. */
-type Groups<G> = readonly { readonly group: G }[];
+import { problemOf, type AlertGroups, type ProblemGroup } from './problem-key.ts';
 
 export interface ProblemMember<G extends ProblemGroup = ProblemGroup> {
   /** May be replaced by an alert with the same start and annotations. */
   alert: Alert;
-  readonly groups: Groups<G>;
+  readonly groups: AlertGroups<G>;
   readonly inhibitedBy: Fingerprint | undefined;
   readonly isSilenced: boolean;
 }
 
+interface Inhibition {
+  readonly source: Alert;
+  readonly targets: ReadonlySet<ProblemMember>;
+}
+
 export interface Problem<G extends ProblemGroup = ProblemGroup> {
-  /** Fingerprint of the group labels. */
   readonly key: string;
   readonly labels: LabelSet;
-  /** The most urgent value of the label `severity`. */
+  /** The most severe of its firing alerts, and of those the newest. If none fires, all alerts count. */
+  readonly example: Alert;
+  /** The label `severity` of the example. */
   readonly severity: string;
   /** The rank of this severity. Lower is more urgent. */
   readonly rank: number;
+  /** When the example began. */
+  readonly since: WallMs;
+  /** When the first of its alerts began, including silenced and inhibited ones. */
+  readonly firstSince: WallMs;
   readonly firing: number;
   readonly inhibited: number;
   readonly silenced: number;
   /** Number of alerts, also in other problems, that its alerts inhibit. */
   readonly inhibits: number;
-  /** When the first of its alerts began, including silenced and inhibited ones. */
-  readonly since: WallMs;
-  /** All groups that notify about its alerts. */
-  readonly groups: readonly G[];
-  /** The oldest of its firing alerts, or of all if none fires. It does not change when newer ones arrive. */
-  readonly example: Alert;
+  readonly inhibitions: readonly Inhibition[];
+  /** Its firing alerts, or all if none fires, by the groups that notify about them. */
+  readonly routed: ReadonlyMap<AlertGroups<G>, readonly LabelSet[]>;
   readonly members: ReadonlySet<ProblemMember<G>>;
 }
 
-type Rank = (severity: string) => number;
-type Summary<G extends ProblemGroup> = Problem<G> & { inhibits: number };
+type SeverityRank = (severity: string) => number;
+type Summary<G extends ProblemGroup> = Problem<G> & { inhibits: number; inhibitions: readonly Inhibition[] };
 
 interface Entry<G extends ProblemGroup> {
+  readonly key: string;
   readonly labels: LabelSet;
   readonly members: Set<ProblemMember<G>>;
   /** Undefined after a change. */
   summary: Summary<G> | undefined;
 }
 
+const NO_INHIBITIONS: readonly Inhibition[] = [];
+
 export class ProblemIndex<G extends ProblemGroup> {
-  readonly #rank: Rank;
+  readonly #rank: SeverityRank;
+  readonly #groupBy: string;
   readonly #entries = new Map<string, Entry<G>>();
   readonly #changed = new Set<Entry<G>>();
-  /** Number of alerts that each source inhibits. */
-  readonly #inhibitedBy = new Map<Fingerprint, number>();
+  /** The alerts that each source inhibits. */
+  readonly #inhibitedBy = new Map<Fingerprint, Set<ProblemMember>>();
   #sorted: readonly Summary<G>[] = [];
 
-  constructor(rank: Rank) {
+  /** The label `groupBy` replaces the group labels. */
+  constructor(rank: SeverityRank, groupBy = '') {
     this.#rank = rank;
+    this.#groupBy = groupBy;
   }
 
-  /** Adds a member with 1, and removes it with -1. Alerts without a group belong to no problem. */
-  count(member: ProblemMember<G>, change: 1 | -1): void {
-    const labels = problemLabels(member.groups);
-    if (labels === undefined) return;
-    if (member.inhibitedBy !== undefined) addCount(this.#inhibitedBy, member.inhibitedBy, change);
-    const entry = this.#entries.get(labels.fingerprint) ?? { labels, members: new Set(), summary: undefined };
+  /** Adds a member with 1, and removes it with -1. Returns false for a heartbeat, which belongs to no problem. */
+  count(member: ProblemMember<G>, change: 1 | -1): boolean {
+    const problem = problemOf(member.alert.labels, member.groups, this.#groupBy);
+    if (problem === undefined) return false;
+    const { key, labels } = problem;
+    const entry = this.#entries.get(key) ?? { key, labels, members: new Set(), summary: undefined };
     if (change === 1) entry.members.add(member);
     else entry.members.delete(member);
-    if (entry.members.size === 0) this.#entries.delete(labels.fingerprint);
-    else this.#entries.set(labels.fingerprint, entry);
+    if (entry.members.size === 0) this.#entries.delete(key);
+    else this.#entries.set(key, entry);
     entry.summary = undefined;
     this.#changed.add(entry);
+    if (member.inhibitedBy !== undefined) {
+      const targets = this.#inhibitedBy.get(member.inhibitedBy) ?? new Set();
+      if (change === 1) this.#inhibitedBy.set(member.inhibitedBy, targets.add(member));
+      else if (targets.delete(member) && targets.size === 0) this.#inhibitedBy.delete(member.inhibitedBy);
+    }
+    return true;
   }
 
   /**
-   * Returns the problems, most urgent and oldest first; the same array if nothing has changed. `groupsOf` returns the
-   * groups of an alert that inhibits others, which may be filtered out.
+   * Returns the problems, most urgent and newest first; the same array if nothing has changed. `memberOf` returns an
+   * alert that inhibits others, unless it is filtered out.
    */
-  problems(groupsOf: (source: Fingerprint) => Groups<G>): readonly Problem<G>[] {
+  problems(memberOf: (source: Fingerprint) => ProblemMember | undefined): readonly Problem<G>[] {
     if (this.#changed.size === 0) return this.#sorted;
     // The unchanged problems are in order already, which makes sorting quick.
     const problems = this.#sorted.filter((problem) => this.#entries.get(problem.key)?.summary === problem);
@@ -105,24 +108,33 @@ export class ProblemIndex<G extends ProblemGroup> {
       if (entry.summary !== undefined) problems.push(entry.summary);
     }
     this.#changed.clear();
-    for (const problem of problems) problem.inhibits = 0;
-    for (const [source, count] of this.#inhibitedBy) {
-      const problem = this.#entries.get(problemLabels(groupsOf(source))?.fingerprint ?? '')?.summary;
-      if (problem !== undefined) problem.inhibits += count;
+    const inhibitions = this.#inhibitions(memberOf);
+    for (const problem of problems) {
+      problem.inhibitions = inhibitions.get(problem.key) ?? NO_INHIBITIONS;
+      problem.inhibits = problem.inhibitions.reduce((sum, { targets }) => sum + targets.size, 0);
     }
     return (this.#sorted = problems.sort(
-      (left, right) => left.rank - right.rank || left.since - right.since || compareUtf8(left.key, right.key),
+      (left, right) => left.rank - right.rank || right.since - left.since || compareUtf8(left.key, right.key),
     ));
+  }
+
+  /** The keys are those of the problems that inhibit. */
+  #inhibitions(
+    memberOf: (source: Fingerprint) => ProblemMember | undefined,
+  ): ReadonlyMap<string, readonly Inhibition[]> {
+    const found = new Map<string, Inhibition[]>();
+    for (const [fingerprint, targets] of this.#inhibitedBy) {
+      const source = memberOf(fingerprint);
+      const key = source && problemOf(source.alert.labels, source.groups, this.#groupBy)?.key;
+      if (source !== undefined && key !== undefined) append(found, key, { source: source.alert, targets });
+    }
+    return found;
   }
 }
 
-const NO_TROUBLE = /^(?:watchdog|dead-?man'?s-?(?:snitch|switch)|infoinhibitor)$/i;
-
-/** Heartbeats report no trouble. They show that alerting works, or exist only to inhibit other alerts. */
-export const isHeartbeatAlert = (labels: LabelSet): boolean =>
-  isMarkedAsHeartbeat(labels) ||
-  labels.get('severity') === 'none' ||
-  NO_TROUBLE.test(labels.get('alertname') ?? '');
+function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
+  if (lists.get(key)?.push(value) === undefined) lists.set(key, [value]);
+}
 
 /** Removes a key whose count becomes 0. */
 export function addCount<K>(counts: Map<K, number>, key: K, change: number): void {
@@ -134,55 +146,48 @@ export function addCount<K>(counts: Map<K, number>, key: K, change: number): voi
 export const isUnsuppressed = ({ inhibitedBy, isSilenced }: ProblemMember): boolean =>
   inhibitedBy === undefined && !isSilenced;
 
-/** Returns the labels of the group that has most. Of equal ones, the first in the order of the routes counts. */
-export function problemLabels(groups: Groups<ProblemGroup>): LabelSet | undefined {
-  let most: LabelSet | undefined;
-  for (const { group } of groups)
-    if (most === undefined || group.labels.size > most.size) most = group.labels;
-  return most;
-}
-
 function summaryOf<G extends ProblemGroup>(
-  { labels, members }: Entry<G>,
-  rank: Rank,
+  { key, labels, members }: Entry<G>,
+  rank: SeverityRank,
 ): Summary<G> | undefined {
-  let [example] = members;
-  if (example === undefined) return undefined;
-  const counts = { firing: 0, inhibited: 0, silenced: 0 };
-  const severities = new Set<string>();
-  const groups = new Set<Groups<G>>();
-  let since = Infinity;
-  for (const member of members) {
-    if (member.inhibitedBy !== undefined) counts.inhibited++;
-    else if (member.isSilenced) counts.silenced++;
-    else counts.firing++;
-    since = Math.min(since, msOf(member.alert.startsAt));
-    severities.add(member.alert.labels.get('severity') ?? '');
-    groups.add(member.groups);
-    if (isBetterExample(member, example)) example = member;
-  }
-  const [severity = ''] = [...severities].sort(
-    (left, right) => rank(left) - rank(right) || compareUtf8(left, right),
-  );
+  const all = [...members];
+  const firing = all.filter(isUnsuppressed);
+  const shown = firing.length > 0 ? firing : all;
+  if (shown.length === 0) return undefined;
+  const example = shown
+    .map(({ alert }) => alert)
+    .reduce((best, alert) => (compareUrgency(alert, best, rank) < 0 ? alert : best));
+  const routed = new Map<AlertGroups<G>, LabelSet[]>();
+  for (const { alert, groups } of shown) append(routed, groups, alert.labels);
+  const inhibited = all.filter(({ inhibitedBy }) => inhibitedBy !== undefined).length;
   return {
-    key: labels.fingerprint,
+    key,
     labels,
-    severity,
-    rank: rank(severity),
+    example,
+    severity: severityOf(example),
+    rank: rank(severityOf(example)),
+    since: startOf(example),
+    firstSince: all.reduce((first, { alert }) => Math.min(first, startOf(alert)), Infinity),
+    firing: firing.length,
+    inhibited,
+    silenced: all.length - firing.length - inhibited,
     inhibits: 0,
-    since,
-    groups: [...new Set([example.groups, ...groups].flat().map(({ group }) => group))],
-    example: example.alert,
+    inhibitions: NO_INHIBITIONS,
+    routed,
     members,
-    ...counts,
   };
 }
 
-function isBetterExample(member: ProblemMember, known: ProblemMember): boolean {
-  if (isUnsuppressed(member) !== isUnsuppressed(known)) return isUnsuppressed(member);
-  const later = member.alert.startsAt.seconds - known.alert.startsAt.seconds;
-  return later === 0 ? member.alert.labels.fingerprint < known.alert.labels.fingerprint : later < 0;
-}
+export const severityOf = ({ labels }: Alert): string => labels.get('severity') ?? '';
+
+/** An alert that was posted with an end but without a start begins at its end, as in Alertmanager. */
+export const startOf = ({ startsAt, updatedAt }: Alert): WallMs => Math.min(msOf(startsAt), msOf(updatedAt));
+
+/** The more severe alert comes first, and then the newer one. */
+export const compareUrgency = (left: Alert, right: Alert, rank: SeverityRank): number =>
+  (severityOf(left) === severityOf(right) ? 0 : rank(severityOf(left)) - rank(severityOf(right))) ||
+  startOf(right) - startOf(left) ||
+  compareUtf8(left.labels.fingerprint, right.labels.fingerprint);
 
 interface CommonParts {
   readonly commonLabels: readonly LabelPair[];
@@ -211,38 +216,4 @@ export function commonPartsOf(problem: Problem): CommonParts {
   const parts = { commonLabels, commonAnnotations, differing: [...differing].sort(compareUtf8) };
   knownParts.set(problem, parts);
   return parts;
-}
-
-/** A problem that probably caused the others, and why it is thought so. */
-interface LikelyCause<P> {
-  readonly problem: P;
-  readonly why: 'inhibits-others' | 'began-first';
-}
-
-/** A cause begins at least this long before its consequences. */
-const CAUSE_LEAD_MS = 120_000;
-/** Problems that began earlier than this before the others have nothing to do with them. */
-const CAUSE_LEAD_MAX_MS = 3_600_000;
-
-/**
- * Returns undefined if nothing points to a cause: a wrong hint costs more time than none.
- *
- * @param isCritical Whether a problem is of the most urgent kind.
- */
-export function likelyCause<P extends Pick<Problem, 'firing' | 'inhibits' | 'since'>>(
-  problems: readonly P[],
-  isCritical: (problem: P) => boolean,
-): LikelyCause<P> | undefined {
-  const firing = problems.filter((problem) => problem.firing > 0);
-  const [most] = firing
-    .filter(({ inhibits }) => inhibits > 0)
-    .sort((left, right) => right.inhibits - left.inhibits);
-  if (most !== undefined) return { problem: most, why: 'inhibits-others' };
-  const [first, ...others] = firing.filter(isCritical).toSorted((left, right) => left.since - right.since);
-  const [next] = others;
-  if (first === undefined || next === undefined) return undefined;
-  const leadMs = next.since - first.since;
-  return leadMs >= CAUSE_LEAD_MS && leadMs <= CAUSE_LEAD_MAX_MS
-    ? { problem: first, why: 'began-first' }
-    : undefined;
 }

@@ -1,5 +1,5 @@
 /** The handlers of `/api/v2/tocsin/acks`, with which people say that they are working on alerts. */
-import { problemLabels, ACK_DURATION_MAX_MS, type Ack } from '@tocsin/alerting';
+import { problemOf, ACK_DURATION_MAX_MS, type Ack } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type {
   ackDetails,
@@ -20,12 +20,13 @@ import {
   unexpected,
   type LabelScope,
 } from '@tocsin/kernel';
-import { isResolvedAt, type Alert } from '@tocsin/model';
+import type { Alert } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import { iso, plain } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
 import { parseFilter } from '../http/query.ts';
 import type { AckRequest } from './acks.ts';
+import { selectedAlerts } from './selected-alerts.ts';
 import { acksOf } from './tenant-acks.ts';
 
 export const summaryOfAck = ({
@@ -67,7 +68,7 @@ export const shownAck = (tenant: TenantAlertmanager, ack: Ack, alerts: readonly 
 });
 
 export const problemKeyOf = (tenant: TenantAlertmanager, { labels }: Alert): string | undefined =>
-  problemLabels(tenant.dispatcher.sharedGroupsOf(labels.fingerprint))?.fingerprint;
+  problemOf(labels, tenant.dispatcher.sharedGroupsOf(labels.fingerprint))?.key;
 
 const visibleOf = (tenant: TenantAlertmanager, ack: Ack, scope: LabelScope): readonly Alert[] =>
   acksOf(tenant)
@@ -115,17 +116,14 @@ export async function createAck(
   const { createdBy, note, durationMs } = detailsOf(body);
   const author = authorOf(request.identity, createdBy);
   if (author.createdBy === '') throw unexpected('createdBy', 'your name', undefined);
-  const now = clock.wall();
-  const candidates = fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ?? tenant.alerts.alerts();
-  const alerts = [...new Set(candidates)].filter(
-    (alert) =>
-      !isResolvedAt(alert, now) &&
-      isInScope(request.scope, alert.labels) &&
-      matchers.every((matcher) => matcher.matches(alert.labels.get(matcher.name) ?? '')) &&
-      (problem === undefined || problemKeyOf(tenant, alert) === problem),
-  );
+  const alerts = selectedAlerts(tenant, request, body, settings.matcherMode, clock.wall());
   if (alerts.length === 0)
-    throw new AppError('not-found', 'no such alert fires, so there is nothing to acknowledge');
+    throw new AppError(
+      'not-found',
+      problem === undefined
+        ? 'no such alert fires, so there is nothing to acknowledge'
+        : `no such alert fires in the problem ${JSON.stringify(problem)}; it has ended, or its key is outdated because the grouping has changed`,
+    );
   const ack = await acksOf(tenant).create(alerts, { ...author, isByLink: false, note, durationMs });
   const after = shownAck(tenant, ack, alerts);
   request.audit?.({ object: ack.id, after });

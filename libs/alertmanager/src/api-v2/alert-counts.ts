@@ -30,7 +30,7 @@ export async function alertCounts(
 ): Promise<AlertCounts> {
   if (facets !== undefined) {
     if (labels.length > 0) throw unexpected('facets', 'nothing if `by` is given', facets);
-    return facetCounts(facets, (await deps.views.of(tenant, request)).tally, limit);
+    return facetCounts(facets, (await deps.views.of(tenant, request)).tallyOfAll, limit);
   }
   const query = queryAlerts(tenant, request, mode, now);
   const total = noCounts();

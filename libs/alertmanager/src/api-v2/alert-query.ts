@@ -1,6 +1,6 @@
 /** The parameters that select alerts are the same for lists, pages and counts. */
-import { matchRoutes } from '@tocsin/alerting';
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { hasProblemKey, matchRoutes, type ProblemMember } from '@tocsin/alerting';
+import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
@@ -29,14 +29,14 @@ export interface AlertQuery {
   readonly alerts: readonly Alert[];
   /** Whether `alerts` would contain this one. */
   isCandidate(alert: Alert): boolean;
-  /** Filters by the caller's scope, words, receiver and state. */
+  /** Filters by the caller's scope, problem, words, receiver and state. */
   isSelected(alert: Alert): boolean;
   statusOf(alert: Alert): Status;
   /** Prints one element of the answer to `GET /api/v2/alerts`. */
   print(alert: Alert): string;
 }
 
-/** Reads `filter`, `q`, `receiver`, `receiver_matchers`, `active`, `silenced` and `inhibited`; throws AppError `invalid`. */
+/** Reads `filter`, `problem`, `q`, `receiver`, `receiver_matchers`, `active`, `silenced` and `inhibited`; throws AppError `invalid`. */
 export function queryAlerts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
@@ -46,6 +46,7 @@ export function queryAlerts(
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
   const words = wordsOf(request);
+  const problem = last(request, 'problem');
   const passes = stateFilter(request);
   const isAnyState = ['active', 'silenced', 'inhibited'].every((name) => flag(request, name, true));
   const byName = receiversByName(tenant);
@@ -61,6 +62,8 @@ export function queryAlerts(
     isCandidate: liveTest(matchers, now),
     isSelected: (alert) =>
       isInScope(request.scope, alert.labels) &&
+      (problem === undefined ||
+        hasProblemKey(problem, alert.labels, tenant.dispatcher.sharedGroupsOf(alert.labels.fingerprint))) &&
       (words === undefined || hasWords(alert, words)) &&
       (!receivers.isGiven ||
         receiversOf(alert).some((name) => receivers.passes(receiverNamed(byName, name)))) &&
@@ -68,4 +71,10 @@ export function queryAlerts(
     statusOf: status,
     print: (alert) => alertJson(alert, status(alert), receiversOf(alert)),
   };
+}
+
+export function memberOf(tenant: TenantAlertmanager, alert: Alert, query: AlertQuery): ProblemMember<Group> {
+  const { inhibitedBy, silencedBy } = query.statusOf(alert);
+  const groups = tenant.dispatcher.sharedGroupsOf(alert.labels.fingerprint);
+  return { alert, groups, inhibitedBy: inhibitedBy[0], isSilenced: silencedBy.length > 0 };
 }

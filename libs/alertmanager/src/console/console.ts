@@ -36,7 +36,7 @@ interface Deps {
   readonly hasRules?: () => boolean;
 }
 
-const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}))?$/;
+const VIEW = /^\/(?:(?:problems|alerts)\/([0-9a-f]{16}(?:-[\w~]+)?))?$/;
 /** The problems that the first view contains. The browser requests all others right after. */
 const FIRST_PROBLEMS = 25;
 /** Many problems with the same name are one row, so the first view needs only one of them. */
@@ -172,7 +172,9 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
   const isAlert = request.path.startsWith('/alerts/');
   const selection: HttpRequest['query'] =
     id === '' || isAlert
-      ? request.query.filter(([name]) => ['filter', 'q', 'receiver', 'suppressed'].includes(name))
+      ? request.query.filter(([name]) =>
+          ['filter', 'groupBy', 'q', 'receiver', 'sort', 'suppressed'].includes(name),
+        )
       : [
           ['key', id],
           ['suppressed', 'true'],
@@ -192,7 +194,7 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
   const problems = read('problems', [
     ...selection,
     ['facets', FACETS],
-    ['fold', FIRST_OF_NAME],
+    ['fold', selection.some(([name]) => name === 'groupBy') ? '0' : FIRST_OF_NAME],
     ['limit', limit],
   ]);
   const [receivers, cluster, [explanation, notifications]] = await Promise.all([

@@ -8,6 +8,7 @@ import { withEscalations } from './escalate.ts';
 import { escalationFacts } from './escalation-facts.ts';
 import { escalationMetrics } from './escalation-metrics.ts';
 import { Escalations } from './escalations.ts';
+import { escalationStates } from './problem-escalations.ts';
 
 interface Deps {
   readonly acksOf: (tenant: TenantAlertmanager) => TenantAcks;
@@ -41,6 +42,7 @@ export function escalation({ acksOf, deadLettersOf }: Deps): Feature {
     start(tenant) {
       const { acks, episodes, extraFlushes } = acksOf(tenant);
       const { clock, meter } = tenant.parts;
+      escalationStates.set(tenant, () => escalationsOf(tenant));
       extraFlushes.dueTimes.push((group) =>
         escalationsOf(tenant)
           .statesOf(group)

@@ -8,11 +8,13 @@
  */
 import {
   episodeOf,
+  formerKeyOf,
   groupLabels,
+  hasProblemKey,
+  isHeartbeatAlert,
   joinedEpisodes,
   matchesAll,
   matchRoutes,
-  problemLabels,
   type RouteNode,
   type Episode,
 } from '@tocsin/alerting';
@@ -90,10 +92,11 @@ async function ownEpisodes(
   const from = timeOf('from', input.from) ?? to - DAY_MS;
   if (from > to) throw unexpected('from', `a time before ${iso(to)}`, iso(from));
   const matchers = parseFilter(input.filter, settings.matcherMode);
-  const { fingerprint, problem } = input;
+  const { fingerprint, heartbeats, problem } = input;
   const isWanted = (labels: LabelSet): boolean =>
     isInScope(request.scope, labels) &&
-    (problem === undefined || problemKey(configuration.route, labels) === problem);
+    (heartbeats || !isHeartbeatAlert(labels)) &&
+    (problem === undefined || isInProblem(problem, configuration.route, labels));
   // Memory comes first, so that an alert that is deleted meanwhile is found in the store.
   const held: Episode[] = [];
   const candidates =
@@ -108,9 +111,13 @@ async function ownEpisodes(
   return { episodes: [...held, ...stored], isCut: stored.length === READ_MAX };
 }
 
-const problemKey = (root: RouteNode, labels: LabelSet): string | undefined =>
-  problemLabels(matchRoutes(root, labels).map((route) => ({ group: { labels: groupLabels(route, labels) } })))
-    ?.fingerprint;
+/** An alert that has ended is in no group any more, so the routes are asked. */
+function isInProblem(key: string, root: RouteNode, labels: LabelSet): boolean {
+  const groups = matchRoutes(root, labels).map((route) => ({
+    group: { labels: groupLabels(route, labels) },
+  }));
+  return hasProblemKey(key, labels, groups) || (formerKeyOf(groups) === key && !isHeartbeatAlert(labels));
+}
 
 async function joinedByAlert(
   { timers }: Deps['parts'],

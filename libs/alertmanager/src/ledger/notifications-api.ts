@@ -1,4 +1,5 @@
 /** `GET /api/v2/tocsin/notifications` lists what was sent, newest first. With `id`, it adds the messages. */
+import { isHeartbeatAlert } from '@tocsin/alerting';
 import type {
   AlertmanagerCore,
   AlertmanagerParts,
@@ -13,7 +14,7 @@ import {
   type SentNotification,
 } from '@tocsin/api';
 import { AppError, type LabelScope, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, type Tenant } from '@tocsin/model';
+import { formatMillis, instantOf, LabelSet, type Tenant } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
 import { timeOf } from '../http/query.ts';
@@ -59,9 +60,22 @@ export async function notificationPage(
     found.next === null ? from : Date.parse(found.next),
   );
   const { matcherMode } = deps.parts.settings;
-  const notifications = await filtered(found.notifications, call, matcherMode, named);
+  const wanted = await filtered(found.notifications, call, matcherMode, named);
+  const notifications = wanted.map((each) =>
+    isHeartbeat(tenant, each) ? { ...each, isHeartbeat: true } : each,
+  );
   return withNames({ ...found, ...logged, notifications }, named);
 }
+
+/** The ledger has no labels of alerts, but heartbeats keep firing. */
+const isHeartbeat = (
+  { alerts }: TenantAlertmanager,
+  { fingerprints, groupLabels }: SentNotification,
+): boolean =>
+  fingerprints.length > 0 &&
+  fingerprints.every((each) =>
+    isHeartbeatAlert(alerts.get(each)?.labels ?? LabelSet.fromObject(groupLabels)),
+  );
 
 type Named = (replica: string) => string;
 

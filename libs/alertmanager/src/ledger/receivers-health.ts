@@ -17,7 +17,7 @@ export async function receiversHealth(
     parts: { clock, timers },
     peerRequests,
   }: { readonly parts: Pick<Seams, 'clock' | 'timers'>; readonly peerRequests: PeerRequests },
-  { input, tenant }: Call<typeof getReceiversHealth>,
+  { input, tenant }: Pick<Call<typeof getReceiversHealth>, 'input' | 'tenant'>,
 ): Promise<ReceiversHealth> {
   const { answers, missing } = await askOthers(peerRequests, tenant.tenant, getReceiversHealth, input);
   const integrations = await withStoredHealth(tenant, timers);

@@ -1,5 +1,5 @@
 /** Keeps a thousand problems with the same name from pushing all others off the page. */
-import type { Problem } from '@tocsin/alerting';
+import { alertNameOf, type Problem } from '@tocsin/alerting';
 
 /** The console shows up to this many problems of a name in rows of their own. */
 const FOLD_ABOVE = 5;
@@ -16,7 +16,7 @@ export function folded<P extends Problem>(
   const byRank: Map<string, [P, ...P[]]>[] = [];
   const positions = problems.map((problem) => {
     const names: Map<string, [P, ...P[]]> = (byRank[problem.rank] ??= new Map());
-    const name = problem.labels.get('alertname') ?? problem.key;
+    const name = alertNameOf(problem.labels);
     const position = names.get(name)?.push(problem) ?? 1;
     if (position === 1) names.set(name, [problem]);
     return { problem, position, alike: names.get(name) ?? [] };

@@ -38,8 +38,9 @@ it.each([
     headers: {},
     body: new Uint8Array(),
   };
-  const { cause, problems, ...rest } = foreignProblemPage(groups, 0, request, Date.parse(own.at));
+  const { cause, mostUrgent, problems, ...rest } = foreignProblemPage(groups, 0, request, Date.parse(own.at));
   expect(own).toMatchObject({ ...rest, problems: problems.map((each) => ({ ...each, receivers: [] })) });
+  expect(mostUrgent?.key).toBe((own as ProblemPage).mostUrgent?.key);
   expect(cause?.problem).toMatchObject({
     inhibits: 1,
     receivers: [{ receiver: 'pager', verdict: 'unknown' }],

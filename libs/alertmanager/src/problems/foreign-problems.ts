@@ -2,9 +2,7 @@
 import {
   addCount,
   AlertTally,
-  isHeartbeatAlert,
   isUnsuppressed,
-  likelyCause,
   matchesAll,
   ProblemIndex,
   type ProblemMember,
@@ -13,7 +11,7 @@ import { getProblems, readInput, type ProblemPage, type ShownAlert } from '@tocs
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import { instantOf, LabelSet, type Fingerprint } from '@tocsin/model';
 import { hasWords, wordsOf } from '../api-v2/alert-query.ts';
-import { pageOf, type ProblemView } from './problems-api.ts';
+import { groupByOf, pageOf, type ProblemView } from './problems-api.ts';
 import { filters, receiverFilter } from '../http/query.ts';
 import { rankOf } from '../http/urgency.ts';
 
@@ -48,17 +46,21 @@ export function foreignProblemPage(
     member.groups.some(({ group }) =>
       receivers.passes({ name: group.receiver, labels: labelsOf({ name: group.receiver }) }),
     );
-  return pageOf(viewOf(members, isSelected, now), readInput(getProblems, request), {
-    cause: likelyCause(viewOf(members, () => true, now).problems, ({ rank }) => rank === 0),
-    heartbeats: [...members.values()].filter(({ alert }) => isHeartbeatAlert(alert.labels)),
+  const input = readInput(getProblems, request);
+  return pageOf(viewOf(members, isSelected, now, groupByOf(input)), input, {
+    all: viewOf(members, () => true, now),
     isStarting: false,
     silences,
     acks: { isEmpty: true, version: 0, of: () => undefined },
     newestOf: (alert) => alert,
-    hasFailed: () => false,
-    receiversOf: ({ receiver }) => [
-      { receiver, integration: '', index: 0, verdict: 'unknown', at: null, error: '' },
-    ],
+    escalationsOf: () => [],
+    receiversOf: (problems) =>
+      Array.from(
+        new Set(
+          problems.flatMap(({ routed }) => [...routed.keys()].flat()).map(({ group }) => group.receiver),
+        ),
+        (receiver) => ({ receiver, integration: '', index: 0, verdict: 'unknown', at: null, error: '' }),
+      ),
   });
 }
 
@@ -97,16 +99,19 @@ function viewOf(
   all: ReadonlyMap<Fingerprint, Member>,
   isSelected: (member: Member) => boolean,
   at: WallMs,
+  groupBy = '',
 ): ProblemView<Group> {
-  const members = [...all.values()].filter(isSelected);
-  const [index, tally] = [new ProblemIndex<Group>(rankOf), new AlertTally(() => members)];
+  const index = new ProblemIndex<Group>(rankOf, groupBy);
+  const selected = new Map([...all].filter(([, member]) => isSelected(member)));
+  const heartbeats = new Set([...selected.values()].filter((member) => !index.count(member, 1)));
+  const members = [...selected.values()].filter((member) => !heartbeats.has(member));
+  const tally = new AlertTally(() => members);
   const receivers = new Map<string, number>();
   for (const member of members) {
-    index.count(member, 1);
     tally.count(member, 1);
     if (!isUnsuppressed(member)) continue;
     for (const name of new Set(member.groups.map(({ group }) => group.receiver)))
       addCount(receivers, name, 1);
   }
-  return { at, problems: index.problems((source) => all.get(source)?.groups ?? []), tally, receivers };
+  return { at, problems: index.problems((source) => selected.get(source)), tally, receivers, heartbeats };
 }

@@ -134,30 +134,32 @@ describe('a view that follows the alerts', () => {
 
   it('folds a flood of one name, so that other problems stay on the page', async () => {
     const alertmanager = await started();
-    await alertmanager.post(...many('Slow', 30));
-    await alertmanager.run(SECOND);
     await alertmanager.post(...many('Full', 1));
+    await alertmanager.run(SECOND);
+    await alertmanager.post(...many('Slow', 30));
     const { problems } = await answerTo(alertmanager, requestOf('problems', { limit: '5', fold: '2' }));
     expect(problems.map(({ folded, labels }) => `${labels['alertname']} ${folded?.problems ?? 0}`)).toEqual([
       'Slow 28',
       'Slow 0',
       'Full 0',
     ]);
-    const newest = await answerTo(alertmanager, requestOf('problems', { limit: '1', sort: 'newest' }));
-    expect(newest.problems).toEqual(problems.slice(-1));
+    const oldest = await answerTo(alertmanager, requestOf('problems', { limit: '1', sort: 'oldest' }));
+    expect(oldest.problems).toEqual(problems.slice(-1));
   });
 
   it('shows that a problem was not notified although it is folded away', async () => {
     const alertmanager = await started();
     alertmanager.only.answer = ({ groupKey }) =>
-      groupKey.includes('late') ? { status: 'failed', reason: 'clientError', error: 'no' } : {};
-    await alertmanager.post(...many('Slow', 9), ...many('Full', 9));
+      groupKey.includes('early') ? { status: 'failed', reason: 'clientError', error: 'no' } : {};
+    await alertmanager.post({ labels: { alertname: 'Slow', team: 'early' } });
     await alertmanager.run(SECOND);
-    await alertmanager.post({ labels: { alertname: 'Slow', team: 'late' } });
+    await alertmanager.post(...many('Slow', 9), ...many('Full', 9));
     await alertmanager.run(15 * SECOND);
     const { next, problems } = await answerTo(alertmanager, requestOf('problems', { limit: '3', fold: '9' }));
     expect(next).toBeNull();
-    expect(problems.flatMap(({ folded }) => folded?.receivers)).toMatchObject([{ verdict: 'failed' }]);
+    expect(problems.find(({ labels }) => labels['alertname'] === 'Slow')?.folded?.receivers).toMatchObject([
+      { verdict: 'failed', alerts: 9, unnotified: 1 },
+    ]);
   });
 
   it('sends watchers the changed rows, at most once a second', async () => {
@@ -181,8 +183,8 @@ describe('a view that follows the alerts', () => {
     await alertmanager.post(lasting);
     await alertmanager.run(20 * SECOND);
     expect(events).toMatchObject([
-      { counts: { firing: 2 }, changed: [{ labels: lasting.labels }, {}], removed: [] },
-      { counts: { firing: 1 }, changed: [], removed: [events[0]?.changed[1]?.key] },
+      { counts: { firing: 2 }, changed: [{}, { labels: lasting.labels }], removed: [] },
+      { counts: { firing: 1 }, changed: [], removed: [events[0]?.changed[0]?.key] },
       { changed: [{ receivers: [{ verdict: 'notified' }] }] },
     ]);
   });

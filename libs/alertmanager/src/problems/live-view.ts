@@ -14,9 +14,7 @@
 import {
   addCount,
   AlertTally,
-  isHeartbeatAlert,
   isUnsuppressed,
-  likelyCause,
   ProblemIndex,
   silenceState,
   type Problem,
@@ -25,7 +23,7 @@ import {
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Timers, WallMs } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Alert, type Fingerprint } from '@tocsin/model';
-import type { AlertQuery } from '../api-v2/alert-query.ts';
+import { memberOf, type AlertQuery } from '../api-v2/alert-query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
 
@@ -35,23 +33,28 @@ export class LiveView {
   /** The time of the last update. */
   at: WallMs = 0;
   problems: readonly Problem<Group>[] = [];
-  cause: ReturnType<typeof likelyCause<Problem<Group>>>;
-  readonly tally: AlertTally = new AlertTally(() => this.#members.values());
+  /** It leaves out the heartbeats. */
+  readonly tally: AlertTally = new AlertTally(() =>
+    [...this.#members.values()].filter((member) => !this.heartbeats.has(member)),
+  );
   /** The number of alerts that each receiver gets. */
   readonly receivers: Map<string, number> = new Map();
   readonly heartbeats: Set<Member> = new Set();
   readonly #tenant: TenantAlertmanager;
   readonly #members = new Map<Fingerprint, Member>();
-  readonly #index = new ProblemIndex<Group>(rankOf);
+  readonly #index: ProblemIndex<Group>;
   readonly #received = new Set<Fingerprint>();
   /** Alerts that were found to inhibit others. */
   readonly #sources = new Set<Fingerprint>();
+  #tallyOfAll: AlertTally | undefined;
   #conditions: readonly unknown[] = [];
   /** No member ends before this time. */
   #firstEnd: WallMs = Infinity;
 
-  constructor(tenant: TenantAlertmanager) {
+  /** The label `groupBy` replaces the group labels, unless it is empty. */
+  constructor(tenant: TenantAlertmanager, groupBy: string) {
     this.#tenant = tenant;
+    this.#index = new ProblemIndex(rankOf, groupBy);
     tenant.receivedSets.add(this.#received);
   }
 
@@ -59,6 +62,15 @@ export class LiveView {
   get estimatedBytes(): number {
     const all = this.#tenant.alerts.size;
     return 30 * all + 120 * (this.at === 0 ? all : this.#members.size);
+  }
+
+  /** It includes the heartbeats, and is only kept from its first use on. */
+  get tallyOfAll(): AlertTally {
+    if (this.#tallyOfAll === undefined) {
+      this.#tallyOfAll = new AlertTally(() => this.#members.values());
+      for (const member of this.#members.values()) this.#tallyOfAll.count(member, 1);
+    }
+    return this.#tallyOfAll;
   }
 
   close(): void {
@@ -78,9 +90,7 @@ export class LiveView {
     }
     await inSlices(received, timers, (each) => this.#examine(each, alerts.get(each), query, now));
     await inSlices(this.#ended(now), timers, (each) => this.#examine(each, alerts.get(each), query, now));
-    const problems = this.#index.problems((source) => this.#tenant.dispatcher.sharedGroupsOf(source));
-    if (problems !== this.problems) this.cause = likelyCause(problems, ({ rank }) => rank === 0);
-    this.problems = problems;
+    this.problems = this.#index.problems((source) => this.#members.get(source));
     this.at = now;
   }
 
@@ -125,21 +135,20 @@ export class LiveView {
 
   #memberOf(alert: Alert, query: AlertQuery): Member | undefined {
     if (!query.isCandidate(alert)) return undefined;
-    const status = query.statusOf(alert);
-    const inhibitedBy = status.inhibitedBy[0];
-    if (inhibitedBy !== undefined) this.#sources.add(inhibitedBy);
+    const member = memberOf(this.#tenant, alert, query);
+    if (member.inhibitedBy !== undefined) this.#sources.add(member.inhibitedBy);
     if (!query.isSelected(alert)) return undefined;
     this.#firstEnd = Math.min(this.#firstEnd, msOf(alert.endsAt));
-    const groups = this.#tenant.dispatcher.sharedGroupsOf(alert.labels.fingerprint);
-    return { alert, groups, inhibitedBy, isSilenced: status.silencedBy.length > 0 };
+    return member;
   }
 
   #count(member: Member, change: 1 | -1): void {
     const { fingerprint } = member.alert.labels;
     if (change === 1) this.#members.set(fingerprint, member);
     else this.#members.delete(fingerprint);
-    if (isHeartbeatAlert(member.alert.labels)) this.heartbeats[change === 1 ? 'add' : 'delete'](member);
-    this.#index.count(member, change);
+    this.#tallyOfAll?.count(member, change);
+    if (!this.#index.count(member, change))
+      return void this.heartbeats[change === 1 ? 'add' : 'delete'](member);
     this.tally.count(member, change);
     if (!isUnsuppressed(member)) return;
     for (const name of new Set(member.groups.map(({ group }) => group.route.receiver)))

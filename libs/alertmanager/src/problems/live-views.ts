@@ -15,6 +15,7 @@ const VIEW_ONLY: ReadonlySet<string> = new Set([
   'by',
   'facets',
   'fold',
+  'groupBy',
   'key',
   'limit',
   'offset',
@@ -44,15 +45,16 @@ export class LiveViews {
   }
 
   /** Returns the view of the alerts that a request selects and may see. Rejects with AppError `invalid` or `limit`. */
-  async of(tenant: TenantAlertmanager, request: HttpRequest): Promise<LiveView> {
+  async of(tenant: TenantAlertmanager, request: HttpRequest, groupBy = ''): Promise<LiveView> {
     const { clock, settings, timers } = this.#parts;
     const now = clock.wall();
     const query = queryAlerts(tenant, request, settings.matcherMode, now);
     const key = JSON.stringify([
       formatScope(request.scope),
+      groupBy,
       request.query.filter(([name]) => !VIEW_ONLY.has(name)),
     ]);
-    const shared = this.#use(tenant, key);
+    const shared = this.#use(tenant, key, groupBy);
     const startedAt = clock.mono();
     if (startedAt >= shared.validUntil) {
       shared.validUntil = Infinity;
@@ -67,9 +69,9 @@ export class LiveViews {
     return shared.view;
   }
 
-  #use(tenant: TenantAlertmanager, key: string): Shared {
+  #use(tenant: TenantAlertmanager, key: string, groupBy: string): Shared {
     const views = this.#shared.get(tenant) ?? new Map<string, Shared>();
-    const shared = views.get(key) ?? { view: new LiveView(tenant), validUntil: -Infinity };
+    const shared = views.get(key) ?? { view: new LiveView(tenant, groupBy), validUntil: -Infinity };
     views.delete(key);
     this.#shared.set(tenant, views.set(key, shared));
     let bytes = 0;

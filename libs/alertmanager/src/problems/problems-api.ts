@@ -4,13 +4,16 @@
  * `GET /api/v2/tocsin/problems`: what is broken, what probably caused it, and who was notified.
  */
 import {
+  alertNameOf,
   commonPartsOf,
-  isUnconfirmedEntry,
+  formerKeyOf,
+  groupByOfKey,
+  likelyCause,
   mostFrequent,
-  type likelyCause,
+  mostUrgent,
   silenceState,
-  timeMute,
   type Problem,
+  type ProblemGroup,
   type ProblemMember,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
@@ -19,74 +22,96 @@ import type {
   getProblems,
   Input,
   NotifiedReceiver,
+  ProblemEscalation,
   ProblemPage,
   ShownProblem,
 } from '@tocsin/api';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, isSameReceiver, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import { formatMillis, instantOf, msOf, type Alert } from '@tocsin/model';
+import { compareUtf8 } from '@tocsin/wire';
 import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
 import { acksOf } from '../acks/tenant-acks.ts';
 import { summaryOf } from '../api-v2/alert-query.ts';
-import { deadLettersOf } from '../dead-letters/dead-letters.ts';
+import { escalationsOfProblem } from '../escalation/problem-escalations.ts';
 import type { Call } from '../http/handle.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
+import { failureStates } from './failures.ts';
 import { folded } from './fold.ts';
 import type { LiveView } from './live-view.ts';
 import type { LiveViews } from './live-views.ts';
+import { notifiedReceivers } from './notified.ts';
 import { tilesOf } from './tiles.ts';
 
 const FACET_VALUES_MAX = 50;
 
 type Wanted = Input<typeof getProblems>;
 
+export const groupByOf = ({ groupBy = '', key }: Wanted): string =>
+  key === undefined ? groupBy : groupByOfKey(key);
+
 export async function problemPage(
   views: LiveViews,
   { input, request, tenant }: Omit<Call<typeof getProblems>, 'headers'>,
 ): Promise<ProblemPage> {
-  const [view, { cause, heartbeats }] = await Promise.all([
-    views.of(tenant, request),
+  const [view, all] = await Promise.all([
+    views.of(tenant, request, groupByOf(input)),
     views.of(tenant, { ...request, query: [] }),
   ]);
-  return pageOf(view, input, {
-    cause,
-    heartbeats,
+  const receiversOf = notifiedReceivers(tenant, view.at);
+  let isAnyMissing = false as boolean;
+  const facts: Facts<Group> = {
+    all,
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
     acks: acksOf(tenant),
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
-    hasFailed: ({ key }) => deadLettersOf(tenant).openOf(key).length > 0,
-    receiversOf: (group, alert) => receiversOf(tenant, group, alert, view.at),
-  });
+    escalationsOf: (problem, isTaken) => escalationsOfProblem(tenant, problem, isTaken, view.at),
+    receiversOf(problems) {
+      const receivers = receiversOf(problems);
+      isAnyMissing ||= receivers.some(({ unnotified, verdict }) => unnotified !== 0 && verdict !== 'muted');
+      return receivers;
+    },
+  };
+  const page = pageOf(view, input, facts);
+  return isAnyMissing && (await failureStates.of(tenant).update()) ? pageOf(view, input, facts) : page;
 }
 
-type AnyGroup = Pick<Group, 'labels'>;
-
-export interface ProblemView<G extends AnyGroup> extends Pick<LiveView, 'at' | 'tally' | 'receivers'> {
+export interface ProblemView<G extends ProblemGroup> extends Pick<LiveView, 'at' | 'tally' | 'receivers'> {
   readonly problems: readonly Problem<G>[];
+  readonly heartbeats: ReadonlySet<ProblemMember>;
 }
 
 /** What a page says besides the selected alerts. Less of this is known about a Prometheus Alertmanager. */
-interface Facts<G extends AnyGroup> extends AckSource {
-  readonly cause: ReturnType<typeof likelyCause<Problem<G>>>;
-  readonly heartbeats: Iterable<ProblemMember>;
+interface Facts<G extends ProblemGroup> extends AckSource {
+  /** Everything that the caller may see. */
+  readonly all: ProblemView<G>;
   readonly isStarting: boolean;
   readonly silences: number;
   readonly newestOf: (alert: Alert) => Alert;
-  readonly hasFailed: (group: G) => boolean;
-  readonly receiversOf: (group: G, alert: Alert) => readonly NotifiedReceiver[];
+  readonly escalationsOf: (problem: Problem<G>, isTaken: boolean) => readonly ProblemEscalation[];
+  readonly receiversOf: (problems: readonly Problem<G>[]) => readonly NotifiedReceiver[];
 }
 
-export function pageOf<G extends AnyGroup>(
+export function pageOf<G extends ProblemGroup>(
   view: ProblemView<G>,
   input: Wanted,
   facts: Facts<G>,
 ): ProblemPage {
-  const { facets, fold, limit, offset, tiles } = input;
-  const { cause } = facts;
-  const wanted = wantedProblems(view, input);
+  const { facets, fold, key, limit, offset, sort, tiles } = input;
+  const rows = new Map<Problem<G>, ShownProblem>();
+  const rowOf = (problem: Problem<G>): ShownProblem => {
+    const row = rows.get(problem) ?? shown(facts, problem, view.at);
+    rows.set(problem, row);
+    return row;
+  };
+  const selected = selectedProblems(view, input);
+  const [cause, urgent] = [likelyCause(facts.all.problems, view.at), mostUrgent(selected, view.at)];
+  const first = selected.find((each) => each.key === cause?.problem.key) ?? urgent;
+  const wanted = sorted(selected, sort, first);
   const { kept = wanted, leftOut = undefined } =
     fold > 0 && wanted.length > limit ? folded(wanted, fold, limit) : {};
+  const critical = selected.filter(({ rank }) => rank === 0);
   const { active, inhibited, suppressed } = view.tally.total;
   return {
     at: iso(view.at),
@@ -96,16 +121,15 @@ export function pageOf<G extends AnyGroup>(
       inhibited,
       silenced: suppressed - inhibited,
       silences: facts.silences,
-      problems: wanted.length,
-      critical: wanted.findLastIndex(({ rank }) => rank === 0) + 1,
-      unacknowledgedCritical: wanted.filter(
-        (each) => each.rank === 0 && isUnacknowledged(facts, each, view.at),
-      ).length,
+      problems: selected.length,
+      critical: critical.length,
+      heartbeats: view.heartbeats.size,
+      unacknowledgedCritical: critical.filter((each) => isUnacknowledged(facts, each, view.at)).length,
     },
     cause:
-      cause === undefined
-        ? null
-        : { key: cause.problem.key, why: cause.why, problem: shown(facts, cause.problem, view.at) },
+      cause === undefined ? null : { key: cause.problem.key, why: cause.why, problem: rowOf(cause.problem) },
+    ...(urgent && { mostUrgent: rowOf(urgent) }),
+    ...(key !== undefined && selected.some((each) => each.key !== key) && { isKeyOutdated: true }),
     ...lastHeartbeat(facts),
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
@@ -114,44 +138,72 @@ export function pageOf<G extends AnyGroup>(
     })),
     receivers: mostFirst(view.receivers, (count) => count).values,
     problems: kept.slice(offset, offset + limit).map((problem) => {
-      const row = shown(facts, problem, view.at);
       const others = leftOut?.get(problem);
-      return others === undefined ? row : { ...row, folded: sumOf(facts, others) };
+      return others === undefined ? rowOf(problem) : { ...rowOf(problem), folded: sumOf(facts, others) };
     }),
     ...(tiles === undefined ? {} : { tiles: tilesOf(facts, view.problems, tiles, view.at) }),
     next: offset + limit < kept.length ? offset + limit : null,
   };
 }
 
-function lastHeartbeat<G extends AnyGroup>(facts: Facts<G>): Pick<ProblemPage, 'heartbeat'> {
+function lastHeartbeat<G extends ProblemGroup>(facts: Facts<G>): Pick<ProblemPage, 'heartbeat'> {
   let last: Alert | undefined;
-  for (const member of facts.heartbeats) {
+  for (const member of facts.all.heartbeats) {
     const alert = facts.newestOf(member.alert);
     if (last === undefined || msOf(alert.updatedAt) > msOf(last.updatedAt)) last = alert;
   }
   return last === undefined
     ? {}
-    : { heartbeat: { name: last.labels.get('alertname') ?? '', receivedAt: iso(msOf(last.updatedAt)) } };
+    : { heartbeat: { name: alertNameOf(last.labels), receivedAt: iso(msOf(last.updatedAt)) } };
 }
 
-function sumOf<G extends AnyGroup>(facts: Facts<G>, problems: readonly Problem<G>[]): FoldedProblems {
-  const failed = problems.find(({ groups }) => groups.some(facts.hasFailed));
-  return {
-    problems: problems.length,
-    alerts: problems.reduce((sum, { firing, members }) => sum + (firing || members.size), 0),
-    inhibits: problems.reduce((sum, { inhibits }) => sum + inhibits, 0),
-    receivers: failed?.groups.flatMap((group) => facts.receiversOf(group, failed.example)) ?? [],
-  };
-}
+const sizeOf = ({ firing, members }: Problem): number => firing || members.size;
 
-function wantedProblems<G extends AnyGroup>(
+const sumOf = <G extends ProblemGroup>(facts: Facts<G>, problems: readonly Problem<G>[]): FoldedProblems => ({
+  problems: problems.length,
+  alerts: problems.reduce((sum, problem) => sum + sizeOf(problem), 0),
+  inhibits: problems.reduce((sum, { inhibits }) => sum + inhibits, 0),
+  receivers: facts.receiversOf(problems),
+});
+
+function selectedProblems<G extends ProblemGroup>(
   { problems }: ProblemView<G>,
-  { key, sort, suppressed }: Wanted,
+  { key, suppressed }: Wanted,
 ): readonly Problem<G>[] {
-  const wanted = problems.filter(
-    (problem) => (suppressed || problem.firing > 0) && (key === undefined || problem.key === key),
-  );
-  return sort === 'newest' ? wanted.toReversed().sort((left, right) => left.rank - right.rank) : wanted;
+  const visible = problems.filter(({ firing }) => suppressed || firing > 0);
+  if (key === undefined) return visible;
+  const current = visible.filter((problem) => problem.key === key);
+  return current.length > 0
+    ? current
+    : visible.filter(({ routed }) => [...routed.keys()].some((groups) => formerKeyOf(groups) === key));
+}
+
+const placeOf = ({ labels }: Problem): string =>
+  labels.values.filter((_, index) => labels.names[index] !== 'alertname').join('\0');
+
+/** Problems that are equal in this respect stay in the order of their urgency. */
+const ORDERS: Readonly<
+  Record<Exclude<Wanted['sort'], 'newest' | 'labels'>, (left: Problem, right: Problem) => number>
+> = {
+  oldest: (left, right) => left.rank - right.rank || left.since - right.since,
+  since: (left, right) => right.since - left.since,
+  name: (left, right) =>
+    compareUtf8(alertNameOf(left.labels).toLowerCase(), alertNameOf(right.labels).toLowerCase()),
+  alerts: (left, right) => sizeOf(right) - sizeOf(left),
+};
+
+function sorted<P extends Problem>(
+  problems: readonly P[],
+  sort: Wanted['sort'],
+  first: P | undefined,
+): readonly P[] {
+  if (sort === 'newest')
+    return first === undefined ? problems : [first, ...problems.filter((each) => each !== first)];
+  if (sort !== 'labels') return problems.toSorted(ORDERS[sort]);
+  return problems
+    .map((problem) => ({ problem, place: placeOf(problem) }))
+    .sort((left, right) => compareUtf8(left.place, right.place))
+    .map(({ problem }) => problem);
 }
 
 const activeSilences = ({ log }: TenantAlertmanager, { scope }: HttpRequest, now: WallMs): number =>
@@ -167,9 +219,11 @@ function mostFirst<T>(
   return { values: values.map(([value, each]) => ({ value, firing: firingOf(each) })), more };
 }
 
-function shown<G extends AnyGroup>(facts: Facts<G>, problem: Problem<G>, now: WallMs): ShownProblem {
+function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now: WallMs): ShownProblem {
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
-  const { example, groups, key, labels, since, ...counts } = problem;
+  const { example, key, labels, since, ...counts } = problem;
+  const acknowledgement = ackOfProblem(facts, problem, now);
+  const escalations = facts.escalationsOf(problem, acknowledgement?.uncovered === 0);
   return {
     key,
     labels: Object.fromEntries(labels.pairs),
@@ -179,54 +233,17 @@ function shown<G extends AnyGroup>(facts: Facts<G>, problem: Problem<G>, now: Wa
     inhibited: counts.inhibited,
     silenced: counts.silenced,
     inhibits: counts.inhibits,
-    // An alert that was posted with an end but without a start begins at its end, as in Alertmanager.
-    since: iso(since > now ? Math.min(now, msOf(example.updatedAt)) : since),
+    since: iso(since),
     commonLabels: Object.fromEntries(commonLabels),
     commonAnnotations: Object.fromEntries(commonAnnotations),
     differing,
     example: example.labels.fingerprint,
     summary: summaryOf(example),
     receivedAt: iso(msOf(facts.newestOf(example).updatedAt)),
-    acknowledgement: ackOfProblem(facts, problem, now),
-    receivers: groups.flatMap((group) => facts.receiversOf(group, example)),
+    acknowledgement,
+    receivers: facts.receiversOf([problem]),
+    ...(escalations.length > 0 && { escalations }),
   };
-}
-
-function receiversOf(
-  tenant: TenantAlertmanager,
-  { key, route }: Group,
-  { labels: { hash } }: Alert,
-  now: WallMs,
-): readonly NotifiedReceiver[] {
-  const letters = deadLettersOf(tenant).openOf(key);
-  const isMuted = timeMute(route, tenant.running.intervals, now) !== undefined;
-  const { integrations = [] } =
-    tenant.configuration.receivers.find(({ name }) => name === route.receiver) ?? {};
-  return integrations.map(({ index, integration }): NotifiedReceiver => {
-    const ref: ReceiverRef = { groupName: route.receiver, integration, index };
-    const entry = tenant.log.nflog.get(key, ref);
-    const letter = letters.find(({ receiver }) => isSameReceiver(receiver, ref));
-    const isNotified = entry?.firing.includes(hash) === true;
-    const verdict = isNotified
-      ? isUnconfirmedEntry(entry)
-        ? 'unconfirmed'
-        : 'notified'
-      : letter !== undefined
-        ? letter.state === 'refused'
-          ? 'failed'
-          : 'retrying'
-        : isMuted
-          ? 'muted'
-          : 'waiting';
-    return {
-      receiver: route.receiver,
-      integration,
-      index,
-      verdict,
-      at: entry === undefined ? null : iso(msOf(entry.at)),
-      error: isNotified ? '' : (letter?.error ?? ''),
-    };
-  });
 }
 
 const iso = (at: WallMs): string => formatMillis(instantOf(at));

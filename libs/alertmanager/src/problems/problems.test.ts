@@ -117,6 +117,17 @@ describe('the list of problems', () => {
     );
   });
 
+  it('can be sorted by name, size and labels, whatever the urgency', async () => {
+    const alertmanager = await incident();
+    await alertmanager.post({ labels: { alertname: 'backup', service: 'archive' } });
+    const namesBy = async (sort: string): Promise<string> =>
+      (await pageOf(alertmanager, `?sort=${sort}`)).problems.map(({ labels }) => labels['alertname']).join();
+    expect(await namesBy('newest')).toBe('DatabaseDown,DiskFull,backup');
+    for (const sort of ['name', 'labels', 'since'])
+      expect(await namesBy(sort)).toBe('backup,DatabaseDown,DiskFull');
+    expect(await namesBy('alerts')).toBe('DiskFull,DatabaseDown,backup');
+  });
+
   it('says when the last heartbeat was received, also if the list is filtered, until it ends', async () => {
     const alertmanager = await incident();
     expect((await pageOf(alertmanager)).heartbeat).toBeUndefined();

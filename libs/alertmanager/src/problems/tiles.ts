@@ -2,9 +2,17 @@
  * The tiles of the wall, one for each value of a label such as `team`. They are counted from all alerts, because a page
  * of problems may lack a whole team, and one problem may concern several teams.
  */
-import { isUnsuppressed, type Problem } from '@tocsin/alerting';
+import {
+  alertNameOf,
+  compareUrgency,
+  isUnsuppressed,
+  severityOf,
+  startOf,
+  type Problem,
+} from '@tocsin/alerting';
 import type { Tile } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
+import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { perProblem, type AckSource } from '../acks/per-problem.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
@@ -12,39 +20,23 @@ import { iso } from '../explain/words.ts';
 
 const TILES_MAX = 200;
 
-interface OpenAlert {
-  readonly name: string;
-  readonly severity: string;
-  readonly rank: number;
-  readonly since: WallMs;
-}
-
 /** The alerts of one problem with the same value of the label. */
 interface Part {
-  worst: OpenAlert | undefined;
+  worst: Alert | undefined;
   readonly takenBy: Set<string>;
 }
 
-/** These alerts always fire, to show that alerting works. */
-const HEARTBEAT = /^(?:watchdog|dead-?man'?s-?(?:snitch|switch))$/i;
-
-const partsOf = perProblem(({ members, since }, ackOf, label) => {
+const partsOf = perProblem(({ members }, ackOf, label) => {
   const parts = new Map<string, Part>();
   for (const member of members) {
-    const { labels } = member.alert;
-    const [value = '', name = '', severity = ''] = [
-      labels.get(label),
-      labels.get('alertname'),
-      labels.get('severity'),
-    ];
-    if (HEARTBEAT.test(name)) continue;
+    const { alert } = member;
+    const value = alert.labels.get(label) ?? '';
     const part = parts.get(value) ?? { worst: undefined, takenBy: new Set() };
     parts.set(value, part);
     if (!isUnsuppressed(member)) continue;
-    const ack = ackOf(member.alert);
-    const rank = rankOf(severity);
+    const ack = ackOf(alert);
     if (ack !== undefined) part.takenBy.add(ack.createdBy);
-    else if (rank < (part.worst?.rank ?? Infinity)) part.worst = { name, severity, rank, since };
+    else if (part.worst === undefined || compareUrgency(alert, part.worst, rankOf) < 0) part.worst = alert;
   }
   return parts;
 });
@@ -66,15 +58,15 @@ export function tilesOf(
   }
   const orderOf = ({ worst }: Tile): number =>
     ['critical', 'warning', 'info', undefined].indexOf(worst?.urgency);
-  return Array.from(byValue, ([value, parts]) => tileOf(value, parts, now))
+  return Array.from(byValue, ([value, parts]) => tileOf(value, parts))
     .sort((left, right) => orderOf(left) - orderOf(right) || compareUtf8(left.value, right.value))
     .slice(0, TILES_MAX);
 }
 
-function tileOf(value: string, parts: readonly Part[], now: WallMs): Tile {
+function tileOf(value: string, parts: readonly Part[]): Tile {
   const open = parts.flatMap((part) => part.worst ?? []);
   const taken = parts.filter((part) => part.worst === undefined && part.takenBy.size > 0);
-  const [worst] = open.sort((left, right) => left.rank - right.rank || left.since - right.since);
+  const [worst] = open.sort((left, right) => compareUrgency(left, right, rankOf));
   return {
     value,
     unacknowledged: open.length,
@@ -83,6 +75,10 @@ function tileOf(value: string, parts: readonly Part[], now: WallMs): Tile {
     worst:
       worst === undefined
         ? null
-        : { name: worst.name, urgency: urgencyName(worst.severity), since: iso(Math.min(worst.since, now)) },
+        : {
+            name: alertNameOf(worst.labels),
+            urgency: urgencyName(severityOf(worst)),
+            since: iso(startOf(worst)),
+          },
   };
 }

@@ -72,9 +72,17 @@ export const postAck = {
   description:
     'At least one of `problem`, `fingerprints` and `filter` is required. An alert must fit all of them.',
   body: v.strictObject({
-    problem: v.optional(described(textUpTo(64), 'The key of a problem.')),
+    problem: v.optional(described(textUpTo(1_000), 'The key of a problem.')),
     fingerprints: v.optional(v.array(text)),
     filter: v.optional(described(v.array(text), 'Matchers such as team="db".'), []),
+    q: v.optional(described(text, 'Words, as in the list of problems.')),
+    receiver: v.optional(described(text, 'A regular expression for receivers, as in the list of problems.')),
+    urgency: v.optional(
+      described(
+        v.picklist(['critical', 'warning', 'info']),
+        'Only alerts of firing problems with this urgency.',
+      ),
+    ),
     ...ackDetails.entries,
   }),
   output: ack,

@@ -57,6 +57,8 @@ export const getAlertPage = {
   summary: 'Alerts in pages, sorted, with the number of all',
   parameters: v.object({
     ...alertSelection,
+    q: optionalText('Words, as in the list of problems.'),
+    problem: optionalText('Only the alerts of the problem with this key.'),
     ...paging('fingerprint, startsAt, endsAt, updatedAt, alertname or label.NAME', 'fingerprint'),
   }),
   output: v.object({ alerts: v.array(shownAlert), ...pageEnd }),

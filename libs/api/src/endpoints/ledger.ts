@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
 import {
   filter,
+  flagOr,
   INVALID,
   missingReplicas,
   optionalFingerprint,
@@ -62,6 +63,7 @@ const notification = v.object({
   isDuplicate: described(flag, 'People got it more than once.'),
   resolved: count,
   fingerprints: described(texts, 'The first 1,000 alerts.'),
+  isHeartbeat: v.exactOptional(described(flag, 'It is known to contain only heartbeats, such as Watchdog.')),
   digestOf: described(v.nullable(count), 'The number of notifications in a digest, otherwise null.'),
   attempts: described(v.array(attempt), 'Oldest first.'),
   attemptsLeftOut: v.exactOptional(
@@ -160,6 +162,7 @@ export const getEpisodes = {
     filter,
     fingerprint: optionalFingerprint('Only episodes of this alert.'),
     problem: optionalText('Only alerts that the current routes assign to the problem with this key.'),
+    heartbeats: flagOr(true, 'Also show heartbeats, such as Watchdog and alerts with the severity `none`.'),
     from: optionalTime('Only episodes that had not ended at this time. The default is a day before `to`.'),
     to: optionalTime('Only episodes that had started at this time. The default is now.'),
     state: v.optional(described(v.picklist(['firing', 'ended']), 'The default is both.')),

@@ -16,6 +16,7 @@ import {
   flag,
   integrationOfReceiver,
   labels,
+  optionalFields,
   text,
   texts,
   time,
@@ -28,16 +29,35 @@ export type Urgency = TypeOf<typeof urgency>;
 
 export const facets = commaList(text, 10, 'Labels whose values are counted, each label on its own.');
 
+/** The worst comes first. */
+const VERDICTS = ['failed', 'retrying', 'unconfirmed', 'waiting', 'muted', 'unknown', 'notified'] as const;
+type Verdict = (typeof VERDICTS)[number];
+
+/** A set of alerts or integrations has the worst verdict of its members. */
+export const worseVerdict = (left: Verdict, right: Verdict): Verdict =>
+  VERDICTS.indexOf(right) < VERDICTS.indexOf(left) ? right : left;
+
 const notifiedReceiver = v.object({
   ...integrationOfReceiver,
   verdict: described(
-    word(['notified', 'unconfirmed', 'retrying', 'failed', 'muted', 'waiting', 'unknown']),
-    'unconfirmed: the message may not have arrived. muted: by a time interval. waiting: nothing was sent yet. unknown: a Prometheus Alertmanager sends.',
+    word(VERDICTS),
+    'notified: it has all `alerts`. unconfirmed: a message may not have arrived. muted: it is left out on purpose, such as by a time interval. waiting: a message is still to be sent. unknown: a Prometheus Alertmanager sends, or there are too many problems to examine.',
   ),
-  at: described(v.nullable(time), 'When it was last notified.'),
+  at: described(v.nullable(time), 'When it was last notified of one of these alerts.'),
   error: text,
+  ...optionalFields({
+    alerts: described(count, 'This many firing alerts of the problem are routed to it.'),
+    unnotified: described(count, 'This many of them have not reached it.'),
+  }),
 });
 export type NotifiedReceiver = TypeOf<typeof notifiedReceiver>;
+
+const escalation = v.object({
+  to: text,
+  state: word(['planned', 'overdue', 'escalated']),
+  at: described(time, 'It was delivered at this time, or else is due then.'),
+});
+export type ProblemEscalation = TypeOf<typeof escalation>;
 
 const folded = v.object({
   problems: count,
@@ -45,32 +65,33 @@ const folded = v.object({
   inhibits: count,
   receivers: described(
     v.array(notifiedReceiver),
-    'Those of the first problem that could not be notified, so that folding hides no failure.',
+    'The receivers of all these problems, so that folding hides no failure.',
   ),
 });
 export type FoldedProblems = TypeOf<typeof folded>;
 
 const problem = v.object({
   key: text,
-  labels,
+  labels: described(labels, 'The name and the group labels. A label that its alerts lack is empty.'),
   severity: text,
   urgency,
   firing: count,
   inhibited: count,
   silenced: count,
   inhibits: described(count, 'The number of alerts that its alerts inhibit.'),
-  since: time,
+  since: described(time, 'When the alert `example` began.'),
   commonLabels: labels,
   commonAnnotations: labels,
   differing: described(texts, 'The names of the labels that differ between its alerts.'),
-  example: described(text, 'The fingerprint of one of its alerts.'),
+  example: described(text, 'The fingerprint of its most severe firing alert, and of those the newest.'),
   summary: described(text, 'What this alert says about itself.'),
   receivedAt: described(time, 'When this alert was last received.'),
   folded: v.exactOptional(
     described(folded, 'Problems with the same name and urgency that `fold` has left out.'),
   ),
   acknowledgement: described(v.nullable(problemAck), 'The newest acknowledgement of its alerts.'),
-  receivers: v.array(notifiedReceiver),
+  receivers: described(v.array(notifiedReceiver), 'It is empty if the routes lead to no integration.'),
+  escalations: v.exactOptional(v.array(escalation)),
 });
 export type ShownProblem = TypeOf<typeof problem>;
 
@@ -81,7 +102,7 @@ const tile = v.object({
   takenBy: described(texts, 'These people have acknowledged problems.'),
   worst: described(
     v.nullable(v.object({ name: text, urgency, since: time })),
-    'The most urgent problem that nobody has taken, and of those the oldest.',
+    'The most urgent problem that nobody has taken, and of those the newest.',
   ),
 });
 export type Tile = TypeOf<typeof tile>;
@@ -94,15 +115,22 @@ export const getProblems = {
   path: 'problems',
   summary: 'What is broken, what probably caused it, and who was notified',
   description:
-    'A problem is a set of alerts with the same group labels. The most urgent problems come first.',
+    'A problem is the alerts with the same name and the same group labels. Heartbeats, such as Watchdog and alerts with the severity `none`, are neither listed nor counted.',
   parameters: v.object({
     ...alertSelection,
     q: optionalText('Only alerts whose label values or summary contain all of these words, in any case.'),
     key: optionalText('Only the problem with this key.'),
+    groupBy: optionalText('A label that replaces the group labels.'),
     suppressed: flagOr(false, 'Also show problems whose alerts are all silenced or inhibited.'),
     facets: v.optional(facets, []),
     tiles: optionalText('A label. Counts acknowledged and other problems for each of its values.'),
-    sort: v.optional(described(v.picklist(['oldest', 'newest']), 'The order within an urgency.'), 'oldest'),
+    sort: v.optional(
+      described(
+        v.picklist(['newest', 'oldest', 'since', 'name', 'labels', 'alerts']),
+        '`newest` and `oldest` order problems of the same urgency, and `newest` begins with `cause` or `mostUrgent`. The others ignore the urgency. With `since` the latest come first, and with `alerts` the largest.',
+      ),
+      'newest',
+    ),
     fold: wholeNumber(0, 500, 0, 'If not all problems fit, list at most this many of each name and urgency.'),
     limit: wholeNumber(0, 500, 100, 'Maximum number of problems.'),
     offset: wholeNumber(0, Number.MAX_SAFE_INTEGER, 0, 'Number of problems to skip.'),
@@ -117,6 +145,7 @@ export const getProblems = {
       silences: described(count, 'Active silences.'),
       problems: count,
       critical: described(count, 'Critical problems.'),
+      heartbeats: v.exactOptional(described(count, 'Selected alerts that are left out as heartbeats.')),
       unacknowledgedCritical: v.exactOptional(
         described(count, 'Critical problems with firing alerts that nobody has acknowledged.'),
       ),
@@ -125,6 +154,10 @@ export const getProblems = {
       v.nullable(v.object({ key: text, why: word(['inhibits-others', 'began-first']), problem })),
       'The likely cause of everything that fires, also if the list is filtered.',
     ),
+    ...optionalFields({
+      mostUrgent: described(problem, 'The problem of the selection to look at first, if one fires.'),
+      isKeyOutdated: described(flag, '`key` is from an earlier release. `problems` has what it stood for.'),
+    }),
     heartbeat: v.exactOptional(
       described(
         v.object({ name: text, receivedAt: time }),

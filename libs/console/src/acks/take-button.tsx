@@ -45,7 +45,7 @@ export function TakenMark({ problems }: { readonly problems: readonly ShownProbl
   if (acks.length === 0) return null;
   const names = [...new Set(acks.map(({ createdBy }) => createdBy))];
   const isWhole = problems.every(
-    ({ acknowledgement, folded }) => acknowledgement?.uncovered === 0 && (problems.length === 1 || !folded),
+    ({ acknowledgement, folded }) => acknowledgement?.uncovered === 0 && !folded,
   );
   return (
     <span className={isWhole ? 'ack-mark' : 'ack-mark partial'} title={acks[0]?.note}>

@@ -1,12 +1,11 @@
 /** Decides which alerts "I take it" means: those that the user sees, and no others. */
 import type { AckSummary, Arguments, Explanation, postAck, ShownProblem } from '@tocsin/api';
 import { nameOf, whereOf } from '../shared/problem.ts';
-import { matchersOfLabels, type View } from '../shared/view.ts';
+import { matcher, matchersOfLabels, selectionOf, type View } from '../shared/view.ts';
 import { listed } from '../shared/words.ts';
-import { matchersOfProblems } from '../silences/of-problems.ts';
 
 /** These fields of `POST acks` select alerts. */
-type AckSelection = Pick<Arguments<typeof postAck>['body'], 'problem' | 'filter' | 'fingerprints'>;
+type AckSelection = Omit<Arguments<typeof postAck>['body'], 'createdBy' | 'duration' | 'note'>;
 
 export interface AckTarget {
   readonly name: string;
@@ -27,7 +26,7 @@ export function targetOfProblems(problems: readonly ShownProblem[], view?: View)
   const [first] = chosen;
   if (first?.acknowledgement === undefined) return undefined;
   const names = new Set(chosen.map(nameOf));
-  const isSingle = chosen.length === 1;
+  const isSingle = chosen.length === 1 && first.folded === undefined;
   return {
     name: isSingle ? `${nameOf(first)} ${whereOf(first)}`.trim() : listed([...names]),
     labels: first.commonLabels,
@@ -37,18 +36,22 @@ export function targetOfProblems(problems: readonly ShownProblem[], view?: View)
 }
 
 function selectionsOf(problems: readonly ShownProblem[], view: View | undefined): readonly AckSelection[] {
-  const filters = view?.filters ?? [];
-  // A fold also stands for problems that the page lacks. Matchers find them, unless the view selects in other ways.
-  const isByMatchers = problems.length > 1 && !view?.words && !view?.receiver;
-  const folds = problems.filter(({ folded }) => isByMatchers && folded !== undefined);
+  const { filter, ...search } = selectionOf(view);
+  // A fold also stands for problems that the page lacks.
+  const folds = problems.filter(({ folded }) => folded !== undefined);
   const others = problems.filter(
-    (each) => !folds.some((fold) => nameOf(fold) === nameOf(each) && fold.severity === each.severity),
+    (each) => !folds.some((fold) => nameOf(fold) === nameOf(each) && fold.urgency === each.urgency),
   );
   return [
-    ...folds.map((fold) => ({ filter: matchersOfProblems([fold], filters) })),
+    ...folds.map(({ labels, urgency }) => ({
+      ...search,
+      urgency,
+      filter: [matcher('alertname', labels['alertname'] ?? ''), ...filter],
+    })),
     ...others.map(({ commonLabels, key }) => ({
+      ...search,
       problem: key,
-      filter: [...filters, ...matchersOfLabels(commonLabels)],
+      filter: [...filter, ...matchersOfLabels(commonLabels)],
     })),
   ];
 }

@@ -2,7 +2,7 @@
 import { getProblems, type ProblemPage, type ShownProblem } from '@tocsin/api';
 import { useEffect, useRef, useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
-import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
+import { nameOf, whereOf } from '../shared/problem.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { toast } from '../shared/toast.tsx';
 import { newCriticalProblems } from './news.ts';
@@ -76,9 +76,7 @@ function Announcer(): null {
   useEffect(() => {
     // After the empty list of a replica that starts, all problems would look new.
     if (page === undefined || page.isStarting) return;
-    const [first, ...others] = newCriticalProblems(before.current ?? page, page).filter(
-      (each) => !isHeartbeat(each),
-    );
+    const [first, ...others] = newCriticalProblems(before.current ?? page, page);
     before.current = page;
     if (first === undefined) return;
     ring();

@@ -9,7 +9,6 @@ import {
   getSilencePage,
   type NotificationPage,
 } from '@tocsin/api';
-import { isHeartbeat } from '../shared/problem.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { call, hasSchedulers } from '../shared/server.ts';
 import type { Facts, Messages } from './report.ts';
@@ -29,7 +28,7 @@ export async function readFacts(shift: Shift): Promise<Facts> {
     orError(call(getSilencePage, { expired: false, usage: true, sort: 'endsAt', limit: 500 })),
     orError(call(getReceiversHealth, {})),
     hasSchedulers ? orError(call(getRules, { only: 'failing', limit: 500 })) : undefined,
-    orError(call(getEpisodes, { from, state: 'ended', sort: 'longest', fold: 1 })),
+    orError(call(getEpisodes, { from, state: 'ended', sort: 'longest', fold: 1, heartbeats: false })),
     orError(readMessages(from)),
   ]);
   return { shift, problems, replicas, acks, silences, receivers, rules, episodes, messages };
@@ -52,9 +51,7 @@ async function readMessages(from: string): Promise<Messages> {
     // Messages about ends and about the watchdog wake nobody.
     sent: pages
       .flatMap(({ notifications }) => notifications)
-      .filter(
-        ({ firing, groupLabels }) => firing > 0 && !isHeartbeat({ labels: groupLabels, commonLabels: {} }),
-      )
+      .filter(({ firing, isHeartbeat }) => firing > 0 && isHeartbeat !== true)
       .map(({ at, groupLabels, receiver }) => ({ at, groupLabels, receiver })),
     unknownBefore: next,
     missingReplicas: pages.flatMap(({ missingReplicas }) => missingReplicas),

@@ -13,15 +13,8 @@ import type {
   SilencePage,
 } from '@tocsin/api';
 import { assuranceOf, type Assurance, type RuleSigns, type Signs } from '../shared/assurance.ts';
-import {
-  isHeartbeat,
-  nameOf,
-  notifiedOf,
-  rowsOf,
-  shortError,
-  shownProblems,
-  whereOf,
-} from '../shared/problem.ts';
+import { isMissed, missingPart, notifiedOf } from '../shared/notified.ts';
+import { nameOf, newestOf, rowsOf, shortError, whereOf } from '../shared/problem.ts';
 import { isFailing, receiversSummary } from '../shared/receiver-words.ts';
 import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
 import { matcherText } from '../silences/draft.ts';
@@ -131,20 +124,21 @@ function warningsOf({ episodes, messages, problems, receivers, rules }: Facts): 
 }
 
 function ifQuiet(page: ProblemPage, { kind, text, title, tone }: Assurance['quiet']): Partial<Content> {
-  if (!page.problems.every(isHeartbeat)) return {};
+  if (page.problems.length > 0) return {};
   return { empty: `${kind}. ${title}. ${text}`, ...(tone === 'doubtful' && { isUnknown: true }) };
 }
 
 function openProblems(page: ProblemPage): Content {
-  const open = shownProblems(page).filter(
-    (each) => !isHeartbeat(each) && (each.acknowledgement?.uncovered !== 0 || each.folded !== undefined),
+  const open = page.problems.filter(
+    (each) => each.acknowledgement?.uncovered !== 0 || each.folded !== undefined,
   );
-  const entries = rowsOf(open, new Set()).map(({ problems }): Entry => {
-    const [first] = problems;
+  const entries = rowsOf(open, new Set()).map((row): Entry => {
+    const { problems } = row;
+    const first = newestOf(row);
     const count = problems.reduce((sum, { folded }) => sum + 1 + (folded?.problems ?? 0), 0);
-    const failed = notifiedOf(problems).filter(
-      ({ verdict }) => verdict === 'failed' || verdict === 'retrying',
-    );
+    const failed = notifiedOf(problems)
+      .filter(isMissed)
+      .map((each) => `${each.receiver}${missingPart(each) && `: ${missingPart(each)}`}`);
     return {
       name: nameOf(first),
       href:
@@ -154,7 +148,7 @@ function openProblems(page: ProblemPage): Content {
       urgency: first.urgency,
       where: count > 1 ? counted(count, 'problem') : whereOf(first),
       text: (first.key === page.cause?.key ? 'Likely cause. ' : '') + first.summary,
-      failure: failed.length === 0 ? '' : `${listed(failed.map(({ receiver }) => receiver))} not notified`,
+      failure: failed.length === 0 ? '' : `${listed(failed)} not notified`,
       figure: `since ${first.since}`,
     };
   });

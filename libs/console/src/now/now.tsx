@@ -1,14 +1,13 @@
 /** What is broken, since when, what probably caused it, and who was notified. */
 import { useQuery } from '@tanstack/react-query';
 import { getProblems, pathOf, type Arguments } from '@tocsin/api';
-import { useMemo, type ReactElement } from 'react';
+import type { ReactElement } from 'react';
 import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
 import { POLL_MS, PROBLEMS_OF_NAME } from '../shared/live.ts';
-import { isHeartbeat, shownProblems } from '../shared/problem.ts';
 import { ProblemList } from './problem-list.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
@@ -19,7 +18,7 @@ import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useAssurance } from '../shared/use-assurance.ts';
 import { useSettled } from '../shared/use-settled.ts';
 import { useView } from '../shared/use-view.ts';
-import type { View } from '../shared/view.ts';
+import { selectionOf, type View } from '../shared/view.ts';
 
 /** Changes are reported, so that regular requests only have to catch what was missed. */
 const PROBLEMS_EVERY_MS = 15_000;
@@ -27,13 +26,16 @@ const PROBLEMS_MAX = 100;
 /** The server chooses the labels, because it has counted them for the first view. */
 const facetLabels = (firstData.problems?.facets ?? []).map(({ label }) => label);
 
-const problemsOf = ({ filters, receiver, suppressed, words }: View): Arguments<typeof getProblems> => ({
-  filter: filters,
-  q: words || undefined,
-  receiver: receiver || undefined,
-  suppressed,
+const problemsOf = (view: View): Arguments<typeof getProblems> => ({
+  ...selectionOf(view),
+  suppressed: view.suppressed,
+  groupBy: view.groupBy,
+  sort: view.sort,
   facets: facetLabels,
-  fold: filters.some((filter) => filter.startsWith('alertname="')) ? 0 : PROBLEMS_OF_NAME,
+  fold:
+    view.groupBy !== undefined || view.filters.some((filter) => filter.startsWith('alertname="'))
+      ? 0
+      : PROBLEMS_OF_NAME,
   limit: PROBLEMS_MAX,
 });
 
@@ -62,10 +64,8 @@ export function Now(): ReactElement {
   const { doubts, quiet } = useAssurance(error ?? page);
   useTitle('Now', { data: page, error });
 
-  const problems = useMemo(() => (page === undefined ? [] : shownProblems(page)), [page]);
-
   // The previous list stays until the next one arrives, but only if it does not look like "nothing fires".
-  const isLoading = page === undefined || (isPlaceholderData && problems.every(isHeartbeat));
+  const isLoading = page === undefined || (isPlaceholderData && page.problems.length === 0);
   if (isLoading)
     return error === null ? (
       <p className="message">Loading…</p>
@@ -73,7 +73,7 @@ export function Now(): ReactElement {
       <p className="message bad">Cannot read the problems: {error.message}</p>
     );
   const isFiltered = view.filters.length > 0 || view.receiver !== '' || words !== '';
-  const isCalm = !isFiltered && problems.every(isHeartbeat);
+  const isCalm = !isFiltered && page.problems.length === 0;
   const { isIncomplete = false, missing = [] } = replicas ?? {};
   return (
     <>
@@ -96,10 +96,9 @@ export function Now(): ReactElement {
           <Facets page={page} view={view} change={change} />
           <ProblemList
             page={page}
-            problems={problems}
             view={view}
             change={change}
-            key={pathOf(getProblems, wanted)}
+            key={pathOf(getProblems, selectionOf({ ...view, words }))}
           />
         </div>
       )}

@@ -7,19 +7,12 @@ import { targetOfProblems } from '../acks/target.ts';
 import { useView } from '../shared/use-view.ts';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
-import { NotifiedList } from '../shared/notified-list.tsx';
-import {
-  isFolded,
-  mostUrgent,
-  nameOf,
-  notesOf,
-  notifiedOf,
-  rowsOf,
-  whereOf,
-  type Row,
-} from '../shared/problem.ts';
+import { NotifiedList, NotifiedWords } from '../shared/notified-list.tsx';
+import { escalationMark } from '../shared/notified.ts';
+import { isFolded, leadOf, nameOf, newestOf, notesOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
+import { Arrange } from './arrange.tsx';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
 import { useHeld } from './use-held.ts';
 import { useKeys } from '../shared/keys.ts';
@@ -31,18 +24,16 @@ const ROWS_SHOWN = 30;
 
 interface Props {
   readonly page: ProblemPage;
-  /** The problems of the page that match the words of the search. */
-  readonly problems: readonly ShownProblem[];
   readonly view: View;
   readonly change: (change: Partial<View>) => void;
 }
 
-export function ProblemList({ change, page, problems, view }: Props): ReactElement {
+export function ProblemList({ change, page, view }: Props): ReactElement {
   const [open, setOpen] = useState<ReadonlySet<string>>(new Set());
   const [limit, setLimit] = useState(ROWS_SHOWN);
-  const { gone, handlers, problems: shown, showNew, waiting } = useHeld(problems);
+  const { gone, handlers, problems: shown, showNew, waiting } = useHeld(page.problems);
   const list = useRef<HTMLOListElement>(null);
-  const rows = useMemo(() => rowsOf(shown, open), [shown, open]);
+  const rows = useMemo(() => rowsOf(shown, open, view.groupBy === undefined), [shown, open, view.groupBy]);
   const toggle = (key: string): void =>
     setOpen((now) => {
       const next = new Set(now);
@@ -53,6 +44,7 @@ export function ProblemList({ change, page, problems, view }: Props): ReactEleme
   useRowKeys(list, rows, page, selection, view);
   return (
     <div className="list">
+      <Arrange page={page} view={view} change={change} />
       <ActiveFilters view={view} change={change} />
       {waiting > 0 && (
         <button type="button" className="new-problems" onClick={showNew}>
@@ -123,15 +115,15 @@ function useRowKeys(
     next?.focus();
     next?.scrollIntoView({ block: 'nearest' });
   };
-  /** The focused problem, or the likely cause, whose buttons show these keys. */
-  const target = (): ShownProblem | undefined => rows[position()]?.problems[0] ?? page.cause?.problem;
+  /** The focused problem, or the one on top of the page. */
+  const target = (): ShownProblem | undefined => rows[position()]?.problems[0] ?? leadOf(page)?.problem;
   const chosenRows = (): readonly Row[] =>
     selection.rows.length > 0 ? selection.rows : rows.filter((_, index) => index === position());
   useKeys({
     a: () => {
       const chosen = chosenRows().flatMap(({ problems }) => problems);
       if (chosen.length === 0 && page.cause !== null) return take(targetOfProblems([page.cause.problem]));
-      take(targetOfProblems(chosen.length > 0 ? chosen : [mostUrgent(page) ?? []].flat(), view));
+      take(targetOfProblems(chosen.length > 0 ? chosen : [leadOf(page)?.problem ?? []].flat(), view));
     },
     j: () => step(1),
     k: () => step(-1),
@@ -182,7 +174,9 @@ interface RowProps {
 
 function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: RowProps): ReactElement {
   const { key, problems } = row;
-  const [first] = problems;
+  const first = newestOf(row);
+  const [view] = useView();
+  const escalation = escalationMark(problems);
   const isFold = isFolded(row);
   const sum = (count: (problem: ShownProblem) => number): number =>
     problems.reduce((total, problem) => total + count(problem), 0);
@@ -191,7 +185,6 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
   const alerts = sum(({ firing, inhibited, silenced }) => firing || inhibited + silenced) + leftOut('alerts');
   const inhibits = sum((problem) => problem.inhibits) + leftOut('inhibits');
   const count = problems.length + leftOut('problems');
-  const since = problems.reduce((oldest, each) => (each.since < oldest ? each.since : oldest), first.since);
   const state = first.firing > 0 ? '' : first.silenced > 0 ? 'silenced' : 'inhibited';
   return (
     <li className={`${first.urgency}${isInside ? ' inside' : ''}${isGone || state !== '' ? ' off' : ''}`}>
@@ -215,6 +208,7 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         </span>
         <span className="summary">
           <TakenMark problems={problems} />
+          {escalation !== '' && <span className="escalation">{escalation} </span>}
           {isGone ? 'no longer in this list' : first.summary}
           {state !== '' && ` (${state})`}
         </span>
@@ -226,10 +220,16 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
           {inhibits > 0 && `+${formatCount(inhibits)}`}
           {inhibits > 0 && <span className="hidden"> other alerts inhibited</span>}
         </span>
-        <span className="since">{formatAge(Date.parse(at) - Date.parse(since))}</span>
-        <NotifiedList notified={notifiedOf(problems)} at={at} />
+        <span className="since">{formatAge(Date.parse(at) - Date.parse(first.since))}</span>
+        <NotifiedList problems={problems} at={at} />
       </button>
-      {isOpen && isFold && <TakeFold problems={problems} />}
+      {isOpen && isFold && (
+        <div className="details">
+          <p className="actions">
+            <TakeButton target={targetOfProblems(problems, view)} />
+          </p>
+        </div>
+      )}
       {isOpen && count > problems.length && (
         <p className="details">
           <Link
@@ -243,22 +243,14 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
       {isOpen && !isFold && (
         <div className="details">
           <p>{first.commonAnnotations['description'] ?? first.summary}</p>
+          <p>
+            <NotifiedWords problem={first} at={at} />
+          </p>
           <Actions problem={first} />
-          <AlertList problem={first} at={at} />
+          <AlertList problem={first} at={at} view={view} />
         </div>
       )}
     </li>
-  );
-}
-
-function TakeFold({ problems }: Pick<Row, 'problems'>): ReactElement {
-  const [view] = useView();
-  return (
-    <div className="details">
-      <p className="actions">
-        <TakeButton target={targetOfProblems(problems, view)} />
-      </p>
-    </div>
   );
 }
 

@@ -21,7 +21,7 @@ export function Actions({
   const { commonAnnotations, key } = problem;
   const [view] = useView();
   // The likely cause, whose buttons show the keys, does not follow the filters.
-  const target = targetOfProblems([problem], hasKeys ? undefined : view);
+  const target = targetOfProblems([problem], hasKeys || isStory ? undefined : view);
   const runbook = linkOf(commonAnnotations, RUNBOOKS);
   const dashboard = linkOf(commonAnnotations, DASHBOARDS);
   return (

@@ -3,7 +3,7 @@ import { getAlertPage, type ShownAlert, type ShownProblem } from '@tocsin/api';
 import { useRef, type ReactElement } from 'react';
 import { Link } from 'wouter';
 import { useEndpoint } from './queries.ts';
-import { matchersOfLabels } from './view.ts';
+import { matchersOfLabels, selectionOf, type View } from './view.ts';
 import { counted, formatAge } from './words.ts';
 
 const ALERTS_MAX = 500;
@@ -13,12 +13,22 @@ const ROW_PX = 26;
 export function AlertList({
   at,
   problem,
+  view,
 }: {
   readonly problem: ShownProblem;
   readonly at: string;
+  /** The problem was found in this view, which may leave out some of its alerts. */
+  readonly view?: View;
 }): ReactElement {
-  const filter = matchersOfLabels(problem.labels);
-  const { data, error } = useEndpoint(getAlertPage, { filter, sort: 'startsAt', limit: ALERTS_MAX });
+  // Servers that do not know the key still understand the matchers.
+  const filter = [...matchersOfLabels(problem.labels), ...(view?.filters ?? [])];
+  const { data, error } = useEndpoint(getAlertPage, {
+    ...selectionOf(view),
+    filter,
+    problem: problem.key,
+    sort: 'startsAt',
+    limit: ALERTS_MAX,
+  });
   const box = useRef<HTMLDivElement>(null);
   const alerts = data?.alerts ?? [];
   const count = problem.firing + problem.inhibited + problem.silenced;

@@ -1,5 +1,8 @@
-import type { ReactElement } from 'react';
-import { shortError, worstFirst, type Notified } from './problem.ts';
+import type { ShownProblem } from '@tocsin/api';
+import { Fragment, type ReactElement } from 'react';
+import { isMissed, missingPart, notifiedOf, notifiedSentences, type Notified } from './notified.ts';
+import { shortError } from './problem.ts';
+import { Time } from './time.tsx';
 import { formatTime } from './words.ts';
 
 export const VERDICT_SIGNS: Readonly<Record<Notified['verdict'], string>> = {
@@ -11,45 +14,82 @@ export const VERDICT_SIGNS: Readonly<Record<Notified['verdict'], string>> = {
   waiting: '…',
   unknown: '?',
 };
-const WORDS: Readonly<Record<Notified['verdict'], string>> = {
+export const VERDICT_WORDS: Readonly<Record<Notified['verdict'], string>> = {
   notified: 'notified',
-  unconfirmed: 'unconfirmed, the message may not have arrived',
-  retrying: 'not notified yet, trying again',
+  unconfirmed: 'unconfirmed',
+  retrying: 'not notified, trying again',
   failed: 'not notified',
-  muted: 'muted by a time interval',
+  muted: 'not notified on purpose',
   waiting: 'not notified yet',
-  unknown: 'unknown, because Prometheus Alertmanager does not report it',
+  unknown: 'not known whether notified',
 };
 const SHOWN_MAX = 3;
 
-export function NotifiedList({
-  at,
-  notified,
-}: {
-  readonly notified: readonly Notified[];
+interface Props {
+  readonly problems: readonly ShownProblem[];
   readonly at: string;
-}): ReactElement {
-  const sorted = worstFirst(notified);
-  const shown = sorted.length > SHOWN_MAX ? sorted.slice(0, SHOWN_MAX - 1) : sorted;
+}
+
+export function NotifiedList({ at, problems }: Props): ReactElement {
+  const all = notifiedOf(problems);
+  const shown = all.length > SHOWN_MAX ? all.slice(0, SHOWN_MAX - 1) : all;
   return (
     <span className="verdicts">
-      {shown.map((each) => (
-        <span key={each.receiver} className={each.verdict} title={titleOf(each, at)}>
-          <i aria-hidden="true">{VERDICT_SIGNS[each.verdict]}</i>
-          {each.receiver}
-          <span className="hidden"> {WORDS[each.verdict]} </span>
-        </span>
-      ))}
-      {sorted.length > shown.length && <span>{sorted.length - shown.length} others</span>}
+      {shown.map((each) => {
+        const part = isMissed(each) ? missingPart(each) : '';
+        return (
+          <span
+            key={each.receiver}
+            className={isMissed(each) ? 'failed' : each.verdict}
+            title={titleOf(each, at)}
+          >
+            <i aria-hidden="true">{VERDICT_SIGNS[each.verdict]}</i>
+            {each.receiver}
+            {part === '' ? (
+              <span className="hidden"> {VERDICT_WORDS[each.verdict]} </span>
+            ) : (
+              `: ${part} not notified${each.verdict === 'waiting' ? ' yet' : ''} `
+            )}
+          </span>
+        );
+      })}
+      {all.length > shown.length && <span>{all.length - shown.length} others</span>}
+      {all.length === 0 && problems.some(({ firing }) => firing > 0) && (
+        <span title="Its routes lead to no integration">nobody</span>
+      )}
     </span>
   );
 }
 
-const titleOf = ({ at, error, receiver, verdict }: Notified, now: string): string =>
+const titleOf = (each: Notified, now: string): string =>
   [
-    `${receiver}: ${WORDS[verdict]}`,
-    verdict === 'notified' && at !== null && `at ${formatTime(at, now)}`,
-    error !== '' && `(${shortError(error)})`,
+    `${each.receiver}:`,
+    missingPart(each),
+    VERDICT_WORDS[each.verdict],
+    each.verdict === 'notified' && each.at !== null && `at ${formatTime(each.at, now)}`,
+    each.error !== '' && `(${shortError(each.error)})`,
   ]
     .filter(Boolean)
     .join(' ');
+
+export const NotifiedWords = ({
+  at,
+  problem,
+}: {
+  readonly problem: ShownProblem;
+  readonly at: string;
+}): ReactElement => (
+  <>
+    {notifiedSentences(problem).map(({ text, tone }) => {
+      const [before, time, after] = text.split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
+      const Tag = tone === 'plain' ? Fragment : 'b';
+      return (
+        <Tag key={text} {...(tone !== 'plain' && { className: tone })}>
+          {before}
+          {time !== undefined && <Time at={time} now={at} strong />}
+          {after}{' '}
+        </Tag>
+      );
+    })}
+  </>
+);

@@ -1,18 +1,7 @@
 import type { NotifiedReceiver, ShownProblem } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
-import { targetOfProblems } from '../acks/target.ts';
-import {
-  held,
-  linkOf,
-  notesOf,
-  notifiedOf,
-  rowsOf,
-  shortError,
-  shownProblems,
-  whereOf,
-  worstFirst,
-} from './problem.ts';
-import { readView } from './view.ts';
+import { notifiedOf } from './notified.ts';
+import { held, linkOf, notesOf, rowsOf, shortError, whereOf } from './problem.ts';
 
 const problem = (key: string, change: Partial<ShownProblem> = {}): ShownProblem => ({
   key,
@@ -70,19 +59,6 @@ describe('rows', () => {
   });
 });
 
-it('takes all problems of a fold, but only the visible ones during a search', () => {
-  const labels = { alertname: 'Down' };
-  const folded = { problems: 500, alerts: 500, inhibits: 0, receivers: [] };
-  const fold = [problem('a', { labels, commonLabels: labels, folded }), problem('b', { labels })];
-  expect(targetOfProblems(fold, readView('filter=team="shop"'))?.selections).toEqual([
-    { filter: ['alertname="Down"', 'team="shop"'] },
-  ]);
-  expect(targetOfProblems(fold, readView('q=cart'))?.selections).toMatchObject([
-    { problem: 'a' },
-    { problem: 'b' },
-  ]);
-});
-
 it('names first who was not notified, with the worst verdict of each receiver', () => {
   const receiver = (name: string, verdict: NotifiedReceiver['verdict'], error = ''): NotifiedReceiver => ({
     receiver: name,
@@ -97,10 +73,20 @@ it('names first who was not notified, with the worst verdict of each receiver', 
     problem('b', { receivers: [receiver('chat', 'failed', 'gone')] }),
     problem('c', { receivers: [receiver('sheet', 'notified'), receiver('sheet', 'unconfirmed')] }),
   ]);
-  expect(worstFirst(found).map(({ receiver: name, verdict }) => `${name} ${verdict}`)).toEqual([
+  expect(found.map(({ receiver: name, verdict }) => `${name} ${verdict}`)).toEqual([
     'chat failed',
     'sheet unconfirmed',
     'pager notified',
+  ]);
+});
+
+it('adds up the alerts of a fold, but not those of two integrations', () => {
+  const slack = { receiver: 'chat', integration: 'slack', index: 0, at: null, error: '', alerts: 2 };
+  const whole: NotifiedReceiver = { ...slack, verdict: 'notified', unnotified: 0 };
+  const receivers: NotifiedReceiver[] = [{ ...slack, verdict: 'waiting', unnotified: 1 }];
+  const folded = { problems: 2, alerts: 2, inhibits: 0, receivers };
+  expect(notifiedOf([problem('a', { receivers: [whole, { ...whole, index: 1 }], folded })])).toMatchObject([
+    { verdict: 'waiting', alerts: 4, unnotified: 1 },
   ]);
 });
 
@@ -110,21 +96,11 @@ it('says where a problem is, from the smallest place to the largest', () => {
   expect(whereOf({ labels: { alertname: 'Down' }, commonLabels: { instance: 'db-1', a: 'b' } })).toBe('db-1');
 });
 
-it('begins with the likely cause', () => {
-  const old = problem('old', { summary: 'Disk is slow' });
-  const full = problem('shop', { summary: 'Disk is full' });
-  const page = {
-    problems: [old, full],
-    cause: { key: 'shop', why: 'inhibits-others', problem: full },
-  } as const;
-  expect(keysOf(shownProblems(page))).toEqual(['shop', 'old']);
-});
-
 it('says why a list is empty or incomplete', () => {
   const loaded = problems('a', 'b', 'c');
   const all = { counts: { problems: 3 }, problems: loaded };
   const cut = { counts: { problems: 3_000 }, problems: loaded };
-  expect(notesOf(cut, 3)).toEqual(['2,997 less urgent problems not shown. Filter to see more.']);
+  expect(notesOf(cut, 3)).toEqual(['2,997 more problems not shown. Filter to see more.']);
   expect(notesOf(all, 0)).toEqual(['Nothing that fires matches this filter.']);
   expect(notesOf(all, 1)).toEqual([]);
 });

@@ -1,9 +1,9 @@
 /** Decides what the list of problems shows, and where. */
-import type { NotifiedReceiver, ProblemPage, ShownProblem } from '@tocsin/api';
+import type { ProblemPage, ShownProblem } from '@tocsin/api';
 import { counted } from './words.ts';
 
 export const nameOf = ({ commonLabels, labels }: Pick<ShownProblem, 'commonLabels' | 'labels'>): string =>
-  labels['alertname'] ?? commonLabels['alertname'] ?? 'Several alerts';
+  (labels['alertname'] ?? commonLabels['alertname'] ?? 'Several alerts') || 'No name';
 
 /** Labels that say most about the place, by importance, if the group labels say nothing. */
 const PLACES = ['service', 'job', 'instance', 'namespace', 'cluster'] as const;
@@ -12,61 +12,29 @@ const PLACES = ['service', 'job', 'instance', 'namespace', 'cluster'] as const;
 export function whereOf({ commonLabels, labels }: Pick<ShownProblem, 'commonLabels' | 'labels'>): string {
   const given = Object.entries(labels).filter(([name]) => name !== 'alertname' && name !== 'severity');
   const isLarge = (name: string): number => Number(/cluster|region|datacenter|zone/.test(name));
-  const sorted = given.sort(([left], [right]) => isLarge(left) - isLarge(right)).map(([, value]) => value);
+  const sorted = given
+    .sort(([left], [right]) => isLarge(left) - isLarge(right))
+    .map(([name, value]) => value || `no ${name}`);
   if (sorted.length > 0) return sorted.join(' · ');
   return PLACES.flatMap((name) => commonLabels[name] ?? [])
     .slice(0, 2)
     .join(' · ');
 }
 
-/** Alerts that always fire to show that alerting works. */
-export const isHeartbeat = (problem: Pick<ShownProblem, 'commonLabels' | 'labels'>): boolean =>
-  /^(?:watchdog|dead-?man'?s-?(?:snitch|switch))$/i.test(nameOf(problem));
-
-/** The reader wants to see first who was not notified. */
-const VERDICTS = ['failed', 'retrying', 'unconfirmed', 'waiting', 'muted', 'unknown', 'notified'] as const;
-type Verdict = NotifiedReceiver['verdict'];
-
-export interface Notified {
-  readonly receiver: string;
-  readonly verdict: Verdict;
-  readonly at: string | null;
-  readonly error: string;
+interface Lead {
+  readonly kind: 'Likely cause' | 'Most urgent';
+  readonly problem: ShownProblem;
 }
 
-/** One entry for each receiver, with the worst verdict of its integrations. */
-export function notifiedOf(
-  problems: readonly Pick<ShownProblem, 'receivers' | 'folded'>[],
-): readonly Notified[] {
-  const found = new Map<string, Notified>();
-  for (const { at, error, receiver, verdict } of problems.flatMap(({ folded, receivers }) => [
-    ...receivers,
-    ...(folded?.receivers ?? []),
-  ])) {
-    const known = found.get(receiver);
-    if (known === undefined || VERDICTS.indexOf(verdict) < VERDICTS.indexOf(known.verdict))
-      found.set(receiver, { receiver, verdict, at, error });
-  }
-  return [...found.values()];
+/** Returns the problem to look at first, or undefined if none fires. */
+export function leadOf({ cause, mostUrgent, problems }: ProblemPage): Lead | undefined {
+  if (cause !== null) return { kind: 'Likely cause', problem: cause.problem };
+  // An older server only sorts the list.
+  const problem = mostUrgent ?? problems.filter(({ firing }) => firing > 0).map(unfolded)[0];
+  return problem && { kind: 'Most urgent', problem };
 }
 
-/** Failures first, because the end of a long list is not visible. */
-export const worstFirst = (notified: readonly Notified[]): readonly Notified[] =>
-  notified.toSorted((left, right) => urgency(left) - urgency(right));
-const urgency = ({ verdict }: Notified): number =>
-  Math.min(VERDICTS.indexOf(verdict), VERDICTS.indexOf('waiting'));
-
-export const mostUrgent = ({ problems }: Pick<ProblemPage, 'problems'>): ShownProblem | undefined =>
-  problems.find((problem) => !isHeartbeat(problem));
-
-/** Puts the likely cause first. */
-export function shownProblems({
-  cause,
-  problems,
-}: Pick<ProblemPage, 'cause' | 'problems'>): readonly ShownProblem[] {
-  const isCause = ({ key }: ShownProblem): boolean => key === cause?.key;
-  return [...problems.filter(isCause), ...problems.filter((problem) => !isCause(problem))];
-}
+const unfolded = ({ folded: _others, ...problem }: ShownProblem): ShownProblem => problem;
 
 /** Says why a list is empty, and what it does not contain. */
 export function notesOf(
@@ -74,16 +42,21 @@ export function notesOf(
     counts,
     problems,
   }: {
-    readonly counts: Pick<ProblemPage['counts'], 'problems'>;
+    readonly counts: Pick<ProblemPage['counts'], 'heartbeats' | 'problems'>;
     readonly problems: readonly Pick<ShownProblem, 'folded'>[];
   },
   shown: number,
 ): readonly string[] {
   const inFolds = problems.reduce((sum, { folded }) => sum + (folded?.problems ?? 0), 0);
   const rest = counts.problems - problems.length - inFolds;
-  const others = counted(rest, 'less urgent problem');
+  const others = counted(rest, 'more problem');
   return [
-    ...(shown === 0 ? ['Nothing that fires matches this filter.'] : []),
+    ...(shown === 0 && !counts.heartbeats ? ['Nothing that fires matches this filter.'] : []),
+    ...(shown === 0 && counts.heartbeats
+      ? [
+          'Heartbeats, such as Watchdog and alerts with the severity "none", are not listed. Nothing else that fires matches.',
+        ]
+      : []),
     ...(rest > 0 ? [`${others} not shown. Filter to see more.`] : []),
   ];
 }
@@ -96,11 +69,21 @@ export interface Row {
 
 export const isFolded = ({ key }: Row): boolean => key.startsWith('fold:');
 
+/** The problems of a row have the same urgency, so the newest that fires gives it summary and age. */
+export const newestOf = ({ problems }: Row): ShownProblem =>
+  problems.reduce((best, each) =>
+    (Math.sign(each.firing) - Math.sign(best.firing) || Number(each.since > best.since)) > 0 ? each : best,
+  );
+
 /** More problems than this with the same name and severity become one row. */
 const FOLD_ABOVE = 5;
 
 /** `open` are the keys of rows that the reader has unfolded. Their problems follow them. */
-export function rowsOf(problems: readonly ShownProblem[], open: ReadonlySet<string>): readonly Row[] {
+export function rowsOf(
+  problems: readonly ShownProblem[],
+  open: ReadonlySet<string>,
+  mayFold = true,
+): readonly Row[] {
   const sameName = new Map<string, [ShownProblem, ...ShownProblem[]]>();
   const keyOf = (problem: ShownProblem): string => `fold:${nameOf(problem)}:${problem.urgency}`;
   for (const problem of problems) {
@@ -112,11 +95,12 @@ export function rowsOf(problems: readonly ShownProblem[], open: ReadonlySet<stri
     const key = keyOf(problem);
     const same = sameName.get(key) ?? [problem];
     const row: Row = { key: problem.key, problems: [problem] };
-    if (same.length <= FOLD_ABOVE && same.every((each) => each.folded === undefined)) return [row];
+    if (!mayFold || (same.length <= FOLD_ABOVE && same.every((each) => each.folded === undefined)))
+      return [row];
     if (same[0] !== problem) return [];
     const folded: Row = { key, problems: same };
     return open.has(key)
-      ? [folded, ...same.map(({ folded: _others, ...each }): Row => ({ key: each.key, problems: [each] }))]
+      ? [folded, ...same.map((each): Row => ({ key: each.key, problems: [unfolded(each)] }))]
       : [folded];
   });
 }

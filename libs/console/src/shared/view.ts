@@ -1,5 +1,14 @@
 /** What the list of problems shows is written in its address, so that people can share it. */
 
+/** The orders of the list, with the words that people choose them by. */
+export const SORTS = {
+  newest: 'urgency',
+  since: 'newest',
+  name: 'name',
+  labels: 'where',
+  alerts: 'most alerts',
+} as const;
+
 export interface View {
   /** Matchers like `team="search"`. */
   readonly filters: readonly string[];
@@ -9,6 +18,9 @@ export interface View {
   readonly words: string;
   /** Also shows problems whose alerts are all silenced or inhibited. */
   readonly suppressed: boolean;
+  /** A label that replaces the group labels of the routes. */
+  readonly groupBy?: string | undefined;
+  readonly sort?: keyof typeof SORTS | undefined;
 }
 
 export function readView(search: string): View {
@@ -23,19 +35,32 @@ export function readView(search: string): View {
     receiver: parameters.get('receiver') ?? '',
     words: parameters.get('q') ?? '',
     suppressed: ['suppressed', 'silenced', 'inhibited', 'muted'].some(isShown),
+    groupBy: parameters.get('groupBy') || undefined,
+    sort: (Object.keys(SORTS) as View['sort'][]).find((sort) => sort === parameters.get('sort')),
   };
 }
 
 /** Returns `?…`, or '' for the default view. */
-export function writeView({ filters, receiver, suppressed, words }: View): string {
+export function writeView({ filters, groupBy, receiver, sort, suppressed, words }: View): string {
   const parameters = new URLSearchParams();
   for (const filter of filters) parameters.append('filter', filter);
   if (receiver !== '') parameters.set('receiver', receiver);
   if (words !== '') parameters.set('q', words);
   if (suppressed) parameters.set('suppressed', 'true');
+  if (groupBy) parameters.set('groupBy', groupBy);
+  if (sort !== undefined && sort !== 'newest') parameters.set('sort', sort);
   const text = parameters.toString();
   return text === '' ? '' : `?${text}`;
 }
+
+/** Returns the parameters with which the API selects the alerts of a view. */
+export const selectionOf = (
+  view: View | undefined,
+): { readonly filter: readonly string[]; readonly q?: string; readonly receiver?: string } => ({
+  filter: view?.filters ?? [],
+  ...(view?.words ? { q: view.words } : {}),
+  ...(view?.receiver ? { receiver: view.receiver } : {}),
+});
 
 /** Splits `{a="b", c=~"d,e"}` at the commas outside of quotes. Equal matchers become the same text. */
 export function matchersOf(text: string): readonly string[] {

@@ -2,8 +2,9 @@ import type { ShownProblem } from '@tocsin/api';
 import { matchersOfLabels } from '../shared/view.ts';
 
 /**
- * Returns the matchers that silence these problems: the group labels that they share, and the filters under which
- * people see them. A route without `group_by` has no group labels, so the labels of the alerts are used then.
+ * Returns the matchers that silence these problems: the name and the group labels that they share, and the filters
+ * under which people see them. An older server gives no labels for a route without `group_by`, so those of the alerts
+ * are used then.
  */
 export function matchersOfProblems(
   problems: readonly ShownProblem[],

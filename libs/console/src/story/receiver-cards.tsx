@@ -3,20 +3,12 @@ import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
 import { Message } from '../message/message.tsx';
 import { attemptCount } from '../shared/attempts.ts';
-import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
+import { VERDICT_SIGNS, VERDICT_WORDS } from '../shared/notified-list.tsx';
+import { isUnnotified } from '../shared/notified.ts';
 import { useSentMessage } from '../shared/sent-message.ts';
-import { isFailure, isPartlyNotified, isUnnotified, type ReceiverCard } from './story-facts.ts';
+import { isFailure, isPartlyNotified, type ReceiverCard } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed, withLocalTimes } from '../shared/words.ts';
-
-const WORDS: Readonly<Record<ReceiverCard['verdict'], string>> = {
-  notified: 'notified',
-  unconfirmed: 'unconfirmed',
-  failed: 'not notified',
-  retrying: 'not notified, trying again',
-  muted: 'not notified on purpose',
-  waiting: 'not notified yet',
-};
 
 interface Props<T> {
   readonly at: string;
@@ -32,11 +24,15 @@ export const ReceiverCards = ({
 }): ReactElement => (
   <ul className="cards">
     {cards.map((card) => (
-      <li key={card.key} className={card.verdict}>
+      <li
+        key={card.key}
+        className={isUnnotified(card) || (card.missing && card.verdict !== 'muted') ? 'failed' : card.verdict}
+      >
         <h3>
           <i aria-hidden="true">{VERDICT_SIGNS[card.verdict]}</i> {card.receiver}{' '}
           <span>
-            {card.integration} · {isPartlyNotified(card) ? 'partly notified' : WORDS[card.verdict]}
+            {card.integration} · {card.missing}{' '}
+            {isPartlyNotified(card) ? 'partly notified' : VERDICT_WORDS[card.verdict]}
           </span>
         </h3>
         <p>
@@ -54,6 +50,7 @@ export const ReceiverCards = ({
 
 function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   const { error, facts, sent, verdict } = card;
+  if (card.note !== undefined && facts === undefined) return <>{card.note}</>;
   const next = facts?.next?.sendsAt ?? null;
   if (isUnnotified(card) && sent[0] !== undefined) {
     const failed = sent.filter(({ outcome }) => isFailure(outcome));

@@ -2,7 +2,8 @@
  * Turns the explanation of an alert and the ledger of notifications into what the page says. The ledger knows who
  * received what, also from before a restart. The explanation knows why, and what happens next.
  */
-import type { Explanation, NotificationPage } from '@tocsin/api';
+import type { Explanation, NotificationPage, NotifiedReceiver } from '@tocsin/api';
+import { isUnnotified, missedWords, missingPart } from '../shared/notified.ts';
 import { shortError } from '../shared/problem.ts';
 import { listed, unconfirmedWords } from '../shared/words.ts';
 
@@ -13,7 +14,11 @@ export interface ReceiverCard {
   readonly key: string;
   readonly receiver: string;
   readonly integration: string;
-  readonly verdict: 'notified' | 'unconfirmed' | 'failed' | 'retrying' | 'muted' | 'waiting';
+  readonly verdict: NotifiedReceiver['verdict'];
+  /** This is `1 of 2` if it has only some alerts of the problem. */
+  readonly missing?: string;
+  /** This says what is true of the problem as a whole, if the story of the one alert does not. */
+  readonly note?: string;
   /** From the last attempt. Empty if it was delivered. */
   readonly error: string;
   /** Notifications about this alert, newest first. */
@@ -25,10 +30,14 @@ export interface ReceiverCard {
 const keyOf = (receiver: string, integration: string, index: number): string =>
   `${receiver}/${integration}/${index}`;
 
-/** One card for each integration that the alert reaches or was sent to. Those that were not notified come first. */
+/**
+ * One card for each integration that the alert reaches or was sent to. Those that were not notified come first.
+ * `ofRow` are the verdicts that Now shows. They cover all alerts of a problem, so they win.
+ */
 export function receiverCards(
   { alert, groups }: Pick<Explanation, 'groups'> & Partial<Pick<Explanation, 'alert'>>,
   notifications: readonly Notification[],
+  ofRow: readonly NotifiedReceiver[] = [],
 ): readonly ReceiverCard[] {
   const facts = new Map(
     groups
@@ -57,11 +66,26 @@ export function receiverCards(
       facts: known,
     };
   });
-  return cards.sort((left, right) => Number(isUnnotified(right)) - Number(isUnnotified(left)));
+  const byKey = new Map(cards.map((card) => [card.key, card]));
+  for (const row of ofRow) {
+    const key = keyOf(row.receiver, row.integration, row.index);
+    byKey.set(key, withVerdict(key, row, byKey.get(key)));
+  }
+  return [...byKey.values()].sort((left, right) => Number(isUnnotified(right)) - Number(isUnnotified(left)));
 }
 
-export const isUnnotified = ({ verdict }: Pick<ReceiverCard, 'verdict'>): boolean =>
-  verdict === 'failed' || verdict === 'retrying';
+function withVerdict(key: string, row: NotifiedReceiver, own: ReceiverCard | undefined): ReceiverCard {
+  const { integration, receiver, verdict } = row;
+  const [missing, error] = [missingPart(row), shortError(row.error)];
+  const note =
+    verdict === 'notified' || verdict === 'unconfirmed'
+      ? `${receiver} was sent all alerts that are routed to it.`
+      : missedWords(row);
+  if (own !== undefined && isUnnotified(own) && isUnnotified(row))
+    return { ...own, verdict, missing, error: own.error || error };
+  if (own?.verdict === verdict) return missing === '' ? own : { ...own, missing, note };
+  return { key, receiver, integration, verdict, missing, note, error, sent: [], facts: undefined };
+}
 
 /** The verdict is that of a failure, because the other recipients still lack the message. */
 export const isPartlyNotified = ({ facts }: ReceiverCard): boolean =>
@@ -92,21 +116,26 @@ export function answerOf(cards: readonly ReceiverCard[], summary: readonly strin
     ...new Set(cards.filter(is).map(({ receiver }) => receiver)),
   ];
   const failed = namesOf(isUnnotified);
-  const notified = namesOf(({ verdict }) => verdict === 'notified').filter((name) => !failed.includes(name));
+  const lacking = namesOf(({ verdict }) => verdict !== 'notified');
+  const notified = namesOf(({ verdict }) => verdict === 'notified').filter((name) => !lacking.includes(name));
   const were = (names: readonly string[]): string =>
     `${listed(names)} ${names.length === 1 ? 'was' : 'were'}`;
   if (failed.length > 0) {
     const errors = new Set(cards.filter(isUnnotified).map(({ error }) => error));
     const [error = ''] = errors.size === 1 ? errors : [];
     const how = cards.filter(isUnnotified).every(isPartlyNotified) ? 'only partly' : 'not';
-    return `${were(failed)} ${how} notified${error === '' ? '' : `: ${error}`}.${notified.length > 0 ? ` ${were(notified)}.` : ''}`;
+    const [missing = ''] = failed.length === 1 ? cards.filter(isUnnotified).map((card) => card.missing) : [];
+    return `${were(failed)} ${how} notified${missing && ` of ${missing} alerts`}${error === '' ? '' : `: ${error}`}.${notified.length > 0 ? ` ${were(notified)}.` : ''}`;
   }
   const unconfirmed = namesOf(({ verdict }) => verdict === 'unconfirmed');
   if (unconfirmed.length > 0)
     return `${unconfirmedWords(unconfirmed)}${notified.length > 0 ? ` ${were(notified)} notified.` : ''}`;
   if (notified.length > 0 && cards.every(({ verdict }) => verdict === 'notified'))
     return `${were(notified)} notified.`;
-  return summary[0] ?? '';
+  // The summary is about one alert, and other alerts of the problem may have fared differently.
+  const open = cards.find(({ note, verdict }) => verdict !== 'notified' && note !== undefined);
+  if (open === undefined) return summary[0] ?? '';
+  return `${open.note ?? ''}${notified.length > 0 ? ` ${were(notified)} notified.` : ''}`;
 }
 
 export interface TimelineItem {

@@ -17,12 +17,14 @@ import { useKeys } from '../shared/keys.ts';
 import { nameOf, whereOf } from '../shared/problem.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
 import { Episodes, useEpisodes } from './episodes.tsx';
+import { OutdatedLink } from './outdated-link.tsx';
 import { Routes } from './routes.tsx';
 import { call, firstData } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { Timeline } from './timeline.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
+import { useOwnRow } from './use-own-row.ts';
 import { WhyNot } from './why-not.tsx';
 import { counted, withLocalTimes } from '../shared/words.ts';
 
@@ -45,6 +47,7 @@ function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
     { key: id, suppressed: true },
     { refetchInterval: EVERY_MS, ...(first && { initialData: first }) },
   );
+  if (data?.isKeyOutdated === true) return <OutdatedLink problems={data.problems} />;
   const [problem] = data?.problems ?? [];
   if (problem !== undefined)
     return (
@@ -64,10 +67,11 @@ function EndedProblem({ id }: Pick<Props, 'id'>): ReactElement {
   if (episode !== undefined) return <StoryOf fingerprint={episode.fingerprint} problem={undefined} />;
   return (
     <div className="story">
-      <h1>This problem has ended</h1>
+      <h1>{data === undefined ? 'This problem is not in the list' : 'This link is outdated'}</h1>
       <UpdateErrors of={{ 'its history': error }} />
       <p className="dim">
-        {data !== undefined && 'None of its alerts has fired in the last 30 days. '}
+        {data !== undefined &&
+          'No alert of the last 30 days belongs to it. Either the problem ended earlier, or the grouping has changed and its alerts may still fire. '}
         <Link className="link" href="/">
           What is broken now
         </Link>
@@ -111,6 +115,7 @@ function StoryOf({
   const labels = problem?.labels ?? explanation?.alert.labels ?? {};
   const name = problem === undefined ? (labels['alertname'] ?? 'Alert') : nameOf(problem);
   const target = problem === undefined ? targetOfAlert(explanation) : targetOfProblems([problem]);
+  const ownRow = useOwnRow(problem === undefined ? explanation?.alert : undefined);
   const take = useTake();
   useKeys({ Escape: () => navigate('/'), a: () => take(target) });
   useSilenceTarget(() => [problem === undefined ? matchersOfLabels(labels) : matchersOfProblems([problem])]);
@@ -123,7 +128,7 @@ function StoryOf({
     );
 
   const notifications = ledger?.notifications ?? [];
-  const cards = receiverCards(explanation, notifications);
+  const cards = receiverCards(explanation, notifications, (problem ?? ownRow)?.receivers);
   const heldNote = explanation.summary.find((sentence) => sentence.startsWith('The alert is held'));
   const { alert, at } = explanation;
   const since = problem?.since ?? alert.startsAt;

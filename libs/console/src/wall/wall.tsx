@@ -1,13 +1,12 @@
 /** Now without controls, for a screen that people see from across the room. */
 import { useQuery } from '@tanstack/react-query';
-import { getProblems, getReceiversHealth, type ProblemPage, type Tile } from '@tocsin/api';
+import { getProblems, getReceiversHealth, type Tile } from '@tocsin/api';
 import type { CSSProperties, ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import type { Assurance } from '../shared/assurance.ts';
 import { useKeys } from '../shared/keys.ts';
 import { STALE_MS, useNow } from '../shared/live.ts';
 import { useParameters } from '../shared/page.tsx';
-import { isHeartbeat, nameOf, whereOf } from '../shared/problem.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { replicasQuery } from '../shared/replicas.ts';
 import { isPlainCluster } from '../shared/server.ts';
@@ -15,6 +14,7 @@ import { useAssurance } from '../shared/use-assurance.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { counted, formatAge, formatCount, formatTime, listed } from '../shared/words.ts';
 import { layoutOf } from './layout.ts';
+import { problemLead, type WallLead } from './wall-lead.ts';
 import './wall.css';
 
 const ageOf = (since: string, at: string): string => formatAge(Date.parse(at) - Date.parse(since));
@@ -40,7 +40,7 @@ export function Wall(): ReactElement {
   const time = (at: number): string => formatTime(new Date(at).toISOString(), new Date(now).toISOString());
   const isStale = page !== undefined && now - dataUpdatedAt > STALE_MS;
   const { doubts, quiet } = useAssurance(isStale ? (error ?? new Error('Tocsin does not answer')) : page);
-  const lead = page && leadOf(page, quiet);
+  const lead = page && (problemLead(page) ?? quiet);
   const { columns, hidden, shown } = layoutOf(page?.tiles ?? [], parameters.getAll('tile'));
   const selection = [...parameters.getAll('filter'), ...parameters.getAll('receiver')];
   return (
@@ -81,39 +81,13 @@ export function Wall(): ReactElement {
   );
 }
 
-interface LeadProps {
-  readonly kind: string;
-  readonly title: string;
-  readonly text: string;
-  readonly isCritical?: boolean;
-  readonly tone?: Assurance['quiet']['tone'];
-}
-
-function leadOf(
-  { at, cause, counts, problems, tiles = [] }: ProblemPage,
-  quiet: Assurance['quiet'],
-): LeadProps {
-  const open = counts.unacknowledgedCritical ?? counts.critical;
-  const problem = cause?.problem ?? problems.find((each) => !isHeartbeat(each));
-  if (problem === undefined) {
-    const isFiring = tiles.some(({ acknowledged, unacknowledged }) => acknowledged + unacknowledged > 0);
-    return isFiring ? { kind: 'Now', title: counted(counts.problems - 1, 'problem'), text: '' } : quiet;
-  }
-  const ack = problem.acknowledgement;
-  const taken =
-    ack?.uncovered === 0
-      ? [`${ack.createdBy} has it`, ack.note]
-      : [ack ? `${ack.createdBy} has a part` : 'nobody has taken it'];
-  const critical = ack?.uncovered === 0 ? 'other critical problem' : 'critical problem';
-  return {
-    kind: `${cause === null ? 'Most urgent' : 'Likely cause'}${open > 0 ? ` · ${counted(open, critical)} not taken` : ''}`,
-    title: nameOf(problem),
-    text: [whereOf(problem), `for ${ageOf(problem.since, at)}`, ...taken].filter(Boolean).join(' · '),
-    isCritical: open > 0,
-  };
-}
-
-const Lead = ({ isCritical, kind, text, title, tone }: LeadProps): ReactElement => (
+const Lead = ({
+  isCritical,
+  kind,
+  text,
+  title,
+  tone,
+}: WallLead & { readonly tone?: Assurance['quiet']['tone'] }): ReactElement => (
   <header
     className={
       isCritical ? 'wall-lead wall-alarm' : tone === 'doubtful' ? 'wall-lead wall-doubt' : 'wall-lead'

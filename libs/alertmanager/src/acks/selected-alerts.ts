@@ -1,0 +1,43 @@
+/** Finds the alerts that a request wants to acknowledge, in the same way as the list of problems finds those of a row. */
+import { formerKeyOf, hasProblemKey, isHeartbeatAlert, ProblemIndex } from '@tocsin/alerting';
+import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Input, postAck } from '@tocsin/api';
+import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import { isResolvedAt, type Alert } from '@tocsin/model';
+import { memberOf, queryAlerts } from '../api-v2/alert-query.ts';
+import { rankOf, urgencyName } from '../http/urgency.ts';
+
+/** Throws AppError `invalid`. */
+export function selectedAlerts(
+  tenant: TenantAlertmanager,
+  request: HttpRequest,
+  { filter, fingerprints, problem, q, receiver, urgency }: Input<typeof postAck>['body'],
+  mode: AlertmanagerSettings['matcherMode'],
+  now: WallMs,
+): readonly Alert[] {
+  const pairs = Object.entries({ filter, q: q ?? [], receiver: receiver ?? [] }).flatMap(([name, values]) =>
+    [values].flat().map((value) => [name, value] as const),
+  );
+  const query = queryAlerts(tenant, { ...request, query: pairs }, mode, now);
+  const candidates = fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ?? query.alerts;
+  let members = [...new Set(candidates)]
+    .filter((alert) => !isResolvedAt(alert, now) && query.isCandidate(alert) && query.isSelected(alert))
+    .map((alert) => memberOf(tenant, alert, query));
+  if (problem !== undefined) {
+    const current = members.filter(({ alert, groups }) => hasProblemKey(problem, alert.labels, groups));
+    // A console of the previous release may still be open.
+    members =
+      current.length > 0
+        ? current
+        : members.filter(
+            ({ alert, groups }) => formerKeyOf(groups) === problem && !isHeartbeatAlert(alert.labels),
+          );
+  }
+  if (urgency === undefined) return members.map(({ alert }) => alert);
+  const index = new ProblemIndex(rankOf);
+  for (const member of members) index.count(member, 1);
+  return index
+    .problems(() => undefined)
+    .filter(({ firing, severity }) => firing > 0 && urgencyName(severity) === urgency)
+    .flatMap((each) => Array.from(each.members, ({ alert }) => alert));
+}

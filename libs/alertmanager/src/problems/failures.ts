@@ -1,0 +1,143 @@
+/**
+ * @module alertmanager/problems/failures
+ *
+ * Knows which notifications of a tenant fail, from their first attempt on. Only the replica that sends sees a failure,
+ * so the others are asked. That happens only while somebody looks at an alert that has not reached a receiver.
+ *
+ * A receiver that fails holds back the notifications of all groups without trying them. So its health counts, too.
+ */
+import type { NflogEntry } from '@tocsin/alerting';
+import { TenantStates, type Group, type Hooks, type TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { ReceiverHealth } from '@tocsin/api';
+import { withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
+import { isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
+import { deadLettersOf } from '../dead-letters/dead-letters.ts';
+import { callOthers, type PeerMethod } from '../http/peers.ts';
+import type { HttpApiDeps } from '../http/route.ts';
+import { receiversHealth } from '../ledger/receivers-health.ts';
+
+/** Above this number of groups, the oldest failure is forgotten. */
+const GROUPS_MAX = 1_000;
+/** The answer for other replicas must fit into one message. */
+const ANSWER_MAX = { chars: 200_000, errorChars: 300 };
+const VALID_MS = 1_000;
+/** A page does not wait longer for other replicas. Their answers then serve the next request. */
+const WAIT_MS = 150;
+
+export interface Failure {
+  readonly verdict: 'retrying' | 'failed';
+  readonly error: string;
+}
+
+interface FailedAttempt extends Failure {
+  readonly groupKey: string;
+  readonly receiver: ReceiverRef;
+  readonly at: WallMs;
+}
+
+type ByGroup = Map<string, readonly FailedAttempt[]>;
+type Cluster = Pick<HttpApiDeps, 'parts' | 'peerRequests'>;
+
+export const failureStates: TenantStates<Failures> = new TenantStates();
+
+export const listFailures: PeerMethod<void, null, readonly FailedAttempt[]> = {
+  name: 'failures',
+  answer: (tenant) => Promise.resolve(failureStates.of(tenant).newest()),
+};
+
+export class Failures {
+  readonly #tenant: TenantAlertmanager;
+  readonly #cluster: () => Cluster | undefined;
+  /** The group that failed last comes last. */
+  readonly #own: ByGroup = new Map();
+  #ofOthers: ByGroup = new Map();
+  #failing: readonly ReceiverHealth[] = [];
+  #asking: Promise<void> = Promise.resolve();
+  #validUntil: MonoMs = -Infinity;
+  #isCurrent = false;
+
+  /** `cluster` returns undefined during the start. */
+  constructor(tenant: TenantAlertmanager, cluster: () => Cluster | undefined) {
+    this.#tenant = tenant;
+    this.#cluster = cluster;
+  }
+
+  readonly on: NonNullable<Hooks['on']> = {
+    attempted: ({ groupKey, notification, outcome: { error, reason, status }, receiver }) => {
+      // A shutdown that interrupts an attempt says nothing about the receiver.
+      if (notification === undefined || notification.pending.context.isTest === true) return;
+      if (reason === 'contextCanceled' || (status === 'delivered' && !this.#own.has(groupKey))) return;
+      const failed = (this.#own.get(groupKey) ?? []).filter(
+        (each) => !isSameReceiver(each.receiver, receiver),
+      );
+      const verdict = status === 'retry' ? 'retrying' : 'failed';
+      const at = this.#tenant.parts.clock.wall();
+      if (status !== 'delivered')
+        failed.push({ groupKey, receiver, at, verdict, error: error.slice(-ANSWER_MAX.errorChars) });
+      this.#own.delete(groupKey);
+      if (failed.length > 0) this.#own.set(groupKey, failed);
+      const [oldest = ''] = this.#own.keys();
+      if (this.#own.size > GROUPS_MAX) this.#own.delete(oldest);
+    },
+    flushed: ({ group }) => group.isGone && this.#own.delete(group.key),
+  };
+
+  newest(): readonly FailedAttempt[] {
+    let chars = 0;
+    return [...this.#own.values()]
+      .flat()
+      .toReversed()
+      .filter((each) => (chars += JSON.stringify(each).length + 1) <= ANSWER_MAX.chars);
+  }
+
+  hasFailed({ key }: Group): boolean {
+    return (
+      this.#own.has(key) || this.#ofOthers.has(key) || deadLettersOf(this.#tenant).openOf(key).length > 0
+    );
+  }
+
+  /** Says why an integration does not get the notifications of a group. `entry` is the last one that it got. */
+  of({ key }: Group, receiver: ReceiverRef, entry: NflogEntry | undefined): Failure | undefined {
+    // Dead letters survive a restart.
+    const letters = deadLettersOf(this.#tenant)
+      .openOf(key)
+      .map((letter): FailedAttempt => {
+        return { ...letter, at: letter.lastAt, verdict: letter.state === 'refused' ? 'failed' : 'retrying' };
+      });
+    const [last] = [...(this.#own.get(key) ?? []), ...(this.#ofOthers.get(key) ?? []), ...letters]
+      .filter((each) => isSameReceiver(each.receiver, receiver) && each.at >= (entry ? msOf(entry.at) : 0))
+      .sort((left, right) => right.at - left.at);
+    if (last !== undefined) return last;
+    const health = this.#failing.find((each) =>
+      isSameReceiver({ ...each, groupName: each.receiver }, receiver),
+    );
+    return health && { verdict: 'retrying', error: health.error };
+  }
+
+  /** Asks the other replicas, unless that has just been done. Resolves with whether anything new may be known. */
+  async update(): Promise<boolean> {
+    const cluster = this.#cluster();
+    if (cluster === undefined) return false;
+    const { clock, timers } = cluster.parts;
+    if (clock.mono() >= this.#validUntil) {
+      this.#validUntil = Infinity;
+      this.#isCurrent = false;
+      const asking = this.#ask(cluster).finally(() => (this.#validUntil = clock.mono() + VALID_MS));
+      this.#asking = withTimeout(timers, WAIT_MS, 'asking for failures', asking).catch(() => undefined);
+    } else if (this.#isCurrent) return false;
+    await this.#asking;
+    return (this.#isCurrent = true);
+  }
+
+  async #ask(cluster: Cluster): Promise<void> {
+    const tenant = this.#tenant;
+    const [{ answers }, { receivers }] = await Promise.all([
+      callOthers(cluster.peerRequests, tenant.tenant, listFailures, null),
+      receiversHealth(cluster, { input: {}, tenant }),
+    ]);
+    this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');
+    this.#ofOthers = new Map();
+    for (const each of answers.flat())
+      this.#ofOthers.set(each.groupKey, [...(this.#ofOthers.get(each.groupKey) ?? []), each]);
+  }
+}
