@@ -32,6 +32,7 @@ const below = {
     'layer:client',
     'layer:service',
     'layer:api',
+    'layer:browser',
     'layer:adapter',
     'layer:test',
   ],

@@ -37,7 +37,18 @@ export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
   browser: ['kernel', 'domain', 'endpoint', 'api', 'browser'],
   adapter: ['kernel', 'contract', 'domain', 'service', 'adapter'],
   app: ['kernel', 'contract', 'domain', 'endpoint', 'client', 'service', 'api', 'adapter'],
-  test: ['kernel', 'contract', 'domain', 'endpoint', 'client', 'service', 'api', 'adapter', 'test'],
+  test: [
+    'kernel',
+    'contract',
+    'domain',
+    'endpoint',
+    'client',
+    'service',
+    'api',
+    'browser',
+    'adapter',
+    'test',
+  ],
 };
 /** Run in the simulator under virtual time, and partly in a browser. */
 export const pureLayers: ReadonlySet<Layer> = new Set<Layer>([

@@ -1,0 +1,217 @@
+import { HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
+import { getAcks, getEpisodes, getProblems, postAck } from '@tocsin/api';
+import * as ui from '@tocsin/console/testing';
+import { LabelSet } from '@tocsin/model';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { incidents, played } from './incidents.ts';
+import { falseStatements } from './judge.ts';
+import { BY_NAME, BY_NAMESPACE, CRITICAL_HIDES_WARNING, samples } from './samples.ts';
+import { nowText, screensOf } from './screens.ts';
+import { World, type Fired } from './world.ts';
+
+const DAY = 24 * HOUR;
+const alert = (alertname: string, severity: string, agoMs: number, more: object = {}): Fired => ({
+  labels: { alertname, severity, ...more },
+  annotations: { summary: `${severity} summary` },
+  agoMs,
+});
+
+async function worldWith(configuration: string, ...alerts: readonly Fired[]): Promise<World> {
+  const world = await World.started(configuration);
+  await world.fire(...alerts);
+  await world.run(MINUTE);
+  return world;
+}
+const headlineOf = async (configuration: string, ...alerts: readonly Fired[]): Promise<string | undefined> =>
+  nowText({ now: await (await worldWith(configuration, ...alerts)).call(getProblems, {}) })[0];
+
+describe('the console', () => {
+  it('says only what is true in any incident, also when it is regrouped', async () => {
+    const groupings = fc.constantFrom(undefined, undefined, 'team', 'instance');
+    const property = fc.asyncProperty(incidents(samples), groupings, async (incident, groupBy) => {
+      expect(await falseStatements(await played(incident, samples), groupBy)).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 30, endOnFailure: true });
+  });
+
+  it('shows no tick if a critical alert joins a delivered warning and the webhook answers 404', async () => {
+    const world = await worldWith(BY_NAME, alert('DiskFull', 'warning', 27 * DAY));
+    world.answer('pager', 404);
+    await world.fire(alert('DiskFull', 'critical', 0));
+    await world.run(2 * MINUTE);
+    const screens = await screensOf(world);
+    const missed = 'pager was not notified of 1 of 2 alerts';
+    expect(nowText(screens)[1]).toBe(
+      `DiskFull | critical | critical summary | 2m | RED ${missed}: unexpected status code 404.`,
+    );
+    expect(screens.stories[0]?.answer).toContain(missed);
+    expect(ui.problemLead(screens.wall)?.text).toContain('for 2m · pager: 1 of 2 not notified');
+    expect(await falseStatements(world)).toEqual([]);
+  });
+
+  it('names both outages with the defaults of kube-prometheus-stack, and never the Watchdog', async () => {
+    const world = await worldWith(
+      BY_NAMESPACE,
+      alert('Watchdog', 'none', 6 * DAY),
+      alert('InfoInhibitor', 'none', 6 * DAY, { namespace: 'shop' }),
+      alert('CPUThrottlingHigh', 'info', 6 * DAY, { namespace: 'shop' }),
+      alert('KubeJobFailed', 'warning', 9 * DAY),
+      alert('KubeAPIDown', 'critical', 3 * MINUTE),
+      alert('etcdNoLeader', 'critical', 4 * MINUTE),
+    );
+    const { now } = await screensOf(world);
+    expect(now.problems.map(ui.nameOf)).toEqual(['KubeAPIDown', 'etcdNoLeader', 'KubeJobFailed']);
+    expect(now).toMatchObject({ cause: null, counts: { firing: 3, problems: 3, heartbeats: 2 } });
+    expect((await world.call(getEpisodes, { heartbeats: false })).total).toBe(4);
+    expect(await falseStatements(world)).toEqual([]);
+  });
+
+  it('marks messages about heartbeats, which Handover does not count', async () => {
+    const world = await worldWith(BY_NAMESPACE, alert('Beat', 'none', 0), alert('Down', 'critical', 0));
+    const { notifications } = (await screensOf(world)).delivery;
+    expect(notifications.map((each) => `${each.receiver} ${each.isHeartbeat}`).sort()).toEqual([
+      'chat true',
+      'pager undefined',
+    ]);
+  });
+
+  it('puts a new outage before a disk alert of 27 days that hides its own warning', async () => {
+    const disk = ['DiskFull', 'DiskAlmostFull'].map((name) =>
+      alert(name, 'warning', 27 * DAY, { instance: 'a' }),
+    );
+    const full = alert('DiskFull', 'critical', 27 * DAY, { instance: 'a' });
+    const postgres = alert('PostgresPrimaryDown', 'critical', 8 * MINUTE, { instance: 'db' });
+    expect(await headlineOf(CRITICAL_HIDES_WARNING, ...disk, full, postgres)).toBe(
+      'Most urgent: PostgresPrimaryDown',
+    );
+  });
+
+  it('shows a receiver that answers 503 as failing from the first failure, on every page', async () => {
+    const world = await World.started(BY_NAME);
+    world.answer('pager', 503);
+    await world.fire(alert('Down', 'critical', 0));
+    await world.run(10 * SECOND);
+    expect(world.sent).toHaveLength(1);
+    const screens = await screensOf(world);
+    expect(nowText(screens)[1]).toContain('RED pager could not be notified: unexpected status code 503.');
+    expect(screens.stories[0]?.answer).toBe('pager was not notified: unexpected status code 503.');
+    expect(ui.problemLead(screens.wall)?.text).toContain('pager not notified');
+    // The circuit breaker holds back later groups without an attempt.
+    await world.run(2 * MINUTE);
+    await world.fire(alert('Later', 'critical', 0));
+    await world.run(11 * SECOND);
+    expect(nowText(await screensOf(world))[2]).toMatch(/^Later.*RED pager could not be notified/);
+    expect(await falseStatements(world)).toEqual([]);
+    world.answer('pager', 200);
+    await world.run(5 * MINUTE);
+    expect(nowText(await screensOf(world)).join()).not.toContain('RED');
+  });
+
+  it('shows an escalation from its plan to its delivery, and no plan while the problem is taken', async () => {
+    const escalating = BY_NAME.replace('name: pager,', 'name: pager, fallback: lead, escalate_after: 10m,');
+    const configuration = `${escalating}  - {name: lead, webhook_configs: [{url: 'http://sink.test/lead'}]}`;
+    const world = await worldWith(configuration, alert('Down', 'critical', 0), alert('Taken', 'warning', 0));
+    await world.call(postAck, { body: { filter: ['alertname=Taken'], createdBy: 'nina' } });
+    const [, down, taken] = nowText(await screensOf(world));
+    expect([down, taken].map((text) => text?.includes('Escalates to lead at'))).toEqual([true, false]);
+    const marks = async (): Promise<unknown> =>
+      (await world.call(getProblems, {})).problems.map((each) => ui.escalationMark([each]));
+    world.answer('lead', 404);
+    await world.run(10 * MINUTE);
+    expect(await marks()).toEqual(['escalation to lead overdue', '']);
+    world.answer('lead', 200);
+    await world.run(2 * MINUTE);
+    expect(await marks()).toEqual(['escalated to lead', '']);
+  });
+});
+
+describe('the headline', () => {
+  const down = alert('Down', 'critical', 9 * MINUTE, { instance: 'a' });
+  it.each<[string, string, ...Fired[]]>([
+    [
+      'inhibits another new problem',
+      'Likely cause: Down',
+      down,
+      alert('Slow', 'warning', 0, { instance: 'a' }),
+    ],
+    [
+      'inhibits only its own warning',
+      'Most urgent: Down',
+      down,
+      alert('Down', 'warning', 0, { instance: 'a' }),
+    ],
+    ['inhibits an old problem', 'Most urgent: Down', down, alert('Slow', 'warning', DAY, { instance: 'a' })],
+    [
+      'precedes by minutes',
+      'Likely cause: Down',
+      down,
+      alert('Errors', 'critical', 0),
+      alert('Old', 'critical', DAY),
+    ],
+    ['precedes by seconds', 'Most urgent: Errors', down, alert('Errors', 'critical', 8.5 * MINUTE)],
+    ['precedes by half an hour', 'Most urgent: Down', down, alert('Early', 'critical', 40 * MINUTE)],
+    [
+      'is newer than an old warning',
+      'Most urgent: New',
+      alert('Old', 'warning', 20 * DAY),
+      alert('New', 'info', 0),
+    ],
+  ])('for a problem that %s is "%s"', async (_, headline, ...alerts) => {
+    expect(await headlineOf(CRITICAL_HIDES_WARNING, ...alerts)).toBe(headline);
+  });
+});
+
+describe('the key of a problem', () => {
+  const shop = (name: string, more: object = {}): Fired =>
+    alert(name, 'warning', 0, { namespace: 'shop', ...more });
+
+  it('of the previous release still leads to its alerts, and says that it is outdated', async () => {
+    const world = await worldWith(BY_NAMESPACE, shop('A'), shop('B'), alert('A', 'warning', 0));
+    const key = LabelSet.fromObject({ namespace: 'shop' }).fingerprint;
+    const { isKeyOutdated, problems } = await world.call(getProblems, { key });
+    expect([isKeyOutdated, ...problems.map(ui.nameOf).sort()]).toEqual([true, 'A', 'B']);
+    expect((await world.call(getEpisodes, { problem: key })).total).toBe(2);
+    const ack = await world.call(postAck, { body: { problem: key, createdBy: 'nina' } });
+    expect(ack.problems.toSorted()).toEqual(problems.map((each) => each.key).sort());
+    await expect(
+      world.call(postAck, { body: { problem: '0'.repeat(16), createdBy: 'nina' } }),
+    ).rejects.toThrow('its key is outdated');
+  });
+
+  it('that is regrouped by any label finds its row and its episodes', async () => {
+    const label = 'k8s.pod/name-ü';
+    const world = await worldWith(
+      BY_NAMESPACE,
+      shop('A', { [label]: 'x' }),
+      shop('A', { [label]: 'y' }),
+      shop('A'),
+    );
+    const { problems } = await world.call(getProblems, { groupBy: label, sort: 'labels' });
+    expect(problems.map(ui.whereOf)).toEqual([`no ${label}`, 'x', 'y']);
+    const key = problems[1]?.key ?? '';
+    expect(key).toBe(encodeURIComponent(key));
+    expect((await world.call(getProblems, { key })).problems).toEqual([problems[1]]);
+    expect((await world.call(getEpisodes, { problem: key })).total).toBe(1);
+  });
+
+  it('takes only the alerts that a search shows, and all of a fold but no other urgency', async () => {
+    const flood = Array.from({ length: 8 }, (_, index) => shop('A', { namespace: `n${index}` }));
+    const disks = ['sda', 'sdb', 'nvme'].map((disk) => shop('B', { disk }));
+    const world = await worldWith(BY_NAMESPACE, ...flood, ...disks, alert('A', 'critical', 0));
+    const take = async (
+      search: string,
+      choose: (rows: readonly ui.Row[]) => ui.Row | undefined,
+    ): Promise<unknown> => {
+      const view = ui.readView(search);
+      const { problems } = await world.call(getProblems, { ...ui.selectionOf(view), fold: 1, limit: 5 });
+      const row = choose(ui.rowsOf(problems, new Set()));
+      for (const selection of ui.targetOfProblems(row?.problems ?? [], view)?.selections ?? [])
+        await world.call(postAck, { body: { ...selection, createdBy: 'nina' } });
+      await world.run(SECOND);
+      return (await world.call(getAcks, {})).acks[0]?.alerts;
+    };
+    expect(await take('q=sd', ([first]) => first)).toBe(2);
+    expect(await take('', (rows) => rows.find(({ key }) => key.startsWith('fold:')))).toBe(8);
+  });
+});
