@@ -56,6 +56,19 @@ describe.skipIf(!has('chromium'))('the console', () => {
       'BackupMissing',
     ]);
 
+    // A regrouped row has a story of its own, also after a reload.
+    await page.getByLabel('Group by').selectOption('team');
+    await page.getByLabel('Sort by').selectOption('name');
+    await page.waitForSelector('.list li:first-child .row:has-text("BackupMissing")');
+    await page.click('.row:has(.where:text-is("search"))');
+    await page.click('.details >> text=Who was notified?');
+    await page.waitForURL(/problems\/\w+-team/);
+    await page.reload();
+    await page.waitForSelector('.answer:has-text("search-chat was not notified")');
+    await page.goto(`${url}/problems/${'0'.repeat(16)}`);
+    await page.waitForSelector('h1:text-is("This link is outdated")');
+    await page.goto(url);
+
     // Why was the team not notified: one key, or two clicks.
     await page.click('.row:has-text("search-api")');
     await page.click('.details >> text=Who was notified?');

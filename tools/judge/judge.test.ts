@@ -45,6 +45,7 @@ describe('the console', () => {
     expect(nowText(screens)[1]).toBe(
       `DiskFull | critical | critical summary | 2m | RED ${missed}: unexpected status code 404.`,
     );
+    expect(ui.undeliveredTo('pager', screens.now.problems)).toBe(1);
     expect(screens.stories[0]?.answer).toContain(missed);
     expect(ui.problemLead(screens.wall)?.text).toContain('for 2m · pager: 1 of 2 not notified');
     expect(await falseStatements(world)).toEqual([]);
@@ -188,7 +189,7 @@ describe('the key of a problem', () => {
       shop('A'),
     );
     const { problems } = await world.call(getProblems, { groupBy: label, sort: 'labels' });
-    expect(problems.map(ui.whereOf)).toEqual([`no ${label}`, 'x', 'y']);
+    expect(problems.map(ui.whereOf)).toEqual(['x', 'y', `no ${label}`]);
     const key = problems[1]?.key ?? '';
     expect(key).toBe(encodeURIComponent(key));
     expect((await world.call(getProblems, { key })).problems).toEqual([problems[1]]);

@@ -202,7 +202,7 @@ function sorted<P extends Problem>(
   if (sort !== 'labels') return problems.toSorted(ORDERS[sort]);
   return problems
     .map((problem) => ({ problem, place: placeOf(problem) }))
-    .sort((left, right) => compareUtf8(left.place, right.place))
+    .sort((left, right) => Number(!left.place) - Number(!right.place) || compareUtf8(left.place, right.place))
     .map(({ problem }) => problem);
 }
 

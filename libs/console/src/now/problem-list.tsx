@@ -8,7 +8,6 @@ import { useView } from '../shared/use-view.ts';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
 import { NotifiedList, NotifiedWords } from '../shared/notified-list.tsx';
-import { escalationMark } from '../shared/notified.ts';
 import { isFolded, leadOf, nameOf, newestOf, notesOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
@@ -176,7 +175,6 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
   const { key, problems } = row;
   const first = newestOf(row);
   const [view] = useView();
-  const escalation = escalationMark(problems);
   const isFold = isFolded(row);
   const sum = (count: (problem: ShownProblem) => number): number =>
     problems.reduce((total, problem) => total + count(problem), 0);
@@ -208,7 +206,6 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
         </span>
         <span className="summary">
           <TakenMark problems={problems} />
-          {escalation !== '' && <span className="escalation">{escalation} </span>}
           {isGone ? 'no longer in this list' : first.summary}
           {state !== '' && ` (${state})`}
         </span>

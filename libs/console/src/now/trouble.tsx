@@ -3,6 +3,7 @@ import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import type { Doubt } from '../shared/assurance.ts';
 import { isFailing } from '../shared/receiver-words.ts';
+import { undeliveredTo } from '../shared/notified.ts';
 import { shortError } from '../shared/problem.ts';
 import { Time } from '../shared/time.tsx';
 import { counted, listed } from '../shared/words.ts';
@@ -72,11 +73,7 @@ function Failure({
   readonly page: ProblemPage;
 }): ReactElement {
   const { error, failingSince, pausedUntil, receiver, state, statusCode } = health;
-  const alerts = page.problems
-    .filter(({ receivers }) =>
-      receivers.some((each) => each.receiver === receiver && /^(?:failed|retrying)$/.test(each.verdict)),
-    )
-    .reduce((sum, { firing }) => sum + firing, 0);
+  const alerts = undeliveredTo(receiver, page.problems);
   return (
     <span title={error}>
       <b>{receiver}</b>{' '}

@@ -1,6 +1,13 @@
 import type { ShownProblem } from '@tocsin/api';
 import { Fragment, type ReactElement } from 'react';
-import { isMissed, missingPart, notifiedOf, notifiedSentences, type Notified } from './notified.ts';
+import {
+  escalationMark,
+  isMissed,
+  missingPart,
+  notifiedOf,
+  notifiedSentences,
+  type Notified,
+} from './notified.ts';
 import { shortError } from './problem.ts';
 import { Time } from './time.tsx';
 import { formatTime } from './words.ts';
@@ -32,6 +39,7 @@ interface Props {
 
 export function NotifiedList({ at, problems }: Props): ReactElement {
   const all = notifiedOf(problems);
+  const escalation = escalationMark(problems);
   const shown = all.length > SHOWN_MAX ? all.slice(0, SHOWN_MAX - 1) : all;
   return (
     <span className="verdicts">
@@ -53,6 +61,7 @@ export function NotifiedList({ at, problems }: Props): ReactElement {
           </span>
         );
       })}
+      {escalation !== '' && <span className="escalation">{escalation} </span>}
       {all.length > shown.length && <span>{all.length - shown.length} others</span>}
       {all.length === 0 && problems.some(({ firing }) => firing > 0) && (
         <span title="Its routes lead to no integration">nobody</span>

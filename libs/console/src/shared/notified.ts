@@ -50,6 +50,13 @@ export const missingPart = ({ alerts = 0, unnotified = 0 }: Counted): string =>
 export const isUnnotified = ({ verdict }: Pick<Notified, 'verdict'>): boolean =>
   verdict === 'failed' || verdict === 'retrying';
 
+/** Counts the alerts that a receiver lacks because it fails. */
+export const undeliveredTo = (receiver: string, problems: readonly ShownProblem[]): number =>
+  problems
+    .flatMap(({ folded, receivers }) => [receivers, folded?.receivers ?? []])
+    .flatMap((receivers) => notifiedOf([{ receivers: receivers.filter(isUnnotified) }]))
+    .reduce((sum, each) => sum + (each.receiver === receiver ? each.unnotified : 0), 0);
+
 /** This is shown in red. A receiver that has only a part of the alerts believes that it knows the problem. */
 export const isMissed = (each: Counted): boolean =>
   isUnnotified(each) || (each.verdict !== 'muted' && missingPart(each) !== '');

@@ -93,6 +93,7 @@ it('adds up the alerts of a fold, but not those of two integrations', () => {
 it('says where a problem is, from the smallest place to the largest', () => {
   const labels = { alertname: 'Down', cluster: 'eu-1', service: 'shop', severity: 'critical' };
   expect(whereOf({ labels, commonLabels: {} })).toBe('shop · eu-1');
+  expect(whereOf({ labels: { app: 'shop', instance: 'a' }, commonLabels: {} })).toBe('a · shop');
   expect(whereOf({ labels: { alertname: 'Down' }, commonLabels: { instance: 'db-1', a: 'b' } })).toBe('db-1');
 });
 

@@ -11,9 +11,10 @@ const PLACES = ['service', 'job', 'instance', 'namespace', 'cluster'] as const;
 /** `orders-db · eu-1`: the group labels, from the smallest place to the largest. */
 export function whereOf({ commonLabels, labels }: Pick<ShownProblem, 'commonLabels' | 'labels'>): string {
   const given = Object.entries(labels).filter(([name]) => name !== 'alertname' && name !== 'severity');
-  const isLarge = (name: string): number => Number(/cluster|region|datacenter|zone/.test(name));
+  const sizeOf = (name: string): number =>
+    Number(/cluster|region|datacenter|zone/.test(name)) - Number(/^(?:instance|pod|host|node)$/.test(name));
   const sorted = given
-    .sort(([left], [right]) => isLarge(left) - isLarge(right))
+    .sort(([left], [right]) => sizeOf(left) - sizeOf(right))
     .map(([name, value]) => value || `no ${name}`);
   if (sorted.length > 0) return sorted.join(' · ');
   return PLACES.flatMap((name) => commonLabels[name] ?? [])
