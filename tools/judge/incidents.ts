@@ -15,7 +15,7 @@ export interface Material {
   readonly ruleFile: (choice: number) => string;
 }
 
-export interface Incident {
+interface Incident {
   readonly configuration: string;
   readonly rules: number;
   readonly alerts: readonly {

@@ -12,7 +12,7 @@ export interface Fired {
   readonly agoMs?: number;
 }
 
-export interface Sent {
+interface Sent {
   readonly id: string;
   readonly to: string;
   readonly destination: string;

@@ -24,7 +24,7 @@ const VALID_MS = 1_000;
 /** A page does not wait longer for other replicas. Their answers then serve the next request. */
 const WAIT_MS = 150;
 
-export interface Failure {
+interface Failure {
   readonly verdict: 'retrying' | 'failed';
   readonly error: string;
 }

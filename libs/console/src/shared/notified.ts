@@ -65,12 +65,12 @@ export const isMissed = (each: Counted): boolean =>
 export function missedWords(each: Counted & Pick<Notified, 'error' | 'receiver'>): string {
   const { error, receiver, verdict } = each;
   const part = missingPart(each) && ` of ${missingPart(each)} alerts`;
-  if (verdict === 'muted') return `${receiver} is not notified${part} on purpose.`;
+  if (verdict === 'muted') return `${receiver} is deliberately not notified${part}.`;
   if (!isUnnotified(each)) return `${receiver} has not been notified${part} yet.`;
   return `${receiver} ${part === '' ? 'could not be' : 'was not'} notified${part}${error && `: ${shortError(error)}`}.`;
 }
 
-export interface Sentence {
+interface Sentence {
   readonly tone: 'bad' | 'warn-text' | 'plain';
   /** It contains times in UTC. */
   readonly text: string;

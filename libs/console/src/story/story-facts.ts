@@ -17,7 +17,7 @@ export interface ReceiverCard {
   readonly verdict: NotifiedReceiver['verdict'];
   /** This is `1 of 2` if it has only some alerts of the problem. */
   readonly missing?: string;
-  /** This says what is true of the problem as a whole, if the story of the one alert does not. */
+  /** This says what is true of the problem as a whole, while `facts` and `sent` are about one alert. */
   readonly note?: string;
   /** From the last attempt. Empty if it was delivered. */
   readonly error: string;
@@ -83,7 +83,7 @@ function withVerdict(key: string, row: NotifiedReceiver, own: ReceiverCard | und
       : missedWords(row);
   if (own !== undefined && isUnnotified(own) && isUnnotified(row))
     return { ...own, verdict, missing, error: own.error || error };
-  if (own?.verdict === verdict) return missing === '' ? own : { ...own, missing, note };
+  if (own?.verdict === verdict) return { ...own, missing, note };
   return { key, receiver, integration, verdict, missing, note, error, sent: [], facts: undefined };
 }
 
@@ -132,8 +132,13 @@ export function answerOf(cards: readonly ReceiverCard[], summary: readonly strin
     return `${unconfirmedWords(unconfirmed)}${notified.length > 0 ? ` ${were(notified)} notified.` : ''}`;
   if (notified.length > 0 && cards.every(({ verdict }) => verdict === 'notified'))
     return `${were(notified)} notified.`;
-  // The summary is about one alert, and other alerts of the problem may have fared differently.
-  const open = cards.find(({ note, verdict }) => verdict !== 'notified' && note !== undefined);
+  // The summary is about one alert, and does not name who lacks it if others have it.
+  const open = cards.find(
+    ({ facts, missing, note, verdict }) =>
+      verdict !== 'notified' &&
+      note !== undefined &&
+      (missing !== '' || facts === undefined || notified.length > 0),
+  );
   if (open === undefined) return summary[0] ?? '';
   return `${open.note ?? ''}${notified.length > 0 ? ` ${were(notified)} notified.` : ''}`;
 }
