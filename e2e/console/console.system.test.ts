@@ -52,8 +52,8 @@ describe.skipIf(!has('chromium'))('the console', () => {
       'PostgresPrimaryDown',
       'HighErrorRate',
       'HighErrorRate',
-      'CertificateExpiresSoon',
       'BackupMissing',
+      'CertificateExpiresSoon',
     ]);
 
     // A regrouped row has a story of its own, also after a reload.

@@ -50,7 +50,7 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
 
     await Promise.all([page.waitForResponse(/sort=newest/), page.click('.bell')]);
     await beginIncident(replicas);
-    await page.waitForSelector('body[data-announced*="HighErrorRate"]');
+    await page.waitForSelector('body[data-announced*="PostgresPrimaryDown"]');
     await page.waitForSelector('.row .failed');
 
     // A new problem waits while a row has the focus.

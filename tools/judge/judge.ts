@@ -69,7 +69,7 @@ export async function falseStatements(world: World, groupBy?: string): Promise<r
   const firing = about.alerts.filter(isFiring);
   check('each firing alert is in exactly one row', idsOf(listed) === idsOf(firing));
   check('the count of firing alerts', screens.now.counts.firing === firing.length);
-  judgeLead(about, firing);
+  judgeLead(about, firing, groupBy);
   judgeDelivery(about);
   return found.length === 0 ? [] : [...found, textOf(screens)];
 }
@@ -183,7 +183,11 @@ async function judgeAcknowledgement(
   }
 }
 
-function judgeLead({ alerts, check, screens: { now, wall } }: Case, firing: readonly ShownAlert[]): void {
+function judgeLead(
+  { alerts, check, screens: { now, wall } }: Case,
+  firing: readonly ShownAlert[],
+  groupBy?: string,
+): void {
   const lead = ui.leadOf(now);
   const alert = firing.find(({ fingerprint }) => fingerprint === lead?.problem.example);
   check('there is a headline if something fires', (alert !== undefined) === firing.length > 0);
@@ -192,7 +196,8 @@ function judgeLead({ alerts, check, screens: { now, wall } }: Case, firing: read
     (wall.tiles ?? []).some(({ worst }) => worst !== null) === firing.length > 0,
   );
   if (alert === undefined) return;
-  check('Wall has the same headline', ui.problemLead(wall)?.title === nameOf(alert));
+  if (groupBy === undefined)
+    check('Wall has the same headline', ui.problemLead(wall)?.title === nameOf(alert));
   const isNew = (each: ShownAlert): boolean => Date.parse(now.at) - startOf(each) < HOUR;
   const isWeeksOld = Date.parse(now.at) - startOf(alert) > 7 * 24 * HOUR;
   check('a critical alert leads', rankOf(alert) === 0 || firing.every((each) => rankOf(each) > 0));

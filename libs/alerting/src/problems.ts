@@ -114,7 +114,10 @@ export class ProblemIndex<G extends ProblemGroup> {
       problem.inhibits = problem.inhibitions.reduce((sum, { targets }) => sum + targets.size, 0);
     }
     return (this.#sorted = problems.sort(
-      (left, right) => left.rank - right.rank || right.since - left.since || compareUtf8(left.key, right.key),
+      (left, right) =>
+        left.rank - right.rank ||
+        right.since - left.since ||
+        compareUtf8(left.example.labels.fingerprint, right.example.labels.fingerprint),
     ));
   }
 
