@@ -64,8 +64,8 @@ export class Failures {
 
   readonly on: NonNullable<Hooks['on']> = {
     attempted: ({ groupKey, notification, outcome: { error, reason, status }, receiver }) => {
-      // A shutdown that interrupts an attempt says nothing about the receiver.
       if (notification === undefined || notification.pending.context.isTest === true) return;
+      // A shutdown that interrupts an attempt says nothing about the receiver.
       if (reason === 'contextCanceled' || (status === 'delivered' && !this.#own.has(groupKey))) return;
       const failed = (this.#own.get(groupKey) ?? []).filter(
         (each) => !isSameReceiver(each.receiver, receiver),
@@ -131,13 +131,16 @@ export class Failures {
 
   async #ask(cluster: Cluster): Promise<void> {
     const tenant = this.#tenant;
-    const [{ answers }, { receivers }] = await Promise.all([
-      callOthers(cluster.peerRequests, tenant.tenant, listFailures, null),
-      receiversHealth(cluster, { input: {}, tenant }),
+    // Replicas of the previous release report only their health, so that answer must not wait for the other.
+    await Promise.all([
+      receiversHealth(cluster, { input: {}, tenant }).then(({ receivers }) => {
+        this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');
+      }),
+      callOthers(cluster.peerRequests, tenant.tenant, listFailures, null).then(({ answers }) => {
+        this.#ofOthers = new Map();
+        for (const each of answers.flat())
+          this.#ofOthers.set(each.groupKey, [...(this.#ofOthers.get(each.groupKey) ?? []), each]);
+      }),
     ]);
-    this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');
-    this.#ofOthers = new Map();
-    for (const each of answers.flat())
-      this.#ofOthers.set(each.groupKey, [...(this.#ofOthers.get(each.groupKey) ?? []), each]);
   }
 }

@@ -36,7 +36,7 @@ function errorsIn({ at, page, replica }: Sample, evidence: Evidence): readonly V
   const { arrivals } = evidence.universe.sink;
   const isCalm = faultyMs(evidence.faults, at - RECOVERY_MS, at) === 0;
   return page.problems.flatMap(({ example, receivers }) =>
-    receivers.flatMap(({ receiver, verdict }): readonly Violation[] => {
+    receivers.flatMap(({ alerts = 1, receiver, unnotified = 1, verdict }): readonly Violation[] => {
       const got = arrivals.filter((each) => each.at <= at && each.receiver === receiver);
       const withAlert = got.findLast(({ firing }) => firing.includes(example));
       const last = got.findLast(({ groupKey }) => groupKey === withAlert?.groupKey);
@@ -44,6 +44,8 @@ function errorsIn({ at, page, replica }: Sample, evidence: Evidence): readonly V
         last === undefined || (isCalm && last.isAnswered && last.answeredAt < at - IN_TRANSIT_MS);
       const hasAlert = last?.firing.includes(example) === true;
       if (!isCertain || hasAlert === (verdict === 'notified')) return [];
+      // The verdict is about all alerts of the problem, so it may lack others than the example.
+      if (hasAlert && unnotified < alerts) return [];
       if (hasAlert && hasFiredAgainUnseen(evidence, example, last.at, at)) return [];
       const what = `${replica} shows ${receiver} as ${verdict} for ${example}, which its last message ${hasAlert ? 'contains' : 'lacks'}`;
       return [{ claim: 'C12', at, what }];
