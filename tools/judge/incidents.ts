@@ -66,10 +66,12 @@ function withIntegrations(text: string): string {
   return stringify({ ...file, receivers });
 }
 
+type Scalars = Readonly<Record<string, string | number | boolean | null>>;
+
 interface Rule {
   readonly alert?: string;
-  readonly labels?: Texts;
-  readonly annotations?: Texts;
+  readonly labels?: Scalars;
+  readonly annotations?: Scalars;
 }
 
 const rulesOf = (text: string): readonly Rule[] =>
@@ -78,11 +80,14 @@ const rulesOf = (text: string): readonly Rule[] =>
     .filter(({ alert }) => alert !== undefined);
 
 /** Fills in labels. Any other action of a template becomes a number. */
-const expanded = (texts: Texts | undefined, labels: Texts): Texts =>
+const expanded = (texts: Scalars | undefined, labels: Texts): Texts =>
   Object.fromEntries(
     Object.entries(texts ?? {}).map(([name, text]) => [
       name,
-      `${text}`.replace(/\{\{.*?\}\}/gs, (action) => labels[/labels\.(\w+)/i.exec(action)?.[1] ?? ''] ?? '7'),
+      String(text).replace(
+        /\{\{.*?\}\}/gs,
+        (action) => labels[/labels\.(\w+)/i.exec(action)?.[1] ?? ''] ?? '7',
+      ),
     ]),
   );
 

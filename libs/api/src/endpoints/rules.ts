@@ -132,7 +132,10 @@ export const getRules = {
     ...asked,
     rules: v.array(row),
     total: described(count, 'The number of rules that match state and search.'),
-    counts: described(v.record(text, count), 'The number of all rules, by state.'),
+    counts: described(
+      v.partial(v.object(v.entriesFromList(RULE_STATES, count))),
+      'The number of all rules, by state.',
+    ),
     problems,
     health: v.exactOptional(
       v.object({
