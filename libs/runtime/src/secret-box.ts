@@ -5,7 +5,14 @@
  * are derived from phrases that people choose, so the derivation is deliberately slow. It takes about 50 ms
  * per phrase and happens once.
  */
-import { createCipheriv, createDecipheriv, createHash, randomBytes, scryptSync } from 'node:crypto';
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHash,
+  createHmac,
+  randomBytes,
+  scryptSync,
+} from 'node:crypto';
 import { AppError, type SecretBox } from '@tocsin/kernel';
 
 const NONCE_BYTES = 12;
@@ -31,6 +38,7 @@ export function secretBox(phrase: string, previous: readonly string[] = []): Sec
       const sealed = Buffer.concat([cipher.update(text, 'utf8'), cipher.final(), cipher.getAuthTag()]);
       return ['1', newest.id, nonce.toString('base64url'), sealed.toString('base64url')].join('.');
     },
+    digest: (text) => createHmac('sha256', newest.bytes).update(text).digest('hex').slice(0, 32),
     hasCurrentKey: (sealed) => sealed.split('.')[1] === newest.id,
     open(sealed, owner) {
       const [version, id = '', nonce = '', rest = ''] = sealed.split('.');

@@ -1,5 +1,5 @@
 export { CONTACT_POINT_KEY } from './contact-point.ts';
-export { loadConfiguration, type LoadOptions } from './load.ts';
+export { configurationHash, loadConfiguration, type LoadOptions } from './load.ts';
 export {
   asList,
   asMap,

@@ -29,9 +29,12 @@ export interface ContactPoint {
 /** URLs that this API returns unmasked, as Grafana does. Terraform compares them with its own values. */
 const SHOWN: ReadonlySet<string> = new Set(['webhook url', 'oncall url']);
 
-export const maskedSettings = ({ settings, type }: ContactPoint): ContactPointSettings =>
+export const maskedSettings = (
+  { settings, type }: ContactPoint,
+  { areUrlsShown = true }: { readonly areUrlsShown?: boolean } = {},
+): ContactPointSettings =>
   mapSecrets(type, settings, {}, (value, _, name) =>
-    value === '' || SHOWN.has(`${type} ${name}`) ? value : REDACTED,
+    value === '' || (areUrlsShown && SHOWN.has(`${type} ${name}`)) ? value : REDACTED,
   );
 
 /** Replaces masks in the given settings with the secrets of `stored`. */

@@ -55,8 +55,46 @@ export function withPolicyTree(document: DocNode, policy: DocNode): DocNode {
   const errors = new DocumentErrors();
   const route = readPolicy(Field.root(withoutUnset(policy), errors));
   errors.throwIfAny();
-  return withEntries(document, [['route', route]]);
+  return withRoute(document, route);
 }
+
+export const withRoute = (document: DocNode, route: DocNode | undefined): DocNode =>
+  withEntries(document, [['route', route]]);
+
+/** Returns a map with only `route`, and for each mute timing a map with only `time_intervals`. */
+export function editableSectionsIn(document: DocNode): {
+  readonly routes: DocNode;
+  readonly muteTimings: readonly (readonly [name: string, node: DocNode])[];
+} {
+  const only = (node: DocNode, key: string): DocNode => mapAt(node, [[key, entryOf(node, key)]]);
+  return {
+    routes: only(document, 'route'),
+    muteTimings: intervalsIn(document).map((each) => [nameOf(each), only(each, 'time_intervals')]),
+  };
+}
+
+/** Keeps the route and the time intervals, and only the names of the receivers. */
+export function withoutIntegrations(document: DocNode): DocNode {
+  const names = itemsOf(entryOf(document, 'receivers')).map((each) => documentOf({ name: nameOf(each) }));
+  return mapAt(document, [
+    ...['route', ...INTERVAL_SECTIONS].map((key) => [key, entryOf(document, key)] as const),
+    ['receivers', listAt(document, names)],
+  ]);
+}
+
+/** For each name, a document with only this receiver, and the UIDs of its contact points in their order. */
+export const receiversIn = (
+  document: DocNode,
+): ReadonlyMap<string, { readonly node: DocNode; readonly uids: readonly string[] }> =>
+  new Map(
+    itemsOf(entryOf(document, 'receivers')).map((each) => [
+      nameOf(each),
+      {
+        node: mapAt(each, [['receivers', listAt(each, [each])]]),
+        uids: itemsOf(entryOf(each, CONTACT_POINT_KEY)).map(uidOf),
+      },
+    ]),
+  );
 
 /** Takes the route of `original`, and adds its receivers and time intervals that `document` lacks. */
 export function withRouteOf(document: DocNode, original: DocNode): DocNode {

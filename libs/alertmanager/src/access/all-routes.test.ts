@@ -169,6 +169,7 @@ it('has only these exceptions: routes without a login, without a record, and clo
         "POST /api/v2/alerts",
         "POST /api/v2/config/validate",
         "POST /api/v2/tocsin/templates/render",
+        "POST /api/v2/tocsin/routing/preview",
         "POST /api/v2/tocsin/whatif",
       ],
     }

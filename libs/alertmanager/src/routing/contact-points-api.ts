@@ -19,6 +19,7 @@ import { userOf } from '@tocsin/wire';
 import { last } from '../http/query.ts';
 import type { OtherRoute } from '../http/route.ts';
 import type { ContactPointChange, ContactPoints } from './contact-points.ts';
+import { requireVersion } from './parts.ts';
 import {
   apiOwned,
   changePart,
@@ -78,7 +79,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
 }
 
 /** Returns the contact points that are stored on their own, or undefined if the tenant has none of this kind. */
-function besideFile(deps: RoutingDeps, request: HttpRequest): ContactPoints | undefined {
+export function besideFile(deps: RoutingDeps, request: HttpRequest): ContactPoints | undefined {
   if (deps.tenantNameOf(request) !== '' || apiOwned(deps, request) !== undefined) return undefined;
   if (deps.contactPoints !== undefined) return deps.contactPoints;
   throw new AppError(
@@ -97,11 +98,16 @@ async function edit(
     all: readonly ContactPoint[],
   ): ContactPointChange & Required<Omit<AuditedChange, 'tenant'>> => {
     const { point, uid } = plan(all);
+    const before = all.find((each) => each.uid === uid);
+    requireVersion(
+      request,
+      `the contact point ${uid}`,
+      () => before && deps.contactPoints?.versionOf(before),
+    );
     const error = point && deps.contactPoints?.errorOf(point);
     if (error !== undefined) throw AppError.invalid(error);
     if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
       requireNotInFile(deps, request, point.name);
-    const before = all.find((each) => each.uid === uid);
     return {
       uid,
       point,

@@ -48,12 +48,14 @@ type Parts = Pick<
 
 export class ContactPoints {
   readonly #parts: Parts;
+  readonly #box: SecretBox;
   readonly #edited: EditedTexts<ContactPointBook>;
   /** Results of earlier checks, since each takes half a millisecond. */
   readonly #errors = new WeakMap<ContactPoint, string | undefined>();
 
   constructor(parts: Parts, { box, copy, store }: EncryptedStorage) {
     this.#parts = parts;
+    this.#box = box;
     const book = new ContactPointBook(box);
     this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store, copy });
   }
@@ -64,6 +66,16 @@ export class ContactPoints {
 
   get all(): readonly ContactPoint[] {
     return this.#edited.book.points;
+  }
+
+  /** Whether the configuration was loaded again since the last change. */
+  get isApplied(): boolean {
+    return this.#edited.appliedRevision === this.#edited.book.revision;
+  }
+
+  /** It also changes with a secret. Viewers see it, so a plain hash would let them guess short passwords. */
+  versionOf(point: ContactPoint): string {
+    return this.#box.digest(JSON.stringify(point));
   }
 
   get valid(): readonly ContactPoint[] {
@@ -159,6 +171,7 @@ export class ContactPoints {
     check: (points: readonly ContactPoint[]) => Promise<void>,
   ): Promise<void> {
     const { book } = this.#edited;
+    await this.#edited.refresh();
     const { point, uid } = plan(book.points);
     await check([...book.points.filter((each) => each.uid !== uid), ...(point === undefined ? [] : [point])]);
     await this.#edited.edit(by, ({ points }): { readonly changes: readonly RuleChange[] } => {

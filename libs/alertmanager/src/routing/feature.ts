@@ -3,8 +3,9 @@ import { withContactPoints, type ContactPoint } from '@tocsin/alerting';
 import { checkApiLimits, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { AppError, inBackground } from '@tocsin/kernel';
 import { documentOf } from '@tocsin/settings';
-import type { Feature } from '../feature.ts';
+import type { Feature, RouteDeps } from '../feature.ts';
 import { ContactPoints, type EncryptedStorage } from './contact-points.ts';
+import { editorRoutes } from './editor-api.ts';
 import { provisioningRoutes } from './grafana-api.ts';
 import { mimirRoutes } from './mimir-api.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
@@ -40,6 +41,15 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
     if (added.length > 0) throw AppError.invalid(added.join('\n'));
   };
 
+  const depsOf = (given: RouteDeps): RoutingDeps => ({
+    ...given,
+    contactPoints,
+    routing: stored,
+    checkContactPoints: (points) => checkContactPoints(given.core, points),
+    configurationPath: (name) =>
+      name === '' ? (parts.settings.configurationPath ?? '--config.file') : given.core.tenants.pathOf(name),
+  });
+
   return {
     name: 'routing',
     parts: {
@@ -59,17 +69,9 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
       });
     },
     on: { reloaded: ({ isFull }) => isFull && inBackground(parts.timers, () => stored?.importFiles()) },
+    routes: (given) => editorRoutes(depsOf(given)),
     otherRoutes(given) {
-      const deps: RoutingDeps = {
-        ...given,
-        contactPoints,
-        routing: stored,
-        checkContactPoints: (points) => checkContactPoints(given.core, points),
-        configurationPath: (name) =>
-          name === ''
-            ? (parts.settings.configurationPath ?? '--config.file')
-            : given.core.tenants.pathOf(name),
-      };
+      const deps = depsOf(given);
       return [
         {
           method: 'GET',

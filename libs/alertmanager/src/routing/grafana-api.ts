@@ -1,14 +1,21 @@
 /**
  * Grafana's provisioning API for the notification policy, mute timings and templates, which Terraform uses. The
  * statuses are exactly those of Grafana, because its client treats any other as an error.
+ *
+ * The console saves through it, too, with two additions. `If-Match` keeps a newer version from being overwritten. And
+ * the policy and mute timings may be sent as YAML of a configuration file, because Grafana's format cannot express
+ * everything that a route has, such as `labels` or an empty `group_by`.
  */
 import { muteTimingsIn, policyTreeIn, withMuteTiming, withPolicyTree, withRouteOf } from '@tocsin/alerting';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import type { DocNode } from '@tocsin/settings';
+import { jsonOf, type DocNode } from '@tocsin/settings';
+import { bodyText } from '@tocsin/wire';
 import { empty } from '../http/answer.ts';
+import { mediaTypeOf } from '../http/negotiation.ts';
 import type { OtherRoute } from '../http/route.ts';
 import { contactPointRoutes } from './contact-points-api.ts';
+import { partIn, requireVersion, withTemplate, withWrittenPart, type PartName } from './parts.ts';
 import {
   changePart,
   documentIn,
@@ -30,6 +37,12 @@ export const provisioningRoutes = (deps: RoutingDeps): readonly OtherRoute[] => 
   ...collectionRoutes(deps, TEMPLATES),
 ];
 
+const ROUTES: PartName = { kind: 'routes', name: '' };
+
+const isYaml = (request: HttpRequest): boolean => mediaTypeOf(request) === 'application/yaml';
+const yamlOf = (deps: RoutingDeps, request: HttpRequest): DocNode =>
+  documentIn(deps, { config: bodyText(request) });
+
 function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
   const route = grafanaRoutes(deps, 'policy');
   const replace = (
@@ -37,6 +50,7 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     change: (before: DocNode) => DocNode | Promise<DocNode>,
   ): Promise<void> =>
     changePart(deps, request, async (before) => {
+      requireVersion(request, 'the routes', () => partIn(before, [], ROUTES)?.version);
       const document = await change(before);
       return { object: 'policies', document, before: policyTreeIn(before), after: policyTreeIn(document) };
     });
@@ -47,7 +61,11 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       return json(200, { ...policyTreeIn(documentIn(deps, routing)), provenance });
     }),
     route('PUT', '/policies', async (request) => {
-      await replace(request, (before) => withPolicyTree(before, new JsonBody(request).document));
+      await replace(request, (before) =>
+        isYaml(request)
+          ? withWrittenPart(before, ROUTES, yamlOf(deps, request))
+          : withPolicyTree(before, new JsonBody(request).document),
+      );
       return json(202, { message: 'policies updated' });
     }),
     // Grafana goes back to a policy that notifies nobody. The route of the file is safer.
@@ -62,8 +80,7 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
 /** Parts of the routing that have names. */
 interface Collection {
   readonly path: string;
-  /** Names one part, in messages. */
-  readonly kind: string;
+  readonly kind: PartName['kind'];
   readonly list: (document: DocNode, routing: Routing) => readonly { readonly name: string }[];
   /** An undefined body deletes the part. */
   readonly put: (
@@ -78,7 +95,7 @@ interface Collection {
 
 const MUTE_TIMINGS: Collection = {
   path: 'mute-timings',
-  kind: 'mute timing',
+  kind: 'mute-timing',
   list: muteTimingsIn,
   put: (name, body, document) => ({ document: withMuteTiming(document, name, body?.document) }),
   hasPost: true,
@@ -88,18 +105,9 @@ const TEMPLATES: Collection = {
   path: 'templates',
   kind: 'template',
   list: (_, { templates }) => templates.map(({ name, text }) => ({ name, template: text })),
-  put(name, body, _, { templates }) {
-    const others = templates.filter((each) => each.name !== name);
-    if (body === undefined) return { templates: others };
-    const template = { name, text: body.requiredText('template') };
-    // If two templates define the same name, the later one wins. So a new one replaces an imported definition.
-    const isNew = others.length === templates.length;
-    return {
-      templates: isNew
-        ? [...others, template]
-        : templates.map((each) => (each.name === name ? template : each)),
-    };
-  },
+  put: (name, body, _, { templates }) => ({
+    templates: withTemplate(templates, name, body?.requiredText('template')),
+  }),
   hasPost: false,
 };
 
@@ -107,9 +115,10 @@ function collectionRoutes(
   deps: RoutingDeps,
   { hasPost, kind, list, path, put }: Collection,
 ): readonly OtherRoute[] {
-  const route = grafanaRoutes(deps, kind.replace(' ', '-'));
+  const route = grafanaRoutes(deps, kind);
+  const words = kind.replace('-', ' ');
   const notFound = (name: string): AppError =>
-    new AppError('not-found', `there is no ${kind} ${goQuote(name)}`);
+    new AppError('not-found', `there is no ${words} ${goQuote(name)}`);
   const shown = async (request: HttpRequest): Promise<readonly { readonly name: string }[]> => {
     const routing = await routingOf(deps, request);
     return list(documentIn(deps, routing), routing).map((part) => ({
@@ -122,11 +131,24 @@ function collectionRoutes(
     if (part === undefined) throw notFound(name);
     return json(status, part);
   };
-  const change = (request: HttpRequest, name: string, body: JsonBody | undefined): Promise<void> =>
+  const change = (request: HttpRequest, name: string, body: JsonBody | DocNode | undefined): Promise<void> =>
     changePart(deps, request, (document, routing) => {
+      const part = { kind, name };
+      requireVersion(
+        request,
+        `the ${words} ${goQuote(name)}`,
+        () => partIn(document, routing.templates, part)?.version,
+      );
       const before = list(document, routing).find((each) => each.name === name);
+      if (body !== undefined && !(body instanceof JsonBody))
+        return {
+          object: `${path}/${name}`,
+          before,
+          after: jsonOf(body),
+          document: withWrittenPart(document, part, body),
+        };
       if (request.method === 'POST' && before !== undefined)
-        throw new AppError('conflict', `there is a ${kind} ${goQuote(name)} already`);
+        throw new AppError('conflict', `there is a ${words} ${goQuote(name)} already`);
       if (request.method === 'PUT' && before === undefined && hasPost) throw notFound(name);
       return {
         object: `${path}/${name}`,
@@ -146,7 +168,11 @@ function collectionRoutes(
     ...(hasPost ? [create] : []),
     route('GET', `/${path}/{id:.+}`, (request, name) => one(200, request, name)),
     route('PUT', `/${path}/{id:.+}`, async (request, name) => {
-      await change(request, name, new JsonBody(request));
+      await change(
+        request,
+        name,
+        kind === 'mute-timing' && isYaml(request) ? yamlOf(deps, request) : new JsonBody(request),
+      );
       return one(202, request, name);
     }),
     route('DELETE', `/${path}/{id:.+}`, async (request, name) => {

@@ -78,7 +78,7 @@ export async function routingOf(deps: RoutingDeps, request: HttpRequest): Promis
   return { config: rendered, templates: templateFiles, withoutProvenance: [] };
 }
 
-export const documentIn = ({ parts }: RoutingDeps, routing: Routing): DocNode =>
+export const documentIn = ({ parts }: RoutingDeps, routing: Pick<Routing, 'config'>): DocNode =>
   routingDocument(routing, parts.readDocument);
 
 /** A change of one part of the routing. */

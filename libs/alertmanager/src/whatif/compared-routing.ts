@@ -1,6 +1,7 @@
 /** Routes alerts with the running configuration and with a candidate, and counts them by their receivers. */
-import { matchRoutes, type RouteNode } from '@tocsin/alerting';
+import { matchRoutes, timeMute, type Configuration, type RouteNode } from '@tocsin/alerting';
 import type { ComparedRouting } from '@tocsin/api';
+import type { WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { plain } from '../explain/words.ts';
@@ -16,21 +17,30 @@ interface Row {
   alerts: number;
 }
 
-const receiversOf = (root: RouteNode, labels: LabelSet): readonly string[] =>
-  [...new Set(matchRoutes(root, labels).map(({ receiver }) => receiver))].sort(compareUtf8);
+type Receivers = (labels: LabelSet) => readonly string[];
+
+function receiversIn({ route: root, timeIntervals }: Configuration, at: WallMs | undefined): Receivers {
+  const intervals = new Map(timeIntervals.map((each) => [each.name, each]));
+  const nameOf = (route: RouteNode): string =>
+    at !== undefined && timeMute(route, intervals, at) !== undefined
+      ? `${route.receiver} (muted)`
+      : route.receiver;
+  return (labels) => [...new Set(matchRoutes(root, labels).map(nameOf))].sort(compareUtf8);
+}
 
 const sumOf = (rows: readonly Row[]): number => rows.reduce((sum, { alerts }) => sum + alerts, 0);
 
 export class RoutingComparison {
-  readonly #roots: readonly RouteNode[];
+  readonly #sides: readonly Receivers[];
   readonly #rows = new Map<string, Row>();
 
-  constructor(running: RouteNode, candidate: RouteNode) {
-    this.#roots = [running, candidate];
+  /** With `mutedAt`, a route that is muted at that time counts as another receiver. */
+  constructor(running: Configuration, candidate: Configuration, mutedAt?: WallMs) {
+    this.#sides = [running, candidate].map((each) => receiversIn(each, mutedAt));
   }
 
   add(labels: LabelSet): void {
-    const [before = [], after = []] = this.#roots.map((root) => receiversOf(root, labels));
+    const [before = [], after = []] = this.#sides.map((receiversOf) => receiversOf(labels));
     const [from, to] = [JSON.stringify(before), JSON.stringify(after)];
     const row = this.#rows.get(from + to);
     if (row !== undefined) row.alerts++;

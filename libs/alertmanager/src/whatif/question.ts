@@ -19,7 +19,10 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Throws AppError `invalid`, which names the field. */
-export function readQuestion({ input, request }: Call<typeof postWhatIf>, mode: MatcherMode): Question {
+export function readQuestion(
+  { input, request }: Pick<Call<typeof postWhatIf>, 'input' | 'request'>,
+  mode: MatcherMode,
+): Question {
   if (request.body.length > validateBytesMax)
     throw unexpected('body', `at most ${validateBytesMax} bytes`, request.body.length);
   const { annotations, at, config, filter, labels } = input.body;

@@ -48,6 +48,13 @@ interface Context extends Question {
   readonly at: WallMs;
 }
 
+interface Trial {
+  /** Returns the configuration to try instead of the running one. Rejects with AppError if it is invalid. */
+  readonly candidate?: (() => Promise<CheckedConfiguration>) | undefined;
+  /** Whether the comparison tells a muted receiver from one that is notified. */
+  readonly namesMutes?: boolean;
+}
+
 export async function whatIf(
   { judgeConfiguration, parts }: Deps,
   turns: ValidationTurns,
@@ -55,28 +62,33 @@ export async function whatIf(
 ): Promise<WhatIf> {
   const { request, tenant } = call;
   const question = readQuestion(call, parts.settings.matcherMode);
-  const { scope } = request;
-  if (question.labels !== undefined) requireInScope(scope, question.labels, 'the alert');
-  const now = parts.clock.wall();
-  const context = { ...question, parts, tenant, scope, now, at: question.at ?? now };
-  if (question.config !== undefined) {
-    const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
-    if (refusal !== undefined) throw new AppError('permission', refusal);
-    await guarded({ right: 'edit' }, request, () => empty(200), tenant.tenant);
-  }
-  return turns.take(() => predict(context, judgeConfiguration));
+  const { config, labels } = question;
+  if (labels !== undefined) requireInScope(request.scope, labels, 'the alert');
+  if (config === undefined) return turns.take(() => predict(parts, call, question, {}));
+  const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
+  if (refusal !== undefined) throw new AppError('permission', refusal);
+  await guarded({ right: 'edit' }, request, () => empty(200), tenant.tenant);
+  const candidate = (): Promise<CheckedConfiguration> =>
+    judgeConfiguration(config, {
+      isFromApi: true,
+      readTemplates: () => Promise.resolve(tenant.configuration.templateFiles),
+    });
+  return turns.take(() => predict(parts, call, question, { candidate }));
 }
 
-async function predict(context: Context, judge: Deps['judgeConfiguration']): Promise<WhatIf> {
-  const { config, filter, labels, tenant } = context;
+export async function predict(
+  parts: AlertmanagerParts,
+  { request: { scope }, tenant }: Pick<Call<typeof postWhatIf>, 'request' | 'tenant'>,
+  question: Question,
+  { candidate, namesMutes = false }: Trial,
+): Promise<WhatIf> {
+  const now = parts.clock.wall();
+  const context = { ...question, parts, tenant, scope, now, at: question.at ?? now };
+  const { filter, labels } = question;
   const at = iso(context.at);
   let { configuration } = tenant;
   try {
-    if (config !== undefined)
-      configuration = await judge(config, {
-        isFromApi: true,
-        readTemplates: () => Promise.resolve(tenant.configuration.templateFiles),
-      });
+    if (candidate !== undefined) configuration = await candidate();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     return { at, errors: errorsOf(error), warnings: [], alert: null, alerts: null };
@@ -84,17 +96,18 @@ async function predict(context: Context, judge: Deps['judgeConfiguration']): Pro
   return {
     at,
     errors: [],
-    warnings: config === undefined ? [] : configuration.warnings,
+    warnings: candidate === undefined ? [] : configuration.warnings,
     alert: labels === undefined ? null : await tried(context, configuration, labels),
-    alerts: (config ?? filter) === undefined ? null : await compared(context, configuration),
+    alerts: (candidate ?? filter) === undefined ? null : await compared(context, configuration, namesMutes),
   };
 }
 
 async function compared(
-  { filter = [], now, parts, scope, tenant }: Context,
-  { route }: CheckedConfiguration,
+  { at, filter = [], now, parts, scope, tenant }: Context,
+  candidate: CheckedConfiguration,
+  namesMutes: boolean,
 ): Promise<ComparedRouting> {
-  const comparison = new RoutingComparison(tenant.configuration.route, route);
+  const comparison = new RoutingComparison(tenant.configuration, candidate, namesMutes ? at : undefined);
   await inSlices([...tenant.alerts.alerts()], parts.timers, (alert) => {
     const { labels } = alert;
     if (!isResolvedAt(alert, now) && isInScope(scope, labels) && matchesAll(filter, labels))
@@ -108,7 +121,7 @@ async function tried(
   configuration: CheckedConfiguration,
   labels: LabelSet,
 ): Promise<TriedAlert> {
-  const { annotations, at, config, now, parts, scope, tenant } = context;
+  const { annotations, at, now, parts, scope, tenant } = context;
   const held = tenant.alerts.get(labels.fingerprint);
   const startsAt = instantOf(at);
   const alert: Alert = {
@@ -121,7 +134,8 @@ async function tried(
     generatorUrl: held?.generatorUrl ?? '',
     traceparent: '',
   };
-  const suppressors = config === undefined ? tenant : await suppressorsWith(context, configuration);
+  const suppressors =
+    configuration === tenant.configuration ? tenant : await suppressorsWith(context, configuration);
   try {
     return await tryAlert({ parts, configuration, suppressors, alert, now, isLimited: scope !== undefined });
   } finally {

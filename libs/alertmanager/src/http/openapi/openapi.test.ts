@@ -336,6 +336,9 @@ describe('the OpenAPI document', () => {
     for (const body of [{ labels: { a: '1' }, config }, { config: 'route: 5' }, {}])
       await ask('POST', 'tocsin/whatif', { body: JSON.stringify(body) });
     await ask('POST', 'tocsin/whatif', { body: 'x', headers: { 'content-type': 'text/plain' } });
+    await ask('GET', 'tocsin/routing');
+    for (const body of [{ kind: 'template', name: 'a', text: 'b' }, { kind: 'template' }])
+      await ask('POST', 'tocsin/routing/preview', { body: JSON.stringify(body) });
     const { members } = cluster.view();
     cluster.change({
       members: [...members, { name: 'lost', address: '', isSelf: false, isTocsin: true, isAbsent: true }],

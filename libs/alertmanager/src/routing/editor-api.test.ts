@@ -1,0 +1,160 @@
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, describe, expect, it } from 'vitest';
+import {
+  callersOf,
+  HOUR,
+  SECOND,
+  TestAlertmanager,
+  type TestAlertmanagerOptions,
+} from '@tocsin/alertmanager/testing';
+import type { RoutingPreview, ShownRouting } from '@tocsin/api';
+import { RuleTable, unnamed } from '@tocsin/kernel';
+import { readYaml, secretBox } from '@tocsin/runtime';
+import { encodeUtf8 } from '@tocsin/wire';
+
+const API = '/api/v1/provisioning';
+const box = secretBox('phrase');
+const CONFIGURATION = `route: {receiver: file, mute_time_intervals: [], routes: [{receiver: file, mute_time_intervals: [never]}]}
+time_intervals: [{name: never, time_intervals: [{years: ['1990']}]}]
+receivers: [{name: file, webhook_configs: [{url: 'http://hook.test/hush'}]}, {name: other}]
+`;
+const POINT = { uid: 'p', name: 'point', type: 'webhook', settings: { url: 'http://hook.test/hush' } };
+const FILE_OWNED = { routing: undefined, settings: { configurationPath: '/etc/am.yml' } };
+
+let store: RuleTable;
+beforeEach(() => {
+  store = new RuleTable();
+});
+
+async function started(options: Partial<TestAlertmanagerOptions> = {}) {
+  const alertmanager = new TestAlertmanager({
+    turn: () => setImmediate(),
+    configuration: CONFIGURATION,
+    readDocument: readYaml,
+    contactPoints: { store, box },
+    routing: { store, box, isApiOwned: () => true },
+    ...options,
+  });
+  await alertmanager.start();
+  await alertmanager.run(SECOND);
+  const ask = callersOf(alertmanager);
+  const json = async <T>(line: string, body?: object): Promise<T> =>
+    JSON.parse((await ask(unnamed('loopback'), line, body)).text) as T;
+  const send = async (line: string, body: string | object, version?: string): Promise<number> => {
+    const [method = '', path = ''] = line.split(' ');
+    const isYaml = typeof body === 'string';
+    const headers = {
+      'content-type': isYaml ? 'application/yaml' : 'application/json',
+      ...(version === undefined ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` }),
+    };
+    const bytes = encodeUtf8(isYaml ? body : JSON.stringify(body));
+    return (await alertmanager.service.http({ method, path: API + path, query: [], headers, body: bytes }))
+      .status;
+  };
+  return {
+    alertmanager,
+    write: (...given: Parameters<typeof send>) => alertmanager.settled(send(...given)),
+    read: () => json<ShownRouting>('GET /api/v2/tocsin/routing'),
+    preview: (body: object) => json<RoutingPreview>('POST /api/v2/tocsin/routing/preview', body),
+  };
+}
+
+describe('a change with If-Match', () => {
+  it.each([
+    ['routes', 'PUT /policies', (n: number) => `route: {receiver: file, group_wait: ${n}s}`],
+    ['mute-timing', 'PUT /mute-timings/never', (n: number) => `time_intervals: [{years: ['199${n}']}]`],
+    ['template', 'PUT /templates/t', (n: number) => ({ template: `text ${n}` })],
+  ])('lets only one of two replicas save the %s at the same time', async (kind, line, bodyOf) => {
+    const one = await started();
+    expect(await one.write('PUT /templates/t', { template: 'first' })).toBe(202);
+    const two = await started();
+    const partOf = async (from: typeof one) => (await from.read()).parts.find((part) => part.kind === kind);
+    const version = (await partOf(one))?.version;
+    const statuses = await Promise.all([
+      one.write(line, bodyOf(1), version),
+      two.write(line, bodyOf(2), version),
+    ]);
+    expect(statuses.toSorted((a, b) => a - b)).toEqual([202, 409]);
+    for (const each of [one, two])
+      expect((await partOf(each))?.text).toMatch(statuses[0] === 202 ? /1s|1991|text 1/ : /2s|1992|text 2/);
+    expect(await one.write(line, bodyOf(3))).toBe(409);
+  });
+
+  it.each([
+    ['the API', {}],
+    ['a file', FILE_OWNED],
+  ])(
+    'notices a new secret on a replica that is behind, and keeps it, if %s owns the routes',
+    async (_, options) => {
+      const one = await started(options);
+      expect(await one.write('POST /contact-points', POINT)).toBe(202);
+      const two = await started(options);
+      const [shown] = (await two.read()).contactPoints;
+      const rotated = { ...POINT, settings: { url: 'http://hook.test/hush-2' } };
+      expect(await one.write('PUT /contact-points/p', rotated, shown?.version)).toBe(202);
+      const titled = { ...shown, settings: { ...shown?.settings, title: 'mine' } };
+      expect(await two.write('PUT /contact-points/p', titled, shown?.version)).toBe(409);
+      expect(await two.write('DELETE /contact-points/p', {}, shown?.version)).toBe(409);
+      expect(
+        await two.write('PUT /contact-points/p', titled, (await two.read()).contactPoints[0]?.version),
+      ).toBe(202);
+      const running = two.alertmanager.service.tenantOf('').configuration.receivers.at(-1)?.integrations[0];
+      expect(running?.settings).toMatchObject({ url: 'http://hook.test/hush-2', title: 'mine' });
+      const routing = await two.read();
+      expect(routing.isRunning).toBe(true);
+      expect(JSON.stringify(routing)).not.toContain('hush');
+    },
+  );
+});
+
+it("saves what Grafana's format cannot express, as the preview has shown it", async () => {
+  const { preview, read, write } = await started();
+  const text =
+    'route:\n  receiver: file\n  group_by:\n  - a\n  routes:\n  - group_by: []\n    labels:\n      b: c\n';
+  const { part } = await preview({ kind: 'routes', text });
+  expect(await write('PUT /policies', text, (await read()).parts[0]?.version)).toBe(202);
+  expect([part, (await read()).parts[0]]).toEqual([part, { ...part, text }]);
+});
+
+it('says why nothing can be saved, and still previews, if a file owns the routing and there is no database', async () => {
+  const { alertmanager, preview, read } = await started({ ...FILE_OWNED, contactPoints: undefined });
+  expect(await read()).toMatchObject({
+    file: '/etc/am.yml',
+    partsRefusal: expect.stringContaining('owned by /etc/am.yml') as unknown,
+    contactPointsRefusal: expect.stringContaining('--database.url') as unknown,
+  });
+  await alertmanager.post({ labels: { alertname: 'A' }, endsAt: alertmanager.time(HOUR) });
+  const { alerts } = await preview({ kind: 'routes', text: 'route: {receiver: other}' });
+  expect(alerts?.rows).toMatchObject([{ before: ['file'], after: ['other'] }]);
+});
+
+describe('the preview of a part', () => {
+  it('shows the alerts that a mute timing would mute, and routes that are never reached', async () => {
+    const { alertmanager, preview } = await started();
+    await alertmanager.post({ labels: { alertname: 'A' }, endsAt: alertmanager.time(HOUR) });
+    const muted = await preview({
+      kind: 'mute-timing',
+      name: 'never',
+      text: "time_intervals: [{months: ['1:12']}]",
+    });
+    expect(muted.alerts).toMatchObject({ changed: 1, rows: [{ before: ['file'], after: ['file (muted)'] }] });
+    const text =
+      'route:\n  receiver: file\n  routes:\n  - receiver: file\n  - {receiver: other, matchers: [a=b]}';
+    expect((await preview({ kind: 'routes', text })).warnings).toContainEqual(
+      expect.stringMatching(/^line 5: /),
+    );
+  });
+
+  it.each([
+    [{ kind: 'routes', text: 'route:\n  receiver: file\n  group_wait: soon' }, /soon/, 3],
+    [{ kind: 'routes', text: 'route:\n  receiver: nobody' }, /nobody/, 2],
+    [{ kind: 'routes', text: 'route: {receiver: file}\nreceivers: []' }, /receivers/, 2],
+    [{ kind: 'routes', text: 'route:\n  a: [' }, /./, 2],
+    [{ kind: 'mute-timing', name: 'x', text: 'time_interval: []' }, /time_interval/, 1],
+    [{ kind: 'mute-timing', name: 'never' }, /never/, undefined],
+    [{ kind: 'template', name: 't', text: '{{ if }}' }, /if/, undefined],
+  ])('reports the error in %j, with a line only if it is in that text', async (body, message, line) => {
+    const { errors, part } = await (await started()).preview(body);
+    expect([errors[0]?.message, errors[0]?.line, part]).toEqual([expect.stringMatching(message), line, null]);
+  });
+});

@@ -1,0 +1,85 @@
+/** What an editor of the routing reads and tries. It saves through Grafana's provisioning API. */
+import { BODY_BYTES } from '@tocsin/kernel';
+import * as v from 'valibot';
+import type { Endpoint, TypeOf } from '../endpoint.ts';
+import { count, described, flag, text, time, word } from '../schemas.ts';
+import { postWhatIf } from './whatif.ts';
+
+const KINDS = ['routes', 'mute-timing', 'template'] as const;
+const version = described(text, 'Send it in `If-Match`, and a newer version is not overwritten.');
+const refusal = described(v.nullable(text), 'Why the API cannot save them, or null if it can.');
+
+const part = v.object({
+  kind: word(KINDS),
+  name: described(text, 'It is empty for the routes.'),
+  text: described(text, 'YAML as in a configuration file, or the text of a template.'),
+  version,
+});
+export type RoutingPart = TypeOf<typeof part>;
+
+const contactPoint = v.object({
+  uid: text,
+  name: text,
+  type: text,
+  disableResolveMessage: flag,
+  settings: described(v.record(text, v.unknown()), 'Each secret is `[REDACTED]`. Send that back to keep it.'),
+  provenance: v.exactOptional(text),
+  version,
+});
+export type ShownContactPoint = TypeOf<typeof contactPoint>;
+
+const receiver = v.object({
+  name: text,
+  isUsed: described(flag, 'A route, or another receiver as its fallback, names it.'),
+  integrations: v.array(
+    v.object({
+      integration: text,
+      index: count,
+      uid: v.exactOptional(described(text, 'The contact point, if this is one that the API can edit.')),
+    }),
+  ),
+  yaml: described(text, 'The receiver as in a configuration file, with masked secrets.'),
+});
+export type ShownReceiver = TypeOf<typeof receiver>;
+
+export const getRouting = {
+  id: 'getRouting',
+  method: 'GET',
+  path: 'routing',
+  right: 'view',
+  scope: 'unrelated',
+  summary: 'The routes, mute timings, templates and contact points, with their versions and without secrets',
+  output: v.object({
+    file: described(v.nullable(text), 'The file that owns the routing, or null if the API does.'),
+    isRunning: described(flag, 'This replica has loaded exactly these parts and contact points.'),
+    parts: v.array(part),
+    partsRefusal: refusal,
+    contactPoints: v.array(contactPoint),
+    contactPointsRefusal: refusal,
+    canTestUnsaved: described(flag, 'Whether `--web.test-given-receivers` is set.'),
+    receivers: described(v.array(receiver), 'All receivers of the running configuration.'),
+  }),
+} satisfies Endpoint;
+export type ShownRouting = TypeOf<typeof getRouting.output>;
+
+export const previewRouting = {
+  id: 'previewRouting',
+  method: 'POST',
+  path: 'routing/preview',
+  right: 'edit',
+  bodyBytesMax: BODY_BYTES.form,
+  summary: 'Like `whatif`, for the routing with one part changed. Nothing is saved',
+  description: 'In `alerts`, a receiver whose routes are muted at the time has the suffix ` (muted)`.',
+  body: v.strictObject({
+    kind: v.picklist(KINDS),
+    name: v.optional(text, ''),
+    text: v.optional(described(text, 'Without it, the part is deleted.')),
+    labels: v.optional(described(text, 'An alert to try, like `{team="search"}`.')),
+    at: v.optional(time),
+  }),
+  output: v.object({
+    ...postWhatIf.output.entries,
+    part: described(v.nullable(part), 'The part as it would be stored. Null after an error or a deletion.'),
+  }),
+} satisfies Endpoint;
+export type RoutingPreview = TypeOf<typeof previewRouting.output>;
