@@ -281,6 +281,8 @@ class RunningScheduler {
         isDatabaseUnreachable: this.#parts.store.unreachable !== undefined,
       }),
       isEvaluating: (groupKey) => this.#runners.get(groupKey)?.isStarted === true,
+      // Only a store in a database has a local copy.
+      hasDatabase: this.#parts.ruleCopy !== undefined,
       evaluateNow: async (groupKey) => {
         const group = this.#running().find(({ key }) => key === groupKey);
         await group?.evaluateNow();

@@ -64,7 +64,7 @@ const EXTRA_LABELS = 'X-Grafana-Alerting-Extra-Labels';
 const plain: GroupStorage = {
   root: '/prometheus/config/v1/rules',
   id: 'Prometheus',
-  headers: {},
+  headers: { 'If-None-Match': '`*`: a group that exists is not replaced.' },
   list: (_, { edited }) =>
     edited.book.prometheusGroups.map(({ definition: { group, name, namespace } }) => ({
       namespace,
@@ -72,10 +72,17 @@ const plain: GroupStorage = {
       group: () => group,
       folderUid: '',
     })),
-  put: (namespace, document, _, deps) => {
+  put: (namespace, document, call, deps) => {
     const written = ruleFileJson(document);
     const group = readRuleGroup(namespace, written, defaultSource(deps), deps);
-    return (book) => editPrometheusGroup(book, namespace, group.name, written);
+    return (book) => {
+      if (call.header('if-none-match') === '*' && book.prometheusGroup(namespace, group.name) !== undefined)
+        throw new AppError(
+          'conflict',
+          `group ${JSON.stringify(group.name)} already exists in ${JSON.stringify(namespace)}`,
+        );
+      return editPrometheusGroup(book, namespace, group.name, written);
+    };
   },
   remove:
     ({ name, namespace }) =>

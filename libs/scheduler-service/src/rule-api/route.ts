@@ -23,6 +23,8 @@ export interface RuleApiDeps extends SourceDeps {
   readonly edited: RuleEditor;
   /** Tells which alerts the caller may see. `edited` and `groups` are limited to the caller's scope already. */
   readonly isVisible?: LabelTest | undefined;
+  /** Whether edited rules are in a database that all schedulers share. */
+  readonly hasDatabase: boolean;
   readonly history: History;
   /** The rules that are currently evaluated. */
   readonly ruleSet: () => RuleSet;

@@ -66,6 +66,7 @@ class Replica {
       groups: [],
       outages: () => ({ isCutOff: false, isDatabaseUnreachable: false }),
       isEvaluating: () => false,
+      hasDatabase: false,
       evaluateNow: () => Promise.resolve(false),
     };
   }

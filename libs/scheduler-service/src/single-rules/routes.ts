@@ -6,10 +6,19 @@
  *
  * Why: docs/adr/0085-rules-in-the-console.md
  */
-import { getRuleChart, getRuleDetails, getRuleSummaries, patchRule, previewRuleChart } from '@tocsin/api';
+import {
+  getNewRuleFacts,
+  getRuleChart,
+  getRuleDetails,
+  getRuleSummaries,
+  patchRule,
+  previewNewRuleChart,
+  previewRuleChart,
+} from '@tocsin/api';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { handle, type ApiRoute } from '../rule-api/route.ts';
 import { requireRule } from './find-rule.ts';
+import { newRuleChart, newRuleFacts } from './new-rule.ts';
 import { ruleChart } from './rule-chart.ts';
 import { loadChanged, patched, saveChanged } from './rule-patch.ts';
 import { ruleDetails, ruleSummaries } from './rule-views.ts';
@@ -29,4 +38,6 @@ export const singleRuleRoutes: readonly ApiRoute[] = [
     requireTestableSources(found.loaded, request, deps.settings.tenant);
     return ruleChart(loadChanged(found, patched(found, body), deps), minutes * 60_000, deps);
   }),
+  handle(getNewRuleFacts, (_, deps, call) => newRuleFacts(call, deps)),
+  handle(previewNewRuleChart, ({ minutes }, deps, call) => newRuleChart(call, minutes * 60_000, deps)),
 ];

@@ -143,3 +143,49 @@ describe.each([
     expect([shown.seriesCount, changesOf(shown)]).toEqual([1, [[93]]]);
   });
 });
+
+describe('a new rule on a metrics page', () => {
+  beforeEach(async () => {
+    world = new World([], [{ name: 'shop', type: 'exposition', url: PAGE_URL }]);
+    world.sources.overrides.set(PAGE_URL, () => Promise.resolve({ status: 200, body: PAGE }));
+    scheduler = await world.start();
+  });
+
+  it('gets the names of the metrics, and a chart of their current values', async () => {
+    expect(await call('GET', '/api/v1/tocsin/new-rule')).toMatchObject({
+      hasDatabase: false,
+      metrics: ['cpu', 'memory'],
+    });
+    const drawn = await call<RuleChart>('POST', '/api/v1/tocsin/new-rule/chart', {
+      alert: 'Hot',
+      expr: 'cpu > 80',
+    });
+    expect([changesOf(drawn), drawn.thresholds]).toEqual([[[93], [20]], [80]]);
+  });
+
+  it('says why there are no names if the page fails', async () => {
+    world.sources.overrides.set(PAGE_URL, () => Promise.resolve({ status: 503, body: '' }));
+    expect(await call('GET', '/api/v1/tocsin/new-rule')).toMatchObject({
+      metricsError: expect.stringContaining('503') as unknown,
+    });
+  });
+
+  it('does not replace a group that somebody else creates at the same time', async () => {
+    const headers = { 'content-type': 'application/json', 'if-none-match': '*' };
+    const results = await Promise.allSettled(
+      ['First', 'Second'].map((alert) =>
+        call(
+          'POST',
+          '/prometheus/config/v1/rules/shop',
+          { name: 'load', rules: [{ alert, expr: 'cpu' }] },
+          { headers },
+        ),
+      ),
+    );
+    expect(results).toMatchObject([
+      { status: 'fulfilled' },
+      { reason: { message: expect.stringMatching(/^409/) as unknown } },
+    ]);
+    expect((await call<RuleSummaries>('GET', RULES)).rules).toMatchObject([{ name: 'First' }]);
+  });
+});

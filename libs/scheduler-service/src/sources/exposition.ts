@@ -49,6 +49,10 @@ export const exposition: SourceType = sourceType({
       link: () => linkBase(values),
       instant: async (expr, at, options) => ({ samples: await samplesOf(expr, at, options), warnings: [] }),
       ...(history && { recorded: (expr) => history.read(expr) }),
+      // Only the rule editor gets the names. A metric that a page lacks at the moment is no reason for a warning.
+      ...(isIsolated === true && {
+        metricNames: async (options) => new Set((await pages.at(deps.clock.wall(), options)).keys()),
+      }),
       async size(at, options) {
         let size = 0;
         for (const samples of (await pages.at(at, options)).values()) size += samples.length;
