@@ -85,6 +85,14 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await open('Lab');
     await page.getByLabel('Labels').fill('alertname=Slow\nseverity=critical\nteam=search');
     expect(await page.innerText('.lab-messages')).toMatch(/oncall-pager.*first.*Slow · firing.*search-chat/s);
+    await page.getByLabel('Routes', { exact: true }).fill('route: { receiver: oncall-pager }');
+    expect(await page.innerText('.lab-candidate .list')).toMatch(/alerts would go elsewhere/);
+    expect(await page.innerText('.lab-candidate')).toMatch(
+      /cannot be saved here: the routing is owned by .*Copy as YAML/s,
+    );
+    expect(await page.getByRole('button', { name: 'Save' }).count()).toBe(0);
+    await page.click('text=Discard my changes');
+    await page.getByLabel('What to change').selectOption('A whole configuration');
     await page.fill(
       '[aria-label=Configuration]',
       runningConfig().replace('group_wait: 1s', 'group_wait: soon'),

@@ -40,6 +40,7 @@ export const PAGES: readonly ConsolePage[] = [
     ],
   },
   { path: /^\/rules(?:\/[\w-]+)?$/, answers: ({ path }) => [path.slice(1)] },
+  { path: /^\/contact-points$/ },
   { path: /^\/cluster$/, answers: () => [pathOf(getCluster, { replicas: 'all' }), 'backends'] },
   { path: /^\/cluster\/configuration$/, answers: () => [getConfiguration.path] },
   // Its request depends on the filters, and is refused for most people.

@@ -46,6 +46,13 @@ export const PLACES: readonly Place[] = [
     Badge: RulesBadge,
   },
   {
+    path: '/contact-points',
+    name: 'Contact points',
+    key: 'p',
+    needsTocsin: true,
+    Page: lazyPage(async () => (await import('../contact-points/contact-points.tsx')).ContactPoints),
+  },
+  {
     path: '/cluster',
     name: 'Cluster',
     key: 'c',

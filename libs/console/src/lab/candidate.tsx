@@ -1,16 +1,23 @@
-/** A pasted configuration: its errors at their lines, or the alerts whose receivers it would change. */
+/** A configuration or a part of it: its errors at their lines, or the alerts whose receivers it would change. */
 import type { WhatIf } from '@tocsin/api';
-import { useRef, type ReactElement } from 'react';
+import { useRef, type ReactElement, type ReactNode } from 'react';
 import { Blank } from '../shared/page.tsx';
 import { counted, formatCount } from '../shared/words.ts';
+import type { Prediction } from './use-whatif.ts';
 
 const REMARKS_MAX = 20;
 
 interface Props {
+  readonly label: string;
+  readonly placeholder?: string;
   readonly text: string;
   readonly onChange: (text: string) => void;
-  readonly answer: WhatIf | undefined;
-  readonly isOutdated: boolean;
+  readonly prediction: Prediction;
+  readonly comparesAlerts?: boolean;
+  /** These two stand around the field, and the children beside it. */
+  readonly above?: ReactNode;
+  readonly below?: ReactNode;
+  readonly children: ReactNode;
   readonly pick: (labels: Readonly<Record<string, string>>) => void;
 }
 
@@ -23,59 +30,58 @@ function selectLine(field: HTMLTextAreaElement | null, line: number): void {
   field.scrollTop = (field.scrollHeight * line) / lines.length - field.clientHeight / 2;
 }
 
-export function Candidate({ answer, isOutdated, onChange, pick, text }: Props): ReactElement {
+export function Candidate(props: Props): ReactElement {
+  const { above, below, children, comparesAlerts = true, label, onChange, pick, placeholder, text } = props;
+  const { data: answer, error, isOutdated } = props.prediction;
   const field = useRef<HTMLTextAreaElement>(null);
   const { alerts = null, errors = [], warnings = [] } = answer ?? {};
   const lines = text.split('\n');
   return (
-    <section>
-      <h2>
-        Another configuration <span>compared with the running one</span>
-      </h2>
-      <div className="lab-candidate">
+    <div className="lab-candidate">
+      <div>
+        {above}
         <textarea
           ref={field}
           className="input mono"
-          rows={14}
+          rows={18}
+          autoCapitalize="off"
           wrap="off"
           spellCheck={false}
-          aria-label="Configuration"
+          aria-label={label}
           aria-invalid={errors.length > 0}
-          placeholder="Paste alertmanager.yml"
+          placeholder={placeholder}
           value={text}
           onChange={({ target }) => onChange(target.value)}
         />
-        <div aria-live="polite" aria-busy={isOutdated}>
-          {errors.slice(0, REMARKS_MAX).map(({ file, line, message, path }, index) => (
-            <div key={index} className="notice bad">
-              <p>
-                {path ? `${path}: ` : ''}
-                {message}
-              </p>
-              {line !== undefined && file === undefined && (
-                <p>
-                  <button type="button" className="link" onClick={() => selectLine(field.current, line)}>
-                    Line {line}
-                  </button>{' '}
-                  <code className="mono">{lines[line - 1]}</code>
-                </p>
-              )}
-            </div>
-          ))}
-          {alerts !== null && <Changes alerts={alerts} pick={pick} />}
-          {warnings.slice(0, REMARKS_MAX).map((warning) => (
-            <p key={warning} className="notice">
-              {warning}
-            </p>
-          ))}
-          {alerts === null && errors.length === 0 && (
-            <Blank title="What would change?">
-              Paste a configuration to see its errors, and which alerts would go elsewhere.
-            </Blank>
-          )}
-        </div>
+        {below}
       </div>
-    </section>
+      <div aria-live="polite" aria-busy={isOutdated}>
+        {children}
+        {error !== null && <p className="notice bad">Cannot try this: {error.message}</p>}
+        {errors.slice(0, REMARKS_MAX).map(({ file, line, message, path }, index) => (
+          <div key={index} className="notice bad">
+            <p>
+              {path ? `${path}: ` : ''}
+              {message}
+            </p>
+            {line !== undefined && file === undefined && (
+              <p>
+                <button type="button" className="link" onClick={() => selectLine(field.current, line)}>
+                  Line {line}
+                </button>{' '}
+                <code className="mono">{lines[line - 1]}</code>
+              </p>
+            )}
+          </div>
+        ))}
+        {alerts !== null && comparesAlerts && <Changes alerts={alerts} pick={pick} />}
+        {warnings.slice(0, REMARKS_MAX).map((warning) => (
+          <p key={warning} className="notice">
+            {warning}
+          </p>
+        ))}
+      </div>
+    </div>
   );
 }
 

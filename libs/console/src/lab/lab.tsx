@@ -1,18 +1,55 @@
-/** Tries an alert and a configuration before they are real. Nothing is stored or sent. */
-import { useState, type ReactElement } from 'react';
+/** Tries an alert and a change of the routing before they are real. Nothing is sent. */
+import type { ShownRouting } from '@tocsin/api';
+import { useEffect, useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
-import { Blank, PageHead, useParameters } from '../shared/page.tsx';
+import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
+import { useRouting } from '../shared/saving.ts';
 import { TimeField } from '../shared/time-field.tsx';
 import { matchersOfLabels } from '../shared/view.ts';
 import { Routes } from '../story/routes.tsx';
 import { AlertPicker } from './alert-picker.tsx';
 import { Candidate } from './candidate.tsx';
+import { draftOf, findPart, FIRST_TEXTS, isChanged, KIND_WORDS, triedPartOf, type Draft } from './draft.ts';
 import { Messages } from './messages.tsx';
+import { PartEditor } from './part-editor.tsx';
 import { useWhatIf } from './use-whatif.ts';
 import './lab.css';
 
-/** A configuration contains secrets, so it is neither in the address nor in the browser's storage. */
-let keptConfig = '';
+/** The choices that are not a saved part. Those are named like `template:slack`. */
+const [ROUTES, PASTED] = ['routes:', 'pasted'];
+const NEW_PARTS = ['mute-timing', 'template'] as const;
+
+interface Work {
+  readonly choice: string;
+  readonly config: string;
+  /** The unsaved changes, by choice. */
+  readonly drafts: Readonly<Record<string, Draft | undefined>>;
+}
+
+/** It outlives a visit to another page. A configuration contains secrets, so it is not in the address or in storage. */
+let kept: Work = { choice: ROUTES, config: '', drafts: {} };
+
+const choiceOf = ({ kind, name }: Pick<Draft, 'kind' | 'name'>): string => `${kind}:${name}`;
+
+function draftIn({ choice, drafts }: Work, { parts }: ShownRouting): Draft | undefined {
+  const saved = parts.find((part) => choiceOf(part) === choice);
+  const kind = NEW_PARTS.find((each) => each === choice);
+  return (
+    drafts[choice] ??
+    (kind ? { kind, name: '', text: FIRST_TEXTS[kind], base: undefined } : saved && draftOf(saved))
+  );
+}
+
+/** Only changed drafts are kept, so that the others follow what colleagues save. */
+function withDraft(work: Work, draft: Draft | undefined): Work {
+  if (draft !== undefined && isChanged(draft))
+    return { ...work, drafts: { ...work.drafts, [work.choice]: draft } };
+  return {
+    ...work,
+    choice: draft === undefined ? ROUTES : choiceOf(draft),
+    drafts: { ...work.drafts, [work.choice]: undefined },
+  };
+}
 
 /** Accepts one label per line, as well as `{a="b", c="d"}`. */
 const inBraces = (text: string): string =>
@@ -23,15 +60,34 @@ const inBraces = (text: string): string =>
 
 export function Lab(): ReactElement {
   const [view, change] = useParameters();
-  const [config, setConfig] = useState(keptConfig);
+  const [work, setWork] = useState(kept);
+  const keep = (next: Work): void => setWork((kept = next));
+  const routing = useRouting();
+  const draft = routing.data && draftIn(work, routing.data);
+  const config = work.choice === PASTED ? work.config : '';
+  const part = triedPartOf(draft);
   const mayEdit = useMe().mayAll('edit');
   const [labels, at] = [view.get('labels') ?? '', view.get('at') ?? ''];
-  const { data, error, isOutdated } = useWhatIf({ labels: labels.trim() && inBraces(labels), at, config });
+  const prediction = useWhatIf(
+    { labels: labels.trim() && inBraces(labels), at, config },
+    part,
+    routing.dataUpdatedAt,
+  );
+  const { data, error, isOutdated } = prediction;
+  const hasUnsaved = Object.values(work.drafts).some(Boolean);
+  useEffect(() => {
+    const ask = (event: Event): void => event.preventDefault();
+    if (hasUnsaved) addEventListener('beforeunload', ask);
+    return () => removeEventListener('beforeunload', ask);
+  }, [hasUnsaved]);
   const pick = (picked: Readonly<Record<string, string>>, time = at): void =>
     change({ labels: matchersOfLabels(picked).join('\n'), at: time });
   return (
     <div className="page">
-      <PageHead title="Lab" summary="Try an alert or a configuration. Nothing is sent or changed." />
+      <PageHead
+        title="Lab"
+        summary="Try an alert or a change. Nothing is sent, and nothing changes until you save."
+      />
       <div className="lab">
         <section>
           <h2>Alert</h2>
@@ -59,7 +115,10 @@ export function Lab(): ReactElement {
           <>
             <section aria-busy={isOutdated}>
               <h2>
-                Routes <span>of the {config.trim() === '' ? 'running' : 'pasted'} configuration</span>
+                Routes{' '}
+                <span>
+                  of the {part ? 'changed' : config.trim() === '' ? 'running' : 'pasted'} configuration
+                </span>
               </h2>
               <div className="card">
                 <Routes routing={data.alert.routing} />
@@ -78,7 +137,7 @@ export function Lab(): ReactElement {
             {error !== null ? (
               <Blank title="Cannot try this">{error.message}</Blank>
             ) : data?.errors.length ? (
-              <Blank title="The pasted configuration has errors">Correct them below, or clear it.</Blank>
+              <Blank title="The text below has errors">Correct them, or discard it.</Blank>
             ) : (
               <Blank title="Who would be notified?">Enter labels, or pick an alert.</Blank>
             )}
@@ -86,14 +145,82 @@ export function Lab(): ReactElement {
         )}
       </div>
       {mayEdit && (
-        <Candidate
-          text={config}
-          onChange={(text) => setConfig((keptConfig = text))}
-          answer={data}
-          isOutdated={isOutdated}
-          pick={pick}
-        />
+        <section className="lab-form">
+          <div className="toolbar lab-choice">
+            <h2>Change</h2>
+            <Choice
+              work={work}
+              parts={routing.data?.parts ?? []}
+              choose={(choice) => keep({ ...work, choice })}
+            />
+          </div>
+          {work.choice === PASTED ? (
+            <Candidate
+              label="Configuration"
+              placeholder="Paste alertmanager.yml"
+              text={config}
+              onChange={(text) => keep({ ...work, config: text })}
+              prediction={prediction}
+              pick={pick}
+            >
+              {config.trim() === '' && (
+                <Blank title="What would change?">
+                  Paste a configuration to see its errors, and which alerts would go elsewhere. It is not
+                  saved.
+                </Blank>
+              )}
+            </Candidate>
+          ) : routing.data === undefined ? (
+            <Pending what="the routing" error={routing.error} />
+          ) : draft === undefined ? (
+            <Blank title="This was deleted" />
+          ) : (
+            <PartEditor
+              key={work.choice}
+              routing={routing.data}
+              draft={draft}
+              setDraft={(next) => keep(withDraft({ ...kept, choice: work.choice }, next))}
+              prediction={prediction}
+              pick={pick}
+            />
+          )}
+        </section>
       )}
     </div>
+  );
+}
+
+function Choice({
+  choose,
+  parts,
+  work: { choice, drafts },
+}: {
+  readonly work: Work;
+  readonly parts: ShownRouting['parts'];
+  readonly choose: (choice: string) => void;
+}): ReactElement {
+  const deleted = Object.values(drafts).flatMap((draft) =>
+    draft?.base && !findPart(parts, draft) ? draft : [],
+  );
+  const options = [
+    ...[...parts, ...deleted].map(
+      (part) => [choiceOf(part), `${KIND_WORDS[part.kind]} ${part.name}`.trim()] as const,
+    ),
+    ...NEW_PARTS.map((kind) => [kind, `New ${KIND_WORDS[kind].toLowerCase()}`] as const),
+    [PASTED, 'A whole configuration'] as const,
+  ];
+  return (
+    <select
+      className="input"
+      aria-label="What to change"
+      value={choice}
+      onChange={({ target }) => choose(target.value)}
+    >
+      {options.map(([value, label]) => (
+        <option key={value} value={value}>
+          {drafts[value] === undefined ? label : `${label} (not saved)`}
+        </option>
+      ))}
+    </select>
   );
 }

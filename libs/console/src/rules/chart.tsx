@@ -1,5 +1,11 @@
 import { useQuery } from '@tanstack/react-query';
-import { getRuleChart, previewRuleChart, type RuleChart, type RulePatch } from '@tocsin/api';
+import {
+  getRuleChart,
+  previewNewRuleChart,
+  previewRuleChart,
+  type RuleChart,
+  type RulePatch,
+} from '@tocsin/api';
 import { lazy, Suspense, type ReactElement } from 'react';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { call } from '../shared/server.ts';
@@ -18,16 +24,21 @@ export function ChartOfRule({
   id,
   preview,
 }: {
-  readonly id: string;
+  /** Without it, `preview` is a new rule as in a rule file. */
+  readonly id?: string;
   readonly preview?: RulePatch | undefined;
 }): ReactElement {
   const [parameters, change] = useParameters();
   const minutes = parameters.get('minutes') ?? '60';
-  const given = { uid: id, minutes: Number(minutes) };
+  const given = { minutes: Number(minutes) };
   const { data, error } = useQuery({
-    queryKey: [getRuleChart.id, given, preview],
+    queryKey: [getRuleChart.id, id, given, preview],
     queryFn: () =>
-      preview === undefined ? call(getRuleChart, given) : call(previewRuleChart, { ...given, body: preview }),
+      id === undefined
+        ? call(previewNewRuleChart, { ...given, body: { ...preview } })
+        : preview === undefined
+          ? call(getRuleChart, { ...given, uid: id })
+          : call(previewRuleChart, { ...given, uid: id, body: preview }),
     refetchInterval: ({ state }) =>
       preview === undefined && (state.data?.recorded === undefined ? EVERY_MS : RECORDED_EVERY_MS),
     // A preview is recorded in the audit trail, so it only runs on request.

@@ -3,15 +3,15 @@ import { useMutation } from '@tanstack/react-query';
 import { patchRule, type RuleDefinition, type RulePage, type RulePatch } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
+import { PairsField } from '../shared/pairs-field.tsx';
 import { client } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { ChartOfRule } from './chart.tsx';
 import { ExpressionField } from './expression-field.tsx';
-import type { Labels } from './rule-words.ts';
 
 /** The scheduler says where in the request an error is, which means nothing in a form. */
-const PLACE_IN_REQUEST = /line 1, column 1: |^steps\./g;
+export const PLACE_IN_REQUEST: RegExp = /line 1, column 1: |^steps\.|groups\[0\]\.(?:rules\[0\][.:] ?)?/g;
 
 export function Editor({ page: { definition: latest, rule } }: { readonly page: RulePage }): ReactElement {
   const [definition] = useState(latest);
@@ -40,33 +40,7 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
           save.mutate(patch);
         }}
       >
-        {definition.steps.map((step) => (
-          <StepField
-            key={step.refId}
-            step={step}
-            label={definition.steps.length > 1 ? `Step ${step.refId}` : 'Expression'}
-            onChange={(value) => change({ steps: { [step.refId]: value } })}
-          />
-        ))}
-        {!rule.isRecording && (
-          <label className="field">
-            <span>Fires after</span>
-            <input
-              className="input"
-              required
-              defaultValue={definition.for}
-              onChange={({ target }) => change({ for: target.value })}
-            />
-          </label>
-        )}
-        <PairsField label="Labels" initial={definition.labels} onChange={(labels) => change({ labels })} />
-        {!rule.isRecording && (
-          <PairsField
-            label="Annotations"
-            initial={definition.annotations}
-            onChange={(annotations) => change({ annotations })}
-          />
-        )}
+        <RuleFields definition={definition} isRecording={rule.isRecording} change={change} />
         {rule.instances > 0 && (
           <p className="dim">
             A change may end the current alerts and start new ones, so people may be notified again.
@@ -94,13 +68,59 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
   );
 }
 
+/** The fields that a new rule has, too. `metrics` are offered in its expression. */
+export const RuleFields = ({
+  change,
+  definition,
+  isRecording,
+  metrics,
+}: {
+  readonly definition: Pick<RuleDefinition, 'annotations' | 'for' | 'labels' | 'steps'>;
+  readonly isRecording: boolean;
+  readonly change: (more: RulePatch) => void;
+  readonly metrics?: readonly string[] | undefined;
+}): ReactElement => (
+  <>
+    {definition.steps.map((step) => (
+      <StepField
+        key={step.refId}
+        step={step}
+        metrics={metrics}
+        label={definition.steps.length > 1 ? `Step ${step.refId}` : 'Expression'}
+        onChange={(value) => change({ steps: { [step.refId]: value } })}
+      />
+    ))}
+    {!isRecording && (
+      <label className="field">
+        <span>Fires after</span>
+        <input
+          className="input"
+          required
+          defaultValue={definition.for}
+          onChange={({ target }) => change({ for: target.value })}
+        />
+      </label>
+    )}
+    <PairsField label="Labels" initial={definition.labels} onChange={(labels) => change({ labels })} />
+    {!isRecording && (
+      <PairsField
+        label="Annotations"
+        initial={definition.annotations}
+        onChange={(annotations) => change({ annotations })}
+      />
+    )}
+  </>
+);
+
 function StepField({
   label,
+  metrics,
   onChange,
   step,
 }: {
   readonly label: string;
   readonly step: RuleDefinition['steps'][number];
+  readonly metrics: readonly string[] | undefined;
   readonly onChange: (value: string | readonly number[]) => void;
 }): ReactElement {
   const [thresholds, setThresholds] = useState(step.thresholds);
@@ -115,6 +135,7 @@ function StepField({
         <ExpressionField
           label={label}
           initial={step.text}
+          metrics={metrics}
           isPromql={step.kind === 'promql'}
           onChange={onChange}
         />
@@ -135,48 +156,6 @@ function StepField({
           ))}
         </p>
       )}
-    </div>
-  );
-}
-
-/** There is always an empty row at the end. A row without a name is not saved. */
-function PairsField({
-  initial,
-  label,
-  onChange,
-}: {
-  readonly label: string;
-  readonly initial: Labels;
-  readonly onChange: (pairs: Labels) => void;
-}): ReactElement {
-  const [pairs, setPairs] = useState(Object.entries(initial));
-  const change = (index: number, pair: [string, string]): void => {
-    const next = pairs.toSpliced(index, 1, pair);
-    setPairs(next);
-    onChange(Object.fromEntries(next.filter(([name]) => name !== '')));
-  };
-  return (
-    <div className="field" role="group" aria-label={label}>
-      <span>{label}</span>
-      {[...pairs, ['', ''] as const].map(([name, value], index) => (
-        <p key={index} className="rule-pair">
-          <input
-            className="input mono"
-            aria-label="Name"
-            placeholder="name"
-            value={name}
-            onChange={({ target }) => change(index, [target.value.trim(), value])}
-          />
-          <textarea
-            className="input mono"
-            rows={1}
-            aria-label={`Value of ${name || 'the new name'}`}
-            placeholder="value"
-            value={value}
-            onChange={({ target }) => change(index, [name, target.value])}
-          />
-        </p>
-      ))}
     </div>
   );
 }

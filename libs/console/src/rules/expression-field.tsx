@@ -14,19 +14,35 @@ export function ExpressionField({
   initial,
   isPromql,
   label,
+  metrics,
   onChange,
 }: {
   readonly label: string;
   readonly initial: string;
   readonly isPromql: boolean;
+  /** The names to offer. They may arrive while somebody types. */
+  readonly metrics?: readonly string[] | undefined;
   readonly onChange: (text: string) => void;
 }): ReactElement {
   const box = useRef<HTMLDivElement>(null);
   const report = useEffectEvent(onChange);
+  const metricNames = useEffectEvent(() => Promise.resolve([...(metrics ?? [])]));
   useEffect(() => {
     if (box.current === null) return undefined;
     // The linter does not know Grafana's variables, such as `$__interval`.
     const promql = new PromQLExtension().activateLinter(!initial.includes('$__'));
+    const none = (): Promise<never[]> => Promise.resolve([]);
+    const nothing = (): Promise<Record<string, never>> => Promise.resolve({});
+    promql.setComplete({
+      remote: {
+        metricNames: () => metricNames(),
+        labelNames: none,
+        labelValues: none,
+        series: none,
+        metricMetadata: nothing,
+        flags: nothing,
+      },
+    });
     const view = new EditorView({
       parent: box.current,
       doc: initial,

@@ -14,7 +14,7 @@ import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { formatCount, listed } from '../shared/words.ts';
-import { LastEvaluation, MissingSchedulers, OWN_PACE, State } from './parts.tsx';
+import { LastEvaluation, MissingSchedulers, OWN_PACE, State, useMayEdit } from './parts.tsx';
 import { failureOf, formatMs, rulesSummary, stateWord } from './rule-words.ts';
 
 /** The server returns this many by default. */
@@ -32,6 +32,7 @@ export function AllRules(): ReactElement {
     placeholderData: keepPreviousData,
     ...OWN_PACE,
   });
+  const mayEdit = useMayEdit({});
   useKeys({ j: () => moveFocus('.rules-table a', 1), k: () => moveFocus('.rules-table a', -1) });
   if (data === undefined)
     return (
@@ -43,7 +44,13 @@ export function AllRules(): ReactElement {
   const all = Object.values(data.counts).reduce((sum, count) => sum + count, 0);
   return (
     <div className="page">
-      <PageHead title="Rules" summary={error === null ? rulesSummary(data) : 'Their state is unknown'} />
+      <PageHead title="Rules" summary={error === null ? rulesSummary(data) : 'Their state is unknown'}>
+        {mayEdit && (
+          <Link className="button main" href="/rules?new=true">
+            New rule
+          </Link>
+        )}
+      </PageHead>
       <UpdateErrors of={{ 'the rules': error }} />
       <MissingSchedulers names={data.missingReplicas} />
       {data.problems.length > 0 && (
@@ -58,8 +65,8 @@ export function AllRules(): ReactElement {
       )}
       {all === 0 ? (
         <Blank title="There are no rules yet">
-          Give the schedulers rule files with <code>--rules</code>, or create rules with mimirtool or
-          Terraform.
+          Give the schedulers rule files with <code>--rules</code>, or create rules here, with mimirtool or
+          with Terraform.
         </Blank>
       ) : (
         <div className="list">

@@ -1,15 +1,24 @@
 /** Which rules exist, fire and fail. */
-import type { ReactElement } from 'react';
+import { lazy, Suspense, type ReactElement } from 'react';
 import { useRoute } from 'wouter';
-import { PageHead } from '../shared/page.tsx';
+import { PageHead, useParameters } from '../shared/page.tsx';
 import { hasSchedulers, isBehindConsoleService, root } from '../shared/server.ts';
 import { AllRules } from './rule-list.tsx';
 import { OneRule } from './rule-page.tsx';
 import './rules.css';
 
+const NewRule = lazy(async () => ({ default: (await import('./new-rule.tsx')).NewRule }));
+
 export function Rules(): ReactElement {
   const [isOne, parameters] = useRoute('/rules/:id');
+  const [query] = useParameters();
   if (!hasSchedulers) return <NoSchedulers />;
+  if (!isOne && query.has('new'))
+    return (
+      <Suspense>
+        <NewRule />
+      </Suspense>
+    );
   return isOne ? <OneRule key={parameters.id} id={parameters.id} /> : <AllRules />;
 }
 

@@ -106,13 +106,18 @@ function explainNoAnswer(cause: unknown): never {
   throw new Error(isLate ? 'Tocsin did not answer in time' : 'no connection to Tocsin', { cause });
 }
 
-async function request<T>(path: string, init: RequestInit): Promise<T> {
+async function request<T>(
+  path: string,
+  init: RequestInit,
+  onHeaders?: (headers: Headers) => void,
+): Promise<T> {
   const response = await fetch(
     inTenant(root + (path.startsWith('/') ? path.slice(1) : `api/v2/tocsin/${path}`)),
     init,
   ).catch(explainNoAnswer);
   const text = await response.text().catch(explainNoAnswer);
   if (!response.ok) throw new RequestError(response.status, text);
+  onHeaders?.(response.headers);
   return (text === '' ? undefined : JSON.parse(text)) as T;
 }
 
@@ -133,6 +138,32 @@ export const write = <T = unknown>(
     body: body === undefined ? null : JSON.stringify(body),
     signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
   });
+
+/**
+ * Works like `write`, but sends a text as YAML. Resolves with the replicas that the console service names because they
+ * have not confirmed the change.
+ */
+export async function save(
+  method: 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  body: string | object | undefined,
+  headers: Readonly<Record<string, string>>,
+): Promise<readonly string[]> {
+  const isYaml = typeof body === 'string';
+  let names: readonly string[] = [];
+  const init = {
+    method,
+    headers: { 'Content-Type': isYaml ? 'application/yaml' : 'application/json', ...headers },
+    body: isYaml ? body : (JSON.stringify(body) ?? null),
+    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
+  };
+  await request(
+    path,
+    init,
+    (got) => (names = got.get('Tocsin-Not-Applied')?.split(', ').map(decodeURI) ?? []),
+  );
+  return names;
+}
 
 /** Calls an endpoint, and checks its answer. */
 export const call = <E extends Endpoint>(endpoint: E, given: Arguments<E>): Promise<Output<E>> =>
