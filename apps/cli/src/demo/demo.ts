@@ -22,13 +22,14 @@ import { newSecret, serveHttp } from '@tocsin/transport';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { databaseFolder } from './database-folder.ts';
 import { keyHelp, noteDeath, press, type Controls } from './keys.ts';
-import { harmlessRouting, OwnFiles, type CheckRouting } from './own-files.ts';
+import { harmlessRouting, OWN_ROUTES, OwnFiles, type CheckRouting } from './own-files.ts';
 import { DATABASE_URL_FILE, demoPlan, replicasMax, SECRET_FILE, type DemoPlan } from './plan.ts';
 import { assertFree } from './ports.ts';
 import { DemoProcesses } from './processes.ts';
 import { RunningShop, type Silence } from './running-shop.ts';
 import { countsLine, type ScreenState } from './screen.ts';
 import { CHAT, DATABASE, shopRouting, shopSilence } from './shop.ts';
+import { CONFIGURATION_PATH, createSecretKey, storedState } from './stored-routing.ts';
 import { Terminal } from './terminal.ts';
 
 const REFRESH_MS = 250;
@@ -59,14 +60,15 @@ export async function runDemo(
   logger: Logger,
 ): Promise<void> {
   const folder = resolve(input.folder);
-  const plan = demoPlan({
+  const options = {
     replicas: whole('replicas', input.replicas, 1, replicasMax),
     portOffset: whole('port-offset', input.portOffset, -2_000, 50_000),
     folder,
     apps,
     prometheusUrl: input.prometheusUrl,
     rules: input.rules === '' ? [] : input.rules.split(','),
-  });
+  };
+  let plan = demoPlan({ ...options, isEditable: false });
   const routing =
     input.configFile === ''
       ? shopRouting(plan.shopUrl)
@@ -74,18 +76,30 @@ export async function runDemo(
   await assertFree(plan.ports);
   mkdirSync(folder, { recursive: true });
   const terminal = new Terminal();
-  const demo = new Demo(input, plan, terminal, new OwnFiles(folder, routing, input.checkRouting), http);
   terminal.print(`Tocsin starts at ${plan.consoleUrl}`);
-  const server = await serveHttp({
-    addresses: [new URL(plan.shopUrl).host],
-    handler: demo.shop.handler,
-    maxBodyBytes: BODY_BYTES_MAX,
-    logger,
-  });
   let database: Awaited<ReturnType<typeof startLocalPostgres>>;
+  let demo: Demo | undefined;
+  let server: Awaited<ReturnType<typeof serveHttp>> | undefined;
   try {
-    if (input.mayUsePostgres)
-      database = await startLocalPostgres({ dataDir: databaseFolder(folder), logger });
+    const dataDir = databaseFolder(folder);
+    if (input.mayUsePostgres) database = await startLocalPostgres({ dataDir, logger });
+    // The file of --config stays the owner, or the database would replace it at the next start.
+    const isEditable = database !== undefined && input.configFile === '';
+    if (isEditable) await createSecretKey([folder, dataDir]);
+    plan = demoPlan({ ...options, isEditable });
+    demo = new Demo(
+      { ...input, isEditable },
+      plan,
+      terminal,
+      new OwnFiles(folder, routing, input.checkRouting),
+      http,
+    );
+    server = await serveHttp({
+      addresses: [new URL(plan.shopUrl).host],
+      handler: demo.shop.handler,
+      maxBodyBytes: BODY_BYTES_MAX,
+      logger,
+    });
     for (const { name, text } of [
       ...plan.files,
       { name: DATABASE_URL_FILE, text: `${database?.url ?? ''}\n` },
@@ -107,8 +121,8 @@ export async function runDemo(
   } finally {
     terminal.close();
     terminal.print('Stopping all processes');
-    await demo.processes.stop();
-    await Promise.all([server.stop(0), database?.stop()]);
+    await demo?.processes.stop();
+    await Promise.all([server?.stop(0), database?.stop()]);
   }
 }
 
@@ -116,7 +130,7 @@ class Demo implements Controls {
   readonly shop: RunningShop;
   readonly processes: DemoProcesses;
   readonly hasShopRoutes: boolean;
-  readonly #input: DemoInput;
+  readonly #input: DemoInput & { readonly isEditable: boolean };
   readonly #plan: DemoPlan;
   readonly #terminal: Terminal;
   readonly #files: OwnFiles;
@@ -124,8 +138,16 @@ class Demo implements Controls {
   #notice = '';
   #errors: readonly string[] = [];
   #isStarted = false;
+  /** Somebody has saved routes or contact points, so the shop no longer knows which messages are due. */
+  #isEdited = false;
 
-  constructor(input: DemoInput, plan: DemoPlan, terminal: Terminal, files: OwnFiles, http: OutboundHttp) {
+  constructor(
+    input: DemoInput & { readonly isEditable: boolean },
+    plan: DemoPlan,
+    terminal: Terminal,
+    files: OwnFiles,
+    http: OutboundHttp,
+  ) {
     this.#input = input;
     this.#plan = plan;
     this.#terminal = terminal;
@@ -149,6 +171,7 @@ class Demo implements Controls {
     const { processes } = this.#plan;
     if (this.hasShopRoutes) await this.#files.addRoutes();
     await this.processes.start(processes.filter(({ app }) => app !== 'scheduler'));
+    await this.#storeRoutes();
     await this.#readSilences();
     const isSilenced = this.shop.silences.some(
       ({ comment, endsAt }) => comment === shopSilence.comment && Date.parse(endsAt) > Date.now(),
@@ -192,13 +215,20 @@ class Demo implements Controls {
         if (!isFirst && this.#errors.length === 0) this.say('Your rules and routes are loaded.');
       }
       await this.#readSilences().catch(() => undefined);
+      await this.#storeRoutes().catch(() => undefined);
       await pause(POLL_MS, undefined, { ref: false });
     }
   }
 
   /** Returns the errors. Alertmanagers load first, so that the alerts of a new rule find their new route. */
   async #loadOwnFiles(): Promise<readonly string[]> {
+    const before = this.#files.configuration;
     const errors = new Set(this.hasShopRoutes ? await this.#files.addRoutes() : []);
+    await this.#storeRoutes().catch((error: unknown) => errors.add(`${OWN_ROUTES}: ${messageOf(error)}`));
+    if (this.#isEdited && this.#files.configuration !== before)
+      errors.add(
+        `${OWN_ROUTES} is not loaded, because it would replace what you have saved in the console. Add the routes in Lab.`,
+      );
     for (const app of ['alertmanager', 'scheduler'] as const) {
       const reloads = this.processes.running(app).map(({ url }) => this.#call('POST', `${url}/-/reload`));
       for (const result of await Promise.allSettled(reloads))
@@ -206,6 +236,15 @@ class Demo implements Controls {
           errors.add(messageOf(result.reason).replaceAll(resolve(this.#input.folder) + sep, ''));
     }
     return [...errors];
+  }
+
+  /** Deleting the stored routing makes the alertmanagers import the file again. */
+  async #storeRoutes(): Promise<void> {
+    if (!this.#input.isEditable) return;
+    const url = this.#plan.consoleUrl + CONFIGURATION_PATH;
+    const state = storedState(await this.#call('GET', url), this.#files.configuration);
+    this.#isEdited = state === 'edited';
+    if (state === 'outdated') await this.#call('DELETE', url);
   }
 
   get #alertmanagerUrl(): string {
@@ -223,7 +262,7 @@ class Demo implements Controls {
     this.shop.silences = JSON.parse(text) as Silence[];
   }
 
-  async #call(method: 'GET' | 'POST', url: string, body?: object): Promise<string> {
+  async #call(method: 'GET' | 'POST' | 'DELETE', url: string, body?: object): Promise<string> {
     const response = await this.#http.send({
       method,
       url,
@@ -239,7 +278,8 @@ class Demo implements Controls {
 
   #state(): ScreenState {
     const { shop, hasShopRoutes } = this;
-    const { consoleUrl, processes } = this.#plan;
+    const { consoleUrl, processes, shopUrl } = this.#plan;
+    const isCountingLosses = hasShopRoutes && !this.#isEdited;
     return {
       consoleUrl,
       shop: (hasShopRoutes ? [DATABASE, CHAT] : [DATABASE]).map((name) => ({
@@ -252,11 +292,15 @@ class Demo implements Controls {
         return { text: `${app} ${running} of ${planned}`, isGood: running === planned };
       }),
       messages: shop.messages,
-      tally: shop.tally(hasShopRoutes),
-      isCountingLosses: hasShopRoutes,
+      tally: shop.tally(isCountingLosses),
+      isCountingLosses,
       notice: this.#notice,
       errors: this.#errors,
-      help: [...keyHelp(shop), `Try: ${ownCommand()} why BackupMissing --url=${consoleUrl}`],
+      help: [
+        ...keyHelp(shop),
+        ...(this.#input.isEditable ? [`A webhook for your own contact point: ${shopUrl}/hook`] : []),
+        `Try: ${ownCommand()} why BackupMissing --url=${consoleUrl}`,
+      ],
     };
   }
 }

@@ -6,7 +6,8 @@ import { readTextFile, readYaml } from '@tocsin/runtime';
 import { jsonOf, type JsonValue } from '@tocsin/settings';
 
 export const OWN_RULES = 'my-rules.yml';
-const OWN_ROUTES = 'my-routes.yml';
+export const OWN_ROUTES = 'my-routes.yml';
+export const FILE_NOTE: string = `# The demo writes this file. Put your own routes into ${OWN_ROUTES}.`;
 const FIRST_TEXTS = {
   [OWN_RULES]: '# Your own rules, as in a rule file of Prometheus. The demo loads them when you save.\n',
   [OWN_ROUTES]:
@@ -39,6 +40,10 @@ export class OwnFiles {
     return this.#texts !== before;
   }
 
+  get configuration(): string {
+    return this.#read('alertmanager.yml');
+  }
+
   /** Adds the user's routes to alertmanager.yml, or else returns their errors. */
   async addRoutes(): Promise<readonly string[]> {
     try {
@@ -64,8 +69,7 @@ export class OwnFiles {
 
   #write(routing: JsonValue): void {
     const file = join(this.#folder, 'alertmanager.yml');
-    const note = `# The demo writes this file. Put your own routes into ${OWN_ROUTES}.`;
-    writeFileSync(`${file}.new`, `${note}\n${JSON.stringify(routing, null, 2)}\n`, { mode: 0o600 });
+    writeFileSync(`${file}.new`, `${FILE_NOTE}\n${JSON.stringify(routing, null, 2)}\n`, { mode: 0o600 });
     renameSync(`${file}.new`, file);
   }
 }

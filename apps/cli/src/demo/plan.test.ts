@@ -13,6 +13,7 @@ const options: DemoOptions = {
   apps: '/a',
   prometheusUrl: '',
   rules: [],
+  isEditable: false,
 };
 
 describe('the plan of the demo', () => {

@@ -18,6 +18,8 @@ export interface DemoOptions {
   /** '' when none. */
   readonly prometheusUrl: string;
   readonly rules: readonly string[];
+  /** The API owns the routing, so that people can edit it in the console. This needs a database. */
+  readonly isEditable: boolean;
 }
 
 export interface PlannedPort {
@@ -50,6 +52,7 @@ export interface DemoPlan {
 
 /** In the folder of the demo; created at the first start. */
 export const SECRET_FILE = 'cluster.secret';
+export const SECRET_KEY_FILE = 'secret-key';
 export const replicasMax = 9;
 const HOST = '127.0.0.1';
 export const DATABASE_URL_FILE = 'database-url';
@@ -75,7 +78,7 @@ export function demoPlan(options: DemoOptions): DemoPlan {
   const backends = [...alertmanagers, ...schedulers];
   const processes = [...receivers, ...backends, consoleProcess(options, backends)];
   const sources = [
-    source('shop', 'exposition', `${shopUrl}/metrics`),
+    `${source('shop', 'exposition', `${shopUrl}/metrics`)}    is_default: true\n`,
     ...(options.prometheusUrl === '' ? [] : [source('prometheus', 'prometheus', options.prometheusUrl)]),
   ];
   return {
@@ -160,8 +163,15 @@ function alertmanagerProcess(
       `--cluster.peer-name=${name}`,
       ...peers.map((peer) => `--cluster.peer=${HOST}:${peer}`),
       ...Array.from({ length: RECEIVERS }, (_, each) => `--receivers.address=${HOST}:${port(9098, each)}`),
+      ...(options.isEditable ? ['--config.owner=api', '--web.test-given-receivers'] : []),
     ],
-    env: databaseOf(options),
+    env: {
+      ...databaseOf(options),
+      TOCSIN_SECURITY_SECRET_KEY: undefined,
+      TOCSIN_SECURITY_SECRET_KEY__FILE: options.isEditable
+        ? `${options.folder}/${SECRET_KEY_FILE}`
+        : undefined,
+    },
     ports: [
       { port: http, what: `${name} HTTP`, isUdpToo: false },
       { port: cluster, what: `${name} cluster`, isUdpToo: true },

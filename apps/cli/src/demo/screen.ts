@@ -72,7 +72,7 @@ export function countsLine({ tally, isCountingLosses }: ScreenState): string {
   return [
     plural(tally.messages, 'message'),
     plural(tally.duplicates.length, 'duplicate'),
-    ...(isCountingLosses ? outcomes : ['losses are not counted with --config']),
+    ...(isCountingLosses ? outcomes : ['losses are not counted with your own routing']),
   ].join(', ');
 }
 
