@@ -70,7 +70,7 @@ async function createContactPoint(page: Page, hook: string): Promise<void> {
   await sees(page, 'warehouse accepted the test message');
   expect(await screenProblems(page, 'contact-point')).toEqual([]);
   await press(page, 'Save');
-  await sees(page, 'warehouse is saved and in use');
+  await sees(page, 'warehouse is saved and loaded');
   expect(await screenProblems(page, 'contact-points')).toEqual([]);
 }
 
@@ -84,7 +84,7 @@ async function editContactPointTogether(page: Page, colleague: Page): Promise<vo
   await page.getByLabel('maxAlerts').fill('20');
   await colleague.getByLabel('title', { exact: true }).fill('Stock is low');
   await press(colleague, 'Save');
-  await sees(colleague, 'warehouse is saved and in use');
+  await sees(colleague, 'warehouse is saved and loaded');
   await press(page, 'Save');
   await sees(page, /title is now Stock is low/);
   expect(await screenProblems(page, 'contact-point-conflict')).toEqual([]);
@@ -104,22 +104,22 @@ async function addRouteTogether(page: Page, colleague: Page): Promise<void> {
   for (const each of [page, colleague]) await open(each, 'Lab');
   await page.getByLabel('Labels').fill('alertname=LowStock\nteam=warehouse');
   await add(page, 'warehouse', 'warehouse');
-  await page.getByRole('figure', { name: 'Your change' }).getByText('receiver: warehouse').waitFor();
+  await page.getByRole('figure', { name: 'What would change' }).getByText('receiver: warehouse').waitFor();
   await add(colleague, 'billing', 'shop-chat');
   await press(colleague, 'Save');
-  await sees(colleague, 'The routes are saved and in use');
+  await sees(colleague, 'The routes are saved and loaded');
   await press(page, 'Save');
   await page.getByRole('figure', { name: 'Saved in the meantime' }).getByText('billing').waitFor();
   expect(await screenProblems(page, 'lab-conflict')).toEqual([]);
   await add(page, 'billing', 'shop-chat');
   await press(page, 'Continue with my text');
   await press(page, 'Save');
-  await sees(page, 'The routes are saved and in use');
+  await sees(page, 'The routes are saved and loaded');
 
   await page.getByLabel('What to change').selectOption('New mute timing');
   await page.getByLabel('Name of the mute timing').fill('week ends/EU');
   await press(page, 'Save');
-  await sees(page, 'week ends/EU is saved and in use');
+  await sees(page, 'week ends/EU is saved and loaded');
   await press(page, 'Delete');
   await press(page, 'Save the deletion');
   await sees(page, 'week ends/EU is deleted');
@@ -129,7 +129,7 @@ async function addRouteTogether(page: Page, colleague: Page): Promise<void> {
   await sees(page, /"message": "Dear team"/);
   await page.getByLabel('Template', { exact: true }).fill('{{ define "mine" }}Dear team{{ end }}');
   await press(page, 'Save');
-  await sees(page, 'mine is saved and in use');
+  await sees(page, 'mine is saved and loaded');
 }
 
 async function createRule(page: Page): Promise<void> {

@@ -109,8 +109,18 @@ describe('a change with If-Match', () => {
 
 it("saves what Grafana's format cannot express, as the preview has shown it", async () => {
   const { preview, read, write } = await started();
-  const text =
-    'route:\n  receiver: file\n  group_by:\n  - a\n  routes:\n  - group_by: []\n    labels:\n      b: c\n';
+  const text = String.raw`route:
+  receiver: file
+  group_by:
+  - a
+  routes:
+  - group_by: []
+    labels:
+      b: c
+    matchers:
+    - 'a=~"\\d+"'
+    - "b=\"it's\""
+`;
   const { part } = await preview({ kind: 'routes', text });
   expect(await write('PUT /policies', text, (await read()).parts[0]?.version)).toBe(202);
   expect([part, (await read()).parts[0]]).toEqual([part, { ...part, text }]);

@@ -17,13 +17,19 @@ type Templates = Routing['templates'];
 export function partsIn(document: DocNode, templates: Templates): readonly RoutingPart[] {
   const { muteTimings, routes } = editableSectionsIn(document);
   return [
-    { kind: 'routes', name: '', text: formatDocument(routes) } as const,
+    { kind: 'routes', name: '', text: withReadableMatchers(formatDocument(routes)) } as const,
     ...muteTimings.map(
       ([name, node]) => ({ kind: 'mute-timing', name, text: formatDocument(node) }) as const,
     ),
     ...templates.map(({ name, text }) => ({ kind: 'template', name, text }) as const),
   ].map((part) => ({ ...part, version: sha256Hex(part.text).slice(0, 32) }));
 }
+
+/** Prints `- 'team="a"'` instead of `- "team=\"a\""`. Items with other escapes, or with an apostrophe, stay as they are. */
+const withReadableMatchers = (yaml: string): string =>
+  yaml.replaceAll(/^( *- )"(.*\\".*)"$/gm, (line, dash: string, quoted: string) =>
+    /["'\\]/.test(quoted.replaceAll(/\\["\\]/g, '')) ? line : `${dash}'${quoted.replaceAll(/\\(.)/g, '$1')}'`,
+  );
 
 export const partIn = (document: DocNode, templates: Templates, wanted: PartName): RoutingPart | undefined =>
   partsIn(document, templates).find(({ kind, name }) => kind === wanted.kind && name === wanted.name);

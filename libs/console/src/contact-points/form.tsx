@@ -5,7 +5,7 @@ import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { copyText } from '../shared/clipboard.ts';
 import { ConfirmButton } from '../shared/dialog.tsx';
-import { basedOn, changeRouting, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
+import { basedOn, changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
 import { call, save } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { changed, differences, hasMasks, MASK, receiverOf, shows, valueAt, yamlOf } from './draft.ts';
@@ -58,7 +58,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
       );
       close();
       showRouting(read);
-      toast(savedWords(`${(sent ?? start).name} is ${sent ? 'saved and in use' : 'deleted'}`, behind));
+      toast(savedWords(`${(sent ?? start).name} is ${sent ? 'saved and loaded' : 'deleted'}`, behind));
     },
   });
   const isDirty = base === undefined || differences(base, point).length > 0;
@@ -111,6 +111,11 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
           onChange={({ target }) => change(['name'], target.value)}
         />
       </label>
+      {base !== undefined && name !== base.name && (
+        <p className="warn-text">
+          Rules that name {base.name} in their own notification settings are not changed.
+        </p>
+      )}
       {isJoining && (
         <p className="warn-text">
           The receiver {name} exists. This contact point would get all its notifications, too.
@@ -150,7 +155,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
         <summary>More settings</summary>
         <div className="point-fields">{fieldsOf(integration?.settings.filter((each) => !isMain(each)))}</div>
       </details>
-      {hasConflict ? (
+      {hasConflict && (
         <Conflict
           base={base}
           mine={point}
@@ -167,16 +172,15 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
             write.reset();
           }}
         />
-      ) : (
-        write.error !== null && (
-          <p className="notice bad" role="alert">
-            {saveFailure(write.error)}
-          </p>
-        )
+      )}
+      {write.error !== null && !(hasConflict && isRefusal(write.error)) && (
+        <p className="notice bad" role="alert">
+          {saveFailure(write.error)}
+        </p>
       )}
       <div aria-live="polite">
         {test.isPending && <p className="notice">Sending the test…</p>}
-        {test.data && <p className={test.data.isFailed ? 'notice bad' : 'notice'}>{test.data.text}</p>}
+        {test.data && <p className={test.data.look}>{test.data.text}</p>}
         {test.error && <p className="notice bad">Cannot send the test: {test.error.message}</p>}
       </div>
       <div className="toolbar">
@@ -236,12 +240,12 @@ function useTest({ canTestUnsaved, receivers }: ShownRouting, point: Point, isDi
     async mutationFn() {
       const outcome = (await call(testReceivers, { body: body || {} })).receivers[0]?.integrations[0];
       if (outcome?.status !== 'delivered')
-        return { isFailed: true, text: `The test failed: ${outcome?.error}` };
+        return { look: 'notice bad', text: `The test failed: ${outcome?.error}` };
       const isClean = outcome.error === '' && outcome.isUnconfirmed !== true;
       const text = isClean
         ? `✓ ${name} accepted the test message.`
         : `The test was sent, but ${outcome.error || 'it was not confirmed'}.`;
-      return { isFailed: false, text };
+      return { look: isClean ? 'good-text' : 'notice', text };
     },
   });
   return { ...test, isPossible: body !== false };
@@ -266,7 +270,7 @@ function Conflict({
     <div className="notice point-fields" role="alert">
       <p>
         <b>This contact point was {theirs === undefined ? 'deleted' : 'saved'} while you were editing it.</b>{' '}
-        Nothing was overwritten, and your changes are still in the form.
+        Your changes are still in the form.
       </p>
       {rows.map(([name, , value]) => (
         <p key={name}>

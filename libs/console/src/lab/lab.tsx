@@ -62,16 +62,16 @@ export function Lab(): ReactElement {
   const [view, change] = useParameters();
   const [work, setWork] = useState(kept);
   const keep = (next: Work): void => setWork((kept = next));
-  const routing = useRouting();
+  const mayEdit = useMe().mayAll('edit');
+  const routing = useRouting(mayEdit);
   const draft = routing.data && draftIn(work, routing.data);
   const config = work.choice === PASTED ? work.config : '';
   const part = triedPartOf(draft);
-  const mayEdit = useMe().mayAll('edit');
   const [labels, at] = [view.get('labels') ?? '', view.get('at') ?? ''];
   const prediction = useWhatIf(
     { labels: labels.trim() && inBraces(labels), at, config },
     part,
-    routing.dataUpdatedAt,
+    part === undefined && config !== '' ? 0 : routing.dataUpdatedAt,
   );
   const { data, error, isOutdated } = prediction;
   const hasUnsaved = Object.values(work.drafts).some(Boolean);

@@ -4,7 +4,7 @@ import type { RoutingPart, ShownRouting } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { copyText } from '../shared/clipboard.ts';
 import { Blank } from '../shared/page.tsx';
-import { changeRouting, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
+import { changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
 import { toast } from '../shared/toast.tsx';
 import { Candidate } from './candidate.tsx';
 import {
@@ -44,7 +44,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft }: Props
       showRouting(read);
       setDraft(expected && draftOf(expected));
       const what = kind === 'routes' ? 'The routes are' : `${name} is`;
-      toast(savedWords(`${what} ${expected ? 'saved and in use' : 'deleted'}`, behind));
+      toast(savedWords(`${what} ${expected ? 'saved and loaded' : 'deleted'}`, behind));
     },
   });
   const change = (next: Draft | undefined): void => {
@@ -87,7 +87,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft }: Props
       }
       below={
         <>
-          {write.error !== null && !hasConflict && (
+          {write.error !== null && !(hasConflict && isRefusal(write.error)) && (
             <p className="notice bad" role="alert">
               {saveFailure(write.error)}
             </p>
@@ -130,7 +130,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft }: Props
         <Conflict draft={draft} theirs={latest} accept={() => change({ ...draft, base: latest })} />
       )}
       {isValid && !isSame && (
-        <Diff title="Your change" before={latest?.text ?? ''} after={after?.text ?? ''} />
+        <Diff title="What would change" before={latest?.text ?? ''} after={after?.text ?? ''} />
       )}
       {isValid && isSame && (
         <Blank title="Nothing would change">Comments and the layout of YAML are not saved.</Blank>
@@ -176,8 +176,7 @@ function Conflict({
             ? 'This name is taken.'
             : `This was ${theirs === undefined ? 'deleted' : 'saved'} while you were editing it.`}
         </b>{' '}
-        Nothing was overwritten, and your text is still in the field. Add what you want to keep of the saved
-        version to your text.
+        Your text is still in the field. Add what you want to keep of the saved version to your text.
       </p>
       <Diff title="Saved in the meantime" before={base?.text ?? ''} after={theirs?.text ?? ''} />
       <p className="toolbar">

@@ -19,14 +19,17 @@ export async function confirmed<T>(find: () => Promise<T | undefined>): Promise<
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
   throw new Unconfirmed(
-    'The change was accepted, but Tocsin does not show it in use. Reload to see the current state',
+    'The change was accepted, but Tocsin does not show it as loaded. Reload to see the current state',
   );
 }
+
+export const isRefusal = (error: Error): boolean =>
+  error instanceof RequestError && (error.status < 500 || error.status === 501);
 
 /** Without an answer, or after an error of the database or a proxy, the change may have been made. */
 export function saveFailure(error: Error): string {
   if (error instanceof Unconfirmed) return error.message;
-  return error instanceof RequestError && (error.status < 500 || error.status === 501)
+  return isRefusal(error)
     ? `Not saved: ${error.message}`
     : `It is unknown whether this was saved: ${error.message}`;
 }
@@ -35,10 +38,11 @@ export const savedWords = (what: string, behind: readonly string[]): string =>
   behind.length === 0 ? `${what}.` : `${what}, but ${listed(behind)} did not confirm it yet.`;
 
 /** The answer can be large, so it is read when the page gets the focus and after a change, but not regularly. */
-export const useRouting = (): UseQueryResult<ShownRouting> =>
+export const useRouting = (enabled = true): UseQueryResult<ShownRouting> =>
   useQuery({
     queryKey: ROUTING,
     queryFn: () => call(getRouting, {}),
+    enabled,
     refetchInterval: false,
     meta: { isCostly: true },
   });
