@@ -162,13 +162,18 @@ const uidOf = (integration: DocNode): string => textOf(entryOf(integration, 'uid
 
 /**
  * Undefined deletes the contact point. A receiver disappears with its last integration. If that one only gets
- * another name, routes follow it, as in Grafana.
+ * another name, routes follow it, as in Grafana, and a new receiver keeps settings such as `fallback`.
  */
 export function withContactPoint(document: DocNode, uid: string, point: ContactPoint | undefined): DocNode {
   const receiverOf = (within: DocNode, name: string): DocNode | undefined =>
     itemsOf(entryOf(within, 'receivers')).find((each) => nameOf(each) === name);
-  const put = (within: DocNode, name: string, integration: DocNode | undefined): DocNode => {
-    const before = receiverOf(within, name) ?? documentOf({ name });
+  const put = (
+    within: DocNode,
+    name: string,
+    integration: DocNode | undefined,
+    model = documentOf({}),
+  ): DocNode => {
+    const before = receiverOf(within, name) ?? withEntries(model, [['name', scalarAt(model, name)]]);
     const after = withItem(before, CONTACT_POINT_KEY, (each) => uidOf(each) === uid, integration);
     const isEmpty = entryOf(after, CONTACT_POINT_KEY) === undefined;
     return withItem(within, 'receivers', (each) => each === before, isEmpty ? undefined : after);
@@ -177,9 +182,15 @@ export function withContactPoint(document: DocNode, uid: string, point: ContactP
   const isLeaving = formerName !== undefined && formerName !== point?.name;
   const left = isLeaving ? put(document, formerName, undefined) : document;
   if (point === undefined) return left;
-  const joined = put(left, point.name, documentOf(point));
+  const isRenamed = isLeaving && receiverOf(left, formerName) === undefined;
+  const joined = put(
+    left,
+    point.name,
+    documentOf(point),
+    isRenamed ? receiverOf(document, formerName) : undefined,
+  );
   const route = entryOf(joined, 'route');
-  if (!isLeaving || route === undefined || receiverOf(joined, formerName) !== undefined) return joined;
+  if (!isRenamed || route === undefined) return joined;
   return withEntries(joined, [['route', renamed(route, formerName, point.name)]]);
 }
 

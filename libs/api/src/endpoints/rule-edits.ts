@@ -75,6 +75,31 @@ export const previewRuleChart = {
   body: patchRule.body,
 } satisfies Endpoint;
 
+export const getNewRuleFacts = {
+  ...reading,
+  id: 'getNewRuleFacts',
+  path: '/api/v1/tocsin/new-rule',
+  right: 'edit',
+  isAdminApi: true,
+  summary: 'The data source that a new rule would query, its metrics, and whether there is a database',
+  output: v.object({
+    source: v.object({ name: text, type: text }),
+    hasDatabase: described(flag, 'Without a database, only the scheduler that gets a rule has it.'),
+    metrics: v.array(text),
+    metricsError: described(text, 'Says why `metrics` is incomplete, or is empty.'),
+  }),
+} satisfies Endpoint;
+export type NewRuleFacts = TypeOf<typeof getNewRuleFacts.output>;
+
+export const previewNewRuleChart = {
+  ...previewRuleChart,
+  id: 'previewNewRuleChart',
+  path: '/api/v1/tocsin/new-rule/chart',
+  summary: 'The chart that a new rule would have. Nothing is saved',
+  parameters: v.object({ minutes: getRuleChart.parameters.entries.minutes }),
+  body: described(v.looseObject({}), 'The rule as in a rule file. It uses the default data source.'),
+} satisfies Endpoint;
+
 const change = v.object({ field: text, ...optionalFields({ before: v.unknown(), after: v.unknown() }) });
 const version = v.object({ version: count, at: time, by: text, isDeleted: flag, changes: v.array(change) });
 export type RuleVersion = TypeOf<typeof version>;

@@ -3,19 +3,19 @@
  * cannot replace anybody else's rule.
  */
 import { useMutation } from '@tanstack/react-query';
-import type { NewRuleFacts, RuleList, RulePatch } from '@tocsin/console-service';
+import { getNewRuleFacts, getRules, type RulePatch } from '@tocsin/api';
 import { formatYaml } from '@tocsin/settings';
 import { useState, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { copyText } from '../shared/clipboard.ts';
 import { Blank, PageHead } from '../shared/page.tsx';
-import { client, useAnswer } from '../shared/queries.ts';
+import { client, useEndpoint } from '../shared/queries.ts';
 import { confirmed, saveFailure, savedWords } from '../shared/saving.ts';
-import { read, RequestError, save } from '../shared/server.ts';
+import { call, RequestError, save } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { ChartOfRule } from './chart.tsx';
 import { PLACE_IN_REQUEST, RuleFields } from './editor.tsx';
-import { NEW_RULE, OWN_PACE } from './parts.tsx';
+import { OWN_PACE } from './parts.tsx';
 import { Trial, type WrittenRule } from './trial.tsx';
 
 const FIRST = {
@@ -34,8 +34,8 @@ export function NewRule(): ReactElement {
   const [place, setPlace] = useState({ name: '', folder: 'console', group: '', interval: '1m' });
   const [patch, setPatch] = useState<RulePatch>({});
   const [tried, setTried] = useState<WrittenRule>();
-  const facts = useAnswer<NewRuleFacts>(NEW_RULE, ONCE);
-  const schedulers = useAnswer<RuleList>('rules?limit=1', ONCE).data?.schedulers.length;
+  const facts = useEndpoint(getNewRuleFacts, {}, ONCE);
+  const schedulers = useEndpoint(getRules, { limit: 1 }, ONCE).data?.schedulers.length;
   const rule: WrittenRule = {
     alert: place.name.trim(),
     expr: String(patch.steps?.['query'] ?? '').trim(),
@@ -53,9 +53,9 @@ export function NewRule(): ReactElement {
     async mutationFn() {
       const path = `/prometheus/config/v1/rules/${encodeURIComponent(folder)}`;
       const behind = await save('POST', path, group, { 'If-None-Match': '*' });
-      const search = encodeURIComponent(`${rule.alert} ${group.name}`);
+      const search = `${rule.alert} ${group.name}`;
       const saved = await confirmed(async () =>
-        (await read<RuleList>(`rules?limit=500&search=${search}`)).rules.find(
+        (await call(getRules, { search, limit: 500 })).rules.find(
           (each) => each.folder === folder && each.group === group.name,
         ),
       );

@@ -71,7 +71,7 @@ export function handle<E extends Endpoint & { readonly output: object }>(
     const sent = { query: call.parameters, inPath: call.inPath, body: body && call.json() };
     return handler(readInput(endpoint, sent), deps, call) as Answer;
   };
-  return { ...route, endpoint, status: 200, answer };
+  return { ...route, endpoint, isQuery: route.isAdminApi === true, status: 200, answer };
 }
 
 /** Routes that change rules do it through `edited`, which checks the scope and describes the change. */

@@ -1,4 +1,5 @@
 /** What the console needs for a rule that does not exist yet. It saves the rule through Mimir's ruler API. */
+import type { NewRuleFacts, RuleChart } from '@tocsin/api';
 import { ruleFileJson, splitThreshold } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
@@ -7,21 +8,11 @@ import { defaultSource, readRuleGroup } from '../rule-api/prometheus-api.ts';
 import type { ApiCall, RuleApiDeps } from '../rule-api/route.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
-import { ruleChart, type RuleChart } from './rule-chart.ts';
+import { ruleChart } from './rule-chart.ts';
 
 const METRICS_MAX = 20_000;
 /** The console waits 8 seconds for an answer. */
 const OPTIONS = { timeoutMs: 5_000, traceparent: '' };
-
-export interface NewRuleFacts {
-  /** The default data source, which a new rule queries. */
-  readonly source: { readonly name: string; readonly type: string };
-  /** Without a database, only the scheduler that gets a rule has it. */
-  readonly hasDatabase: boolean;
-  readonly metrics: readonly string[];
-  /** Says why `metrics` is incomplete, or is empty. */
-  readonly metricsError: string;
-}
 
 /** Throws AppError `invalid` if there is no default data source. */
 export async function newRuleFacts(call: ApiCall, deps: RuleApiDeps): Promise<NewRuleFacts> {
