@@ -133,7 +133,7 @@ export const getRules = {
     rules: v.array(row),
     total: described(count, 'The number of rules that match state and search.'),
     counts: described(
-      v.partial(v.object(v.entriesFromList(RULE_STATES, count))),
+      v.object(v.entriesFromList(RULE_STATES, v.exactOptional(count))),
       'The number of all rules, by state.',
     ),
     problems,
