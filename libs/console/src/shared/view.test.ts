@@ -25,6 +25,10 @@ describe('the address of a view', () => {
     expect(writeView(readView(''))).toBe('');
   });
 
+  it('keeps the grouping of a link to Alertmanager’s page', () => {
+    expect(readView('?group=alertname&group=team&customGrouping=true').groupBy).toBe('team');
+  });
+
   it('accepts the parameters in links of notifications', () => {
     expect(
       readView('?silenced=false&inhibited=true&filter=%7Bteam%3D%22db%22%2C%20a%3D~%22b%2Cc%22%7D'),

@@ -35,10 +35,19 @@ export function readView(search: string): View {
     receiver: parameters.get('receiver') ?? '',
     words: parameters.get('q') ?? '',
     suppressed: ['suppressed', 'silenced', 'inhibited', 'muted'].some(isShown),
-    groupBy: parameters.get('groupBy') || undefined,
+    groupBy: parameters.get('groupBy') || oldGroupOf(parameters),
     sort: (Object.keys(SORTS) as View['sort'][]).find((sort) => sort === parameters.get('sort')),
   };
 }
+
+/** Alertmanager's page groups by a list of labels. Problems always have their name, and at most one more label. */
+const oldGroupOf = (parameters: URLSearchParams): string | undefined =>
+  parameters.get('customGrouping') === 'false'
+    ? undefined
+    : parameters
+        .getAll('group')
+        .flatMap((text) => text.split(/\s*,\s*/))
+        .find((name) => name !== '' && name !== 'alertname');
 
 /** Returns `?…`, or '' for the default view. */
 export function writeView({ filters, groupBy, receiver, sort, suppressed, words }: View): string {
