@@ -26,7 +26,8 @@ const longest = new Set([
   ),
 ]);
 /** The corpus is not part of the repository. `CORPUS_DIR=none` says that a machine cannot have it. */
-const withoutCorpus = process.env['CORPUS_DIR'] === 'none' ? ['tools/conformance/corpus*'] : [];
+const withoutCorpus =
+  process.env['CORPUS_DIR'] === 'none' ? ['tools/conformance/corpus*', 'e2e/**/corpus*'] : [];
 
 /** Adapters may leave real timers behind, and the simulator forbids them, so these get processes of their own. */
 const separate = ['runtime', 'simulation', 'storage', 'transport'];

@@ -3,6 +3,7 @@ export * from './rule-file.ts';
 export * from './rule-lint.ts';
 export * from './expression-check.ts';
 export * from './expression-threshold.ts';
+export * from './expression-limits.ts';
 export * from './metric-names.ts';
 export * from './query-dialect.ts';
 export * from './schedule.ts';

@@ -2,7 +2,7 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { reading, wholeNumber } from '../parameters.ts';
+import { optionalText, optionalTime, reading, repeated, wholeNumber } from '../parameters.ts';
 import { count, described, flag, labels, number, optionalFields, text, textMap, time } from '../schemas.ts';
 
 const RULE = '/api/v1/tocsin/rules/{uid}';
@@ -54,6 +54,9 @@ export const getRuleChart = {
     ),
     seriesCount: count,
     thresholds: v.array(number),
+    isOnlySimilar: v.exactOptional(
+      described(flag, 'No series has the labels of the alert. These are the most similar ones.'),
+    ),
     recorded: v.exactOptional(
       described(
         v.object({ since: v.nullable(number), isIncomplete: flag }),
@@ -63,6 +66,30 @@ export const getRuleChart = {
   }),
 } satisfies Endpoint;
 export type RuleChart = TypeOf<typeof getRuleChart.output>;
+
+export const getAlertChart = {
+  ...reading,
+  id: 'getAlertChart',
+  path: '/api/v1/tocsin/alert-chart',
+  summary: 'The rule of an alert and the series behind it, or the reason why there is no chart',
+  parameters: v.object({
+    label: repeated('One label of the alert, written as NAME=VALUE.'),
+    source: optionalText('The `generatorURL` of the alert. Its address is never requested.'),
+    to: optionalTime('The end of the chart. The default is now.'),
+    minutes: getRuleChart.parameters.entries.minutes,
+  }),
+  output: v.object(
+    optionalFields({
+      ruleId: described(text, 'The rule of this scheduler that has made the alert.'),
+      expression: text,
+      dataSource: described(text, 'The name of the data source that was asked, or would have been.'),
+      isGuessed: described(flag, 'The alert identifies no data source, so this one may have other data.'),
+      chart: getRuleChart.output,
+      reason: described(text, 'A sentence that says why there is no chart.'),
+    }),
+  ),
+} satisfies Endpoint;
+export type AlertChart = TypeOf<typeof getAlertChart.output>;
 
 export const previewRuleChart = {
   ...getRuleChart,

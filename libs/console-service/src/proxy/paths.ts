@@ -26,4 +26,4 @@ export const isQuery = (path: string): boolean => path.startsWith('/prometheus/a
 
 /** Tells whether a scheduler has done nothing, because another one evaluates the group. */
 export const isForOtherReplica = ({ path }: HttpRequest, { status }: HttpResponse): boolean =>
-  status === 409 && /^\/api\/v1\/tocsin\/(?:evaluate|rules\/[^/]+\/chart)$/.test(path);
+  status === 409 && /^\/api\/v1\/tocsin\/(?:evaluate|alert-chart|rules\/[^/]+\/chart)$/.test(path);

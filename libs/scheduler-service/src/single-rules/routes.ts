@@ -7,6 +7,7 @@
  * Why: docs/adr/0085-rules-in-the-console.md
  */
 import {
+  getAlertChart,
   getNewRuleFacts,
   getRuleChart,
   getRuleDetails,
@@ -17,6 +18,7 @@ import {
 } from '@tocsin/api';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { handle, type ApiRoute } from '../rule-api/route.ts';
+import { alertChart } from './alert-chart.ts';
 import { requireRule } from './find-rule.ts';
 import { newRuleChart, newRuleFacts } from './new-rule.ts';
 import { ruleChart } from './rule-chart.ts';
@@ -33,6 +35,7 @@ export const singleRuleRoutes: readonly ApiRoute[] = [
     return { uid: await saveChanged(found, patched(found, body), user, deps) };
   }),
   handle(getRuleChart, ({ minutes, uid }, deps) => ruleChart(requireRule(uid, deps), minutes * 60_000, deps)),
+  handle(getAlertChart, (input, deps, { request }) => alertChart(input, request, deps)),
   handle(previewRuleChart, ({ body, minutes, uid }, deps, { request }) => {
     const found = requireRule(uid, deps);
     requireTestableSources(found.loaded, request, deps.settings.tenant);

@@ -10,6 +10,7 @@ import {
   type Series,
 } from '@tocsin/evaluation';
 import { AppError, type WallMs } from '@tocsin/kernel';
+import type { LabelSet } from '@tocsin/model';
 import type { RuleApiDeps } from '../rule-api/route.ts';
 import { groupKeyOf, type LoadedGroup, type LoadedSource } from '../rules/rule-set.ts';
 import type { RangeResult, RecordedRange, Span } from '../sources/data-source.ts';
@@ -22,7 +23,8 @@ const SERIES_MAX = 20;
 /** A chart of recorded samples is narrowed to the time that they cover, but not below this. */
 const RANGE_MIN_MS = 60_000;
 /** The console waits 8 seconds for an answer. */
-const OPTIONS = { timeoutMs: 7_000, traceparent: '' };
+export const CHART_TIMEOUT_MS = 7_000;
+const OPTIONS = { timeoutMs: CHART_TIMEOUT_MS, traceparent: '' };
 
 type Line = Pick<Series, 'labels' | 'points'>;
 
@@ -34,21 +36,23 @@ interface Plot {
   readonly span?: Span;
 }
 
+/** The chart of one alert ends at `to`, and has only the series with these labels. */
+export interface ChartFocus {
+  readonly labels: LabelSet;
+  readonly to: WallMs;
+}
+
 /** Uses the connections and limits of rule tests, so that charts cannot delay evaluations. Rejects with AppError. */
 export async function ruleChart(
   { loaded, rule }: LoadedRule,
   rangeMs: number,
   deps: RuleApiDeps,
+  focus?: ChartFocus,
 ): Promise<RuleChart> {
-  const asked = spanOf(rangeMs, deps.clock.wall());
+  const asked = spanOf(rangeMs, focus?.to ?? deps.clock.wall());
   const plotting =
     'data' in rule ? grafanaPlot(rule, loaded, asked, deps) : prometheusPlot(rule, loaded, asked, deps);
-  const {
-    lines,
-    recorded,
-    span = asked,
-    thresholds,
-  } = await plotting.catch((error: unknown) => {
+  const plot = await plotting.catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'conflict') throw error;
     // After a 503, the console service would let each of the other schedulers run the same costly query.
     if (error instanceof AppError && error.code === 'deadline')
@@ -56,19 +60,32 @@ export async function ruleChart(
     // The error of a query may quote series.
     throw deps.isVisible?.(rule.labels) === false ? AppError.invalid('the query fails') : error;
   });
-  const visible = (lines ?? []).filter(({ labels }) => deps.isVisible?.(labels.merge(rule.labels)) !== false);
+  const lines = plot.lines?.filter(({ labels }) => deps.isVisible?.(labels.merge(rule.labels)) !== false);
+  // The labels of a rule replace those of its series.
+  const wanted = focus?.labels.filter((name) => !rule.labels.has(name));
+  return chartOf({ ...plot, lines }, plot.span ?? asked, wanted);
+}
+
+export function chartOf({ lines, recorded, thresholds }: Plot, span: Span, wanted?: LabelSet): RuleChart {
+  // Relabeling may have removed labels from the alert, so only different values count.
+  const differences = (lines ?? []).map(
+    ({ labels }) => labels.pairs.filter(([name, value]) => (wanted?.get(name) ?? value) !== value).length,
+  );
+  const fewest = differences.reduce((left, right) => Math.min(left, right), differences[0] ?? 0);
+  const shown = (lines ?? []).filter((_, index) => differences[index] === fewest);
   return {
     hasHistory: lines !== undefined,
     from: span.from / 1000,
     to: span.to / 1000,
-    seriesCount: visible.length,
+    seriesCount: shown.length,
     thresholds: thresholds.filter(Number.isFinite),
+    ...(fewest > 0 && { isOnlySimilar: true }),
     ...(recorded && { recorded }),
-    ...tableOf(extremesOf(visible), span, recorded !== undefined),
+    ...tableOf(extremesOf(shown), span, recorded !== undefined),
   };
 }
 
-function spanOf(rangeMs: number, to: WallMs): Span {
+export function spanOf(rangeMs: number, to: WallMs): Span {
   const stepMs = Math.ceil(rangeMs / STEPS / 1000) * 1000;
   return { from: to - Math.floor(rangeMs / stepMs) * stepMs, to, stepMs };
 }
@@ -113,7 +130,7 @@ async function prometheusPlot(
   return { lines: result && linesOf(result), thresholds };
 }
 
-function linesOf(result: RangeResult): readonly Line[] {
+export function linesOf(result: RangeResult): readonly Line[] {
   const lines = new Map<string, Pick<Line, 'labels'> & { readonly points: Point[] }>();
   for (const [at, samples] of [...result].sort(([left], [right]) => left - right)) {
     for (const { labels, value } of samples) {
