@@ -50,6 +50,17 @@ export const alertSelection = {
   receiver_matchers: repeated('One matcher of receiver labels.'),
 };
 
+/** These select alerts by what suppresses them. Replicas of the last release ignore them. */
+export const suppressionSelection = {
+  only: v.optional(
+    described(
+      v.picklist(['inhibited', 'silenced']),
+      'Only such alerts. One that is both counts as inhibited.',
+    ),
+  ),
+  inhibitedBy: repeated('One matcher. Only alerts that are inhibited by an alert that matches all of them.'),
+};
+
 /** API v2 has these parameters, too. */
 export const silenceSelection = {
   filter: repeated('One matcher. A silence is shown when one of its sets holds each of them, by text.'),

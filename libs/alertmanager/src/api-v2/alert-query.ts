@@ -6,6 +6,7 @@ import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
 import { receiverNamed, receiversByName, stateFilter } from './alerts-api.ts';
 import { liveAlerts, liveTest, statusOf, type Status } from './live-alerts.ts';
+import { suppressionFilter } from './suppression-filter.ts';
 import { filters, flag, last, receiverFilter } from '../http/query.ts';
 
 /** Further words of a search are ignored. */
@@ -36,7 +37,7 @@ export interface AlertQuery {
   print(alert: Alert): string;
 }
 
-/** Reads `filter`, `problem`, `q`, `receiver`, `receiver_matchers`, `active`, `silenced` and `inhibited`; throws AppError `invalid`. */
+/** Reads `problem`, `q`, and the parameters of `alertSelection` and `suppressionSelection`; throws AppError `invalid`. */
 export function queryAlerts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
@@ -54,6 +55,9 @@ export function queryAlerts(
   const receiversOf = (alert: Alert): readonly string[] =>
     matchRoutes(route, alert.labels).map((node) => node.receiver);
   const status = (alert: Alert): Status => statusOf(tenant, alert, [], now);
+  const suppression = suppressionFilter(request, mode);
+  const isSuppressedAsAsked = ({ inhibitedBy: [by = ''], silencedBy }: Status): boolean | undefined =>
+    suppression?.(tenant.alerts.get(by)?.labels, silencedBy.length > 0);
   let alerts: readonly Alert[] | undefined;
   return {
     get alerts() {
@@ -67,6 +71,7 @@ export function queryAlerts(
       (words === undefined || hasWords(alert, words)) &&
       (!receivers.isGiven ||
         receiversOf(alert).some((name) => receivers.passes(receiverNamed(byName, name)))) &&
+      (suppression === undefined || isSuppressedAsAsked(status(alert)) === true) &&
       (isAnyState || passes(status(alert))),
     statusOf: status,
     print: (alert) => alertJson(alert, status(alert), receiversOf(alert)),

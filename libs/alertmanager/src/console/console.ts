@@ -173,7 +173,7 @@ async function firstData({ api, timers }: Deps, request: HttpRequest): Promise<s
   const selection: HttpRequest['query'] =
     id === '' || isAlert
       ? request.query.filter(([name]) =>
-          ['filter', 'groupBy', 'q', 'receiver', 'sort', 'suppressed'].includes(name),
+          ['filter', 'groupBy', 'inhibitedBy', 'only', 'q', 'receiver', 'sort', 'suppressed'].includes(name),
         )
       : [
           ['key', id],

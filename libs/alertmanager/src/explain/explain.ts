@@ -153,6 +153,7 @@ function alertFacts({ target, isPast, history, at }: ExplainContext): AlertFacts
       isTimeout: alert.isTimeout,
       updatedAt: iso(msOf(alert.updatedAt)),
       source: alert.generatorUrl || null,
+      annotations: plain(alert.annotations),
     };
   }
   const received = latest(history.events, ['alert-received']);

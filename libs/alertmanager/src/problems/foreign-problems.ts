@@ -11,6 +11,7 @@ import { getProblems, readInput, type ProblemPage, type ShownAlert } from '@tocs
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import { instantOf, LabelSet, type Fingerprint } from '@tocsin/model';
 import { hasWords, wordsOf } from '../api-v2/alert-query.ts';
+import { suppressionFilter } from '../api-v2/suppression-filter.ts';
 import { groupByOf, pageOf, type ProblemView } from './problems-api.ts';
 import { filters, receiverFilter } from '../http/query.ts';
 import { rankOf } from '../http/urgency.ts';
@@ -40,7 +41,9 @@ export function foreignProblemPage(
   const members = membersOf(groups);
   const [matchers, receivers] = [filters(request, 'fallback'), receiverFilter(request, 'fallback')];
   const words = wordsOf(request);
+  const suppression = suppressionFilter(request, 'fallback');
   const isSelected = (member: Member): boolean =>
+    suppression?.(members.get(member.inhibitedBy ?? '')?.alert.labels, member.isSilenced) !== false &&
     matchesAll(matchers, member.alert.labels) &&
     (words === undefined || hasWords(member.alert, words)) &&
     member.groups.some(({ group }) =>

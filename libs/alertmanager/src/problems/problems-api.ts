@@ -134,7 +134,7 @@ export function pageOf<G extends ProblemGroup>(
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
       label,
-      ...mostFirst(view.tally.valuesOf(label), (counts) => counts.active),
+      ...mostFirst(view.tally.valuesOf(label), (counts) => (input.suppressed ? counts.count : counts.active)),
     })),
     receivers: mostFirst(view.receivers, (count) => count).values,
     problems: kept.slice(offset, offset + limit).map((problem) => {

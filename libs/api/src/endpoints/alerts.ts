@@ -10,6 +10,7 @@ import {
   paging,
   reading,
   repeated,
+  suppressionSelection,
   wholeNumber,
 } from '../parameters.ts';
 import {
@@ -59,6 +60,7 @@ export const getAlertPage = {
     ...alertSelection,
     q: optionalText('Words, as in the list of problems.'),
     problem: optionalText('Only the alerts of the problem with this key.'),
+    ...suppressionSelection,
     ...paging('fingerprint, startsAt, endsAt, updatedAt, alertname or label.NAME', 'fingerprint'),
   }),
   output: v.object({ alerts: v.array(shownAlert), ...pageEnd }),

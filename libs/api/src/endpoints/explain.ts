@@ -75,6 +75,7 @@ const alert = v.object({
   ),
   updatedAt: described(timeOrNull, 'When it was last received.'),
   source: v.exactOptional(described(v.nullable(text), 'Its `generatorURL`.')),
+  annotations: v.exactOptional(described(labels, 'They are deleted soon after the alert has ended.')),
 });
 export type AlertFacts = TypeOf<typeof alert>;
 

@@ -8,6 +8,7 @@ import {
   INVALID,
   optionalText,
   reading,
+  suppressionSelection,
   wholeNumber,
 } from '../parameters.ts';
 import {
@@ -118,6 +119,7 @@ export const getProblems = {
     'A problem is the alerts with the same name and the same group labels. Heartbeats, such as Watchdog and alerts with the severity `none`, are neither listed nor counted.',
   parameters: v.object({
     ...alertSelection,
+    ...suppressionSelection,
     q: optionalText('Only alerts whose label values or summary contain all of these words, in any case.'),
     key: optionalText('Only the problem with this key.'),
     groupBy: optionalText('A label that replaces the group labels.'),
