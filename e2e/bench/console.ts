@@ -8,7 +8,7 @@ import { untilIdle, type RowOf } from './bench-stage.ts';
 
 const SIZES = [3_000, 100_000];
 const RUNS = 7;
-const FIRING = "document.querySelector('.figures dd').textContent";
+const FIRING = "document.querySelector('.figures b').textContent";
 
 export async function benchConsole(stage: Stage, row: RowOf): Promise<void> {
   const browser = await startBrowser(stage);

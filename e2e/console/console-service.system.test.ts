@@ -147,6 +147,47 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       );
     });
 
+    it('leads from a rule to its alert, whose chart has only its series, and back', async () => {
+      await page.click('.rule-instances >> text=service=checkout');
+      await page.click('.row:has-text("HighErrorRate")');
+      await page.click('.alert-list a:has-text("checkout")');
+      await page.waitForSelector('.alert-chart canvas');
+      expect(await page.innerText('.alert-summary')).toMatch(/^checkout fails/);
+      expect(await page.innerText('.alert-chart')).toMatch(
+        /1 series, threshold 0.05[^]*Data source: prometheus/,
+      );
+      expect(await screenProblems(page, 'alert-of-rule')).toEqual([]);
+      await page.click('text=Open the rule');
+      await page.waitForSelector('.rule-definition');
+    });
+
+    it('draws the value behind an alert of Prometheus, and links only to web addresses', async () => {
+      const expr = encodeURIComponent('(http_error_ratio > 2 * 0.03) * on (cluster) group_left () up');
+      const alert = {
+        labels: { alertname: 'Foreign', service: 'payments', severity: 'warning', path: 'C:\\"$1' },
+        annotations: { description: 'See https://wiki.test/a.', runbook_url: 'javascript:alert(1)' },
+        startsAt: new Date(Date.now() - 900_000),
+        generatorURL: `http://prometheus-0.test:9090/graph?g0.expr=${expr}&g0.tab=1`,
+      };
+      await post(`${front.url}/api/v2/alerts`, [alert]);
+      await page.goto(`${front.url}/?q=Foreign`);
+      await page.click('.row:has-text("Foreign")');
+      await page.click('.alert-list a:has-text("payments")');
+      await page.waitForSelector('.alert-chart canvas');
+      expect(await page.innerText('.alert-chart')).toMatch(
+        /1 series, threshold 0.06[^]*Data source: prometheus[^]*does not identify a data source/,
+      );
+      const links = await page.locator('main a[target]').all();
+      expect(new Set(await Promise.all(links.map((link) => link.getAttribute('href'))))).toEqual(
+        new Set(['https://wiki.test/a', alert.generatorURL]),
+      );
+      expect(await screenProblems(page, 'alert-of-prometheus')).toEqual([]);
+      const query = new URLSearchParams({ source: alert.generatorURL }).toString();
+      expect(await (await fetch(`${open.url}/api/v1/tocsin/alert-chart?${query}`)).text()).toContain(
+        'requires a login',
+      );
+    });
+
     it('shows the health of the schedulers, and finds a rule with Ctrl+K', async () => {
       await page.click('.places >> text=Cluster');
       expect(
@@ -195,6 +236,10 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       await page.click('.row:has-text("NodeDown"):has(.unknown)');
       await page.waitForSelector('.alert-list >> text=web-2');
       expect(await screenProblems(page, 'plain-now')).toEqual([]);
+      await page.click('.alert-list >> text=web-2');
+      await page.waitForSelector('.alert-text:has-text("instance web-2")');
+      await page.keyboard.press('Escape');
+      await page.click('.row:has-text("NodeDown")');
       await page.click('.details >> text=Silence');
       await page.getByLabel('why').fill('maintenance');
       await page.getByLabel('Owner').fill('nina');

@@ -90,6 +90,55 @@ describe.skipIf(!has('chromium'))('the console', () => {
     await page.keyboard.press('Escape');
     await page.waitForSelector('.headline');
 
+    // Each number leads to its alerts, and these lead to each other and to their notifications.
+    await page.click('.figures a:has-text("inhibited")');
+    await page.waitForSelector('.chips:has-text("only inhibited")');
+    await page.click('.row:has-text("billing")');
+    await page.click('.alert-list a >> nth=0');
+    await page.click('.alert-facts a:has-text("PostgresPrimaryDown")');
+    await page.waitForSelector('.alert-summary:has-text("Primary of orders-db does not answer")');
+    expect(await page.getAttribute('.actions >> text=Runbook', 'href')).toContain('/PostgresPrimaryDown');
+    await page.click('.alert-facts a:has-text("to oncall-pager")');
+    await page.click('.sent-alerts a:has-text("instance=orders-db-1")');
+    await page.click('.alert-facts a:has-text("160 alerts")');
+    await page.waitForSelector('.chips:has-text("inhibited by")');
+    await page.waitForSelector('.row:has-text("billing")');
+    expect(await page.locator('.row .alerts').allInnerTexts()).toEqual(
+      Array(4).fill(expect.stringMatching(/^40\s/)),
+    );
+
+    const matchers = [{ name: 'service', value: 'crm-db', isRegex: false }];
+    const times = { startsAt: new Date(), endsAt: new Date(Date.now() + 3_600_000) };
+    await replicaAt(replicas, 0).post('silences', { matchers, createdBy: 'nina', comment: 'move', ...times });
+    await page.click('.figures a:has-text("silenced")');
+    await page.click('.row:has-text("BackupMissing")');
+    await page.click('.alert-list a:has-text("crm-db")');
+    await page.click('.alert-facts >> text=nina: move');
+    await page.click('dialog >> text=Show its alerts');
+    await page.waitForSelector('.row:has-text("BackupMissing")');
+
+    // A phone has the search and the filters, and Esc returns to them.
+    await page.setViewportSize({ width: 360, height: 740 });
+    await page.goto(url);
+    await page.fill('.find input', 'team:');
+    await page.click('[role=option]:has-text("shop"):has-text("160 inhibited")');
+    await page.waitForSelector('.row:has-text("billing")');
+    await page.click('.places >> text=Now');
+    await page.click('button:text-is("Filters")');
+    await page.click('.facets button:has-text("network")');
+    await page.fill('.find input', 'service=gateway severity=critical');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector('.row:has-text("CertificateExpiresSoon")', { state: 'detached' });
+    await page.click('.row:has-text("gateway")');
+    await page.click('.details >> text=Who was notified?');
+    await page.waitForSelector('.answer');
+    await page.keyboard.press('Escape');
+    await page.waitForSelector('.chips');
+    expect(await page.innerText('.chips')).toMatch(
+      /team="network"[^]*service="gateway"[^]*severity="critical"/,
+    );
+    await page.setViewportSize({ width: 1280, height: 900 });
+
     // The list without a filter is still loading, so nobody can know yet that all is quiet.
     await page.goto(`${url}/?filter=team%3D"nobody"`);
     await page.waitForSelector('text=Nothing that fires matches');
@@ -141,6 +190,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
     expect(await screenProblems(page, 'now')).toEqual([]);
     for (const [name, path] of Object.entries({
       filtered: '/?filter=team%3D"search"',
+      inhibited: '/?suppressed=true&only=inhibited',
       story: `/problems/${key}`,
     })) {
       await page.goto(url + path);

@@ -11,13 +11,17 @@ import { rankOf, urgencyName } from '../http/urgency.ts';
 export function selectedAlerts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
-  { filter, fingerprints, problem, q, receiver, urgency }: Input<typeof postAck>['body'],
+  { filter, fingerprints, inhibitedBy, only, problem, q, receiver, urgency }: Input<typeof postAck>['body'],
   mode: AlertmanagerSettings['matcherMode'],
   now: WallMs,
 ): readonly Alert[] {
-  const pairs = Object.entries({ filter, q: q ?? [], receiver: receiver ?? [] }).flatMap(([name, values]) =>
-    [values].flat().map((value) => [name, value] as const),
-  );
+  const pairs = Object.entries({
+    filter,
+    inhibitedBy,
+    only: only ?? [],
+    q: q ?? [],
+    receiver: receiver ?? [],
+  }).flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const));
   const query = queryAlerts(tenant, { ...request, query: pairs }, mode, now);
   const candidates = fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ?? query.alerts;
   let members = [...new Set(candidates)]

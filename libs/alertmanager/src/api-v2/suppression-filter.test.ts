@@ -48,6 +48,11 @@ it('lists exactly the alerts that each number of the first page counts', async (
     counts: { firing: 0, inhibited: 0, silenced: 2 },
     facets: [{ values: [{ value: 'b', firing: 2 }] }],
   });
+  // Acknowledging a row of such a list covers only the alerts that it shows.
+  const taken = { filter: ['alertname=Slow'], only: 'inhibited', createdBy: 'a' };
+  expect((await alertmanager.request('POST', '/api/v2/tocsin/acks', taken)).body).toMatchObject({
+    alerts: 2,
+  });
   const { alert } = await read<Explanation>('explain?filter=alertname%3DFull');
   expect(alert.annotations).toEqual({ summary: 'Full b' });
 });

@@ -1,5 +1,5 @@
 /** With acknowledgements, people say that they are working on alerts. */
-import { optionalFingerprint } from '../parameters.ts';
+import { optionalFingerprint, suppressionSelection } from '../parameters.ts';
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
@@ -77,6 +77,7 @@ export const postAck = {
     filter: v.optional(described(v.array(text), 'Matchers such as team="db".'), []),
     q: v.optional(described(text, 'Words, as in the list of problems.')),
     receiver: v.optional(described(text, 'A regular expression for receivers, as in the list of problems.')),
+    ...suppressionSelection,
     urgency: v.optional(
       described(
         v.picklist(['critical', 'warning', 'info']),

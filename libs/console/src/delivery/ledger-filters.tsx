@@ -1,5 +1,6 @@
 import { getCluster } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
 import { useLabelValues } from '../shared/label-values.ts';
 import { useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -44,6 +45,11 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
       <label className="dim">
         until <TimeField value={view.get('to') ?? ''} onChange={(to) => change({ to })} />
       </label>
+      {view.has('fingerprint') && (
+        <Link className="link" href={`/alerts/${encodeURIComponent(view.get('fingerprint') ?? '')}`}>
+          Only about one alert
+        </Link>
+      )}
       {LEDGER_FILTERS.some((name) => view.has(name)) && (
         <button
           type="button"

@@ -11,7 +11,7 @@ const PAGES_MAX = 4;
 /** The ledger keeps 30 days, so this selects all of it. Without `from`, the server searches only a day. */
 const ALWAYS = '2000-01-01T00:00:00Z';
 
-export const LEDGER_FILTERS = ['receiver', 'outcome', 'team', 'replica', 'to'] as const;
+export const LEDGER_FILTERS = ['receiver', 'outcome', 'team', 'replica', 'to', 'fingerprint'] as const;
 
 type Search = Arguments<typeof getNotifications>;
 
@@ -24,6 +24,7 @@ export function ledgerSearch(view: URLSearchParams): Search {
     receiver: value('receiver'),
     outcome: value('outcome') as Search['outcome'],
     replica: value('replica'),
+    fingerprint: value('fingerprint'),
     filter: view.getAll('team').map((team) => matcher('team', team)),
     limit: ['outcome', 'team', 'replica'].some((name) => view.has(name)) ? SEARCHED_AT_ONCE : ROWS,
   };

@@ -10,6 +10,7 @@ import { useSentMessage } from '../shared/sent-message.ts';
 import { Time } from '../shared/time.tsx';
 import { formatCount, formatDelay, listed } from '../shared/words.ts';
 import { GroupName } from './group-name.tsx';
+import { SentAlerts } from './sent-alerts.tsx';
 
 const ATTEMPTS_MAX = 10;
 
@@ -57,6 +58,7 @@ export function MessageDialog({
       ) : (
         <>
           <Facts sent={sent} now={now} />
+          <SentAlerts sent={sent} />
           <h3>
             <b>Message as sent</b> <span className="dim">without secrets</span>
           </h3>

@@ -2,7 +2,15 @@ import { useEffect, useRef, useState, type KeyboardEvent, type ReactElement } fr
 import { useKeys } from '../shared/keys.ts';
 import { useLabelValues } from '../shared/label-values.ts';
 import { useView } from '../shared/use-view.ts';
-import { isMatcher, labelQuestion, matcher, matchersOf, searchText } from '../shared/view.ts';
+import {
+  isMatcher,
+  labelQuestion,
+  matcher,
+  matchersOf,
+  searchText,
+  UNSUPPRESSED,
+  type View,
+} from '../shared/view.ts';
 import { formatCount } from '../shared/words.ts';
 import { useOptions } from './use-options.tsx';
 
@@ -17,17 +25,21 @@ export function Search(): ReactElement {
   const [isFocused, setFocused] = useState(false);
   useEffect(() => setText((typed) => searchText(typed, view.words)), [view.words]);
   useKeys({ '/': () => field.current?.focus() });
-  const addFilters = (filters: readonly string[]): void => {
+  const addFilters = (filters: readonly string[], more: Partial<View> = {}): void => {
     setText('');
-    change({ filters: [...new Set([...view.filters, ...filters])], words: '' });
+    change({ filters: [...new Set([...view.filters, ...filters])], words: '', ...more });
   };
   const { name = '', part = '' } = labelQuestion(text) ?? {};
   const values = useLabelValues(isFocused ? name : '', view.filters);
   const options = useOptions(
-    values.map(({ count, value }) => ({
+    // Each value leads to the alerts that its hint counts.
+    values.map(({ active, count, inhibited, value }) => ({
       text: value,
-      hint: formatCount(count),
-      choose: () => addFilters([matcher(name, value)]),
+      hint:
+        active > 0
+          ? `${formatCount(active)} firing`
+          : `${formatCount(count)} ${inhibited === count ? 'inhibited' : inhibited === 0 ? 'silenced' : 'silenced or inhibited'}`,
+      choose: () => addFilters([matcher(name, value)], { ...UNSUPPRESSED, suppressed: active === 0 }),
     })),
     part,
   );
@@ -52,6 +64,8 @@ export function Search(): ReactElement {
         ref={field}
         aria-label="Search or filter"
         placeholder="Search, or filter by label"
+        enterKeyHint="search"
+        autoCapitalize="off"
         value={text}
         onKeyDown={onKeyDown}
         onChange={({ target }) => onType(target.value)}

@@ -12,12 +12,16 @@ interface Props {
   readonly change: (change: Partial<View>) => void;
 }
 
-/** Firing alerts by the values of common labels. A click filters by the value, another one ends that. */
+/** The listed alerts by the values of common labels. A click filters by the value. Narrow screens fold them away. */
 export function Facets({ change, page, view }: Props): ReactElement {
   const isUseful = ({ label, values }: ProblemPage['facets'][number]): boolean =>
     values.length > 1 || values.some(({ value }) => view.filters.includes(matcher(label, value)));
+  const [isOpen, setOpen] = useState(false);
   return (
     <aside className="facets" aria-label="Filters">
+      <button type="button" className="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        {isOpen ? 'Hide filters' : 'Filters'}
+      </button>
       {page.facets
         .filter(isUseful)
         .slice(0, SECTIONS_MAX)
@@ -32,7 +36,8 @@ export function Facets({ change, page, view }: Props): ReactElement {
         ))}
       <Facet
         name="receiver"
-        values={page.receivers}
+        // Receivers get no suppressed alerts, so their numbers would not be those of the list.
+        values={view.suppressed ? [] : page.receivers}
         isOn={(value) => view.receiver === receiverPattern(value)}
         toggle={(value) =>
           change({ receiver: view.receiver === receiverPattern(value) ? '' : receiverPattern(value) })

@@ -1,29 +1,36 @@
-import type { ProblemPage } from '@tocsin/api';
+import { getProblems, type ProblemPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
+import { useEndpoint } from '../shared/queries.ts';
+import { alertsAddress, selectionOf, UNSUPPRESSED, type View } from '../shared/view.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
 
 const HEIGHT = 34;
 
-/** The state of all alerts, and when they began. */
-export function Figures({ page }: { readonly page: ProblemPage }): ReactElement {
-  const { counts, started } = page;
+/** The state of all alerts that match the filter, and when they began. Each number leads to what it counts. */
+export function Figures({ page, view }: { readonly page: ProblemPage; readonly view: View }): ReactElement {
+  // The page then has only some of the suppressed alerts, but the numbers must lead to the others, too.
+  const isPart = view.only !== undefined || view.inhibitedBy !== undefined;
+  const all = { ...view, ...UNSUPPRESSED };
+  const { data: whole } = useEndpoint(getProblems, { ...selectionOf(all), limit: 0 }, { enabled: isPart });
+  const counts = (isPart ? whole : page)?.counts;
+  const { started } = page;
   const figures = [
-    ['firing', counts.firing],
-    ['inhibited', counts.inhibited],
-    ['silenced', counts.silenced],
-    [counts.silences === 1 ? 'silence' : 'silences', counts.silences],
+    ['firing', counts?.firing, alertsAddress(all)],
+    ['inhibited', counts?.inhibited, alertsAddress({ ...all, suppressed: true, only: 'inhibited' })],
+    ['silenced', counts?.silenced, alertsAddress({ ...all, suppressed: true, only: 'silenced' })],
+    [page.counts.silences === 1 ? 'silence' : 'silences', page.counts.silences, '/silences'],
   ] as const;
   const from = new Date(Date.parse(page.at) - started.length * 60_000).toISOString();
   return (
     <section className="figures" aria-label="Alerts">
-      <dl>
-        {figures.map(([name, count]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{formatCount(count)}</dd>
-          </div>
+      <p>
+        {figures.map(([name, count, address]) => (
+          <Link key={name} href={address} aria-current={name === view.only}>
+            <b>{count === undefined ? '–' : formatCount(count)}</b> {name}
+          </Link>
         ))}
-      </dl>
+      </p>
       <figure>
         <Histogram started={started} />
         <figcaption>

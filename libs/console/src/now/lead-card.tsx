@@ -1,10 +1,13 @@
 import type { ProblemPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
 import { Actions } from '../shared/actions.tsx';
 import { NotifiedWords } from '../shared/notified-list.tsx';
 import { leadOf, nameOf, whereOf } from '../shared/problem.ts';
 import { Time } from '../shared/time.tsx';
+import { alertsAddress, matchersOfLabels } from '../shared/view.ts';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
+import { inhibitedAddress } from './suppressed.tsx';
 
 /** Shows the problem to look at first: the likely cause, or else the most urgent one. */
 export function LeadCard({ page }: { readonly page: ProblemPage }): ReactElement {
@@ -38,12 +41,27 @@ export function LeadCard({ page }: { readonly page: ProblemPage }): ReactElement
       </h1>
       <p>
         {text !== '' && `${text}. `}
-        {problem.firing > 1 ? `${formatCount(problem.firing)} alerts, this one since ` : 'Since '}
+        {problem.firing > 1 ? (
+          <>
+            <Link
+              className="link"
+              href={alertsAddress({ filters: matchersOfLabels(problem.labels), suppressed: false })}
+            >
+              {counted(problem.firing, 'alert')}
+            </Link>
+            , this one since{' '}
+          </>
+        ) : (
+          'Since '
+        )}
         <Time at={problem.since} now={at} strong /> ({formatAge(Date.parse(at) - Date.parse(problem.since))})
         {cause?.why === 'began-first' && ', minutes before the other new critical problems'}
         {problem.inhibits > 0 && (
           <>
-            ; it inhibits <b>{counted(problem.inhibits, 'other alert')}</b>
+            ; it inhibits{' '}
+            <Link className="link" href={inhibitedAddress(problem)}>
+              {counted(problem.inhibits, 'other alert')}
+            </Link>
           </>
         )}
         . <NotifiedWords problem={problem} at={at} />

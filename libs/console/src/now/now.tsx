@@ -17,7 +17,7 @@ import { Doubts, Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useAssurance } from '../shared/use-assurance.ts';
 import { useSettled } from '../shared/use-settled.ts';
-import { useView } from '../shared/use-view.ts';
+import { useRememberedView, useView } from '../shared/use-view.ts';
 import { selectionOf, type View } from '../shared/view.ts';
 
 /** Changes are reported, so that regular requests only have to catch what was missed. */
@@ -41,6 +41,7 @@ const problemsOf = (view: View): Arguments<typeof getProblems> => ({
 
 export function Now(): ReactElement {
   const [view, change] = useView();
+  useRememberedView(view);
   const words = useSettled(view.words);
   const wanted = problemsOf({ ...view, words });
   const first = firstData.problems;
@@ -72,14 +73,14 @@ export function Now(): ReactElement {
     ) : (
       <p className="message bad">Cannot read the problems: {error.message}</p>
     );
-  const isFiltered = view.filters.length > 0 || view.receiver !== '' || words !== '';
+  const isFiltered = view.filters.length > 0 || view.receiver !== '' || words !== '' || view.suppressed;
   const isCalm = !isFiltered && page.problems.length === 0;
   const { isIncomplete = false, missing = [] } = replicas ?? {};
   return (
     <>
       <div className="head">
         <Headline page={page} health={health} isCalm={isCalm} quiet={quiet} />
-        <Figures page={page} />
+        <Figures page={page} view={{ ...view, words }} />
       </div>
       <Doubts doubts={doubts.filter(({ text }) => !isCalm || quiet.text !== `${text}.`)} />
       <Trouble page={page} health={health} missing={missing} isIncomplete={isIncomplete} />

@@ -13,9 +13,10 @@ import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
 import { Arrange } from './arrange.tsx';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
+import { HiddenAlerts, suppressedWords } from './suppressed.tsx';
 import { useHeld } from './use-held.ts';
 import { useKeys } from '../shared/keys.ts';
-import { toggled, type View } from '../shared/view.ts';
+import { toggled, UNSUPPRESSED, type View } from '../shared/view.ts';
 import { counted, formatAge, formatCount } from '../shared/words.ts';
 
 /** Keeps the page small; nobody reads more at once. */
@@ -85,6 +86,7 @@ export function ProblemList({ change, page, view }: Props): ReactElement {
           {note}
         </p>
       ))}
+      <HiddenAlerts counts={page.counts} view={view} />
     </div>
   );
 }
@@ -154,7 +156,7 @@ function ActiveFilters({ change, view }: Pick<Props, 'change' | 'view'>): ReactE
       {filters.map((filter) => chip(filter, { filters: toggled(filters, filter) }))}
       {receiver !== '' &&
         chip(`to ${receiver.replace(/^\^\(\?:(.*)\)\$$/, '$1').replaceAll('\\', '')}`, { receiver: '' })}
-      {suppressed && chip('also silenced and inhibited', { suppressed: false })}
+      {suppressed && chip(suppressedWords(view), UNSUPPRESSED)}
     </ul>
   );
 }

@@ -1,8 +1,10 @@
 import { getEvents, type ProblemPage, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
 import type { Assurance } from '../shared/assurance.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
+import { alertsAddress } from '../shared/view.ts';
 import { counted } from '../shared/words.ts';
 
 /** The headline while nothing fires. */
@@ -41,7 +43,15 @@ export function Quiet({
         ) : (
           health !== undefined && 'No message has been delivered yet.'
         )}
-        {hidden > 0 && ` ${counted(hidden, 'alert')} ${hidden === 1 ? 'is' : 'are'} silenced or inhibited.`}
+        {hidden > 0 && (
+          <>
+            {' '}
+            <Link className="link" href={alertsAddress({})}>
+              {counted(hidden, 'alert')}
+            </Link>{' '}
+            {hidden === 1 ? 'is' : 'are'} silenced or inhibited.
+          </>
+        )}
       </p>
     </section>
   );

@@ -11,10 +11,11 @@ import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { call } from '../shared/server.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
 import { OWN_PACE } from './parts.tsx';
+import type { PlotProps } from './plot.tsx';
 
 const Plot = lazy(async () => ({ default: (await import('./plot.tsx')).Plot }));
 
-const RANGES = { 5: '5m', 60: '1h', 360: '6h', 1440: '1d', 10080: '7d' } as const;
+export const RANGES = { 5: '5m', 60: '1h', 360: '6h', 1440: '1d', 10080: '7d' } as const;
 const EVERY_MS = 60_000;
 /** Recorded samples cost no query, and may only cover a few seconds so far. */
 const RECORDED_EVERY_MS = 5_000;
@@ -28,7 +29,7 @@ export function ChartOfRule({
   readonly id?: string;
   readonly preview?: RulePatch | undefined;
 }): ReactElement {
-  const [parameters, change] = useParameters();
+  const [parameters] = useParameters();
   const minutes = parameters.get('minutes') ?? '60';
   const given = { minutes: Number(minutes) };
   const { data, error } = useQuery({
@@ -51,19 +52,7 @@ export function ChartOfRule({
         <h2>
           {preview === undefined ? 'Chart' : 'Preview'} <span>{data && captionOf(data)}</span>
         </h2>
-        <span className="toolbar rules-end">
-          {Object.entries(RANGES).map(([value, label]) => (
-            <button
-              key={value}
-              type="button"
-              className="button small"
-              aria-pressed={value === minutes}
-              onClick={() => change({ minutes: value })}
-            >
-              {label}
-            </button>
-          ))}
-        </span>
+        <RangeButtons minutes={minutes} />
       </div>
       <div className="rule-chart-area">
         {data === undefined || error !== null ? (
@@ -77,7 +66,26 @@ export function ChartOfRule({
   );
 }
 
-function Series({ chart }: { readonly chart: RuleChart }): ReactElement {
+export function RangeButtons({ minutes }: { readonly minutes: string }): ReactElement {
+  const [, change] = useParameters();
+  return (
+    <span className="toolbar rules-end">
+      {Object.entries(RANGES).map(([value, label]) => (
+        <button
+          key={value}
+          type="button"
+          className="button small"
+          aria-pressed={value === minutes}
+          onClick={() => change({ minutes: value })}
+        >
+          {label}
+        </button>
+      ))}
+    </span>
+  );
+}
+
+export function Series({ chart, fired }: PlotProps): ReactElement {
   if (!chart.hasHistory)
     return <Blank title="No chart">The data source returns only current values for this rule.</Blank>;
   if (chart.recorded?.since === null)
@@ -90,12 +98,16 @@ function Series({ chart }: { readonly chart: RuleChart }): ReactElement {
     return <Blank title="No series">The query returns nothing in this period.</Blank>;
   return (
     <Suspense>
-      <Plot chart={chart} />
+      <Plot chart={chart} fired={fired} />
     </Suspense>
   );
 }
 
-function RecordedNote({ chart: { recorded, to } }: { readonly chart: RuleChart }): ReactElement | false {
+export function RecordedNote({
+  chart: { recorded, to },
+}: {
+  readonly chart: RuleChart;
+}): ReactElement | false {
   if (recorded === undefined || recorded.since === null) return false;
   const isoOf = (seconds: number): string => new Date(seconds * 1000).toISOString();
   return (
@@ -112,7 +124,7 @@ function RecordedNote({ chart: { recorded, to } }: { readonly chart: RuleChart }
   );
 }
 
-function captionOf({ series, seriesCount, thresholds }: RuleChart): string {
+export function captionOf({ series, seriesCount, thresholds }: RuleChart): string {
   const shown = series.length < seriesCount ? 'highest and lowest of ' : '';
   return [
     seriesCount > 0 && `${shown}${formatCount(seriesCount)} series`,

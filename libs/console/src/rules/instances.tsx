@@ -1,7 +1,9 @@
 /** Shows the schedulers side by side, so that one that disagrees stands out. */
 import type { InstanceEvaluation, RulePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Link } from 'wouter';
 import { Blank, useParameters } from '../shared/page.tsx';
+import { alertsAddress, matchersOfLabels } from '../shared/view.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
 import { LastEvaluation, State } from './parts.tsx';
 import { formatMs, formatValues, ownLabels, reasonOf, stateOf, stateWord } from './rule-words.ts';
@@ -51,7 +53,13 @@ export function Instances({ page }: { readonly page: RulePage }): ReactElement {
             {instances.map(({ evaluations, labels }) => (
               <tr key={JSON.stringify(labels)}>
                 <td className="fill mono" title={ownLabels(labels)}>
-                  {ownLabels(labels, definition.labels)}
+                  {evaluations.some(isFiring) ? (
+                    <Link className="link" href={alertsAddress({ filters: matchersOfLabels(labels) })}>
+                      {ownLabels(labels, definition.labels)}
+                    </Link>
+                  ) : (
+                    ownLabels(labels, definition.labels)
+                  )}
                 </td>
                 {evaluations.map((list, index) => (
                   <Evaluations key={index} list={list} now={at} />
@@ -75,6 +83,9 @@ export function Instances({ page }: { readonly page: RulePage }): ReactElement {
     </section>
   );
 }
+
+const isFiring = (list: readonly InstanceEvaluation[]): boolean =>
+  list.slice(-1).some((last) => stateOf(last) === 'firing');
 
 function Evaluations({
   list,

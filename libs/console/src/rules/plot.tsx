@@ -9,7 +9,13 @@ import { formatValue, ownLabels } from './rule-words.ts';
 /** These colours are readable in light and dark. Red and green mean something else in the console. */
 const COLOURS = ['#3b82f6', '#a855f7', '#0891b2', '#8493a8', '#6366f1', '#c061a8'];
 
-export function Plot({ chart }: { readonly chart: RuleChart }): ReactElement {
+export interface PlotProps {
+  readonly chart: RuleChart;
+  /** These periods are shaded. Their times are seconds, like those of the chart. A new list draws the chart again. */
+  readonly fired?: readonly (readonly [from: number, to: number])[] | undefined;
+}
+
+export function Plot({ chart, fired }: PlotProps): ReactElement {
   const box = useRef<HTMLDivElement>(null);
   const [pointed, setPointed] = useState('');
   useEffect(() => {
@@ -19,7 +25,7 @@ export function Plot({ chart }: { readonly chart: RuleChart }): ReactElement {
     const draw = (): void => {
       plot?.destroy();
       plot = new UPlot(
-        optionsOf(chart, element, setPointed),
+        optionsOf({ chart, fired }, element, setPointed),
         [[...chart.times], ...chart.series.map(({ values }) => [...values])],
         element,
       );
@@ -32,16 +38,20 @@ export function Plot({ chart }: { readonly chart: RuleChart }): ReactElement {
       scheme.removeEventListener('change', draw);
       plot?.destroy();
     };
-  }, [chart]);
+  }, [chart, fired]);
   return (
     <>
-      <div ref={box} className="rule-plot" role="img" aria-label="The series of the rule over time" />
+      <div ref={box} className="rule-plot" role="img" aria-label="The series over time" />
       <p className="rule-pointed dim">{pointed || 'Point at a line to see its labels.'}</p>
     </>
   );
 }
 
-function optionsOf(chart: RuleChart, element: HTMLElement, onPoint: (text: string) => void): UPlot.Options {
+function optionsOf(
+  { chart, fired = [] }: PlotProps,
+  element: HTMLElement,
+  onPoint: (text: string) => void,
+): UPlot.Options {
   const { from, series, thresholds, times, to } = chart;
   const { borderTopColor, color, fontFamily, outlineColor } = getComputedStyle(element);
   const axis = {
@@ -89,6 +99,7 @@ function optionsOf(chart: RuleChart, element: HTMLElement, onPoint: (text: strin
     hooks: {
       setCursor: [describe],
       setSeries: [focus],
+      drawAxes: [(plot) => drawPeriods(plot, fired, outlineColor)],
       draw: [(plot) => drawThresholds(plot, thresholds, outlineColor)],
     },
   };
@@ -106,5 +117,22 @@ function drawThresholds(plot: UPlot, thresholds: readonly number[], colour: stri
     ctx.lineTo(bbox.left + bbox.width, y);
   }
   ctx.stroke();
+  ctx.restore();
+}
+
+function drawPeriods(plot: UPlot, periods: NonNullable<PlotProps['fired']>, colour: string): void {
+  const { bbox, ctx } = plot;
+  const xOf = (time: number): number => plot.valToPos(time, 'x', true);
+  ctx.save();
+  ctx.fillStyle = colour;
+  for (const [from, to] of periods) {
+    const [left, right] = [Math.max(bbox.left, xOf(from)), Math.min(bbox.left + bbox.width, xOf(to))];
+    if (left > right) continue;
+    ctx.globalAlpha = 0.12;
+    ctx.fillRect(left, bbox.top, right - left, bbox.height);
+    // The line keeps an alert visible that began a moment ago.
+    ctx.globalAlpha = 1;
+    if (left > bbox.left) ctx.fillRect(left - devicePixelRatio, bbox.top, devicePixelRatio, bbox.height);
+  }
   ctx.restore();
 }

@@ -208,7 +208,9 @@ function Row({
         {state === 'failing' && <b className="bad">{failureOf(rule)}: </b>}
         {error || `${folder.split('/').at(-1)} › ${group}`}
       </td>
-      <td className="right not-phone">{instances > 0 && formatCount(instances)}</td>
+      <td className="right not-phone">
+        {instances > 0 && <Link href={`/rules/${id}`}>{formatCount(instances)}</Link>}
+      </td>
       <td className="right dim not-phone">
         <LastEvaluation rule={rule} at={list.at} />
       </td>

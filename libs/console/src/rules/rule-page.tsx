@@ -10,7 +10,7 @@ import { useAction, useEndpoint } from '../shared/queries.ts';
 import { call, RequestError } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
-import { matchersOfLabels } from '../shared/view.ts';
+import { alertsAddress, matchersOfLabels } from '../shared/view.ts';
 import { formatAge, listed } from '../shared/words.ts';
 import { openSilence, useSilenceTarget } from '../silences/open.ts';
 import { ChartOfRule } from './chart.tsx';
@@ -120,6 +120,11 @@ function RuleActions({ page: { definition, rule } }: { readonly page: RulePage }
   const mayEdit = useMayEdit(labels) && definition.origin !== 'file';
   return (
     <>
+      {!rule.isRecording && (
+        <Link className="button" href={alertsAddress({ filters: matchersOfLabels(labels) })}>
+          Its alerts
+        </Link>
+      )}
       {!rule.isRecording && me.may('respond', labels) && (
         <button type="button" className="button" onClick={() => openSilence(silenced)}>
           Silence

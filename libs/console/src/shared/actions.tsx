@@ -6,6 +6,8 @@ import { targetOfProblems } from '../acks/target.ts';
 import { useView } from './use-view.ts';
 import { DASHBOARDS, linkOf, RUNBOOKS } from './problem.ts';
 import { isPlainCluster } from './server.ts';
+import { counted } from './words.ts';
+import { inhibitedAddress } from '../now/suppressed.tsx';
 import { SilenceButton } from '../silences/button.tsx';
 
 export function Actions({
@@ -38,6 +40,11 @@ export function Actions({
         </a>
       )}
       <SilenceButton problem={problem} hasKey={hasKeys} />
+      {problem.inhibits > 0 && !hasKeys && (
+        <Link className="button" href={inhibitedAddress(problem)}>
+          {counted(problem.inhibits, 'inhibited alert')}
+        </Link>
+      )}
       {!isStory && !isPlainCluster && (
         <Link className="button" href={`/problems/${key}`}>
           Who was notified?{hasKeys && <kbd aria-hidden="true">w</kbd>}

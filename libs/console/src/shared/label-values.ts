@@ -1,7 +1,7 @@
-import { getAlertCounts } from '@tocsin/api';
+import { getAlertCounts, type AlertCounts } from '@tocsin/api';
 import { useEndpoint } from './queries.ts';
 
-type Values = readonly { readonly value: string; readonly count: number }[];
+type Values = NonNullable<AlertCounts['facets']>[number]['values'];
 
 /** The values that current alerts have for a label, the most frequent first. Nothing is read for an empty name. */
 export function useLabelValues(name: string, filters: readonly string[] = []): Values {

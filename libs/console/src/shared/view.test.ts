@@ -19,6 +19,8 @@ describe('the address of a view', () => {
         receiver: 'team\\.a',
         words: 'disk full',
         suppressed: true,
+        only: 'inhibited' as const,
+        inhibitedBy: ['a="b"', 'c="d"'],
       },
     ])
       expect(readView(writeView(view))).toEqual(view);
@@ -48,6 +50,16 @@ it('writes equal matchers in the same way', () => {
   expect(matchersOf('a=~b|c, d!=')).toEqual(['a=~"b|c"', 'd!=""']);
   for (const text of [String.raw`a=~"b\.\"c"`, String.raw`a=~b\.c`, 'words'])
     expect(matchersOf(text)).toEqual([text]);
+});
+
+it.each([
+  ['team=search severity=critical', ['team="search"', 'severity="critical"']],
+  ['team = search  severity != critical, a!~b', ['team="search"', 'severity!="critical"', 'a!~"b"']],
+  ['team="a b=c" "my label"=~d', ['team="a b=c"', '"my label"=~"d"']],
+  ['summary=disk is full team=', ['summary="disk is full"', 'team=""']],
+  ['url=/a?b=c', ['url="/a?b=c"']],
+])('reads %j as %j', (text, matchers) => {
+  expect(matchersOf(text)).toEqual(matchers);
 });
 
 it('shows the words of the view in the search field, except while somebody types', () => {

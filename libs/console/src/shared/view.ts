@@ -21,6 +21,9 @@ export interface View {
   /** A label that replaces the group labels of the routes. */
   readonly groupBy?: string | undefined;
   readonly sort?: keyof typeof SORTS | undefined;
+  /** These two show only some of the suppressed alerts. `inhibitedBy` has matchers for the inhibiting alert. */
+  readonly only?: 'inhibited' | 'silenced' | undefined;
+  readonly inhibitedBy?: readonly string[] | undefined;
 }
 
 export function readView(search: string): View {
@@ -37,6 +40,8 @@ export function readView(search: string): View {
     suppressed: ['suppressed', 'silenced', 'inhibited', 'muted'].some(isShown),
     groupBy: parameters.get('groupBy') || oldGroupOf(parameters),
     sort: (Object.keys(SORTS) as View['sort'][]).find((sort) => sort === parameters.get('sort')),
+    only: (['inhibited', 'silenced'] as const).find((state) => state === parameters.get('only')),
+    inhibitedBy: parameters.has('inhibitedBy') ? parameters.getAll('inhibitedBy') : undefined,
   };
 }
 
@@ -50,7 +55,8 @@ const oldGroupOf = (parameters: URLSearchParams): string | undefined =>
         .find((name) => name !== '' && name !== 'alertname');
 
 /** Returns `?…`, or '' for the default view. */
-export function writeView({ filters, groupBy, receiver, sort, suppressed, words }: View): string {
+export function writeView(view: View): string {
+  const { filters, groupBy, receiver, sort, suppressed, words } = view;
   const parameters = new URLSearchParams();
   for (const filter of filters) parameters.append('filter', filter);
   if (receiver !== '') parameters.set('receiver', receiver);
@@ -58,6 +64,8 @@ export function writeView({ filters, groupBy, receiver, sort, suppressed, words 
   if (suppressed) parameters.set('suppressed', 'true');
   if (groupBy) parameters.set('groupBy', groupBy);
   if (sort !== undefined && sort !== 'newest') parameters.set('sort', sort);
+  if (view.only !== undefined) parameters.set('only', view.only);
+  for (const each of view.inhibitedBy ?? []) parameters.append('inhibitedBy', each);
   const text = parameters.toString();
   return text === '' ? '' : `?${text}`;
 }
@@ -65,16 +73,34 @@ export function writeView({ filters, groupBy, receiver, sort, suppressed, words 
 /** Returns the parameters with which the API selects the alerts of a view. */
 export const selectionOf = (
   view: View | undefined,
-): { readonly filter: readonly string[]; readonly q?: string; readonly receiver?: string } => ({
+): {
+  readonly filter: readonly string[];
+  readonly q?: string;
+  readonly receiver?: string;
+  readonly only?: NonNullable<View['only']>;
+  readonly inhibitedBy?: readonly string[];
+} => ({
   filter: view?.filters ?? [],
   ...(view?.words ? { q: view.words } : {}),
   ...(view?.receiver ? { receiver: view.receiver } : {}),
+  ...(view?.only && { only: view.only }),
+  ...(view?.inhibitedBy && { inhibitedBy: view.inhibitedBy }),
 });
 
-/** Splits `{a="b", c=~"d,e"}` at the commas outside of quotes. Equal matchers become the same text. */
+/** Returns the address of the list with this selection. It includes suppressed alerts, unless `suppressed` is false. */
+export const alertsAddress = (selection: Partial<View>): string =>
+  `/${writeView({ ...readView(''), suppressed: true, ...selection })}`;
+
+/** Changes a view back to the alerts that are neither silenced nor inhibited. */
+export const UNSUPPRESSED = { suppressed: false, only: undefined, inhibitedBy: undefined } as const;
+
+/** Each part ends at a comma outside of quotes, or at a space before the next name and operator. */
+const MATCHER = /(?:"(?:[^"\\]|\\.)*"|(?!\s(?:"[^"]+"|[\w.:/-]+)\s*(?:=|!~|!=))[^,"])+/g;
+
+/** Splits `{a="b", c=~"d,e"}` and `a=b c=d`. Equal matchers become the same text. */
 export function matchersOf(text: string): readonly string[] {
   const inner = text.trim().replace(/^\{(.*)\}$/s, '$1');
-  return (inner.match(/(?:"(?:[^"\\]|\\.)*"|[^,"])+/g) ?? [])
+  return (inner.match(MATCHER) ?? [])
     .map((each) => each.trim())
     .filter(Boolean)
     .map(withQuotes);

@@ -1,12 +1,13 @@
 /** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
 import { getExplanation, getRecurringSilences, getSilencePage, type ShownSilence } from '@tocsin/api';
-import { useEffect, useRef, type ReactElement } from 'react';
+import { Fragment, useEffect, useRef, type ReactElement } from 'react';
+import { Link } from 'wouter';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
-import { matchersOf, matchersOfLabels } from '../shared/view.ts';
+import { alertsAddress, matchersOf, matchersOfLabels } from '../shared/view.ts';
 import { deleteRecurring, expireSilences } from './changes.ts';
-import { BLANK, draftOfRecurring, draftOfSilence } from './draft.ts';
+import { BLANK, draftOfRecurring, draftOfSilence, listsOf } from './draft.ts';
 import { focusEmptyField } from './focus.ts';
 import { SilenceForm } from './form.tsx';
 import { closeDrawer, editRecurring } from './open.ts';
@@ -86,6 +87,15 @@ function EditSilence({ id, close }: EditProps): ReactElement {
             It ended at <Time at={endsAt} now={new Date().toISOString()} />. You can create it again.
           </>
         )}
+        {!isEnded &&
+          listsOf(silence).map((filters, index, all) => (
+            <Fragment key={index}>
+              <Link className="link" href={alertsAddress({ filters })}>
+                {all.length === 1 ? 'Show its alerts' : `Alerts with ${filters.join(' ')}`}
+              </Link>
+              .{' '}
+            </Fragment>
+          ))}
         {!isEnded && recurringID !== undefined && (
           <button type="button" className="link" onClick={() => editRecurring(recurringID)}>
             Edit all its occurrences

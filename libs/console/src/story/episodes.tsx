@@ -4,6 +4,7 @@ import type { ReactElement } from 'react';
 import { useEndpoint } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
+import { UpdateErrors } from '../shared/update-errors.tsx';
 import { counted, formatAge } from '../shared/words.ts';
 
 const KEPT_MS = 30 * 24 * 3_600_000;
@@ -19,16 +20,18 @@ export const useEpisodes = (
     meta: { isCostly: true },
   });
 
-/** Answers whether this has happened before. It shows nothing for an alert that has fired only once. */
+/** Answers whether this has happened before. */
 export function Episodes({
   at,
   fingerprint,
 }: {
   readonly fingerprint: string;
   readonly at: string;
-}): ReactElement | null {
-  const { data } = useEpisodes({ fingerprint });
-  if (data === undefined || data.total < 2) return null;
+}): ReactElement {
+  const { data, error } = useEpisodes({ fingerprint });
+  if (data === undefined) return <UpdateErrors of={{ 'the earlier episodes': error }} />;
+  if (data.total < 2)
+    return <p className="story-episodes dim">No earlier episode is recorded in the last 30 days.</p>;
   return (
     <section className="story-episodes">
       <h2>This alert fired {counted(data.total, 'time')} in 30 days</h2>

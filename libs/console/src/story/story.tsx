@@ -1,9 +1,8 @@
-/** Explains for an alert or a problem who was notified, who was not, and why. */
+/** Shows an alert or a problem, and explains who was notified, who was not, and why. */
 import { answerIfValid, getExplanation, getNotifications, getProblems, type ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { StoryAcks } from '../acks/story-acks.tsx';
-import { TakeButton } from '../acks/take-button.tsx';
 import { useTake } from '../acks/take.ts';
 import { targetOfAlert, targetOfProblems } from '../acks/target.ts';
 import { useEndpoint } from '../shared/queries.ts';
@@ -15,11 +14,15 @@ import { useSilenceTarget } from '../silences/open.ts';
 import { AlertList } from '../shared/alert-list.tsx';
 import { useKeys } from '../shared/keys.ts';
 import { nameOf, whereOf } from '../shared/problem.ts';
+import { AlertActions, AlertPanels, AlertText } from './alert-parts.tsx';
+import { PlainAlert } from './plain-alert.tsx';
+import { Related } from './related.tsx';
+import { useListAddress } from '../shared/use-view.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
 import { Episodes, useEpisodes } from './episodes.tsx';
 import { OutdatedLink } from './outdated-link.tsx';
 import { Routes } from './routes.tsx';
-import { call, firstData } from '../shared/server.ts';
+import { call, firstData, isPlainCluster } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { Timeline } from './timeline.tsx';
@@ -38,7 +41,13 @@ interface Props {
 }
 
 export const Story = ({ id, kind }: Props): ReactElement =>
-  kind === 'alert' ? <StoryOf fingerprint={id} problem={undefined} /> : <ProblemStory id={id} />;
+  kind === 'problem' ? (
+    <ProblemStory id={id} />
+  ) : isPlainCluster ? (
+    <PlainAlert fingerprint={id} />
+  ) : (
+    <StoryOf fingerprint={id} problem={undefined} />
+  );
 
 function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
   const first = firstData.problems;
@@ -88,6 +97,7 @@ function StoryOf({
   readonly problem: ShownProblem | undefined;
 }): ReactElement {
   const [, navigate] = useLocation();
+  const list = useListAddress();
   const { data: explanation, error } = useEndpoint(
     getExplanation,
     { fingerprint, replicas: 'all' },
@@ -117,7 +127,7 @@ function StoryOf({
   const target = problem === undefined ? targetOfAlert(explanation) : targetOfProblems([problem]);
   const ownRow = useOwnRow(problem === undefined ? explanation?.alert : undefined);
   const take = useTake();
-  useKeys({ Escape: () => navigate('/'), a: () => take(target) });
+  useKeys({ Escape: () => navigate(list), a: () => take(target) });
   useSilenceTarget(() => [problem === undefined ? matchersOfLabels(labels) : matchersOfProblems([problem])]);
   useTitle(name);
   if (explanation === undefined)
@@ -137,7 +147,7 @@ function StoryOf({
   return (
     <div className={`story ${hasEnded ? 'info' : (problem?.urgency ?? alert.urgency)}`}>
       <p className="crumbs">
-        <Link href="/">Now</Link> / {problem === undefined ? 'one alert' : `${name} ${whereOf(problem)}`}
+        <Link href={list}>Now</Link> / {problem === undefined ? 'one alert' : `${name} ${whereOf(problem)}`}
       </p>
       <h1>
         <span className="severity" />
@@ -154,26 +164,21 @@ function StoryOf({
           )}
         </span>
       </h1>
-      <p className="labels">
-        {Object.entries(problem?.commonLabels ?? alert.labels)
-          .filter(([label]) => label !== 'alertname')
-          .map(([label, value]) => (
-            <span key={label}>
-              {label} <b>{value}</b>
-            </span>
-          ))}
-      </p>
-      {problem !== undefined && <Actions problem={problem} isStory />}
-      {problem === undefined && target !== undefined && (
-        <p className="actions">
-          <TakeButton target={target} hasKey />
-        </p>
-      )}
+      <AlertText alert={alert} problem={problem}>
+        {problem === undefined ? (
+          <AlertActions alert={alert} target={target} />
+        ) : (
+          <Actions problem={problem} isStory />
+        )}
+      </AlertText>
       <StoryAcks explanation={explanation} />
       <UpdateErrors of={{ 'this explanation': error, 'the notifications': ledgerError }} />
       <h2 className="answer">{withLocalTimes(answerOf(cards, explanation.summary), at)}</h2>
       {heldNote !== undefined && <p className="dim">{heldNote}</p>}
       <ReceiverCards cards={cards} at={at} />
+      <AlertPanels alert={alert} at={at}>
+        <Related explanation={explanation} notifications={notifications} />
+      </AlertPanels>
       <div className="columns-2">
         <section>
           <h2>What happened</h2>
