@@ -22,6 +22,8 @@ const below = {
     'layer:client',
     'layer:service',
     'layer:api',
+    // The command line prints the first screen with the pure functions of the console.
+    'layer:browser',
     'layer:adapter',
   ],
   test: [

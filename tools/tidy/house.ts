@@ -36,7 +36,7 @@ export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
   api: ['kernel', 'contract', 'domain', 'endpoint', 'service', 'api'],
   browser: ['kernel', 'domain', 'endpoint', 'api', 'browser'],
   adapter: ['kernel', 'contract', 'domain', 'service', 'adapter'],
-  app: ['kernel', 'contract', 'domain', 'endpoint', 'client', 'service', 'api', 'adapter'],
+  app: ['kernel', 'contract', 'domain', 'endpoint', 'client', 'service', 'api', 'browser', 'adapter'],
   test: [
     'kernel',
     'contract',

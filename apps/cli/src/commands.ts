@@ -19,6 +19,7 @@ import { configuredFlags } from './config-file.ts';
 
 /** Each command is loaded only when it is used, so that the others start faster. */
 const table: Readonly<Record<string, () => Promise<Command>>> = {
+  problems: async () => (await import('./commands/problems.ts')).problems,
   'alert query': async () => (await import('./commands/alert.ts')).alertQuery,
   'alert add': async () => (await import('./commands/alert.ts')).alertAdd,
   alerts: async () => (await import('./commands/alert.ts')).alerts,

@@ -6,7 +6,7 @@
  * answer. Now, Wall and Handover all read the result of `assuranceOf`, so they cannot disagree.
  */
 import type { ProblemPage, RuleList } from '@tocsin/api';
-import type { Replicas } from './replicas.ts';
+import type { Replicas } from './replica-facts.ts';
 import { counted, formatAge, listed } from './words.ts';
 
 /** Prometheus repeats an alert about once a minute. A sender can keep it firing for much longer with a late end. */

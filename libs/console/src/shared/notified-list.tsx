@@ -6,6 +6,7 @@ import {
   missingPart,
   notifiedOf,
   notifiedSentences,
+  VERDICT_WORDS,
   type Notified,
 } from './notified.ts';
 import { shortError } from './problem.ts';
@@ -20,15 +21,6 @@ export const VERDICT_SIGNS: Readonly<Record<Notified['verdict'], string>> = {
   muted: '◐',
   waiting: '…',
   unknown: '?',
-};
-export const VERDICT_WORDS: Readonly<Record<Notified['verdict'], string>> = {
-  notified: 'notified',
-  unconfirmed: 'unconfirmed',
-  retrying: 'not notified, trying again',
-  failed: 'not notified',
-  muted: 'not notified on purpose',
-  waiting: 'not notified yet',
-  unknown: 'not known whether notified',
 };
 const SHOWN_MAX = 3;
 

@@ -9,6 +9,16 @@ export interface Notified extends Pick<NotifiedReceiver, 'at' | 'error' | 'recei
   readonly unnotified: number;
 }
 
+export const VERDICT_WORDS: Readonly<Record<Notified['verdict'], string>> = {
+  notified: 'notified',
+  unconfirmed: 'unconfirmed',
+  retrying: 'not notified, trying again',
+  failed: 'not notified',
+  muted: 'not notified on purpose',
+  waiting: 'not notified yet',
+  unknown: 'not known whether notified',
+};
+
 function merged(
   all: readonly NotifiedReceiver[],
   keyOf: (each: NotifiedReceiver) => string,
