@@ -45,7 +45,7 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     );
     await page.goto(first.url);
     await page.waitForSelector(
-      'text=/Last message .* to platform-chat, delivered. Watchdog received .* ago/',
+      'text=/All quiet.*Watchdog was received .* ago.*Last message .* to platform-chat, delivered/',
     );
 
     await Promise.all([page.waitForResponse(/sort=newest/), page.click('.bell')]);

@@ -41,7 +41,10 @@ export async function readAttempts(ledger: Ledger, query: EntryQuery<'attempts'>
     if (oldest === undefined) return { attempts: [...attempts.values()], unreadFrom: undefined };
     // The portion may have ended among attempts of the same millisecond, so that time is read again.
     if (alertsById.size > query.limit || cost >= BUDGET)
-      return { attempts: [...attempts.values()], unreadFrom: portion[0]?.at === oldest ? oldest - 1 : oldest };
+      return {
+        attempts: [...attempts.values()],
+        unreadFrom: portion[0]?.at === oldest ? oldest - 1 : oldest,
+      };
     [to, limit] = [oldest, Math.max(limit, PORTION_MIN)];
   }
 }
