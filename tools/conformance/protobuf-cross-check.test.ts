@@ -1,4 +1,5 @@
 /** Our small codecs of the log and of silences against protobufjs, which reads the same `.proto` files another way. */
+import { join } from 'node:path';
 import fc from 'fast-check';
 import Long from 'long';
 import protobuf from 'protobufjs';
@@ -9,14 +10,15 @@ import {
   encodeSilence,
   type SilenceMatcher,
 } from '@tocsin/alerting';
-import { upstreamDescriptor } from '@tocsin/contracts';
 import { LabelSet, type Instant } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 
 // Without it 64-bit numbers would be read as doubles.
 protobuf.util.Long = Long;
 protobuf.configure();
-const root = protobuf.Root.fromJSON(upstreamDescriptor);
+const root = protobuf.loadSync(
+  ['nflog.proto', 'silence.proto'].map((name) => join(import.meta.dirname, '../../proto/upstream', name)),
+);
 const MeshEntry = root.lookupType('nflogpb.MeshEntry');
 const MeshSilence = root.lookupType('silencepb.MeshSilence');
 // With these options protobufjs shows messages completely.

@@ -3,4 +3,4 @@ export * from './alertmanager.ts';
 export * from './receivers.ts';
 export * from './scheduler.ts';
 export * from './access.ts';
-export { tocsinDescriptor, upstreamDescriptor } from './gen/descriptors.gen.ts';
+export { tocsinDescriptor } from './gen/descriptors.gen.ts';
