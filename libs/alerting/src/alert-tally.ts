@@ -1,5 +1,5 @@
 /** Counts alerts by state, label and start while they are added and removed. */
-import type { WallMs } from '@tocsin/kernel';
+import { setNewest, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { addCount, isUnsuppressed, type ProblemMember } from './problems.ts';
 
@@ -54,11 +54,8 @@ export class AlertTally {
   /** The first call for a label reads all members. */
   valuesOf(label: string): ReadonlyMap<string, Readonly<StateCounts>> {
     const values = this.#labels.get(label) ?? new Map<string, StateCounts>();
-    if (!this.#labels.delete(label))
-      for (const member of this.#members()) countValue(values, label, member, 1);
-    this.#labels.set(label, values);
-    const [oldest = ''] = this.#labels.keys();
-    if (this.#labels.size > LABELS_MAX) this.#labels.delete(oldest);
+    if (!this.#labels.has(label)) for (const member of this.#members()) countValue(values, label, member, 1);
+    setNewest(this.#labels, label, values, LABELS_MAX);
     return values;
   }
 

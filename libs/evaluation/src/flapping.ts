@@ -10,7 +10,7 @@
  *
  * Alerts that never ended need no memory here.
  */
-import type { WallMs } from '@tocsin/kernel';
+import { dropOldest, type WallMs } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 
 /** Older changes do not count. The hold-down is added to this time. */
@@ -43,11 +43,7 @@ export class Flapping {
     const changes = known ?? began;
     if (changes === undefined) return;
     this.#changes.set(fingerprint, [...changes, now].slice(-CHANGES_MAX));
-    if (this.#changes.size <= ALERTS_MAX) return;
-    for (const oldest of this.#changes.keys()) {
-      this.#changes.delete(oldest);
-      break;
-    }
+    dropOldest(this.#changes, ALERTS_MAX);
   }
 
   /** Takes over the data of the same rule from before a reload. */

@@ -2,7 +2,7 @@
  * Caches configurations by the hash of their content. An alertmanager sends only the hash, and the whole
  * configuration once a replica answers that it does not know it. Nothing else is stored about a tenant.
  */
-import { AppError, type Meter } from '@tocsin/kernel';
+import { AppError, dropOldest, setNewest, type Meter } from '@tocsin/kernel';
 import { utf8Length } from '@tocsin/wire';
 import type { IntegrationDefinition } from './define-integration.ts';
 import type { Integration, ReadDeps } from './integration.ts';
@@ -37,9 +37,7 @@ export class Configurations {
 
   get(hash: string): Integration | undefined {
     const found = this.#held.get(hash);
-    if (found === undefined) return undefined;
-    this.#held.delete(hash);
-    this.#held.set(hash, found);
+    if (found !== undefined) setNewest(this.#held, hash, found, CONFIGURATIONS_MAX);
     return found;
   }
 
@@ -53,10 +51,8 @@ export class Configurations {
       );
     }
     this.#held.set(hash, parsed);
-    if (this.#held.size <= CONFIGURATIONS_MAX) return;
-    const [oldest] = this.#held.keys();
-    if (oldest !== undefined) this.#held.delete(oldest);
-    this.#deps.meter.add(metrics.evicted, 1, { what: 'configuration' });
+    if (dropOldest(this.#held, CONFIGURATIONS_MAX) !== undefined)
+      this.#deps.meter.add(metrics.evicted, 1, { what: 'configuration' });
   }
 
   /** Parses a configuration without caching it. Throws like `add`. */

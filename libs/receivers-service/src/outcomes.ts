@@ -9,7 +9,7 @@
  * doubt two notifications, never zero.
  */
 import { outcomeKeptMs, type NotifyOutcome } from '@tocsin/contracts';
-import type { Clock, Meter, MonoMs } from '@tocsin/kernel';
+import { dropOldest, type Clock, type Meter, type MonoMs } from '@tocsin/kernel';
 import { receiversMetrics as metrics } from './metrics.ts';
 
 /**
@@ -52,10 +52,8 @@ export class Outcomes {
     this.#kept.delete(key);
     this.#kept.set(key, { outcome, at: this.#clock.mono() });
     this.#deleteExpired();
-    if (this.#kept.size <= OUTCOMES_MAX) return;
-    const [oldest] = this.#kept.keys();
-    if (oldest !== undefined) this.#kept.delete(oldest);
-    this.#meter.add(metrics.evicted, 1, { what: 'outcome' });
+    if (dropOldest(this.#kept, OUTCOMES_MAX) !== undefined)
+      this.#meter.add(metrics.evicted, 1, { what: 'outcome' });
   }
 
   /** Outcomes from this moment or earlier have expired. */

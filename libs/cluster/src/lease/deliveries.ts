@@ -8,7 +8,7 @@
  * Heartbeats can be lost, and a replica that counts as dead gets none. When it returns, it gets a list of
  * what was delivered in the meantime.
  */
-import type { MonoMs } from '@tocsin/kernel';
+import { setNewest, type MonoMs } from '@tocsin/kernel';
 import { MAX_DELIVERED } from '../channel/envelope.ts';
 
 /** A delivery is listed in this many heartbeats, in case one is lost. */
@@ -35,7 +35,7 @@ export class Deliveries {
     const id = notificationId.slice(0, SHORT_ID_DIGITS);
     if (id === '') return [];
     this.#unannounced.push({ id, times: REPETITIONS });
-    keep(this.#own, id, now);
+    setNewest(this.#own, id, now, MAX_REMEMBERED);
     return this.#others.get(id) ?? [];
   }
 
@@ -43,7 +43,7 @@ export class Deliveries {
   onPeerDelivered(peer: string, id: string): boolean {
     const known = this.#others.get(id) ?? [];
     if (known.includes(peer)) return false;
-    keep(this.#others, id, [...known, peer]);
+    setNewest(this.#others, id, [...known, peer], MAX_REMEMBERED);
     return this.#own.has(id);
   }
 
@@ -61,12 +61,4 @@ export class Deliveries {
     this.#unannounced = this.#unannounced.filter(({ times }) => times > 0);
     return ids;
   }
-}
-
-function keep<T>(map: Map<string, T>, id: string, value: T): void {
-  map.delete(id);
-  map.set(id, value);
-  if (map.size <= MAX_REMEMBERED) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

@@ -2,7 +2,7 @@
  * Unreachable peers, which are redialled until they return or their time is up. They are identified by
  * address, as in Alertmanager, so that a peer that restarts with a new name replaces its old entry.
  */
-import type { HostPort, MonoMs } from '@tocsin/kernel';
+import { setNewest, type HostPort, type MonoMs } from '@tocsin/kernel';
 
 /** If there are more, the one that would be redialled next is dropped. */
 export const MAX_FAILED_PEERS = 1024;
@@ -24,11 +24,7 @@ export class FailedPeers {
   }
 
   add(address: HostPort, now: MonoMs): void {
-    this.#failedAt.delete(address);
-    this.#failedAt.set(address, now);
-    if (this.#failedAt.size <= MAX_FAILED_PEERS) return;
-    const [oldest] = this.#failedAt.keys();
-    if (oldest !== undefined) this.#failedAt.delete(oldest);
+    setNewest(this.#failedAt, address, now, MAX_FAILED_PEERS);
   }
 
   remove(address: HostPort): void {
@@ -41,9 +37,7 @@ export class FailedPeers {
    */
   postpone(address: HostPort): void {
     const failedAt = this.#failedAt.get(address);
-    if (failedAt === undefined) return;
-    this.#failedAt.delete(address);
-    this.#failedAt.set(address, failedAt);
+    if (failedAt !== undefined) this.add(address, failedAt);
   }
 
   /** Removes and returns the peers that have been unreachable for longer than `timeoutMs`. */

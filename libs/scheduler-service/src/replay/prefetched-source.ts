@@ -2,7 +2,7 @@
  * A data source that answers many evaluations from the result of one range query. A backtest over a month
  * needs a few dozen queries instead of 40,000.
  */
-import type { WallMs } from '@tocsin/kernel';
+import { setNewest, type WallMs } from '@tocsin/kernel';
 import type { DataSource, QueryOptions, RangeResult } from '../sources/data-source.ts';
 
 /** Number of evaluations that one query covers. */
@@ -26,10 +26,7 @@ export function prefetchedSource(source: DataSource, stepMs: number, end: WallMs
     if (known !== undefined && known.from <= at && at <= known.to) return known.points;
     const to = Math.min(at + (POINTS_PER_QUERY - 1) * stepMs, Math.max(at, end));
     const points = range(expr, { from: at, to, stepMs }, options);
-    stretches.delete(expr);
-    stretches.set(expr, { from: at, to, points });
-    const [oldest] = stretches.keys();
-    if (stretches.size > STRETCHES_MAX && oldest !== undefined) stretches.delete(oldest);
+    setNewest(stretches, expr, { from: at, to, points }, STRETCHES_MAX);
     return points;
   };
   return {

@@ -2,7 +2,7 @@
  * A data source that reads a `/metrics` page, for alerting without Prometheus. The page is read at most once
  * per evaluation time, so that all rules of a group see the same values.
  */
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, messageOf, setNewest } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { parseExposition, parseSelector, select } from '@tocsin/evaluation';
 import type { Exposition, Sample, Selector } from '@tocsin/evaluation';
@@ -96,11 +96,7 @@ class Pages {
     const known = this.#known.get(at);
     if (known !== undefined) return known;
     const page = this.#read(options);
-    this.#known.set(at, page);
-    for (const old of this.#known.keys()) {
-      if (this.#known.size <= PAGES_KEPT) break;
-      this.#known.delete(old);
-    }
+    void setNewest(this.#known, at, page, PAGES_KEPT);
     return page;
   }
 

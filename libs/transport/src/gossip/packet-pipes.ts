@@ -6,7 +6,7 @@
  */
 import type { Socket } from 'node:net';
 import { parseHostPort } from '@tocsin/cluster';
-import { AppError, messageOf, type HostPort } from '@tocsin/kernel';
+import { AppError, messageOf, setNewest, type HostPort } from '@tocsin/kernel';
 
 interface PacketPipesDeps {
   /** Must reject with an AppError. */
@@ -47,14 +47,11 @@ export class PacketPipes {
   send(to: HostPort, packet: Waiting): void {
     if (this.#isClosed) return;
     const pipe = this.#pipeTo(to);
-    this.#pipes.delete(to);
-    this.#pipes.set(to, pipe);
+    const oldest = setNewest(this.#pipes, to, pipe, PIPES_MAX);
     pipe.send(packet);
-    const [oldest] = this.#pipes;
-    if (this.#pipes.size <= PIPES_MAX || oldest === undefined) return;
-    this.#pipes.delete(oldest[0]);
-    this.#heardAt.delete(oldest[1].host);
-    void oldest[1].close();
+    if (oldest === undefined) return;
+    this.#heardAt.delete(oldest.host);
+    void oldest.close();
   }
 
   #pipeTo(to: HostPort): Pipe {

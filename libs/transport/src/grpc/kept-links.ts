@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { HttpTls, RpcLink } from '@tocsin/kernel';
+import { setNewest, type HttpTls, type RpcLink } from '@tocsin/kernel';
 import { dialGrpc } from './client.ts';
 
 /** When there are more links, the least recently used one is closed. */
@@ -25,13 +25,7 @@ export function grpcLinkCache(): GrpcLinkCache {
         .digest('hex');
       const link =
         links.get(key) ?? dialGrpc(target, { ping: 'rarely', ...(tls === undefined ? {} : { tls }) });
-      links.delete(key);
-      links.set(key, link);
-      const [oldest] = links.size > LINKS_MAX ? links : [];
-      if (oldest !== undefined) {
-        links.delete(oldest[0]);
-        oldest[1].close();
-      }
+      setNewest(links, key, link, LINKS_MAX)?.close();
       return link;
     },
     close() {

@@ -12,9 +12,10 @@ import {
   messageOf,
   noMeter,
   outdatedError,
+  setNewest,
   type HttpConnection,
-  type OutboundHttp,
   type Meter,
+  type OutboundHttp,
 } from '@tocsin/kernel';
 import { Agent, type Dispatcher } from 'undici';
 import type { Firewall } from '../firewall.ts';
@@ -76,9 +77,7 @@ class Dispatchers {
     if (connection === undefined) return this.#directAgent(dialer);
     const key = JSON.stringify([dialer, connection]);
     const found = this.#others.get(key) ?? this.#createAgent(connection, dialer);
-    this.#others.delete(key);
-    this.#others.set(key, found);
-    if (this.#others.size > CONNECTION_KINDS_MAX) this.#dropOldest();
+    void setNewest(this.#others, key, found, CONNECTION_KINDS_MAX)?.close();
     return found;
   }
 
@@ -86,13 +85,6 @@ class Dispatchers {
     await Promise.all(
       [...this.#direct.values(), ...this.#others.values()].map((dispatcher) => dispatcher.close()),
     );
-  }
-
-  #dropOldest(): void {
-    const [oldest] = this.#others;
-    if (oldest === undefined) return;
-    this.#others.delete(oldest[0]);
-    void oldest[1].close();
   }
 
   #directAgent(dialer: string): Dispatcher {

@@ -12,7 +12,7 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
-import { messageOf, type HttpTls } from '@tocsin/kernel';
+import { dropOldest, messageOf, type HttpTls } from '@tocsin/kernel';
 import { authoritiesIn, systemAuthorities, type Authorities } from './authorities.ts';
 import { chainRefusal, hasWeakSignature, wrongName } from './certificate-rules.ts';
 import { guardPeerCertificates, judgeChain } from './peer-certificate.ts';
@@ -41,8 +41,7 @@ export function tlsOptionsOf(tls: HttpTls, host: string): ConnectionOptions {
   const key = JSON.stringify(settings);
   const context = contexts.get(key) ?? createContext(settings);
   contexts.set(key, context);
-  const [oldest = ''] = contexts.keys();
-  if (contexts.size > CONTEXTS_MAX) contexts.delete(oldest);
+  dropOldest(contexts, CONTEXTS_MAX);
   const { secureContext, authorities } = context;
   const isVerified = tls.isUnverified !== true;
   return {

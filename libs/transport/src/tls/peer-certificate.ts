@@ -13,6 +13,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket, type PeerCertificate } from 'node:tls';
+import { dropOldest } from '@tocsin/kernel';
 import { partsOf } from './certificate-fields.ts';
 import { hasUsableKey } from './certificate-rules.ts';
 
@@ -65,7 +66,6 @@ export function judgeChain(
   let other = sockets.get(peer)?.getPeerX509Certificate()?.issuerCertificate;
   for (; other !== undefined; other = other.issuerCertificate) others.push(other);
   chains.set(key, { others: others.map(({ raw }) => raw), readAt: performance.now() });
-  const [oldest = ''] = chains.keys();
-  if (chains.size > CHAINS_MAX) chains.delete(oldest);
+  dropOldest(chains, CHAINS_MAX);
   return judge(others);
 }

@@ -18,7 +18,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import { messageOf, Shares, type Claim, type Logger } from '@tocsin/kernel';
+import { messageOf, setNewest, Shares, type Claim, type Logger } from '@tocsin/kernel';
 
 /** The maximum length of the queue. At bcrypt's usual cost of 10, the last comparison waits up to 4 seconds. */
 export const PASSWORD_CHECKS_MAX = 32;
@@ -204,7 +204,7 @@ export class Passwords {
 
 /** A set that keeps the most recently used keys. */
 class RecentKeys {
-  readonly #keys = new Set<string>();
+  readonly #keys = new Map<string, true>();
   readonly #max: number;
 
   constructor(max: number) {
@@ -212,15 +212,12 @@ class RecentKeys {
   }
 
   has(key: string): boolean {
-    if (!this.#keys.delete(key)) return false;
-    this.#keys.add(key);
+    if (!this.#keys.has(key)) return false;
+    this.add(key);
     return true;
   }
 
   add(key: string): void {
-    this.#keys.add(key);
-    if (this.#keys.size <= this.#max) return;
-    const [oldest] = this.#keys;
-    if (oldest !== undefined) this.#keys.delete(oldest);
+    setNewest(this.#keys, key, true, this.#max);
   }
 }

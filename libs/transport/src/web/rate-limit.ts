@@ -1,3 +1,4 @@
+import { setNewest } from '@tocsin/kernel';
 import type { RateLimit } from './web-config.ts';
 
 /** A token bucket that starts full. `now` is a monotonic time in milliseconds. */
@@ -35,12 +36,7 @@ export class TokenBuckets {
 
   take(key: string, now: number): boolean {
     const bucket = this.#buckets.get(key) ?? new TokenBucket(this.#limit, now);
-    this.#buckets.delete(key);
-    this.#buckets.set(key, bucket);
-    if (this.#buckets.size > this.#keysMax) {
-      const [oldest = key] = this.#buckets.keys();
-      this.#buckets.delete(oldest);
-    }
+    setNewest(this.#buckets, key, bucket, this.#keysMax);
     return bucket.take(now);
   }
 }

@@ -1,0 +1,16 @@
+/** Limits caches and other memories. A Map keeps the order of insertion, so its first entry is the oldest. */
+
+/** Sets an entry and makes it the newest. Returns what `dropOldest` returns. */
+export function setNewest<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: number): V | undefined {
+  map.delete(key);
+  map.set(key, value);
+  return dropOldest(map, sizeMax);
+}
+
+/** Deletes the oldest entry if the map has more than `sizeMax`, and returns its value. */
+export function dropOldest<K, V>(map: Map<K, V>, sizeMax: number): V | undefined {
+  if (map.size <= sizeMax) return undefined;
+  const [oldest] = map;
+  if (oldest !== undefined) map.delete(oldest[0]);
+  return oldest?.[1];
+}
