@@ -5,7 +5,6 @@
  * protocols perfectly: once without a certificate, once with a cluster secret of their own.
  */
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { notificationId } from '@tocsin/alerting';
@@ -19,7 +18,7 @@ import {
 import { messageOf, type RpcLink } from '@tocsin/kernel';
 import { captureLogger } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
-import { nodeClock, readYaml } from '@tocsin/runtime';
+import { nodeClock } from '@tocsin/runtime';
 import { dialGrpc, GrpcSecurity } from '@tocsin/transport';
 import { expect, it } from 'vitest';
 import { firing, firingNotificationsOf, postAlerts, untilFiring } from '../support/alerts.ts';
@@ -192,8 +191,6 @@ it('an attacker on the network can neither read, send, change nor silence alerts
       GrpcSecurity.open({
         serviceName,
         settings: { clusterSecretFile: secretFile, grpcTlsConfig: '', grpcInsecure: true },
-        readFile: (path) => readFile(path, 'utf8'),
-        readDocument: readYaml,
         clock: nodeClock(),
         logger,
       });

@@ -1,7 +1,6 @@
 /** Creates the HTTP server with its limits, sockets, users and certificates. */
 import { availableParallelism } from 'node:os';
 import type { Logger } from '@tocsin/kernel';
-import { readTextFile, readYaml } from '@tocsin/runtime';
 import type { SettingValues } from '@tocsin/settings';
 import { inheritedSockets, openWebSecurity, type ServeHttpOptions } from '@tocsin/transport';
 import type { settings } from './settings.ts';
@@ -21,8 +20,6 @@ export async function openFront(
       ? undefined
       : await openWebSecurity({
           path: values.webConfigFile,
-          readFile: readTextFile,
-          readDocument: readYaml,
           passwordWorkerUrl: new URL('./password-worker.js', import.meta.url),
           logger,
         });

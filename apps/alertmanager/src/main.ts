@@ -144,8 +144,6 @@ async function main(): Promise<void> {
     settings: values,
     externalUrl: externalUrlOf(values),
     trail,
-    readFile: readTextFile,
-    readDocument: readYaml,
     clock,
     logger,
   });
@@ -163,8 +161,6 @@ async function main(): Promise<void> {
   const security = await GrpcSecurity.open({
     serviceName: 'alertmanager',
     settings: values,
-    readFile: readTextFile,
-    readDocument: readYaml,
     clock,
     logger,
   });

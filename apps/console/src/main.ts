@@ -12,7 +12,6 @@ import {
   prometheusMeter,
   readConsoleFiles,
   readTextFile,
-  readYaml,
   startTracing,
   superviseProcess,
   systemRandom,
@@ -70,16 +69,15 @@ async function main(): Promise<void> {
   life.onStop('send the last spans', 4_000, () => tracing.shutdown());
 
   const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
-  const reading = { readFile: readTextFile, readDocument: readYaml, ...seams };
   const forward = (records: readonly AuditRecord[]): Promise<void> =>
     access.forwardRecords(service.http, records);
   const trail = new AuditTrail({ replica, forward, ...seams, logger: auditLogger(values) });
-  const access = await openAccess({ settings: values, externalUrl, trail, ...reading });
+  const access = await openAccess({ settings: values, externalUrl, trail, ...seams });
   const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
   const security =
     values.webConfigFile === ''
       ? undefined
-      : await openWebSecurity({ path: values.webConfigFile, passwordWorkerUrl, ...reading });
+      : await openWebSecurity({ path: values.webConfigFile, passwordWorkerUrl, logger });
   life.onStop('stop checking passwords', 1_000, () => security?.stop() ?? Promise.resolve());
 
   const client = forwardingClient(

@@ -74,8 +74,6 @@ async function main(): Promise<void> {
     security: await GrpcSecurity.open({
       serviceName: 'receivers',
       settings: values,
-      readFile: readTextFile,
-      readDocument: readYaml,
       clock,
       logger,
     }),

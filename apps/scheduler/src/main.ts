@@ -23,7 +23,6 @@ import {
   nodeTimers,
   postponeReloads,
   prometheusMeter,
-  readTextFile,
   readTextFileSync,
   readYaml,
   startTracing,
@@ -139,8 +138,6 @@ async function main(): Promise<void> {
     settings: values,
     externalUrl,
     trail,
-    readFile: readTextFile,
-    readDocument: readYaml,
     clock,
     logger,
   });
@@ -153,8 +150,6 @@ async function main(): Promise<void> {
   const security = await GrpcSecurity.open({
     serviceName: 'scheduler',
     settings: values,
-    readFile: readTextFile,
-    readDocument: readYaml,
     clock,
     logger,
   });

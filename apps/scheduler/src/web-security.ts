@@ -1,6 +1,5 @@
 /** Users, certificates and limits of the HTTP server, from `--web.config.file`. */
 import type { Logger } from '@tocsin/kernel';
-import { readTextFile, readYaml } from '@tocsin/runtime';
 import { openWebSecurity, type ServeHttpOptions } from '@tocsin/transport';
 
 /** Without a `path`, anyone can connect. Rejects with AppError if the file is invalid. */
@@ -10,8 +9,6 @@ export async function webSecurity(path: string, logger: Logger): Promise<Pick<Se
   return {
     security: await openWebSecurity({
       path,
-      readFile: readTextFile,
-      readDocument: readYaml,
       passwordWorkerUrl,
       logger,
     }),

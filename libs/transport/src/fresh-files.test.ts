@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { captureLogger } from '@tocsin/kernel/testing';
@@ -10,15 +10,20 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 it('uses a changed file, and keeps the last value while a file is invalid, with one error in the log', async () => {
   const file = join(dir, 'number');
-  const read = (): Promise<{ value: number; files: readonly string[] }> => {
-    const value = Number(readFileSync(file, 'utf8'));
-    return Number.isNaN(value)
-      ? Promise.reject(new Error(`${file}: not a number`))
-      : Promise.resolve({ value, files: [file] });
+  const read = (text: string): number => {
+    if (Number.isNaN(Number(text))) throw new Error('not a number');
+    return Number(text);
   };
   const logger = captureLogger();
   writeFileSync(file, '1');
-  const fresh = await FreshFiles.open({ what: 'number', read, logger, checkIntervalMs: 0 });
+  const fresh = await FreshFiles.open({
+    what: 'number',
+    flag: '--number',
+    path: file,
+    read,
+    logger,
+    checkIntervalMs: 0,
+  });
   expect(await fresh.latest()).toBe(1);
   writeFileSync(file, '22');
   expect(await fresh.latest()).toBe(22);

@@ -6,18 +6,27 @@
  * last valid value stays in use, because a half-written renewal must not disconnect a replica.
  */
 import { stat } from 'node:fs/promises';
-import { messageOf, type Logger } from '@tocsin/kernel';
+import { AppError, messageOf, type Logger } from '@tocsin/kernel';
+import { readTextFile } from '@tocsin/runtime';
 
 const CHECK_INTERVAL_MS = 1_000;
 
 interface FreshFilesOptions<T> {
   /** Names the files in log lines, for example "cluster secret". */
   readonly what: string;
-  /** Reads all files and returns their paths. Errors must name the file. */
-  readonly read: () => Promise<{ readonly value: T; readonly files: readonly string[] }>;
+  /** The flag that names `path`. Errors begin with both. */
+  readonly flag: string;
+  readonly path: string;
+  /** Gets the text of `path`. It adds the paths of further files that it reads to `files`. */
+  readonly read: (text: string, files: string[]) => T | Promise<T>;
   readonly logger: Logger;
   /** The minimum time between two checks. Default: 1000. */
   readonly checkIntervalMs?: number;
+}
+
+interface Loaded<T> {
+  readonly value: T;
+  readonly files: readonly string[];
 }
 
 export class FreshFiles<T> {
@@ -29,15 +38,15 @@ export class FreshFiles<T> {
   #checking: Promise<void> | undefined;
   #loggedProblem: string | undefined;
 
-  private constructor(options: FreshFilesOptions<T>, first: { value: T; files: readonly string[] }) {
+  private constructor(options: FreshFilesOptions<T>, first: Loaded<T>) {
     this.#options = options;
     this.#value = first.value;
     this.#files = first.files;
   }
 
-  /** Rejects with what `read` throws. */
+  /** Rejects with AppError `invalid`, which names the flag and the file. */
   static async open<T>(options: FreshFilesOptions<T>): Promise<FreshFiles<T>> {
-    return new FreshFiles(options, await options.read());
+    return new FreshFiles(options, await load(options));
   }
 
   /** The last known value, without checking the files. */
@@ -58,13 +67,13 @@ export class FreshFiles<T> {
   }
 
   async #check(): Promise<void> {
-    const { read, logger, what } = this.#options;
+    const { logger, what } = this.#options;
     // Signatures are taken before reading, so that the next check notices files that change meanwhile.
     const signatures = await signaturesOf(this.#files);
     if (signatures === this.#signatures) return;
     const isFirst = this.#signatures === '';
     try {
-      const { value, files } = await read();
+      const { value, files } = await load(this.#options);
       this.#signatures = files.join() === this.#files.join() ? signatures : '';
       this.#value = value;
       this.#files = files;
@@ -79,6 +88,15 @@ export class FreshFiles<T> {
         });
       this.#loggedProblem = err;
     }
+  }
+}
+
+async function load<T>({ flag, path, read }: FreshFilesOptions<T>): Promise<Loaded<T>> {
+  const files = [path];
+  try {
+    return { value: await read(await readTextFile(path), files), files };
+  } catch (cause) {
+    throw AppError.invalid(`${flag}: ${path}: ${messageOf(cause)}`);
   }
 }
 

@@ -25,6 +25,7 @@ import {
   type HttpHandler,
   type HttpRequest,
   type Identity,
+  type Logger,
   type RouteAccess,
   type WallMs,
 } from '@tocsin/kernel';
@@ -39,25 +40,19 @@ import {
   type Caller,
 } from './forwarded-identity.ts';
 import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
-import {
-  grantsOf,
-  openPolicy,
-  requireKnownHost,
-  requireOwnOrigin,
-  type Policy,
-  type PolicyDeps,
-} from './policy.ts';
+import { grantsOf, openPolicy, requireKnownHost, requireOwnOrigin, type Policy } from './policy.ts';
 import { SignIn } from './sign-in.ts';
 import { Signer } from './signed-value.ts';
 import { hashOfToken } from './tokens.ts';
 
-interface AccessOptions extends PolicyDeps {
+interface AccessOptions {
   /** An empty path means that there is no such file. */
   readonly settings: { readonly securityFile: string; readonly clusterSecretFile: string };
   /** The address that people open, without a slash at the end. */
   readonly externalUrl: string;
   readonly trail: AuditTrail;
   readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 /** A request before its body is read. Its identity is the one that the connection or `--web.config.file` gives. */
@@ -81,10 +76,8 @@ export async function openAccess(options: AccessOptions): Promise<Access> {
   const { clusterSecretFile: path, securityFile } = options.settings;
   return new Access(
     options,
-    securityFile === '' ? undefined : await openPolicy(securityFile, options),
-    path === ''
-      ? undefined
-      : await openSecrets({ ...options, path, derive: (secrets) => new Signer(secrets) }),
+    securityFile === '' ? undefined : await openPolicy(securityFile, options.logger),
+    path === '' ? undefined : await openSecrets(path, (secrets) => new Signer(secrets), options.logger),
   );
 }
 

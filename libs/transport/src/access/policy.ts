@@ -1,7 +1,7 @@
 /** Loads the security file with the files that it names, and applies it to callers. */
 import { dirname, resolve } from 'node:path';
 import { AppError, isUnownedHost, messageOf, type Grant, type Identity, type Logger } from '@tocsin/kernel';
-import type { ReadDocument } from '@tocsin/settings';
+import { readTextFile, readYaml } from '@tocsin/runtime';
 import { FreshFiles } from '../fresh-files.ts';
 import { readSecurityFile, type SecurityFile } from './security-file.ts';
 import { readHashes } from './tokens.ts';
@@ -12,28 +12,25 @@ export interface Policy extends SecurityFile {
   readonly clientSecret: string;
 }
 
-export interface PolicyDeps {
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
-  readonly logger: Logger;
-}
-
 /** Rejects with AppError `invalid`, which names the file and its errors. */
-export function openPolicy(path: string, deps: PolicyDeps): Promise<FreshFiles<Policy>> {
-  const read = (): ReturnType<typeof load> =>
-    load(path, deps).catch((cause: unknown) => {
-      throw AppError.invalid(`--security.file: ${path}: ${messageOf(cause)}`);
-    });
-  return FreshFiles.open({ what: 'security file', read, logger: deps.logger, checkIntervalMs: 500 });
+export function openPolicy(path: string, logger: Logger): Promise<FreshFiles<Policy>> {
+  const read = (text: string, files: string[]): Promise<Policy> =>
+    load(readSecurityFile(readYaml(text)), path, files, logger);
+  return FreshFiles.open({
+    what: 'security file',
+    flag: '--security.file',
+    path,
+    read,
+    logger,
+    checkIntervalMs: 500,
+  });
 }
 
-async function load(path: string, deps: PolicyDeps): Promise<{ value: Policy; files: readonly string[] }> {
-  const file = readSecurityFile(deps.readDocument(await deps.readFile(path)));
-  const files = [path];
+async function load(file: SecurityFile, path: string, files: string[], logger: Logger): Promise<Policy> {
   const read = (name: string): Promise<string> => {
     const full = resolve(dirname(path), name);
     files.push(full);
-    return deps.readFile(full);
+    return readTextFile(full);
   };
   const clientSecret = file.oidc === undefined ? '' : (await read(file.oidc.clientSecretFile)).trim();
   if (file.oidc !== undefined && clientSecret === '')
@@ -46,10 +43,10 @@ async function load(path: string, deps: PolicyDeps): Promise<{ value: Policy; fi
       if (!(cause instanceof AppError) || cause.code !== 'not-found')
         throw AppError.invalid(`hash_file ${hashFile}: ${messageOf(cause)}`);
       // Anyone who deletes the file wants to revoke the token. The last valid version would still accept it.
-      deps.logger.warn('A token is refused, because its hash_file does not exist', { name, file: hashFile });
+      logger.warn('A token is refused, because its hash_file does not exist', { name, file: hashFile });
     }
   }
-  return { value: { ...file, tokenNames, clientSecret }, files };
+  return { ...file, tokenNames, clientSecret };
 }
 
 const ADMIN: Grant = { role: 'admin', tenants: 'all', matchers: [] };

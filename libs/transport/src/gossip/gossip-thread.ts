@@ -23,7 +23,6 @@ import {
   type ToWorker,
 } from '@tocsin/cluster';
 import { AppError, messageOf, type HostPort, type MonoMs, type Random, type Timers } from '@tocsin/kernel';
-import type { ReadDocument } from '@tocsin/settings';
 import { hasBusLogin, makeBus, type BusSettings } from '../bus/bus-settings.ts';
 import {
   chooseAdvertiseAddress,
@@ -58,8 +57,6 @@ export interface GossipThreadData {
 }
 
 interface GossipThreadDeps {
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
   readonly timers: Timers;
   readonly random: Random;
   /** Called when the main thread hangs. It has to end the process. */

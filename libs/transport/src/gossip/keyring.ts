@@ -3,7 +3,7 @@
  *
  * Why: docs/adr/0026-shared-keys.md
  */
-import { AppError, messageOf, type Logger } from '@tocsin/kernel';
+import { AppError, type Logger } from '@tocsin/kernel';
 import { FreshFiles } from '../fresh-files.ts';
 
 /** One or more keys. The first one is used to encrypt, and all of them to decrypt. */
@@ -36,18 +36,11 @@ export function readKeys(text: string): Keys {
 }
 
 /** Rejects with AppError `invalid` that names the setting and the file. */
-export function openKeyring(options: {
-  readonly path: string;
-  readonly readFile: (path: string) => Promise<string>;
-  readonly logger: Logger;
-}): Promise<FreshFiles<Keys>> {
-  const { path, readFile, logger } = options;
-  const read = async (): Promise<{ value: Keys; files: readonly string[] }> => {
-    try {
-      return { value: readKeys(await readFile(path)), files: [path] };
-    } catch (cause) {
-      throw AppError.invalid(`--cluster.encrypt-key-file: ${path}: ${messageOf(cause)}`);
-    }
-  };
-  return FreshFiles.open({ what: 'cluster key file', read, logger });
-}
+export const openKeyring = (path: string, logger: Logger): Promise<FreshFiles<Keys>> =>
+  FreshFiles.open({
+    what: 'cluster key file',
+    flag: '--cluster.encrypt-key-file',
+    path,
+    read: readKeys,
+    logger,
+  });

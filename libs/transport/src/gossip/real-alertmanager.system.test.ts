@@ -6,7 +6,6 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { createServer as createHttpServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -25,7 +24,6 @@ import { LabelSet, addMs, instantOf } from '@tocsin/model';
 import { freePort } from '@tocsin/runtime/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { makeCertificate } from '../testing/certificate.ts';
-import { readJson } from '../testing/document.ts';
 import { runGossipThread } from './gossip-thread.ts';
 import { mainPort } from './memberlist-cluster.ts';
 import { Stamps, sharedClock } from './stamps.ts';
@@ -80,8 +78,6 @@ async function joinAs(
   const core = runGossipThread(
     { config, allowsPublicAdvertise: false, transport, stamps: stamps.memory, port: port2 },
     {
-      readFile: (path) => readFile(path, 'utf8'),
-      readDocument: readJson,
       timers,
       random: seededRandom(name),
       onMainDead: () => undefined,

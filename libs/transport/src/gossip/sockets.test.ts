@@ -1,13 +1,16 @@
+import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { encodeTlsFrame, outsider, parseHostPort, TlsFrameReader, WorkerMeter } from '@tocsin/cluster';
 import { AppError, type ByteStream, type Logger, type Timers } from '@tocsin/kernel';
 import { freePort } from '@tocsin/runtime/testing';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { FreshFiles } from '../fresh-files.ts';
 import { makeCertificate } from '../testing/certificate.ts';
-import { readJson } from '../testing/document.ts';
 import { sharedClock } from './stamps.ts';
 import { bindFramedSockets } from './framed-sockets.ts';
 import { bindAll, closeSockets } from './several-sockets.ts';
@@ -110,14 +113,14 @@ const mutual = {
   tls_server_config: { ...pair, client_ca: certificate, client_auth_type: 'RequireAndVerifyClientCert' },
   tls_client_config: { ...pair, ca: certificate },
 };
-const tlsOf = (config: unknown, peers: readonly string[] = []): Promise<FreshFiles<GossipTls>> =>
-  openGossipTls({
-    path: 'tls.yml',
-    peers,
-    readFile: () => Promise.resolve(JSON.stringify(config)),
-    readDocument: readJson,
-    logger: quiet,
-  });
+const folder = mkdtempSync(join(tmpdir(), 'tocsin-sockets-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function tlsOf(config: unknown, peers: readonly string[] = []): Promise<FreshFiles<GossipTls>> {
+  const path = join(folder, `${randomUUID()}.yml`);
+  writeFileSync(path, JSON.stringify(config));
+  return openGossipTls({ path, peers, logger: quiet });
+}
 
 describe.each([
   ['UDP and TCP', (): Promise<GossipSockets> => bound()],
@@ -225,7 +228,7 @@ describe('gossip over TLS', () => {
     [{ ...mutual, tls_client_config: { cafile: 'x' } }, 'cafile'],
   ])('does not start with an incomplete configuration: %#', async (config, why) => {
     const { message } = await errorOf(tlsOf(config));
-    expect(message).toContain('--cluster.tls-config: tls.yml: ');
+    expect(message).toMatch(/^--cluster\.tls-config: \S+\.yml: /);
     expect(message).toContain(why);
   });
 });

@@ -8,12 +8,13 @@
  */
 import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
-import { AppError, messageOf, type Logger } from '@tocsin/kernel';
-import { Field, DocumentErrors, type DocNode, type ReadDocument } from '@tocsin/settings';
+import { AppError, type Logger } from '@tocsin/kernel';
+import { readYaml } from '@tocsin/runtime';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
 import { tlsVersions } from '../web/tls-names.ts';
 import { named, pem, readServerTls, type WebTls } from '../web/web-config.ts';
-import { fileOf, readPems, readTls, tlsFiles, type PemFields, type ReadTls } from '../web/web-tls.ts';
+import { pemFiles, readPems, readTls, tlsFiles, type PemFields, type ReadTls } from '../web/web-tls.ts';
 import { hostOf } from './advertise.ts';
 
 export interface GossipTls {
@@ -25,27 +26,25 @@ interface GossipTlsOptions {
   readonly path: string;
   /** `--cluster.peer`. Members may have certificates for these names instead of their addresses. */
   readonly peers: readonly string[];
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
   readonly logger: Logger;
 }
 
 /** Rejects with AppError `invalid`, which names file, line and field. */
-export function openGossipTls(options: GossipTlsOptions): Promise<FreshFiles<GossipTls>> {
-  const { path, readFile, logger } = options;
-  const read = async (): Promise<{ value: GossipTls; files: readonly string[] }> => {
-    const { server, client } = readTlsConfig(options.readDocument(await readFile(path)));
-    const identity = client.options.servername === undefined ? acceptingNamesOf(options.peers) : {};
-    const from = { configPath: path, readFile, more: { ...client.options, ...identity } };
-    const value = {
-      server: await readTls(server, path, readFile),
-      client: await readPems(client.pems, from),
+export function openGossipTls({ logger, path, peers }: GossipTlsOptions): Promise<FreshFiles<GossipTls>> {
+  const read = async (text: string, files: string[]): Promise<GossipTls> => {
+    const { server, client } = readTlsConfig(readYaml(text));
+    const identity = client.options.servername === undefined ? acceptingNamesOf(peers) : {};
+    files.push(...tlsFiles(server, path), ...pemFiles(client.pems, path));
+    return {
+      server: await readTls(server, path),
+      client: await readPems(client.pems, path, { ...client.options, ...identity }),
     };
-    return { value, files: [path, ...tlsFiles(server, path), ...clientFiles(client.pems, path)] };
   };
   return FreshFiles.open({
     what: 'cluster TLS configuration',
-    read: () => read().catch(naming(path)),
+    flag: '--cluster.tls-config',
+    path,
+    read,
     logger,
   });
 }
@@ -66,15 +65,6 @@ function acceptingNamesOf(peers: readonly string[]): ConnectionOptions {
         : checkServerIdentity(address, certificate),
   };
 }
-
-const naming =
-  (path: string) =>
-  (cause: unknown): never => {
-    throw AppError.invalid(`--cluster.tls-config: ${path}: ${messageOf(cause)}`);
-  };
-
-const clientFiles = ({ cert, key, ca }: PemFields, path: string): readonly string[] =>
-  [cert, key, ca].flatMap((each) => (each?.isFile === true ? [fileOf(each, path)] : []));
 
 interface ClientConfig {
   readonly pems: PemFields;

@@ -4,7 +4,6 @@
  */
 import type { GossipConfig, LinkSealing, WorkerMeter } from '@tocsin/cluster';
 import type { Logger } from '@tocsin/kernel';
-import type { ReadDocument } from '@tocsin/settings';
 import { bindFramedSockets } from './framed-sockets.ts';
 import type { FreshFiles } from '../fresh-files.ts';
 import { deriveKey, openSecrets } from '../secret/cluster-secret.ts';
@@ -32,8 +31,6 @@ export interface GossipTransport {
 }
 
 export interface TransportDeps {
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
   readonly meter: WorkerMeter;
   readonly logger: Logger;
 }
@@ -49,7 +46,7 @@ export async function openTransport(
   { config, transport }: { readonly config: GossipConfig; readonly transport: GossipTransport },
   deps: TransportDeps,
 ): Promise<OpenTransport> {
-  const keyring = await openKeys(transport, deps);
+  const keyring = await openKeys(transport, deps.logger);
   const sealing = keyring && { sealing: sealingWith(keyring, config.label, transport) };
   const isEncrypted = keyring !== undefined && transport.encryption === 'on';
   if (transport.tlsConfigFile === '' && !transport.isTcpOnly)
@@ -79,15 +76,12 @@ export const isGossipProtected = (transport: GossipTransport, address: string): 
 const GOSSIP_KEY_BYTES = 32;
 
 /** Undefined when gossip is unencrypted or uses TLS. */
-async function openKeys(
-  transport: GossipTransport,
-  deps: TransportDeps,
-): Promise<FreshFiles<Keys> | undefined> {
-  if (transport.keyFile !== '') return openKeyring({ path: transport.keyFile, ...deps });
+async function openKeys(transport: GossipTransport, logger: Logger): Promise<FreshFiles<Keys> | undefined> {
+  if (transport.keyFile !== '') return openKeyring(transport.keyFile, logger);
   if (transport.secretFile === '' || transport.tlsConfigFile !== '') return undefined;
   const derive = (secrets: Keys): Keys =>
     secrets.map((secret) => deriveKey(secret, 'gossip encryption key', GOSSIP_KEY_BYTES));
-  return openSecrets({ path: transport.secretFile, derive, ...deps });
+  return openSecrets(transport.secretFile, derive, logger);
 }
 
 const sealingWith = (

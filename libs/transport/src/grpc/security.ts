@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import type { ServiceName } from '@tocsin/contracts';
 import type { Clock, Logger, MonoMs } from '@tocsin/kernel';
-import type { ReadDocument, SettingValues } from '@tocsin/settings';
+import type { SettingValues } from '@tocsin/settings';
 import type { FreshFiles } from '../fresh-files.ts';
 import { credentialsOf, type Credentials } from '../secret/certificates.ts';
 import { openCertificateFiles } from '../secret/certificate-files.ts';
@@ -40,8 +40,6 @@ export const PROTECT_HINT =
 interface GrpcSecurityOptions {
   readonly serviceName: ServiceName;
   readonly settings: SettingValues<typeof linkSettings>;
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -86,10 +84,10 @@ export class GrpcSecurity {
       );
     const [files, secrets] = [settings.grpcTlsConfig, settings.clusterSecretFile];
     if (files !== '')
-      return new GrpcSecurity(options, await openCertificateFiles({ ...options, path: files }));
+      return new GrpcSecurity(options, await openCertificateFiles(files, serviceName, logger));
     if (secrets === '') return new GrpcSecurity(options, undefined);
     const derive = (known: Secrets): Credentials => credentialsOf(known, serviceName);
-    return new GrpcSecurity(options, await openSecrets({ ...options, path: secrets, derive }));
+    return new GrpcSecurity(options, await openSecrets(secrets, derive, logger));
   }
 
   /** Tells whether callers without a certificate may call every method. */

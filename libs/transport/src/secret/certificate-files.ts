@@ -7,40 +7,32 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { serviceNames, type ServiceName } from '@tocsin/contracts';
-import { AppError, messageOf, type Logger } from '@tocsin/kernel';
-import { Field, DocumentErrors, type DocNode, type ReadDocument } from '@tocsin/settings';
+import { AppError, type Logger } from '@tocsin/kernel';
+import { readYaml } from '@tocsin/runtime';
+import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
 import { pem } from '../web/web-config.ts';
-import { fileOf, readPems, type PemFields } from '../web/web-tls.ts';
+import { pemFiles, readPems, type PemFields } from '../web/web-tls.ts';
 import { serviceNameOf, type Credentials } from './certificates.ts';
 
 /** Rejects with AppError `invalid` that names file, line and field. */
-export function openCertificateFiles(options: {
-  readonly path: string;
-  readonly serviceName: ServiceName;
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
-  readonly logger: Logger;
-}): Promise<FreshFiles<Credentials>> {
-  const { path, serviceName, readFile, readDocument, logger } = options;
-  const read = async (): Promise<{ value: Credentials; files: readonly string[] }> => {
-    try {
-      const { pems, uriPrefix } = readFields(readDocument(await readFile(path)));
-      const { cert = '', key = '', ca = '' } = await readPems(pems, { configPath: path, readFile, more: {} });
-      const { subjectAltName: subjectaltname = '' } = new X509Certificate(cert);
-      if (serviceNameOf({ subjectaltname }, uriPrefix) !== serviceName)
-        throw AppError.invalid(
-          `the certificate is not for this service: expected the URI ${uriPrefix}${serviceName}, found ${subjectaltname === '' ? 'no alternative name' : subjectaltname}`,
-        );
-      const files = Object.values(pems).flatMap((each) =>
-        each?.isFile === true ? [fileOf(each, path)] : [],
+export function openCertificateFiles(
+  path: string,
+  serviceName: ServiceName,
+  logger: Logger,
+): Promise<FreshFiles<Credentials>> {
+  const read = async (text: string, files: string[]): Promise<Credentials> => {
+    const { pems, uriPrefix } = readFields(readYaml(text));
+    const { cert = '', key = '', ca = '' } = await readPems(pems, path, {});
+    const { subjectAltName: subjectaltname = '' } = new X509Certificate(cert);
+    if (serviceNameOf({ subjectaltname }, uriPrefix) !== serviceName)
+      throw AppError.invalid(
+        `the certificate is not for this service: expected the URI ${uriPrefix}${serviceName}, found ${subjectaltname === '' ? 'no alternative name' : subjectaltname}`,
       );
-      return { value: { cert, key, ca, uriPrefix }, files: [path, ...files] };
-    } catch (cause) {
-      throw AppError.invalid(`--grpc.tls-config: ${path}: ${messageOf(cause)}`);
-    }
+    files.push(...pemFiles(pems, path));
+    return { cert, key, ca, uriPrefix };
   };
-  return FreshFiles.open({ what: 'gRPC TLS configuration', read, logger });
+  return FreshFiles.open({ what: 'gRPC TLS configuration', flag: '--grpc.tls-config', path, read, logger });
 }
 
 function readFields(document: DocNode): { readonly pems: PemFields; readonly uriPrefix: string } {

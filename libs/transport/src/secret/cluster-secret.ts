@@ -4,7 +4,7 @@
  * Why: docs/adr/0067-cluster-secret.md
  */
 import { hkdfSync, randomBytes } from 'node:crypto';
-import { AppError, messageOf, type Logger } from '@tocsin/kernel';
+import { AppError, type Logger } from '@tocsin/kernel';
 import { FreshFiles } from '../fresh-files.ts';
 
 /**
@@ -47,19 +47,11 @@ export const deriveKey = (secret: Uint8Array, purpose: string, bytes: number): B
  * Applies `derive` to the secrets, and again whenever the file changes.
  * Rejects with AppError `invalid` that names the setting and the file.
  */
-export function openSecrets<T>(options: {
-  readonly path: string;
-  readonly readFile: (path: string) => Promise<string>;
-  readonly derive: (secrets: Secrets) => T;
-  readonly logger: Logger;
-}): Promise<FreshFiles<T>> {
-  const { path, readFile, derive, logger } = options;
-  const read = async (): Promise<{ value: T; files: readonly string[] }> => {
-    try {
-      return { value: derive(readSecrets(await readFile(path))), files: [path] };
-    } catch (cause) {
-      throw AppError.invalid(`--cluster.secret-file: ${path}: ${messageOf(cause)}`);
-    }
-  };
-  return FreshFiles.open({ what: 'cluster secret', read, logger });
+export function openSecrets<T>(
+  path: string,
+  derive: (secrets: Secrets) => T,
+  logger: Logger,
+): Promise<FreshFiles<T>> {
+  const read = (text: string): T => derive(readSecrets(text));
+  return FreshFiles.open({ what: 'cluster secret', flag: '--cluster.secret-file', path, read, logger });
 }

@@ -1,4 +1,4 @@
-import type { DocNode, ReadDocument } from '@tocsin/settings';
+import type { DocNode } from '@tocsin/settings';
 
 /** Converts a value into the document that a YAML file would give. The n-th key or item is on line n. */
 export function documentOf(value: unknown): DocNode {
@@ -21,6 +21,3 @@ export function documentOf(value: unknown): DocNode {
   };
   return read(value);
 }
-
-/** Reads JSON instead of YAML, which is enough for tests. */
-export const readJson: ReadDocument = (text) => documentOf(JSON.parse(text));

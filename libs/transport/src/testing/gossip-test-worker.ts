@@ -1,14 +1,10 @@
 /** The entry file of the gossip thread, like those of the apps, for tests that bundle it. */
-import { readFile } from 'node:fs/promises';
 import { workerData } from 'node:worker_threads';
 import { seededRandom } from '@tocsin/kernel';
 import { runGossipThread, type GossipThreadData } from '../gossip/gossip-thread.ts';
-import { readJson } from './document.ts';
 
 const { config } = workerData as GossipThreadData;
 await runGossipThread(workerData as GossipThreadData, {
-  readFile: (path) => readFile(path, 'utf8'),
-  readDocument: readJson,
   timers: {
     after: (ms, run) => {
       const timer = setTimeout(run, ms);

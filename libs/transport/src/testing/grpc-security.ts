@@ -1,7 +1,6 @@
-import { readFile } from 'node:fs/promises';
 import type { ServiceName } from '@tocsin/contracts';
 import type { Logger } from '@tocsin/kernel';
-import { nodeClock, readYaml } from '@tocsin/runtime';
+import { nodeClock } from '@tocsin/runtime';
 import { GrpcSecurity } from '../grpc/security.ts';
 
 const silent: Logger = {
@@ -30,8 +29,6 @@ export const grpcSecurity = (
   GrpcSecurity.open({
     serviceName,
     settings: { clusterSecretFile: secretFile, grpcTlsConfig: tlsConfigFile, grpcInsecure: isInsecure },
-    readDocument: readYaml,
     logger,
     clock: nodeClock(),
-    readFile: (path) => readFile(path, 'utf8'),
   });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AuditTrail, formatScope, guarded, type HttpHandler, type LogFacts } from '@tocsin/kernel';
 import { captureLogger, type CaptureLogger } from '@tocsin/kernel/testing';
-import { nodeTimers, readTextFile, readYaml, systemRandom } from '@tocsin/runtime';
+import { nodeTimers, systemRandom } from '@tocsin/runtime';
 import { request, type Dispatcher } from 'undici';
 import { openAccess, type Access } from '../access/access.ts';
 import { serveHttp } from '../http/server.ts';
@@ -62,8 +62,6 @@ export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
   const access = await openAccess({
     settings,
     externalUrl: EXTERNAL_URL,
-    readFile: readTextFile,
-    readDocument: readYaml,
     trail,
     clock,
     logger,

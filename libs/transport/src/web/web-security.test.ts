@@ -2,7 +2,7 @@
  * Goal: --web.config.file protects every request and every handshake, even while its files change.
  * Method: a real server on loopback, self-signed certificates, and the clients of Node.js.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import {
   connect as connectHttp2,
   constants,
@@ -23,7 +23,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { hashOfToken } from '../access/tokens.ts';
 import { serveHttp, type HttpServing, type ServeHttpOptions } from '../http/server.ts';
 import { makeCertificate } from '../testing/certificate.ts';
-import { readJson } from '../testing/document.ts';
 import { startSecuredServer } from '../testing/secured-server.ts';
 import { PASSWORD_CHECKS_MAX } from './passwords.ts';
 import { openWebSecurity, type WebSecurity } from './web-security.ts';
@@ -104,8 +103,6 @@ async function serve(
 ): Promise<Served> {
   const security = await openWebSecurity({
     path: write('web.json', config),
-    readFile: (path) => Promise.resolve().then(() => readFileSync(path, 'utf8')),
-    readDocument: readJson,
     passwordWorkerUrl,
     checkIntervalMs: 10,
     logger,
@@ -476,7 +473,7 @@ describe('a changed web configuration', () => {
     await afterNextCheck();
     expect((await ask(port, { auth: 'alice:correct horse' })).status).toBe(500);
     expect(linesOf('error').length).toBe(2);
-    expect(JSON.stringify(logged)).toContain('web.json: line 1, column 1: unknown field');
+    expect(JSON.stringify(logged)).toContain('web.json: line 1, column 2: unknown field');
     write('web.json', whole);
     await afterNextCheck();
     expect((await ask(port, { auth: 'alice:correct horse' })).status).toBe(200);
@@ -537,8 +534,6 @@ describe('starting with a web configuration', () => {
   it('fails for a missing file', async () => {
     const security = openWebSecurity({
       path: '/no/such/web.yml',
-      readFile: () => Promise.reject(new Error('/no/such/web.yml: no such file')),
-      readDocument: readJson,
       passwordWorkerUrl,
       logger,
     });

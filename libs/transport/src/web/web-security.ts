@@ -19,7 +19,7 @@
  * address.
  */
 import { AppError, messageOf, unnamed, type Identity, type Logger } from '@tocsin/kernel';
-import type { ReadDocument } from '@tocsin/settings';
+import { readTextFile, readYaml } from '@tocsin/runtime';
 import { signaturesOf } from '../fresh-files.ts';
 import type { Lane } from '../http/capacity.ts';
 import { Passwords } from './passwords.ts';
@@ -35,8 +35,6 @@ const GUESS_RATES_MAX = 16_384;
 
 interface WebSecurityOptions {
   readonly path: string;
-  readonly readFile: (path: string) => Promise<string>;
-  readonly readDocument: ReadDocument;
   /** The entry file of the password thread, which calls `runPasswordThread()`. */
   readonly passwordWorkerUrl: URL;
   /** Default: 1000. */
@@ -259,7 +257,7 @@ async function loadFiles(options: WebSecurityOptions, before: LoadedFiles | unde
   const own = await signaturesOf([path]);
   let config: WebConfig;
   try {
-    config = readWebConfig(options.readDocument(await options.readFile(path)));
+    config = readWebConfig(readYaml(await readTextFile(path)));
   } catch (cause) {
     const problem = withPath(path, cause);
     if (before === undefined) throw AppError.invalid(problem);
@@ -267,7 +265,7 @@ async function loadFiles(options: WebSecurityOptions, before: LoadedFiles | unde
   }
   const [, ...others] = filesOf(config, path);
   const signatures = others.length === 0 ? own : `${own},${await signaturesOf(others)}`;
-  const { tls = before?.tls, problem } = await tlsOf(config, options);
+  const { tls = before?.tls, problem } = await tlsOf(config, path);
   return { signatures, config, configProblem: undefined, tls, tlsProblem: problem };
 }
 
@@ -275,11 +273,11 @@ const filesOf = (config: WebConfig, path: string): readonly string[] => [path, .
 
 async function tlsOf(
   config: WebConfig,
-  { path, readFile }: WebSecurityOptions,
+  path: string,
 ): Promise<{ readonly tls?: ReadTls; readonly problem?: string | undefined }> {
   if (config.tls === undefined) return {};
   try {
-    return { tls: await readTls(config.tls, path, readFile) };
+    return { tls: await readTls(config.tls, path) };
   } catch (cause) {
     return { problem: withPath(path, cause) };
   }

@@ -10,6 +10,7 @@ import { isIPv6, SocketAddress } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
 import { createSecureContext, type SecureContextOptions, type TLSSocket, type TlsOptions } from 'node:tls';
 import { messageOf } from '@tocsin/kernel';
+import { readTextFile } from '@tocsin/runtime';
 import { DocumentErrors } from '@tocsin/settings';
 import { peerCertificateOf } from '../tls/peer-certificate.ts';
 import { tls13Suites } from './tls-names.ts';
@@ -22,26 +23,16 @@ export interface ReadTls {
 
 /** Returns the paths of all files in the configuration. Relative ones start at the folder of `configPath`. */
 export const tlsFiles = (tls: WebTls | undefined, configPath: string): readonly string[] =>
-  tls === undefined
-    ? []
-    : [tls.certificate, tls.key, tls.clientCa].flatMap((each) =>
-        each?.isFile === true ? [fileOf(each, configPath)] : [],
-      );
+  tls === undefined ? [] : pemFiles(pemsOf(tls), configPath);
 
-export const fileOf = ({ text }: Pem, configPath: string): string =>
+const pemsOf = (tls: WebTls): PemFields => ({ cert: tls.certificate, key: tls.key, ca: tls.clientCa });
+
+const fileOf = ({ text }: Pem, configPath: string): string =>
   isAbsolute(text) ? text : join(dirname(configPath), text);
 
 /** Throws AppError `invalid`, which names the field, the file and the problem. */
-export async function readTls(
-  tls: WebTls,
-  configPath: string,
-  readFile: (path: string) => Promise<string>,
-): Promise<ReadTls> {
-  const options = await readPems(
-    { cert: tls.certificate, key: tls.key, ca: tls.clientCa },
-    { configPath, readFile, more: optionsOf(tls) },
-  );
-  return { options, rules: tls };
+export async function readTls(tls: WebTls, configPath: string): Promise<ReadTls> {
+  return { options: await readPems(pemsOf(tls), configPath, optionsOf(tls)), rules: tls };
 }
 
 export interface PemFields {
@@ -50,26 +41,25 @@ export interface PemFields {
   readonly ca: Pem | undefined;
 }
 
+export const pemFiles = ({ cert, key, ca }: PemFields, configPath: string): readonly string[] =>
+  [cert, key, ca].flatMap((each) => (each?.isFile === true ? [fileOf(each, configPath)] : []));
+
 /**
  * Reads certificate, key and authorities, and checks each of them and their combination with `more`. Throws
  * like `readTls`.
  */
 export async function readPems<Options extends SecureContextOptions>(
   pems: PemFields,
-  from: {
-    readonly configPath: string;
-    readonly readFile: (path: string) => Promise<string>;
-    readonly more: Options;
-  },
+  configPath: string,
+  more: Options,
 ): Promise<Options & { readonly cert?: string; readonly key?: string; readonly ca?: string }> {
-  const { configPath, readFile, more } = from;
   const errors = new DocumentErrors();
   const add = ({ field }: Pem, message: string): void => errors.add(field.node, field.path, message);
   const read = async (pem: Pem | undefined): Promise<string> => {
     if (pem === undefined) return '';
     if (!pem.isFile) return pem.text;
     try {
-      return await readFile(fileOf(pem, configPath));
+      return await readTextFile(fileOf(pem, configPath));
     } catch (cause) {
       add(pem, messageOf(cause));
       return '';
