@@ -13,7 +13,6 @@ import {
 import { disabledCluster, gossipConfig, type ClusterPort } from '@tocsin/cluster';
 import {
   AuditTrail,
-  Lifecycle,
   loopback,
   messageOf,
   type AppendOnlyStore,
@@ -21,8 +20,10 @@ import {
   type Meter,
   type RpcLink,
   type RuleStore,
+  type Seams,
   type StateStore,
   type Timers,
+  type Tracer,
 } from '@tocsin/kernel';
 import {
   buildMessage,
@@ -34,28 +35,25 @@ import {
 import {
   alertBytesFor,
   auditLogger,
+  bodyValuesFor,
   configuredTracing,
   eventLog,
   fitIntoMemory,
-  bodyValuesFor,
   loadSettings,
-  logger as openLogger,
   memoryWarnings,
-  nodeClock,
-  nodeTimers,
-  postponeReloads,
-  prometheusMeter,
+  openProcess,
   readConsoleFiles,
   readTemplateFiles,
   readTextFile,
   readYaml,
+  runService,
   secretBox,
   sha256Hex,
   superviseProcess,
-  systemRandom,
   ulidMaker,
   WatchedFiles,
   withMetrics,
+  type ServiceProcess,
 } from '@tocsin/runtime';
 import {
   databaseWithFiles,
@@ -96,21 +94,12 @@ const program = {
 };
 
 async function main(): Promise<void> {
-  postponeReloads();
   guardPeerCertificates();
   const memory = fitIntoMemory();
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
-  const logger = openLogger({ level: values.logLevel, format: values.logFormat });
-  const clock = nodeClock();
-  const timers = nodeTimers();
-  const random = systemRandom();
-  const meter = prometheusMeter();
-  const life = new Lifecycle({ clock, timers, logger });
-  logger.info('Starting Tocsin alertmanager', {
-    version: versionInfo.version,
-    revision: versionInfo.revision,
-  });
-  for (const warning of [...warnings, ...memoryWarnings(memory)]) logger.warn(warning);
+  const allWarnings = [...warnings, ...memoryWarnings(memory)];
+  const { life, ...seams } = openProcess('alertmanager', values, allWarnings, versionInfo.version);
+  const { clock, logger, meter, random, timers } = seams;
   const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));
 
   const peerName = values.clusterPeerName;
@@ -132,14 +121,7 @@ async function main(): Promise<void> {
     values.databaseUrl === ''
       ? undefined
       : await openDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
-  const trail = new AuditTrail({
-    replica,
-    store: database?.past,
-    clock,
-    timers,
-    random,
-    logger: auditLogger(values),
-  });
+  const trail = new AuditTrail({ ...seams, replica, store: database?.past, logger: auditLogger(values) });
   const access = await openAccess({
     settings: values,
     externalUrl: externalUrlOf(values),
@@ -148,7 +130,7 @@ async function main(): Promise<void> {
     logger,
   });
   const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
-  const store = openStore(values, database?.state, alertMemory, { logger, timers, meter });
+  const store = openStore(values, database?.state, alertMemory, seams);
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
     logger,
@@ -158,20 +140,8 @@ async function main(): Promise<void> {
     // Without a login, anyone can read and send alerts anyway.
     alertExchange: hasLogin ? 'if-private' : 'always',
   });
-  const security = await GrpcSecurity.open({
-    serviceName: 'alertmanager',
-    settings: values,
-    clock,
-    logger,
-  });
-  const links = await receiversLinks(values, {
-    security,
-    logger,
-    meter,
-    timers,
-    tracer: tracing.tracer,
-    life,
-  });
+  const security = await GrpcSecurity.open({ serviceName: 'alertmanager', settings: values, clock, logger });
+  const links = await receiversLinks(values, { ...seams, security, tracer: tracing.tracer, life });
   const files = new WatchedFiles();
   const relabelFile = values.alertsRelabelConfigFile;
   const clients = new Map<string, Promise<void>>();
@@ -186,11 +156,7 @@ async function main(): Promise<void> {
   };
   const service = await startAlertmanager(
     {
-      clock,
-      timers,
-      random,
-      logger,
-      meter,
+      ...seams,
       tracer: tracing.tracer,
       prepareTracing: (section) => tracing.prepare(section),
       store,
@@ -329,9 +295,8 @@ function openStore(
   values: Values,
   database: StateStore | undefined,
   alertMemory: AlertMemory,
-  { meter, ...deps }: { readonly logger: Logger; readonly timers: Timers; readonly meter: Meter },
+  seams: Seams,
 ): StateStore {
-  const clock = nodeClock();
   const collectors = { alert: () => new AlertCollector(alertMemory) };
   const files = fileStateStore({
     collectors,
@@ -341,19 +306,10 @@ function openStore(
       silence: (blob) => splitSilences(blob).map(withExpiry),
     },
     snapshotIntervalMs: values.maintenanceInterval,
-    clock,
-    onSnapshot: (report) => countSnapshot(meter, report),
-    ...deps,
+    onSnapshot: (report) => countSnapshot(seams.meter, report),
+    ...seams,
   });
-  if (database === undefined) return files;
-  return databaseWithFiles({
-    database,
-    files,
-    collectors,
-    clock,
-    meter,
-    ...deps,
-  });
+  return database === undefined ? files : databaseWithFiles({ database, files, collectors, ...seams });
 }
 
 /** Rows expire in milliseconds, so we round up: an entry must not be deleted too early. */
@@ -420,14 +376,7 @@ function openCluster(
 
 async function receiversLinks(
   values: Values,
-  deps: {
-    readonly security: GrpcSecurity;
-    readonly logger: Logger;
-    readonly meter: Meter;
-    readonly timers: Timers;
-    readonly tracer: Parameters<typeof startReceivers>[0]['tracer'];
-    readonly life: Lifecycle;
-  },
+  deps: ServiceProcess & { readonly security: GrpcSecurity; readonly tracer: Tracer },
 ): Promise<Pick<AlertmanagerParts, 'receivers' | 'receiversDns'>> {
   if (values.receiversAddress.length > 0) {
     const { dialGrpc } = await loadGrpc();
@@ -446,7 +395,6 @@ async function receiversLinks(
   });
   const receivers = startReceivers({
     ...deps,
-    clock: nodeClock(),
     ...out.clients,
     mailServer: ownMailServer(values),
     sha256Hex,
@@ -470,7 +418,4 @@ function externalUrlOf(values: Values): string {
   return `http://${hostname()}:${port}`;
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`alertmanager: error: ${messageOf(error)}\n`);
-  process.exit(1);
-});
+runService('alertmanager', main);

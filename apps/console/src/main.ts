@@ -1,20 +1,16 @@
 import { hostname } from 'node:os';
 import { startConsoleService } from '@tocsin/console-service';
-import { AppError, AuditTrail, Lifecycle, messageOf, type AuditRecord } from '@tocsin/kernel';
+import { AppError, AuditTrail, type AuditRecord } from '@tocsin/kernel';
 import {
   auditLogger,
   build,
   loadSettings,
-  logger as openLogger,
-  nodeClock,
-  nodeTimers,
-  postponeReloads,
-  prometheusMeter,
+  openProcess,
   readConsoleFiles,
   readTextFile,
-  startTracing,
+  runService,
   superviseProcess,
-  systemRandom,
+  traceProcess,
   versionTextOf,
   withMetrics,
 } from '@tocsin/runtime';
@@ -38,35 +34,17 @@ const program = {
 };
 
 async function main(): Promise<void> {
-  postponeReloads();
   guardPeerCertificates();
   const { values, warnings } = loadSettings(settings, program);
   if (values.securityFile !== '' && values.clusterSecretFile === '')
     throw AppError.invalid(
       '--security.file needs --cluster.secret-file, to sign the identity of callers; create it with: tocsin secret create FILE',
     );
-  const logger = openLogger({ level: values.logLevel, format: values.logFormat });
-  const seams = {
-    clock: nodeClock(),
-    timers: nodeTimers(),
-    random: systemRandom(),
-    meter: prometheusMeter(),
-    logger,
-  };
-  const life = new Lifecycle(seams);
-  const { revision, version } = build;
-  logger.info('Starting Tocsin console', { version, revision });
-  for (const warning of warnings) logger.warn(warning);
+  const { life, ...seams } = openProcess('console', values, warnings);
+  const { logger } = seams;
 
   const replica = `${hostname()}:${parseListenAddress(values.webListenAddress).port}`;
-  const tracing = await startTracing({
-    service: 'tocsin-console',
-    version,
-    instance: replica,
-    env: process.env,
-    logger,
-  });
-  life.onStop('send the last spans', 4_000, () => tracing.shutdown());
+  const tracer = await traceProcess('console', replica, { life, logger });
 
   const externalUrl = (values.webExternalUrl || `http://${replica}`).replace(/\/+$/, '');
   const forward = (records: readonly AuditRecord[]): Promise<void> =>
@@ -88,9 +66,9 @@ async function main(): Promise<void> {
   const service = await startConsoleService({
     alertmanagerUrls: values.alertmanagerUrl,
     schedulerUrls: values.schedulerUrl,
-    version,
+    version: build.version,
     files: readConsoleFiles(new URL('./console/', import.meta.url)),
-    tracer: tracing.tracer,
+    tracer,
     forward: client.forward,
     resolve: (host) => resolver.resolve(host),
     identityHeaders: (request) => ({ [IDENTITY_HEADER]: access.sign(request, request) }),
@@ -114,7 +92,4 @@ async function main(): Promise<void> {
   superviseProcess({ lifecycle: life, logger });
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`console: error: ${messageOf(error)}\n`);
-  process.exit(1);
-});
+runService('console', main);

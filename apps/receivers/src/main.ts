@@ -1,19 +1,16 @@
 import { hostname } from 'node:os';
-import { Lifecycle, messageOf, type HttpHandler } from '@tocsin/kernel';
+import type { HttpHandler } from '@tocsin/kernel';
 import { ownMailServer, startReceivers } from '@tocsin/receivers-service';
 import {
   build,
   loadSettings,
-  logger as openLogger,
-  nodeClock,
-  nodeTimers,
-  postponeReloads,
-  prometheusMeter,
+  openProcess,
   readTextFile,
   readYaml,
+  runService,
   sha256Hex,
-  startTracing,
   superviseProcess,
+  traceProcess,
   versionTextOf,
   withMetrics,
 } from '@tocsin/runtime';
@@ -29,25 +26,15 @@ const program = {
 const BODY_BYTES_MAX = 64 * 1024;
 
 async function main(): Promise<void> {
-  postponeReloads();
   guardPeerCertificates();
   const { values, warnings } = loadSettings(settings, program);
-  const logger = openLogger({ level: values.logLevel, format: values.logFormat });
-  const clock = nodeClock();
-  const timers = nodeTimers();
-  const meter = prometheusMeter();
-  const life = new Lifecycle({ clock, timers, logger });
-  logger.info('Starting Tocsin receivers', { version: build.version, revision: build.revision });
-  for (const warning of warnings) logger.warn(warning);
+  const { life, ...seams } = openProcess('receivers', values, warnings);
+  const { clock, logger, meter } = seams;
 
-  const tracing = await startTracing({
-    service: 'tocsin-receivers',
-    version: build.version,
-    instance: `${hostname()}${values.grpcListenAddress}`,
-    env: process.env,
+  const tracer = await traceProcess('receivers', `${hostname()}${values.grpcListenAddress}`, {
+    life,
     logger,
   });
-  life.onStop('send the last spans', 4_000, () => tracing.shutdown());
   const out = openOutbound({
     meter,
     blocksPrivateAddresses: values.receiversFirewallBlockPrivateAddresses,
@@ -55,11 +42,8 @@ async function main(): Promise<void> {
   });
   life.onStop('close connections to receivers', 2_000, () => out.close());
   const service = startReceivers({
-    clock,
-    timers,
-    logger,
-    meter,
-    tracer: tracing.tracer,
+    ...seams,
+    tracer,
     ...out.clients,
     mailServer: ownMailServer(values),
     sha256Hex,
@@ -71,12 +55,7 @@ async function main(): Promise<void> {
   const grpc = await serveGrpc({
     address: values.grpcListenAddress,
     handlers: service.handlers,
-    security: await GrpcSecurity.open({
-      serviceName: 'receivers',
-      settings: values,
-      clock,
-      logger,
-    }),
+    security: await GrpcSecurity.open({ serviceName: 'receivers', settings: values, clock, logger }),
     logger,
     meter,
   });
@@ -104,7 +83,4 @@ const health: HttpHandler = ({ path, method }) => {
   };
 };
 
-main().catch((error: unknown) => {
-  process.stderr.write(`receivers: error: ${messageOf(error)}\n`);
-  process.exit(1);
-});
+runService('receivers', main);

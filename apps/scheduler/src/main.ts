@@ -1,33 +1,21 @@
 import { hostname } from 'node:os';
 import { getSchedulerEvents } from '@tocsin/api';
-import {
-  AppError,
-  AuditTrail,
-  guarded,
-  Lifecycle,
-  messageOf,
-  withReplicaReport,
-  type HttpHandler,
-} from '@tocsin/kernel';
+import { AppError, AuditTrail, guarded, withReplicaReport, type HttpHandler } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
   auditLogger,
+  bodyValuesFor,
   build,
   eventLog,
   fitIntoMemory,
-  bodyValuesFor,
   loadSettings,
   MAX_YAML_BYTES,
-  logger as openLogger,
-  nodeClock,
-  nodeTimers,
-  postponeReloads,
-  prometheusMeter,
+  openProcess,
   readTextFileSync,
   readYaml,
-  startTracing,
+  runService,
   superviseProcess,
-  systemRandom,
+  traceProcess,
   versionTextOf,
   WatchedFiles,
   withMetrics,
@@ -49,11 +37,17 @@ import {
   postgresStateStoreOn,
   sqlReader,
 } from '@tocsin/storage';
-import { GrpcSecurity, guardPeerCertificates, openAccess, outboundHttp, serveHttp } from '@tocsin/transport';
+import {
+  GrpcSecurity,
+  guardPeerCertificates,
+  openAccess,
+  openWebSecurity,
+  outboundHttp,
+  serveHttp,
+} from '@tocsin/transport';
 import { alertmanagerDirectory } from './alertmanager-directory.ts';
 import { configurationFiles } from './rule-files.ts';
 import { settings } from './settings.ts';
-import { webSecurity } from './web-security.ts';
 import { openSharing } from './sharing.ts';
 
 const program = {
@@ -68,28 +62,14 @@ const BODY_BYTES_MAX = MAX_YAML_BYTES;
 const DATABASE_WAIT_MS = 5_000;
 
 async function main(): Promise<void> {
-  postponeReloads();
   guardPeerCertificates();
   const memory = fitIntoMemory();
   const { readAgain, values, warnings } = loadSettings(settings, program);
-  const logger = openLogger({ level: values.logLevel, format: values.logFormat });
-  const clock = nodeClock();
-  const timers = nodeTimers();
-  const random = systemRandom();
-  const meter = prometheusMeter();
-  const life = new Lifecycle({ clock, timers, logger });
-  logger.info('Starting Tocsin scheduler', { version: build.version, revision: build.revision });
-  for (const warning of warnings) logger.warn(warning);
+  const { life, ...seams } = openProcess('scheduler', values, warnings);
+  const { clock, logger, meter, random, timers } = seams;
 
   const replica = values.replica === '' ? `${hostname()}${values.webListenAddress}` : values.replica;
-  const tracing = await startTracing({
-    service: 'tocsin-scheduler',
-    version: build.version,
-    instance: replica,
-    env: process.env,
-    logger,
-  });
-  life.onStop('send the last spans', 4_000, () => tracing.shutdown());
+  const tracer = await traceProcess('scheduler', replica, { life, logger });
 
   const database =
     values.databaseUrl === ''
@@ -98,9 +78,7 @@ async function main(): Promise<void> {
   const stateFiles = fileStateStore({
     path: values.storagePath,
     splitters: { nflog: noEntries, silence: noEntries },
-    clock,
-    timers,
-    logger,
+    ...seams,
   });
   const store =
     database === undefined
@@ -109,10 +87,7 @@ async function main(): Promise<void> {
           database: postgresStateStoreOn(database),
           files: stateFiles,
           startWaitMs: DATABASE_WAIT_MS,
-          clock,
-          timers,
-          logger,
-          meter,
+          ...seams,
         });
   const ruleStore =
     database === undefined
@@ -125,34 +100,16 @@ async function main(): Promise<void> {
 
   const externalUrl = values.externalUrl.replace(/\/+$/, '');
   const past = database && postgresAppendOnlyStoreOn(database);
-  const trail = new AuditTrail({
-    replica,
-    store: past,
-    clock,
-    timers,
-    random,
-    logger: auditLogger(values),
-  });
+  const trail = new AuditTrail({ ...seams, replica, store: past, logger: auditLogger(values) });
   life.onStop('write the last audit records', 2_000, () => trail.stop());
-  const access = await openAccess({
-    settings: values,
-    externalUrl,
-    trail,
-    clock,
-    logger,
-  });
+  const access = await openAccess({ settings: values, externalUrl, trail, clock, logger });
 
   const http = outboundHttp();
   const sql = sqlReader();
   life.onStop('close connections to data sources', 2_000, async () => {
     await Promise.all([http.close(), sql.close()]);
   });
-  const security = await GrpcSecurity.open({
-    serviceName: 'scheduler',
-    settings: values,
-    clock,
-    logger,
-  });
+  const security = await GrpcSecurity.open({ serviceName: 'scheduler', settings: values, clock, logger });
   const files = new WatchedFiles();
   const alertmanagers = await alertmanagerDirectory({
     addresses: values.alertmanagerAddress,
@@ -205,12 +162,8 @@ async function main(): Promise<void> {
       alertmanagersChoice: values.alertmanagersChoice,
       isRuleApiEnabled: values.enableRuleApi,
     },
-    clock,
-    timers,
-    random,
-    logger,
-    meter,
-    tracer: tracing.tracer,
+    ...seams,
+    tracer,
     events,
     http,
     sql,
@@ -239,10 +192,14 @@ async function main(): Promise<void> {
     request.path === getSchedulerEvents.path && request.method === 'GET'
       ? guarded(getSchedulerEvents, request, listEvents, values.tenant)
       : service.http(request);
-  const front = await webSecurity(values.webConfigFile, logger);
-  life.onStop('stop checking passwords', 1_000, () => front.security?.stop() ?? Promise.resolve());
+  const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
+  const web =
+    values.webConfigFile === ''
+      ? undefined
+      : await openWebSecurity({ path: values.webConfigFile, passwordWorkerUrl, logger });
+  life.onStop('stop checking passwords', 1_000, () => web?.stop() ?? Promise.resolve());
   const server = await serveHttp({
-    ...front,
+    ...(web && { security: web }),
     access,
     addresses: [values.webListenAddress],
     handler: withMetrics(
@@ -291,7 +248,4 @@ function externalLabelsOf(given: readonly string[]): LabelSet {
   );
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`scheduler: error: ${messageOf(error)}\n`);
-  process.exit(1);
-});
+runService('scheduler', main);

@@ -7,6 +7,7 @@ export * from './log.ts';
 export * from './prometheus-meter.ts';
 export * from './tracing.ts';
 export * from './configured-tracing.ts';
+export * from './process.ts';
 export * from './supervise.ts';
 export * from './stalled-process.ts';
 export * from './event-log.ts';
