@@ -1,7 +1,7 @@
 import { messageOf } from './errors.ts';
 import type { Clock, Logger, Timers } from './seams.ts';
 
-export interface StopReport {
+interface StopReport {
   readonly name: string;
   readonly outcome: 'done' | 'timed-out' | 'failed';
   readonly tookMs: number;

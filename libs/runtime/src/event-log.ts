@@ -35,7 +35,6 @@ export function eventLog({
   let first = 0;
   let listed = 0;
   let chars = 0;
-  const oldest = (): number => first;
   const dropOldest = (): void => {
     listed -= listedBy(at(first));
     chars -= charsOf(at(first));
@@ -44,7 +43,7 @@ export function eventLog({
   };
 
   const positionAfter = (id: string): number | undefined => {
-    for (let sequence = count - 1; sequence >= oldest(); sequence--)
+    for (let sequence = count - 1; sequence >= first; sequence--)
       if (at(sequence)?.id === id) return sequence + 1;
     return undefined;
   };
@@ -76,13 +75,13 @@ export function eventLog({
       const isTail = filter.afterId !== undefined && filter.afterId !== '';
       const events: DecisionEvent[] = [];
       if (isTail) {
-        let sequence = after ?? oldest();
+        let sequence = after ?? first;
         for (; sequence < count && events.length < limit; sequence++) keep(events, at(sequence), filter);
         return { events, lastId: at(sequence - 1)?.id ?? '', isGap: after === undefined };
       }
-      for (let sequence = count - 1; sequence >= oldest() && events.length < limit; sequence--)
+      for (let sequence = count - 1; sequence >= first && events.length < limit; sequence--)
         keep(events, at(sequence), filter);
-      const oldestAt = at(oldest())?.at;
+      const oldestAt = at(first)?.at;
       return {
         events: events.toReversed(),
         lastId: at(count - 1)?.id ?? '',

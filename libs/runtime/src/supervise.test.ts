@@ -11,7 +11,6 @@ function setUp(onReload?: () => void, signalAtStart?: string) {
   const exits: number[] = [];
   const host: ProcessLike = {
     on: (event, listener) => emitter.on(event, listener),
-    off: (event, listener) => emitter.off(event, listener),
     exit: (code) => exits.push(code),
   };
   if (signalAtStart !== undefined) {
@@ -23,13 +22,13 @@ function setUp(onReload?: () => void, signalAtStart?: string) {
   const stops: string[] = [];
   lifecycle.onStop('store', 1_000, async () => void stops.push('store'));
   lifecycle.onStop('server', 1_000, async () => void stops.push('server'));
-  const supervision = superviseProcess({
+  superviseProcess({
     lifecycle,
     logger: log,
     process: host,
     ...(onReload === undefined ? {} : { onReload }),
   });
-  return { emitter, exits, log, stops, supervision };
+  return { emitter, exits, log, stops };
 }
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
@@ -72,18 +71,5 @@ describe('superviseProcess', () => {
       expect([exits, stops]).toEqual([[1], []]);
       expect(log.lines.at(-1)).toMatchObject({ level: 'error', facts: { err: 'a row without a key' } });
     }
-  });
-
-  it('can be stopped by the program with an exit code', async () => {
-    const { exits, supervision } = setUp();
-    const reports = await supervision.stop('the main thread stalled', 70);
-    expect(reports.map(({ outcome }) => outcome)).toEqual(['done', 'done']);
-    expect(exits).toEqual([70]);
-  });
-
-  it('removes all handlers when it is disposed', () => {
-    const { emitter, supervision } = setUp();
-    supervision.dispose();
-    expect(emitter.eventNames()).toEqual([]);
   });
 });

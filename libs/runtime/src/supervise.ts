@@ -4,11 +4,10 @@
  * once and a supervisor can start a new one.
  */
 import { messageOf } from '@tocsin/kernel';
-import type { Lifecycle, Logger, StopReport } from '@tocsin/kernel';
+import type { Lifecycle, Logger } from '@tocsin/kernel';
 
 export interface ProcessLike {
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
-  off(event: string, listener: (...args: readonly unknown[]) => void): unknown;
   exit(code: number): void;
 }
 
@@ -23,20 +22,13 @@ interface SuperviseOptions {
   readonly process?: ProcessLike;
 }
 
-interface Supervision {
-  /** Shuts down as after a signal, and ends the process with this code. */
-  stop(reason: string, exitCode?: number): Promise<readonly StopReport[]>;
-  /** Removes all handlers. */
-  dispose(): void;
-}
-
 const askedToReload = new WeakSet<ProcessLike>();
 
 /**
  * Call this first. By default SIGHUP ends a process, and systemd does not restart it after that signal. A
  * SIGHUP during the start now causes a reload as soon as `superviseProcess` is called.
  */
-export function postponeReloads(host: ProcessLike = nodeProcess): void {
+export function postponeReloads(host: ProcessLike = process): void {
   host.on('SIGHUP', () => askedToReload.add(host));
 }
 
@@ -44,23 +36,19 @@ export function superviseProcess({
   lifecycle,
   logger,
   onReload,
-  process: host = nodeProcess,
-}: SuperviseOptions): Supervision {
-  let stopping: Promise<readonly StopReport[]> | undefined;
-  const stop = (reason: string, exitCode = 0): Promise<readonly StopReport[]> => {
-    if (stopping !== undefined) logger.info('Already stopping', { reason });
-    stopping ??= stopThenExit(reason, exitCode);
-    return stopping;
-  };
-  const stopThenExit = async (reason: string, exitCode: number): Promise<readonly StopReport[]> => {
+  process: host = process,
+}: SuperviseOptions): void {
+  let isStopping = false;
+  const stop = async (reason: string): Promise<void> => {
+    if (isStopping) return logger.info('Already stopping', { reason });
+    isStopping = true;
     logger.info('Stopping', { reason });
     const reports = await lifecycle.stop();
     logger.info('Stopped', {
       steps: reports.length,
       incomplete: reports.filter(({ outcome }) => outcome !== 'done').length,
     });
-    host.exit(exitCode);
-    return reports;
+    host.exit(0);
   };
   const reload = async (): Promise<void> => {
     try {
@@ -76,25 +64,10 @@ export function superviseProcess({
     });
     host.exit(1);
   };
-  const handlers: readonly (readonly [event: string, run: (...args: readonly unknown[]) => void])[] = [
-    ['SIGTERM', () => void stop('SIGTERM')],
-    ['SIGINT', () => void stop('SIGINT')],
-    ['SIGHUP', () => void reload()],
-    ['uncaughtException', crash],
-    ['unhandledRejection', crash],
-  ];
-  for (const [event, run] of handlers) host.on(event, run);
+  host.on('SIGTERM', () => void stop('SIGTERM'));
+  host.on('SIGINT', () => void stop('SIGINT'));
+  host.on('SIGHUP', () => void reload());
+  host.on('uncaughtException', crash);
+  host.on('unhandledRejection', crash);
   if (askedToReload.has(host)) void reload();
-  return {
-    stop,
-    dispose: () => {
-      for (const [event, run] of handlers) host.off(event, run);
-    },
-  };
 }
-
-const nodeProcess: ProcessLike = {
-  on: (event, listener) => process.on(event, listener),
-  off: (event, listener) => process.off(event, listener),
-  exit: (code) => process.exit(code),
-};

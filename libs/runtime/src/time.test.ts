@@ -59,18 +59,6 @@ describe('nodeTimers', () => {
     expect(isSecondRun).toBe(false);
   });
 
-  it('passes errors of callbacks to the handler', () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'performance'] });
-    const thrown: unknown[] = [];
-    for (const delayMs of [0, 1]) {
-      nodeTimers((error) => thrown.push(error)).after(delayMs, () => {
-        throw new Error(`an error after ${delayMs}`);
-      });
-    }
-    vi.advanceTimersByTime(1);
-    expect(thrown).toEqual([new Error('an error after 0'), new Error('an error after 1')]);
-  });
-
   it('runs a callback without a delay in the next turn of the event loop', async () => {
     const runs: string[] = [];
     const timers = nodeTimers();

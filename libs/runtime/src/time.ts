@@ -26,38 +26,27 @@ export function nodeClock(): Clock {
 /** Node.js runs timers with a longer delay immediately. */
 const nodeDelayMaxMs = 2 ** 31 - 1;
 
-/**
- * Passes errors of callbacks to `onThrow`. By default they are thrown again, which ends the process like any
- * uncaught error.
- */
-export function nodeTimers(onThrow: (thrown: unknown) => void = rethrow): Timers {
+/** An error in a callback ends the process, like any uncaught error. */
+export function nodeTimers(): Timers {
   return {
     after(delayMs, run) {
       // The message is only created on failure, because building it for each timer would be slow.
       if (!(delayMs >= 0)) assert(false, `a timer of ${delayMs} ms`);
-      if (delayMs === 0) return runImmediately(run, onThrow);
-      if (delayMs > nodeDelayMaxMs) return longTimer(delayMs, run, onThrow);
-      const handle = setTimeout(attempt, delayMs, run, onThrow);
+      if (delayMs === 0) return runImmediately(run);
+      if (delayMs > nodeDelayMaxMs) return longTimer(delayMs, run);
+      const handle = setTimeout(run, delayMs);
       return () => clearTimeout(handle);
     },
   };
 }
 
-function attempt(run: () => void, onThrow: (thrown: unknown) => void): void {
-  try {
-    run();
-  } catch (thrown) {
-    onThrow(thrown);
-  }
-}
-
 /** Waits in several steps, because the delay is longer than Node.js supports. */
-function longTimer(delayMs: number, run: () => void, onThrow: (thrown: unknown) => void): () => void {
+function longTimer(delayMs: number, run: () => void): () => void {
   const dueAt = performance.now() + delayMs;
   let handle: NodeJS.Timeout | undefined;
   const step = (): void => {
     const restMs = dueAt - performance.now();
-    if (restMs <= 0) attempt(run, onThrow);
+    if (restMs <= 0) run();
     else handle = setTimeout(step, Math.min(restMs, nodeDelayMaxMs));
   };
   step();
@@ -65,11 +54,7 @@ function longTimer(delayMs: number, run: () => void, onThrow: (thrown: unknown) 
 }
 
 /** The shortest delay of `setTimeout` is 1 ms, so this uses `setImmediate` for timers without a delay. */
-function runImmediately(run: () => void, onThrow: (thrown: unknown) => void): () => void {
-  const handle = setImmediate(attempt, run, onThrow);
+function runImmediately(run: () => void): () => void {
+  const handle = setImmediate(run);
   return () => clearImmediate(handle);
-}
-
-function rethrow(thrown: unknown): never {
-  throw thrown;
 }
