@@ -5,7 +5,7 @@
  * read. Types, help texts, timestamps and exemplars are skipped, because they do not matter for a rule that looks
  * at current values.
  */
-import { AppError } from '@tocsin/kernel';
+import { append, AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import type { Sample } from './expand.ts';
@@ -35,9 +35,7 @@ export function parseExposition(page: string, limits: Partial<ExpositionLimits> 
     if (start === line.length || line[start] === '#') continue;
     if (++count > samplesMax) throw new AppError('limit', `the page has more than ${samplesMax} samples`);
     const [metric, sample] = new LineReader(line, lineNumber, labelsPerSampleMax).sample();
-    const samples = byMetric.get(metric);
-    if (samples === undefined) byMetric.set(metric, [sample]);
-    else samples.push(sample);
+    append(byMetric, metric, sample);
   }
   return byMetric;
 }

@@ -29,7 +29,7 @@ export * from './secret-box.ts';
 export * from './edited-texts.ts';
 export * from './within.ts';
 export * from './back-off.ts';
-export * from './newest.ts';
+export * from './maps.ts';
 export * from './work-order.ts';
 export type * from './entries.ts';
 export * from './append-only-store.ts';

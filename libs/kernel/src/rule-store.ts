@@ -8,6 +8,7 @@
  * locking). So a writer can rely on the state that it has read, across all rules of the tenant.
  */
 import { AppError } from './errors.ts';
+import { append } from './maps.ts';
 import type { WallMs } from './seams.ts';
 
 export interface StoredRule {
@@ -142,9 +143,7 @@ export class RuleTable implements RuleStore {
     this.#tenants.set(tenant, known);
     known.revision = Math.max(known.revision, revision);
     for (const version of rules) {
-      const before = known.rules.get(version.key);
-      if (before === undefined) known.rules.set(version.key, [version]);
-      else before.push(version);
+      append(known.rules, version.key, version);
     }
   }
 

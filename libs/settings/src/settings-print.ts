@@ -1,4 +1,5 @@
 /** Creates texts from a settings table: `--help`, the reference page and the sample file. */
+import { append } from '@tocsin/kernel';
 import { expectedOf } from './settings-types.ts';
 import { commonFlags, defaultTexts, environmentNames, iniKeys, isSecret } from './settings.ts';
 import type { SettingSpec, SettingsTable } from './settings.ts';
@@ -112,9 +113,7 @@ function bySection(table: SettingsTable): ReadonlyMap<string, readonly SettingSp
   const sections = new Map<string, SettingSpec[]>();
   for (const spec of Object.values(table)) {
     const section = iniKeys(spec)[0]?.[0] ?? '';
-    const members = sections.get(section);
-    if (members === undefined) sections.set(section, [spec]);
-    else members.push(spec);
+    append(sections, section, spec);
   }
   // Keys without a section must be at the beginning of the file. Otherwise they would belong to the section
   // above.

@@ -1,5 +1,5 @@
 /** Sends the entries of this replica to one other, until its main thread has merged them. */
-import type { Cancel, Clock, MonoMs, Timers, WallMs } from '@tocsin/kernel';
+import { append, type Cancel, type Clock, type MonoMs, type Timers, type WallMs } from '@tocsin/kernel';
 import { joinDelimited } from '@tocsin/wire';
 import type { ChannelName } from '../port.ts';
 import { MAX_MESSAGE_BYTES } from './connection.ts';
@@ -115,9 +115,7 @@ export class EntryDelivery {
 function batchesOf(items: readonly OutboxItem[]): BlobBatch[] {
   const byChannel = new Map<ChannelName, Uint8Array[]>();
   for (const { channel, entry } of items) {
-    const entries = byChannel.get(channel);
-    if (entries === undefined) byChannel.set(channel, [entry.bytes]);
-    else entries.push(entry.bytes);
+    append(byChannel, channel, entry.bytes);
   }
   return [...byChannel].map(([channel, entries]) => ({ channel, blob: joinDelimited(entries) }));
 }

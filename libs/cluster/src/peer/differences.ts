@@ -13,7 +13,7 @@
  *
  * A member that does not know the field skips it and answers with its whole state.
  */
-import { AppError } from '@tocsin/kernel';
+import { append, AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
 import type { ChannelName } from '../port.ts';
@@ -116,9 +116,7 @@ function countFitting(found: readonly Found[], limitBytes: number): number {
 function encodeState(found: readonly Found[], comparison: Partial<Comparison>): Uint8Array {
   const byChannel = new Map<ChannelName, Uint8Array[]>();
   for (const [channel, { bytes }] of found) {
-    const entries = byChannel.get(channel);
-    if (entries === undefined) byChannel.set(channel, [bytes]);
-    else entries.push(bytes);
+    append(byChannel, channel, bytes);
   }
   const parts = [...byChannel].map(([key, entries]) => ({ key, data: joinDelimited(entries) }));
   const writer = new ProtoWriter().raw(encodeFullState(parts));

@@ -1,3 +1,4 @@
+import { append } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
 
 type Names = readonly string[];
@@ -59,10 +60,4 @@ export class LabelIndex<T> {
     indexes.set(common, index);
     return index;
   }
-}
-
-function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
 }

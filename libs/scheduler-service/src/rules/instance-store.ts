@@ -5,7 +5,7 @@
  * instance has one row, whose version is the evaluation time. All replicas write the same rows at the same
  * times, and the store keeps the newest. Each kind of rule has its own encoding.
  */
-import { delay, groupCommitter, messageOf } from '@tocsin/kernel';
+import { append, delay, groupCommitter, messageOf } from '@tocsin/kernel';
 import type { GroupCommitter, Logger, Meter, Random, StateStore, Timers, WallMs } from '@tocsin/kernel';
 import type { GrafanaRule, Rule, RuleGroup } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
@@ -89,9 +89,7 @@ export class InstanceStore {
       if (tenant !== this.#tenant) continue;
       const [ruleKey = '', id = ''] = key.split('/');
       const row = { id, at: seconds * 1000 + nanos / 1_000_000, bytes, expiresAtMs };
-      const ofRule = byRule.get(ruleKey);
-      if (ofRule === undefined) byRule.set(ruleKey, [row]);
-      else ofRule.push(row);
+      append(byRule, ruleKey, row);
       if (ruleKey !== SOURCES) this.#restored++;
     }
     const { logger, meter } = this.#deps;

@@ -2,7 +2,7 @@
  * Parses answers in the format of the Prometheus HTTP API, which Loki also uses. The data comes from outside,
  * so its structure and size are checked. Errors are passed on unchanged.
  */
-import { AppError } from '@tocsin/kernel';
+import { append, AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { parseFloatText } from '@tocsin/evaluation';
 import type { LabelledNumber, Point, Sample, Series, Value } from '@tocsin/evaluation';
@@ -121,9 +121,7 @@ export function samplesByTime(values: readonly Value[]): RangeResult {
     for (const point of value.points) {
       if (point.value === null) continue;
       const sample = { labels: value.labels, value: point.value };
-      const known = found.get(point.at);
-      if (known === undefined) found.set(point.at, [sample]);
-      else known.push(sample);
+      append(found, point.at, sample);
     }
   }
   return found;

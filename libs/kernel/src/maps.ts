@@ -1,4 +1,11 @@
-/** Limits caches and other memories. A Map keeps the order of insertion, so its first entry is the oldest. */
+/** Helpers for maps. A Map keeps the order of insertion, so its first entry is the oldest. */
+
+/** Adds an item to the list of a key. */
+export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}
 
 /** Sets an entry and makes it the newest. Returns what `dropOldest` returns. */
 export function setNewest<K, V>(map: Map<K, V>, key: K, value: V, sizeMax: number): V | undefined {
