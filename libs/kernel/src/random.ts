@@ -23,6 +23,19 @@ export function uuidV4(random: Random): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
 
+/** Implements `Random.below`. `word` returns 32 random bits. */
+export function drawBelow(limit: number, random: Pick<Random, 'float'>, word: () => number): number {
+  assert(Number.isSafeInteger(limit) && limit >= 1, `below(${limit}): the limit is a whole number from 1`);
+  if (limit > 2 ** 32) return Math.floor(random.float() * limit);
+  // Values above the last multiple of the limit are drawn again. Otherwise low results would be more
+  // likely.
+  const usable = 2 ** 32 - (2 ** 32 % limit);
+  for (;;) {
+    const drawn = word();
+    if (drawn < usable) return drawn % limit;
+  }
+}
+
 /** How many numbers are discarded first, because similar seeds start with similar numbers. */
 const warmUpDraws = 12;
 
@@ -45,15 +58,7 @@ class Sfc32 implements Random {
   }
 
   below(limit: number): number {
-    assert(Number.isSafeInteger(limit) && limit >= 1, `below(${limit}): the limit is a whole number from 1`);
-    if (limit > 2 ** 32) return Math.floor(this.float() * limit);
-    // Values above the last multiple of the limit are drawn again. Otherwise low results would be more
-    // likely.
-    const usable = 2 ** 32 - (2 ** 32 % limit);
-    for (;;) {
-      const drawn = this.#next();
-      if (drawn < usable) return drawn % limit;
-    }
+    return drawBelow(limit, this, () => this.#next());
   }
 
   bytes(length: number): Uint8Array {

@@ -1,6 +1,6 @@
 /** Randomness and unique IDs from the operating system. */
 import { createHash, randomFillSync, randomUUID } from 'node:crypto';
-import { assert } from '@tocsin/kernel';
+import { drawBelow } from '@tocsin/kernel';
 import type { Clock, Random } from '@tocsin/kernel';
 
 /** Random bytes are fetched in blocks, because a system call for each number would be slow. */
@@ -21,18 +21,7 @@ export function systemRandom(): Random {
   const float = (): number => Number(pool.readBigUInt64LE(take(8)) >> 11n) / 2 ** 53;
   const random: Random = {
     float,
-    below(limit) {
-      assert(
-        Number.isSafeInteger(limit) && limit >= 1,
-        `below(${limit}): the limit is a whole number from 1`,
-      );
-      if (limit > 2 ** 32) return Math.floor(float() * limit);
-      const usable = 2 ** 32 - (2 ** 32 % limit);
-      for (;;) {
-        const drawn = pool.readUInt32LE(take(4));
-        if (drawn < usable) return drawn % limit;
-      }
-    },
+    below: (limit) => drawBelow(limit, random, () => pool.readUInt32LE(take(4))),
     bytes: (length) => randomFillSync(new Uint8Array(length)),
     fork: () => random,
   };
