@@ -175,7 +175,7 @@ class DatabaseWithFiles implements StateStore {
 
   async #inTurns(rows: readonly StateRow[], visit: (row: StateRow) => unknown): Promise<void> {
     for (const [index, row] of rows.entries()) {
-      if (index > 0 && index % rowsInTurn === 0) await this.#pause(0);
+      if (index > 0 && index % rowsInTurn === 0) await delay(this.#options.timers, 0);
       visit(row);
     }
   }
@@ -237,7 +237,7 @@ class DatabaseWithFiles implements StateStore {
       const answer = await this.#within(Math.max(left, probeMs), ask());
       if (!(answer instanceof AppError)) return answer;
       if (clock.mono() + probeMs >= this.#startDeadline) this.#noteOutage(answer);
-      else await this.#pause(probeMs);
+      else await delay(this.#options.timers, probeMs);
     }
     return undefined;
   }
@@ -294,7 +294,7 @@ class DatabaseWithFiles implements StateStore {
   async #untilBack(): Promise<void> {
     const compared = new Set<StateKind>();
     do {
-      await this.#pause(probeMs);
+      await delay(this.#options.timers, probeMs);
       // Once closed, the outage never ends, so nobody who waits for its end continues.
       if (this.#isClosed) return await new Promise<never>(() => undefined);
     } while (!(await this.#catchUp(compared)));
@@ -420,10 +420,6 @@ class DatabaseWithFiles implements StateStore {
     } finally {
       this.#fileOperations--;
     }
-  }
-
-  #pause(ms: number): Promise<void> {
-    return delay(this.#options.timers, ms);
   }
 }
 

@@ -67,7 +67,7 @@ export class Journal {
   /** Renames the current journal to the old one, unless an old one still exists. */
   async rotate(): Promise<void> {
     if (this.#hasOld || this.#validBytes === 0) return;
-    await this.#closeFile();
+    await this.close();
     await this.#disk.rename(this.#path, this.#oldPath);
     this.#hasOld = true;
     this.#validBytes = 0;
@@ -80,19 +80,15 @@ export class Journal {
     this.#hasOld = false;
   }
 
-  async close(): Promise<void> {
-    await this.#closeFile();
-  }
-
   /** Cuts off a half-written record at once, which frees space on a full disk. */
   async #abandonFile(): Promise<void> {
-    await this.#closeFile().catch(() => undefined);
+    await this.close().catch(() => undefined);
     const file = await this.#disk.openAt(this.#path, this.#validBytes).catch(() => undefined);
     this.#hasInvalidTail = file === undefined;
     await file?.close().catch(() => undefined);
   }
 
-  async #closeFile(): Promise<void> {
+  async close(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
     await file?.close();

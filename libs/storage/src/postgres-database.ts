@@ -127,18 +127,28 @@ export class PostgresDatabase {
     ignoreConnectionErrors(this.#pool);
   }
 
-  /** Connects and migrates the schema now instead of on first use. Rejects like `run`. */
-  ready(): Promise<void> {
-    return this.#attempt('checking the schema', () => Promise.resolve());
-  }
-
   /**
    * `doing` names the work in errors. Rejects with AppError `unavailable` (unreachable, overloaded or
    * read-only), `invalid` (a value that the schema cannot store) or `precondition` (wrong schema, user or
    * permissions).
    */
-  run<T>(doing: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-    return this.#attempt(doing, work);
+  async run<T>(doing: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      if (this.#closed !== undefined) throw new AppError('unavailable', `PostgreSQL, ${doing}: closed`);
+      try {
+        return await this.#withClient(work);
+      } catch (cause) {
+        if (cause instanceof AppError) throw cause;
+        // After a restart of the server, idle connections in the pool are dead. One more attempt is enough.
+        const attemptsMax = !isServerResponse(cause)
+          ? 2
+          : isTransactionConflict(cause)
+            ? this.#limits.attemptsMax
+            : 1;
+        if (attempt >= attemptsMax) throw asAppError(cause, doing, addressOf(this.#url));
+        await this.#pause(attempt);
+      }
+    }
   }
 
   /** Like `run`, in a transaction. */
@@ -178,25 +188,6 @@ export class PostgresDatabase {
       this.#isUrlUnreadable = true;
     }
     return this.#url;
-  }
-
-  async #attempt<T>(doing: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-    for (let attempt = 1; ; attempt++) {
-      if (this.#closed !== undefined) throw new AppError('unavailable', `PostgreSQL, ${doing}: closed`);
-      try {
-        return await this.#withClient(work);
-      } catch (cause) {
-        if (cause instanceof AppError) throw cause;
-        // After a restart of the server, idle connections in the pool are dead. One more attempt is enough.
-        const attemptsMax = !isServerResponse(cause)
-          ? 2
-          : isTransactionConflict(cause)
-            ? this.#limits.attemptsMax
-            : 1;
-        if (attempt >= attemptsMax) throw asAppError(cause, doing, addressOf(this.#url));
-        await this.#pause(attempt);
-      }
-    }
   }
 
   /** Closes connections to a previous database. Otherwise writes would go to both for minutes. */

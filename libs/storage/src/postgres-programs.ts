@@ -17,11 +17,11 @@ const DEBIAN_VERSIONS = '/usr/lib/postgresql';
 export const programName = (name: string): string => (process.platform === 'win32' ? `${name}.exe` : name);
 
 /** Searches the PATH first, then takes the newest version that Debian installed. */
-export function findPostgres(versionsDir: string = DEBIAN_VERSIONS): PostgresPrograms | undefined {
-  const versions = existsSync(versionsDir)
-    ? readdirSync(versionsDir).sort((left, right) => Number(right) - Number(left))
+export function findPostgres(): PostgresPrograms | undefined {
+  const versions = existsSync(DEBIAN_VERSIONS)
+    ? readdirSync(DEBIAN_VERSIONS).sort((left, right) => Number(right) - Number(left))
     : [];
-  const binDir = [...onPath(), ...versions.map((version) => join(versionsDir, version, 'bin'))].find(
+  const binDir = [...onPath(), ...versions.map((version) => join(DEBIAN_VERSIONS, version, 'bin'))].find(
     hasServer,
   );
   return binDir === undefined ? undefined : { binDir };

@@ -5,13 +5,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { AppError } from '@tocsin/kernel';
 import type { StateRow } from '@tocsin/kernel';
 import { migrations } from './migrations.ts';
-import type { PostgresStateStore } from './postgres-state-store.ts';
 import { aRow, comparable } from './state-store.contract.ts';
 import { noDebianPostgres, startDebianPostgres } from './testing/debian-postgres.ts';
 import type { DebianPostgres } from './testing/debian-postgres.ts';
 import { listLogger } from './testing/node-seams.ts';
 import { newDatabase, sql } from './testing/test-database.ts';
-import { closeStores, openStore, failureOf } from './testing/postgres-stores.ts';
+import { closeStores, failureOf, openStore, type OpenedStore } from './testing/postgres-stores.ts';
 
 afterEach(closeStores);
 
@@ -224,7 +223,7 @@ describe.skipIf(noDebianPostgres() !== undefined)('postgresStateStore', () => {
         await sql(server.url, `CREATE DATABASE ${name}`);
       },
     ];
-    const untilNoticed = async (store: PostgresStateStore): Promise<void> => {
+    const untilNoticed = async (store: OpenedStore): Promise<void> => {
       const outcome = (): Promise<string> =>
         store.merge('alert', [aRow('after')]).then(
           () => 'stored',

@@ -12,18 +12,9 @@ import { createHash } from 'node:crypto';
 import { AppError } from '@tocsin/kernel';
 import type { StateKind, StateRow, StateStore } from '@tocsin/kernel';
 import { decodeKeyText, encodeKeyText } from './key-text.ts';
-import { PostgresDatabase } from './postgres-database.ts';
-import type { PostgresOptions, SqlSession, Statement } from './postgres-database.ts';
+import type { PostgresDatabase, SqlSession, Statement } from './postgres-database.ts';
 import { acceptedRows, bytesOf } from './rows.ts';
 import type { RowId, RowVersion } from './rows.ts';
-
-export interface PostgresStateStore extends StateStore {
-  /**
-   * Connects and migrates now instead of on first use, so that problems show early. Rejects with AppError
-   * `unavailable` or `precondition`, and may be called again.
-   */
-  ready(): Promise<void>;
-}
 
 /** The limits of one statement. A larger merge takes several statements in one transaction. */
 const chunkRowsMax = 5_000;
@@ -33,19 +24,14 @@ const loadPageRows = 2_000;
 const loadPageBytes = 4 * 1024 * 1024;
 const garbageChunkRows = 5_000;
 
-export function postgresStateStore(options: PostgresOptions): PostgresStateStore {
-  return postgresStateStoreOn(new PostgresDatabase(options));
-}
-
 /**
  * `close` also closes the database. When the schema was dropped, or the database was restored or replaced,
  * acknowledged rows are lost. Then one call rejects with `unavailable`, even if another replica has already
  * created the tables again.
  */
-export function postgresStateStoreOn(shared: PostgresDatabase): PostgresStateStore {
+export function postgresStateStoreOn(shared: PostgresDatabase): StateStore {
   const database = detectingDataLoss(shared);
   return {
-    ready: () => shared.ready(),
     merge: (kind, rows) => merge(database, kind, rows),
     load: (kind, nowMs) => database.run(`loading ${kind} rows`, (session) => load(session, kind, nowMs)),
     loadPage: (kind, nowMs, after) =>

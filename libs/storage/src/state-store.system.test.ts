@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe } from 'vitest';
-import { postgresStateStore } from './postgres-state-store.ts';
+import { PostgresDatabase } from './postgres-database.ts';
+import { postgresStateStoreOn } from './postgres-state-store.ts';
 import { stateStoreContract } from './state-store.contract.ts';
 import { noDebianPostgres, startDebianPostgres } from './testing/debian-postgres.ts';
 import type { DebianPostgres } from './testing/debian-postgres.ts';
@@ -18,7 +19,7 @@ describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', ()
     const seams = { logger: listLogger(), random: nodeRandom, timers: nodeTimers };
     return {
       isDurable: true,
-      open: () => Promise.resolve(postgresStateStore({ url, ...seams })),
+      open: () => Promise.resolve(postgresStateStoreOn(new PostgresDatabase({ url, ...seams }))),
       remove: () => Promise.resolve(),
     };
   });

@@ -33,7 +33,7 @@ describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', ()
       timers: nodeTimers,
     });
     onTestFinished(() => database.close());
-    await database.ready();
+    await database.run('checking the schema', () => Promise.resolve());
     return postgresAppendOnlyStoreOn(database, bytesMax);
   }
 
