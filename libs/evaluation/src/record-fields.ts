@@ -1,6 +1,7 @@
 /** Reads the JSON in which instances of all kinds of rules are stored. */
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import { decodeUtf8 } from '@tocsin/wire';
 
 export type JsonRecord = Readonly<Record<string, unknown>>;
@@ -31,6 +32,3 @@ export function labelsOf(value: unknown): LabelSet | undefined {
   }
   return LabelSet.of(pairs);
 }
-
-const isRecord = (value: unknown): value is JsonRecord =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

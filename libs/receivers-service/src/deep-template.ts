@@ -6,7 +6,7 @@
  * data of an alert this goes wrong: `db-1: disk full` becomes a map. Therefore only constant strings, which the
  * author of the configuration wrote, are read as YAML. What a template produces stays text, unless all of it is JSON.
  */
-import type { JsonValue, ReadDocument } from '@tocsin/settings';
+import { isRecord, type JsonValue, type ReadDocument } from '@tocsin/settings';
 import type { TemplateSet } from '@tocsin/templating';
 import { goJson, JsonText, type GoJson } from './go-json.ts';
 import type { Rendering, TemplateText } from './rendering.ts';
@@ -79,6 +79,4 @@ function quoteInexact(token: string): string {
 }
 
 const withSortedKeys = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? new Map(Object.entries(value))
-    : value;
+  isRecord(value) ? new Map(Object.entries(value)) : value;

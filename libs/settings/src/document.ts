@@ -85,6 +85,10 @@ export const isNull = (node: DocNode): boolean =>
 export type JsonValue =
   string | number | boolean | null | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
+/** Whether a value from JSON is an object, and not a list or null. */
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
 /** Converts a document without a fixed structure to JSON, with the types that scalars have in YAML. */
 export function jsonOf(node: DocNode): JsonValue {
   if (node.kind === 'list') return node.items.map(jsonOf);

@@ -3,7 +3,7 @@
  * value found and the value expected. Unknown fields are an error, so that no setting is ignored silently.
  */
 import { AppError } from '@tocsin/kernel';
-import type { JsonValue } from './document.ts';
+import { isRecord, type JsonValue } from './document.ts';
 
 export class JsonSettings {
   readonly path: string;
@@ -11,13 +11,13 @@ export class JsonSettings {
   readonly #read = new Set<string>();
 
   private constructor(value: JsonValue, path: string) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    if (!isRecord(value)) {
       throw AppError.invalid(
         `${path === '' ? 'settings' : path}: expected an object, found ${describe(value)}`,
       );
     }
     this.path = path;
-    this.#fields = new Map(Object.entries(value as Readonly<Record<string, JsonValue>>));
+    this.#fields = new Map(Object.entries(value));
   }
 
   /** Throws AppError `invalid`. */

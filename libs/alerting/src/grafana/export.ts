@@ -4,7 +4,7 @@
  */
 import { ROUTE_LABELS } from '@tocsin/evaluation';
 import { LabelSet, parseMatchers } from '@tocsin/model';
-import { jsonOf } from '@tocsin/settings';
+import { isRecord, jsonOf } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { CONTACT_POINT_KEY, contactPointType } from '../configuration/contact-point.ts';
 import { REDACTED, SECRET_TOKEN } from '../configuration/setting.ts';
@@ -113,8 +113,7 @@ const given = (fields: Readonly<Record<string, JsonValue | undefined>>): Fields 
     Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );
 
-const fieldsOf = (value: JsonValue | undefined): Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : {};
+const fieldsOf = (value: JsonValue | undefined): Fields => (isRecord(value) ? value : {});
 const listOf = (value: JsonValue | undefined): readonly Fields[] =>
   Array.isArray(value) ? (value as readonly JsonValue[]).map(fieldsOf) : [];
 const textOf = (value: JsonValue | undefined): string => (typeof value === 'string' ? value : '');

@@ -9,7 +9,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
-import { parseDuration } from '@tocsin/settings';
+import { isRecord, parseDuration } from '@tocsin/settings';
 import type { QueryModel } from '../grafana/rule.ts';
 import { CLASSIC_REDUCERS, evaluateConditions } from './classic-conditions.ts';
 import type { ClassicCondition } from './classic-conditions.ts';
@@ -224,12 +224,12 @@ class ModelReader {
   child(name: string): ModelReader | undefined {
     const value = this.#fields[name] ?? undefined;
     if (value === undefined) return undefined;
-    return isModel(value) ? new ModelReader(value, `${this.#path}${name}.`) : this.fail(name, 'an object');
+    return isRecord(value) ? new ModelReader(value, `${this.#path}${name}.`) : this.fail(name, 'an object');
   }
 
   list(name: string): readonly ModelReader[] {
     return this.#items(name).map((item, index) =>
-      isModel(item) ? new ModelReader(item, `${this.#path}${name}[${index}].`) : this.fail(name, 'objects'),
+      isRecord(item) ? new ModelReader(item, `${this.#path}${name}[${index}].`) : this.fail(name, 'objects'),
     );
   }
 
@@ -246,6 +246,3 @@ class ModelReader {
     return Array.isArray(value) ? value : this.fail(name, 'a list');
   }
 }
-
-const isModel = (value: unknown): value is QueryModel =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -4,6 +4,7 @@
  * the alerts, so we keep the states.
  */
 import { LabelSet } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import type { GrafanaAlertRule } from './rule.ts';
 
@@ -18,6 +19,4 @@ export function stateFingerprint(rule: GrafanaAlertRule, folder: string): string
 
 /** Queries are equal even if their fields are in a different order. */
 const inOrder = (_key: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareUtf8(a, b)))
-    : value;
+  isRecord(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareUtf8(a, b))) : value;

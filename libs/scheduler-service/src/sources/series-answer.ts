@@ -8,6 +8,7 @@ import { parseFloatText } from '@tocsin/evaluation';
 import type { LabelledNumber, Point, Sample, Series, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import type { RangeResult } from './data-source.ts';
 
 const EXCERPT_LENGTH = 200;
@@ -153,6 +154,3 @@ const stringsOf = (value: unknown): readonly string[] =>
   Array.isArray(value)
     ? (value as readonly unknown[]).filter((each) => typeof each === 'string').slice(0, 10)
     : [];
-
-const isRecord = (value: unknown): value is Facts =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

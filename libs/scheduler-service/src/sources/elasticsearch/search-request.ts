@@ -1,12 +1,12 @@
 /** Builds a search with aggregations from the fields of Grafana's query editor. */
 import type { GrafanaQuery } from '@tocsin/evaluation';
+import { isRecord } from '@tocsin/settings';
 import { itemsIn, error, textIn, withVariables } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
 
 export type Facts = Readonly<Record<string, unknown>>;
 
-export const factsOf = (value: unknown): Facts =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Facts) : {};
+export const factsOf = (value: unknown): Facts => (isRecord(value) ? value : {});
 
 /** A metric, or a way to group documents. Later groups are inside earlier ones. */
 export interface Aggregation {
