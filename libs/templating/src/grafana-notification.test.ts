@@ -90,8 +90,9 @@ describe('grafanaNotificationOf', () => {
 
 describe('templates that functions render', () => {
   it('are stopped when they call themselves without end', () => {
-    const endless = GRAFANA_TEMPLATE_SET.add('', '{{ define "x" }}{{ tmpl.Exec "x" . }}{{ end }}');
-    expect(() => endless.render('x', '', { now: NOW })).toThrow('exceeded maximum template depth (1000)');
+    const set = GRAFANA_TEMPLATE_SET.add('', '{{ define "x" }}{{ tmpl.Exec "x" . }}{{ end }}');
+    const endless = set.compile('', '{{ template "x" . }}');
+    expect(() => endless.execute('', { now: NOW })).toThrow('exceeded maximum template depth (1000)');
   });
 
   it('use the budget of the template that calls them', () => {

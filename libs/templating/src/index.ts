@@ -1,7 +1,6 @@
 export { TemplateSet, type ExecuteOptions, type FunctionTable, type Template } from './template.ts';
 export {
   checkRuleTemplate,
-  expandRuleTemplate,
   RuleTemplate,
   type KnownQueries,
   type RuleTemplateData,

@@ -1,6 +1,6 @@
 import { AppError } from '@tocsin/kernel';
 import { describe, expect, test } from 'vitest';
-import { checkRuleTemplate, expandRuleTemplate, RuleTemplate } from './rule-template.ts';
+import { checkRuleTemplate, RuleTemplate } from './rule-template.ts';
 import type { TemplateSample } from './prometheus-functions.ts';
 
 const DATA = {
@@ -14,7 +14,7 @@ const DATA = {
 };
 const NOW = { now: Date.parse('2026-11-22T00:00:00Z') };
 const expand = (text: string, value = DATA.value): string =>
-  expandRuleTemplate(text, { ...DATA, value }, NOW);
+  new RuleTemplate(text).expand({ ...DATA, value }, NOW).text;
 
 describe('data and variables', () => {
   test.each([
@@ -89,7 +89,7 @@ describe('templates of vmalert', () => {
     ['{{ htmlEscape "<b>" }} {{ parseDurationTime "90m" }}', '&lt;b&gt; 1h30m0s'],
     ['{{ formatTime "2006-01-02" 1e9 }}', '2001-09-09'],
   ])('%s gives %s', (text, expected) => {
-    expect(expandRuleTemplate(text, { ...DATA, rule }, NOW)).toBe(expected);
+    expect(new RuleTemplate(text).expand({ ...DATA, rule }, NOW).text).toBe(expected);
   });
 });
 
@@ -108,7 +108,6 @@ describe('an error at execution becomes the text', () => {
     ['{{ reReplaceAll "(" "" "x" }}', 'regexp: Compile(`(`): error parsing regexp: missing closing )'],
     ['{{ query "up" }}', 'query is not available here'],
     ['{{ range 100000000 }}{{ end }}', 'more than 200000 steps'],
-    ['{{ nope }}', 'function "nope" not defined'],
   ])('%s says %s', (text, expected) => {
     expect(expand(text)).toContain(expected);
     expect(expand(text)).toMatch(/^<error expanding template: .*>$/s);
@@ -147,7 +146,7 @@ describe('queries', () => {
 
   test('are answered by the given function', () => {
     const query = (expression: string): readonly TemplateSample[] => (expression === 'up' ? samples : []);
-    expect(expandRuleTemplate(text, DATA, { ...NOW, query })).toBe('a=1text;b=2;');
+    expect(new RuleTemplate(text).expand(DATA, { ...NOW, query }).text).toBe('a=1text;b=2;');
   });
 
   test('are listed while their results are missing, until the text is complete', () => {

@@ -46,7 +46,6 @@ interface RuleTemplateOptions {
   readonly now: number;
   /** Returns the result of a PromQL expression or throws `AppError`. If absent, templates that call `query` fail. */
   readonly query?: ((expression: string) => readonly TemplateSample[]) | undefined;
-  readonly limits?: Partial<TemplateLimits>;
   readonly budget?: TemplateBudget | undefined;
 }
 
@@ -116,7 +115,7 @@ export class RuleTemplate {
         now: options.now,
         budget: options.budget,
         functions: hostFunctions({ externalURL: data.externalURL, query: options.query }),
-        limits: options.limits ?? RULE_TEMPLATE_LIMITS,
+        limits: RULE_TEMPLATE_LIMITS,
       });
       return { text };
     } catch (thrown) {
@@ -183,26 +182,6 @@ const vmalertValues = (rule: RuleFacts): readonly (readonly [(typeof VMALERT_FIE
   ['Type', 'prometheus'],
   ['IsPartial', false],
 ];
-
-/**
- * Expands a label or annotation for a single alert. Any error becomes `<error expanding template: …>`. Use
- * `RuleTemplate` to parse only once and to get the error.
- */
-export function expandRuleTemplate(
-  text: string,
-  data: RuleTemplateData,
-  options: RuleTemplateOptions & { readonly alertName?: string },
-): string {
-  const alertName = options.alertName ?? '';
-  let template: RuleTemplate;
-  try {
-    template = new RuleTemplate(text, alertName);
-  } catch (thrown) {
-    if (!(thrown instanceof AppError)) throw thrown;
-    return errorText(`error parsing template __alert_${alertName}: ${thrown.message}`);
-  }
-  return template.expand(data, options).text;
-}
 
 /** Checks a template when a rule is loaded. Throws `AppError` (invalid) if it cannot be parsed. */
 export function checkRuleTemplate(text: string, alertName = ''): void {

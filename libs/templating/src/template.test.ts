@@ -79,21 +79,22 @@ describe('control', () => {
     expect(render(text, mapOf({ a: '', b: 'b' }))).toBe('Bb');
   });
 
+  const rendered = (set: TemplateSet, name: string): string =>
+    set.compile('', `{{ template "${name}" }}`).execute(undefined, { now: NOW });
+
   test('block defines and calls a template, which a later text of the set can override', () => {
     const set = TemplateSet.of(ALERTMANAGER_FUNCTIONS).add(
       'a',
       '{{ define "page" }}[{{ block "body" . }}own{{ end }}]{{ end }}',
     );
-    expect(set.render('page', undefined, { now: NOW })).toBe('[own]');
-    expect(set.add('b', '{{ define "body" }}theirs{{ end }}').render('page', undefined, { now: NOW })).toBe(
-      '[theirs]',
-    );
-    expect(set.render('page', undefined, { now: NOW })).toBe('[own]');
+    expect(rendered(set, 'page')).toBe('[own]');
+    expect(rendered(set.add('b', '{{ define "body" }}theirs{{ end }}'), 'page')).toBe('[theirs]');
+    expect(rendered(set, 'page')).toBe('[own]');
   });
 
   test('an empty definition does not replace one with content', () => {
     const set = TemplateSet.of(ALERTMANAGER_FUNCTIONS).add('a', '{{ define "x" }}full{{ end }}');
-    expect(set.add('b', '{{ define "x" }} \n{{ end }}').render('x', undefined, { now: NOW })).toBe('full');
+    expect(rendered(set.add('b', '{{ define "x" }} \n{{ end }}'), 'x')).toBe('full');
   });
 
   test('a duplicate name in the same text is rejected', () => {

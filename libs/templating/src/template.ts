@@ -134,13 +134,6 @@ export class TemplateSet {
     return new Template(main, set, this, mode);
   }
 
-  /** Renders a definition of the set. Throws `AppError` with the code `not-found`, or like `Template.execute`. */
-  render(name: string, data: Value, options: ExecuteOptions): string {
-    return withBudget(options, (budget) =>
-      this.execute(this.#find(name), data, options, { loaded: this, budget }),
-    );
-  }
-
   get(name: string): Definition | undefined {
     const own = this.#own.get(name);
     if (this.#parent === undefined || (own !== undefined && replacesOthers(own))) return own;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AppError, messageOf } from '@tocsin/kernel';
-import { checkRuleTemplate, expandRuleTemplate, type TemplateSample } from '@tocsin/templating';
+import { checkRuleTemplate, RuleTemplate, type TemplateSample } from '@tocsin/templating';
 import type { CaseNote, ConformanceSet, Verdict } from '../conformance-set.ts';
 
 interface Case {
@@ -43,7 +43,7 @@ function query(expression: string): readonly TemplateSample[] {
 const numberOf = (text: string): number =>
   text === '+Inf' ? Infinity : text === '-Inf' ? -Infinity : Number(text);
 
-const OPTIONS = { now: Date.parse('2026-11-22T00:00:00Z'), query, alertName: 'NAME' };
+const OPTIONS = { now: Date.parse('2026-11-22T00:00:00Z'), query };
 
 function check({ template, expr, output, loadError, value }: Case): string | undefined {
   if (loadError !== undefined) {
@@ -62,7 +62,7 @@ function check({ template, expr, output, loadError, value }: Case): string | und
     externalLabels: Object.entries({ region: 'eu', dc: 'x' }),
     externalURL: 'http://prom.example.com:9090/pre',
   };
-  const text = expandRuleTemplate(template, data, OPTIONS);
+  const text = new RuleTemplate(template, 'NAME').expand(data, OPTIONS).text;
   return text === output ? undefined : `got ${text}, want ${output}`;
 }
 
