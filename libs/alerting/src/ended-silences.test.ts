@@ -60,7 +60,7 @@ describe('a silence that was deleted', () => {
     store.merge([ended(month)], NOON);
     const shown = (now: number): readonly unknown[] => {
       store.gc(now);
-      return [store.size, store.stateBytes > 0, store.query({}, now).length, store.counts(now).expired];
+      return [store.size, store.memoryBytes > 0, store.query({}, now).length, store.counts(now).expired];
     };
     expect(shown(NOON + RETENTION - 1)).toEqual([1, true, 1, 1]);
     expect(shown(NOON + RETENTION)).toEqual([0, false, 0, 0]);

@@ -3,7 +3,7 @@ import { instantOf, LabelSet, type Instant } from '@tocsin/model';
 import { encodeUtf8, sha1Hex } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { compileMatcher, expireSilence } from './silence-change.ts';
-import { silenceState, type MatcherSet, type Silence } from './silence.ts';
+import { bytesOfSilence, silenceState, type MatcherSet, type Silence } from './silence.ts';
 import { Silences } from './silences.ts';
 import { HOUR, MINUTE, NOON, settings, silenceOf } from './testing/fixtures.ts';
 import { bruteForce, sampleMatchers, sampleNames, sampleValues } from './testing/matcher-samples.ts';
@@ -130,7 +130,9 @@ describe('Silences.mutedBy', () => {
             muted += expected.length;
             expect(mutedBy(store, now, each.ask)).toEqual(expected.map(({ id }) => id).sort());
           }
-          expect(store.stateBytes).toBe([...store.entries()].reduce((sum, one) => sum + one.bytes.length, 0));
+          expect(store.memoryBytes).toBe(
+            [...store.entries()].reduce((sum, one) => sum + bytesOfSilence(one), 0),
+          );
         }
       }),
       { numRuns: 400 },
@@ -287,13 +289,13 @@ describe('a silence whose patterns need too much work', () => {
       matcherSets: [[{ name: 'pod', type: '=~', value: '\\w+-.*' }]],
     });
     const store = storeWith(expensive, usual);
-    const bytes = store.stateBytes;
+    const bytes = store.memoryBytes;
     const podOf = (index: number): LabelSet =>
       LabelSet.fromObject({ pod: `checkout-${sha1Hex(encodeUtf8(String(index)))}` });
     for (let index = 0; index < 1000; index++) expect(mutedBy(store, NOON, podOf(index))).toContain('usual');
     expect(store.unapplied(NOON)).toEqual([expensive]);
     expect(mutedBy(store, NOON, podOf(0))).toEqual(['usual']);
-    expect([store.size, store.stateBytes]).toEqual([2, bytes]);
+    expect([store.size, store.memoryBytes]).toEqual([2, bytes]);
   });
 
   it('does not hide an alert with a label that is too long to match, whatever the operator', () => {

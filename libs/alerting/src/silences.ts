@@ -114,7 +114,6 @@ export class Silences {
   #endedBefore: WallMs = -Infinity;
   /** No silence in the index ends before this time. */
   #firstEnd: WallMs = Infinity;
-  #bytes = 0;
   #memoryBytes = 0;
   #refused = 0;
   readonly #counts = { queries: 0, scanned: 0, skipped: 0 };
@@ -130,10 +129,6 @@ export class Silences {
     return this.#byId.size;
   }
 
-  get version(): number {
-    return this.#version;
-  }
-
   /** Silences that have not ended. */
   get matcherIndexSize(): number {
     return this.#index.size;
@@ -142,11 +137,6 @@ export class Silences {
   /** Every silence has a version. */
   get versionIndexSize(): number {
     return this.#byId.size;
-  }
-
-  /** Size of all records, as they are stored and gossiped. */
-  get stateBytes(): number {
-    return this.#bytes;
   }
 
   /** The sum of `bytesOfSilence` for all listed silences. */
@@ -295,7 +285,6 @@ export class Silences {
   }
 
   #charge(silence: Silence, sign: 1 | -1): void {
-    this.#bytes += sign * silence.bytes.length;
     this.#memoryBytes += sign * bytesOfSilence(silence);
   }
 

@@ -92,15 +92,9 @@ export class FailedStep extends Error {
   }
 }
 
-/**
- * Returns the answer if its status is 2xx; otherwise throws FailedStep. `detailsOf` works as in `deliveryOf`.
- */
-export function requireSuccess(
-  answer: HttpAnswer,
-  now: WallMs,
-  detailsOf?: (body: string) => string,
-): HttpAnswer {
-  const delivery = deliveryOf(answer, now, detailsOf);
+/** Returns the answer if its status is 2xx; otherwise throws FailedStep. */
+export function requireSuccess(answer: HttpAnswer, now: WallMs): HttpAnswer {
+  const delivery = deliveryOf(answer, now);
   if (delivery.status !== 'delivered') throw new FailedStep(delivery);
   return answer;
 }

@@ -27,13 +27,11 @@ export class TruncatedError extends AppError {
 
 export class RawReader {
   readonly #bytes: Uint8Array;
-  readonly #end: number;
   #at: number;
 
-  constructor(bytes: Uint8Array, at = 0, end: number = bytes.length) {
+  constructor(bytes: Uint8Array, at = 0) {
     this.#bytes = bytes;
     this.#at = at;
-    this.#end = end;
   }
 
   get at(): number {
@@ -187,7 +185,7 @@ export class RawReader {
   }
 
   #need(length: number): void {
-    if (this.#at + length > this.#end) throw new TruncatedError(this.#at + length);
+    if (this.#at + length > this.#bytes.length) throw new TruncatedError(this.#at + length);
   }
 }
 

@@ -27,7 +27,7 @@ describe('FailedPeers', () => {
     const failed = new FailedPeers();
     for (let index = 0; index <= MAX_FAILED_PEERS; index++) failed.add(`p${index}:1`, index);
     expect(failed.size).toBe(MAX_FAILED_PEERS);
-    expect(failed.has('p0:1')).toBe(false);
-    expect(failed.has(`p${MAX_FAILED_PEERS}:1`)).toBe(true);
+    expect(failed.addresses()).not.toContain('p0:1');
+    expect(failed.addresses()).toContain(`p${MAX_FAILED_PEERS}:1`);
   });
 });

@@ -19,10 +19,6 @@ export class FailedPeers {
     return [...this.#failedAt.keys()];
   }
 
-  has(address: HostPort): boolean {
-    return this.#failedAt.has(address);
-  }
-
   add(address: HostPort, now: MonoMs): void {
     setNewest(this.#failedAt, address, now, MAX_FAILED_PEERS);
   }

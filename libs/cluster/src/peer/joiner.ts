@@ -135,7 +135,7 @@ export class Joiner {
       const verdict = judgeFirstJoin([...attempts.values()]);
       if (before === 'pending' && verdict !== 'pending') this.#deps.onFirstJoin(verdict);
       if (verdict !== 'pending' || outcome === 'self') return;
-      await this.#pause(JOIN_RETRY_MS);
+      await delay(this.#deps.timers, JOIN_RETRY_MS);
     }
   }
 
@@ -154,7 +154,7 @@ export class Joiner {
   async #reconnect(): Promise<void> {
     if (this.#failed.size === 0) return;
     // Look up names first: an address may no longer be in use.
-    if (this.#hasNames) await Promise.race([this.#resolveAgain(), this.#pause(DNS_WAIT_MS)]);
+    if (this.#hasNames) await Promise.race([this.#resolveAgain(), delay(this.#deps.timers, DNS_WAIT_MS)]);
     for (const address of this.#failed.addresses()) {
       if (this.#isStopped || this.#dialling.size >= MAX_DIALS) return;
       if (this.#deps.isMember(address) || this.#dialling.has(address)) continue;
@@ -243,7 +243,7 @@ export class Joiner {
       const isLate = this.#deps.clock.mono() + RESOLVE_RETRY_MS > giveUpAt;
       if (others.length > 0 || addresses.length > 0 || !waitWhileEmpty || isLate || this.#isStopped)
         return others;
-      await this.#pause(RESOLVE_RETRY_MS);
+      await delay(this.#deps.timers, RESOLVE_RETRY_MS);
     }
   }
 
@@ -259,10 +259,6 @@ export class Joiner {
 
   #others(addresses: readonly HostPort[]): HostPort[] {
     return addresses.filter((address) => !this.#own.has(address));
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return delay(this.#deps.timers, delayMs);
   }
 }
 

@@ -85,7 +85,7 @@ export class InstanceStore {
     const byRule = new Map<RuleKey, StoredInstance[]>();
     this.#restored = 0;
     for (const [index, { bytes, expiresAtMs, key, nanos, seconds, tenant }] of rows.entries()) {
-      if (index % ROWS_PER_SLICE === ROWS_PER_SLICE - 1) await this.#pause();
+      if (index % ROWS_PER_SLICE === ROWS_PER_SLICE - 1) await delay(this.#deps.timers, 0);
       if (tenant !== this.#tenant) continue;
       const [ruleKey = '', id = ''] = key.split('/');
       const row = { id, at: seconds * 1000 + nanos / 1_000_000, bytes, expiresAtMs };
@@ -163,9 +163,5 @@ export class InstanceStore {
     this.#isStopped = true;
     this.#cancelGarbage();
     await this.#committer.close(budgetMs);
-  }
-
-  #pause(): Promise<void> {
-    return delay(this.#deps.timers, 0);
   }
 }

@@ -51,11 +51,6 @@ export interface DialGrpcOptions {
   /** For another service of Tocsin: how connections are protected, and which service name it must have. */
   readonly service?: { readonly security: GrpcSecurity; readonly serviceName: ServiceName };
   /**
-   * Distributes calls over all addresses of the host name. Otherwise the first one that answers gets all
-   * calls. Default: true.
-   */
-  readonly roundRobin?: boolean;
-  /**
    * The interval between pings and their timeout in milliseconds. A stream waits as long for a connection. Default:
    * 5,000. 'rarely' is for servers of others, which may disconnect clients that ping while no call is running.
    */
@@ -79,9 +74,8 @@ export function dialGrpc(target: string, options: DialGrpcOptions = {}): RpcLink
       // Retries inside gRPC could send a notification twice without the caller knowing.
       'grpc.enable_retries': 0,
       'grpc.enable_channelz': 0,
-      'grpc.service_config': JSON.stringify(
-        options.roundRobin === false ? {} : { loadBalancingConfig: [{ round_robin: {} }] },
-      ),
+      // Distributes calls over all addresses of the host name. Otherwise the first one that answers gets all calls.
+      'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
       // Ignores service configuration from TXT records in DNS.
       'grpc.service_config_disable_resolution': 1,
       'grpc-node.flow_control_window': FLOW_CONTROL_WINDOW_BYTES,
