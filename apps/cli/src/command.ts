@@ -79,6 +79,16 @@ export class CommandFailure extends Error {
   override readonly name = 'CommandFailure';
 }
 
+/** Turns an AppError into a CommandFailure, because an error in a file or template gives exit code 1, not 2. */
+export function asFailure<T>(run: () => T): T {
+  try {
+    return run();
+  } catch (cause) {
+    if (!(cause instanceof AppError)) throw cause;
+    throw new CommandFailure(cause.message, { cause });
+  }
+}
+
 export const url: FlagSpec = {
   type: 'string',
   default: 'http://127.0.0.1:9093',

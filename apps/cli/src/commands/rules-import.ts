@@ -16,7 +16,7 @@ import { readYaml } from '@tocsin/runtime';
 import { Field, formatYaml, DocumentErrors } from '@tocsin/settings';
 import type { JsonValue, DocumentError } from '@tocsin/settings';
 import type { Arguments } from '../arguments.ts';
-import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
+import { asFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 
 export const rulesImport: Command = {
   words: 'FILE...',
@@ -66,7 +66,7 @@ export const rulesExport: Command = {
             `${file}: group ${JSON.stringify(group.name)} is in several folders, but a Prometheus file can have only one; choose it with --folder`,
           );
         names.add(group.name);
-        groups.push(ofFile(() => exportPrometheusGroup(group, readYaml)));
+        groups.push(asFailure(() => exportPrometheusGroup(group, readYaml)));
       }
     }
     show({ groups }, args, deps);
@@ -110,17 +110,7 @@ async function importedGroups(
 function refuse(file: string, errors: readonly DocumentError[]): void {
   const all = new DocumentErrors();
   for (const error of errors) all.add(error, error.path, error.message, file);
-  ofFile(() => all.throwIfAny());
-}
-
-/** An error in a file gives exit code 1, not 2. */
-function ofFile<T>(read: () => T): T {
-  try {
-    return read();
-  } catch (cause) {
-    if (!(cause instanceof AppError)) throw cause;
-    throw new CommandFailure(cause.message);
-  }
+  asFailure(() => all.throwIfAny());
 }
 
 function show(value: { readonly [key: string]: JsonValue }, args: Arguments, deps: CommandDeps): void {

@@ -9,7 +9,7 @@ import {
   type TemplateSet,
 } from '@tocsin/templating';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
-import { CommandFailure, type Command, type CommandDeps } from '../command.ts';
+import { asFailure, CommandFailure, type Command, type CommandDeps } from '../command.ts';
 import { exampleData } from '../example-data.ts';
 
 export const templateRender: Command = {
@@ -58,14 +58,9 @@ export const templateRender: Command = {
         : file === ''
           ? exampleData(deps.wall())
           : readData(await deps.files.readText(file), file);
-    try {
-      const mode = args.text('template.type') === 'html' ? 'html' : 'text';
-      const template = set.compile('', args.text('template.text'), mode);
-      deps.write(template.execute(notificationValue(data), { now: deps.wall() }));
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      throw new CommandFailure(error.message, { cause: error });
-    }
+    const mode = args.text('template.type') === 'html' ? 'html' : 'text';
+    const template = asFailure(() => set.compile('', args.text('template.text'), mode));
+    deps.write(asFailure(() => template.execute(notificationValue(data), { now: deps.wall() })));
   },
 };
 
@@ -74,12 +69,7 @@ async function templateSet(globs: readonly string[], deps: CommandDeps): Promise
   for (const glob of globs) {
     for (const file of await deps.files.find(glob)) {
       const text = await deps.files.readText(file);
-      try {
-        set = set.add(file, text);
-      } catch (error) {
-        if (!(error instanceof AppError)) throw error;
-        throw new CommandFailure(error.message, { cause: error });
-      }
+      set = asFailure(() => set.add(file, text));
     }
   }
   return set;
