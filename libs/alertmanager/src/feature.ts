@@ -3,6 +3,7 @@ import type { HttpHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf } from './explain/context.ts';
 import type { BoundMethod } from './http/peers.ts';
 import type { HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
+import type { ProblemFactsOf } from './problems/sources.ts';
 
 /** A feature with what it adds to the HTTP API. The functions are called once, after the start of the core. */
 export interface Feature extends CoreFeature {
@@ -15,6 +16,8 @@ export interface Feature extends CoreFeature {
   readonly edits?: readonly (SharedEdits | undefined)[];
   /** What the feature adds to the explanation of an alert. */
   readonly facts?: FactsOf;
+  /** What it adds to a row of the list of problems. */
+  readonly problemFacts?: ProblemFactsOf;
 }
 
 export interface RouteDeps extends HttpApiDeps {

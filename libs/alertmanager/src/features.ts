@@ -6,7 +6,7 @@
 import type { AlertmanagerCore, AlertmanagerParts, FeatureErrors } from '@tocsin/alertmanager-core';
 import type { AppendOnlyStore, LedgerKind } from '@tocsin/kernel';
 import { acks } from './acks/feature.ts';
-import { ackStates } from './acks/tenant-acks.ts';
+import { acksOf, ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
 import type { WatchHub } from './api-v2/watch.ts';
 import { clusterCheck } from './cluster-check/feature.ts';
@@ -16,10 +16,12 @@ import { escalation } from './escalation/feature.ts';
 import { explain } from './explain/feature.ts';
 import type { Feature } from './feature.ts';
 import { ledger } from './ledger/feature.ts';
-import { Ledger } from './ledger/ledger.ts';
+import { histories, Ledger } from './ledger/ledger.ts';
 import { managedSilences } from './managed-silences/feature.ts';
+import { managedSilencesOf } from './managed-silences/managed-silences.ts';
 import { problems } from './problems/feature.ts';
 import { LiveViews } from './problems/live-views.ts';
+import type { ProblemFactsOf } from './problems/sources.ts';
 import { receiverChecks } from './receiver-checks/feature.ts';
 import type { RecorderPorts } from './recorder/event-recorder.ts';
 import { recorder } from './recorder/feature.ts';
@@ -48,7 +50,9 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
   const partsOf = (name: string): AlertmanagerParts => ({ ...parts, timers: errors.timersOf(name) });
   const attempts = new Ledger(partsOf('ledger'), given.ledger);
   const views = new LiveViews(partsOf('problems'));
-  return [
+  const factsOf: ProblemFactsOf = (tenant, context) =>
+    features.reduce((all, { problemFacts }) => ({ ...all, ...problemFacts?.(tenant, context) }), {});
+  const features: readonly Feature[] = [
     apiV2({ views, watches }),
     access,
     ledger(attempts),
@@ -60,8 +64,9 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     clusterCheck(attempts),
     routing({ ...given, timers: errors.timersOf('routing') }, life),
     recorder(partsOf('recorder'), given.recorder, life),
-    explain,
-    problems(views),
+    explain({ historyOf: histories.of, managedSilencesOf }),
+    problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
   ];
+  return features;
 }

@@ -8,7 +8,7 @@ import { withEscalations } from './escalate.ts';
 import { escalationFacts } from './escalation-facts.ts';
 import { escalationMetrics } from './escalation-metrics.ts';
 import { Escalations } from './escalations.ts';
-import { escalationStates } from './problem-escalations.ts';
+import { escalationsOfProblem } from './problem-escalations.ts';
 
 interface Deps {
   readonly acksOf: (tenant: TenantAlertmanager) => TenantAcks;
@@ -39,10 +39,10 @@ export function escalation({ acksOf, deadLettersOf }: Deps): Feature {
         deadLetters: deadLettersOf(context.tenant),
         escalations: escalationsOf(context.tenant),
       }),
+    problemFacts: (tenant, context) => escalationsOfProblem(tenant, escalationsOf(tenant), context),
     start(tenant) {
       const { acks, episodes, extraFlushes } = acksOf(tenant);
       const { clock, meter } = tenant.parts;
-      escalationStates.set(tenant, () => escalationsOf(tenant));
       extraFlushes.dueTimes.push((group) =>
         escalationsOf(tenant)
           .statesOf(group)

@@ -1,17 +1,33 @@
 /** Explains why somebody was or was not notified, and predicts who would be. */
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { getExplanation, getPreview } from '@tocsin/api';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import { handle } from '../http/handle.ts';
 import { bound, methodOf } from '../http/peers.ts';
 import { explainWithPeers } from './explain-with-peers.ts';
 import { preview } from './preview.ts';
+import { sources } from './sources.ts';
 import type { Feature } from '../feature.ts';
+import type { TenantHistory } from '../ledger/ledger.ts';
+import type { ManagedSilences } from '../managed-silences/managed-silences.ts';
 
-export const explain: Feature = {
+interface Deps {
+  readonly historyOf: (tenant: TenantAlertmanager) => TenantHistory | undefined;
+  readonly managedSilencesOf: (tenant: TenantAlertmanager) => Pick<ManagedSilences, 'behaviourOf'>;
+}
+
+export const explain = ({ historyOf, managedSilencesOf }: Deps): Feature => ({
   name: 'explain',
+  start(tenant) {
+    sources.set(tenant, {
+      history: () => historyOf(tenant),
+      behaviourOf: (silence) => managedSilencesOf(tenant).behaviourOf(silence),
+    });
+    return {};
+  },
   routes: (deps) => [
     handle(getExplanation, (call) => explainWithPeers(deps, call)),
     handle(getPreview, (call) => withHiddenInhibitors(call.request.scope, preview(deps.parts, call))),
   ],
   peerMethods: (_, http) => [bound(methodOf(getExplanation), http)],
-};
+});

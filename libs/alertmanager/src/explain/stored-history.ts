@@ -6,10 +6,10 @@ import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager
 import { withTimeout, type WallMs } from '@tocsin/kernel';
 import type { DecisionEvent } from '@tocsin/model';
 import { SHARED_RECORD_MS } from '../ledger/decision-history.ts';
-import { histories } from '../ledger/ledger.ts';
 import { isFirstArrival } from '../ledger/read-story.ts';
 import { repeatKey, type StoredDecision } from '../ledger/repeats.ts';
 import type { CountedEvent, History } from './history.ts';
+import { sources } from './sources.ts';
 
 /** An explanation does not wait longer for the store. The search goes on, and the next request uses its result. */
 const STORE_MS = 3_000;
@@ -52,11 +52,11 @@ export async function withNamedInhibitors(
   history: History,
 ): Promise<History> {
   const { alerts } = tenant;
-  const stored = histories.of(tenant);
-  const sources = history.events.flatMap(({ decision }) =>
+  const stored = sources.of(tenant).history();
+  const inhibitors = history.events.flatMap(({ decision }) =>
     decision.type === 'inhibited' ? [decision.by] : [],
   );
-  const deleted = [...new Set(sources)]
+  const deleted = [...new Set(inhibitors)]
     .filter((source) => alerts.get(source) === undefined)
     .slice(-INHIBITORS_MAX);
   if (stored === undefined || deleted.length === 0) return history;
@@ -84,7 +84,7 @@ function read(
   readStories.set(tenant, stories);
   const known = stories.get(story.fingerprint);
   if (known !== undefined && since < known.readAt && known.readAt <= until) return known.records;
-  const records = histories.of(tenant)?.decisions.storyOf(story, until) ?? Promise.resolve([]);
+  const records = sources.of(tenant).history()?.decisions.storyOf(story, until) ?? Promise.resolve([]);
   if (stories.size === STORIES_KEPT) stories.clear();
   stories.set(story.fingerprint, { readAt: until, records });
   records.catch(() => stories.delete(story.fingerprint));

@@ -16,7 +16,7 @@ import {
   type MatcherMode,
 } from '@tocsin/model';
 import { matcherIn, parseFilter, timeOf } from '../http/query.ts';
-import { histories } from '../ledger/ledger.ts';
+import { sources } from './sources.ts';
 import { isEvent } from './history.ts';
 
 /** Maximum number of labels in a request. */
@@ -119,8 +119,9 @@ async function endedAlerts(
   matchers: readonly Matcher[],
 ): Promise<readonly Target[]> {
   const limit = fingerprint === undefined ? EPISODES_MAX : 1;
-  const episodes = await histories
+  const episodes = await sources
     .of(tenant)
+    .history()
     ?.episodes.search({ from: 0, to: Infinity, fingerprint, matchers, limit });
   const newest = new Map(episodes?.toReversed().map((episode) => [episode.fingerprint, episode]));
   return [...newest.values()].map((episode) => ({ labels: episode.labels, alert: undefined, episode }));

@@ -4,7 +4,7 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, msOf, type LabelSet, type ReceiverRef } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
-import { managedSilencesOf } from '../managed-silences/managed-silences.ts';
+import { sources } from './sources.ts';
 
 export const iso = (at: WallMs): string => formatMillis(instantOf(at));
 export const isoOrNull = (at: WallMs | undefined): string | null => (at === undefined ? null : iso(at));
@@ -30,7 +30,7 @@ export const plain = (labels: LabelSet): Readonly<Record<string, string>> => Obj
 export function silenceWords(tenant: Pick<TenantAlertmanager, 'hooks' | 'log'>, id: string): string {
   const silence = tenant.log.silences.get(id);
   if (silence === undefined) return id;
-  const { isUntilResolved = false, latestEnd } = managedSilencesOf(tenant).behaviourOf(silence);
+  const { isUntilResolved = false, latestEnd } = sources.of(tenant).behaviourOf(silence);
   const latest = latestEnd === undefined ? '' : `, at most until ${iso(latestEnd)}`;
   const end = isUntilResolved ? `it is resolved${latest}` : iso(msOf(silence.endsAt));
   return `${id} (${silence.createdBy}: ${silence.comment}) until ${end}`;

@@ -54,7 +54,7 @@ interface Deps extends Seams {
   readonly replica: string;
 }
 
-interface TenantHistory {
+export interface TenantHistory {
   readonly decisions: DecisionHistory;
   readonly episodes: EpisodeHistory;
   readonly receivers: ReceiverHistory;

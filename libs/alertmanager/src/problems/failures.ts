@@ -9,9 +9,9 @@
 import type { NflogEntry } from '@tocsin/alerting';
 import { TenantStates, type Group, type Hooks, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ReceiverHealth } from '@tocsin/api';
-import { withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
+import { dropOldest, withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
-import { deadLettersOf } from '../dead-letters/dead-letters.ts';
+import type { DeadLetters } from '../dead-letters/dead-letters.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
 import type { HttpApiDeps } from '../http/route.ts';
 import { receiversHealth } from '../ledger/receivers-health.ts';
@@ -47,6 +47,7 @@ export const listFailures: PeerMethod<void, null, readonly FailedAttempt[]> = {
 
 export class Failures {
   readonly #tenant: TenantAlertmanager;
+  readonly #letters: Pick<DeadLetters, 'openOf'>;
   readonly #cluster: () => Cluster | undefined;
   /** The group that failed last comes last. */
   readonly #own: ByGroup = new Map();
@@ -57,8 +58,13 @@ export class Failures {
   #isCurrent = false;
 
   /** `cluster` returns undefined during the start. */
-  constructor(tenant: TenantAlertmanager, cluster: () => Cluster | undefined) {
+  constructor(
+    tenant: TenantAlertmanager,
+    letters: Pick<DeadLetters, 'openOf'>,
+    cluster: () => Cluster | undefined,
+  ) {
     this.#tenant = tenant;
+    this.#letters = letters;
     this.#cluster = cluster;
   }
 
@@ -76,8 +82,7 @@ export class Failures {
         failed.push({ groupKey, receiver, at, verdict, error: error.slice(-ANSWER_MAX.errorChars) });
       this.#own.delete(groupKey);
       if (failed.length > 0) this.#own.set(groupKey, failed);
-      const [oldest = ''] = this.#own.keys();
-      if (this.#own.size > GROUPS_MAX) this.#own.delete(oldest);
+      dropOldest(this.#own, GROUPS_MAX);
     },
     flushed: ({ group }) => group.isGone && this.#own.delete(group.key),
   };
@@ -91,19 +96,15 @@ export class Failures {
   }
 
   hasFailed({ key }: Group): boolean {
-    return (
-      this.#own.has(key) || this.#ofOthers.has(key) || deadLettersOf(this.#tenant).openOf(key).length > 0
-    );
+    return this.#own.has(key) || this.#ofOthers.has(key) || this.#letters.openOf(key).length > 0;
   }
 
   /** Says why an integration does not get the notifications of a group. `entry` is the last one that it got. */
   of({ key }: Group, receiver: ReceiverRef, entry: NflogEntry | undefined): Failure | undefined {
     // Dead letters survive a restart.
-    const letters = deadLettersOf(this.#tenant)
-      .openOf(key)
-      .map((letter): FailedAttempt => {
-        return { ...letter, at: letter.lastAt, verdict: letter.state === 'refused' ? 'failed' : 'retrying' };
-      });
+    const letters = this.#letters.openOf(key).map((letter): FailedAttempt => {
+      return { ...letter, at: letter.lastAt, verdict: letter.state === 'refused' ? 'failed' : 'retrying' };
+    });
     const [last] = [...(this.#own.get(key) ?? []), ...(this.#ofOthers.get(key) ?? []), ...letters]
       .filter((each) => isSameReceiver(each.receiver, receiver) && each.at >= (entry ? msOf(entry.at) : 0))
       .sort((left, right) => right.at - left.at);

@@ -56,7 +56,7 @@ export function foreignProblemPage(
     silences,
     acks: { isEmpty: true, version: 0, of: () => undefined },
     newestOf: (alert) => alert,
-    escalationsOf: () => [],
+    ofFeatures: () => ({}),
     receiversOf: (problems) =>
       Array.from(
         new Set(

@@ -22,7 +22,6 @@ import type {
   getProblems,
   Input,
   NotifiedReceiver,
-  ProblemEscalation,
   ProblemPage,
   ShownProblem,
 } from '@tocsin/api';
@@ -31,9 +30,7 @@ import { formatMillis, instantOf, msOf, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
-import { acksOf } from '../acks/tenant-acks.ts';
 import { summaryOf } from '../api-v2/alert-query.ts';
-import { escalationsOfProblem } from '../escalation/problem-escalations.ts';
 import type { Call } from '../http/handle.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
 import { failureStates } from './failures.ts';
@@ -41,6 +38,7 @@ import { folded } from './fold.ts';
 import type { LiveView } from './live-view.ts';
 import type { LiveViews } from './live-views.ts';
 import { notifiedReceivers } from './notified.ts';
+import { sources, type ProblemContext, type ProblemFacts } from './sources.ts';
 import { tilesOf } from './tiles.ts';
 
 const FACET_VALUES_MAX = 50;
@@ -59,14 +57,15 @@ export async function problemPage(
     views.of(tenant, { ...request, query: [] }),
   ]);
   const receiversOf = notifiedReceivers(tenant, view.at);
+  const { acks, factsOf } = sources.of(tenant);
   let isAnyMissing = false as boolean;
   const facts: Facts<Group> = {
     all,
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
-    acks: acksOf(tenant),
+    acks,
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
-    escalationsOf: (problem, isTaken) => escalationsOfProblem(tenant, problem, isTaken, view.at),
+    ofFeatures: (context) => factsOf(tenant, context),
     receiversOf(problems) {
       const receivers = receiversOf(problems);
       isAnyMissing ||= receivers.some(({ unnotified, verdict }) => unnotified !== 0 && verdict !== 'muted');
@@ -89,7 +88,7 @@ interface Facts<G extends ProblemGroup> extends AckSource {
   readonly isStarting: boolean;
   readonly silences: number;
   readonly newestOf: (alert: Alert) => Alert;
-  readonly escalationsOf: (problem: Problem<G>, isTaken: boolean) => readonly ProblemEscalation[];
+  readonly ofFeatures: (context: ProblemContext<G>) => ProblemFacts;
   readonly receiversOf: (problems: readonly Problem<G>[]) => readonly NotifiedReceiver[];
 }
 
@@ -223,7 +222,6 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
   const { example, key, labels, since, ...counts } = problem;
   const acknowledgement = ackOfProblem(facts, problem, now);
-  const escalations = facts.escalationsOf(problem, acknowledgement?.uncovered === 0);
   return {
     key,
     labels: Object.fromEntries(labels.pairs),
@@ -242,7 +240,7 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
     receivedAt: iso(msOf(facts.newestOf(example).updatedAt)),
     acknowledgement,
     receivers: facts.receiversOf([problem]),
-    ...(escalations.length > 0 && { escalations }),
+    ...facts.ofFeatures({ problem, isTaken: acknowledgement?.uncovered === 0, now }),
   };
 }
 

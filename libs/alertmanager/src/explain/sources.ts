@@ -1,0 +1,12 @@
+import type { Silence, SilenceBehaviour } from '@tocsin/alerting';
+import { TenantStates } from '@tocsin/alertmanager-core';
+import type { TenantHistory } from '../ledger/ledger.ts';
+
+/** What explanations read from other features. */
+interface Sources {
+  /** Returns undefined if the past is not recorded. */
+  readonly history: () => TenantHistory | undefined;
+  readonly behaviourOf: (silence: Silence) => SilenceBehaviour;
+}
+
+export const sources: TenantStates<Sources> = new TenantStates();
