@@ -14,7 +14,7 @@ export function suppressionFilter(
   mode: AlertmanagerSettings['matcherMode'],
 ): SuppressionTest | undefined {
   const only = last(request, 'only') || undefined;
-  const matchers = parseFilter(all(request, 'inhibitedBy'), mode);
+  const matchers = parseFilter(all(request, 'inhibitedBy'), mode, 'inhibitedBy');
   if (only === undefined && matchers.length === 0) return undefined;
   return (inhibitor, isSilenced) => {
     if (inhibitor === undefined) return only === 'silenced' && matchers.length === 0 && isSilenced;

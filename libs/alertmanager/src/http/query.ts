@@ -40,18 +40,23 @@ export function timeOf(name: string, written = ''): WallMs | undefined {
 
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */
 export const filters = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
-  parseFilter(all(request, 'filter'), mode, '');
+  parseFilter(all(request, 'filter'), mode, 'filter', '');
 
 /** Each matcher of a filter may have to be compared with every alert. */
 const FILTER_MATCHERS_MAX = 100;
 
 /** Throws AppError `invalid`. The matchers throw like those of `withinWork`. */
-export function parseFilter(texts: readonly string[], mode: Mode, prefix?: string): readonly Matcher[] {
+export function parseFilter(
+  texts: readonly string[],
+  mode: Mode,
+  field = 'filter',
+  prefix?: string,
+): readonly Matcher[] {
   if (texts.length > FILTER_MATCHERS_MAX)
     throw AppError.invalid(
       `expected at most ${FILTER_MATCHERS_MAX} matchers in a filter, found ${texts.length}`,
     );
-  return withinWork(texts.map((text) => matcherIn('filter', text, mode, prefix)));
+  return withinWork(texts.map((text) => matcherIn(field, text, mode, prefix)));
 }
 
 /** Maximum cost of all filters of a request, in the units of regex-cost.ts. It corresponds to 200 ms. */

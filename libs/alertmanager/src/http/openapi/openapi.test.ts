@@ -252,7 +252,7 @@ describe('the OpenAPI document', () => {
         'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all&matches=all',
       'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
       'tocsin/cluster': 'fresh=true&replicas=all',
-      'tocsin/problems': `${states}&q=x&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest`,
+      'tocsin/problems': `${states}&q=x&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest&groupBy=a&only=&inhibitedBy=a%3D1`,
       'tocsin/receivers/health': 'replicas=own',
       'tocsin/notifications':
         'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=0123456789abcdef&replicas=own&limit=1',
@@ -351,9 +351,10 @@ describe('the OpenAPI document', () => {
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);
     await ask('GET', 'tocsin/notifications?id=unknown');
     await ask('GET', 'tocsin/alerts/counts?facets=a');
-    await ask('GET', 'tocsin/episodes');
+    await ask('GET', 'tocsin/alerts?q=x&problem=x&only=inhibited&inhibitedBy=a%3D1');
+    await ask('GET', 'tocsin/episodes?heartbeats=false');
     alertmanager.ledger.isUnreachable = true;
-    await ask('GET', 'tocsin/episodes');
+    await ask('GET', 'tocsin/episodes?heartbeats=false');
     await ask('GET', 'tocsin/notifications');
     alertmanager.ledger.isUnreachable = false;
     const watching = await Promise.all(
