@@ -114,7 +114,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
     await page.click('.row:has-text("BackupMissing")');
     await page.click('.alert-list a:has-text("crm-db")');
     await page.click('.alert-facts >> text=nina: move');
-    await page.click('dialog >> text=Show its alerts');
+    await page.click('.silence-drawer >> text=Show its alerts');
     await page.waitForSelector('.row:has-text("BackupMissing")');
 
     // A phone has the search and the filters, and Esc returns to them.

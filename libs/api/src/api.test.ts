@@ -5,13 +5,14 @@ import { replayDeadLetter } from './endpoints/dead-letters.ts';
 import { getProblems } from './endpoints/problems.ts';
 import { readInput } from './input.ts';
 
-const FIELDS = 'only the fields problem, fingerprints, filter, createdBy, note, duration';
+const FIELDS =
+  'only the fields problem, fingerprints, filter, q, receiver, only, inhibitedBy, urgency, createdBy, note, duration';
 
 it.each([
   [null, 'body: expected an object, found null'],
   [[], 'body: expected an object, found []'],
   [{ filter: ['a=b', 5] }, 'filter.1: expected a string, found 5'],
-  [{ problem: 'x'.repeat(65) }, 'problem: expected at most 64 characters, found 65'],
+  [{ problem: 'x'.repeat(1001) }, 'problem: expected at most 1000 characters, found 1001'],
   [{ notes: '' }, `body: expected ${FIELDS}, found "notes"`],
   [{ toString: '' }, `body: expected ${FIELDS}, found "toString"`],
   [
@@ -46,7 +47,7 @@ it('converts the numbers, flags and lists of a query, and reads back what a clie
     ...given,
     facets: ['a', 'b'],
     offset: 0,
-    sort: 'oldest',
+    sort: 'newest',
   });
   expect(readInput(getProblems, { query: [['limit', '']] }).limit).toBe(100);
 });
@@ -54,7 +55,7 @@ it('converts the numbers, flags and lists of a query, and reads back what a clie
 it.each([
   ['limit', '501', 'limit: expected a whole number up to 500, found "501"'],
   ['limit', '1.5', 'limit: expected a whole number up to 500, found "1.5"'],
-  ['sort', '5', 'sort: expected one of oldest, newest, found "5"'],
+  ['sort', '5', 'sort: expected one of newest, oldest, since, name, labels, alerts, found "5"'],
   ['facets', 'a,b,c,d,e,f,g,h,i,j,k', 'facets: expected at most 10 items, found 11'],
 ])('refuses the parameter %s=%s', (name, value, message) => {
   expect(() => readInput(getProblems, { query: [[name, value]] })).toThrow(message);
