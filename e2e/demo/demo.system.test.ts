@@ -44,6 +44,7 @@ it.skipIf(!hasPostgres() || !has('chromium'))(
     await demo.sees(/my-routes.yml is not loaded/);
     expect(await (await fetch(`${url}/api/v2/receivers`)).text()).toContain('warehouse');
   },
+  600_000,
 );
 
 const open = (page: Page, name: string): Promise<void> =>
