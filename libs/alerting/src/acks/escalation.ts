@@ -48,12 +48,17 @@ export interface CountdownQuestion extends GroupNow {
   readonly hasEndedSince: (alert: Alert, at: WallMs) => boolean;
 }
 
+const LOG_SUFFIX = ' (escalation)';
+
 /** Returns the log key of an escalation, which differs from that of a fallback notification to the same receiver. */
 export const escalationRef = ({ groupName, integration, index }: ReceiverRef): ReceiverRef => ({
   groupName,
-  integration: `${integration} (escalation)`,
+  integration: integration + LOG_SUFFIX,
   index,
 });
+
+/** Returns the integration that a log entry was sent to, also for an escalation. */
+export const sentTo = ({ integration }: ReceiverRef): string => integration.replace(LOG_SUFFIX, '');
 
 const isFiring = ({ isResolved }: FlushAlert): boolean => !isResolved;
 

@@ -3,7 +3,7 @@
  * while that replica is down, and Prometheus Alertmanager has none. The log is on every replica, but has only the latest
  * notification of each group and integration, and no details.
  */
-import type { NflogEntry } from '@tocsin/alerting';
+import { sentTo, type NflogEntry } from '@tocsin/alerting';
 import type { getNotifications, LoggedNotification, NotificationPage, SentNotification } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
@@ -55,11 +55,11 @@ export function onlyLogged(
   // An entry without firing alerts is also written when nothing was sent.
   const found = entries
     .filter(({ at, firing }) => firing.length > 0 && msOf(at) > since)
-    .map(({ at, firing, groupKey, receiver: { groupName, index, integration } }) => ({
+    .map(({ at, firing, groupKey, receiver }) => ({
       at: msOf(at),
-      receiver: groupName,
-      integration,
-      index,
+      receiver: receiver.groupName,
+      integration: sentTo(receiver),
+      index: receiver.index,
       groupKey,
       firing: firing.length,
     }))

@@ -22,7 +22,12 @@ import type { Ledger } from './ledger.ts';
 import { onlyLogged, wantedEntries } from './logged-notifications.ts';
 import { filtered, NO_FILTERS } from './notification-filter.ts';
 import { readAttempts, type ReadAttempts } from './read-attempts.ts';
-import { mergedNotifications, sentNotifications, shortened } from './sent-notifications.ts';
+import {
+  mergedNotifications,
+  sentNotifications,
+  shortened,
+  withReplacedAsFailed,
+} from './sent-notifications.ts';
 import { visibleNotifications } from './visible-notifications.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -128,7 +133,7 @@ async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<Notifica
   const ends = pages.flatMap(({ next }) => (next === null ? [] : [Date.parse(next)]));
   if (own.unreadFrom !== undefined) ends.push(own.unreadFrom);
   const end = Math.max(-Infinity, ...ends);
-  const complete = all.filter(({ at }) => Date.parse(at) > end);
+  const complete = withReplacedAsFailed(all).filter(({ at }) => Date.parse(at) > end);
   // Notifications of the same millisecond are never on different pages.
   const last = Date.parse(complete[limit - 1]?.at ?? '') || -Infinity;
   const shown = complete.filter(({ at }) => Date.parse(at) >= last);

@@ -1,6 +1,8 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import type { NotificationPage, SentNotification } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
+import { OnCall, onCallConfiguration } from '../testing/on-call.ts';
 
 const PATH = '/api/v2/tocsin/notifications';
 
@@ -135,6 +137,32 @@ describe('the list of sent notifications', () => {
       notifications: [{ receiver: 'other' }],
       logged: [{ receiver: 'team', firing: 1 }],
     });
+  });
+
+  it('lists an escalation once', async () => {
+    const configuration = onCallConfiguration({ team: { fallback: 'lead', escalate_after: '10m' } });
+    const onCall = await OnCall.started({ turn, configuration });
+    await onCall.fire('a');
+    await onCall.runToMinute(11);
+    const { logged, notifications } = await pageOf(onCall);
+    expect(notifications.map(({ receiver }) => receiver)).toEqual(['lead', 'team']);
+    expect(logged).toBeUndefined();
+  });
+
+  it('does not call a notification retried after a newer one has replaced it', async () => {
+    const onCall = await OnCall.started({ turn, configuration: onCallConfiguration() });
+    onCall.only.answer = () => ({ status: 'retry', reason: 'serverError', error: 'boom', statusCode: 503 });
+    await onCall.fire('a');
+    await onCall.runToMinute(2);
+    expect((await pageOf(onCall)).notifications).toMatchObject([{ outcome: 'retrying' }]);
+    await onCall.fire('b');
+    await onCall.runToMinute(7);
+    onCall.only.answer = () => ({});
+    await onCall.runToMinute(12);
+    expect((await pageOf(onCall)).notifications).toMatchObject([
+      { firing: 2, outcome: 'delivered' },
+      { firing: 1, outcome: 'failed' },
+    ]);
   });
 
   it('says that notifications continue while the database is unreachable', async () => {

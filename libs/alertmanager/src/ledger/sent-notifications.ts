@@ -79,6 +79,25 @@ const joined = (parts: readonly [Part, ...Part[]]): Part => ({
 const withLeftOut = <T extends Part>(part: T, attemptsLeftOut: number): T =>
   attemptsLeftOut === 0 ? part : { ...part, attemptsLeftOut };
 
+/** A notification is no longer retried once its group has a newer one for the same integration. Both are newest first. */
+export function withReplacedAsFailed(
+  notifications: readonly SentNotification[],
+): readonly SentNotification[] {
+  const seen = new Set<string>();
+  return notifications.map((each) => {
+    const key = JSON.stringify([
+      each.groupKey,
+      each.receiver,
+      each.integration,
+      each.index,
+      each.reason === 'escalation',
+    ]);
+    const isReplaced = each.outcome === 'retrying' && seen.has(key);
+    seen.add(key);
+    return isReplaced ? { ...each, outcome: 'failed' } : each;
+  });
+}
+
 /** Keeps the `latest` attempts, all deliveries and the first attempt of each replica, and counts the others. */
 export function shortened(notification: SentNotification, latest: number): SentNotification {
   const { attempts: all, attemptsLeftOut = 0 } = notification;
