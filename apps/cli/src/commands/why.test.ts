@@ -113,15 +113,24 @@ describe('tocsin why', () => {
     expect(text).toMatch(/instance="a"\}\n.*\n {2}Notified team[^]*instance="b"\}\n.*\n {2}Not notified yet/);
   });
 
-  it('answers for the newest 20 alerts, and says how many it leaves out', async () => {
+  it('answers for 20 alerts, the newest unsuppressed one first, and says how many it leaves out', async () => {
     const alertmanager = await started();
     for (let index = 0; index < 22; index++) await fire(alertmanager, { instance: String(index) });
     await alertmanager.run(30 * SECOND);
     await alertmanager.post({ labels: { alertname: 'Down', instance: 'newest' } });
+    await alertmanager.run(SECOND);
+    await alertmanager.post({ labels: { alertname: 'Down', instance: 'silenced' } });
+    await alertmanager.request('POST', '/api/v2/silences', {
+      matchers: [{ name: 'instance', value: 'silenced', isRegex: false }],
+      startsAt: alertmanager.time(),
+      endsAt: alertmanager.time(60 * SECOND),
+      createdBy: 'nina',
+      comment: 'deploy',
+    });
     const { text } = await ran(['why', '--url', 'http://a', 'Down'], { 'http://a': alertmanager });
-    expect(text).toMatch(/^23 alerts match; these are the newest 20 .*\n\nAlert .*"newest"/);
+    expect(text).toMatch(/^24 alerts match; these are 20 of them .*\n\nAlert .*"newest"/);
     expect(text.match(/^Alert /gm)).toHaveLength(20);
-    expect(text).toContain('3 more are left out');
+    expect(text).toContain('4 more are left out');
   });
 
   it('asks several replicas, starts with the sender and names unreachable ones', async () => {

@@ -26,7 +26,7 @@ export const why: Command = {
   summary: 'explains why somebody was, or was not, notified of an alert',
   details: [
     'Repeat --url for every replica, because each knows only its own decisions.',
-    'If several alerts match, it gives the short answer for the newest 20.',
+    'If several alerts match, it gives the short answer for 20 of them: new ones first, suppressed ones last.',
   ],
   flags: {
     url: { ...urlFlag, isList: true },

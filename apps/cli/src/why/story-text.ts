@@ -47,7 +47,7 @@ export function storiesText(
   const counts = [...new Set(alerts.map(({ verdict }) => verdict))].map(
     (verdict) => `${verdictWords(verdict)}: ${alerts.filter((each) => each.verdict === verdict).length}`,
   );
-  const shown = leftOut === 0 ? '' : `; these are the newest ${alerts.length}`;
+  const shown = leftOut === 0 ? '' : `; these are ${alerts.length} of them`;
   const lines = [
     `${alerts.length + leftOut} alerts match${shown} (${counts.join(', ')}).`,
     ...alerts.flatMap(({ answers: [first], summary }) => [

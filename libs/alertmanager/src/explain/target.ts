@@ -15,6 +15,7 @@ import {
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
+import { isSuppressed, statusOf } from '../api-v2/live-alerts.ts';
 import { matcherIn, parseFilter, timeOf } from '../http/query.ts';
 import { sources } from './sources.ts';
 import { isEvent } from './history.ts';
@@ -138,7 +139,7 @@ function receivedLabels(tenant: TenantAlertmanager, log: EventLog): ReadonlyMap<
   return found;
 }
 
-/** Returns the firing alerts that match, or else the ended ones, newest first. */
+/** Returns the firing alerts that match, or else the ended ones. Suppressed alerts come last, and new ones first. */
 async function byFilter(
   tenant: TenantAlertmanager,
   log: EventLog,
@@ -151,8 +152,9 @@ async function byFilter(
   const firing = found.filter((alert) => !isResolvedAt(alert, now));
   if (found.length > 0)
     return (firing.length > 0 ? firing : found)
-      .sort((left, right) => msOf(right.startsAt) - msOf(left.startsAt))
-      .map((alert) => ({ labels: alert.labels, alert }));
+      .map((alert) => ({ alert, rank: Number(isSuppressed(statusOf(tenant, alert, [], now))) }))
+      .sort((left, right) => left.rank - right.rank || msOf(right.alert.startsAt) - msOf(left.alert.startsAt))
+      .map(({ alert }) => ({ labels: alert.labels, alert }));
   const recent = [...receivedLabels(tenant, log).values()].filter(isWanted);
   const gone =
     recent.length > 0

@@ -201,7 +201,10 @@ const ofFeatures = v.object(
 export type FeatureFacts = TypeOf<typeof ofFeatures>;
 
 const matches = described(
-  v.object({ total: count, fingerprints: described(texts, 'The newest 20.') }),
+  v.object({
+    total: count,
+    fingerprints: described(texts, 'Up to 20: new alerts first, suppressed ones last.'),
+  }),
   'Only with `matches=all`, if the filter finds several alerts. Ended alerts only count if none fires.',
 );
 
@@ -217,7 +220,7 @@ export const getExplanation = {
     matches: v.optional(
       described(
         v.picklist(['all']),
-        '`all`: if `filter` finds several alerts, the answer is about the newest and lists them.',
+        '`all`: if `filter` finds several alerts, the answer is about one and lists them.',
       ),
     ),
     fingerprint: optionalFingerprint('The alert with this fingerprint.'),
