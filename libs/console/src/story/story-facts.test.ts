@@ -132,8 +132,15 @@ describe('the story of an alert that has ended', () => {
     expect([verdictOf(10), verdictOf(25)]).toEqual(['notified', 'waiting']);
   });
 
+  it('shows a repeated failure once, with its number', () => {
+    const failures = Array.from({ length: 15 }, () => sent('chat', 'failed', 'gone'));
+    expect(timelineOf({ alert: ended(10), groups, story: [] }, failures).map(({ text }) => text)).toContain(
+      'chat could not be notified by slack: 404 gone (15 times)',
+    );
+  });
+
   it('leaves out the middle of hundreds of attempts', () => {
-    const failures = Array.from({ length: 500 }, () => sent('chat', 'failed'));
+    const failures = Array.from({ length: 500 }, (_, index) => sent('chat', 'failed', `error ${index}`));
     expect(timelineOf({ alert: ended(10), groups, story: [] }, failures)).toHaveLength(61);
   });
 });

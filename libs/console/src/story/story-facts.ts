@@ -226,7 +226,9 @@ export function timelineOf(
     const text = `Next check: ${integrations.map((each) => nextWords(each, notifications)).join('; ')}`;
     if (at !== '') items.push({ at, tone: 'next', text, replicas: [] });
   }
-  return shortened(merged(items.sort((left, right) => Date.parse(left.at) - Date.parse(right.at))));
+  return shortened(
+    withFailuresFolded(merged(items.sort((left, right) => Date.parse(left.at) - Date.parse(right.at)))),
+  );
 }
 
 /** A receiver that fails for hours causes hundreds of steps. People need the beginning and the end. */
@@ -278,6 +280,23 @@ function merged(items: readonly TimelineItem[]): readonly TimelineItem[] {
     else found[at] = { ...known, replicas: [...new Set([...known.replicas, ...item.replicas])] };
   }
   return found;
+}
+
+/** The same failure, again and again with nothing in between, becomes one item. */
+function withFailuresFolded(items: readonly TimelineItem[]): readonly TimelineItem[] {
+  const runs: [TimelineItem, ...TimelineItem[]][] = [];
+  for (const item of items) {
+    const run = runs.at(-1);
+    if (item.tone === 'bad' && run?.[0].text === item.text) run.push(item);
+    else runs.push([item]);
+  }
+  return runs.map((run) => {
+    const [first, last] = [run[0], run.at(-1) ?? run[0]];
+    const replicas = [...new Set(run.flatMap((each) => each.replicas))];
+    return first === last
+      ? first
+      : { ...first, text: `${first.text} (${run.length} times)`, until: last.at, replicas };
+  });
 }
 
 /** Node.js 20, which runs the tests, has no `Map.groupBy`. */
