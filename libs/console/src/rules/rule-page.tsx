@@ -166,7 +166,7 @@ function RuleActions({ page: { definition, rule } }: { readonly page: RulePage }
 const ORIGINS = {
   file: 'It can only be changed there.',
   edited: 'the API.',
-  provisioned: 'the API. The tool that wrote it may undo a pause or an edit.',
+  provisioned: 'the console or the API. If a tool wrote it, its next run may undo a pause or an edit.',
   imported: 'an import of Prometheus rules. Import it again to change it.',
 } as const;
 

@@ -121,7 +121,7 @@ function Origin({
         {isDrawn && startsAt !== null && (
           <>
             Shaded: firing from <Time at={startsAt} now={at} />
-            {Date.parse(startsAt) < chart.from * 1000 && ', which is before this period'}.{' '}
+            {Date.parse(startsAt) < chart.from * 1000 && ', before the chart begins'}.{' '}
           </>
         )}
         {isDrawn && chart.thresholds.length === 0 && 'The expression has no single threshold.'}
