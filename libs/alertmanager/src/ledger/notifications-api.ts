@@ -1,5 +1,5 @@
 /** `GET /api/v2/tocsin/notifications` lists what was sent, newest first. With `id`, it adds the messages. */
-import { isHeartbeatAlert } from '@tocsin/alerting';
+import { alertNameOf, isHeartbeatAlert } from '@tocsin/alerting';
 import type {
   AlertmanagerCore,
   AlertmanagerParts,
@@ -13,7 +13,7 @@ import {
   type NotificationPage,
   type SentNotification,
 } from '@tocsin/api';
-import { AppError, type LabelScope, type WallMs } from '@tocsin/kernel';
+import { AppError, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, LabelSet, type Tenant } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
@@ -66,9 +66,11 @@ export async function notificationPage(
   );
   const { matcherMode } = deps.parts.settings;
   const wanted = await filtered(found.notifications, call, matcherMode, named);
-  const notifications = wanted.map((each) =>
-    isHeartbeat(tenant, each) ? { ...each, isHeartbeat: true } : each,
-  );
+  const notifications = wanted.map((each) => ({
+    ...each,
+    ...(isHeartbeat(tenant, each) && { isHeartbeat: true }),
+    ...alertNamesOf(tenant, request.scope, each),
+  }));
   return withNames({ ...found, ...logged, notifications }, named);
 }
 
@@ -81,6 +83,19 @@ const isHeartbeat = (
   fingerprints.every((each) =>
     isHeartbeatAlert(alerts.get(each)?.labels ?? LabelSet.fromObject(groupLabels)),
   );
+
+function alertNamesOf(
+  { alerts }: TenantAlertmanager,
+  scope: LabelScope,
+  { fingerprints, firing, groupLabels, resolved }: SentNotification,
+): Pick<SentNotification, 'alertNames'> {
+  if (Object.hasOwn(groupLabels, 'alertname')) return {};
+  const known = fingerprints
+    .flatMap((each) => alerts.get(each)?.labels ?? [])
+    .filter((labels) => isInScope(scope, labels));
+  const names = new Set(known.map(alertNameOf));
+  return known.length === 0 || known.length < firing + resolved ? {} : { alertNames: [...names].sort() };
+}
 
 type Named = (replica: string) => string;
 

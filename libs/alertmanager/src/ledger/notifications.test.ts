@@ -139,6 +139,15 @@ describe('the list of sent notifications', () => {
     });
   });
 
+  it('names the alerts of a group that has no name', async () => {
+    const configuration = onCallConfiguration({}, { group_by: ['severity'] });
+    const onCall = await OnCall.started({ turn, configuration });
+    await onCall.fire('a');
+    await onCall.post({ labels: { alertname: 'Slow', severity: 'critical' } });
+    await onCall.runToMinute(1);
+    expect((await pageOf(onCall)).notifications).toMatchObject([{ alertNames: ['Down', 'Slow'] }]);
+  });
+
   it('lists an escalation once', async () => {
     const configuration = onCallConfiguration({ team: { fallback: 'lead', escalate_after: '10m' } });
     const onCall = await OnCall.started({ turn, configuration });

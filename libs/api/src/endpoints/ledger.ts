@@ -63,6 +63,9 @@ const notification = v.object({
   isDuplicate: described(flag, 'People got it more than once.'),
   resolved: count,
   fingerprints: described(texts, 'The first 1,000 alerts.'),
+  alertNames: v.exactOptional(
+    described(texts, 'Given if the group has no name, and all its alerts are still held.'),
+  ),
   isHeartbeat: v.exactOptional(described(flag, 'It is known to contain only heartbeats, such as Watchdog.')),
   digestOf: described(v.nullable(count), 'The number of notifications in a digest, otherwise null.'),
   attempts: described(v.array(attempt), 'Oldest first.'),

@@ -1,12 +1,17 @@
 import type { ReactElement } from 'react';
-import { nameOf, whereOf } from '../shared/problem.ts';
+import { whereOf } from '../shared/problem.ts';
+import { listed } from '../shared/words.ts';
 
-/** Names a group as Now names its problem. */
-export function GroupName({ labels }: { readonly labels: Readonly<Record<string, string>> }): ReactElement {
-  const problem = { labels, commonLabels: {} };
-  return (
-    <>
-      <b>{nameOf(problem)}</b> <span className="dim">{whereOf(problem)}</span>
-    </>
-  );
+interface Props {
+  readonly labels: Readonly<Record<string, string>>;
+  /** The names of its alerts, if they are known. */
+  readonly names?: readonly string[] | undefined;
 }
+
+/** Names a group as Now names its problems. */
+export const GroupName = ({ labels, names = [] }: Props): ReactElement => (
+  <>
+    <b>{labels['alertname'] || listed(names, 2) || 'Alerts'}</b>{' '}
+    <span className="dim">{whereOf({ labels, commonLabels: {} })}</span>
+  </>
+);

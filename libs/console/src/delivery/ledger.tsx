@@ -142,7 +142,7 @@ function Row({ now, open, sent }: RowProps & { readonly sent: Sent }): ReactElem
       <td>{receiver}</td>
       <td className="fill">
         <button type="button" className="delivery-open">
-          <GroupName labels={groupLabels} />
+          <GroupName labels={groupLabels} names={sent.alertNames} />
         </button>
       </td>
       <td className="dim not-phone">{shortReason(reason)}</td>

@@ -1,6 +1,6 @@
 import { getNotifications } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { whereOf } from '../shared/problem.ts';
+import { GroupName } from '../delivery/group-name.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
@@ -34,8 +34,7 @@ export function Recent({ at }: { readonly at: string }): ReactElement | null {
                 <span className="hidden"> {each.outcome}</span>
               </span>
             </span>
-            <b>{each.groupLabels['alertname'] ?? 'Several alerts'}</b>
-            <span className="dim">{whereOf({ labels: each.groupLabels, commonLabels: {} })}</span>
+            <GroupName labels={each.groupLabels} names={each.alertNames} />
             <span className="dim">
               {each.firing > 0 ? `${each.firing} firing` : `${each.resolved} resolved`}
             </span>
