@@ -34,6 +34,14 @@ export function Wall(): ReactElement {
     dataUpdatedAt,
     error,
   } = useEndpoint(getProblems, wanted, { refetchIntervalInBackground: true });
+  // Without teams, one tile would hide all problems but the worst.
+  const hasNoTeams = !parameters.has('by') && page?.tiles?.length === 1 && page.tiles[0]?.value === '';
+  const byName = useEndpoint(
+    getProblems,
+    { ...wanted, tiles: 'alertname' },
+    { enabled: hasNoTeams, refetchIntervalInBackground: true },
+  );
+  const tilesByName = hasNoTeams && byName.error === null ? byName.data?.tiles : undefined;
   const now = useNow(1_000);
   useTitle('Wall', { data: page, error });
   useKeys({ Escape: () => navigate('/') });
@@ -41,7 +49,7 @@ export function Wall(): ReactElement {
   const isStale = page !== undefined && now - dataUpdatedAt > STALE_MS;
   const { doubts, quiet } = useAssurance(isStale ? (error ?? new Error('Tocsin does not answer')) : page);
   const lead = page && (problemLead(page) ?? quiet);
-  const { columns, hidden, shown } = layoutOf(page?.tiles ?? [], parameters.getAll('tile'));
+  const { columns, hidden, shown } = layoutOf(tilesByName ?? page?.tiles ?? [], parameters.getAll('tile'));
   const selection = [...parameters.getAll('filter'), ...parameters.getAll('receiver')];
   return (
     <div className={isStale ? 'wall wall-stale' : 'wall'}>
@@ -62,7 +70,7 @@ export function Wall(): ReactElement {
       <ul className="wall-tiles" style={{ '--columns': columns } as CSSProperties}>
         {page &&
           shown.map((tile) => (
-            <WallTile key={tile.value} tile={tile} label={parameters.get('by') || 'team'} at={page.at} />
+            <WallTile key={tile.value} tile={tile} label={tilesByName ? 'name' : wanted.tiles} at={page.at} />
           ))}
       </ul>
       <Doubts doubts={doubts.filter(({ title }) => title !== lead?.title)} />
@@ -122,7 +130,7 @@ function WallTile({
       <h2>{value || `no ${label}`}</h2>
       {worst !== null && (
         <>
-          <p className="wall-worst">{worst.name}</p>
+          <p className="wall-worst">{worst.name !== value && worst.name}</p>
           <p>
             {worst.urgency} · {ageOf(worst.since, at)}
             {unacknowledged > 1 && ` · ${unacknowledged - 1} more`}
