@@ -112,6 +112,7 @@ it('only links to web addresses', () => {
 });
 
 it('shortens errors to what says most', () => {
+  expect(shortError('unexpected status code 503: x')).toBe('503 x');
   expect(shortError('channel "#x": unexpected status code 404: channel_not_found', 404)).toBe(
     '404 channel_not_found',
   );
