@@ -48,9 +48,10 @@ export function Wall(): ReactElement {
   const time = (at: number): string => formatTime(new Date(at).toISOString(), new Date(now).toISOString());
   const isStale = page !== undefined && now - dataUpdatedAt > STALE_MS;
   const { doubts, quiet } = useAssurance(isStale ? (error ?? new Error('Tocsin does not answer')) : page);
-  const lead = page && (problemLead(page) ?? quiet);
-  const { columns, hidden, shown } = layoutOf(tilesByName ?? page?.tiles ?? [], parameters.getAll('tile'));
   const selection = [...parameters.getAll('filter'), ...parameters.getAll('receiver')];
+  const only = selection.length > 0 && quiet.tone !== 'doubtful' ? ` for ${selection.join(', ')}` : '';
+  const lead = page && (problemLead(page) ?? { ...quiet, title: quiet.title + only });
+  const { columns, hidden, shown } = layoutOf(tilesByName ?? page?.tiles ?? [], parameters.getAll('tile'));
   return (
     <div className={isStale ? 'wall wall-stale' : 'wall'}>
       {lead === undefined ? (
