@@ -86,6 +86,9 @@ interface Sentence {
   readonly text: string;
 }
 
+/** The clock of a sender may be ahead by this much. */
+const CLOCKS_DIFFER_MS = 60_000;
+
 /** Says who has the alerts of a problem, beginning with those who do not. */
 export function notifiedSentences(problem: ShownProblem): readonly Sentence[] {
   const all = notifiedOf([problem]);
@@ -105,12 +108,19 @@ export function notifiedSentences(problem: ShownProblem): readonly Sentence[] {
     .flatMap(({ at }) => at ?? [])
     .sort();
   const when = `${new Set(times.map((at) => at.slice(0, 16))).size > 1 ? 'by' : 'at'} ${times.at(-1) ?? ''}`;
+  // A receiver that has not got the end of an alert still takes it for firing, so it is not notified again.
+  const isEarlier = Date.parse(times.at(-1) ?? '') < Date.parse(problem.since) - CLOCKS_DIFFER_MS;
+  const episode = isEarlier ? ' of an earlier episode, and not of its end' : '';
   return [
     ...(missed.length > 2
       ? sentence('bad', missed, (names) => `${listed(names)} lack some or all of its alerts.`)
       : missed.map((each): Sentence => ({ tone: 'bad', text: missedWords(each) }))),
     ...sentence('warn-text', having('unconfirmed'), unconfirmedWords),
-    ...sentence('plain', having('notified'), (names) => `${subject(names, 'was', 'were')} notified ${when}.`),
+    ...sentence(
+      'plain',
+      having('notified'),
+      (names) => `${subject(names, 'was', 'were')} notified ${when}${episode}.`,
+    ),
     ...sentence(
       'plain',
       having('waiting'),
