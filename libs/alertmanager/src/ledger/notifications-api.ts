@@ -14,7 +14,7 @@ import {
   type SentNotification,
 } from '@tocsin/api';
 import { AppError, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, LabelSet, type Tenant } from '@tocsin/model';
+import { formatMillis, instantOf, isResolvedAt, LabelSet, type Tenant } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
 import { timeOf } from '../http/query.ts';
@@ -54,11 +54,15 @@ export async function notificationPage(
 ): Promise<NotificationPage> {
   const { input, request, tenant } = call;
   const named: Named = isFromPeer(input) ? (replica) => replica : deps.core.replicaNames.replacer();
-  if (input.id !== undefined) return withNames(await details(deps, call, input.id), named);
+  if (input.id !== undefined)
+    return withNames(withEndedAsFailed(tenant, await details(deps, call, input.id)), named);
   // The log is read first, so that the ledger already has the attempts behind its entries.
   const entries = wantedEntries(call);
   const from = timeOf('from', input.from) ?? deps.parts.clock.wall() - DAY_MS;
-  const found = await visiblePage(deps, tenant, request.scope, { ...input, ...NO_FILTERS });
+  const found = withEndedAsFailed(
+    tenant,
+    await visiblePage(deps, tenant, request.scope, { ...input, ...NO_FILTERS }),
+  );
   const logged = onlyLogged(
     entries,
     found.notifications,
@@ -72,6 +76,25 @@ export async function notificationPage(
     ...alertNamesOf(tenant, request.scope, each),
   }));
   return withNames({ ...found, ...logged, notifications }, named);
+}
+
+/** A notification of firing alerts is no longer retried once all of them have ended. */
+function withEndedAsFailed({ alerts, parts }: TenantAlertmanager, found: NotificationPage): NotificationPage {
+  const hasEnded = (fingerprint: string): boolean => {
+    const alert = alerts.get(fingerprint);
+    return alert === undefined || isResolvedAt(alert, parts.clock.wall());
+  };
+  const isGivenUp = ({ fingerprints, firing, outcome, resolved }: SentNotification): boolean =>
+    outcome === 'retrying' &&
+    firing > 0 &&
+    fingerprints.length === firing + resolved &&
+    fingerprints.every(hasEnded);
+  return {
+    ...found,
+    notifications: found.notifications.map((each) =>
+      isGivenUp(each) ? { ...each, outcome: 'failed' } : each,
+    ),
+  };
 }
 
 /** The ledger has no labels of alerts, but heartbeats keep firing. */

@@ -148,6 +148,16 @@ describe('the list of sent notifications', () => {
     expect((await pageOf(onCall)).notifications).toMatchObject([{ alertNames: ['Down', 'Slow'] }]);
   });
 
+  it('does not call a notification retried after its alerts have ended', async () => {
+    const onCall = await OnCall.started({ turn, configuration: onCallConfiguration() });
+    onCall.only.answer = () => ({ status: 'retry', reason: 'serverError', error: 'boom', statusCode: 503 });
+    await onCall.fire('a');
+    await onCall.runToMinute(2);
+    await onCall.resolve('a');
+    await onCall.runToMinute(12);
+    expect((await pageOf(onCall)).notifications).toMatchObject([{ outcome: 'failed' }]);
+  });
+
   it('lists an escalation once', async () => {
     const configuration = onCallConfiguration({ team: { fallback: 'lead', escalate_after: '10m' } });
     const onCall = await OnCall.started({ turn, configuration });
