@@ -28,7 +28,7 @@ async function photographOtherPages(page: Page): Promise<void> {
   await page.getByLabel('Labels').fill('alertname=SlowQueries\nseverity=critical\nteam=search');
   await photograph(page, 'lab', '.lab-messages', 560);
   await page.goto(`${url}/cluster`);
-  await photograph(page, 'cluster', 'text=Healthy: 3 of 3 replicas', 510);
+  await photograph(page, 'cluster', 'text=/3 of 3 replicas, .* sends first/', 510);
 
   await page.goto(`${url}/rules`);
   await page.click('tr:has(.is-firing) >> text=HighErrorRate');
