@@ -64,6 +64,7 @@ export async function problemPage(
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
     acks,
+    groupByOf: ({ route }) => (route.groupBy === 'all' ? [] : [...route.groupBy]),
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
     ofFeatures: (context) => factsOf(tenant, context),
     receiversOf(problems) {
@@ -87,6 +88,7 @@ interface Facts<G extends ProblemGroup> extends AckSource {
   readonly all: ProblemView<G>;
   readonly isStarting: boolean;
   readonly silences: number;
+  readonly groupByOf?: (group: G) => readonly string[];
   readonly newestOf: (alert: Alert) => Alert;
   readonly ofFeatures: (context: ProblemContext<G>) => ProblemFacts;
   readonly receiversOf: (problems: readonly Problem<G>[]) => readonly NotifiedReceiver[];
@@ -222,6 +224,10 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
   const { example, key, labels, since, ...counts } = problem;
   const acknowledgement = ackOfProblem(facts, problem, now);
+  const groupedBy = [...problem.routed.keys()].flat().flatMap(({ group }) => facts.groupByOf?.(group) ?? []);
+  const lacking = [...new Set(groupedBy)].filter(
+    (name) => !example.labels.has(name) && !differing.includes(name),
+  );
   return {
     key,
     labels: Object.fromEntries(labels.pairs),
@@ -234,6 +240,7 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
     since: iso(since),
     commonLabels: Object.fromEntries(commonLabels),
     commonAnnotations: Object.fromEntries(commonAnnotations),
+    ...(lacking.length > 0 && { lacking }),
     differing,
     example: example.labels.fingerprint,
     summary: summaryOf(example),

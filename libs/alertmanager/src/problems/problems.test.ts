@@ -43,6 +43,14 @@ describe('the list of problems', () => {
   const pageOf = async (alertmanager: TestAlertmanager, query = ''): Promise<ProblemPage> =>
     (await alertmanager.request('GET', `/api/v2/tocsin/problems${query}`)).body as ProblemPage;
 
+  it('names the group labels that a row lacks, so that its silence spares other rows', async () => {
+    const alertmanager = await incident();
+    await alertmanager.post({ labels: { alertname: 'DiskFull' } });
+    await alertmanager.run(30 * SECOND);
+    const { problems } = await pageOf(alertmanager, '?filter=alertname%3DDiskFull');
+    expect(problems.map(({ lacking }) => lacking)).toEqual(expect.arrayContaining([['service'], undefined]));
+  });
+
   it('finds words in any order, also in a label that only one alert of a problem has', async () => {
     const alertmanager = await incident();
     expect((await pageOf(alertmanager, '?q=SDB%20of%20disk')).problems).toMatchObject([

@@ -83,6 +83,9 @@ const problem = v.object({
   since: described(time, 'When the alert `example` began.'),
   commonLabels: labels,
   commonAnnotations: labels,
+  lacking: v.exactOptional(
+    described(texts, 'Labels that its routes group by, and that none of its alerts has.'),
+  ),
   differing: described(texts, 'The names of the labels that differ between its alerts.'),
   example: described(text, 'The fingerprint of its most severe firing alert, and of those the newest.'),
   summary: described(text, 'What this alert says about itself.'),

@@ -1,5 +1,5 @@
 import type { ShownProblem } from '@tocsin/api';
-import { matchersOfLabels } from '../shared/view.ts';
+import { matcher, matchersOfLabels } from '../shared/view.ts';
 
 /**
  * Returns the matchers that silence these problems: the name and the group labels that they share, and the filters
@@ -10,8 +10,12 @@ export function matchersOfProblems(
   problems: readonly ShownProblem[],
   filters: readonly string[] = [],
 ): readonly string[] {
-  const [first = [], ...others] = problems.map(({ labels, commonLabels, folded }) => {
-    const own = matchersOfLabels(Object.keys(labels).length > 0 ? labels : commonLabels);
+  const [first = [], ...others] = problems.map(({ labels, commonLabels, folded, lacking = [] }) => {
+    const own = [
+      ...matchersOfLabels(Object.keys(labels).length > 0 ? labels : commonLabels),
+      // Otherwise the row without a namespace would silence those of all namespaces.
+      ...lacking.map((name) => matcher(name, '')),
+    ];
     // A folded row of warnings must not silence the critical alerts of the same name.
     const identity = matchersOfLabels(commonLabels).filter((text) => /^(?:alertname|severity)=/.test(text));
     // The row also stands for problems whose other labels are unknown here.
