@@ -15,6 +15,7 @@ import {
 } from '@tocsin/api';
 import { AppError, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
 import { formatMillis, instantOf, isResolvedAt, LabelSet, type Tenant } from '@tocsin/model';
+import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
 import { timeOf } from '../http/query.ts';
@@ -117,7 +118,9 @@ function alertNamesOf(
     .flatMap((each) => alerts.get(each)?.labels ?? [])
     .filter((labels) => isInScope(scope, labels));
   const names = new Set(known.map(alertNameOf));
-  return known.length === 0 || known.length < firing + resolved ? {} : { alertNames: [...names].sort() };
+  return known.length === 0 || known.length < firing + resolved
+    ? {}
+    : { alertNames: [...names].sort(compareUtf8) };
 }
 
 type Named = (replica: string) => string;
