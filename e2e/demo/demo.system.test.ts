@@ -127,7 +127,7 @@ async function addRouteTogether(page: Page, colleague: Page): Promise<void> {
   await page.getByLabel('What to change').selectOption('New template');
   await page.getByLabel('Name of the template').fill('mine');
   await page.getByLabel('Template', { exact: true }).fill('{{ define "default.message" }}Dear team{{ end }}');
-  await sees(page, /"message": "Dear team"/);
+  await page.locator('.lab-messages').getByText('Dear team').filter({ visible: true }).first().waitFor();
   await page.getByLabel('Template', { exact: true }).fill('{{ define "mine" }}Dear team{{ end }}');
   await press(page, 'Save');
   await sees(page, 'mine is saved and loaded');
