@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseDocument } from 'yaml';
 import { readIndex } from '../conformance/corpus.ts';
 import type { Material } from './incidents.ts';
 
@@ -11,10 +12,15 @@ export function corpusMaterial(dir: string): Material {
       verdict[program] === true ? file : [],
     );
   const rules = accepted('rules', 'promtool');
+  // Go accepts quoted texts whose further lines are not indented. This library does not, so the next file is taken.
+  const ruleFile = (choice: number): string => {
+    const text = read('rules', rules[choice % rules.length] ?? '');
+    return parseDocument(text).errors.length === 0 ? text : ruleFile(choice + 1);
+  };
   return {
     configurations: Object.fromEntries(
       accepted('alertmanager', 'amtool').map((file) => [file, read('alertmanager', file)]),
     ),
-    ruleFile: (choice) => read('rules', rules[choice % rules.length] ?? ''),
+    ruleFile,
   };
 }
