@@ -14,7 +14,7 @@ import {
   type GossipCore,
   type GossipPort,
 } from '@tocsin/cluster';
-import { AppError, type PacketLink, type StreamLink } from '@tocsin/kernel';
+import { AppError, type ByteStream, type PacketLink, type StreamLink } from '@tocsin/kernel';
 import { freePort } from '@tocsin/runtime/testing';
 import { afterAll, describe, it } from 'vitest';
 import { systemResolver } from '../gossip/resolver.ts';
@@ -84,7 +84,7 @@ function restarts(first: RunningServer, again: (port: number) => Promise<Running
 const transports: Readonly<Record<string, () => Promise<Transport>>> = {
   memberlist: async () => {
     const addresses = await Promise.all([1, 2, 3, 4].map(async () => `${HOST}:${await freePort()}`));
-    const line = { isCut: false };
+    const line = { isCut: false, streams: new Set<ByteStream>() };
     return {
       startCore: async (name, deps, port) => {
         const address = addresses['abcd'.indexOf(name)] ?? '';
@@ -98,7 +98,12 @@ const transports: Readonly<Record<string, () => Promise<Transport>>> = {
         });
         return startGossipCore({ ...deps, ...links, resolver: systemResolver() }, config, port);
       },
-      cut: () => Promise.resolve(void (line.isCut = true)),
+      cut() {
+        line.isCut = true;
+        // A burst before the cut may have opened a stream, which would go on carrying entries.
+        for (const stream of line.streams) stream.destroy();
+        return Promise.resolve();
+      },
       restore: () => Promise.resolve(void (line.isCut = false)),
     };
   },
@@ -273,14 +278,20 @@ function cuttable(link: PacketLink, line: { readonly isCut: boolean }): PacketLi
   };
 }
 
-function cuttableDials(link: StreamLink, line: { readonly isCut: boolean }): StreamLink {
+function cuttableDials(
+  link: StreamLink,
+  line: { readonly isCut: boolean; readonly streams: Set<ByteStream> },
+): StreamLink {
   return {
     ...link,
     local: link.local,
-    dial: (to, timeoutMs) =>
-      line.isCut
-        ? Promise.reject(new AppError('unavailable', `${to}: the line is cut`))
-        : link.dial(to, timeoutMs),
+    async dial(to, timeoutMs) {
+      const stream = await link.dial(to, timeoutMs);
+      line.streams.add(stream);
+      if (!line.isCut) return stream;
+      stream.destroy();
+      throw new AppError('unavailable', `${to}: the line is cut`);
+    },
     onStream: (accept) => link.onStream(accept),
     close: () => link.close(),
   };
