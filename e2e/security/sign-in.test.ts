@@ -1,7 +1,13 @@
 /** Signs in at a real OpenID provider, with the requests that a browser would make. It starts no process. */
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../libs/transport/src/secret/cluster-secret.ts';
-import { CLIENT_SECRET, startOpenIdServer, type OpenIdServer } from '../support/openid-server.ts';
+import {
+  CLIENT_SECRET,
+  startOpenIdServer,
+  type Dialect,
+  type OpenIdServer,
+} from '../support/openid-server.ts';
 import {
   EXTERNAL_URL,
   startSecuredServer,
@@ -13,10 +19,15 @@ beforeAll(async () => void (provider = await startOpenIdServer(EXTERNAL_URL)));
 afterAll(() => provider.stop());
 
 const HOST = { host: new URL(EXTERNAL_URL).host };
+const BOSS = { email: 'boss@example.org', email_verified: true };
 const ANN = '200 oidc ann@example.org {team="db"}';
 
-async function start(more: Record<string, string> = {}, { issuer } = provider): Promise<SecuredServer> {
-  const security = `oidc: {issuer: '${issuer}', client_id: tocsin, client_secret_file: client}
+async function start(
+  more: Record<string, string> = {},
+  { issuer } = provider,
+  settings = '',
+): Promise<SecuredServer> {
+  const security = `oidc: {issuer: '${issuer}', client_id: tocsin, client_secret_file: client, ${settings}}
 grants: [{groups: [db], role: viewer, matchers: [team=db]}, {users: [boss@example.org], role: admin}]`;
   const server = await startSecuredServer({ security, client: `${CLIENT_SECRET}\n`, ...more });
   onTestFinished(() => server.stop());
@@ -103,8 +114,9 @@ it('accepts tokens of the provider only if they are current and meant for Tocsin
   const ask = async (claims: object): Promise<string> =>
     server.ask({ authorization: `Bearer ${await provider.token(claims)}` });
   expect(await ask({ groups: ['db'] })).toBe('200 oidc robot {team="db"}');
-  expect(await ask({ email: 'boss@example.org' })).toBe('200 oidc boss@example.org');
-  expect(await ask({ email: 'boss@example.org', email_verified: false })).toMatch(/^403 robot/);
+  expect(await ask(BOSS)).toBe('200 oidc boss@example.org');
+  for (const mark of [false, 'false', null, undefined])
+    expect(await ask({ ...BOSS, email_verified: mark })).toMatch(/^403 robot/);
   for (const wrong of [{ aud: 'wiki' }, { iss: 'https://other.example' }, { exp: 1 }, { exp: undefined }])
     expect(await ask(wrong)).toMatch(/^401 invalid token/);
   const [, payload = ''] = (await provider.token({ groups: ['db'] })).split('.');
@@ -122,4 +134,83 @@ it('starts and keeps people signed in while the provider is unreachable', async 
     '../?sign-in-error=unreachable',
   );
   expect(await server.ask({ authorization: `Bearer ${await failing.token({})}` })).toMatch(/^503/);
+});
+
+/** Signs in as the subject `u1`, and returns what the server then says about the caller. */
+async function signInAt(dialect: Dialect, settings = ''): Promise<{ answer: string; server: SecuredServer }> {
+  const other = await startOpenIdServer(EXTERNAL_URL, dialect);
+  onTestFinished(() => other.stop());
+  const server = await start({}, other, settings);
+  return { answer: await server.ask(await sessionOf(server, 'u1')), server };
+}
+
+const email = 'ann@example.org';
+const verified = { email, email_verified: true };
+const PROVIDERS: Readonly<Record<string, Dialect>> = {
+  Authelia: { onlyAuth: 'basic', claims: { userInfo: { ...verified, groups: ['db'] } } },
+  Keycloak: {
+    claims: { idToken: verified, userInfo: verified, accessToken: { realm_access: { roles: ['db'] } } },
+  },
+  'Microsoft Entra ID': {
+    onlyAuth: 'post',
+    claims: { idToken: { email: 'other@example.org', preferred_username: email, roles: ['db'] } },
+  },
+  Okta: { onlyAuth: 'basic', claims: { idToken: { email, groups: ['db'] }, userInfo: verified } },
+  Google: { claims: { idToken: BOSS, userInfo: BOSS } },
+};
+
+it.each(Object.entries(PROVIDERS))('signs in at %s with the documented settings', async (name, dialect) => {
+  const page = readFileSync(new URL('../../docs/reference/access.md', import.meta.url), 'utf8');
+  const cells = page
+    .split('\n')
+    .find((line) => line.startsWith(`| ${name} `))
+    ?.split('|');
+  expect(cells).toBeDefined();
+  const settings = [...(cells?.[3] ?? '').matchAll(/`(.+?)`/g)].map(([, each]) => each).join(', ');
+  expect((await signInAt(dialect, settings)).answer).toBe(
+    name === 'Google' ? '200 oidc boss@example.org' : ANN,
+  );
+});
+
+it('gives the grants of an address without email_verified only with a setting, and logs why', async () => {
+  const dialect = { claims: { idToken: { email: BOSS.email } } };
+  const { answer, server } = await signInAt(dialect);
+  expect(answer).toMatch(/^403 u1/);
+  expect(JSON.stringify(server.logger.lines)).toContain('oidc.require_email_verified');
+  expect((await signInAt(dialect, 'require_email_verified: false')).answer).toBe('200 oidc boss@example.org');
+});
+
+it('does not take the verification of one address for another', async () => {
+  const claims = { idToken: { email: BOSS.email }, userInfo: verified };
+  expect((await signInAt({ claims })).answer).toMatch(/^403 u1/);
+});
+
+it('matches addresses in any case, but not letters that only look alike, or other names', async () => {
+  const security = `oidc: {issuer: '${provider.issuer}', client_id: tocsin, client_secret_file: client}
+grants: [{users: [kim@Example.org, abc], role: admin}]`;
+  const server = await start({ security });
+  const ask = async (claims: object): Promise<string> =>
+    server.ask({ authorization: `Bearer ${await provider.token({ email_verified: true, ...claims })}` });
+  expect(await ask({ email: 'Kim@example.ORG' })).toMatch(/^200/);
+  expect(await ask({ email: '\u212Aim@example.org' })).toMatch(/^403/);
+  expect(await ask({ sub: 'abc' })).toMatch(/^200/);
+  expect(await ask({ sub: 'aBc' })).toMatch(/^403/);
+});
+
+it.each([
+  ['realm_access.roles', { realm_access: { roles: ['db'] } }],
+  ['resource_access.my.app.roles', { resource_access: { my: {}, 'my.app': { roles: ['db'] } } }],
+  ['https://example.org/roles', { 'https://example.org/roles': 'db' }],
+])('finds groups in the claim %s', async (path, claims) => {
+  const server = await start({}, provider, `groups_claim: '${path}'`);
+  expect(await server.ask({ authorization: `Bearer ${await provider.token(claims)}` })).toBe(
+    '200 oidc robot {team="db"}',
+  );
+});
+
+it('names the error if the provider refuses the secret with both methods', async () => {
+  const server = await start({ client: 'wrong' });
+  const { cookie, path } = await logIn(server, 'ann+db');
+  expect((await server.send(path, { cookie })).headers['location']).toBe('../?sign-in-error=refused');
+  expect(server.audited().at(-1)?.['reason']).toMatch(/^invalid_client/);
 });

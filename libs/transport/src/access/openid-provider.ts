@@ -1,7 +1,8 @@
 /** Talks to the OpenID provider. This file is loaded when it is first needed, so a start never waits for the provider. */
-import { AppError, messageOf, type Identity } from '@tocsin/kernel';
-import { createRemoteJWKSet, errors, jwtVerify } from 'jose';
+import { AppError, messageOf, type Identity, type Logger } from '@tocsin/kernel';
+import { createRemoteJWKSet, decodeJwt, errors, jwtVerify } from 'jose';
 import * as client from 'openid-client';
+import { groupsOf, nameOf, type Claims } from './claims.ts';
 import type { OidcSettings } from './security-file.ts';
 
 const TIMEOUT_SECONDS = 5;
@@ -14,31 +15,43 @@ export interface Challenge {
   readonly verifier: string;
 }
 
-type Claims = Readonly<Record<string, unknown>>;
+type Tokens = Awaited<ReturnType<typeof client.authorizationCodeGrant>>;
 
 export class OpenIdProvider {
   readonly #settings: OidcSettings;
+  readonly #logger: Logger;
+  /** This one sends the client secret in a header, and the next one in the body. */
   readonly #config: client.Configuration;
+  readonly #configWithPost: client.Configuration;
   readonly #keys: ReturnType<typeof createRemoteJWKSet>;
 
-  private constructor(settings: OidcSettings, config: client.Configuration) {
+  private constructor(
+    settings: OidcSettings,
+    config: client.Configuration,
+    configWithPost: client.Configuration,
+    logger: Logger,
+  ) {
     this.#settings = settings;
+    this.#logger = logger;
     this.#config = config;
+    this.#configWithPost = configWithPost;
     this.#keys = createRemoteJWKSet(new URL(config.serverMetadata().jwks_uri ?? ''));
   }
 
   /** Rejects with AppError `unavailable`. */
-  static async discover(settings: OidcSettings, secret: string): Promise<OpenIdProvider> {
+  static async discover(settings: OidcSettings, secret: string, logger: Logger): Promise<OpenIdProvider> {
     const issuer = new URL(settings.issuer);
     const metadata = { [client.clockTolerance]: CLOCK_TOLERANCE_SECONDS };
     // The security file allows http only on loopback.
     const execute = issuer.protocol === 'http:' ? [client.allowInsecureRequests] : [];
+    const configWith = (auth: client.ClientAuth): Promise<client.Configuration> =>
+      client.discovery(issuer, settings.clientId, metadata, auth, { execute, timeout: TIMEOUT_SECONDS });
     try {
-      const options = { execute, timeout: TIMEOUT_SECONDS };
-      return new OpenIdProvider(
-        settings,
-        await client.discovery(issuer, settings.clientId, metadata, clientAuth(secret), options),
-      );
+      const [basic, post] = await Promise.all([
+        configWith(client.ClientSecretBasic(secret)),
+        configWith(client.ClientSecretPost(secret)),
+      ]);
+      return new OpenIdProvider(settings, basic, post, logger);
     } catch (cause) {
       throw unreachable(cause);
     }
@@ -67,18 +80,44 @@ export class OpenIdProvider {
 
   /** `url` is where the provider has sent the browser. Rejects with AppError `unauthenticated`. */
   async finish(url: URL, { nonce, state, verifier }: Challenge): Promise<Identity> {
-    const { groupsClaim, userClaim } = this.#settings;
+    const settings = this.#settings;
     try {
       const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
-      const tokens = await client.authorizationCodeGrant(this.#config, url, checks);
-      const claims: Claims = tokens.claims() ?? {};
-      const isComplete = userClaim in claims && groupsClaim in claims;
-      if (isComplete || this.#config.serverMetadata().userinfo_endpoint === undefined)
-        return this.#identityOf(claims);
-      const more = await client.fetchUserInfo(this.#config, tokens.access_token, String(claims['sub']));
-      return this.#identityOf({ ...more, ...claims });
+      const tokens = await this.#redeemCode(url, checks);
+      const idToken: Claims = tokens.claims() ?? {};
+      const subject = String(idToken['sub']);
+      const sources = [idToken];
+      const isComplete = nameOf(settings, sources) !== undefined && groupsOf(settings, sources) !== undefined;
+      if (!isComplete && this.#config.serverMetadata().userinfo_endpoint !== undefined)
+        sources.push(await client.fetchUserInfo(this.#config, tokens.access_token, subject));
+      const name = nameOf(settings, sources);
+      const groups = groupsOf(settings, [...sources, claimsOfAccessToken(tokens.access_token)]);
+      if (name === undefined)
+        this.#logger.warn(
+          'The OpenID provider gave no name, or an address without email_verified; grants to that name do not apply. Check oidc.user_claim and oidc.require_email_verified',
+          { subject, claim: settings.userClaim },
+        );
+      return { name: name ?? subject, method: 'oidc', groups: groups ?? [] };
     } catch (cause) {
       throw new AppError('unauthenticated', reasonOf(cause), { cause });
+    }
+  }
+
+  /**
+   * The provider's metadata does not say which of the two methods a client was registered with, so both are tried.
+   * A code stays valid if the client is refused. The body comes first, because providers disagree about the encoding
+   * of secrets in the header.
+   */
+  async #redeemCode(url: URL, checks: client.AuthorizationCodeGrantChecks): Promise<Tokens> {
+    const redeem = (config: client.Configuration): Promise<Tokens> =>
+      client.authorizationCodeGrant(config, url, checks);
+    const methods = this.#config.serverMetadata().token_endpoint_auth_methods_supported;
+    if (methods?.includes('client_secret_post') !== true) return redeem(this.#config);
+    try {
+      return await redeem(this.#configWithPost);
+    } catch (error) {
+      if (!isClientRefused(error)) throw error;
+      return redeem(this.#config);
     }
   }
 
@@ -91,23 +130,12 @@ export class OpenIdProvider {
         requiredClaims: ['exp', 'sub'],
         clockTolerance: CLOCK_TOLERANCE_SECONDS,
       });
-      return this.#identityOf(payload);
+      const name = nameOf(this.#settings, [payload]) ?? String(payload.sub);
+      return { name, method: 'oidc', groups: groupsOf(this.#settings, [payload]) ?? [] };
     } catch (cause) {
       if (!(cause instanceof errors.JOSEError) || FETCH_ERRORS.has(cause.code)) throw unreachable(cause);
       throw new AppError('unauthenticated', `invalid token: ${cause.message}`, { cause });
     }
-  }
-
-  #identityOf(claims: Claims): Identity {
-    const { groupsClaim, userClaim } = this.#settings;
-    // Some providers let people enter any address, including that of an administrator.
-    const isUnverified = userClaim === 'email' && String(claims['email_verified']) === 'false';
-    const name = isUnverified ? undefined : claims[userClaim];
-    return {
-      name: typeof name === 'string' && name !== '' ? name : String(claims['sub']),
-      method: 'oidc',
-      groups: [claims[groupsClaim]].flat().filter((group) => typeof group === 'string'),
-    };
   }
 }
 
@@ -117,18 +145,30 @@ const FETCH_ERRORS: ReadonlySet<string> = new Set([
   'ERR_JWKS_INVALID',
 ]);
 
-/** The body is preferred, because providers disagree about the encoding of secrets in the header. */
-const clientAuth =
-  (secret: string): client.ClientAuth =>
-  (server, ...rest) => {
-    const isInBody = server.token_endpoint_auth_methods_supported?.includes('client_secret_post') === true;
-    (isInBody ? client.ClientSecretPost : client.ClientSecretBasic)(secret)(server, ...rest);
-  };
+const isClientRefused = (error: unknown): boolean =>
+  error instanceof client.WWWAuthenticateChallengeError ||
+  (error instanceof client.ResponseBodyError &&
+    ['invalid_client', 'unauthorized_client'].includes(error.error));
+
+/** Keycloak puts roles only here by default. The token comes straight from the provider, so it needs no check. */
+function claimsOfAccessToken(token: string): Claims {
+  try {
+    return decodeJwt(token);
+  } catch {
+    // Access tokens of most other providers are not JWTs.
+    return {};
+  }
+}
 
 const unreachable = (cause: unknown): AppError =>
   new AppError('unavailable', `cannot use the OpenID provider: ${reasonOf(cause)}`, { cause });
 
 function reasonOf(error: unknown): string {
+  if (error instanceof client.WWWAuthenticateChallengeError) {
+    const { error: code = 'invalid_client', error_description: description = '' } =
+      error.cause[0]?.parameters ?? {};
+    return `${code} ${description}`.trim();
+  }
   if (error instanceof client.ResponseBodyError || error instanceof client.AuthorizationResponseError)
     return `${error.error} ${error.error_description ?? ''}`.trim();
   return error instanceof Error && error.cause instanceof Error

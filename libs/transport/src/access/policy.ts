@@ -51,13 +51,22 @@ async function load(file: SecurityFile, path: string, files: string[], logger: L
 
 const ADMIN: Grant = { role: 'admin', tenants: 'all', matchers: [] };
 
+/**
+ * Addresses match in any case. Other names, such as `sub`, may differ only in case and belong to two people. Only ASCII
+ * is folded, because `toLowerCase` turns the Kelvin sign into a k.
+ */
+const folded = (name: string): string =>
+  name.includes('@') ? name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : name;
+
 export function grantsOf(policy: Policy, { groups, method, name }: Identity): readonly Grant[] {
   if (method === 'password') return [ADMIN];
   if (method === 'token')
     return policy.tokens.filter((token) => token.name === name).map(({ grant }) => grant);
   if (name === '') return policy.anonymous;
   const own = policy.grants.filter(
-    (each) => each.users.includes(name) || each.groups.some((group) => groups.includes(group)),
+    (each) =>
+      each.users.some((user) => folded(user) === folded(name)) ||
+      each.groups.some((group) => groups.includes(group)),
   );
   return [...own.map(({ grant }) => grant), ...policy.anonymous];
 }

@@ -11,6 +11,8 @@ export interface OidcSettings {
   readonly clientSecretFile: string;
   readonly userClaim: string;
   readonly groupsClaim: string;
+  /** If false, an address counts as a name unless the provider calls it unverified. */
+  readonly requiresEmailVerified: boolean;
   /** Tokens for the API must be issued for this audience. */
   readonly audience: string;
   /** If empty, the usual scopes are requested. */
@@ -86,6 +88,7 @@ function oidcOf(field: Field): OidcSettings {
       'client_secret_file',
       'user_claim',
       'groups_claim',
+      'require_email_verified',
       'audience',
       'scopes',
     ]) ?? {};
@@ -98,6 +101,7 @@ function oidcOf(field: Field): OidcSettings {
     clientSecretFile: required(field, 'client_secret_file', fields.client_secret_file),
     userClaim: fields.user_claim?.string() || 'email',
     groupsClaim: fields.groups_claim?.string() || 'groups',
+    requiresEmailVerified: fields.require_email_verified?.boolean() ?? true,
     audience: fields.audience?.string() || clientId,
     scopes: listOf(fields.scopes, String),
   };

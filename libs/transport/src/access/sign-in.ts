@@ -15,6 +15,7 @@ import {
   type HttpRequest,
   type HttpResponse,
   type Identity,
+  type Logger,
   type Route,
   type SignInError,
 } from '@tocsin/kernel';
@@ -40,6 +41,7 @@ interface Deps {
   readonly signer: () => Signer;
   readonly trail: AuditTrail;
   readonly clock: Clock;
+  readonly logger: Logger;
 }
 
 type Answer = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
@@ -73,7 +75,9 @@ export class SignIn {
   /** Rejects with AppError `unavailable`. The next call then tries again. */
   provider(): Promise<OpenIdProvider> {
     return (this.#discovery ??= import('./openid-provider.ts')
-      .then((loaded) => loaded.OpenIdProvider.discover(this.#oidc, this.policy.clientSecret))
+      .then((loaded) =>
+        loaded.OpenIdProvider.discover(this.#oidc, this.policy.clientSecret, this.#deps.logger),
+      )
       .catch((error: unknown) => {
         this.#discovery = undefined;
         throw error;
