@@ -55,7 +55,14 @@ describe.skipIf(!has('chromium'))('acknowledgements', () => {
     await page.keyboard.press('a');
     await page.waitForSelector('.row:has-text("search-api") .ack-mark');
     await page.click('.toast >> text=Undo');
+    await page.waitForSelector('.row:has-text("search-api") .ack-mark', { state: 'detached' });
     await untilTitle('(2) Now · Tocsin');
+    // The page behind the link does not update itself, so the other replicas must know both changes first.
+    for (const { url } of [second, third])
+      await until('the withdrawal on the other replicas', async () => {
+        const text = await (await fetch(`${url}${link}`)).text();
+        return (text.includes('I take it') && !text.includes('Acknowledged by')) || undefined;
+      });
 
     // People who may only view must not find a working link in the stored message.
     const ledger = `${first.url}/api/v2/tocsin/notifications`;
