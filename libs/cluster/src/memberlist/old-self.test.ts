@@ -14,6 +14,7 @@ const where = ({ cluster }: VirtualReplica, name: string): HostPort | undefined 
 
 async function threeMembers(seed: number): Promise<{
   world: VirtualWorld;
+  network: VirtualNetwork;
   others: readonly VirtualReplica[];
   moving: VirtualReplica;
   start(name: string, index: number): VirtualReplica;
@@ -26,7 +27,7 @@ async function threeMembers(seed: number): Promise<{
   const [moving, ...others] = [start('moving', 1), start('b', 2), start('c', 3)];
   await world.run(10_000);
   for (const other of others) expect(where(other, 'moving')).toBe(addressOf(1));
-  return { world, others, moving, start };
+  return { world, network, others, moving, start };
 }
 
 describe('a member with a known name and a new address', () => {
@@ -43,6 +44,17 @@ describe('a member with a known name and a new address', () => {
       expect(isKnown()).toBe(true);
       expect(again.cluster.view().members).toHaveLength(3);
     }
+  });
+
+  it('tries again if the announcement of the new address is lost', async () => {
+    const { world, network, others, moving, start } = await threeMembers(3);
+    moving.kill();
+    for (const index of [2, 3]) network.limitPackets(addressOf(9), addressOf(index), 0);
+    start('moving', 9);
+    await world.run(3_000);
+    network.heal();
+    const isKnown = (): boolean => others.every((other) => where(other, 'moving') === addressOf(9));
+    expect(await world.runUntil(isKnown, 6_000)).toBe(true);
   });
 
   it('does not replace the other one while that is alive', async () => {

@@ -65,7 +65,8 @@ export class OldSelf {
         return this.#wait(() => this.#ask(address, () => undefined, true));
       if (isAlive) this.#deps.onDuplicateName(address);
       else whenGone();
-      this.#wait(() => undefined);
+      // Gossip can be lost, or be handled in the wrong order. Only a push/pull shows what a peer now believes.
+      this.#wait(isAlive ? () => undefined : () => this.#deps.exchangeAgain());
     });
   }
 

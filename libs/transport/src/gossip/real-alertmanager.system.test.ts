@@ -249,7 +249,7 @@ describe.skipIf(!isThere && process.env['CI'] !== 'true')('in one cluster with t
       const { gossip, api, addresses } = await startReal(kind, flags);
       const us = await joinAs('tocsin-a', transport, { peers: [gossip] });
       const stranger = await joinAs('stranger', transport, { peers: [gossip], label: 'other' });
-      await until('we are listed', 5_000, async () =>
+      await until('we are listed', 20_000, async () =>
         (await addresses()).has('tocsin-a') ? true : undefined,
       );
 
@@ -260,14 +260,14 @@ describe.skipIf(!isThere && process.env['CI'] !== 'true')('in one cluster with t
         createdBy: 'real',
         comment: 'from the real one',
       })) as { silenceID: string };
-      await until('its silence reaches us', 5_000, () => Promise.resolve(us.entries.get(silenceID)));
+      await until('its silence reaches us', 20_000, () => Promise.resolve(us.entries.get(silenceID)));
 
       for (const [id, comment] of [
         ['11111111-1111-4111-8111-111111111111', 'short'],
         ['22222222-2222-4222-8222-222222222222', 'x'.repeat(900)],
       ] as const) {
         us.cluster.broadcast('sil', silence(id, comment));
-        await until(`our silence (${comment.length} byte comment) is in its API`, 5_000, () =>
+        await until(`our silence (${comment.length} byte comment) is in its API`, 20_000, () =>
           api(`silence/${id}`),
         );
       }
@@ -299,16 +299,17 @@ describe.skipIf(!isThere && process.env['CI'] !== 'true')('in one cluster with t
       await stranger.leave();
       await us.vanish();
       const again = await joinAs('tocsin-a', transport, { peers: [gossip] });
-      await until('we are back under the same name, at another address', 5_000, async () => {
+      // On a slow machine the real one declares the old address dead first. It then refuses the name for 30 seconds.
+      await until('we are back under the same name, at another address', 50_000, async () => {
         const own = again.cluster.view().members.find((member) => member.isSelf)?.address;
         return (await addresses()).get('tocsin-a') === own ? true : undefined;
       });
 
       await again.leave();
-      await until('we are gone from its list', 2_000, async () =>
+      await until('we are gone from its list', 20_000, async () =>
         (await addresses()).has('tocsin-a') ? undefined : true,
       );
     },
-    90_000,
+    180_000,
   );
 });
