@@ -42,7 +42,13 @@ class Doctor {
 
   constructor(stage: Stage, servers: readonly { readonly url: string }[], ...args: readonly string[]) {
     this.#stage = stage;
-    this.#args = ['doctor', '--wait=0s', ...servers.map(({ url }) => `--url=${url}`), ...args];
+    this.#args = [
+      'doctor',
+      '--wait=0s',
+      '--no-schedulers',
+      ...servers.map(({ url }) => `--url=${url}`),
+      ...args,
+    ];
   }
 
   /** Waits until these checks are the only problems. Returns what they have seen and advise. */

@@ -71,6 +71,10 @@ it('notifies exactly once at each step while a cluster gets a secret', async (co
   }
   await untilAllDecided(replicas);
   expect(countsOf(await sink.seen(), names)).toEqual(sameCounts(names, '1 firing, 0 resolved'));
-  const doctor = await stage.tocsin('doctor', ...replicas.map(({ url }) => `--url=${url}`));
+  const doctor = await stage.tocsin(
+    'doctor',
+    '--no-schedulers',
+    ...replicas.map(({ url }) => `--url=${url}`),
+  );
   expect(doctor.out).toContain('the cluster is healthy');
 }, 240_000);

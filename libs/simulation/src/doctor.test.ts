@@ -575,6 +575,6 @@ function diagnoseFrom(
       wait: (ms) => new Promise((resolve) => void timers.after(ms, resolve)),
       wall: () => clock.wall(),
     },
-    { peers: [], label: undefined, waitMs: 10_000 },
+    { peers: [], label: undefined, waitMs: 10_000, expectsSchedulers: false },
   );
 }

@@ -108,7 +108,7 @@ it('doctor checks no ports of replicas that use Redis or NATS', async () => {
     health: { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1 },
     findings: [],
   });
-  const { code, printed } = await ran(['doctor', '--url=http://a', '--url=http://b'], {
+  const { code, printed } = await ran(['doctor', '--no-schedulers', '--url=http://a', '--url=http://b'], {
     clientAt: (url) => served(() => Promise.resolve(reportOf(url.slice(-1)))),
   });
   expect(printed.at(-1)).toBe('checked 2 alertmanagers and 0 cluster ports: the cluster is healthy');
@@ -167,6 +167,23 @@ it('doctor lists what older releases do not report, and fails for that only with
   });
   expect([code, (await ran([...args, '--strict'], { client })).code]).toEqual([0, 1]);
 });
+
+it.each([
+  [[], [], 1, ['schedulers and their rules']],
+  [[], ['--no-schedulers'], 0, []],
+  [['s-0'], ['--no-schedulers'], 1, ['scheduler s-0']],
+])(
+  'doctor --strict passes without an answer of a scheduler only if there are none: alerts from %j, flags %j',
+  async (schedulers, flags, expectedCode, unchecked) => {
+    const health = { hasDatabase: false, schedulers, tenants: [], tenantCount: 1 };
+    const client = answering({ '/api/v2/tocsin/cluster': { ...OLD_REPORT, health } });
+    const { code, printed } = await ran(['doctor', '--strict', '--url=http://a', '-ojson', ...flags], {
+      client,
+    });
+    expect(JSON.parse(printed[0] ?? '')).toMatchObject({ unchecked: unchecked.map((what) => ({ what })) });
+    expect(code).toBe(expectedCode);
+  },
+);
 
 it.each([
   ['--url', 'ERROR api-silent', { '/api/v2/tocsin/cluster': {} }],

@@ -34,6 +34,11 @@ export const doctor: Command = {
       default: '',
       doc: 'URL of a scheduler; not needed with the console service',
     },
+    schedulers: {
+      type: 'boolean',
+      default: 'true',
+      doc: 'expect schedulers; use --no-schedulers if only Prometheus evaluates your rules',
+    },
     wait: {
       type: 'string',
       default: '10s',
@@ -75,7 +80,7 @@ export const doctor: Command = {
           wait: deps.wait,
           wall: deps.wall,
         },
-        { peers, label, waitMs },
+        { peers, label, waitMs, expectsSchedulers: args.is('schedulers') },
       );
       if (outputOf(args) === 'json') printJson(deps, diagnosis);
       else for (const line of textOf(diagnosis)) deps.print(line);

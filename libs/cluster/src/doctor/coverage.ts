@@ -27,13 +27,17 @@ export interface Coverage {
 }
 
 /** `changing` are findings that appeared while the checks ran. */
-export function coverageOf(observations: Observations, changing: readonly Finding[]): Coverage {
+export function coverageOf(
+  observations: Observations,
+  changing: readonly Finding[],
+  expectsSchedulers: boolean,
+): Coverage {
   const scene = new Scene(observations);
   const gaps = [
     ...replicaGaps(scene),
     ...memberGaps(scene),
     ...alertGaps(scene),
-    ...schedulerGaps(scene),
+    ...schedulerGaps(scene, expectsSchedulers),
     ...scene.unanswered.map(({ kind, url, reason }): Gap => [kind, url, UNANSWERED[reason]]),
     ...changing.map(({ check, seen }): Gap => [
       `whether ${check} lasts`,
@@ -172,11 +176,18 @@ function alertGaps({ replicas }: Scene): readonly Gap[] {
   ]);
 }
 
-function schedulerGaps({ replicas, schedulers, unanswered }: Scene): readonly Gap[] {
+function schedulerGaps({ replicas, schedulers, unanswered }: Scene, areExpected: boolean): readonly Gap[] {
   // The names of schedulers that were replaced stay in the list for a while, so single names prove nothing.
   const isAsked = schedulers.length > 0 || unanswered.some(({ kind }) => kind === 'scheduler');
   const senders = isAsked ? [] : replicas.flatMap(({ health }) => health?.schedulers ?? []);
   return [
+    // Alertmanagers know a scheduler only by its alerts, so they cannot tell a stopped one from none at all.
+    ...gapIf(
+      areExpected && !isAsked && senders.length === 0,
+      'schedulers',
+      'and their rules',
+      'No scheduler was asked. Add --scheduler.url, or use the console service as --url. If you run none, add --no-schedulers.',
+    ),
     ...senders.map((name): Gap => [
       'scheduler',
       name,

@@ -57,6 +57,8 @@ interface DiagnoseInput {
   readonly label: string | undefined;
   /** How long to wait for the end of a restart or a reload, in milliseconds. */
   readonly waitMs: number;
+  /** False if the operator says that other programs evaluate all rules. */
+  readonly expectsSchedulers: boolean;
 }
 
 export interface Diagnosis extends Observations, Coverage {
@@ -83,7 +85,7 @@ export async function diagnose(deps: DiagnoseDeps, input: DiagnoseInput): Promis
     findings = lasting(found, findings);
   }
   const changing = found.filter(({ check }) => !findings.some((each) => each.check === check));
-  const coverage = coverageOf(observations, changing);
+  const coverage = coverageOf(observations, changing, input.expectsSchedulers);
   const isComplete = coverage.unchecked.length === 0;
   const verdict = findings.some(isProblem) ? 'unhealthy' : isComplete ? 'healthy' : 'incomplete';
   return { verdict, findings, ...coverage, ...observations };
