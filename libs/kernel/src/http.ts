@@ -39,6 +39,8 @@ export interface AuditedChange {
   readonly after?: unknown;
   /** A public route names the tenant itself, since it does not follow from the caller. */
   readonly tenant?: string;
+  /** Why the action has failed, if the status of the answer does not show that. It must not quote secrets. */
+  readonly failure?: string | undefined;
 }
 
 export interface HttpResponse {

@@ -93,7 +93,8 @@ export async function replayLetter(
   }
   const { combined, versions } = withOtherVersions(letter, await letters.list('', letter.groupKey));
   const outcome = await sharedReplay(tenant, combined, () => resend(tenant, combined, configured));
-  request.audit?.({ object: letter.id, before: summary(letter), after: outcome });
+  const failure = outcome.status === 'failed' ? 'not delivered' : undefined;
+  request.audit?.({ object: letter.id, before: summary(letter), after: outcome, failure });
   if (outcome.status !== 'failed') await Promise.all(versions.map((each) => letters.drop(each)));
   reportMissing(letters, call);
   return outcome;

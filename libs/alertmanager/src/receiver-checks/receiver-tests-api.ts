@@ -28,10 +28,10 @@ type Body = Readonly<Record<string, unknown>>;
 
 export async function sendTests(
   deps: TestDeps,
-  { input: { body }, tenant }: Call<typeof testReceivers>,
+  { input: { body }, request, tenant }: Call<typeof testReceivers>,
 ): Promise<Output<typeof testReceivers>> {
   const receivers = body.receivers === undefined ? [chosen(tenant, body)] : await givenReceivers(deps, body);
-  return { receivers: await tested(deps, tenant, receivers, body.alert) };
+  return { receivers: await tested(deps, { request, tenant }, receivers, body.alert) };
 }
 
 /** Grafana's answer and statuses (docs/spec/alertmanager.md 10.2). */
@@ -41,7 +41,7 @@ export async function testAsGrafana(
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const body = readBody(request);
-  const results = await tested(deps, tenant, await givenReceivers(deps, body), body['alert']);
+  const results = await tested(deps, { request, tenant }, await givenReceivers(deps, body), body['alert']);
   const all = results.flatMap(({ integrations }) => integrations);
   const isFine = all.every(({ status }) => status === 'delivered');
   const { labels, annotations } = alertOf(body['alert']);
@@ -114,11 +114,12 @@ async function givenReceivers(
 
 async function tested(
   { parts, newId }: TestDeps,
-  tenant: TenantAlertmanager,
+  { request, tenant }: Pick<Call<typeof testReceivers>, 'request' | 'tenant'>,
   receivers: readonly ReceiverConfig[],
   alert: unknown,
 ): Promise<readonly TestedReceiver[]> {
   const count = receivers.reduce((sum, { integrations }) => sum + integrations.length, 0);
+  if (count === 0) throw AppError.invalid('receivers: expected an integration to test, found none');
   if (count > MESSAGES_MAX)
     throw AppError.invalid(`${count} integrations: at most ${MESSAGES_MAX} are tested at once`);
   const { labels, annotations } = alertOf(alert);
@@ -142,7 +143,7 @@ async function tested(
         },
       ],
     });
-  return Promise.all(
+  const results = await Promise.all(
     receivers.map(async ({ name, integrations }) => ({
       name,
       integrations: await Promise.all(
@@ -155,6 +156,15 @@ async function tested(
       ),
     })),
   );
+  for (const { name, integrations } of results) {
+    // The errors are left out, because they may quote the settings of the request.
+    const failed = integrations.filter(
+      ({ isUnconfirmed, status }) => status !== 'delivered' || isUnconfirmed === true,
+    );
+    const names = failed.map(({ index, integration }) => `${integration}[${index}]`).join(', ');
+    request.audit?.({ object: name, failure: names === '' ? undefined : `no confirmed delivery: ${names}` });
+  }
+  return results;
 }
 
 function alertOf(value: unknown): {

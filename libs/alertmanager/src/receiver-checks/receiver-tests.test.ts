@@ -1,7 +1,8 @@
+import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { TestAlertmanager, type TestAlertmanagerOptions } from '../testing/test-alertmanager.ts';
-import { configurationOf } from '../testing/configuration.ts';
+import { callersOf, configurationOf } from '../testing/index.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const PATH = '/api/v2/tocsin/receivers/test';
@@ -36,6 +37,36 @@ describe('a test of a receiver', () => {
     expect(heard?.request.alerts[0]?.labels).toContainEqual({ name: 'severity', value: 'page' });
     expect(alertmanager.store.rows('nflog')).toEqual([]);
   });
+
+  it('is in the audit trail as failed unless it was delivered', async () => {
+    const alertmanager = await started();
+    const [ask, admin] = [callersOf(alertmanager), annWith(grantOf('admin'))];
+    await ask(admin, `POST ${PATH}`, { receiver: 'team' });
+    alertmanager.only.answer = () => ({ status: 'failed', statusCode: 403, error: 'token revoked' });
+    await ask(admin, `POST ${PATH}`, { receiver: 'team' });
+    expect(JSON.parse((await ask(admin, 'GET /api/v2/tocsin/audit')).text)).toMatchObject({
+      records: [
+        {
+          action: 'receiver.test',
+          object: 'team',
+          result: 'failed',
+          reason: 'no confirmed delivery: webhook[0]',
+        },
+        { action: 'receiver.test', object: 'team', result: 'done' },
+      ],
+    });
+  });
+
+  it.each([PATH, '/api/alertmanager/grafana/config/api/v1/receivers/test'])(
+    'does not succeed if there is nothing to test: POST %s',
+    async (path) => {
+      const answer = await (await started(true)).request('POST', path, { receivers: [{ name: 'new' }] });
+      expect([answer.status, JSON.stringify(answer.body)]).toEqual([
+        400,
+        expect.stringContaining('found none'),
+      ]);
+    },
+  );
 
   const given = (settings: object): object => ({ receivers: [{ name: 'new', webhook_configs: [settings] }] });
 

@@ -96,7 +96,7 @@ async function edit(
   const points = besideFile(deps, request);
   const described = (
     all: readonly ContactPoint[],
-  ): ContactPointChange & Required<Omit<AuditedChange, 'tenant'>> => {
+  ): ContactPointChange & Required<Omit<AuditedChange, 'tenant' | 'failure'>> => {
     const { point, uid } = plan(all);
     const before = all.find((each) => each.uid === uid);
     requireVersion(

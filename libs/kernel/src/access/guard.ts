@@ -53,9 +53,11 @@ async function checked(
   const { identity, method, path, trail } = request;
   const about = { tenant: tenant ?? '', action: route.action ?? 'request', object: `${method} ${path}` };
   let isDescribed = false;
-  const audit = (change: AuditedChange): void => {
+  const audit = ({ failure, ...change }: AuditedChange): void => {
     isDescribed = true;
-    trail?.record(request, { ...about, ...change, result: 'done' });
+    const outcome: Outcome =
+      failure === undefined ? { result: 'done' } : { result: 'failed', reason: failure };
+    trail?.record(request, { ...about, ...change, ...outcome });
   };
   const finish = (outcome: Outcome): void => {
     if (outcome.result === 'done' && isDescribed) return;
