@@ -74,6 +74,7 @@ export async function startAlertmanager(
       name: parts.cluster.name || parts.settings.replica,
       version: parts.settings.version.version,
       edits: combinedEdits(features.flatMap((each) => each.edits ?? [])),
+      notLoaded: () => features.flatMap((each) => each.notLoaded?.(core) ?? []),
       confirmed: (change) => core.confirmedChanges.run(change),
     }),
     routeOf,

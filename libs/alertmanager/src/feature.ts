@@ -1,4 +1,4 @@
-import type { CoreFeature } from '@tocsin/alertmanager-core';
+import type { AlertmanagerCore, CoreFeature } from '@tocsin/alertmanager-core';
 import type { HttpHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf } from './explain/context.ts';
 import type { BoundMethod } from './http/peers.ts';
@@ -14,6 +14,8 @@ export interface Feature extends CoreFeature {
   readonly peerMethods?: (deps: RouteDeps, http: HttpHandler) => readonly BoundMethod[];
   /** Texts that people edit. Answers report which version of them this replica has. */
   readonly edits?: readonly (SharedEdits | undefined)[];
+  /** Returns the keys of the edits that this replica cannot load. Answers report these, too. */
+  readonly notLoaded?: (core: AlertmanagerCore) => readonly string[];
   /** What the feature adds to the explanation of an alert. */
   readonly facts?: FactsOf;
   /** What it adds to a row of the list of problems. */

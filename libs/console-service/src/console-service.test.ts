@@ -211,13 +211,28 @@ describe('a write', () => {
     expect(await readers()).toBe('aaabbb');
   });
 
+  it('fails if another replica cannot load the routing that it has changed', async () => {
+    let edited = 'shop';
+    a.answer = b.answer = () => ({ status: 201, headers: { 'Tocsin-Edited': edited }, body: '' });
+    b.notLoaded = ['search'];
+    c.notLoaded = ['search', 'shop'];
+    await start();
+    expect(await front.request('POST', '/mimir/api/v1/alerts')).toMatchObject({
+      status: 424,
+      body: expect.stringContaining('the change is stored, but c cannot load it') as string,
+      headers: { 'Tocsin-Not-Applied': 'c' },
+    });
+    edited = 'payments';
+    expect((await front.request('POST', '/mimir/api/v1/alerts')).status).toBe(201);
+  });
+
   it('to /-/reload reaches all services, and names those that fail', async () => {
     c.state = 'down';
     await start();
     front.server('s').answer = () => json('bad rule', 500);
     expect(await front.request('POST', '/-/reload')).toMatchObject({
       status: 500,
-      body: 's: status 500: bad rule\n',
+      body: 'c:1: unreachable, so it has not got the request\ns: status 500: bad rule\n',
       headers: { 'Tocsin-Not-Applied': 'c:1, s' },
     });
     expect(received()).toEqual([1, 1, 0]);

@@ -20,7 +20,17 @@ export const REPORT = {
   revision: 'Tocsin-Revision',
   /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
   applied: 'Tocsin-Applied',
+  /** The keys of the stored routings that the replica has read but cannot load, or `*` if there are too many to list. */
+  notLoaded: 'Tocsin-Not-Loaded',
+  /** The key of the routing that the request has changed. */
+  edited: 'Tocsin-Edited',
 } as const;
+
+/** The status of a change that is stored but not in effect. Terraform would repeat it after a status from 500 on. */
+export const NOT_LOADED_STATUS = 424;
+
+/** More keys would make the header too long for proxies. */
+const NOT_LOADED_MAX = 100;
 
 /** Rules, contact points or routings that replicas share through a store. */
 export interface SharedEdits {
@@ -44,6 +54,8 @@ interface ReportingReplica {
   readonly name: string;
   readonly version: string;
   readonly edits: SharedEdits | undefined;
+  /** Returns the keys for `REPORT.notLoaded`. The revision counts these edits, too, so that they hold up no others. */
+  readonly notLoaded?: () => readonly string[];
   /** Runs a change and waits for the cluster. `peers` have applied it; it is undefined if nothing was replicated. */
   readonly confirmed?: (
     change: () => ReturnType<HttpHandler>,
@@ -58,11 +70,13 @@ export function withReplicaReport(handler: HttpHandler, replica: ReportingReplic
       confirmed === undefined || request.method === 'GET'
         ? { result: await handler(request), peers: undefined }
         : await confirmed(() => handler(request));
+    const keys = replica.notLoaded?.() ?? [];
     const headers = {
       [REPORT.replica]: encodeURIComponent(name),
       [REPORT.version]: version,
       [REPORT.revision]: String(edits?.appliedRevision ?? 0),
       ...(peers && { [REPORT.applied]: [name, ...peers].map(encodeURIComponent).join(',') }),
+      ...(keys.length > 0 && { [REPORT.notLoaded]: keys.length > NOT_LOADED_MAX ? '*' : keys.join(',') }),
       ...result.headers,
     };
     return { ...result, headers };

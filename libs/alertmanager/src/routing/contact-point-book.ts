@@ -30,6 +30,11 @@ export class ContactPointBook implements Book {
     return [...this.#points.values()].sort((a, b) => compareUtf8(a.uid, b.uid));
   }
 
+  /** Why the newest version could not be decrypted, by uid. */
+  get unreadable(): ReadonlyMap<string, string> {
+    return this.#unreadable;
+  }
+
   point(uid: string): ContactPoint | undefined {
     return this.#points.get(uid);
   }

@@ -68,6 +68,11 @@ export class ContactPoints {
     return this.#edited.book.points;
   }
 
+  /** Why the newest version could not be decrypted, by uid. */
+  get unreadable(): ReadonlyMap<string, string> {
+    return this.#edited.book.unreadable;
+  }
+
   /** Whether the configuration was loaded again since the last change. */
   get isApplied(): boolean {
     return this.#edited.appliedRevision === this.#edited.book.revision;

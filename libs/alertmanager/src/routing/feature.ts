@@ -2,6 +2,7 @@
 import { withContactPoints, type ContactPoint } from '@tocsin/alerting';
 import { checkApiLimits, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { AppError, inBackground } from '@tocsin/kernel';
+import type { Tenant } from '@tocsin/model';
 import { documentOf } from '@tocsin/settings';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { ContactPoints, type EncryptedStorage } from './contact-points.ts';
@@ -9,7 +10,7 @@ import { editorRoutes } from './editor-api.ts';
 import { provisioningRoutes } from './grafana-api.ts';
 import { mimirRoutes } from './mimir-api.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
-import type { RoutingDeps } from './routing-request.ts';
+import { routingKeyOf, type RoutingDeps } from './routing-request.ts';
 import { StoredRouting, type RoutingStorage } from './stored-routing.ts';
 
 export interface RoutingParts {
@@ -41,11 +42,26 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
     if (added.length > 0) throw AppError.invalid(added.join('\n'));
   };
 
+  const loadErrorOf = (core: AlertmanagerCore, tenant: Tenant): string | undefined => {
+    if (stored?.isApiOwned(tenant) === true) {
+      const status = tenant === '' ? core.configurationStatus('') : core.tenants.statusOf(tenant);
+      // A tenant that is being loaded for the first time has no result yet.
+      const hasFailed = status?.lastReload.isSuccessful === false && status.lastReload.at > 0;
+      return stored.unreadable.get(tenant) ?? (hasFailed ? status.lastReload.error : undefined);
+    }
+    if (tenant !== '' || contactPoints === undefined) return undefined;
+    // A broken part of a provisioning file fails the reload, too, but the contact points are loaded then.
+    const { lastReload, loadedAt } = core.configurationStatus('');
+    const [unreadable] = contactPoints.unreadable.values();
+    return unreadable ?? (lastReload.at === loadedAt ? undefined : lastReload.error);
+  };
+
   const depsOf = (given: RouteDeps): RoutingDeps => ({
     ...given,
     contactPoints,
     routing: stored,
     checkContactPoints: (points) => checkContactPoints(given.core, points),
+    loadErrorOf: (tenant) => loadErrorOf(given.core, tenant),
     configurationPath: (name) =>
       name === '' ? (parts.settings.configurationPath ?? '--config.file') : given.core.tenants.pathOf(name),
   });
@@ -59,6 +75,10 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
       }),
     },
     edits: [contactPoints?.edits, stored?.edits],
+    notLoaded: (core) =>
+      [...new Set([...core.tenants.names, ...(stored?.unreadable.keys() ?? [])])]
+        .filter((tenant) => loadErrorOf(core, tenant) !== undefined)
+        .map(routingKeyOf),
     beforeLoad: () => Promise.all([contactPoints?.start(), stored?.start()]),
     afterStart({ reload, reloadEdited, tenants }) {
       contactPoints?.follow(reload);

@@ -9,7 +9,7 @@
  *
  * Why: docs/adr/0094-mimirs-paths-have-a-prefix.md
  */
-import { AppError, hasRight, type HttpRequest, type RouteAccess } from '@tocsin/kernel';
+import { AppError, hasRight, type HttpRequest, type HttpResponse, type RouteAccess } from '@tocsin/kernel';
 import { Field, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
@@ -17,6 +17,7 @@ import type { Answer, OtherRoute } from '../http/route.ts';
 import {
   apiOwned,
   changing,
+  ifLoaded,
   requireAdminApi,
   requireApiOwned,
   routingOf,
@@ -49,6 +50,10 @@ function isForMimir(request: HttpRequest): boolean {
   return !/^\s*\[/.test(body) && ('x-scope-orgid' in request.headers || body.includes('alertmanager_config'));
 }
 
+/** mimirtool only shows the first line. */
+const failure = (status: number, message: string): HttpResponse =>
+  text(status, `${message.replaceAll('\n', '; ')}\n`);
+
 export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
   const route = (
     method: string,
@@ -61,11 +66,10 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     answer: async (request) => {
       try {
         if (method !== 'GET' || apiOwned(deps, request) !== undefined) requireAdminApi(deps, request);
-        return await answer(request);
+        return ifLoaded(deps, request, await answer(request), failure);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        // mimirtool only shows the first line.
-        return text(statusOf(error), `${error.message.replaceAll('\n', '; ')}\n`);
+        return failure(statusOf(error), error.message);
       }
     },
   });

@@ -36,6 +36,11 @@ export class RoutingBook implements Book {
     return [...this.#routings.keys()];
   }
 
+  /** Why the newest version could not be decrypted, by tenant. */
+  get unreadable(): ReadonlyMap<Tenant, string> {
+    return this.#unreadable;
+  }
+
   /** Returns the same object until the routing changes. */
   of(tenant: Tenant): Routing | undefined {
     return this.#routings.get(tenant);

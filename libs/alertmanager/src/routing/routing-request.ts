@@ -6,6 +6,9 @@ import {
   AppError,
   BODY_BYTES,
   messageOf,
+  NOT_LOADED_STATUS,
+  REPORT,
+  REPORT_REQUEST,
   unexpected,
   type ErrorCode,
   type HttpRequest,
@@ -13,7 +16,7 @@ import {
   type RouteAccess,
 } from '@tocsin/kernel';
 import { documentOf, formatDocument, type DocNode, type DocumentError } from '@tocsin/settings';
-import { bodyText, userOf } from '@tocsin/wire';
+import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
 import type { Answer, HttpApiDeps, OtherRoute } from '../http/route.ts';
 import type { ContactPoints } from './contact-points.ts';
 import { routingDocument, type Routing } from './routing.ts';
@@ -29,6 +32,8 @@ export interface RoutingDeps extends HttpApiDeps {
   readonly checkContactPoints: (points: readonly ContactPoint[]) => Promise<void>;
   /** The routing of tenants that the API owns. Undefined if files own all of them. */
   readonly routing: StoredRouting | undefined;
+  /** Why this replica cannot load the stored routing or contact points of a tenant. Undefined if it can. */
+  readonly loadErrorOf: (tenant: string) => string | undefined;
   /** The file of a tenant, or undefined if the tenant is unknown. */
   readonly configurationPath: (name: string) => string | undefined;
 }
@@ -161,6 +166,30 @@ export const json = (status: number, value: unknown): HttpResponse => ({
   body: `${JSON.stringify(value)}\n`,
 });
 
+/** Health checks show this key without a login, so it is not the name of the tenant. */
+export const routingKeyOf = (tenant: string): string => fnv1a64Hex(encodeUtf8(tenant));
+
+/** Returns `response`, unless the request has stored a change that this replica cannot load. */
+export function ifLoaded(
+  deps: RoutingDeps,
+  request: HttpRequest,
+  response: HttpResponse,
+  failure: (status: number, message: string) => HttpResponse,
+): HttpResponse {
+  if (request.method === 'GET') return response;
+  const tenant = deps.tenantNameOf(request);
+  const error = deps.loadErrorOf(tenant);
+  if (error !== undefined)
+    return failure(
+      NOT_LOADED_STATUS,
+      `the change is stored, but this replica cannot load it and keeps its previous routing; undo the change, or repair the replica and reload it: ${error}`,
+    );
+  if (request.headers[REPORT_REQUEST] === undefined) return response;
+  return { ...response, headers: { [REPORT.edited]: routingKeyOf(tenant), ...response.headers } };
+}
+
+const grafanaFailure = (status: number, message: string): HttpResponse => json(status, { message });
+
 /**
  * Returns a function that makes routes of Grafana's provisioning API. `kind` names their actions in the audit trail.
  * `answer` gets the parameter `id` of the path.
@@ -176,13 +205,13 @@ export const grafanaRoutes =
     answer: async (request, { id = '' }) => {
       try {
         if (method !== 'GET') requireAdminApi(deps, request);
-        return await answer(request, id);
+        return ifLoaded(deps, request, await answer(request, id), grafanaFailure);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         // Terraform shows the status of a conflict, but not the message.
         if (error.code === 'conflict')
           deps.parts.logger.warn('Refused a change of the routing', { err: error.message });
-        return json(statusOf(error), { message: error.message });
+        return grafanaFailure(statusOf(error), error.message);
       }
     },
   });

@@ -14,6 +14,7 @@ import { LabelSet } from '@tocsin/model';
 import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
+import { encodeUtf8 } from '@tocsin/wire';
 
 const API = '/api/v1/provisioning';
 const MIMIR = '/mimir/api/v1/alerts';
@@ -263,6 +264,71 @@ describe('an upload', () => {
     for (const tenant of ['shop', 'filed']) await second.request('DELETE', MIMIR, undefined, tenant);
     await first.run(6 * SECOND);
     expect(first.service.tenants.names).toEqual(['', 'filed']);
+  });
+});
+
+describe('a replica that cannot load what is stored', () => {
+  /** Sends a request as the console service does. */
+  const reported = async (
+    { service }: TestAlertmanager,
+    method: string,
+    path: string,
+    tenant = '',
+    body = {},
+  ) =>
+    service.http({
+      method,
+      path,
+      rawUrl: path,
+      query: [],
+      headers: {
+        'tocsin-report': '0',
+        'content-type': 'application/json',
+        ...(tenant && { 'x-scope-orgid': tenant }),
+      },
+      body: encodeUtf8(JSON.stringify(body)),
+    });
+  const notLoadedOf = async (alertmanager: TestAlertmanager): Promise<string | undefined> =>
+    (await reported(alertmanager, 'GET', '/-/ready')).headers['Tocsin-Not-Loaded'];
+
+  it.each(['', 'shop'])('confirms no write, and tells the console service: tenant "%s"', async (tenant) => {
+    const withVariable = (name: string): string => configOf(name, 'url: ${HOOK}');
+    const first = await started({
+      configuration: withVariable('file'),
+      tenants: folderOf({ shop: withVariable('file') }),
+      environment: () => 'http://hook.test/',
+    });
+    for (const each of ['', 'shop']) await upload(first, configOf('old'), each);
+    const second = await started({ tenants: folderOf({}), environment: () => undefined });
+    const written = await reported(first, 'POST', MIMIR, tenant, {
+      alertmanager_config: withVariable('new'),
+    });
+    await second.run(6 * SECOND);
+    expect([receiversOf(first, tenant), receiversOf(second, tenant)]).toEqual([['new'], ['old']]);
+    expect(await upload(second, withVariable('new'), tenant)).toEqual({
+      status: 424,
+      body: expect.stringMatching(/^the change is stored, but this replica cannot load it.*HOOK/) as string,
+    });
+    expect([await notLoadedOf(first), await notLoadedOf(second)]).toEqual([
+      undefined,
+      written.headers['Tocsin-Edited'] ?? 'a key',
+    ]);
+    expect((await upload(second, configOf('other'), tenant === '' ? 'shop' : '')).status).toBe(201);
+
+    expect((await upload(second, configOf('repaired'), tenant)).status).toBe(201);
+    expect(await notLoadedOf(second)).toBeUndefined();
+  });
+
+  it.each([
+    ['a broken file', () => ({ configuration: 'route: [broken' }), box],
+    ['another key', () => ({}), secretBox('other')],
+  ])('reports a contact point that it cannot load because of %s', async (_, change, ownBox) => {
+    const first = await started(FILE_OWNED);
+    const second = await started({ ...FILE_OWNED, contactPoints: { store, box: ownBox } });
+    Object.assign(second, change());
+    const { headers } = await reported(first, 'POST', `${API}/contact-points`, '', pointOf('team'));
+    await second.run(6 * SECOND);
+    expect(await notLoadedOf(second)).toBe(headers['Tocsin-Edited'] ?? 'a key');
   });
 });
 

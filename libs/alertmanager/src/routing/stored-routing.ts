@@ -91,6 +91,11 @@ export class StoredRouting {
     return this.#edited;
   }
 
+  /** Why the newest version could not be decrypted, by tenant. */
+  get unreadable(): ReadonlyMap<Tenant, string> {
+    return this.#edited.book.unreadable;
+  }
+
   /** Rejects with AppError `precondition` if a routing cannot be decrypted. Does not wait for an unreachable store. */
   async start(): Promise<void> {
     await this.#edited.start();
@@ -223,8 +228,9 @@ export class StoredRouting {
   }
 
   /**
-   * Stores what `plan` makes of the current routing, and resolves when it is in effect on this replica. `plan` runs
-   * again if another replica was faster. Rejects with the AppError of `plan`, or `invalid`, `limit` or `unavailable`.
+   * Stores what `plan` makes of the current routing, and resolves when this replica has tried to load it. `plan`
+   * runs again if another replica was faster. Rejects with the AppError of `plan`, or `invalid`, `limit` or
+   * `unavailable`.
    */
   edit(tenant: Tenant, by: string, plan: (current: Routing) => Routing | Promise<Routing>): Promise<void> {
     return this.#inTurn(() => this.#edit(tenant, by, plan));

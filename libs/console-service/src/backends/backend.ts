@@ -45,6 +45,8 @@ export class Backend {
   version: string | undefined;
   /** The revision of the edited rules or contact points that it uses. */
   revision = 0;
+  /** The keys of the routings that it cannot load. */
+  #notLoaded: readonly string[] = [];
   readonly #parts: ConsoleParts;
   readonly #listeners = new Set<() => void>();
   #cancelCheck: Cancel | undefined;
@@ -117,6 +119,11 @@ export class Backend {
     this.name = name === undefined ? this.address : decodeURIComponent(name);
     this.version = headers[REPORT.version];
     this.revision = Number(headers[REPORT.revision] ?? 0);
+    this.#notLoaded = headers[REPORT.notLoaded]?.split(',') ?? [];
+  }
+
+  cannotLoad(key: string): boolean {
+    return this.#notLoaded.some((each) => each === key || each === '*');
   }
 
   /** Passes a caller's request on. A `write` is sent at most once, and asks for a report. */

@@ -8,12 +8,14 @@
  * ends. To make that case rare, the replica must answer a health check right before.
  *
  * Silences and acknowledgements travel through the cluster, and the alertmanager reports which peers have merged
- * them. Rules and contact points travel through the database, and each replica is asked to read it at once.
+ * them. Rules and contact points travel through the database, and each replica is asked to read it at once. A
+ * replica that is only late catches up by itself. One that cannot load a routing does not, so the write then fails.
  *
  * Why: docs/adr/0084-writes-through-the-console-service.md
  */
 import {
   messageOf,
+  NOT_LOADED_STATUS,
   NotSentError,
   REPORT,
   type HttpRequest,
@@ -93,16 +95,29 @@ async function writeTo(
   const others = replicas.filter((each) => each !== backend);
   if (isEdit) await Promise.all(others.map((each) => catchUp(each, revision, deadline, clock)));
   const applied = isTocsin ? response.headers[REPORT.applied]?.split(',').map(decodeURIComponent) : [];
+  const edited = response.headers[REPORT.edited];
+  const unable = others.filter(
+    (each) =>
+      edited !== undefined && each.isReachable && each.revision >= revision && each.cannotLoad(edited),
+  );
   const behind = others.filter(
-    (each) => applied?.includes(each.name) === false || (isEdit && each.revision < revision),
+    (each) =>
+      applied?.includes(each.name) === false || (isEdit && each.revision < revision) || unable.includes(each),
   );
   if (behind.length === 0) return response;
   meter.add(consoleMetrics.unconfirmed, 1, { cluster: url.cluster, kind: url.kind });
+  const answer = unable.length === 0 ? response : notLoaded(unable);
   return {
-    ...response,
-    headers: { 'Set-Cookie': stickyCookie(backend), ...notApplied(behind), ...response.headers },
+    ...answer,
+    headers: { 'Set-Cookie': stickyCookie(backend), ...notApplied(behind), ...answer.headers },
   };
 }
+
+const notLoaded = (backends: readonly Backend[]): HttpResponse =>
+  failure(
+    NOT_LOADED_STATUS,
+    `the change is stored, but ${backends.map(({ name }) => name).join(', ')} cannot load it, so the replicas have different routings; tocsin doctor says why. Undo the change, or repair these replicas and reload them`,
+  );
 
 /** Asks twice, because the first request may join a read of the store that began before the write. */
 async function catchUp(
@@ -136,9 +151,11 @@ export async function writeToAll(backends: readonly Backend[], request: HttpRequ
   );
   const [first] = failed.values();
   const behind = backends.filter((backend) => failed.has(backend) || !reachable.includes(backend));
+  const why = (response: HttpResponse | undefined): string =>
+    response === undefined ? 'unreachable, so it has not got the request' : summaryOf(response);
   return {
     status: first?.status ?? 200,
     headers: { ...first?.headers, 'Content-Type': 'text/plain; charset=utf-8', ...notApplied(behind) },
-    body: [...failed].map(([{ name }, response]) => `${name}: ${summaryOf(response)}\n`).join(''),
+    body: behind.map((backend) => `${backend.name}: ${why(failed.get(backend))}\n`).join(''),
   };
 }

@@ -23,6 +23,7 @@ export class TestServer {
   state: 'up' | 'down' | 'hung' = 'up';
   isTocsin = true;
   edits: SharedEdits | undefined;
+  notLoaded: readonly string[] = [];
   /** All requests except health checks. */
   readonly received: ForwardedRequest[] = [];
   cancelled = 0;
@@ -48,7 +49,12 @@ export class TestServer {
       if (this.state === 'hung') return;
       const plain = isCheck ? this.answerCheck : this.answer;
       const handler = this.isTocsin
-        ? withReplicaReport(plain, { name: this.name, version: '1.0', edits: this.edits })
+        ? withReplicaReport(plain, {
+            name: this.name,
+            version: '1.0',
+            edits: this.edits,
+            notLoaded: () => this.notLoaded,
+          })
         : plain;
       Promise.resolve(handler({ ...sent, ...parsed(sent.target) })).then(resolve, reject);
     });
