@@ -102,6 +102,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     expect(await page.innerText('.lab-candidate .list')).toMatch(
       /12 of \d+ alerts would go elsewhere.*search-chat\s+→ oncall-pager/s,
     );
+    expect(await page.innerText('.lab-candidate')).toMatch(/Not compared: .*inhibition rules/);
     expect(await screenProblems(page, 'lab')).toEqual([]);
 
     const [startsAt, endsAt] = [3, 2].map((days) => new Date(Date.now() - days * 86_400_000).toISOString());

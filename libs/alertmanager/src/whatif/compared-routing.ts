@@ -32,11 +32,19 @@ const sumOf = (rows: readonly Row[]): number => rows.reduce((sum, { alerts }) =>
 
 export class RoutingComparison {
   readonly #sides: readonly Receivers[];
+  readonly #notCompared: readonly string[];
   readonly #rows = new Map<string, Row>();
 
   /** With `mutedAt`, a route that is muted at that time counts as another receiver. */
   constructor(running: Configuration, candidate: Configuration, mutedAt?: WallMs) {
     this.#sides = [running, candidate].map((each) => receiversIn(each, mutedAt));
+    this.#notCompared = [
+      'alerts that are not firing now',
+      'the integrations of receivers',
+      'inhibition rules',
+      'grouping and timings',
+      mutedAt === undefined ? 'time intervals' : 'time intervals at other times',
+    ];
   }
 
   add(labels: LabelSet): void {
@@ -55,6 +63,7 @@ export class RoutingComparison {
     return {
       total: sumOf(rows),
       changed: sumOf(rows.filter(({ isChanged }) => isChanged)),
+      notCompared: [...this.#notCompared],
       rows: rows.slice(0, ROWS_MAX),
     };
   }

@@ -41,6 +41,19 @@ describe('whatif', () => {
     ).toEqual(alertmanager.notified.map((sent) => [seconds(sent.at - start), sent.reason]));
   });
 
+  it('says what it has not compared if a candidate notifies nobody but moves no alert', async () => {
+    const alertmanager = await started();
+    await alertmanager.post({ labels: { alertname: 'Down' } });
+    const config = JSON.stringify({
+      route: { receiver: 'team' },
+      receivers: [{ name: 'team' }],
+      inhibit_rules: [{ source_matchers: ['alertname=Watchdog'] }],
+    });
+    const { alerts } = await ask(alertmanager, { config });
+    expect(alerts).toMatchObject({ total: 1, changed: 0 });
+    expect(alerts?.notCompared?.join()).toMatch(/not firing now.*integrations.*inhibition rules/);
+  });
+
   it('counts the alerts that a candidate would send elsewhere, by old and new receivers', async () => {
     const alertmanager = await started();
     await alertmanager.post(

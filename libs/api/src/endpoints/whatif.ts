@@ -40,6 +40,12 @@ const names = v.array(text);
 const comparedRouting = v.object({
   total: count,
   changed: described(count, 'The number of alerts whose receivers would change.'),
+  notCompared: v.exactOptional(
+    described(
+      names,
+      'What a candidate may change without any effect on `changed`. 0 does not mean that it is safe.',
+    ),
+  ),
   rows: described(
     v.array(v.object({ before: names, after: names, isChanged: flag, example: labels, alerts: count })),
     'Changed rows come first, then the largest. There are at most 100.',

@@ -75,6 +75,11 @@ export function Candidate(props: Props): ReactElement {
           </div>
         ))}
         {alerts !== null && comparesAlerts && <Changes alerts={alerts} pick={pick} />}
+        {alerts?.notCompared !== undefined && comparesAlerts && (
+          <p className="dim">
+            Only the names of receivers are compared. <b>Not compared:</b> {alerts.notCompared.join(', ')}.
+          </p>
+        )}
         {warnings.slice(0, REMARKS_MAX).map((warning) => (
           <p key={warning} className="notice">
             {warning}
