@@ -22,6 +22,17 @@ export function revision() {
   }
 }
 
+/** When the sources were last changed: the time of the commit, or now if a build may differ from its commit. */
+export function changedAt() {
+  try {
+    if (revision() === git('rev-parse', '--short=12', 'HEAD'))
+      return new Date(Number(git('log', '-1', '--no-show-signature', '--format=%ct')) * 1000);
+  } catch {
+    // There is no git or no repository.
+  }
+  return new Date();
+}
+
 /** An image build has no git and no history, only the files that name the commit. It cannot see changes. */
 function commitInFiles() {
   const read = (name) => {

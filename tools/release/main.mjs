@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { LICENSES_FILE } from '../licenses.mjs';
+import { changedAt, revision } from '../revision.mjs';
 import { writeMixin } from './mixin.mjs';
 import { root, version, writePrograms } from './programs.mjs';
 
@@ -62,6 +63,14 @@ function packTarball(out, scratch) {
   return file;
 }
 
+/** apt does not replace a package by one of the same version, so each build gets its own, and later ones sort higher. */
+function debianVersion() {
+  const time = changedAt().toISOString().replace(/\D/g, '').slice(0, 14);
+  const build = [time, ...(revision().match(/[a-z0-9]+/gi) ?? [])].join('.');
+  // With a tilde, dpkg sorts a release candidate before the release.
+  return `${version.replace('-', '~')}-${build}`;
+}
+
 function packDeb(out, scratch) {
   const at = (...path) => join(scratch, ...path);
   writePrograms(at('usr/lib/tocsin'));
@@ -77,8 +86,7 @@ function packDeb(out, scratch) {
   const settings = readdirSync(at('etc/tocsin')).map((name) => `/etc/tocsin/${name}\n`);
   writeFileSync(at('DEBIAN/conffiles'), settings.join(''));
   mkdirSync(at('etc/tocsin/rules'));
-  // With a tilde, dpkg sorts a release candidate before the release.
-  const control = readFileSync(at('DEBIAN/control'), 'utf8').replace('VERSION', version.replace('-', '~'));
+  const control = readFileSync(at('DEBIAN/control'), 'utf8').replace('VERSION', debianVersion());
   writeFileSync(at('DEBIAN/control'), control);
   for (const script of ['postinst', 'prerm', 'postrm']) chmodSync(at('DEBIAN', script), 0o755);
   makeReadable(scratch);
