@@ -5,8 +5,10 @@
  */
 import { messageOf } from '@tocsin/kernel';
 import type { Lifecycle, Logger } from '@tocsin/kernel';
+import { reportReady, reportReload, type Environment } from './systemd.ts';
 
 export interface ProcessLike {
+  readonly env?: Environment;
   on(event: string, listener: (...args: readonly unknown[]) => void): unknown;
   exit(code: number): void;
 }
@@ -32,12 +34,14 @@ export function postponeReloads(host: ProcessLike = process): void {
   host.on('SIGHUP', () => askedToReload.add(host));
 }
 
+/** Call this last, when all ports are open. It tells systemd that the start has succeeded. */
 export function superviseProcess({
   lifecycle,
   logger,
   onReload,
   process: host = process,
 }: SuperviseOptions): void {
+  const { env = {} } = host;
   let isStopping = false;
   const stop = async (reason: string): Promise<void> => {
     if (isStopping) return logger.info('Already stopping', { reason });
@@ -51,11 +55,14 @@ export function superviseProcess({
     host.exit(0);
   };
   const reload = async (): Promise<void> => {
+    let error: string | undefined;
     try {
       await onReload?.();
     } catch (cause) {
       logger.error('Reload failed; keeping the old configuration', { err: cause });
+      error = messageOf(cause);
     }
+    reportReload(env, logger, error);
   };
   const crash = (thrown: unknown): void => {
     logger.error('Unexpected error; ending the process. Please report this line', {
@@ -69,5 +76,6 @@ export function superviseProcess({
   host.on('SIGHUP', () => void reload());
   host.on('uncaughtException', crash);
   host.on('unhandledRejection', crash);
+  reportReady(env, logger);
   if (askedToReload.has(host)) void reload();
 }
