@@ -57,10 +57,10 @@ export class Destinations {
         bySettings.set(key, destination);
         this.#byIntegration.set(each, destination);
         const labels = { tenant: this.#deps.tenant, receiver: name, integration, index };
-        if (shown.length < SERIES_MAX) shown.push({ destination, labels });
+        shown.push({ destination, labels });
       }
     }
-    for (const { labels } of this.#shown)
+    for (const { labels } of this.#shown.slice(0, SERIES_MAX))
       for (const spec of Object.values(metrics)) this.#deps.meter.remove(spec, labels);
     this.#bySettings = bySettings;
     this.#shown = shown;
@@ -90,7 +90,7 @@ export class Destinations {
 
   #collect(): void {
     const { meter } = this.#deps;
-    for (const { destination, labels } of this.#shown) {
+    for (const { destination, labels } of this.#shown.slice(0, SERIES_MAX)) {
       meter.set(metrics.lastDelivery, destination.lastDeliveryAt / 1000, labels);
       meter.set(metrics.waiting, destination.waiting, labels);
       meter.set(metrics.unreachable, destination.isUnreachable ? 1 : 0, labels);

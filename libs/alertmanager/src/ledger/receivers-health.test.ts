@@ -47,6 +47,28 @@ describe('the health of receivers', () => {
     });
   });
 
+  it('reports a failure beyond the first 1,000 integrations, also to tocsin doctor', async () => {
+    const receivers = Array.from({ length: 1_001 }, (_, index) => ({
+      name: `team-${index}`,
+      webhook_configs: [{ url: `http://hook.test/${index}` }],
+    }));
+    const alertmanager = new TestAlertmanager({
+      turn: () => new Promise((resolve) => setImmediate(resolve)),
+      configuration: JSON.stringify({ route: { receiver: 'team-1000', group_wait: '1s' }, receivers }),
+    });
+    await alertmanager.start();
+    alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'gone' });
+    await alertmanager.post({ labels: { alertname: 'Down' } });
+    await alertmanager.run(30_000);
+    const { body } = await alertmanager.request('GET', '/api/v2/tocsin/receivers/health');
+    expect((body as ReceiversHealth).receivers.at(-1)).toMatchObject({
+      receiver: 'team-1000',
+      state: 'refused',
+    });
+    const cluster = await alertmanager.request('GET', '/api/v2/tocsin/cluster');
+    expect(JSON.stringify(cluster.body)).toContain('team-1000/webhook[0] fails: gone');
+  });
+
   it('fails from the first 503 of any replica, and counts what all of them wait with once', async () => {
     const [own, peer] = [0, 1].map(
       () =>

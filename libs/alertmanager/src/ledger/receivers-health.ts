@@ -21,18 +21,17 @@ export async function receiversHealth(
 ): Promise<ReceiversHealth> {
   const { answers, missing } = await askOthers(peerRequests, tenant.tenant, getReceiversHealth, input);
   const integrations = await withStoredHealth(tenant, timers);
+  const others = answers.map(({ receivers }) => new Map(receivers.map((each) => [keyOf(each), each])));
   return {
     receivers: ownHealth(tenant, integrations, clock.wall()).map((own) =>
-      answers
-        .flatMap(({ receivers }) => receivers.find((each) => isSame(each, own)) ?? [])
-        .reduce(combined, own),
+      others.flatMap((other) => other.get(keyOf(own)) ?? []).reduce(combined, own),
     ),
     missingReplicas: missing,
   };
 }
 
-const isSame = (left: ReceiverHealth, right: ReceiverHealth): boolean =>
-  left.receiver === right.receiver && left.integration === right.integration && left.index === right.index;
+const keyOf = ({ index, integration, receiver }: ReceiverHealth): string =>
+  `${receiver}/${integration}[${index}]`;
 
 type Integrations = readonly IntegrationHealth[];
 
