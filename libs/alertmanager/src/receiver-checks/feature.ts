@@ -1,6 +1,6 @@
 /** Checks that people can be reached: canaries, watchdogs, and test messages on demand. */
 import { renderTemplate, testReceivers } from '@tocsin/api';
-import { BODY_BYTES } from '@tocsin/kernel';
+import { BODY_BYTES, type WallMs } from '@tocsin/kernel';
 import type { Feature } from '../feature.ts';
 import { malformed } from '../http/answer.ts';
 import { handle } from '../http/handle.ts';
@@ -14,20 +14,23 @@ import { startWatchdogs } from './watchdogs.ts';
 export const receiverChecks: Feature = {
   name: 'receiver-checks',
   settings: ['canary', 'watchdogs'],
-  start: (tenant) => ({
-    on: {
-      configured: ({ configuration }) => {
-        const { alerts, log, parts, running } = tenant;
-        const { notifier, stop } = running;
-        const timers = parts.featureErrors.timersOf(receiverChecks.name);
-        const onError = (error: unknown): void => parts.featureErrors.add(receiverChecks.name, error);
-        running.whenReady(() => {
-          startCanaries({ ...parts, timers, onError, log, notifier, stop }, configuration);
-          startWatchdogs({ ...parts, timers, alerts, stop }, configuration.watchdogs ?? []);
-        });
+  start(tenant) {
+    const absentSince = new Map<string, WallMs>();
+    return {
+      on: {
+        configured: ({ configuration }) => {
+          const { alerts, log, parts, running } = tenant;
+          const { notifier, stop } = running;
+          const timers = parts.featureErrors.timersOf(receiverChecks.name);
+          const onError = (error: unknown): void => parts.featureErrors.add(receiverChecks.name, error);
+          running.whenReady(() => {
+            startCanaries({ ...parts, timers, onError, log, notifier, stop }, configuration);
+            startWatchdogs({ ...parts, timers, alerts, stop }, configuration.watchdogs ?? [], absentSince);
+          });
+        },
       },
-    },
-  }),
+    };
+  },
   routes: (deps) => [
     handle(testReceivers, (call) => sendTests(deps, call)),
     handle(renderTemplate, (call) =>

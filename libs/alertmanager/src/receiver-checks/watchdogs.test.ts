@@ -34,6 +34,19 @@ describe('an alert that must always fire', () => {
     expect(missed()[1]).toMatchObject([expect.any(Number), 0]);
   });
 
+  it('is reported as missing although the configuration is reloaded every 2 minutes', async () => {
+    const alertmanager = new TestAlertmanager({
+      turn,
+      configuration: configurationOf({ more: { watchdogs } }),
+    });
+    await alertmanager.start();
+    for (let reloads = 0; reloads < 4; reloads++) {
+      await alertmanager.request('POST', '/-/reload');
+      await alertmanager.run(2 * MINUTE);
+    }
+    expect(alertmanager.notified.flatMap(({ firing }) => firing)).toContain('WatchdogMissing');
+  });
+
   it('counts as missing while a scheduler holds it during an outage of its data source', async () => {
     const alertmanager = new TestAlertmanager({
       turn,

@@ -23,10 +23,18 @@ interface Deps {
   readonly stop: CancelSignal;
 }
 
-/** To be called when restored alerts are available. Ends when `stop` is raised. */
-export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void {
+/**
+ * To be called when restored alerts are available. Ends when `stop` is raised. `absentSince` must outlive reloads,
+ * or frequent ones would hide a missing alert. Its keys are the matchers.
+ */
+export function startWatchdogs(
+  deps: Deps,
+  watchdogs: readonly Watchdog[],
+  absentSince: Map<string, WallMs>,
+): void {
+  const keys = new Set(watchdogs.map(keyOf));
+  for (const key of absentSince.keys()) if (!keys.has(key)) absentSince.delete(key);
   if (watchdogs.length === 0) return;
-  const absentSince = new Map<Watchdog, WallMs>();
   const check = (): void => {
     const now = deps.clock.wall();
     for (const watchdog of watchdogs) {
@@ -34,12 +42,12 @@ export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void
       const known = deps.alerts.get(labels.fingerprint);
       const isReported = known !== undefined && !isResolvedAt(known, now);
       if (isFiring(deps, watchdog, now)) {
-        absentSince.delete(watchdog);
+        absentSince.delete(keyOf(watchdog));
         if (isReported) put(deps, watchdog, labels, known, now);
         continue;
       }
-      const since = absentSince.get(watchdog) ?? now;
-      absentSince.set(watchdog, since);
+      const since = absentSince.get(keyOf(watchdog)) ?? now;
+      absentSince.set(keyOf(watchdog), since);
       if (isReported || now - since >= watchdog.forMs)
         put(deps, watchdog, labels, known, now + ALERT_LASTS_MS);
     }
@@ -48,6 +56,8 @@ export function startWatchdogs(deps: Deps, watchdogs: readonly Watchdog[]): void
   const cancel = every(deps.timers, CHECK_MS, check);
   deps.stop.onRaise(() => cancel());
 }
+
+const keyOf = ({ matchers }: Watchdog): string => formatMatchers(matchers);
 
 /** A scheduler does not know `watchdogs`, so it may hold such an alert although its data source is down. */
 const isFiring = ({ alerts }: Deps, { matchers }: Watchdog, now: WallMs): boolean =>
