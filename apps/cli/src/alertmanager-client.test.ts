@@ -11,6 +11,7 @@ interface Given {
   readonly url?: string;
   readonly files?: Readonly<Record<string, string>>;
   readonly status?: number;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly connection?: Partial<Connection>;
 }
@@ -19,6 +20,7 @@ function open({
   url = 'http://h:9093/prefix/',
   files = {},
   status = 200,
+  headers = {},
   body = '[]',
   connection = {},
 }: Given): {
@@ -34,7 +36,7 @@ function open({
       http: {
         send: (request) => {
           sent.push(request);
-          return Promise.resolve({ status, headers: {}, body: encodeUtf8(body) });
+          return Promise.resolve({ status, headers, body: encodeUtf8(body) });
         },
       },
       clock: { wall: () => 0, mono: () => 0 },
@@ -58,6 +60,18 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 describe('the client', () => {
+  it.each([
+    [
+      'tocsin-missing-replicas',
+      'Warning: these replicas did not answer, so the result may be incomplete: am-2',
+    ],
+    ['tocsin-not-applied', 'Warning: these replicas have not confirmed the change: am-2'],
+  ])('warns if an answer has the header %s', async (header, warning) => {
+    const { client, warnings } = open({ headers: { [header]: 'am-2' } });
+    await client.get('tocsin/deadletters');
+    expect(warnings).toEqual([warning]);
+  });
+
   it('keeps the path of the URL, and sends user and password only as basic authentication', async () => {
     const { client, sent } = open({ url: 'http://bob:s%33cret@h:9093/prefix/' });
     expect(await client.get('alerts?a=b')).toEqual([]);

@@ -30,6 +30,12 @@ interface ClientParts {
   readonly warn: (line: string) => void;
 }
 
+/** Headers with which a successful answer names the replicas for which it does not speak. */
+const CAVEATS = {
+  'tocsin-missing-replicas': 'these replicas did not answer, so the result may be incomplete',
+  'tocsin-not-applied': 'these replicas have not confirmed the change',
+};
+
 type Method = 'GET' | 'POST' | 'DELETE';
 
 /** Whether the server caused the error, and not the arguments of the command. */
@@ -129,6 +135,10 @@ class Client {
         },
         { clock, http, readSecret: readText, deadline: this.#deadline },
       );
+      for (const [header, caveat] of Object.entries(CAVEATS)) {
+        const names = answer.headers[header];
+        if (names !== undefined) this.#parts.warn(`Warning: ${caveat}: ${printable(names)}`);
+      }
       return { status: answer.status, text: decodeUtf8(answer.body) };
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

@@ -73,6 +73,11 @@ it('does not say "All quiet" if the schedulers or the cluster cannot be asked', 
     expect(await printed([], others)).toMatch(/^(?:No alert is known to fire|Not known): Cannot confirm/);
 });
 
+it('names the replicas whose failed notifications it does not know', async () => {
+  const health = { receivers: [], missingReplicas: ['am-0'] };
+  expect(await printed([], { 'tocsin/receivers/health': health })).toContain('because am-0 did not answer');
+});
+
 it('names the command that works with a Prometheus Alertmanager', async () => {
   const missing = new AppError('not-found', 'status 404');
   expect(await printed([], { 'tocsin/problems': missing })).toContain('use tocsin alert query');

@@ -120,12 +120,16 @@ function replicaTrouble(replicas: words.Replicas | Error, { isStarting }: Proble
 
 function receiverTrouble(health: ReceiversHealth | Error): readonly string[] {
   if (health instanceof Error) return [`The state of the receivers is unknown: ${health.message}`];
-  return health.receivers
+  const failing = health.receivers
     .filter(words.isFailing)
     .map(({ error, failingSince, integration, receiver, statusCode }) => {
       const since = failingSince === null ? '' : ` since ${failingSince}`;
       return `${receiver} (${integration}) is failing${since}${error && `: ${words.shortError(error, statusCode)}`}`;
     });
+  const missing = health.missingReplicas.join(', ');
+  return missing === ''
+    ? failing
+    : [...failing, `Failed notifications may be missing, because ${missing} did not answer.`];
 }
 
 function rowOf(problem: ShownProblem, page: ProblemPage): readonly string[] {

@@ -15,6 +15,20 @@ describe('tocsin receivers test', () => {
     });
     expect(posted).toEqual([{ receiver: 'team' }]);
   });
+
+  it('does not call an unconfirmed message delivered', async () => {
+    const sent = {
+      integration: 'webhook',
+      index: 0,
+      status: 'delivered',
+      statusCode: 200,
+      error: 'redirected',
+    };
+    const integrations = [{ ...sent, isUnconfirmed: true }];
+    const post = (): Promise<unknown> => Promise.resolve({ receivers: [{ name: 'team', integrations }] });
+    const { code, printed } = await ran(['receivers', 'test', 'team'], { client: { post } });
+    expect([code, printed]).toEqual([1, ['team/webhook[0]: unconfirmed: redirected']]);
+  });
 });
 
 describe('tocsin template render', () => {

@@ -8,7 +8,9 @@ import { printable } from '../output/table.ts';
 export const receiversTest: Command = {
   words: 'NAME',
   summary: 'sends a test message through each integration of a receiver and prints the results',
-  details: ['The message says that it is a test. The exit code is 1 if a message was not delivered.'],
+  details: [
+    'The message says that it is a test. The exit code is 1 if a message was not delivered, or is unconfirmed.',
+  ],
   flags: { integration: { type: 'string', doc: 'only this type: slack, email ...' } },
   run: async (args, deps) => {
     const [receiver, more] = args.words;
@@ -19,7 +21,9 @@ export const receiversTest: Command = {
       ...(args.flags.has('integration') && { integration: args.text('integration') }),
     };
     const { receivers } = await call(deps.client(args.text('url')), testReceivers, { body });
-    const tested = receivers.flatMap(({ integrations }) => integrations);
+    const tested = receivers
+      .flatMap(({ integrations }) => integrations)
+      .map((each) => (each.isUnconfirmed === true ? { ...each, status: 'unconfirmed' } : each));
     if (outputOf(args) === 'json') printJson(deps, receivers);
     else
       for (const { integration, index, status, error } of tested)

@@ -221,3 +221,9 @@ describe('silences that only Tocsin has', () => {
     expect(await ran(['silence', ...line.split(' ')])).toMatchObject({ code: 2, posted: [] });
   });
 });
+
+it.each([{}, undefined])('silence add fails if the server answers %j instead of an ID', async (answer) => {
+  const client = { post: (): Promise<unknown> => Promise.resolve(answer) };
+  const { code, errors } = await ran(['silence', 'add', 'DiskFull', '--comment=a'], { client });
+  expect([code, errors]).toEqual([1, [expect.stringContaining('expected the ID of the silence')]]);
+});

@@ -176,7 +176,14 @@ function durationOf(flag: string, text: string): number {
   return ms;
 }
 
-const idOf = (answer: unknown): string => (answer as { readonly silenceID?: string }).silenceID ?? '';
+function idOf(answer: unknown): string {
+  const id = (answer as { readonly silenceID?: unknown } | null | undefined)?.silenceID;
+  if (typeof id === 'string' && id !== '') return id;
+  throw new AppError(
+    'unavailable',
+    'expected the ID of the silence from the server; is this the URL of an alertmanager?',
+  );
+}
 
 export const silenceQuery: Command = {
   words: '[ALERTNAME] [MATCHER...]',
