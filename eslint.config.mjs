@@ -43,7 +43,7 @@ const below = {
 // What code may use that has to run in the simulator, and in a browser.
 const packages = {
   kernel: ['@noble/hashes', '@noble/hashes/*'],
-  domain: ['re2js'],
+  domain: ['re2js', '@prometheus-io/lezer-promql'],
   endpoint: ['valibot', '@valibot/to-json-schema'],
   client: [],
   service: [],

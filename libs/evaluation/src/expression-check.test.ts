@@ -27,6 +27,7 @@ describe('expressionError', () => {
     'x{a!~"b",}',
     'foo[5m] offset 1w',
     'a * on() b',
+    'histogram </ 5 >/ 1',
   ])('accepts %s', (expr) => {
     expect(expressionError(expr)).toBeUndefined();
   });

@@ -12,7 +12,7 @@ const CLOSERS: ReadonlyMap<string, string> = new Map([
   ['{', '}'],
 ]);
 // Longest first, so that `==` is not read as two `=`.
-const BINARY = ['==', '!=', '<=', '>=', '=~', '!~', '<', '>', '*', '/', '%', '^'];
+const BINARY = ['==', '!=', '<=', '>=', '=~', '!~', '</', '>/', '<', '>', '*', '/', '%', '^'];
 const SIGNS = ['+', '-'];
 
 /** Describes the first error in the expression. Undefined if there is none. */

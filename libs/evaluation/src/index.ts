@@ -5,6 +5,7 @@ export * from './expression-check.ts';
 export * from './expression-threshold.ts';
 export * from './expression-limits.ts';
 export * from './metric-names.ts';
+export * from './promql-check.ts';
 export * from './query-dialect.ts';
 export * from './schedule.ts';
 export * from './evaluation-order.ts';

@@ -35,5 +35,6 @@ export {
 } from './grafana-notification.ts';
 export { GRAFANA_TEMPLATE_SET } from './grafana-templates.ts';
 export { escapeHtmlText } from './html-escapers.ts';
+export { unquote } from './literals.ts';
 export { formatFloat } from './go-float.ts';
 export { GrafanaRuleTemplate, type GrafanaTemplateData } from './grafana-rule-template.ts';

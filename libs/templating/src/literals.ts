@@ -13,14 +13,14 @@ const SIMPLE_ESCAPES: ReadonlyMap<string, number> = new Map([
   ['\\', 92],
 ]);
 
-/** Returns the text of a quoted or back-quoted constant. Undefined if it is malformed. */
+/** Returns the text of a quoted or back-quoted constant. PromQL also has single quotes. Undefined if it is malformed. */
 export function unquote(source: string): string | undefined {
   const body = source.slice(1, -1);
   if (source.startsWith('`')) return body.replaceAll('\r', '');
   if (!body.includes('\\')) return body;
   const bytes: number[] = [];
   for (let at = 0; at < body.length;) {
-    const next = nextCharacter(body, at, '"');
+    const next = nextCharacter(body, at, source.charAt(0));
     if (next === undefined) return undefined;
     if (next.isByte) bytes.push(next.code);
     else bytes.push(...encodeUtf8(String.fromCodePoint(next.code)));
