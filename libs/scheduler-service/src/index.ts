@@ -9,6 +9,8 @@ export type { SourceDeps } from './sources/source-type.ts';
 export { sourceTypes } from './sources/source-types.ts';
 export { RuleBook } from './edited-rules/rule-book.ts';
 export { loadRuleSet } from './rules/rule-set.ts';
+export { promqlProblem, promqlWarnings, queriesOf } from './rules/rule-queries.ts';
+export type { RuleQuery } from './rules/rule-queries.ts';
 export { missingMetrics } from './rules/missing-metrics.ts';
 export type {
   ConfigurationFiles,
@@ -22,6 +24,7 @@ export { rowHistoryStore } from './history/row-history-store.ts';
 export { fixedAlertmanagers } from './alertmanagers/alertmanager-link.ts';
 export { discoverAlertmanagers } from './alertmanagers/alertmanager-discovery.ts';
 export type { AlertmanagerDiscovery, ConfigurationText } from './alertmanagers/alertmanager-discovery.ts';
+export { documentsIn, lineOf } from './rules/loaded-file.ts';
 export type { FileDeps, FileText, LoadedFile } from './rules/loaded-file.ts';
 export type { SchedulerDirectory } from './ownership/peer-schedulers.ts';
 export { replicationFactorOf } from './ownership/owners.ts';

@@ -11,6 +11,7 @@ import {
   delay,
   EditedTexts,
   messageOf,
+  nextSlice,
   withTimeout,
   type AppendOnlyStore,
   type HttpHandler,
@@ -45,6 +46,7 @@ import { answerRuleApi } from './rule-api/rule-api.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
 import { missingMetrics } from './rules/missing-metrics.ts';
+import { promqlWarnings, queriesOf } from './rules/rule-queries.ts';
 import {
   groupKeyOf,
   isSameGroup,
@@ -114,6 +116,9 @@ const STOP_BUDGET_MS = 10_000;
 const RESTORE_BUDGET_MS = 15_000;
 const RESTORE_RETRY_MS = 500;
 const MISSING_METRICS_SHOWN = 20;
+const INVALID_QUERIES_SHOWN = 5;
+/** Parsing this many takes a few milliseconds. */
+const QUERIES_PER_SLICE = 25;
 
 /**
  * Rejects with AppError `invalid` if the data sources are invalid, or any rule file if `isStrict` is set.
@@ -169,6 +174,8 @@ class RunningScheduler {
   /** Average number of Grafana rules that are due in one tick. */
   #rulesPerTick = 0;
   #isReady = false;
+  /** Counts the checks of PromQL, so that only the latest one continues. */
+  #promqlCheck = 0;
   /** Why the last reload could not read the files. */
   #reloadErrors: readonly string[] = [];
   readonly #answer: HttpHandler = schedulerHttp(this);
@@ -511,6 +518,7 @@ class RunningScheduler {
     logger.info('Loaded the rules', { groups: groups.length, hash });
     if (settings.isEvaluating && this.#parts.isCheckingMetrics === true)
       void this.#reportMissingMetrics(groups);
+    if (settings.isEvaluating) void this.#reportInvalidPromql(groups);
     if (recording.length > 0) {
       logger.warn(
         'Recording rules are not evaluated, because their data source accepts no samples; set its remote_write_path, or let it evaluate them',
@@ -519,6 +527,24 @@ class RunningScheduler {
         },
       );
     }
+  }
+
+  /** One line for all rules, because every rule for VictoriaMetrics may be among them. */
+  async #reportInvalidPromql(groups: readonly LoadedGroup[]): Promise<void> {
+    const { logger, timers } = this.#parts;
+    const check = ++this.#promqlCheck;
+    const queries = groups.flatMap(queriesOf);
+    const warnings: string[] = [];
+    for (let from = 0; from < queries.length; from += QUERIES_PER_SLICE) {
+      if (from > 0) await nextSlice(timers, 'history');
+      if (check !== this.#promqlCheck || this.#stopping !== undefined) return;
+      warnings.push(...promqlWarnings(queries.slice(from, from + QUERIES_PER_SLICE)));
+    }
+    if (warnings.length === 0) return;
+    logger.warn(
+      'Rules have queries that are not valid PromQL. They fail unless their data source understands more, as VictoriaMetrics does',
+      { queries: warnings.length, first: warnings.slice(0, INVALID_QUERIES_SHOWN).join(' | ') },
+    );
   }
 
   /** One line for all rules, because a missing exporter usually affects many. */

@@ -84,7 +84,7 @@ export function loadRuleFile(
 const NAMESPACE = /^namespace:\s*['"]?([^'"\s#]+)/m;
 
 /** The YAML documents that contain more than comments. Line breaks in front keep the positions of errors right. */
-function documentsIn(text: string): readonly string[] {
+export function documentsIn(text: string): readonly string[] {
   const documents: string[] = [];
   let line = 0;
   for (const part of text.split(/^---(?=\s|$)/m)) {

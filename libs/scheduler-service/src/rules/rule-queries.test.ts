@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { World } from '../testing/world.ts';
+
+it('warns once about invalid PromQL for a Prometheus data source, and still loads the rules', async () => {
+  const sources = ['prometheus', 'loki'].map((type) => ({ name: type, type, url: `http://${type}` }));
+  const world = new World([], sources);
+  const rules = Array.from({ length: 30 }, (_, index) => ({ alert: `A${index}`, expr: 'rate(up) > 1' }));
+  const text = JSON.stringify({ groups: [{ name: 'g', rules }] });
+  world.setRules(
+    { file: 'a.yml', dataSource: 'prometheus', text },
+    { file: 'b.yml', dataSource: 'loki', text },
+  );
+  await world.start();
+  await world.time.pass(100);
+  const lines = world.log.lines;
+  expect(lines.filter(({ level }) => level === 'error')).toEqual([]);
+  expect(lines.filter(({ message }) => message === 'Loaded the rules')).toMatchObject([
+    { facts: { groups: 2 } },
+  ]);
+  expect(lines.filter(({ message }) => message.includes('not valid PromQL'))).toMatchObject([
+    {
+      level: 'warn',
+      facts: { queries: 30, first: expect.stringContaining('group "g": A0: invalid PromQL') as string },
+    },
+  ]);
+});
