@@ -6,6 +6,9 @@ import { ran } from '../testing/run-command.ts';
 const rule = (name: string, more = ''): string =>
   `groups: [{name: g, rules: [{alert: ${name}, expr: up == 0${more}}, {alert: ${name}, expr: up == 1}]}]`;
 
+const alerts = (...expressions: readonly string[]): string =>
+  `groups:\n- name: g\n  rules:\n${expressions.map((expr, index) => `  - {alert: A${index}, expr: '${expr}'}\n`).join('')}`;
+
 describe('rules check', () => {
   it('reports file, line and field of each error, and warns about doubtful rules', async () => {
     const { code, printed } = await ran(['rules', 'check', 'good.yml', 'bad.yml'], {
@@ -82,7 +85,8 @@ describe('rules check', () => {
 
   it('warns about metrics that your Prometheus does not have', async () => {
     // As Prometheus answers to GET /api/v1/label/__name__/values.
-    const server = createServer((_, response) => response.end('{"status":"success","data":["up"]}'));
+    let data = ['up'];
+    const server = createServer((_, response) => response.end(JSON.stringify({ status: 'success', data })));
     await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
     const { port } = server.address() as AddressInfo;
     const { printed } = await ran(['rules', 'check', `--prometheus.url=http://127.0.0.1:${port}`, 'r.yml'], {
@@ -96,9 +100,98 @@ describe('rules check', () => {
 `,
       },
     });
+    data = [];
+    const empty = await ran(['rules', 'check', `--prometheus.url=http://127.0.0.1:${port}`, 'r.yml'], {
+      files: { 'r.yml': alerts('up == 0') },
+    });
     server.close();
+    expect(empty.printed[1]).toContain('there is no metric up,');
     expect(printed.slice(1)).toEqual([
       '  warning: r.yml: group "g": A: there is no metric uptime, so this part of the expression finds nothing; check its name and whether it is scraped',
     ]);
+  });
+
+  it('refuses what promtool refuses, without a Prometheus', async () => {
+    const { code, printed } = await ran(['rules', 'check', 'r.yml'], {
+      files: { 'r.yml': alerts('rate(up) > 1', 'sum(up) by job > 1') },
+    });
+    expect(printed).toEqual([
+      "Checking 'r.yml'  FAILED",
+      '  r.yml: line 4: group "g": A0: invalid PromQL: character 6: expected type range vector in the call of rate, found instant vector',
+      '  r.yml: line 5: group "g": A1: invalid PromQL: character 12: unexpected "job"',
+    ]);
+    expect(code).toBe(1);
+  });
+
+  it.each([
+    ['MetricsQL', 'median_over_time(latency[5m]) > 1'],
+    ['LogQL', 'sum(rate({app="a"} |= "error" [5m])) > 1'],
+  ])('accepts %s only with --language, and says that it was not parsed', async (language, expr) => {
+    const files = { 'r.yml': alerts(expr) };
+    const plain = await ran(['rules', 'check', 'r.yml'], { files });
+    expect([plain.code, plain.printed[1], plain.errors[0]]).toEqual([
+      1,
+      expect.stringContaining(`it looks like ${language}`),
+      expect.stringContaining(`--language=${language.toLowerCase()}`),
+    ]);
+    const chosen = await ran(['rules', 'check', `--language=${language.toLowerCase()}`, 'r.yml'], { files });
+    expect([chosen.code, ...chosen.printed]).toEqual([
+      0,
+      "Checking 'r.yml'  PARTLY CHECKED: 1 rules",
+      `  not parsed: r.yml: line 4: group "g": A0: ${language}`,
+    ]);
+  });
+
+  it('accepts experimental functions with the flag of promtool', async () => {
+    const files = { 'r.yml': alerts('sort_by_label(up, "job")') };
+    expect((await ran(['rules', 'check', 'r.yml'], { files })).code).toBe(1);
+    const flag = '--enable-feature=promql-experimental-functions';
+    expect((await ran(['rules', 'check', flag, 'r.yml'], { files })).code).toBe(0);
+  });
+
+  it("checks the queries of Grafana's rules in every organisation, by the type of their data source", async () => {
+    const data = [
+      { expr: 'rate(up[$__rate_interval])' },
+      { expr: 'rate(up)' },
+      { expr: 'rate({app="a"}[5m])', datasource: { type: 'loki' } },
+      { rawSql: 'SELECT 1' },
+    ].map((model, index) => ({
+      refId: 'ABCD'[index],
+      datasourceUid: 'any',
+      relativeTimeRange: { from: 60, to: 0 },
+      model,
+    }));
+    const groups = [
+      { orgId: 2, name: 'g', folder: 'F', rules: [{ uid: 'r', title: 'R', condition: 'A', data }] },
+    ];
+    const { code, printed } = await ran(['rules', 'check', 'g.json'], {
+      files: { 'g.json': JSON.stringify({ apiVersion: 1, groups }) },
+    });
+    expect([code, ...printed.slice(0, 4)]).toEqual([
+      1,
+      "Checking 'g.json'  FAILED",
+      expect.stringContaining('g.json: group "g": R: query B: invalid PromQL: character 6'),
+      '  not parsed: g.json: group "g": R: query C: LogQL',
+      '  not parsed: g.json: group "g": R: query D: for a data source of an unknown type',
+    ]);
+  });
+
+  it('does not call a file without rules a success, and fails if no file has any', async () => {
+    const files = { 'empty.yml': '# nothing\n', 'none.yml': 'groups: []', 'r.yml': alerts('up == 0') };
+    const { code, errors, printed } = await ran(['rules', 'check', 'empty.yml', 'none.yml'], { files });
+    expect([code, ...printed, ...errors]).toEqual([
+      1,
+      "Checking 'empty.yml'  NO RULES",
+      "Checking 'none.yml'  NO RULES",
+      'tocsin rules check: nothing was checked, because no file has a rule',
+    ]);
+    expect((await ran(['rules', 'check', '*.yml'], { files })).code).toBe(0);
+    expect((await ran(['rules', 'check', '*.yaml'], { files })).code).toBe(1);
+  });
+
+  it("prints the warnings about every namespace of mimirtool's files", async () => {
+    const text = `namespace: a\n${alerts('up == 0')}---\nnamespace: b\n${rule('Down')}`;
+    const { printed } = await ran(['rules', 'check', 'r.yml'], { files: { 'r.yml': text } });
+    expect(printed[1]).toMatch(/warning: r\.yml#b: .*has the same name and labels/);
   });
 });

@@ -1,26 +1,39 @@
-/** `tocsin rules check`: would the scheduler accept these rule files? */
+/** `tocsin rules check`: would the scheduler accept these rule files, and Prometheus their expressions? */
 import { AppError } from '@tocsin/kernel';
-import { dialectOf, lintRules } from '@tocsin/evaluation';
-import { missingMetrics, type LoadedFile } from '@tocsin/scheduler-service';
-import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
-import { printable } from '../output/table.ts';
-import type { OwnPrometheus } from '../rules/own-prometheus.ts';
+import { decodeProvisioningFile, dialectOf, lintRules, PROMQL_FEATURES } from '@tocsin/evaluation';
 import {
-  prometheusBin,
-  ruleFileDeps,
-  sourceAt,
-  loadRuleFiles,
-  withPrometheus,
-} from '../rules/rule-source.ts';
+  isProvisioning,
+  promqlProblem,
+  queriesOf,
+  type FileDeps,
+  type LoadedFile,
+  type LoadedGroup,
+  type RuleQuery,
+} from '@tocsin/scheduler-service';
+import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
+import { printable } from '../output/table.ts';
+import { loadRuleFiles, missingMetricWarnings, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
+
+const LANGUAGES: Readonly<Record<string, string>> = {
+  promql: 'PromQL',
+  metricsql: 'MetricsQL',
+  logql: 'LogQL',
+};
 
 export const rulesCheck: Command = {
   words: 'FILE...',
-  summary: 'checks rule files of Prometheus, Mimir, vmalert and Grafana in the same way as the scheduler',
+  summary: 'checks rule files of Prometheus, Mimir, vmalert and Grafana, and the PromQL in them',
   details: [
-    'If Prometheus is installed, it checks the expressions. Without it, only obvious errors are found.',
+    'It needs no Prometheus. Queries in other languages are listed as not parsed. The exit code is 1 if a file has an error, or if no file has a rule.',
+    `As with promtool, experimental parts of PromQL need --enable-feature: ${PROMQL_FEATURES.join(', ')}.`,
   ],
   flags: {
-    'prometheus-bin': prometheusBin,
+    language: {
+      type: 'string',
+      default: 'promql',
+      values: Object.keys(LANGUAGES),
+      doc: 'language of the queries that do not name the type of their data source',
+    },
     'prometheus.url': {
       type: 'string',
       default: '',
@@ -30,102 +43,99 @@ export const rulesCheck: Command = {
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one rule file');
-    const files = await withPrometheus(args, deps, async (prometheus) => {
-      const source = sourceAt(prometheus?.url ?? 'http://127.0.0.1', deps);
-      const loaded = await loadRuleFiles(args.words, source, ruleFileDeps(deps), deps);
-      return Promise.all(
-        loaded.map(async (file) => ({
-          file,
-          ...(prometheus === undefined
-            ? { refused: [], dialects: [] }
-            : await checkExpressions(file, prometheus)),
-        })),
-      );
+    const [url, fileDeps] = [args.text('prometheus.url'), ruleFileDeps(deps)];
+    const files = await loadRuleFiles(args.words, sourceAt(url || 'http://127.0.0.1', deps), fileDeps, deps);
+    const groups = files.flatMap((file) => file.groups);
+    const warnings = [
+      ...lintRules(groups.flatMap((each) => (each.kind === 'prometheus' ? [each.group] : []))),
+      ...(url === '' ? [] : await missingMetricWarnings(groups)),
+    ];
+    const language = LANGUAGES[args.text('language')] ?? 'PromQL';
+    const features = args.text('enable-feature').split(',');
+    const results = files.map((file) => {
+      const written = writtenGroups(file, fileDeps);
+      const { notParsed, problems } = checkQueries(written.flatMap(queriesOf), language, features);
+      const inFile = (line: string): string => `${file.file}: ${line}`;
+      const rules = written.reduce((sum, { group }) => sum + group.rules.length, 0);
+      return {
+        file: file.file,
+        rules,
+        problems: [...file.problems, ...problems.map(inFile)],
+        notParsed: notParsed.map(inFile),
+        warnings: [
+          ...file.warnings,
+          // The groups of a second namespace are in `FILE#NAMESPACE`.
+          ...warnings.filter((line) => line.startsWith(inFile('')) || line.startsWith(`${file.file}#`)),
+        ],
+      };
     });
-    const missing = await missingIn(
-      files.map(({ file }) => file),
-      args.text('prometheus.url'),
-      deps,
-    );
-    const lint = lintRules(
-      files.flatMap(({ file }) =>
-        file.groups.flatMap((each) => (each.kind === 'prometheus' ? [each.group] : [])),
-      ),
-    );
-    const results = files.map(({ dialects, file, refused }) => ({
-      file: file.file,
-      rules: file.groups.reduce((sum, { group }) => sum + group.rules.length, 0),
-      problems: [...file.problems, ...refused],
-      warnings: [
-        ...file.warnings,
-        ...dialects,
-        ...[...lint, ...missing].filter((line) => line.startsWith(`${file.file}: `)),
-      ],
-    }));
     if (outputOf(args) === 'json') printJson(deps, results);
     else {
-      for (const { file, problems, rules, warnings } of results) {
-        deps.print(
-          printable(`Checking '${file}'  ${problems.length > 0 ? 'FAILED' : `SUCCESS: ${rules} rules`}`),
-        );
-        for (const problem of problems) deps.print(printable(`  ${problem}`));
-        for (const warning of warnings) deps.print(printable(`  warning: ${warning}`));
+      for (const result of results) {
+        deps.print(printable(`Checking '${result.file}'  ${verdictOf(result)}`));
+        for (const problem of result.problems) deps.print(printable(`  ${problem}`));
+        for (const query of result.notParsed) deps.print(printable(`  not parsed: ${query}`));
+        for (const warning of result.warnings) deps.print(printable(`  warning: ${warning}`));
       }
     }
-    const isBad = results.some(
-      ({ problems, warnings }) => problems.length > 0 || (args.is('lint-fatal') && warnings.length > 0),
-    );
-    if (isBad) throw new CommandFailure('');
+    const problems = results.flatMap((result) => result.problems);
+    const hasDialect = problems.some((problem) => /; it looks like \w+$/.test(problem));
+    if (problems.length > 0)
+      throw new CommandFailure(
+        hasDialect ? 'for VictoriaMetrics or Loki, add --language=metricsql or --language=logql' : '',
+      );
+    if (results.every(({ rules }) => rules === 0))
+      throw new CommandFailure('nothing was checked, because no file has a rule');
+    if (args.is('lint-fatal') && results.some((result) => result.warnings.length > 0))
+      throw new CommandFailure('');
   },
 };
 
-/** Asks the server at this URL which metrics exist. */
-async function missingIn(
-  files: readonly LoadedFile[],
-  url: string,
-  deps: CommandDeps,
-): Promise<readonly string[]> {
-  if (url === '') return [];
-  const source = sourceAt(url, deps);
-  const groups = files.flatMap((file) =>
-    file.groups.flatMap((loaded) => (loaded.kind === 'prometheus' ? [{ ...loaded, source }] : [])),
-  );
-  const missing = await missingMetrics(groups, { timeoutMs: 30_000, traceparent: '' });
-  return missing.map(
-    ({ file, group, metric, rule }) =>
-      `${file}: group ${JSON.stringify(group)}: ${rule}: there is no metric ${metric}, so this part of the expression finds nothing; check its name and whether it is scraped`,
-  );
+interface QueryFindings {
+  readonly problems: readonly string[];
+  readonly notParsed: readonly string[];
 }
 
-/** Lets Prometheus check the expressions. Those in another language are not its business. */
-async function checkExpressions(
-  { file, groups }: LoadedFile,
-  prometheus: OwnPrometheus,
-): Promise<{
-  readonly refused: readonly string[];
-  readonly dialects: readonly string[];
-}> {
-  const [refused, dialects]: [string[], string[]] = [[], []];
-  const rules = groups.flatMap((loaded) => (loaded.kind === 'prometheus' ? loaded.group.rules : []));
-  // One request is enough if all of them are valid and return vectors, as usual.
-  const expressions = rules.map(({ expr }) => expr);
-  if (rules.length === 0 || (await prometheus.accepts(expressions))) return { refused, dialects };
-  for (const loaded of groups) {
-    if (loaded.kind !== 'prometheus') continue;
-    for (const { expr, name } of loaded.group.rules) {
-      const where = `${file}: group ${JSON.stringify(loaded.group.name)}: ${name}: expr`;
-      await loaded.source.query
-        .instant(expr, 0, { timeoutMs: 10_000, traceparent: '' })
-        .catch((cause: unknown) => {
-          if (!(cause instanceof AppError)) throw cause;
-          const dialect = dialectOf(expr);
-          if (dialect === undefined) refused.push(`${where}: ${cause.message}`);
-          else
-            dialects.push(
-              `${where} is ${dialect.name}, which Prometheus cannot evaluate; the data source of this file must be ${dialect.source}`,
-            );
-        });
-    }
+function verdictOf({ notParsed, problems, rules }: QueryFindings & { readonly rules: number }): string {
+  if (problems.length > 0) return 'FAILED';
+  if (rules === 0) return 'NO RULES';
+  return `${notParsed.length > 0 ? 'PARTLY CHECKED' : 'SUCCESS'}: ${rules} rules`;
+}
+
+/** A provisioning file is read again, because a scheduler only loads the rules of one organisation. */
+function writtenGroups({ groups, text }: LoadedFile, deps: FileDeps): readonly LoadedGroup[] {
+  if (typeof text !== 'string' || !isProvisioning(text, deps)) return groups;
+  return decodeProvisioningFile(deps.readDocument(text), deps.variables).groups.map((group) => ({
+    kind: 'grafana',
+    group,
+    sources: new Map(),
+  }));
+}
+
+function checkQueries(
+  queries: readonly RuleQuery[],
+  chosen: string,
+  features: readonly string[],
+): QueryFindings {
+  const [problems, notParsed]: [string[], string[]] = [[], []];
+  for (const query of queries) {
+    const language = languageOf(query, chosen);
+    // MetricsQL extends PromQL, so most of its expressions can be parsed.
+    const isTried = language === 'PromQL' || language === 'MetricsQL';
+    const problem = isTried ? promqlProblem(query, features) : '';
+    if (problem === undefined) continue;
+    if (language === 'PromQL') problems.push(problem);
+    else notParsed.push(`${query.where}: ${language}`);
   }
-  return { refused, dialects };
+  return { problems, notParsed };
+}
+
+function languageOf({ expr, isGrafana, sourceType }: RuleQuery, chosen: string): string {
+  if (!isGrafana) return chosen;
+  if (sourceType === 'loki') return 'LogQL';
+  if (sourceType.includes('prometheus')) return chosen === 'MetricsQL' ? chosen : 'PromQL';
+  if (sourceType !== '') return `for a data source of the type ${sourceType}`;
+  // One file of Grafana can have queries for several data sources, so a flag cannot describe all of them.
+  if (expr === '') return 'for a data source of an unknown type';
+  return dialectOf(expr)?.name === 'LogQL' ? 'LogQL' : chosen;
 }

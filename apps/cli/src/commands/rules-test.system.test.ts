@@ -65,6 +65,7 @@ tests:
   - name: g
     concurrency: 2
     rules:
+      - {record: slow, expr: 'median_over_time(latency[5m])'}
       - {alert: Slow, expr: 'median_over_time(latency[5m]) > 1'}
       - {alert: Down, expr: 'up == 0', labels: {since: '{{ $activeAt.Unix }}'}, annotations: {query: '{{ $expr }}'}}
 `,
@@ -85,11 +86,12 @@ tests:
     });
     expect(printed).toEqual([
       't.yml',
-      '  ok      test 1 (2 checks)',
+      '  INCOMPLETE  test 1 (2 checks)',
       '    not checked: alert Slow at 5m: its rule is MetricsQL, which Prometheus cannot evaluate',
+      '    not checked: whatever depends on the rule slow: it is MetricsQL, which Prometheus cannot evaluate',
       '    not checked: sum(up) default 5 at 5m: this is MetricsQL, which Prometheus cannot evaluate',
-      '1 tests, 0 failed',
+      '1 tests, 0 failed, 1 incomplete',
     ]);
-    expect(code).toBe(0);
+    expect(code).toBe(1);
   }, 30_000);
 });

@@ -140,4 +140,38 @@ tests:
     });
     expect(printed).toEqual(['folder/t.yml', '  ok      test 1 (1 check)', '1 tests, 0 failed']);
   });
+
+  it.each([
+    [
+      'no rule has the name of the alert',
+      'rule_files: [plain.yml]\ntests: [{alert_rule_test: [{eval_time: 5m, alertname: Dwon}]}]',
+      'alert Dwon at 5m: there is no such rule',
+    ],
+    [
+      'no file matches a pattern',
+      'rule_files: [plain.yml, "*.rules"]\ntests: [{alert_rule_test: [{eval_time: 5m, alertname: Down}]}]',
+      'the rules in *.rules: no file matches',
+    ],
+    ['a test expects nothing', 'rule_files: [plain.yml]\ntests: [{name: a}]', 'the test has no expectations'],
+    ['a file has no tests', 'rule_files: [plain.yml]', 'the file has no tests'],
+  ])('reports an incomplete test and exits with 1 if %s', async (_, text, reason) => {
+    const good = 'rule_files: [plain.yml]\ntests: [{alert_rule_test: [{eval_time: 5m, alertname: Down}]}]';
+    const world = { files: { ...files, 't.yml': text, 'good.yml': good } };
+    const { code, printed } = await ran(['rules', 'test', 't.yml', 'good.yml'], world);
+    expect([code, printed[1], printed[2], printed.at(-1)]).toEqual([
+      1,
+      expect.stringMatching(/^ {2}INCOMPLETE /),
+      `    not checked: ${reason}`,
+      '2 tests, 0 failed, 1 incomplete',
+    ]);
+    expect((await ran(['rules', 'test', '--allow-incomplete', 't.yml', 'good.yml'], world)).code).toBe(0);
+  });
+
+  it('exits with 1 if nothing was checked, even with --allow-incomplete', async () => {
+    const world = { files: { ...files, 't.yml': 'tests: [{name: a}]', 'empty.yml': 'tests: []' } };
+    const none = await ran(['rules', 'test', '--run=typo', 't.yml'], world);
+    expect([none.code, ...none.errors]).toEqual([1, 'tocsin rules test: no test has "typo" in its name']);
+    const empty = await ran(['rules', 'test', '--allow-incomplete', 'empty.yml'], world);
+    expect([empty.code, ...empty.errors]).toEqual([1, 'tocsin rules test: nothing was checked']);
+  });
 });

@@ -15,14 +15,7 @@ import {
 import type { Arguments } from '../arguments.ts';
 import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 import { printable } from '../output/table.ts';
-import {
-  loadRuleFiles,
-  prometheusBin,
-  replayDeps,
-  ruleFileDeps,
-  sourceAt,
-  withPrometheus,
-} from '../rules/rule-source.ts';
+import { loadRuleFiles, replayDeps, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
 
 interface NamedResult extends TestResult {
   readonly name: string;
@@ -37,35 +30,51 @@ export const rulesTest: Command = {
     'The rules are evaluated by a Prometheus server that runs only for the test. Without one, only selectors, comparisons, and, or and unless work.',
     'In addition to the fields of promtool, a file can have an alertmanager_config, and a test can have silences and a notification_test:',
     '  notification_test: [{eval_time: 10m, exp_notifications: [{receiver: team, firing: [{job: api}]}]}]',
+    'A test is INCOMPLETE if a part of it shows nothing, for example because no rule has the name of its alert. The exit code is 1 if a test fails or is incomplete, or if no test ran.',
   ],
   flags: {
-    'prometheus-bin': prometheusBin,
+    'prometheus-bin': {
+      type: 'string',
+      default: '',
+      doc: 'Prometheus program to use; default: the one on the PATH',
+    },
+    'allow-incomplete': { type: 'boolean', doc: 'exit with 0 even if tests are incomplete' },
     run: { type: 'string', default: '', doc: 'only run tests whose name contains this text' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one test file');
     const results: { readonly file: string; readonly tests: readonly NamedResult[] }[] = [];
     // One Prometheus runs all tests. It gets the series of the current test from `source`.
-    let source: TestSource | undefined;
-    await withPrometheus(
-      args,
-      deps,
-      async (prometheus) => {
-        const own = sourceAt(prometheus?.url ?? 'http://127.0.0.1', deps);
-        source = new TestSource(prometheus === undefined ? undefined : own.query, prometheus?.accepts);
-        for (const file of args.words) {
-          const tests = await runFile(file, { source, config: own.config }, args, deps);
-          results.push({ file, tests });
-          if (outputOf(args) !== 'json') printTests(file, tests, deps);
-        }
-      },
-      (request) => (source ?? new TestSource(undefined)).answerRead(request),
-    );
+    let source = new TestSource(undefined);
+    const named = args.text('prometheus-bin');
+    const prometheus = await deps.startPrometheus(named || 'prometheus', (read) => source.answerRead(read));
+    if (prometheus === undefined && named !== '')
+      throw new AppError('not-found', `--prometheus-bin ${named}: program not found`);
+    try {
+      const own = sourceAt(prometheus?.url ?? 'http://127.0.0.1', deps);
+      if (prometheus !== undefined) source = new TestSource(own.query);
+      for (const file of args.words) {
+        const tests = await runFile(file, { source, config: own.config }, args, deps);
+        results.push({ file, tests });
+        if (outputOf(args) !== 'json') printTests(file, tests, deps);
+      }
+    } finally {
+      await prometheus?.stop();
+    }
     const all = results.flatMap(({ tests }) => tests);
     const failed = all.filter(isFailed).length;
+    const incomplete = all.filter((test) => !isFailed(test) && test.unchecked.length > 0).length;
     if (outputOf(args) === 'json') printJson(deps, results);
-    else deps.print(`${all.length} tests, ${failed} failed`);
+    else
+      deps.print(
+        `${all.length} tests, ${failed} failed${incomplete > 0 ? `, ${incomplete} incomplete` : ''}`,
+      );
     if (failed > 0) throw new CommandFailure('');
+    if (all.length === 0)
+      throw new CommandFailure(`no test has ${JSON.stringify(args.text('run'))} in its name`);
+    if (all.every(({ checks }) => checks === 0)) throw new CommandFailure('nothing was checked');
+    if (incomplete > 0 && !args.is('allow-incomplete'))
+      throw new CommandFailure('some tests are incomplete; correct them, or add --allow-incomplete');
   },
 };
 
@@ -80,18 +89,21 @@ async function runFile(
 ): Promise<readonly NamedResult[]> {
   let file: TestFile;
   let groups: readonly LoadedGroup[];
+  let unmatched: readonly string[];
   try {
     file = await readTestFile(path, deps);
-    groups = await loadGroups(path, file, source, deps);
+    ({ groups, unmatched } = await loadGroups(path, file, source, deps));
   } catch (cause) {
     return [{ name: path, ...failureOf(cause) }];
   }
+  if (file.tests.length === 0)
+    return [{ name: path, checks: 0, differences: [], unchecked: ['the file has no tests'], error: '' }];
   const results: NamedResult[] = [];
-  for (const test of file.tests.filter(({ name }) => name.includes(args.text('run'))))
-    results.push({
-      name: test.name,
-      ...(await runOne(path, file, test, groups, source, deps).catch(failureOf)),
-    });
+  for (const test of file.tests.filter(({ name }) => name.includes(args.text('run')))) {
+    const result = await runOne(path, file, test, groups, source, deps).catch(failureOf);
+    const missing = unmatched.map((pattern) => `the rules in ${pattern}: no file matches`);
+    results.push({ name: test.name, ...result, unchecked: [...missing, ...result.unchecked] });
+  }
   return results;
 }
 
@@ -119,14 +131,11 @@ async function loadGroups(
   file: TestFile,
   { config, source }: Source,
   deps: CommandDeps,
-): Promise<readonly LoadedGroup[]> {
+): Promise<{ readonly groups: readonly LoadedGroup[]; readonly unmatched: readonly string[] }> {
   const patterns = file.ruleFiles.map((each) => besideFile(path, each));
   const found = await Promise.all(
     patterns.map(async (pattern) => (await deps.files.find(pattern)).length > 0),
   );
-  for (const [index, pattern] of patterns.entries())
-    if (found[index] === false)
-      deps.printError(printable(`${path}: warning: no rule file matches ${pattern}`));
   const loaded = await loadRuleFiles(
     patterns.filter((_, index) => found[index]),
     { config, query: source.query },
@@ -135,7 +144,10 @@ async function loadGroups(
   );
   const problems = loaded.flatMap((each) => each.problems);
   if (problems.length > 0) throw AppError.invalid(problems.join('\n'));
-  return loaded.flatMap((each) => each.groups);
+  return {
+    groups: loaded.flatMap((each) => each.groups),
+    unmatched: patterns.filter((_, index) => found[index] === false),
+  };
 }
 
 const besideFile = (file: string, path: string): string =>
@@ -168,10 +180,10 @@ function printTests(file: string, tests: readonly NamedResult[], deps: CommandDe
   deps.print(printable(file));
   for (const test of tests) {
     const count = `${test.checks} ${test.checks === 1 ? 'check' : 'checks'}`;
-    deps.print(printable(`  ${isFailed(test) ? 'FAILED' : 'ok    '}  ${test.name} (${count})`));
+    const verdict = isFailed(test) ? 'FAILED' : test.unchecked.length > 0 ? 'INCOMPLETE' : 'ok    ';
+    deps.print(printable(`  ${verdict}  ${test.name} (${count})`));
     for (const line of test.error === '' ? [] : test.error.split('\n')) deps.print(printable(`    ${line}`));
-    for (const line of test.unchecked)
-      deps.print(printable(`    not checked: ${line}, which Prometheus cannot evaluate`));
+    for (const line of test.unchecked) deps.print(printable(`    not checked: ${line}`));
     for (const { expected, found, what } of test.differences) {
       deps.print(printable(`    ${what}`));
       for (const line of expected) deps.print(printable(`      - expected  ${line}`));

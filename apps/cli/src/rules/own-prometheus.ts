@@ -12,11 +12,6 @@ import { AppError, type OutboundHttp } from '@tocsin/kernel';
 
 export interface OwnPrometheus {
   readonly url: string;
-  /**
-   * Whether it can parse all of these expressions, and all return vectors. Versions before 2.41 cannot tell; the answer
-   * is then false.
-   */
-  accepts(expressions: readonly string[]): Promise<boolean>;
   /** Ends the process and deletes its files. */
   stop(): Promise<void>;
 }
@@ -26,7 +21,6 @@ export type AnswerRead = (request: Uint8Array) => Uint8Array;
 
 const START_MS = 15_000;
 const LOOK_EVERY_MS = 20;
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
 const HOST = '127.0.0.1';
 /** How a shell reports that it did not find a program. */
 const NOT_FOUND = 127;
@@ -94,34 +88,11 @@ export async function startOwnPrometheus(
     await new Promise((closed) => (reads === undefined ? closed(undefined) : reads.close(closed)));
   };
   const failure = await Promise.race([untilReady(url, http, () => isRunning), ended]);
-  const accepts = async (expressions: readonly string[]): Promise<boolean> => {
-    const answer = await http
-      .send({
-        method: 'POST',
-        url: `${url}/api/v1/format_query`,
-        headers: { 'content-type': 'application/x-www-form-urlencoded' },
-        body: `query=${encodeURIComponent(joined(expressions))}`,
-        timeoutMs: START_MS,
-        maxBytes: ANSWER_BYTES_MAX,
-      })
-      .catch(() => undefined);
-    return answer?.status === 200;
-  };
-  if (failure === undefined) return { url, accepts, stop };
+  if (failure === undefined) return { url, stop };
   await stop();
   if (failure === NOT_FOUND) return undefined;
   const why = typeof failure === 'string' ? failure : 'it stopped during the start';
   throw new AppError('unavailable', `${program} does not start: ${why}\n${said.trim()}`);
-}
-
-/**
- * Combines expressions to a single one. The answer is indented by nesting, so they become a balanced tree and not a chain.
- */
-function joined(expressions: readonly string[]): string {
-  const middle = Math.ceil(expressions.length / 2);
-  return expressions.length <= 1
-    ? `count((${expressions[0] ?? 'vector(0)'}\n))`
-    : `(${joined(expressions.slice(0, middle))} or ${joined(expressions.slice(middle))})`;
 }
 
 /** Resolves to the reason if the server does not get ready. */

@@ -4,22 +4,16 @@ import { readYaml } from '@tocsin/runtime';
 import {
   decodeDataSources,
   loadFileFor,
+  missingMetrics,
   openDataSource,
   schedulerDefaults,
   type FileDeps,
   type LoadedFile,
+  type LoadedGroup,
   type LoadedSource,
   type ReplayDeps,
 } from '@tocsin/scheduler-service';
-import type { Arguments, FlagSpec } from '../arguments.ts';
 import type { CommandDeps } from '../command.ts';
-import type { AnswerRead, OwnPrometheus } from './own-prometheus.ts';
-
-export const prometheusBin: FlagSpec = {
-  type: 'string',
-  default: '',
-  doc: 'Prometheus program to use; default: the one on the PATH',
-};
 
 export const ruleFileDeps = ({ sources }: CommandDeps): FileDeps => ({
   readDocument: readYaml,
@@ -48,24 +42,6 @@ export function sourceAt(url: string, { sources }: CommandDeps): LoadedSource {
   return { config, query: openDataSource(config, sources) };
 }
 
-/** Runs `work` with a new Prometheus, or without one if it is not installed and `--prometheus-bin` is not set. */
-export async function withPrometheus<T>(
-  args: Arguments,
-  deps: CommandDeps,
-  work: (prometheus: OwnPrometheus | undefined) => Promise<T>,
-  answerRead?: AnswerRead,
-): Promise<T> {
-  const named = args.text('prometheus-bin');
-  const prometheus = await deps.startPrometheus(named === '' ? 'prometheus' : named, answerRead);
-  if (prometheus === undefined && named !== '')
-    throw new AppError('not-found', `--prometheus-bin ${named}: program not found`);
-  try {
-    return await work(prometheus);
-  } finally {
-    await prometheus?.stop();
-  }
-}
-
 /** `patterns` are paths or globs. A file that cannot be read is a problem of its own and does not stop the others. */
 export async function loadRuleFiles(
   patterns: readonly string[],
@@ -87,5 +63,14 @@ export async function loadRuleFiles(
       });
       return loadFileFor(source, { file, text }, fileDeps);
     }),
+  );
+}
+
+/** Asks the data sources which metrics exist. Rejects with AppError if one is unreachable. */
+export async function missingMetricWarnings(groups: readonly LoadedGroup[]): Promise<readonly string[]> {
+  const missing = await missingMetrics(groups, { timeoutMs: 30_000, traceparent: '' });
+  return missing.map(
+    ({ file, group, metric, rule }) =>
+      `${file}: group ${JSON.stringify(group)}: ${rule}: there is no metric ${metric}, so this part of the expression finds nothing; check its name and whether it is scraped`,
   );
 }

@@ -1,7 +1,7 @@
 /** Runs one test of a test file, and returns the differences between expected and actual results. */
 import type { WallMs } from '@tocsin/kernel';
 import { dialectOf } from '@tocsin/evaluation';
-import type { Sample } from '@tocsin/evaluation';
+import type { QueryDialect, Sample } from '@tocsin/evaluation';
 import type { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
@@ -11,7 +11,7 @@ import type { DataSource, QueryOptions } from '../sources/data-source.ts';
 import { evaluateTest } from './test-evaluation.ts';
 import { isFiring } from './backtest.ts';
 import { Replay } from './replay.ts';
-import type { ReplayDeps } from './replay.ts';
+import type { ReplayDeps, ReplayedRule } from './replay.ts';
 import type { TestSource } from './test-source.ts';
 import type {
   AlertTest,
@@ -35,7 +35,7 @@ export interface TestResult {
   /** Number of checks. */
   readonly checks: number;
   readonly differences: readonly Difference[];
-  /** What could not be checked, because Prometheus does not understand its expression. */
+  /** What could not be checked, each with the reason. */
   readonly unchecked: readonly string[];
 }
 
@@ -81,29 +81,32 @@ export async function runRuleTest(
   const firing = new Map<AlertTest, ShownAlert[]>(test.alerts.map((each) => [each, []]));
   const options = { timeoutMs: deps.settings.queryTimeoutMs, traceparent: '' };
   deps.source.reset(test.series);
-  await deps.source.parseAll(replay.rules.flatMap(({ rule }) => ('expr' in rule ? [rule.expr] : [])));
-  const skipped = await evaluateTest(
-    replay.rules,
-    { times, stepMs },
-    deps.source,
-    options,
-    ({ alerts, loaded, name }, at) => {
-      for (const [each, found] of firing) {
-        const isMeant = name === each.alertname && (each.group === '' || each.group === loaded.group.name);
-        if (isMeant && slotOf(each) === at)
-          found.push(...[...alerts()].filter(({ state }) => isFiring(state)));
-      }
-    },
-  );
+  const skipped = await evaluateTest(replay.rules, { times, stepMs }, deps.source, options, (rule, at) => {
+    for (const [each, found] of firing) {
+      if (isMeant(each, rule) && slotOf(each) === at)
+        found.push(...[...rule.alerts()].filter(({ state }) => isFiring(state)));
+    }
+  });
   // Like promtool, which loads no samples after the last evaluation.
   deps.source.store.view = { slot: times.at(-1) ?? test.start, rule: Infinity };
   const unchecked: string[] = [];
   const results: (Difference | undefined)[] = [];
   for (const [each, found] of firing) {
-    const [, dialect] = [...skipped].find(([{ name }]) => name === each.alertname) ?? [];
-    if (dialect === undefined) results.push(alertDifference(each, found, test));
-    else unchecked.push(`alert ${each.alertname} at ${span(each.at, test)}: its rule is ${dialect.name}`);
+    const what = `alert ${each.alertname} at ${span(each.at, test)}`;
+    const rules = replay.rules.filter((rule) => isMeant(each, rule));
+    const [dialect] = rules.flatMap((rule) => skipped.get(rule) ?? []);
+    if (dialect !== undefined) unchecked.push(`${what}: its rule is ${inOtherLanguage(dialect)}`);
+    // An alert that does not exist never fires, so the expectation would hold whatever the rules do.
+    else if (rules.length === 0 && each.expected.length === 0)
+      unchecked.push(
+        `${what}: there is no such rule${each.group === '' ? '' : ` in the group ${each.group}`}`,
+      );
+    else results.push(alertDifference(each, found, test));
   }
+  // Other rules may read the missing series, and the missing alerts may have been notified.
+  for (const [{ name, rule }, dialect] of skipped)
+    if (rule.kind === 'recording' || test.notifications.length > 0)
+      unchecked.push(`whatever depends on the rule ${name}: it is ${inOtherLanguage(dialect)}`);
   for (const each of test.expressions) {
     const check = expressionDifference(each, test, file.isFuzzy, deps.source.query, options);
     const dialect = await check.then(
@@ -111,7 +114,7 @@ export async function runRuleTest(
       () => dialectOf(each.expr),
     );
     if (dialect === undefined) results.push(await check);
-    else unchecked.push(`${each.expr} at ${span(each.at, test)}: this is ${dialect.name}`);
+    else unchecked.push(`${each.expr} at ${span(each.at, test)}: this is ${inOtherLanguage(dialect)}`);
   }
   if (test.notifications.length > 0) {
     const sent = replay.sent.toSorted((a, b) => a.at - b.at);
@@ -123,12 +126,18 @@ export async function runRuleTest(
       after = each.at;
     }
   }
+  if (results.length + unchecked.length === 0) unchecked.push('the test has no expectations');
   return {
     checks: results.length,
     differences: results.filter((each) => each !== undefined),
     unchecked,
   };
 }
+
+const isMeant = ({ alertname, group }: AlertTest, { loaded, name }: ReplayedRule): boolean =>
+  name === alertname && (group === '' || group === loaded.group.name);
+
+const inOtherLanguage = ({ name }: QueryDialect): string => `${name}, which Prometheus cannot evaluate`;
 
 const inOrder = (groups: readonly LoadedGroup[], order: readonly string[]): readonly LoadedGroup[] => {
   const rank = ({ group }: LoadedGroup): number =>

@@ -2,7 +2,7 @@
  * The data source of rule tests. It holds the series of the current test. A Prometheus that reads them from here
  * evaluates the expressions. Without one, only selectors and set operators work.
  */
-import { metricNamesIn, metricsIn } from '@tocsin/evaluation';
+import { metricNamesIn, metricsIn, promqlError } from '@tocsin/evaluation';
 import type { Sample } from '@tocsin/evaluation';
 import { messageOf } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
@@ -25,22 +25,14 @@ export class TestSource {
   /** For rules. They must be evaluated one after the other. */
   readonly query: DataSource;
   readonly #prometheus: DataSource | undefined;
-  readonly #accepts: (expressions: readonly string[]) => Promise<boolean>;
   /** Answers for all times of a test, by expression. */
   readonly #prefetched = new Map<string, RangeResult>();
-  /** Expressions that Prometheus has accepted. */
-  readonly #valid = new Set<string>();
+  /** Whether an expression is valid and has no result without series. */
+  readonly #needsSeries = new Map<string, boolean>();
 
-  /**
-   * `prometheus` must send its remote read requests to `answerRead`. `accepts` says whether it can parse all of these
-   * expressions, and may return false if it does not know.
-   */
-  constructor(
-    prometheus: DataSource | undefined,
-    accepts: (expressions: readonly string[]) => Promise<boolean> = () => Promise.resolve(false),
-  ) {
+  /** `prometheus` must send its remote read requests to `answerRead`. */
+  constructor(prometheus: DataSource | undefined) {
     this.#prometheus = prometheus;
-    this.#accepts = accepts;
     this.query = {
       expressionError: (expr) => this.#error(expr),
       link: (expr) => prometheus?.link(expr) ?? '',
@@ -72,12 +64,6 @@ export class TestSource {
     this.#prefetched.clear();
   }
 
-  /** Lets Prometheus parse the expressions of a whole file in one request, instead of evaluating each of them once. */
-  async parseAll(expressions: readonly string[]): Promise<void> {
-    const open = [...new Set(expressions)].filter((expr) => !this.#valid.has(expr) && selectsSeries(expr));
-    if (open.length > 0 && (await this.#accepts(open))) for (const expr of open) this.#valid.add(expr);
-  }
-
   answerRead(request: Uint8Array): Uint8Array {
     return encodeReadResponse(decodeReadRequest(request).map((query) => this.store.read(query)));
   }
@@ -100,7 +86,6 @@ export class TestSource {
       for (const [at, samples] of (await this.#prometheus?.range?.(expr, span, options)) ?? [])
         result.set(at, samples);
     }
-    this.#valid.add(expr);
     this.#prefetched.set(expr, result);
     return result.size > 0;
   }
@@ -114,9 +99,7 @@ export class TestSource {
     if (prefetched !== undefined) return prefetched.get(at) ?? [];
     if (this.#prometheus !== undefined) {
       if (this.#isKnownEmpty(expr)) return [];
-      const { samples } = await this.#prometheus.instant(expr, at, options);
-      this.#valid.add(expr);
-      return samples;
+      return (await this.#prometheus.instant(expr, at, options)).samples;
     }
     return evaluateSet(parseSetExpression(expr), this.store.samplesAt(at));
   }
@@ -133,10 +116,15 @@ export class TestSource {
 
   /**
    * Whether the expression certainly has no result, because none of its series exist. This saves most of the queries,
-   * as a test usually has series for one of many rules. Prometheus must have accepted the expression before.
+   * as a test usually has series for one of many rules. An invalid expression is sent, so that the test fails.
    */
   #isKnownEmpty(expr: string): boolean {
-    return this.#valid.has(expr) && selectsSeries(expr) && metricsIn(expr, this.store.names).length === 0;
+    let needsSeries = this.#needsSeries.get(expr);
+    if (needsSeries === undefined) {
+      needsSeries = selectsSeries(expr) && promqlError(expr, { features: [], isRule: true }) === undefined;
+      this.#needsSeries.set(expr, needsSeries);
+    }
+    return needsSeries && metricsIn(expr, this.store.names).length === 0;
   }
 }
 

@@ -15,8 +15,8 @@ interface MissingMetric {
 }
 
 /**
- * Only for Prometheus rules. A data source without any metric is left out, because it may just have started. If a data
- * source cannot be asked, its rules are left out with `isSkippingUnreachable`. Otherwise, this rejects with AppError.
+ * Only for Prometheus rules. Rejects with AppError if a data source cannot be asked. `isSkippingUnreachable` leaves its
+ * rules out instead, and also those of a data source without any metric, which may just have started.
  */
 export async function missingMetrics(
   groups: readonly LoadedGroup[],
@@ -42,7 +42,7 @@ export async function missingMetrics(
       });
       known.set(source.query, existing);
     }
-    if (existing.size === 0) continue;
+    if (existing.size === 0 && isSkippingUnreachable) continue;
     for (const { expr, name } of rules) {
       for (const metric of metricNamesIn(expr)) {
         if (recorded.has(metric) || existing.has(metric)) continue;
