@@ -44,6 +44,16 @@ it('rules backtest shows when a rule would have fired in two days of data from a
     expect(printed[5]).toBe('Never: would not have fired');
     expect(code).toBe(0);
 
+    const files = { 'r.yml': 'groups: [{name: g, rules: [{alert: Typo, expr: upp == 0}]}]' };
+    const flags = ['rules', 'backtest', '--prometheus.url', prometheus.url, '--for=5m', 'r.yml'];
+    const typo = await ran(flags, { now: END, files });
+    expect(typo.errors).toEqual([expect.stringContaining('Typo: there is no metric upp')]);
+    const unknown = await ran([...flags, '--rule=Down'], { now: END, files });
+    expect([unknown.code, ...unknown.errors]).toEqual([
+      1,
+      'tocsin rules backtest: no alert is called "Down"',
+    ]);
+
     const named = await ran(
       ['rules', 'backtest', '--datasource.file=d.yml', '--to=2026-11-20T12:30:00Z', '-ojson', 'r.yml'],
       {

@@ -1,5 +1,5 @@
 /** `tocsin rules backtest`: when would these rules have fired? */
-import { AppError } from '@tocsin/kernel';
+import { AppError, messageOf } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
 import {
@@ -16,7 +16,13 @@ import { formatDuration, parsePrometheusDurationMs } from '@tocsin/settings';
 import type { Arguments } from '../arguments.ts';
 import { CommandFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 import { dateOf, printable } from '../output/table.ts';
-import { loadRuleFiles, replayDeps, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
+import {
+  loadRuleFiles,
+  missingMetricWarnings,
+  replayDeps,
+  ruleFileDeps,
+  sourceAt,
+} from '../rules/rule-source.ts';
 import { localTime } from '../why/local-time.ts';
 import { localClock } from './why.ts';
 
@@ -51,6 +57,17 @@ export const rulesBacktest: Command = {
     for (const group of groups)
       results.push(...(await backtest(group, { from: to - span, to }, replayDeps(deps))));
     const wanted = results.filter(({ name }) => args.text('rule') === '' || name === args.text('rule'));
+    if (wanted.length === 0)
+      throw new CommandFailure(
+        results.length === 0
+          ? 'the files have no alerting rule'
+          : `no alert is called ${JSON.stringify(args.text('rule'))}`,
+      );
+    // Without its metrics, a rule "would not have fired" whatever happened.
+    const warnings = await missingMetricWarnings(groups).catch((cause: unknown) => [
+      `cannot check whether the metrics of the rules exist: ${messageOf(cause)}`,
+    ]);
+    for (const warning of warnings) deps.printError(printable(`warning: ${warning}`));
     if (outputOf(args) === 'json') return printJson(deps, wanted.map(jsonOf));
     for (const rule of wanted) printRule(rule, to, args, deps);
   },

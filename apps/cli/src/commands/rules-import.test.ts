@@ -46,4 +46,28 @@ describe('rules import', () => {
     const own = await ran(['rules', 'export', 'g.yml'], { files: { 'g.yml': grafana } });
     expect(own.errors.join('\n')).toContain('rule "A": expected a rule that was imported from Prometheus');
   });
+
+  it('fails instead of printing a file without rules, or without the later YAML documents', async () => {
+    const files = { 'none.yml': 'groups: []', 'two.yml': `${rules}---\n${rules}` };
+    const outcomes = await Promise.all([
+      ran(['rules', 'import', '--datasource-uid=prom', 'none.yml'], { files }),
+      ran(['rules', 'import', '--datasource-uid=prom', 'two.yml'], { files }),
+      ran(['rules', 'export', '--folder=typo', 'none.yml'], { files }),
+    ]);
+    expect(outcomes.map(({ code, errors, written }) => [code, written, ...errors])).toEqual([
+      [1, '', 'tocsin rules import: the files have no rule groups'],
+      [1, '', expect.stringContaining('two.yml: expected one YAML document')],
+      [1, '', 'tocsin rules export: the files have no rule groups in the folder "typo"'],
+    ]);
+  });
+
+  it('warns about a group that is left out, and keeps the right text for the next one', async () => {
+    const text = rules.replace('\n', '\n- {name: old, type: graphite, rules: [{alert: Old, expr: a.b}]}\n');
+    const imported = await ran(['rules', 'import', '--datasource-uid=prom', 'r.yml'], {
+      files: { 'r.yml': text },
+    });
+    expect(imported.errors).toEqual([expect.stringMatching(/^warning: r\.yml: line 2.*type graphite/)]);
+    const exported = await ran(['rules', 'export', 'g.yml'], { files: { 'g.yml': imported.written } });
+    expect(exported.written).toBe(rules);
+  });
 });

@@ -13,10 +13,19 @@ import type { GrafanaGroup } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
+import { documentsIn, lineOf } from '@tocsin/scheduler-service';
 import { Field, formatYaml, DocumentErrors } from '@tocsin/settings';
 import type { JsonValue, DocumentError } from '@tocsin/settings';
 import type { Arguments } from '../arguments.ts';
-import { asFailure, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
+import {
+  asFailure,
+  CommandFailure,
+  outputOf,
+  printJson,
+  type Command,
+  type CommandDeps,
+} from '../command.ts';
+import { printable } from '../output/table.ts';
 
 export const rulesImport: Command = {
   words: 'FILE...',
@@ -43,6 +52,7 @@ export const rulesImport: Command = {
     if (args.text('datasource-uid') === '') throw AppError.invalid('--datasource-uid is needed');
     const groups: GrafanaGroup[] = [];
     for (const file of args.words) groups.push(...(await importedGroups(file, args, deps)));
+    if (groups.length === 0) throw new CommandFailure('the files have no rule groups');
     show(encodeProvisioningFile(groups), args, deps);
   },
 };
@@ -69,6 +79,10 @@ export const rulesExport: Command = {
         groups.push(asFailure(() => exportPrometheusGroup(group, readYaml)));
       }
     }
+    if (groups.length === 0)
+      throw new CommandFailure(
+        `the files have no rule groups${args.text('folder') === '' ? '' : ` in the folder ${JSON.stringify(args.text('folder'))}`}`,
+      );
     show({ groups }, args, deps);
   },
 };
@@ -76,20 +90,25 @@ export const rulesExport: Command = {
 async function importedGroups(
   file: string,
   args: Arguments,
-  { files }: CommandDeps,
+  deps: CommandDeps,
 ): Promise<readonly GrafanaGroup[]> {
-  const document = readYaml(await files.readText(file));
-  const { groups, errors } = decodeRuleFile(document, {
+  const text = await deps.files.readText(file);
+  if (documentsIn(text).length > 1)
+    throw new CommandFailure(`${file}: expected one YAML document; move each of them to a file of its own`);
+  const document = readYaml(text);
+  const { groups, errors, warnings } = decodeRuleFile(document, {
     file,
     intervalMs: 60_000,
     queryOffsetMs: 0,
     checkExpression: expressionError,
   });
   refuse(file, errors);
+  for (const warning of warnings) deps.printError(printable(`warning: ${lineOf(file, warning)}`));
   const written = fieldAt(Field.root(document, new DocumentErrors()), 'groups')?.items() ?? [];
   const folder = args.text('folder') || (file.split('/').at(-1) ?? file).replace(/\.\w+$/, '');
-  return groups.flatMap((group, index) => {
-    const node = written[index]?.node;
+  return groups.flatMap((group) => {
+    // Positions differ, because groups of unsupported types are left out.
+    const node = written.find((each) => fieldAt(each, 'name')?.string() === group.name)?.node;
     if (node === undefined) return [];
     return [
       importPrometheusGroup(group, node, {
