@@ -100,6 +100,28 @@ capture = true
   });
 });
 
+describe('tocsin migrate check without anything to check', () => {
+  const files = {
+    'new/alerting/sample.yaml': '# contactPoints:\napiVersion: 1\n',
+    'new/datasources/a.yaml': 'apiVersion: 1\ndatasources: [{name: p, type: prometheus, url: "http://p"}]',
+    'none.yml': 'apiVersion: 1\ngroups: []\n',
+    'grafana.ini': '[unified_alerting]\n;enabled = true\n',
+  };
+
+  it.each(['new', 'none.yml', 'grafana.ini'])('does not say that %s works', async (word) => {
+    const { code, printed } = await ran(['migrate', 'check', word], { files });
+    expect([code, printed[0], printed.at(-1)]).toEqual([
+      1,
+      expect.stringMatching(new RegExp(`^EMPTY +${word} {2}no `)),
+      'Verdict: unknown. Read what is marked EMPTY (1).',
+    ]);
+  });
+
+  it('checks a file of data sources alone', async () => {
+    expect((await ran(['migrate', 'check', 'new/datasources/a.yaml'], { files })).code).toBe(0);
+  });
+});
+
 describe("tocsin migrate check of Grafana's provisioning files", () => {
   const points = `apiVersion: 1
 contactPoints:
@@ -154,7 +176,12 @@ contactPoints:
 
   it('says that data sources are missing, and accepts a file with them', async () => {
     const data = [
-      { refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid: 'prom', model: {} },
+      {
+        refId: 'A',
+        relativeTimeRange: { from: 60, to: 0 },
+        datasourceUid: 'prom',
+        model: { expr: 'rate(up)' },
+      },
       { refId: 'B', datasourceUid: '__expr__', model: { type: 'math', expression: '$A > 0' } },
     ];
     const rules = [{ uid: 'r', title: 'r', condition: 'B', data }];
@@ -169,6 +196,7 @@ contactPoints:
     );
     const complete = await ran(['migrate', 'check', 'grafana', 'own.yml'], { files });
     expect(complete.printed.join('\n')).not.toContain('no data sources');
+    expect(complete.printed.join('\n')).toMatch(/^differs .*group "g": r: query A: invalid PromQL/m);
     expect(complete.code).toBe(0);
   });
 
@@ -177,7 +205,7 @@ contactPoints:
       uid,
       title: uid,
       condition: 'A',
-      data: [{ refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid, model: {} }],
+      data: [{ refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid, model: { expr: 'up' } }],
     });
     const rules = [rule('fine', 'prom'), rule('old', 'graphite'), { uid: 'empty', title: 'empty' }];
     const datasources = [

@@ -23,8 +23,8 @@ export const migrateCheck: Command = {
   summary:
     "shows what works of an alertmanager.yml, a grafana.ini or Grafana's provisioning files, and what does not",
   details: [
-    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is a `ERROR` or something `BROKEN`.',
-    'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
+    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is an `ERROR`, or something is `BROKEN` or `EMPTY`.',
+    'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `EMPTY`: there is nothing to check in it. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
   ],
   flags: {},
   run: async (args, deps) => {
@@ -32,21 +32,70 @@ export const migrateCheck: Command = {
     const features = featuresOf(args);
     const findings: Finding[] = [];
     const provisioning: ProvisioningFile[] = [];
+    const folders: string[] = [];
     for (const word of args.words) {
       const inFolder = await deps.files.provisioning(word);
       for (const file of inFolder ?? [word])
         findings.push(...(await check(file, inFolder !== undefined, features, deps, provisioning)));
+      if (inFolder !== undefined) folders.push(word);
     }
+    findings.push(...emptyFindings(args.words, folders, provisioning, findings));
     const hasMailServer = findings.some(({ key, kind }) => key === '[smtp] enabled' && kind === 'taken');
     findings.push(...(await checkProvisioning(provisioning, features, { ...deps, hasMailServer })));
-    if (outputOf(args) === 'json') printJson(deps, { canRun: !findings.some(isBlocking), findings });
+    if (outputOf(args) === 'json')
+      printJson(deps, { canRun: !findings.some((each) => isBlocking(each) || isEmpty(each)), findings });
     else {
       for (const finding of findings) deps.print(printable(lineOf(finding)));
       deps.print(verdict(findings));
     }
-    if (findings.some((finding) => isBlocking(finding) || isBroken(finding))) throw new CommandFailure('');
+    if (findings.some((finding) => isBlocking(finding) || isBroken(finding) || isEmpty(finding)))
+      throw new CommandFailure('');
   },
 };
+
+const isEmpty = ({ kind }: Finding): boolean => kind === 'empty';
+
+const ALERTING_SECTIONS = [
+  'groups',
+  'contactPoints',
+  'policies',
+  'muteTimes',
+  'templates',
+  'inhibitionRules',
+];
+
+/** Grafana comes with a provisioning folder and a grafana.ini that have only comments. They show nothing. */
+function emptyFindings(
+  words: readonly string[],
+  folders: readonly string[],
+  provisioning: readonly ProvisioningFile[],
+  findings: readonly Finding[],
+): readonly Finding[] {
+  const empty = (file: string, message: string): readonly Finding[] => [
+    { kind: 'empty', file, line: 0, key: '', message },
+  ];
+  const has = (sections: readonly string[]): boolean =>
+    provisioning.some(
+      ({ document }) =>
+        document.kind === 'map' &&
+        document.entries.some(
+          ({ key, value }) => sections.includes(key) && value.kind === 'list' && value.items.length > 0,
+        ),
+    );
+  if (findings.some(isBlocking) || has(ALERTING_SECTIONS)) return [];
+  // A file of data sources may be checked alone.
+  const place = folders[0] ?? (has(['datasources']) ? undefined : provisioning[0]?.file);
+  if (place !== undefined)
+    return empty(
+      place,
+      "no rules, contact points or policies. Those that were created on Grafana's web pages are in its database; export them as in docs/operations/move-from-grafana.md",
+    );
+  return findings.length === 0 && words.every((word) => word.endsWith('.ini'))
+    ? words.flatMap((word) =>
+        empty(word, "no settings of alerting; check Grafana's provisioning folder, too"),
+      )
+    : [];
+}
 
 /** Provisioning files are only gathered. */
 async function check(
@@ -87,6 +136,7 @@ function verdict(findings: readonly Finding[]): string {
     return `Verdict: does not start. Fix what is marked ${marked('error', 'broken')}.`;
   if (findings.some(isBroken))
     return `Verdict: starts, but not everything works. Fix what is marked ${marked('broken')}.`;
+  if (findings.some(isEmpty)) return `Verdict: unknown. Read what is marked ${marked('empty')}.`;
   const others = marked('unsupported', 'differs');
   return others === '' ? 'Verdict: works.' : `Verdict: works. Read what is marked ${others}.`;
 }

@@ -6,7 +6,13 @@ import { decodeProvisioningFile, EXPRESSION_SOURCE } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
-import { loadRuleSet, RuleBook, schedulerDefaults } from '@tocsin/scheduler-service';
+import {
+  loadRuleSet,
+  promqlWarnings,
+  queriesOf,
+  RuleBook,
+  schedulerDefaults,
+} from '@tocsin/scheduler-service';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
 import type { CommandDeps, ServerFeatures } from '../command.ts';
 import { errorsOf } from '../configuration-check.ts';
@@ -154,6 +160,10 @@ function ruleFindings(
     return [
       ...problems.map((problem) => findingOf('broken', problem, folder)),
       ...[...warnings, ...[...loaded.values()].flatMap((file) => file.warnings)].map((warning) =>
+        findingOf('differs', warning, folder),
+      ),
+      // The sources that stand in for missing ones have no real type.
+      ...promqlWarnings(given.length > 0 ? groups.flatMap(queriesOf) : []).map((warning) =>
         findingOf('differs', warning, folder),
       ),
       ...(count === 0 ? [] : [findingOf('taken', message, folder)]),

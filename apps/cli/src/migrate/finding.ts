@@ -1,5 +1,6 @@
 /** What `tocsin migrate check` reports about one position in a file. */
-export type FindingKind = 'taken' | 'default' | 'needless' | 'differs' | 'unsupported' | 'broken' | 'error';
+export type FindingKind =
+  'taken' | 'default' | 'needless' | 'differs' | 'unsupported' | 'broken' | 'error' | 'empty';
 
 export interface Finding {
   readonly kind: FindingKind;
@@ -24,4 +25,5 @@ export const LABELS: Readonly<Record<FindingKind, string>> = {
   unsupported: 'not supported',
   broken: 'BROKEN',
   error: 'ERROR',
+  empty: 'EMPTY',
 };
