@@ -51,7 +51,11 @@ export async function checkText(
       settingsWarnings: settingsWarnings(readDeps),
       ...(isRecording ? { checkEventRecorder: (section) => void outputSettings(section) } : {}),
     });
-    return { configuration, errors: [] };
+    const warnings = [...configuration.warnings];
+    for (const glob of configuration.templates)
+      if ((await deps.files.readTemplates([glob], folder)).length === 0)
+        warnings.push(`templates: no file matches ${glob}, so these templates were not checked`);
+    return { configuration: { ...configuration, warnings }, errors: [] };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     const errors = errorsOf(error, file);

@@ -17,9 +17,21 @@ const FOUND = [
 
 describe('tocsin check-config', () => {
   it('summarises a valid file and exits with 0', async () => {
-    const { code, printed, errors } = await ran(['check-config', 'am.yml'], { files: { 'am.yml': GOOD } });
+    const { code, printed, errors } = await ran(['check-config', 'am.yml'], {
+      files: { 'am.yml': GOOD, 'a.tmpl': '' },
+    });
     expect({ code, errors }).toEqual({ code: 0, errors: [] });
     expect(printed).toEqual(["Checking 'am.yml'  SUCCESS", ...FOUND, '  SUCCESS', '']);
+  });
+
+  it('warns about a pattern of templates that matches no file, and fails for it with --lint', async () => {
+    const files = { 'am.yml': GOOD };
+    const { code, errors } = await ran(['check-config', 'am.yml'], { files });
+    expect([code, ...errors]).toEqual([
+      0,
+      'am.yml: warning: templates: no file matches *.tmpl, so these templates were not checked',
+    ]);
+    expect((await ran(['check-config', '--lint', 'am.yml'], { files })).code).toBe(1);
   });
 
   it('reports every error in all files and templates with its position, and exits with 1', async () => {
@@ -134,7 +146,7 @@ receivers: [{name: a}]
     const token = '{client_id: a, client_secret: b, token_url: "http://h/a b"}';
     const webhook = `{url: "http://h", http_config: {oauth2: ${token}}}`;
     const good = GOOD.replace('{name: team}', `{name: team, webhook_configs: [${webhook}]}`);
-    const files = { 'good.yml': good, 'bad.yml': 'route: {receiver: team}\n' };
+    const files = { 'good.yml': good, 'a.tmpl': '', 'bad.yml': 'route: {receiver: team}\n' };
     const { code, printed } = await ran(['check-config', '-o', 'json', 'good.yml', 'bad.yml'], { files });
     expect(code).toBe(1);
     expect(JSON.parse(printed[0] ?? '')).toMatchObject([

@@ -28,6 +28,7 @@ describe('tocsin config routes test', () => {
 
   it('compares the receivers with the expected ones', async () => {
     expect((await test('team=a', '--verify.receivers=team-a,b')).code).toBe(0);
+    expect((await test('team=a', '--verify.receivers=')).code).toBe(1);
     const wrong = await test('team=a', '--verify.receivers=team-a');
     expect(wrong.code).toBe(1);
     expect(wrong.printed).toEqual([

@@ -71,7 +71,6 @@ export const routesTest: Command = {
     'config.file': configFile,
     'verify.receivers': {
       type: 'string',
-      default: '',
       doc: 'exit with 1 unless these are the receivers, separated by commas',
     },
     tree: { type: 'boolean', doc: 'show the matching routes as a tree' },
@@ -105,8 +104,9 @@ export const routesTest: Command = {
         if (at !== undefined)
           deps.print(printable(`  ${slug(route)}  receiver: ${route.receiver}  ${mutes[index] ?? ''}`));
     }
-    const expected = args.text('verify.receivers');
-    if (expected === '' || expected === receivers.join(',')) return;
+    // An empty value, as from a variable that is not set, is compared like any other.
+    const expected = args.flags.get('verify.receivers');
+    if (expected === undefined || expected === receivers.join(',')) return;
     if (!isJson) deps.print('WARNING: Expected receivers did not match resolved receivers.');
     throw new CommandFailure('');
   },

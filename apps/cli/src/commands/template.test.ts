@@ -41,6 +41,7 @@ describe('tocsin template render', () => {
     [['{{ nope }}'], 1, 'function "nope" not defined'],
     [['{{ .Nope }}'], 1, 'Nope'],
     [['x', '--template.glob=bad.txt'], 1, 'bad.txt:1'],
+    [['x', '--template.glob=*.tpl'], 1, '--template.glob *.tpl: no file matches'],
     [['x', '--template.data=none.json'], 1, 'none.json: no such file'],
     [['x', '--template.data=a.tmpl'], 1, 'a.tmpl: no JSON'],
     [['x', '--template.data=odd.json'], 1, 'odd.json: alerts[0]: labels.a: expected a string'],

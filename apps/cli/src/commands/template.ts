@@ -67,7 +67,13 @@ export const templateRender: Command = {
 async function templateSet(globs: readonly string[], deps: CommandDeps): Promise<TemplateSet> {
   let set = DEFAULT_TEMPLATE_SET;
   for (const glob of globs) {
-    for (const file of await deps.files.find(glob)) {
+    const files = await deps.files.find(glob);
+    // The default templates would be rendered instead, and the result would look right.
+    if (files.length === 0)
+      throw new CommandFailure(
+        `--template.glob ${glob}: no file matches; for only the default templates, use /dev/null`,
+      );
+    for (const file of files) {
       const text = await deps.files.readText(file);
       set = asFailure(() => set.add(file, text));
     }
