@@ -65,10 +65,10 @@ async function readInput(): Promise<string> {
   return readTextFile('/dev/stdin');
 }
 
-// A reader such as head may close the pipe early. That is not an error.
+// A reader such as head may close the pipe early. That is not an error, but a check must still give its verdict.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
-  process.exit(0);
+  if (['events', 'sink', 'demo'].some((endless) => process.argv.includes(endless))) process.exit(0);
 });
 
 const http = lazyHttp();
