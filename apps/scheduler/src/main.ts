@@ -154,6 +154,7 @@ async function main(): Promise<void> {
         spread: values.retryRandomization,
       },
       resultsPerRuleMax: values.resultsLimit,
+      isPendingIgnoredForNoDataAndError: values.ignorePending,
       outageToleranceMs: values.outageTolerance,
       historyRetentionMs: values.historyRetention,
       sourceOutageShare: values.sourceOutageShare,

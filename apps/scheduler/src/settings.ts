@@ -187,6 +187,13 @@ const own = {
     default: false,
     doc: 'Spread individual Grafana rules over their interval instead of whole groups.',
   },
+  ignorePending: {
+    type: 'bool',
+    flag: 'evaluation.ignore-pending-for-nodata-and-error',
+    grafana: 'feature_toggles.alertingIgnorePendingForNoDataAndError',
+    default: false,
+    doc: 'Fire `DatasourceNoData` and `DatasourceError` at the first such result, as Grafana did before 12.4. Otherwise they wait for the `for` of their rule.',
+  },
   queryOffset: {
     type: 'duration',
     flag: 'query.offset',

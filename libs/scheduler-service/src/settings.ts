@@ -46,6 +46,8 @@ export interface SchedulerSettings {
   readonly attempts: Attempts;
   /** Maximum number of results of a Grafana rule. With more, the evaluation fails. 0 or less for no limit. */
   readonly resultsPerRuleMax: number;
+  /** Whether `DatasourceNoData` and `DatasourceError` fire without waiting for the `for` of their rule. */
+  readonly isPendingIgnoredForNoDataAndError: boolean;
   /** If the scheduler was down for no longer than this, every `for` continues where it was. */
   readonly outageToleranceMs: number;
   /** How long state changes are kept; 0 switches the history off. */
@@ -90,6 +92,7 @@ export const schedulerDefaults: SchedulerSettings = {
   queryTimeoutMs: 30_000,
   attempts: { max: 3, firstRetryMs: 1_000, longestRetryMs: 4_000, spread: 0.1 },
   resultsPerRuleMax: 0,
+  isPendingIgnoredForNoDataAndError: false,
   outageToleranceMs: 3_600_000,
   historyRetentionMs: 30 * 24 * 3_600_000,
   sourceOutageShare: 0.5,

@@ -62,6 +62,7 @@ const RESET_REASONS = { update: 'Updated', pause: 'Paused', delete: 'RuleDeleted
 
 const timingOf = ({ rule }: Case): GrafanaTiming => ({
   forMs: rule.for_s * 1000,
+  failureForMs: rule.for_s * 1000,
   keepFiringForMs: rule.keep_firing_for_s * 1000,
   noDataState: rule.no_data_state,
   execErrState: rule.exec_err_state,

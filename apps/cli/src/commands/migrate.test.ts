@@ -79,6 +79,12 @@ capture = true
     expect(printed.join('\n')).not.toContain('http_port');
   });
 
+  it('reports a feature of Grafana that only works as a key of its own', async () => {
+    const flag = 'alertingIgnorePendingForNoDataAndError';
+    const { printed } = await check('grafana.ini', `[feature_toggles]\nenable = other, ${flag}\n`);
+    expect(printed[0]).toMatch(new RegExp(`^not supported .*write ${flag} = true`));
+  });
+
   it('supports the Redis settings and prints no password', async () => {
     const { code, printed } = await check(
       'grafana.ini',

@@ -23,6 +23,12 @@ function findingsOf(entry: IniEntry, file: string): readonly Finding[] {
       ? []
       : finding('needless', 'the alerting before unified alerting; Grafana ignores it too since 11');
   }
+  if (section === 'feature_toggles' && key === 'enable') {
+    return value
+      .split(/[\s,]+/)
+      .filter((name) => grafanaKeys.has(`${section}.${name}`))
+      .flatMap((name) => finding('unsupported', `${name}: this list is not read; write ${name} = true`));
+  }
   const known = grafanaKeys.get(`${section}.${key}`);
   if (known === undefined && !/^unified_alerting(\.|$)/.test(section)) return [];
   if (known === undefined) {

@@ -100,4 +100,8 @@ export const grafanaKeys: ReadonlyMap<string, GrafanaKey> = new Map([
   ['security.secret_key', taken('security.secret-key', '')],
   ['quota.alerting_rule_evaluation_results', taken('rules.results-limit', '-1')],
   ['feature_toggles.jitterAlertRulesWithinGroups', taken('evaluation.jitter-by-rule', 'false')],
+  [
+    'feature_toggles.alertingIgnorePendingForNoDataAndError',
+    taken('evaluation.ignore-pending-for-nodata-and-error', 'false'),
+  ],
 ]);

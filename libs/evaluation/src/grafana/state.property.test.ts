@@ -21,6 +21,7 @@ const resultOf = (host: string, state: ResultState): GrafanaResult => ({
 
 const timings = fc.record({
   forMs: fc.integer({ min: 0, max: 20 }),
+  failureForMs: fc.integer({ min: 0, max: 20 }),
   keepFiringForMs: fc.integer({ min: 0, max: 20 }),
   intervalMs: fc.integer({ min: 1, max: 10 }),
   resendDelayMs: fc.integer({ min: 0, max: 30 }),

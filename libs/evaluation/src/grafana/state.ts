@@ -7,12 +7,15 @@
  *              alerting        `for` over            gone
  *    Normal ───────────▶ Pending ────────▶ Alerting ──────▶ Recovering ── keep_firing_for ─▶ Normal
  *
- * Every state can also change to NoData and Error, unless the rule treats them as something else.
+ * Every state can also change to NoData and Error, unless the rule treats them as something else. These wait
+ * for `for`, too. An alert that fires meanwhile keeps firing, since a failed query does not show that it has ended.
  *
  * Invariants
  *  - All times are evaluation times, so they are the same on every replica.
  *  - Only alerts that fired are resolved, and with the same labels.
  *  - Each message about a firing alert is valid long enough for two further ones to get lost.
+ *
+ * Why: docs/adr/0156-grafana-as-it-is-today.md
  */
 import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
@@ -75,6 +78,8 @@ export interface GrafanaTiming extends Pick<
   GrafanaAlertRule,
   'forMs' | 'keepFiringForMs' | 'noDataState' | 'execErrState' | 'missingSeriesEvalsToResolve'
 > {
+  /** The pending period of the states NoData and Error. It is `forMs`, unless a setting makes it 0. */
+  readonly failureForMs: number;
   /** Replaces `keepFiringForMs` for a flapping alert if it is longer. */
   readonly heldMs?: (fingerprint: Fingerprint) => number;
   readonly intervalMs: number;
@@ -116,6 +121,7 @@ interface Moment {
   readonly now: WallMs;
   /** How long an alert that is sent now is valid. */
   readonly validUntil: WallMs;
+  /** The pending period that applies to the result. */
   readonly forMs: number;
   readonly keepFiringForMs: number;
 }
@@ -127,27 +133,37 @@ const becomeNormal: Move = (_, { now }) => ({ state: 'Normal', startsAt: now, en
 const enter =
   (state: GrafanaState): Move =>
   (_, { now, validUntil }) => ({ state, startsAt: now, endsAt: validUntil });
-const startFiring = enter('Alerting');
-const startPending: Move = (phase, moment) =>
-  (moment.forMs > 0 ? enter('Pending') : startFiring)(phase, moment);
-const fireWhenDue: Move = (phase, moment) =>
-  moment.now - phase.startsAt >= moment.forMs ? startFiring(phase, moment) : phase;
+/** Enters the state by way of Pending. Time that was already spent in Pending counts, whatever the reason was. */
+const enterWhenDue =
+  (state: GrafanaState): Move =>
+  (phase, moment) => {
+    if (phase.state !== 'Pending') return enter(moment.forMs > 0 ? 'Pending' : state)(phase, moment);
+    if (moment.now - phase.startsAt >= moment.forMs) return enter(state)(phase, moment);
+    return state === 'Alerting' ? phase : renew(phase, moment);
+  };
 const startRecovering: Move = (phase, moment) =>
   (moment.keepFiringForMs > 0 ? enter('Recovering') : becomeNormal)(phase, moment);
 const finishRecovering: Move = (phase, moment) =>
   (moment.now - phase.startsAt >= moment.keepFiringForMs ? becomeNormal : renew)(phase, moment);
 
-const noData = enter('NoData');
-const fail = enter('Error');
+const WHEN_DUE = {
+  Alerting: enterWhenDue('Alerting'),
+  NoData: enterWhenDue('NoData'),
+  Error: enterWhenDue('Error'),
+};
+const AT_ONCE = { Alerting: enter('Alerting'), NoData: enter('NoData'), Error: enter('Error') };
 
-/** The next state for each state and result. The type makes sure that the table is complete. */
+/**
+ * The next state for each state and result. The type makes sure that the table is complete. An instance in
+ * Alerting has already waited for NoData and Error; see `outlastsFailure`.
+ */
 const MOVES: Readonly<Record<GrafanaState, Readonly<Record<ResultState, Move>>>> = {
-  Normal: { Normal: stay, Alerting: startPending, NoData: noData, Error: fail },
-  Pending: { Normal: becomeNormal, Alerting: fireWhenDue, NoData: noData, Error: fail },
-  Alerting: { Normal: startRecovering, Alerting: renew, NoData: noData, Error: fail },
-  Recovering: { Normal: finishRecovering, Alerting: startFiring, NoData: noData, Error: fail },
-  NoData: { Normal: becomeNormal, Alerting: startPending, NoData: renew, Error: fail },
-  Error: { Normal: becomeNormal, Alerting: startPending, NoData: noData, Error: renew },
+  Normal: { ...WHEN_DUE, Normal: stay },
+  Pending: { ...WHEN_DUE, Normal: becomeNormal },
+  Alerting: { ...AT_ONCE, Normal: startRecovering, Alerting: renew },
+  Recovering: { ...AT_ONCE, Normal: finishRecovering },
+  NoData: { ...WHEN_DUE, Normal: becomeNormal, NoData: renew },
+  Error: { ...WHEN_DUE, Normal: becomeNormal, Error: renew },
 };
 
 /** How the options of a rule treat NoData and Error. `KeepLast` depends on the current state. */
@@ -216,8 +232,8 @@ export function evaluateGrafanaRule(
     const hasVerdict = result?.state === 'Normal' || result?.state === 'Alerting';
     const isKept = keptWith !== undefined && isFiring(known) && !hasVerdict;
     const isGone = result === undefined && !isKept && isStale(known, timing, now);
-    const stepped =
-      result === undefined || isKept ? miss(known, isGone, timing, now) : apply(known, result, timing, now);
+    const isSkipped = result === undefined || isKept || outlastsFailure(known, result, timing, now);
+    const stepped = isSkipped ? miss(known, isGone, timing, now) : apply(known, result, timing, now);
     if (stepped === undefined) continue;
     let after = hasChanged(known, stepped) ? { ...stepped, traceparent } : stepped;
     if (known?.sentLabels !== undefined && isAnotherAlert(known, after)) {
@@ -239,6 +255,23 @@ export function evaluateGrafanaRule(
 
 const isFiring = (instance: GrafanaInstance | undefined): boolean =>
   instance?.state === 'Alerting' || instance?.state === 'Recovering';
+
+const isFailure = (state: string): boolean => state === 'NoData' || state === 'Error';
+
+/**
+ * True while the NoData or Error that would replace a firing alert is still pending. The failures began one interval
+ * after the last result that was applied.
+ */
+function outlastsFailure(
+  known: GrafanaInstance | undefined,
+  result: GrafanaResult,
+  timing: GrafanaTiming,
+  now: WallMs,
+): boolean {
+  if (known?.state !== 'Alerting' || !isFailure(judge(known.state, result.state, timing).countsAs))
+    return false;
+  return Math.max(0, now - known.lastEvaluatedAt - timing.intervalMs) < timing.failureForMs;
+}
 
 /**
  * True when an alert ends or starts to recover without a result that says so. Its data source may have lost the
@@ -298,7 +331,7 @@ function apply(
   const moment: Moment = {
     now,
     validUntil: now + validityOf(timing),
-    forMs: timing.forMs,
+    forMs: isFailure(countsAs) ? timing.failureForMs : timing.forMs,
     keepFiringForMs: Math.max(timing.keepFiringForMs, timing.heldMs?.(before.labels.fingerprint) ?? 0),
   };
   const phase = MOVES[before.state][countsAs](before, moment);
@@ -315,7 +348,7 @@ function apply(
     values,
     error,
     origin,
-    reason,
+    reason: phase.state === 'Pending' && isFailure(countsAs) ? countsAs : reason,
     firedAt: isOpen && !isSameAlert ? now : before.firedAt,
     resolvedAt: isOpen ? undefined : wasOpen && phase.state === 'Normal' ? now : before.resolvedAt,
     lastEvaluatedAt: now,
@@ -351,8 +384,8 @@ function judge(
 
 function isStale(known: GrafanaInstance | undefined, timing: GrafanaTiming, now: WallMs): boolean {
   if (known === undefined) return false;
-  const isOwnAlert = known.state === 'NoData' || known.state === 'Error';
-  const evaluations = isOwnAlert ? 1 : timing.missingSeriesEvalsToResolve;
+  const cause = known.state === 'Pending' ? known.reason : known.state;
+  const evaluations = isFailure(cause) ? 1 : timing.missingSeriesEvalsToResolve;
   return now - known.lastEvaluatedAt >= evaluations * timing.intervalMs;
 }
 

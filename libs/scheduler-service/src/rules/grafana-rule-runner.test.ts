@@ -372,3 +372,90 @@ describe('a Grafana alert rule', () => {
     expect(world.store.merges).toBe(merges);
   });
 });
+
+describe('the pending period of Error and NoData', () => {
+  const url = `${SOURCE_URL}/api/v1/query`;
+  const refuse = (world: World): void =>
+    void world.sources.overrides.set(url, () => Promise.resolve({ status: 400, body: 'refused' }));
+  const troubles = [
+    ['Error', refuse],
+    ['NoData', (world: World): void => world.sources.set('cpu')],
+  ] as const;
+
+  it.each(troubles)('fires Datasource%s only after `for`, even across a restart', async (state, begin) => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '5m' });
+    begin(world);
+    const first = await world.start({ sourceOutageShare: 0 });
+    await world.time.pass(3 * MINUTE);
+    await first.stop();
+    const second = await world.start({ sourceOutageShare: 0 });
+    await world.time.pass(2 * MINUTE);
+    expect(alertmanager.alerts).toEqual([]);
+    expect((await get(second, '/api/v1/rules')).text).toContain(`"state":"Pending (${state})"`);
+    await world.time.pass(MINUTE);
+    expect(received(alertmanager, world.time.wall())).toEqual([`Datasource${state}`]);
+    await second.stop();
+    const history = [...world.historyRows.rows.values()].map(({ bytes }) => new TextDecoder().decode(bytes));
+    expect(history.map((line) => /"current":"([^"]+)"/.exec(line)?.[1])).toEqual([
+      `Pending (${state})`,
+      state,
+    ]);
+  });
+
+  it.each(troubles)('begins again if a good result interrupts %s', async (_state, begin) => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '2m' });
+    await world.start({ sourceOutageShare: 0 });
+    for (let round = 0; round < 3; round++) {
+      begin(world);
+      await world.time.pass(2 * MINUTE);
+      world.sources.overrides.delete(url);
+      world.sources.set('cpu', host('a', '5'));
+      await world.time.pass(MINUTE);
+    }
+    expect(alertmanager.alerts).toEqual([]);
+  });
+
+  it.each(troubles)('fires Datasource%s at once if it is switched off', async (state, begin) => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '5m' });
+    begin(world);
+    await world.start({ sourceOutageShare: 0, isPendingIgnoredForNoDataAndError: true });
+    await world.time.pass(MINUTE);
+    expect(received(alertmanager, world.time.wall())).toEqual([`Datasource${state}`]);
+  });
+
+  it('still applies to errors that count as Alerting if it is switched off', async () => {
+    const { world } = worldWith({ ...cpu, for: '5m', execErrState: 'Alerting' });
+    refuse(world);
+    await world.start({ sourceOutageShare: 0, isPendingIgnoredForNoDataAndError: true });
+    await world.time.pass(2 * MINUTE);
+    expect(states(world)).toEqual(['Normal → Pending (Error)']);
+  });
+
+  it('keeps an alert without labels firing until DatasourceError takes its place', async () => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '2m' });
+    world.sources.set('cpu', { labels: {}, value: '99' });
+    await world.start({ sourceOutageShare: 0 });
+    await world.time.pass(3 * MINUTE);
+    refuse(world);
+    await world.time.pass(2 * MINUTE);
+    world.sources.overrides.delete(url);
+    await world.time.pass(MINUTE);
+    refuse(world);
+    await world.time.pass(2 * MINUTE);
+    expect(states(world)).toEqual(['Normal → Pending', 'Pending → Alerting']);
+    alertmanager.batches.length = 0;
+    await world.time.pass(MINUTE);
+    expect(received(alertmanager, world.time.wall())).toEqual(['CPU resolved', 'DatasourceError']);
+  });
+
+  it('does not delay DataSourceOutage', async () => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '10m' });
+    world.sources.set('cpu', host('a', '5'));
+    await world.start({ sourceOutageShare: 0.5 });
+    await world.time.pass(2 * MINUTE);
+    world.sources.overrides.set(url, () => Promise.resolve({ status: 503, body: '' }));
+    await world.time.pass(8 * MINUTE);
+    const names = alertmanager.alerts.map((alert) => labelsOf(alert)['alertname']);
+    expect(new Set(names)).toEqual(new Set(['DataSourceOutage']));
+  });
+});

@@ -120,6 +120,7 @@ export class GrafanaRuleRunner implements RuleRunner {
     this.#flapping = new Flapping(deps.settings.holdDownMs);
     this.#timing = {
       forMs: rule.forMs,
+      failureForMs: deps.settings.isPendingIgnoredForNoDataAndError ? 0 : rule.forMs,
       keepFiringForMs: rule.keepFiringForMs,
       noDataState: rule.noDataState,
       execErrState: rule.execErrState,

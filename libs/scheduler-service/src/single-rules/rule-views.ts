@@ -65,8 +65,9 @@ function summaryOf(shown: ShownRule, group: ShownGroup, deps: RuleApiDeps): Rule
 function stateOf({ rule, state, status: { health } }: ShownRule): RuleSummary['state'] {
   if (rule.isPaused === true) return 'paused';
   if (health === 'err') return 'failing';
-  if (state !== 'inactive') return state === 'pending' ? 'pending' : 'firing';
+  if (state === 'firing' || state === 'recovering') return 'firing';
   if (health === 'nodata') return 'no-data';
+  if (state === 'pending') return 'pending';
   return health === 'ok' ? 'normal' : 'waiting';
 }
 
