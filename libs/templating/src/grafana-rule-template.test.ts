@@ -7,7 +7,7 @@ const data = {
     A: { labels: Object.entries({ host: 'a' }), value: 0.934 },
     B: { labels: Object.entries({ host: 'b' }), value: 1 },
   }),
-  valueText: "[ var='A' labels={host=a} value=0.934 ]",
+  value: "[ var='A' labels={host=a} value=0.934 ]",
   externalURL: 'http://grafana.example.com',
 };
 const expand = (text: string) => new GrafanaRuleTemplate(text, 'Disk').expand(data, 0);

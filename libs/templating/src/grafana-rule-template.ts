@@ -40,8 +40,8 @@ export interface GrafanaTemplateData {
   readonly labels: Labels;
   /** By refId. */
   readonly values: Iterable<readonly [refId: string, value: GrafanaTemplateValue]>;
-  /** All values as one text. */
-  readonly valueText: string;
+  /** `$value`: the number of the only query, or all values as one text. */
+  readonly value: number | string;
   /** URL under which users reach Grafana, or Tocsin in its place. */
   readonly externalURL: string;
 }
@@ -66,7 +66,7 @@ const labelsOf = (labels: Labels): GoMap => new GoMap(LABELS, new Map<string, Va
 
 const numberText = (self: GoObject): string => {
   const number = self instanceof GoStruct ? self.fields.get('Value') : undefined;
-  return typeof number === 'number' ? twoDigits(number) : '';
+  return typeof number === 'number' ? formatFloat(number, 'f') : '';
 };
 const VALUE: GoType = {
   name: 'template.Value',
@@ -76,13 +76,6 @@ const VALUE: GoType = {
 };
 const VALUES: GoType = { name: 'map[string]template.Value', kind: 'map', elem: VALUE };
 const DATA: GoType = { name: 'template.Data', kind: 'struct' };
-
-/** Formats numbers as `0.0012`, `1.0` and `1235`, never in exponential form. */
-function twoDigits(value: number): string {
-  if (value === 0) return '0';
-  const exponent = Number(value.toExponential().split('e')[1]);
-  return formatFloat(value, 'f', Number.isNaN(exponent) ? 0 : Math.max(0, 1 - exponent));
-}
 
 type Keep = (name: string) => boolean;
 
@@ -157,7 +150,8 @@ const GRAFANA_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<string, GoFun
   ['tableLink', exploreLink(true)],
 ]);
 
-const PROLOGUE = '{{$labels := .Labels}}{{$values := .Values}}{{$value := .Value}}';
+/** As in Grafana, it removes the white space at the start of the template. */
+const PROLOGUE = '{{$labels := .Labels}}{{$values := .Values}}{{$value := .Value -}}';
 
 /** A parsed label or annotation, which is expanded for every alert. */
 export class GrafanaRuleTemplate {
@@ -190,8 +184,8 @@ export class GrafanaRuleTemplate {
   }
 }
 
-function dataValue({ labels, values, valueText }: GrafanaTemplateData): GoStruct {
-  const entries = [...values].map(([refId, { labels: own, value }]): [string, Value] => [
+function dataValue(data: GrafanaTemplateData): GoStruct {
+  const entries = [...data.values].map(([refId, { labels: own, value }]): [string, Value] => [
     refId,
     new GoStruct(
       VALUE,
@@ -204,9 +198,9 @@ function dataValue({ labels, values, valueText }: GrafanaTemplateData): GoStruct
   return new GoStruct(
     DATA,
     new Map<string, Value>([
-      ['Labels', labelsOf(labels)],
+      ['Labels', labelsOf(data.labels)],
       ['Values', new GoMap(VALUES, new Map(entries))],
-      ['Value', valueText],
+      ['Value', data.value],
     ]),
   );
 }

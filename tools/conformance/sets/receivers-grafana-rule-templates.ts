@@ -49,7 +49,7 @@ export const set: ConformanceSet = {
         refId,
         { labels: Object.entries(value.Labels), value: Number(value.Value) },
       ]),
-      valueText: data.Value,
+      value: data.Value,
       externalURL: 'http://grafana.example.com',
     };
     const failed: CaseNote[] = [];

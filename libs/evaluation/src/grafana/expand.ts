@@ -13,7 +13,7 @@ import { GrafanaRuleTemplate } from '@tocsin/templating';
 import type { GrafanaTemplateData, TemplateBudget, TemplateReserve } from '@tocsin/templating';
 import { EvaluationBudget } from '../evaluation-budget.ts';
 import type { ConditionResult } from '../expressions/condition-result.ts';
-import { valueText } from './alert.ts';
+import { templateValue } from './alert.ts';
 import { ROUTE_LABELS } from './rule.ts';
 import type { GrafanaAlertRule, NotificationSettings } from './rule.ts';
 import type { GrafanaResult } from './state.ts';
@@ -35,8 +35,6 @@ export class GrafanaExpander {
   /** Annotations without templates are the same for all alerts, so they share one object. */
   readonly #fixedAnnotations: LabelSet | undefined;
   readonly #ruleLabels: LabelSet;
-  /** The labels of the rule that `$labels` contains in addition to those of the result. */
-  readonly #shownRuleLabels: LabelSet;
   readonly #externalUrl: string;
   /** Labels of the last evaluation by the fingerprint of their results. Only used when no label is a template. */
   #known: ReadonlyMap<Fingerprint, LabelSet> = new Map();
@@ -56,7 +54,6 @@ export class GrafanaExpander {
       ['__alert_rule_namespace_uid__', rule.folderUid],
       ...routingLabels(rule.notificationSettings),
     ]);
-    this.#shownRuleLabels = this.#ruleLabels.filter((name) => !name.startsWith('__'));
     this.#externalUrl = externalUrl;
   }
 
@@ -105,21 +102,31 @@ export class GrafanaExpander {
   }
 
   #labelsOf({ labels }: ConditionResult, expand: (template: NamedTemplate) => LabelPair): LabelSet {
-    return withoutEmpty([...labels.pairs, ...this.#labels.map(expand), ...this.#ruleLabels.pairs]);
+    return withoutEmpty([
+      ...labels.pairs.map(harmless),
+      ...this.#labels.map(expand),
+      ...this.#ruleLabels.pairs,
+    ]);
   }
 
   #dataOf({ labels, values }: ConditionResult): GrafanaTemplateData {
     return {
-      labels: labels.merge(this.#shownRuleLabels).pairs,
+      labels: labels.merge(this.#ruleLabels).pairs,
       values: [...values].map(([refId, { labels: own, value }]) => [
         refId,
         { labels: own.pairs, value: value ?? Number.NaN },
       ]),
-      valueText: valueText(values),
+      value: templateValue(values, this.#rule.data),
       externalURL: this.#externalUrl,
     };
   }
 }
+
+const RESERVED_LABELS = new Set<string>([ROUTE_LABELS.marker, ROUTE_LABELS.receiver, ROUTE_LABELS.settings]);
+
+/** Only the rule may name a receiver, so such labels of a series lose their leading and trailing `__`. */
+const harmless = (pair: LabelPair): LabelPair =>
+  RESERVED_LABELS.has(pair[0]) ? [pair[0].slice(2, -2), pair[1]] : pair;
 
 const withoutEmpty = (pairs: readonly LabelPair[]): LabelSet =>
   LabelSet.of(pairs).filter((_, text) => text !== '');

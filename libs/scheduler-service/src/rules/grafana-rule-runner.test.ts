@@ -1,4 +1,5 @@
 import type { WireAlert } from '@tocsin/contracts';
+import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { get, labelsOf, SOURCE_URL, World } from '../testing/world.ts';
 import type { FakeAlertmanager, Series } from '../testing/world.ts';
@@ -48,6 +49,8 @@ function worldWith(...rules: readonly object[]): {
 }
 
 const host = (name: string, value: string): Series => ({ labels: { host: name }, value });
+const annotationsOf = (alert: WireAlert | undefined): Readonly<Record<string, string>> =>
+  Object.fromEntries((alert?.annotations ?? []).map(({ name, value }) => [name, value]));
 const secondsOf = (time: WireAlert['startsAt']): number => time?.seconds ?? Number.NaN;
 /** Returns `CPU a` for a firing alert and `CPU a resolved` for a resolved one, in the order of sending. */
 const received = ({ alerts }: FakeAlertmanager, now: number): readonly string[] =>
@@ -74,11 +77,12 @@ describe('a Grafana alert rule', () => {
       host: 'a',
       severity: 'page',
     });
-    expect(Object.fromEntries(alert?.annotations.map(({ name, value }) => [name, value]) ?? [])).toEqual({
+    expect(annotationsOf(alert)).toEqual({
       __orgId__: '1',
-      __value_string__: "[ var='A' labels={host=a} value=93.4 ], [ var='C' labels={host=a} value=1 ]",
+      __value_string__:
+        "[ var='A' labels={host=a} type='query' value=93.4 ], [ var='C' labels={host=a} type='threshold' value=1 ]",
       __values__: '{"A":93.4,"C":1}',
-      summary: 'a is at 93',
+      summary: 'a is at 93.4',
     });
     expect(alert?.generatorUrl).toBe('http://tocsin.example/alerting/grafana/cpu/view?orgId=1');
     expect(secondsOf(alert?.endsAt) - secondsOf(alert?.startsAt)).toBe(240);
@@ -457,5 +461,96 @@ describe('the pending period of Error and NoData', () => {
     await world.time.pass(8 * MINUTE);
     const names = alertmanager.alerts.map((alert) => labelsOf(alert)['alertname']);
     expect(new Set(names)).toEqual(new Set(['DataSourceOutage']));
+  });
+});
+
+const expression = (refId: string, model: object): object => ({ refId, datasourceUid: '__expr__', model });
+const reduced = (refId: string, input: string, reducer = 'last'): object =>
+  expression(refId, { type: 'reduce', expression: input, reducer });
+const math = (text: string): object => expression('C', { type: 'math', expression: text });
+const asking = (refId: string, model: object): object => ({ ...query(), refId, model });
+const ok = (body: unknown): { readonly status: number; readonly body: string } => ({
+  status: 200,
+  body: typeof body === 'string' ? body : JSON.stringify(body),
+});
+
+describe('the labels and annotations of a Grafana alert', () => {
+  const instant = [query(), math('$A > 0')];
+  const ranged = [asking('A', { expr: 'cpu', range: true }), reduced('B', 'A'), math('$B > 0')];
+  const two = [query(), asking('B', { expr: 'cpu', instant: true }), math('$A + $B > 0')];
+  const entry = (refId: string, type: string, value: number): string =>
+    `[ var='${refId}' labels={host=a} type='${type}' value=${value} ]`;
+
+  it.each([
+    ['{{ $value | humanizePercentage }}', '12.34%', instant],
+    ['{{ $value }} {{ printf "%.1f" .Value }} {{ gt $value 0.1 }}', '0.1234 0.1 true', instant],
+    ['{{ $value }}', '0.1234', [query(), reduced('B', 'A'), math('$B > 0')]],
+    ['{{ $value }}', `${entry('B', 'reduce', 0.1234)}, ${entry('C', 'math', 1)}`, ranged],
+    [
+      '{{ $value }}',
+      `${entry('A', 'query', 0.1234)}, ${entry('B', 'query', 0.1234)}, ${entry('C', 'math', 1)}`,
+      two,
+    ],
+    ['{{ $values.A }} {{ $values.C }}', '0.1234 1', instant],
+    [' \n{{ $labels.__alert_rule_uid__ }} ', 'cpu ', instant],
+  ])('expands %j to %j', async (summary, expected, data) => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '0s', data, annotations: { summary } });
+    world.sources.set('cpu', host('a', '0.1234'));
+    const result = [{ metric: { host: 'a' }, values: [[0, '0.1234']] }];
+    world.sources.overrides.set(`${SOURCE_URL}/api/v1/query_range`, () =>
+      Promise.resolve(ok({ status: 'success', data: { resultType: 'matrix', result } })),
+    );
+    await world.start();
+    await world.time.pass(MINUTE);
+    expect(annotationsOf(alertmanager.alerts[0])['summary']).toBe(expected);
+  });
+
+  it('gives $value its number in a rule that was imported from Prometheus', async () => {
+    const { alertmanager, world } = worldWith();
+    world.sources.set('errors > 0.1', host('a', '0.1234'));
+    const scheduler = await world.start({ isRuleApiEnabled: true });
+    const annotations = { summary: '{{ $value | humanizePercentage }}' };
+    const group = { name: 'imported', rules: [{ alert: 'Errors', expr: 'errors > 0.1', annotations }] };
+    const { status } = await scheduler.http({
+      method: 'POST',
+      path: '/api/convert/prometheus/config/v1/rules/infra',
+      query: [],
+      headers: { 'x-grafana-alerting-datasource-uid': 'main' },
+      body: encodeUtf8(JSON.stringify(group)),
+    });
+    expect(status).toBe(202);
+    await world.time.pass(2 * MINUTE);
+    expect(annotationsOf(alertmanager.alerts[0])['summary']).toBe('12.34%');
+  });
+
+  it.each([
+    ['Alerting', { __values__: '{"A":-1,"C":-1}', grafana_state_reason: 'Error' }],
+    ['Error', {}],
+  ])('names the error and no old values, with %s for errors', async (execErrState, more) => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '0s', execErrState, annotations: {} });
+    world.sources.set('cpu', host('a', '5'));
+    await world.start();
+    await world.time.pass(MINUTE);
+    world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, () =>
+      Promise.resolve({ status: 400, body: 'refused' }),
+    );
+    await world.time.pass(MINUTE);
+    expect(annotationsOf(alertmanager.alerts[0])).toEqual({
+      Error: 'data source main: refused',
+      __orgId__: '1',
+      datasource_uid: 'main',
+      ref_id: 'A',
+      ...more,
+    });
+  });
+
+  it('does not let the labels of a series choose the receiver', async () => {
+    const { alertmanager, world } = worldWith({ ...cpu, for: '0s' });
+    const labels = { __grafana_autogenerated__: 'true', __grafana_receiver__: 'other' };
+    world.sources.set('cpu', { labels, value: '99' });
+    await world.start();
+    await world.time.pass(MINUTE);
+    const names = Object.keys(labelsOf(alertmanager.alerts[0])).filter((name) => name.includes('grafana'));
+    expect(names).toEqual(['grafana_autogenerated', 'grafana_folder', 'grafana_receiver']);
   });
 });
