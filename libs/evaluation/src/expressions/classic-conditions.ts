@@ -29,8 +29,11 @@ export interface ClassicCondition {
   readonly reducer: ClassicReducer;
   /** The limits of a range may be in either order. */
   readonly evaluator: Evaluator | { readonly type: 'no_value' };
-  /** How this condition is combined with the result of those before it. There is no operator precedence. */
-  readonly operator: 'and' | 'or';
+  /**
+   * How this condition is combined with the result of those before it. There is no operator precedence. If those
+   * fire, `logic-or` ends the evaluation.
+   */
+  readonly operator: 'and' | 'or' | 'logic-or';
 }
 
 interface ClassicVerdict {
@@ -48,6 +51,7 @@ export function evaluateConditions(
   let isFiring = false;
   let isNoData = false;
   for (const [index, { evaluator, operator, reducer, refId }] of conditions.entries()) {
+    if (isFiring && operator === 'logic-or') break;
     const values = valuesOf(refId);
     const numbers =
       values.length === 0 ? [NOTHING] : values.map((value) => reduceForCondition(value, reducer));
@@ -55,7 +59,7 @@ export function evaluateConditions(
     matches.push(...met);
     const firesNow = met.length > 0;
     const hasNoData = !firesNow && numbers.every(({ value }) => value === null);
-    const isAny = index === 0 || operator === 'or';
+    const isAny = index === 0 || operator !== 'and';
     isFiring = isAny ? isFiring || firesNow : isFiring && firesNow;
     isNoData = isAny ? isNoData || hasNoData : isNoData && hasNoData;
   }

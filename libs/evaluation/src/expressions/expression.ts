@@ -180,7 +180,7 @@ function classicConditionOf(fields: ModelReader): ClassicCondition {
     refId,
     reducer: fields.child('reducer')?.oneOf('type', CLASSIC_REDUCERS) ?? fields.fail('reducer', 'a reducer'),
     evaluator: isNoValue ? { type: 'no_value' } : evaluatorOf(evaluator),
-    operator: fields.child('operator')?.oneOf('type', ['and', 'or'], 'and') ?? 'and',
+    operator: fields.child('operator')?.oneOf('type', ['and', 'or', 'logic-or'], 'and') ?? 'and',
   };
 }
 

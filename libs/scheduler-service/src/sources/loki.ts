@@ -5,8 +5,9 @@
 import { formEscape } from '@tocsin/http-client';
 import type { WallMs } from '@tocsin/kernel';
 import type { GrafanaQuery } from '@tocsin/evaluation';
+import { formatDuration } from '@tocsin/settings';
 import type { DataSource, QueryOptions } from './data-source.ts';
-import { queryWindow, requiredText, textIn, withVariables } from './query-window.ts';
+import { durationIn, queryWindow, requiredText, textIn, withVariables } from './query-window.ts';
 import { samplesByTime, SeriesAnswer } from './series-answer.ts';
 import { httpSettings, linkBase, SourceHttp } from './source-http.ts';
 import { sourceType } from './source-type.ts';
@@ -49,12 +50,15 @@ export const loki: SourceType = sourceType({
       size: async (at, options) => (await instant('vector(1)', at, options)).samples().length,
       async query(query, at, options) {
         const window = queryWindow(query, at);
-        const expr = withVariables(requiredText(query, 'expr', 'a LogQL expression'), window);
+        const stepMs = durationIn(query, 'step') ?? window.stepMs;
+        const auto = isInstant(query) ? '$__range' : formatDuration(stepMs);
+        const text = requiredText(query, 'expr', 'a LogQL expression').replaceAll('$__auto', () => auto);
+        const expr = withVariables(text, window);
         const range = {
           query: expr,
           start: nanos(window.from),
           end: nanos(window.to),
-          step: `${window.stepMs / 1000}s`,
+          step: `${stepMs / 1000}s`,
         };
         const answer = isInstant(query)
           ? await instant(expr, window.to, options)

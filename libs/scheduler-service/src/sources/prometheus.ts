@@ -6,7 +6,7 @@ import { expressionError } from '@tocsin/evaluation';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from './data-source.ts';
-import { queryWindow, requiredText, withVariables } from './query-window.ts';
+import { numberIn, queryWindow, rateIntervalMs, requiredText, withVariables } from './query-window.ts';
 import { encodeWriteRequest } from './remote-write.ts';
 import type { WrittenSample } from './remote-write.ts';
 import { labelValues, samplesByTime, SeriesAnswer } from './series-answer.ts';
@@ -153,11 +153,11 @@ export const prometheus: SourceType = sourceType({
         return samples.reduce((sum, { value }) => sum + (value || 0), 0);
       },
       async query(query, at, options) {
-        const window = queryWindow(query, at);
+        const window = queryWindow(query, at, numberIn(query, 'intervalFactor', 1));
         const expr = withVariables(
           requiredText(query, 'expr', 'a PromQL expression'),
           window,
-          values.timeInterval,
+          rateIntervalMs(query, values.timeInterval),
         );
         const { isInstant, isRange } = kindsOf(query);
         const { stepMs } = window;

@@ -17,6 +17,7 @@ describe('the window of a query', () => {
     [{ intervalMs: 15_000 }, 600_000, 15_000],
     [{ maxDataPoints: 100 }, 600_000, 5_000],
     [{ intervalMs: 1_000, interval: '30s' }, 600_000, 30_000],
+    [{ interval: '30' }, 600_000, 30_000],
     [{ interval: '$__interval' }, 600_000, 1_000],
     [{ intervalMs: 1_000 }, 30 * 86_400_000, 300_000],
   ])('with %j over %d ms has a point every %d ms', (model, fromMs, stepMs) => {
@@ -32,6 +33,6 @@ describe('the window of a query', () => {
   it('provides the variables for the query text', () => {
     const window = { from: NOON - 600_000, to: NOON, stepMs: 60_000 };
     const text = 'a[$__interval] b[${__range}] c[$__rate_interval] $__range_ms $__interval_ms $__other $x';
-    expect(withVariables(text, window, 30_000)).toBe('a[1m] b[600s] c[2m] 600000 60000 $__other $x');
+    expect(withVariables(text, window, 120_000)).toBe('a[1m] b[600s] c[2m] 600000 60000 $__other $x');
   });
 });

@@ -61,39 +61,42 @@ const ROUND_STEPS: readonly (readonly [limitMs: number, stepMs: number])[] = [
 
 const roundStep = (ms: number): number => ROUND_STEPS.find(([limit]) => ms <= limit)?.[1] ?? 365 * D;
 
-/** Throws AppError `invalid` if the `interval` of the query is invalid. */
-export function queryWindow(query: GrafanaQuery, at: WallMs): QueryWindow {
+/** `factor` multiplies the step. Throws AppError `invalid` if the `interval` of the query is invalid. */
+export function queryWindow(query: GrafanaQuery, at: WallMs, factor = 1): QueryWindow {
   const from = at - query.range.fromMs;
   const to = at - query.range.toMs;
   const points = numberIn(query, 'maxDataPoints', DATA_POINTS_MAX);
   const wanted = roundStep((to - from) / points);
-  const least = ownInterval(query) ?? numberIn(query, 'intervalMs', INTERVAL_MS);
+  const least = durationIn(query, 'interval') ?? numberIn(query, 'intervalMs', INTERVAL_MS);
   const safe = roundStep((to - from) / POINTS_ASKED_MAX);
-  return { from, to, stepMs: Math.max(1, wanted, least, safe) };
+  return { from, to, stepMs: Math.max(1, wanted, least, safe) * factor };
 }
 
-/** Returns `interval`, the minimum step of the query. Variables in it are ignored. */
-function ownInterval(query: GrafanaQuery): number | undefined {
-  const text = textIn(query, 'interval');
+/** Returns a duration of the query, such as its minimum step `interval`. Variables in it are ignored. */
+export function durationIn(query: GrafanaQuery, field: string): number | undefined {
+  const text = textIn(query, field);
   if (text === '' || text.startsWith('$')) return undefined;
+  if (/^\d+$/.test(text)) return Number(text) * S || undefined;
   try {
     return parseDuration(text.replace(/^>=?\s*/, '')) || undefined;
   } catch {
-    throw error(query, 'interval', `expected a duration, found ${JSON.stringify(text)}`);
+    throw error(query, field, `expected a duration, found ${JSON.stringify(text)}`);
   }
 }
 
-/**
- * Replaces `$__interval`, `$__range`, `$__rate_interval` and similar variables, with or without braces.
- * `scrapeMs` is the scrape interval of the data source.
- */
+/** Returns `$__rate_interval`. The minimum step of a query takes the place of the scrape interval. */
+export function rateIntervalMs(query: GrafanaQuery, scrapeMs: number): number {
+  const leastMs = durationIn(query, 'interval') ?? scrapeMs;
+  return Math.max(numberIn(query, 'intervalMs', INTERVAL_MS) + leastMs, 4 * leastMs);
+}
+
+/** Replaces `$__interval`, `$__range`, `$__rate_interval` and similar variables, with or without braces. */
 export function withVariables(
   text: string,
   { from, stepMs, to }: QueryWindow,
-  scrapeMs: number = DEFAULT_SCRAPE_MS,
+  rateMs: number = Math.max(stepMs + DEFAULT_SCRAPE_MS, 4 * DEFAULT_SCRAPE_MS),
 ): string {
   const rangeMs = to - from;
-  const rateMs = Math.max(stepMs + scrapeMs, 4 * scrapeMs);
   const values: Readonly<Record<string, string>> = {
     interval: formatDuration(stepMs),
     interval_ms: String(stepMs),

@@ -28,6 +28,18 @@ export function tableValues(columns: readonly SqlColumn[]): readonly Value[] {
     : numbers.flatMap((column) => seriesOf(column, time, texts));
 }
 
+/**
+ * Removes the labels that only say what was measured, as Grafana does. Otherwise `$A / $B` would not pair the series
+ * of two queries. They all stay if nothing else tells the values apart, which is an error in Grafana.
+ */
+export function withoutNames(values: readonly Value[], names: readonly string[]): readonly Value[] {
+  const plain = values.map((value) =>
+    'labels' in value ? { ...value, labels: value.labels.filter((name) => !names.includes(name)) } : value,
+  );
+  const distinct = new Set(plain.map((value) => ('labels' in value ? value.labels.fingerprint : '')));
+  return distinct.size === values.length ? plain : values;
+}
+
 function numbersOf(
   { name, values }: NumberColumn,
   texts: readonly TextColumn[],

@@ -86,11 +86,11 @@ describe('Elasticsearch and OpenSearch', () => {
 
   it('counts matching documents for each interval', async () => {
     expect(await ask({ query: 'status:500', metrics: [count], bucketAggs: [byTime] })).toEqual([
-      ['{"metric":"count"}', minutes(0, 1, 1, 1, 1)],
+      ['{}', minutes(0, 1, 1, 1, 1)],
     ]);
     const trimmed = { ...byTime, settings: { interval: '1m', trimEdges: '1' } };
     expect(await ask({ query: '', metrics: [count], bucketAggs: [trimmed] })).toEqual([
-      ['{"metric":"count"}', [3, 2, 1].map((minute) => [minute, 3])],
+      ['{}', [3, 2, 1].map((minute) => [minute, 3])],
     ]);
   });
 
@@ -104,10 +104,10 @@ describe('Elasticsearch and OpenSearch', () => {
     expect(await ask({ metrics, bucketAggs: [byHost, byTime] })).toEqual([
       ['{"host":"b","metric":"count"}', minutes(0, 2, 2, 2, 2)],
       ['{"field":"took","host":"b","metric":"avg","metricId":"4"}', minutes(null, 4.5, 3.5, 2.5, 1.5)],
-      ['{"field":"4","host":"b","metric":"derivative","metricId":"5"}', minutes(null, null, -1, -1, -1)],
+      ['{"field":"4","host":"b","metric":"derivative","metricId":"5"}', minutes(null, -1, -1, -1)],
       ['{"host":"a","metric":"count"}', minutes(0, 1, 1, 1, 1)],
       ['{"field":"took","host":"a","metric":"avg","metricId":"4"}', minutes(null, 3, 2, 1, 0)],
-      ['{"field":"4","host":"a","metric":"derivative","metricId":"5"}', minutes(null, null, -1, -1, -1)],
+      ['{"field":"4","host":"a","metric":"derivative","metricId":"5"}', minutes(null, -1, -1, -1)],
     ]);
   });
 

@@ -4,7 +4,7 @@ import type { SqlColumn } from '@tocsin/kernel';
 import type { Point, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import { itemsIn } from '../query-window.ts';
-import { tableValues } from '../table.ts';
+import { tableValues, withoutNames } from '../table.ts';
 import { factsOf } from './search-request.ts';
 import type { Aggregation, Facts, Search } from './search-request.ts';
 
@@ -56,6 +56,8 @@ function answerOf(status: number, text: string, what: string): Facts {
   );
 }
 
+const METRIC_LABELS = ['metric', 'field', 'metricId'];
+
 function valuesIn(
   aggregations: Facts,
   [group, ...inner]: readonly Aggregation[],
@@ -70,7 +72,10 @@ function valuesIn(
     return buckets.flatMap(({ bucket, own }) => valuesIn(bucket, inner, metrics, { ...labels, ...own }));
   const shown = metrics.filter(({ model }) => model['hide'] !== true);
   return group.type === 'date_histogram'
-    ? shown.flatMap((metric) => seriesOf(trimmed(buckets, group), metric, labels))
+    ? withoutNames(
+        shown.flatMap((metric) => seriesOf(trimmed(buckets, group), metric, labels)),
+        METRIC_LABELS,
+      )
     : tableOf(buckets, shown, labels);
 }
 
@@ -101,8 +106,10 @@ function trimmed(buckets: readonly Bucket[], { settings }: Aggregation): readonl
 
 function seriesOf(buckets: readonly Bucket[], metric: Aggregation, labels: Labels): readonly Value[] {
   const first = buckets[0]?.bucket ?? {};
+  // A derivative is missing in the first bucket, for example. A null point there would make most reductions NaN.
+  const filled = buckets.filter(({ bucket }) => metric.type === 'count' || bucket[metric.id] !== undefined);
   return numbersIn(first, metric).map(([own]): Value => {
-    const points = buckets.map(({ bucket }): Point => {
+    const points = filled.map(({ bucket }): Point => {
       const value = numbersIn(bucket, metric).find(
         ([other]) => other['metric'] === own['metric'] && other['field'] === own['field'],
       );
@@ -136,7 +143,7 @@ function tableOf(
   return tableValues([...texts, ...numbers]);
 }
 
-/** The values of a metric in one bucket. Its labels say which value it is, as in Grafana. */
+/** The values of a metric in one bucket. Its labels say which value it is. */
 function numbersIn(
   bucket: Facts,
   { field, id, model, settings, type }: Aggregation,

@@ -5,7 +5,7 @@ import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { formatDuration } from '@tocsin/settings';
 import { requiredText } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
-import { tableValues } from '../table.ts';
+import { tableValues, withoutNames } from '../table.ts';
 
 interface FluxNames {
   readonly organization: string;
@@ -29,7 +29,8 @@ export function fluxQuery(query: GrafanaQuery, { from, stepMs, to }: QueryWindow
 }
 
 /**
- * A table with a time and `_value` is a series. Its labels are the columns whose names do not begin with `_`.
+ * A table with a time is a series, and other tables have a number in each row. The labels are the group key and
+ * the columns with text.
  * Throws AppError: `invalid` if the server rejected the query, `limit` if the answer is too large.
  */
 export function fluxValues(status: number, text: string, what: string, samplesMax: number): readonly Value[] {
@@ -38,7 +39,11 @@ export function fluxValues(status: number, text: string, what: string, samplesMa
   if (tables.reduce((sum, { rows }) => sum + rows.length, 0) > samplesMax)
     throw new AppError('limit', `${what}: the answer has more than ${samplesMax} rows`);
   const found = tables.flatMap((table) => valuesOf(table));
-  return found.length === 0 ? [{ kind: 'no-data' }] : found;
+  const isValueKept = tables.every(({ names }) => names.includes('_value'));
+  const names = (isValueKept ? ['_measurement', '_field'] : ['_measurement']).filter((name) =>
+    tables.every((table) => isInGroupKey(table, name) || table.names.includes('_time')),
+  );
+  return found.length === 0 ? [{ kind: 'no-data' }] : withoutNames(found, names);
 }
 
 const refusal = (status: number, reason: string, what: string): AppError =>
@@ -58,12 +63,18 @@ function reasonIn(text: string): string {
 interface Table {
   readonly names: readonly string[];
   readonly types: readonly string[];
-  readonly rows: readonly (readonly string[])[];
+  /** `true` for the columns of the group key. */
+  readonly groups: readonly string[];
+  readonly rows: (readonly string[])[];
 }
+
+const isInGroupKey = ({ groups, names }: Table, name: string): boolean =>
+  groups[names.indexOf(name)] === 'true';
 
 /** An annotation line or an empty line begins a new header, and the column `table` numbers the tables. */
 function tablesIn(lines: readonly (readonly string[])[], what: string): readonly Table[] {
-  const tables = new Map<string, { names: readonly string[]; types: readonly string[]; rows: string[][] }>();
+  const tables = new Map<string, Table>();
+  let groups: readonly string[] = [];
   let types: readonly string[] = [];
   let defaults: readonly string[] = [];
   let names: readonly string[] | undefined;
@@ -74,6 +85,7 @@ function tablesIn(lines: readonly (readonly string[])[], what: string): readonly
       if (names !== undefined) block++;
       names = undefined;
       if (annotation === '#datatype') types = line;
+      if (annotation === '#group') groups = line;
       if (annotation === '#default') defaults = line;
     } else if (names === undefined) names = line;
     else {
@@ -81,7 +93,7 @@ function tablesIn(lines: readonly (readonly string[])[], what: string): readonly
       const error = cells[names.indexOf('error')];
       if (error !== undefined) throw refusal(200, error, what);
       const key = `${block}/${cells[names.indexOf('table')] ?? ''}`;
-      const table = tables.get(key) ?? { names, types, rows: [] };
+      const table = tables.get(key) ?? { names, types, groups, rows: [] };
       tables.set(key, table);
       table.rows.push(cells);
     }
@@ -89,18 +101,24 @@ function tablesIn(lines: readonly (readonly string[])[], what: string): readonly
   return [...tables.values()];
 }
 
-function valuesOf({ names, rows, types }: Table): readonly Value[] {
+function valuesOf(table: Table): readonly Value[] {
+  const { names, rows, types } = table;
   const columns = names.flatMap((name, index): readonly SqlColumn[] => {
+    const isKey = isInGroupKey(table, name);
+    const type = types[index] ?? '';
+    // A time in the group key, such as `_start`, would give the alert new labels at each evaluation.
+    if (['', 'result', 'table'].includes(name) || (isKey && name !== '_time' && type.startsWith('dateTime')))
+      return [];
     const cells = rows.map((row) => row[index] ?? '');
-    return ['', 'result', 'table'].includes(name) ? [] : [columnOf(name, types[index] ?? '', cells)];
+    return [columnOf(name, isKey && name !== '_time' ? 'string' : type, cells)];
   });
-  const times = columns.filter(({ kind }) => kind === 'time');
-  const time = times.find(({ name }) => name === '_time') ?? times[0];
-  const value = columns.find(({ name }) => name === '_value');
-  if (time === undefined || value === undefined)
-    return tableValues(columns.filter((each) => each.kind !== 'time'));
-  const labels = columns.filter(({ kind, name }) => kind === 'text' && !name.startsWith('_'));
-  return tableValues([time, value, ...labels]);
+  // Of several columns with times or numbers, those with the usual names count.
+  const chosen = (kind: SqlColumn['kind'], usual: string): readonly SqlColumn[] => {
+    const all = columns.filter((column) => column.kind === kind);
+    return all.some(({ name }) => name === usual) ? all.filter(({ name }) => name === usual) : all;
+  };
+  const texts = columns.filter(({ kind }) => kind === 'text');
+  return tableValues([...chosen('time', '_time'), ...chosen('number', '_value'), ...texts]);
 }
 
 function columnOf(name: string, type: string, cells: readonly string[]): SqlColumn {

@@ -23,7 +23,7 @@ describe('InfluxDB with Flux, by documented answers', () => {
 #group,false,false,true,false
 #default,_result,,,
 ,result,table,host,_value
-,,0,c,7
+,,0,d,7
 
 `;
   const ask = async (
@@ -63,7 +63,7 @@ describe('InfluxDB with Flux, by documented answers', () => {
         ],
       ],
       ['{"host":"c"}', [[1, 2.51]]],
-      ['{"host":"c"}', 7],
+      ['{"host":"d"}', 7],
     ]);
     expect(sent).toMatchObject({
       url: 'http://influx:8086/api/v2/query?org=my+org',
