@@ -39,9 +39,12 @@ export function fluxValues(status: number, text: string, what: string, samplesMa
   if (tables.reduce((sum, { rows }) => sum + rows.length, 0) > samplesMax)
     throw new AppError('limit', `${what}: the answer has more than ${samplesMax} rows`);
   const found = tables.flatMap((table) => valuesOf(table));
+  // Grafana leaves these out of the labels, unless they are ordinary columns of a table without a time.
   const isValueKept = tables.every(({ names }) => names.includes('_value'));
   const names = (isValueKept ? ['_measurement', '_field'] : ['_measurement']).filter((name) =>
-    tables.every((table) => isInGroupKey(table, name) || table.names.includes('_time')),
+    tables.every(
+      (table) => !table.names.includes(name) || isInGroupKey(table, name) || table.names.includes('_time'),
+    ),
   );
   return found.length === 0 ? [{ kind: 'no-data' }] : withoutNames(found, names);
 }
