@@ -265,7 +265,7 @@ describe('Grafana rules', () => {
     expect(errorsOf(fileWith(aRule({ title: '' })))).toEqual([
       'group "web", rule 1 "".title: expected a title that is not empty',
     ]);
-    expect(errorsOf(fileWith(aRule(), aRule()))).toHaveLength(2);
+    expect(errorsOf(fileWith(aRule(), aRule()))).toHaveLength(1);
     expect(errorsOf({ groups: [{ name: 'g', interval: '15s', rules: [] }] })).toEqual([
       'groups[0]: expected a folder that is not empty',
       'groups[0].interval: expected a multiple of 10s, found "15s"',

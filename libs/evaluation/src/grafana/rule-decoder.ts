@@ -91,16 +91,13 @@ export function decodeGrafanaGroup(
   const at = (names: Names): Field | undefined => fieldAt(field, names[format]);
   const name = requiredText(field, at(GROUP_NAMES.name), 'a group name');
   const group = new Field(field.node, `group ${JSON.stringify(name)}`, field.errors);
-  const titles = new Set<string>();
   const uids = new Set<string>();
   const rules: GrafanaRule[] = [];
   for (const [index, each] of (at(GROUP_NAMES.rules)?.items() ?? []).entries()) {
     const known = list.length;
     const rule = decodeGrafanaRule(expand?.(each) ?? each, decoding, `${group.path}, rule ${index + 1}`);
     if (rule !== undefined) {
-      if (titles.has(rule.name)) each.fail(`title ${JSON.stringify(rule.name)} is repeated in the group`);
       if (uids.has(rule.uid)) each.fail(`uid ${JSON.stringify(rule.uid)} is repeated in the group`);
-      titles.add(rule.name);
       uids.add(rule.uid);
       if (list.length === known) rules.push(rule);
       else brokenUids?.add(rule.uid);

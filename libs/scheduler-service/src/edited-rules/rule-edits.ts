@@ -58,14 +58,6 @@ export function replaceGroup(
       'limit',
       `group ${JSON.stringify(name)}: expected at most ${editor.groupRulesMax} rules, found ${rules.length}`,
     );
-  const titles = rules.map((rule) => rule.name);
-  const seen = new Set<string>();
-  const repeated = titles.find((title) => seen.size === seen.add(title).size);
-  if (repeated !== undefined)
-    throw new AppError(
-      'conflict',
-      `group ${JSON.stringify(name)}: title ${JSON.stringify(repeated)} is repeated`,
-    );
   const created: string[] = [];
   const updated: string[] = [];
   const changes: RuleChange[] = [];

@@ -74,7 +74,8 @@ export const provisioningRoutes: readonly ApiRoute[] = [
       const given = readRule(call.body(), '', deps);
       if (deps.edited.book.rule(given.rule.uid) !== undefined)
         throw new AppError('conflict', `a rule with uid ${JSON.stringify(given.rule.uid)} already exists`);
-      return putRule(call, given, deps);
+      // Version 0 also refuses the rule if another replica has just created it.
+      return putRule(call, { ...given, known: new Map([[given.rule.uid, 0], ...given.known]) }, deps);
     },
   },
   {

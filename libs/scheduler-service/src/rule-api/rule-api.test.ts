@@ -409,10 +409,10 @@ describe('the rules of two replicas', () => {
       other.ask('POST', RULES, single('b')),
       replica.ask('POST', RULES, single('c')),
     ]);
-    // Only one of them can get the title, even before they have seen each other's changes.
+    // Only one of them can get the UID, even before they have seen each other's changes.
     const same = await Promise.all([
-      replica.ask('POST', RULES, single('d', { title: 'Same' })),
-      other.ask('POST', RULES, single('e', { title: 'Same' })),
+      replica.ask('POST', RULES, single('d')),
+      other.ask('POST', RULES, single('d', { title: 'Other' })),
     ]);
     expect(same.map(({ status }) => status).sort()).toEqual([201, 409]);
     await world.time.pass(5_000);

@@ -365,6 +365,15 @@ describe('a Grafana alert rule', () => {
     expect(lines[1]).toContain('"current":"Normal (NoData)"');
   });
 
+  it('may have the title of another rule in its group', async () => {
+    const first = { ...cpu, for: '0s' };
+    const { alertmanager, world } = worldWith(first, { ...first, uid: 'mild', labels: { severity: 'mail' } });
+    world.sources.set('cpu', host('a', '99'));
+    await world.start();
+    await world.time.pass(MINUTE);
+    expect(received(alertmanager, world.time.wall())).toEqual(['CPU a', 'CPU a']);
+  });
+
   it('writes rows only when a state changes', async () => {
     const { world } = worldWith({ ...cpu, for: '0s' });
     world.sources.set('cpu', host('a', '99'), host('b', '1'));
@@ -510,7 +519,8 @@ describe('the labels and annotations of a Grafana alert', () => {
     world.sources.set('errors > 0.1', host('a', '0.1234'));
     const scheduler = await world.start({ isRuleApiEnabled: true });
     const annotations = { summary: '{{ $value | humanizePercentage }}' };
-    const group = { name: 'imported', rules: [{ alert: 'Errors', expr: 'errors > 0.1', annotations }] };
+    const rules = ['errors > 0.1', 'errors > 0.5'].map((expr) => ({ alert: 'Errors', expr, annotations }));
+    const group = { name: 'imported', rules };
     const { status } = await scheduler.http({
       method: 'POST',
       path: '/api/convert/prometheus/config/v1/rules/infra',
