@@ -241,7 +241,7 @@ describe('Grafana rules', () => {
       ],
       [
         { data: [{ ...query, relativeTimeRange: { from: 0, to: 60 } }, threshold] },
-        `${web}.data[0].relativeTimeRange: expected a relativeTimeRange with from > to >= 0 in seconds, found from 0 to 60`,
+        `${web}.data[0].relativeTimeRange: expected a relativeTimeRange with from > to in seconds, found from 0 to 60`,
       ],
       [
         { notification_settings: { receiver: 'r', group_by: ['alertname'] } },

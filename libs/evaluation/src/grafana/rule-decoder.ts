@@ -332,9 +332,9 @@ function queryOf(field: Field): GrafanaQuery | undefined {
     (range === undefined ? undefined : fieldAt(range, name))?.integer() ?? 0;
   const from = secondsOf('from');
   const to = secondsOf('to');
-  if (!isExpression && !(from > to && to >= 0)) {
+  if (!isExpression && from <= to) {
     (range ?? field).fail(
-      `expected a relativeTimeRange with from > to >= 0 in seconds, found from ${from} to ${to}`,
+      `expected a relativeTimeRange with from > to in seconds, found from ${from} to ${to}`,
     );
   }
   return {

@@ -14,7 +14,7 @@ export interface GrafanaQuery {
   /** Unique within the rule. */
   readonly refId: string;
   readonly queryType: string;
-  /** Milliseconds before the evaluation time. `fromMs` > `toMs` >= 0, or both 0 for expressions. */
+  /** Milliseconds before the evaluation time. `fromMs` > `toMs`, or both 0 for expressions. */
   readonly range: { readonly fromMs: number; readonly toMs: number };
   /** `EXPRESSION_SOURCE` for expressions. */
   readonly dataSourceUid: string;

@@ -721,6 +721,14 @@ describe('a whole rule, from the answers of its data source to its alerts', () =
     expect(await alertsOf({ type }, expecting(...texts), data)).toEqual([fires({ host: 'a' }, '90')]);
   });
 
+  it('may ask for a time range that ends in the future', async () => {
+    const ahead = { ...asking('A', { expr: 'rate(a[$__range])' }), relativeTimeRange: { from: 0, to: -60 } };
+    const data = [ahead, reduced('B', 'A'), math('$B > 80')];
+    expect(await alertsOf({ type: 'prometheus' }, expecting('[60s]'), data)).toEqual([
+      fires({ host: 'a' }, '90'),
+    ]);
+  });
+
   it('with classic conditions ignores everything behind logic-or once it fires', async () => {
     const condition = (operator: string, limit: number): object => ({
       operator: { type: operator },
