@@ -5,7 +5,7 @@
  * are checked and matchers are compiled. So other code never has to deal with a missing setting of
  * Alertmanager.
  */
-import type { LabelSet, Matcher, NamedTimeInterval } from '@tocsin/model';
+import type { Alert, LabelSet, Matcher, NamedTimeInterval } from '@tocsin/model';
 import type { JsonValue } from '@tocsin/settings';
 
 export type { JsonValue };
@@ -60,14 +60,21 @@ export interface RouteNode {
   /** Tocsin only: when a time interval no longer mutes the route, what still fires is notified at once. */
   readonly notifyAfterMute?: boolean;
   readonly routes: readonly RouteNode[];
-  /** Only the root has it: the route of alerts whose Grafana rule names a receiver (`grafana/rule-routes.ts`). */
-  readonly ruleRoute?: RouteNode;
+  /** Only the root has it: the routes of alerts whose Grafana rule names a receiver (`grafana/rule-routes.ts`). */
+  readonly ruleRoutes?: RuleRoutes;
   /** IDs of the routes that set the three timings, for display. Absent where the default of Alertmanager applies. */
   readonly timingSetBy?: {
     readonly groupWait?: string | undefined;
     readonly groupInterval?: string | undefined;
     readonly repeatInterval?: string | undefined;
   };
+}
+
+export interface RuleRoutes {
+  /** Returns the route at which the search for an alert starts. Settings in `annotations` are remembered. */
+  startOf(labels: LabelSet, annotations?: LabelSet): RouteNode;
+  /** One alert for each of the remembered settings. Passing them to `startOf` teaches another configuration. */
+  examples(): Iterable<Pick<Alert, 'labels' | 'annotations'>>;
 }
 
 export interface ReceiverConfig {

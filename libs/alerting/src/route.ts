@@ -14,16 +14,20 @@ import type { RouteNode } from './configuration.ts';
  * says `continue`.
  *
  * The result is empty only when the root does not match. Several routes may have the same receiver.
+ *
+ * Code that decides about notifications must pass `annotations`, which can contain the settings of the alert's rule.
  */
-export function matchRoutes(root: RouteNode, labels: LabelSet): RouteNode[] {
+export function matchRoutes(root: RouteNode, labels: LabelSet, annotations?: LabelSet): RouteNode[] {
   const matched: RouteNode[] = [];
-  collect(startOf(root, labels), labels, matched, undefined);
+  collect(startOf(root, labels, annotations), labels, matched, undefined);
   return matched;
 }
 
 /** The alerts of rules that name their own receiver take no other routes. */
-const startOf = (root: RouteNode, labels: LabelSet): RouteNode =>
-  root.ruleRoute !== undefined && labels.get(ROUTE_LABELS.marker) === 'true' ? root.ruleRoute : root;
+const startOf = (root: RouteNode, labels: LabelSet, annotations?: LabelSet): RouteNode =>
+  root.ruleRoutes !== undefined && labels.get(ROUTE_LABELS.marker) === 'true'
+    ? root.ruleRoutes.startOf(labels, annotations)
+    : root;
 
 interface RefusedRoute {
   readonly routeId: string;

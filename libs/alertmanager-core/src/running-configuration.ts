@@ -146,8 +146,8 @@ export class RunningConfiguration {
   }
 
   /** Returns the log entries of all groups of an alert, in the order of its routes. */
-  entriesOfAlert({ labels }: Alert): readonly NflogEntry[] {
-    return matchRoutes(this.configuration.route, labels).flatMap((route) =>
+  entriesOfAlert({ annotations, labels }: Alert): readonly NflogEntry[] {
+    return matchRoutes(this.configuration.route, labels, annotations).flatMap((route) =>
       this.#entriesOf(route, groupKey(route, groupLabels(route, labels))),
     );
   }
@@ -157,7 +157,7 @@ export class RunningConfiguration {
     alert,
     isOver,
   }: RestoredAlert): readonly Pick<NflogEntry, 'at' | 'firing' | 'resolved'>[] {
-    return matchRoutes(this.configuration.route, alert.labels).flatMap((route) =>
+    return matchRoutes(this.configuration.route, alert.labels, alert.annotations).flatMap((route) =>
       this.#entriesOf(route, groupKey(route, groupLabels(route, alert.labels))).map((entry) => {
         if (isOver || this.#state.log.originOf(entry)?.isRestored !== true) return entry;
         return withForgottenEnds(entry, [{ alert, isResolved: true }], route.groupIntervalMs) ?? entry;

@@ -7,7 +7,7 @@
  *
  * Nothing is read from disk here. Templates and secret files are only named, and read where they are used.
  */
-import { ruleRoute, type RuleSettings } from '../grafana/rule-routes.ts';
+import { ruleRoutes, type RuleSettings } from '../grafana/rule-routes.ts';
 import { reminderRoutes } from '../silence-reminders.ts';
 import { assert } from '@tocsin/kernel';
 import { goQuote, MAX_COMPILE_COST, sharePatternBudget, type MatcherMode } from '@tocsin/model';
@@ -121,7 +121,7 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
     route: {
       ...tree,
       routes: [...reminderRoutes(tree, all), ...tree.routes],
-      ruleRoute: ruleRoute(tree, receiverNames, intervalNames, options.rules ?? []),
+      ruleRoutes: ruleRoutes(tree, receiverNames, intervalNames, options.rules ?? []),
     },
     receivers: all,
     inhibitRules: rules.map(({ rule }) => rule),

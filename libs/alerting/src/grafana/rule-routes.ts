@@ -4,12 +4,26 @@
  *
  * These routes exist for all receivers, no matter where they were defined, because rules can come from the scheduler's
  * API. They are not part of `routes`, so no tool shows them as if the operator had written them.
+ *
+ * The labels only contain a hash of grouping, timings and mute timings. The settings themselves arrive in an annotation
+ * of each alert, so they are stored and replicated with it, and are never older or newer than the alert. A
+ * configuration remembers the settings that it has seen, for callers that only have labels. Rules in provisioning files
+ * are known in advance, which also covers schedulers that do not send the annotation yet.
+ *
+ * Why: docs/adr/0158-alerts-carry-the-notification-settings-of-their-rule.md
  */
-import { decodeProvisioningFile, ROUTE_LABELS, routingLabels } from '@tocsin/evaluation';
+import {
+  decodeProvisioningFile,
+  notificationSettingsOf,
+  ROUTE_ANNOTATION,
+  ROUTE_LABELS,
+  routingLabels,
+} from '@tocsin/evaluation';
 import type { NotificationSettings } from '@tocsin/evaluation';
-import { createMatcher, formatMatchers, goQuote } from '@tocsin/model';
+import { createMatcher, formatMatchers, goQuote, LabelSet } from '@tocsin/model';
+import { DocumentErrors, documentOf, Field } from '@tocsin/settings';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
-import type { Configuration, RouteNode } from '../configuration.ts';
+import type { Configuration, RouteNode, RuleRoutes } from '../configuration.ts';
 import { listAt, mapAt } from './nodes.ts';
 
 export interface RuleSettings {
@@ -35,29 +49,79 @@ export function ruleSettingsIn(
   );
 }
 
-/** An alert whose receiver does not exist gets the receiver of the root. Unknown time intervals are left out. */
-export function ruleRoute(
+/** Grafana adds these labels to the `group_by` of a rule. */
+const GROUP_BY = ['grafana_folder', 'alertname'];
+/** Limit for the remembered settings, about 5,000 usual ones. Forgetting them does not affect notifications. */
+const REMEMBERED_CHARS_MAX = 1_000_000;
+
+/** An alert whose receiver does not exist gets the receiver of the root. */
+export function ruleRoutes(
   root: RouteNode,
   receivers: Iterable<string>,
   timeIntervals: ReadonlySet<string>,
   rules: readonly RuleSettings[],
-): RouteNode {
-  const byReceiver = new Map<string, Map<string, NotificationSettings>>();
-  for (const receiver of receivers) byReceiver.set(receiver, new Map());
-  for (const { settings } of rules) {
-    const hash = new Map(routingLabels(settings)).get(ROUTE_LABELS.settings);
-    if (hash !== undefined) byReceiver.get(settings.receiver)?.set(hash, settings);
-  }
+): RuleRoutes {
   const first = childOf(root, ROUTE_LABELS.marker, 'true', { receiver: root.receiver });
-  const groupBy = new Set(['grafana_folder', 'alertname']);
-  const routes = [...byReceiver].map(([receiver, own]) => {
-    const route = childOf(first, ROUTE_LABELS.receiver, receiver, { receiver, groupBy });
-    const children = [...own].map(([hash, settings]) =>
-      childOf(route, ROUTE_LABELS.settings, hash, optionsOf(settings, route, timeIntervals)),
-    );
-    return { ...route, routes: children };
-  });
-  return { ...first, routes };
+  const groupBy = new Set(GROUP_BY);
+  const byReceiver = new Map(
+    [...receivers].map((receiver) => [
+      receiver,
+      childOf(first, ROUTE_LABELS.receiver, receiver, { receiver, groupBy }),
+    ]),
+  );
+  const withoutSettings = { ...first, routes: [...byReceiver.values()] };
+  /** Returns a tree with only the way to the route of these settings. */
+  const treeOf = (settings: NotificationSettings, labels: LabelSet): RouteNode => {
+    const parent = byReceiver.get(settings.receiver);
+    const hash = labels.get(ROUTE_LABELS.settings);
+    if (parent === undefined || hash === undefined) return withoutSettings;
+    const own = childOf(parent, ROUTE_LABELS.settings, hash, optionsOf(settings, parent, timeIntervals));
+    return { ...first, routes: [{ ...parent, routes: [own] }] };
+  };
+  const ofFiles = new Map(
+    rules.map(({ settings }) => {
+      const labels = LabelSet.of(routingLabels(settings));
+      return [keyOf(labels), treeOf(settings, labels)];
+    }),
+  );
+  const remembered = new Map<string, { tree: RouteNode; labels: LabelSet; annotations: LabelSet }>();
+  let rememberedChars = 0;
+  return {
+    examples: () => remembered.values(),
+    startOf(ofAlert, annotations) {
+      if (!ofAlert.has(ROUTE_LABELS.settings)) return withoutSettings;
+      const key = keyOf(ofAlert);
+      const known = ofFiles.get(key) ?? remembered.get(key)?.tree;
+      if (known !== undefined) return known;
+      const text = annotations?.get(ROUTE_ANNOTATION);
+      const settings = text === undefined ? undefined : settingsIn(text);
+      const labels = LabelSet.of(routingLabels(settings));
+      // Settings that do not fit the hash would also apply to the alerts of other rules.
+      if (text === undefined || settings === undefined || keyOf(labels) !== key) return withoutSettings;
+      rememberedChars += text.length;
+      if (rememberedChars > REMEMBERED_CHARS_MAX) {
+        remembered.clear();
+        rememberedChars = text.length;
+      }
+      const tree = treeOf(settings, labels);
+      remembered.set(key, { tree, labels, annotations: LabelSet.of([[ROUTE_ANNOTATION, text]]) });
+      return tree;
+    },
+  };
+}
+
+const keyOf = (labels: LabelSet): string =>
+  `${labels.get(ROUTE_LABELS.settings) ?? ''} ${labels.get(ROUTE_LABELS.receiver) ?? ''}`;
+
+/** Returns undefined if the text is invalid. */
+function settingsIn(json: string): NotificationSettings | undefined {
+  const errors = new DocumentErrors();
+  try {
+    const settings = notificationSettingsOf(Field.root(documentOf(JSON.parse(json)), errors));
+    return errors.list.length === 0 ? settings : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function childOf(
@@ -88,17 +152,19 @@ function optionsOf(
   timeIntervals: ReadonlySet<string>,
 ): Partial<RouteNode> & Pick<RouteNode, 'receiver'> {
   const { activeTimeIntervals, groupBy, muteTimeIntervals, receiver } = settings;
-  const known = (names: readonly string[]): readonly string[] =>
-    names.filter((name) => timeIntervals.has(name));
-  const ownGroups = groupBy.includes('...') ? 'all' : new Set(groupBy);
+  const isKnown = (name: string): boolean => timeIntervals.has(name);
+  // With an interval of 0, a group would be flushed without a pause.
+  const intervalOr = (ms: number | undefined, inherited: number): number =>
+    ms === undefined || ms <= 0 ? inherited : ms;
   return {
     receiver,
-    groupBy: groupBy.length === 0 ? parent.groupBy : ownGroups,
+    groupBy: groupBy.includes('...') ? 'all' : new Set([...GROUP_BY, ...groupBy]),
     groupWaitMs: settings.groupWaitMs ?? parent.groupWaitMs,
-    groupIntervalMs: settings.groupIntervalMs ?? parent.groupIntervalMs,
-    repeatIntervalMs: settings.repeatIntervalMs ?? parent.repeatIntervalMs,
-    muteTimeIntervals: known(muteTimeIntervals),
-    activeTimeIntervals: known(activeTimeIntervals),
+    groupIntervalMs: intervalOr(settings.groupIntervalMs, parent.groupIntervalMs),
+    repeatIntervalMs: intervalOr(settings.repeatIntervalMs, parent.repeatIntervalMs),
+    muteTimeIntervals: muteTimeIntervals.filter(isKnown),
+    // An unknown interval may be active at any time, so nothing is muted.
+    activeTimeIntervals: activeTimeIntervals.every(isKnown) ? activeTimeIntervals : [],
   };
 }
 

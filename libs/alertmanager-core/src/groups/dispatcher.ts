@@ -207,7 +207,7 @@ export class Dispatcher {
       for (const runner of known.runners) this.#put(runner, alert);
       return;
     }
-    const routes = matchRoutes(this.#root, alert.labels);
+    const routes = matchRoutes(this.#root, alert.labels, alert.annotations);
     const runners = routes.flatMap((route) => this.#join(route, alert) ?? []);
     // Senders repeat the end of an alert for minutes. If nobody waits for it, nothing needs to be recorded.
     if (runners.length === 0 && isResolvedAt(alert, this.#deps.clock.wall())) return;

@@ -1,12 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import type { ContactPoint } from '@tocsin/alerting';
-import { TestAlertmanager, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
+import { TestAlertmanager, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
 import { AlertmanagerMethods } from '@tocsin/contracts';
-import { routingLabels } from '@tocsin/evaluation';
+import { notificationSettingsOf, ROUTE_ANNOTATION, routingLabels } from '@tocsin/evaluation';
 import { AppError, loopback, RuleTable, type SecretBox } from '@tocsin/kernel';
 import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
-import { expect, it } from 'vitest';
+import { DocumentErrors, documentOf, Field } from '@tocsin/settings';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
 const PATH = '/api/v1/provisioning/contact-points';
 const CONFIGURATION = { route: { receiver: 'file', group_wait: '1s' }, receivers: [{ name: 'file' }] };
@@ -122,6 +123,104 @@ it('notifies contact points of the alerts of rules that name them', async () => 
   await alertmanager.run(MINUTE);
   expect(alertmanager.notified).toHaveLength(1);
   await alertmanager.settled(alertmanager.service.stop());
+});
+
+describe('the notification settings of a rule that is in no file', () => {
+  const hours = (name: string, start: string, end: string): object => ({
+    name,
+    time_intervals: [{ times: [{ start_time: start, end_time: end }] }],
+  });
+  const configuration = {
+    ...CONFIGURATION,
+    receivers: [{ name: 'file', webhook_configs: [{ url: 'http://hook.test/' }] }],
+    time_intervals: [hours('nights', '00:00', '06:00'), hours('days', '06:00', '22:00')],
+  };
+  /** The time is 05:00. */
+  async function atNight(): Promise<TestAlertmanager> {
+    const alertmanager = new TestAlertmanager({
+      turn: () => setImmediate(),
+      configuration,
+      wallStart: Date.UTC(2026, 0, 5, 5),
+    });
+    await alertmanager.start();
+    onTestFinished(() => alertmanager.settled(alertmanager.service.stop()));
+    return alertmanager;
+  }
+  const alertOf = (alertmanager: TestAlertmanager, given: object, instance = 'a') => {
+    const written = { receiver: 'file', ...given };
+    const settings = notificationSettingsOf(Field.root(documentOf(written), new DocumentErrors()));
+    return {
+      labels: { alertname: 'Down', instance, ...Object.fromEntries(routingLabels(settings)) },
+      annotations: { [ROUTE_ANNOTATION]: JSON.stringify(written) },
+      endsAt: alertmanager.time(9 * HOUR),
+    };
+  };
+
+  it.each([{ mute_time_intervals: ['nights'] }, { active_time_intervals: ['days'] }])(
+    'notify nobody during the mute of %j, also after a reload and a crash',
+    async (settings) => {
+      const alertmanager = await atNight();
+      const alert = alertOf(alertmanager, settings);
+      await alertmanager.post(alert);
+      await alertmanager.run(10 * MINUTE);
+      const { body } = await alertmanager.request('POST', '/api/v2/tocsin/whatif', {
+        config: JSON.stringify(configuration),
+        labels: alert.labels,
+      });
+      expect(JSON.stringify(body)).toContain('__grafana_route_settings_hash__=');
+      alertmanager.configuration = { ...configuration, global: { resolve_timeout: '6m' } };
+      await alertmanager.request('POST', '/-/reload');
+      await alertmanager.run(10 * MINUTE);
+      await alertmanager.crash(SECOND);
+      await alertmanager.run(35 * MINUTE);
+      expect(alertmanager.notified).toEqual([]);
+      await alertmanager.run(15 * MINUTE);
+      expect(alertmanager.notified).toMatchObject([{ firing: ['a'] }]);
+    },
+  );
+
+  it('decide about groups and timings', async () => {
+    const alertmanager = await atNight();
+    const settings = {
+      group_by: ['instance'],
+      group_wait: '2m',
+      group_interval: '1m',
+      repeat_interval: '10m',
+    };
+    await alertmanager.post(alertOf(alertmanager, settings, 'a'), alertOf(alertmanager, settings, 'b'));
+    await alertmanager.run(MINUTE);
+    expect(alertmanager.notified).toEqual([]);
+    await alertmanager.run(14 * MINUTE);
+    expect(alertmanager.notified.map(({ firing }) => firing.join()).toSorted()).toEqual(['a', 'a', 'b', 'b']);
+    expect(alertmanager.service.tenantOf('').dispatcher.groups.map(({ labels }) => labels.json)).toContain(
+      '{"alertname":"Down","instance":"a"}',
+    );
+  });
+
+  it.each([
+    { receiver: 'gone', mute_time_intervals: ['nights'] },
+    { mute_time_intervals: ['gone'] },
+    { active_time_intervals: ['days', 'gone'] },
+    { group_interval: '0s', repeat_interval: '0s' },
+  ])('notify once if %j cannot be honoured', async (settings) => {
+    const alertmanager = await atNight();
+    await alertmanager.post(alertOf(alertmanager, settings));
+    await alertmanager.run(10 * MINUTE);
+    expect(alertmanager.notified).toMatchObject([{ firing: ['a'] }]);
+  });
+
+  it.each(['{', '{"receiver":"file","mute_time_intervals":["nights"]}'])(
+    'are ignored if %s does not fit the labels',
+    async (text) => {
+      const alertmanager = await atNight();
+      await alertmanager.post({
+        ...alertOf(alertmanager, { group_wait: '1s' }),
+        annotations: { [ROUTE_ANNOTATION]: text },
+      });
+      await alertmanager.run(MINUTE);
+      expect(alertmanager.notified).toHaveLength(1);
+    },
+  );
 });
 
 it.each([

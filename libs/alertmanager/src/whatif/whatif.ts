@@ -93,6 +93,8 @@ export async function predict(
     if (!(error instanceof AppError)) throw error;
     return { at, errors: errorsOf(error), warnings: [], alert: null, alerts: null };
   }
+  for (const known of [...(tenant.configuration.route.ruleRoutes?.examples() ?? [])])
+    configuration.route.ruleRoutes?.startOf(known.labels, known.annotations);
   return {
     at,
     errors: [],

@@ -4,8 +4,9 @@ import type { LabelPair } from '@tocsin/model';
 import { formatFloat } from '@tocsin/templating';
 import { labelText } from '../expressions/condition-result.ts';
 import type { CapturedValues } from '../expressions/condition-result.ts';
-import { EXPRESSION_SOURCE } from './rule.ts';
+import { EXPRESSION_SOURCE, ROUTE_ANNOTATION, ROUTE_LABELS } from './rule.ts';
 import type { GrafanaAlertRule, GrafanaQuery } from './rule.ts';
+import { encodeNotificationSettings } from './rule-encoder.ts';
 import type { GrafanaInstance } from './state.ts';
 
 /** Only the series of classic conditions have refIds that the rule does not contain. */
@@ -49,8 +50,13 @@ const NO_VALUE = -1;
 
 /** The annotations of the rule, and those in which the receivers of Grafana expect the origin of the alert. */
 export function alertAnnotations(
-  { annotations, error, origin, reason, values }: GrafanaInstance,
-  { dashboardUid, data, panelId }: Pick<GrafanaAlertRule, 'dashboardUid' | 'data' | 'panelId'>,
+  { annotations, error, labels, origin, reason, values }: GrafanaInstance,
+  {
+    dashboardUid,
+    data,
+    notificationSettings,
+    panelId,
+  }: Pick<GrafanaAlertRule, 'dashboardUid' | 'data' | 'notificationSettings' | 'panelId'>,
   orgId: string,
 ): LabelSet {
   const added: LabelPair[] = [['__orgId__', orgId]];
@@ -63,5 +69,7 @@ export function alertAnnotations(
   if (reason !== '' || error !== '') added.push(...origin.pairs);
   if (dashboardUid !== '') added.push(['__dashboardUid__', dashboardUid]);
   if (panelId !== 0) added.push(['__panelId__', String(panelId)]);
+  if (notificationSettings !== undefined && labels.has(ROUTE_LABELS.settings))
+    added.push([ROUTE_ANNOTATION, JSON.stringify(encodeNotificationSettings(notificationSettings))]);
   return annotations.merge(LabelSet.of(added));
 }

@@ -244,10 +244,6 @@ describe('Grafana rules', () => {
         `${web}.data[0].relativeTimeRange: expected a relativeTimeRange with from > to in seconds, found from 0 to 60`,
       ],
       [
-        { notification_settings: { receiver: 'r', group_by: ['alertname'] } },
-        `${web}.notification_settings.group_by: expected alertname and grafana_folder among the labels, or '...' alone, found alertname`,
-      ],
-      [
         { notification_settings: { group_by: ['...'] } },
         `${web}.notification_settings: expected a receiver that is not empty`,
       ],

@@ -363,16 +363,9 @@ export function notificationSettingsOf(field: Field | undefined): NotificationSe
   const policy = fieldAt(field, 'policy')?.string() ?? '';
   if (policy !== '')
     return { policy, receiver: '', groupBy: [], muteTimeIntervals: [], activeTimeIntervals: [] };
-  const groupBy = listAt('group_by');
-  const isGrouped = groupBy.length === 0 || groupBy.includes('...');
-  if (!isGrouped && !(groupBy.includes('alertname') && groupBy.includes('grafana_folder'))) {
-    fieldAt(field, 'group_by')?.fail(
-      `expected alertname and grafana_folder among the labels, or '...' alone, found ${groupBy.join(', ')}`,
-    );
-  }
   return {
     receiver: requiredText(field, fieldAt(field, 'receiver'), 'a receiver'),
-    groupBy,
+    groupBy: listAt('group_by'),
     ...waitAt('group_wait', 'groupWaitMs'),
     ...waitAt('group_interval', 'groupIntervalMs'),
     ...waitAt('repeat_interval', 'repeatIntervalMs'),

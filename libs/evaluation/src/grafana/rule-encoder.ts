@@ -73,7 +73,7 @@ const encodeQuery = ({ dataSourceUid, model, queryType, range, refId }: GrafanaQ
   model: model as JsonObject,
 });
 
-function encodeNotificationSettings(settings: NotificationSettings): JsonValue {
+export function encodeNotificationSettings(settings: NotificationSettings): JsonValue {
   const { activeTimeIntervals, groupBy, muteTimeIntervals, policy, receiver } = settings;
   if (policy !== undefined) return { policy };
   const listed = (name: string, list: readonly string[]): JsonObject =>

@@ -48,6 +48,9 @@ export const ROUTE_LABELS = {
   policy: '__grafana_managed_route__',
 } as const;
 
+/** Contains the notification settings of the rule as JSON, if its alerts have the label `ROUTE_LABELS.settings`. */
+export const ROUTE_ANNOTATION = '__notification_settings__';
+
 interface GrafanaRuleBase {
   /** Unique within the tenant. It has 1 to 40 letters, digits, `-` and `_`. */
   readonly uid: string;

@@ -39,6 +39,12 @@ it('refuses rules that name an unknown receiver, policy or time interval', async
   ).rejects.toThrow('time interval "days" does not exist');
 });
 
+it.each(['group_interval', 'repeat_interval'])('refuses a %s of 0', async (name) => {
+  await expect(check({ receiver: 'pager', [name]: '0s' })).rejects.toThrow(
+    `${name}: expected a duration above 0`,
+  );
+});
+
 it('accepts what any alertmanager knows, and everything if none of them answers', async () => {
   await check({ receiver: 'new' }, knowing('pager'), knowing('pager', 'new'), failing);
   await check({ policy: 'quiet' }, knowing());

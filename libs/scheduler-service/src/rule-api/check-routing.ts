@@ -29,8 +29,22 @@ const DEFAULT_TENANT_ALIAS = 'anonymous';
 
 /** Rejects with AppError `invalid` if notification settings name something that does not exist, as Grafana does. */
 export async function checkRouting(rules: readonly GrafanaRule[], deps: Deps): Promise<void> {
-  const errors = await routingErrors(rules, deps);
+  const errors = [...rules.flatMap(intervalErrors), ...(await routingErrors(rules, deps))];
   if (errors.length > 0) throw AppError.invalid(errors.join('\n'));
+}
+
+/** The decoder accepts these, because stored rules must still load. */
+function intervalErrors(rule: GrafanaRule): readonly string[] {
+  const settings = rule.kind === 'grafana-alerting' ? rule.notificationSettings : undefined;
+  return Object.entries({
+    group_interval: settings?.groupIntervalMs,
+    repeat_interval: settings?.repeatIntervalMs,
+  })
+    .filter(([, ms]) => ms === 0)
+    .map(
+      ([name]) =>
+        `rule ${JSON.stringify(rule.name)}: notification_settings.${name}: expected a duration above 0, found 0s`,
+    );
 }
 
 /** Returns a line for each unknown name. Alerts of a rule with an unknown receiver reach the default policy. */

@@ -23,6 +23,7 @@ import type { RuleBook } from '../edited-rules/rule-book.ts';
 import { decodeEditedGroup } from '../rules/rule-set.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
+import { checkRouting } from './check-routing.ts';
 import { folderOf } from './grafana-rules-body.ts';
 import { changing, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
@@ -35,15 +36,12 @@ interface GroupStorage {
   readonly id: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly list: (call: ApiCall, deps: RuleApiDeps) => readonly StoredGroup[];
-  /** Validates the group, and returns the edit that saves it. Throws AppError. */
-  readonly put: (
-    namespace: string,
-    group: DocNode,
-    call: ApiCall,
-    deps: RuleApiDeps,
-  ) => (book: RuleBook) => Edit;
-  readonly remove: (group: StoredGroup, deps: RuleApiDeps) => (book: RuleBook) => Edit;
+  /** Validates the group, and returns the edit that saves it. Throws or rejects with AppError. */
+  readonly put: (namespace: string, group: DocNode, call: ApiCall, deps: RuleApiDeps) => Plan | Promise<Plan>;
+  readonly remove: (group: StoredGroup, deps: RuleApiDeps) => Plan;
 }
+
+type Plan = (book: RuleBook) => Edit;
 
 interface StoredGroup {
   readonly namespace: string;
@@ -112,7 +110,7 @@ const converted = (root: string, id: string): GroupStorage => ({
       return [{ namespace, name, group: () => exportPrometheusGroup(group, deps.readDocument), folderUid }];
     });
   },
-  put: (namespace, document, call, deps) => {
+  put: async (namespace, document, call, deps) => {
     const source = sourceOf(call, deps);
     const group = readRuleGroup(namespace, ruleFileJson(document), source, deps);
     const folder = `${parentOf(call, deps)}${namespace}`;
@@ -123,6 +121,7 @@ const converted = (root: string, id: string): GroupStorage => ({
       imported,
       imported.rules.map(({ uid }) => uid),
     );
+    await checkRouting(imported.rules, deps);
     return (book) => {
       const otherRule = book
         .rulesOf(folderUid, name)
@@ -176,7 +175,9 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     deps: RuleApiDeps,
     groups: readonly (readonly [namespace: string, group: DocNode])[],
   ): Promise<Answer> => {
-    const edits = groups.map(([namespace, group]) => storage.put(namespace, group, call, deps));
+    const edits = await Promise.all(
+      groups.map(async ([namespace, group]) => storage.put(namespace, group, call, deps)),
+    );
     await deps.edited.edit(call.user, (book) => combined(edits.map((edit) => edit(book))));
     return SUCCESS;
   };

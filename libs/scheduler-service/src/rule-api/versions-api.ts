@@ -14,6 +14,7 @@ import { findRule } from '../single-rules/find-rule.ts';
 import { versionsOfRule, withRuleAt } from '../single-rules/group-rules.ts';
 import { saveChanged } from '../single-rules/rule-patch.ts';
 import { checkNotProvisioned, ruleJson, shownRule } from './catalogue.ts';
+import { checkRouting } from './check-routing.ts';
 import { handle, type ApiRoute, type RuleApiDeps } from './route.ts';
 import { VERSIONS_MAX } from './ruler-api.ts';
 
@@ -91,6 +92,7 @@ async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): R
   const { folder, group: name, intervalMs, position, provenance, rule } = definition;
   const { folderUid, uid } = rule;
   checkNotProvisioned(deps, { folderUid, name }, [uid]);
+  await checkRouting([rule], deps);
   const channel = provenance === 'converted_prometheus' ? 'import' : 'provisioning';
   await deps.edited.edit(by, (book) => {
     const group = book.grafanaGroup(folderUid, name) ?? { folder, folderUid, name, intervalMs, rules: [] };

@@ -92,6 +92,25 @@ describe('a Grafana alert rule', () => {
     expect(states(world)).toEqual(['Normal → Pending', 'Pending → Alerting', 'Alerting → Normal']);
   });
 
+  it('sends its notification settings with each alert, also with DatasourceNoData', async () => {
+    const settings = { receiver: 'pager', group_by: ['host'], mute_time_intervals: ['nights'] };
+    const silent = { ...cpu, uid: 'silent', title: 'Silent', data: [query('nothing'), threshold()] };
+    const { alertmanager, world } = worldWith(
+      ...[cpu, silent].map((rule) => ({ ...rule, notification_settings: settings })),
+    );
+    world.sources.set('cpu', host('a', '99'));
+    await world.start();
+    await world.time.pass(3 * MINUTE);
+    const sent = alertmanager.alerts.map((alert) => [
+      labelsOf(alert)['alertname'],
+      alert.annotations.find(({ name }) => name === '__notification_settings__')?.value,
+    ]);
+    expect(Object.fromEntries(sent)).toEqual({
+      CPU: JSON.stringify(settings),
+      DatasourceNoData: JSON.stringify(settings),
+    });
+  });
+
   it('keeps its state after a restart, and does not count the downtime as missing series', async () => {
     const { alertmanager, world } = worldWith(cpu);
     world.sources.set('cpu', host('a', '99'), host('b', '99'));
