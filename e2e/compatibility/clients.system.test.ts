@@ -132,23 +132,20 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
       await terraform('apply', '-auto-approve', '-var=folder_title=Store');
       await untilTitle('AlwaysFiring in Store/Checkout');
 
-      // A rule can outlive its contact point, because the alertmanagers do not know the rules.
+      // The alertmanagers find the rules of the schedulers in the database.
       const [rule] = parsed(await ask('GET /api/v1/provisioning/alert-rules')) as { uid: string }[];
       const json = { 'content-type': 'application/json' };
       const point = { uid: 'gone', name: 'gone', type: 'webhook', settings: { url: webhook.url } };
       await ask('POST /api/v1/provisioning/contact-points', JSON.stringify(point));
       const direct = JSON.stringify({ ...rule, notification_settings: { receiver: 'gone' } });
       expect((await ask(`PUT /api/v1/provisioning/alert-rules/${rule?.uid}`, direct, json))[0]).toBe(200);
-      await ask('DELETE /api/v1/provisioning/contact-points/gone');
-      const doctor = await stage.tocsin(
-        'doctor',
-        `--url=${url}`,
-        '--wait=0s',
-        `--token-file=${stage.file('token', token)}`,
-      );
-      expect(doctor.out).toMatch(/rule-routing\n.*rule "AlwaysFiring": receiver "gone" does not exist/);
+      expect(await ask('DELETE /api/v1/provisioning/contact-points/gone')).toEqual([
+        409,
+        expect.stringContaining('AlwaysFiring'),
+      ]);
 
       await terraform('destroy', '-auto-approve');
+      expect((await ask('DELETE /api/v1/provisioning/contact-points/gone'))[0]).toBe(202);
       for (const list of [
         'folders',
         ...['alert-rules', 'contact-points', 'mute-timings', 'templates'].map(

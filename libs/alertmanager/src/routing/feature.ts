@@ -9,6 +9,7 @@ import { ContactPoints, type EncryptedStorage } from './contact-points.ts';
 import { editorRoutes } from './editor-api.ts';
 import { provisioningRoutes } from './grafana-api.ts';
 import { mimirRoutes } from './mimir-api.ts';
+import { requireNamesOfRules } from './named-by-rules.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
 import { routingKeyOf, type RoutingDeps } from './routing-request.ts';
 import { StoredRouting, type RoutingStorage } from './stored-routing.ts';
@@ -37,9 +38,16 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
     if (points.some((point) => !known.has(point)))
       checkApiLimits(withContactPoints(documentOf({}), points), running.templateFiles);
     const written = await readConfiguration();
-    const { problems } = await core.loader.judgeAsFile(contactPoints?.joined(written, points) ?? written);
-    const added = problems.filter((problem) => !running.problems.includes(problem));
+    const next = await core.loader.judgeAsFile(contactPoints?.joined(written, points) ?? written);
+    const added = next.problems.filter((problem) => !running.problems.includes(problem));
     if (added.length > 0) throw AppError.invalid(added.join('\n'));
+    if (parts.contactPoints !== undefined)
+      await requireNamesOfRules(
+        parts.contactPoints.store,
+        '',
+        { receivers: [...known].map(({ name }) => name), timeIntervals: [] },
+        { receivers: next.receivers.map(({ name }) => name), timeIntervals: [] },
+      );
   };
 
   const loadErrorOf = (core: AlertmanagerCore, tenant: Tenant): string | undefined => {

@@ -474,3 +474,43 @@ it('shows stored secrets only to editors, and keeps them out of the audit trail'
   expect(text).toContain('receiver: next');
   expect(text).not.toContain('hunter2');
 });
+
+describe('what a rule of the schedulers names', () => {
+  /** Undefined deletes the rule. */
+  async function saveRule(settings: object | undefined, tenant = ''): Promise<void> {
+    const rule = { uid: 'disk', title: 'Disk', notification_settings: settings };
+    const changes = [{ key: 'grafana/disk', text: settings && JSON.stringify({ kind: 'grafana', rule }) }];
+    await store.write({ tenant, basedOn: await store.revision(tenant), at: 0, by: '', changes });
+  }
+  const refusal = (what: string): object => ({
+    status: 409,
+    body: { message: `${what} is still used by rule "Disk" (disk); change the rule first` },
+  });
+
+  it.each([
+    ['the API', {}],
+    ['the file', FILE_OWNED],
+  ])('keeps its last contact point and its name if %s owns the routing', async (_, options) => {
+    const alertmanager = await started(options);
+    const points = `${API}/contact-points`;
+    for (const uid of ['a', 'b']) await alertmanager.request('POST', points, pointOf('pager', uid));
+    await saveRule({ receiver: 'pager' });
+    await saveRule({ receiver: 'pager' }, 'other');
+    expect((await alertmanager.request('DELETE', `${points}/b`)).status).toBe(202);
+    const refused = refusal('contact point "pager"');
+    expect(await alertmanager.request('DELETE', `${points}/a`)).toEqual(refused);
+    expect(await alertmanager.request('PUT', `${points}/a`, pointOf('chat', 'a'))).toEqual(refused);
+    await saveRule(undefined);
+    expect((await alertmanager.request('DELETE', `${points}/a`)).status).toBe(202);
+  });
+
+  it.each(['mute_time_intervals', 'active_time_intervals'])('stays if it is in %s', async (field) => {
+    const alertmanager = await started();
+    await alertmanager.request('POST', `${API}/mute-timings`, { name: 'nights' });
+    await saveRule({ receiver: 'file', [field]: ['nights'] });
+    expect(await alertmanager.request('DELETE', `${API}/mute-timings/nights`)).toEqual(
+      refusal('mute timing "nights"'),
+    );
+    expect((await upload(alertmanager, configOf('file'))).status).toBe(409);
+  });
+});

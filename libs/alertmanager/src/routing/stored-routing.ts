@@ -14,7 +14,7 @@
  *
  * Why: docs/adr/0093-routing-has-one-owner.md
  */
-import { templateGlobsIn, withContactPoints } from '@tocsin/alerting';
+import { muteTimingsIn, receiversIn, templateGlobsIn, withContactPoints } from '@tocsin/alerting';
 import {
   writtenText,
   type AlertmanagerParts,
@@ -34,6 +34,7 @@ import type { Tenant } from '@tocsin/model';
 import { formatDocument, type DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import type { ContactPoints, EncryptedStorage } from './contact-points.ts';
+import { requireNamesOfRules, type RoutingNames } from './named-by-rules.ts';
 import { RoutingBook, tenantWords } from './routing-book.ts';
 import { checkRouting, routingDocument, routingText, writtenRouting, type Routing } from './routing.ts';
 
@@ -65,6 +66,7 @@ export class StoredRouting {
   readonly isApiOwned: (tenant: Tenant) => boolean;
   readonly #parts: AlertmanagerParts;
   readonly #edited: EditedTexts<RoutingBook>;
+  readonly #store: RoutingStorage['store'];
   readonly #contactPoints: ContactPoints | undefined;
   #follower: Follower | undefined;
   /** The files of tenants, as of the last reload. */
@@ -82,6 +84,7 @@ export class StoredRouting {
   ) {
     this.isApiOwned = isApiOwned;
     this.#parts = parts;
+    this.#store = storage.store;
     this.#contactPoints = contactPoints;
     const book = new RoutingBook(box, isApiOwned);
     this.#edited = new EditedTexts({ ...parts, ...storage, what: 'routing', book, tenant: STORE_TENANT });
@@ -229,8 +232,8 @@ export class StoredRouting {
 
   /**
    * Stores what `plan` makes of the current routing, and resolves when this replica has tried to load it. `plan`
-   * runs again if another replica was faster. Rejects with the AppError of `plan`, or `invalid`, `limit` or
-   * `unavailable`.
+   * runs again if another replica was faster. Rejects with the AppError of `plan`, or `invalid`, `conflict`, `limit`
+   * or `unavailable`.
    */
   edit(tenant: Tenant, by: string, plan: (current: Routing) => Routing | Promise<Routing>): Promise<void> {
     return this.#inTurn(() => this.#edit(tenant, by, plan));
@@ -286,6 +289,16 @@ export class StoredRouting {
       await this.original(tenant).catch(() => current),
     ];
     await checkRouting(next, trusted, folder, this.#parts);
+    if (next !== current)
+      await requireNamesOfRules(this.#store, tenant, this.#namesIn(current), this.#namesIn(next));
+  }
+
+  #namesIn(routing: Routing): RoutingNames {
+    const document = routingDocument(routing, this.#parts.readDocument);
+    return {
+      receivers: [...receiversIn(document).keys()],
+      timeIntervals: muteTimingsIn(document).map(({ name }) => name),
+    };
   }
 }
 

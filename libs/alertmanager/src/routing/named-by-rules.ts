@@ -1,0 +1,70 @@
+/**
+ * Keeps the API from deleting a contact point or mute timing that a rule names. The rules are read from the tables
+ * that schedulers share with alertmanagers, at the time of the request, because Terraform deletes a rule and its contact
+ * point within the same second. Rules in provisioning files are checked with the configuration instead.
+ */
+import { AppError, type RuleStore } from '@tocsin/kernel';
+import { goQuote, type Tenant } from '@tocsin/model';
+
+export interface RoutingNames {
+  readonly receivers: readonly string[];
+  readonly timeIntervals: readonly string[];
+}
+
+/** The part of a scheduler's row that matters here. The rule has the format of provisioning files. */
+interface StoredDefinition {
+  readonly rule?: {
+    readonly title: string;
+    readonly uid: string;
+    readonly notification_settings?: {
+      readonly receiver?: string;
+      readonly mute_time_intervals?: readonly string[];
+      readonly active_time_intervals?: readonly string[];
+    };
+  };
+}
+
+const LINES_MAX = 10;
+
+/** Rejects with AppError `conflict` if a rule names something that only `before` has, or with `unavailable`. */
+export async function requireNamesOfRules(
+  store: Pick<RuleStore, 'load'>,
+  tenant: Tenant,
+  before: RoutingNames,
+  after: RoutingNames,
+): Promise<void> {
+  const lost = (kind: keyof RoutingNames): ReadonlySet<string> => {
+    const kept = new Set(after[kind]);
+    return new Set(before[kind].filter((name) => !kept.has(name)));
+  };
+  const [receivers, timeIntervals] = [lost('receivers'), lost('timeIntervals')];
+  if (receivers.size + timeIntervals.size === 0) return;
+  const lines = (await store.load(tenant, 0)).flatMap(({ isDeleted, text }) => {
+    const rule = isDeleted ? undefined : ruleIn(text);
+    if (rule?.notification_settings === undefined) return [];
+    const {
+      active_time_intervals: active = [],
+      mute_time_intervals: mute = [],
+      receiver = '',
+    } = rule.notification_settings;
+    return [
+      ...(receivers.has(receiver) ? [`contact point ${goQuote(receiver)}`] : []),
+      ...[...mute, ...active]
+        .filter((name) => timeIntervals.has(name))
+        .map((name) => `mute timing ${goQuote(name)}`),
+    ].map(
+      (what) => `${what} is still used by rule ${goQuote(rule.title)} (${rule.uid}); change the rule first`,
+    );
+  });
+  const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more`] : [];
+  if (lines.length > 0) throw new AppError('conflict', [...lines.slice(0, LINES_MAX), ...more].join('\n'));
+}
+
+/** Schedulers do not evaluate a row that cannot be read, so it needs nothing. */
+function ruleIn(text: string): StoredDefinition['rule'] {
+  try {
+    return (JSON.parse(text) as StoredDefinition).rule;
+  } catch {
+    return undefined;
+  }
+}
