@@ -4,7 +4,9 @@
  * Contact points that people edit through the provisioning API of Grafana: masks their secrets, and adds them to a
  * configuration.
  */
+import { goQuote } from '@tocsin/model';
 import { documentOf, type DocNode, type JsonValue } from '@tocsin/settings';
+import type { Configuration } from '../configuration.ts';
 import { CONTACT_POINT_KEY, contactPointSchema } from '../configuration/contact-point.ts';
 import { REDACTED } from '../configuration/setting.ts';
 import { settingName } from '../integrations/grafana/as-grafana-reads.ts';
@@ -118,6 +120,27 @@ export function withContactPoints(
     ['receivers', listAt(written ?? document, [...own, ...receivers])],
   ]);
 }
+
+/** The settings that say where a contact point sends its notifications. */
+const ADDRESSES = ['url', 'api_url', 'apiUrl', 'endpointUrl'];
+
+/**
+ * Returns a line for each URL of a contact point that is no address. Grafana loads these, so only the APIs refuse new
+ * ones. Most URLs are secrets, so nobody could see the typing error later, and the line leaves out the path.
+ */
+export const addressErrors = ({ receivers }: Pick<Configuration, 'receivers'>): readonly string[] =>
+  receivers.flatMap(({ integrations, name }) =>
+    integrations.flatMap(({ settings, type }) =>
+      ADDRESSES.flatMap((setting) => {
+        const url = type.startsWith('grafana/') && isObject(settings) ? settings[setting] : undefined;
+        if (typeof url !== 'string' || /^$|^\s*(?:https?:\/\/[^\s/]|grafana:\/\/noop)|\{\{/i.test(url))
+          return [];
+        const start = /^(?:\w*:\/*)?[^/?]{0,20}/.exec(url)?.[0] ?? '';
+        const found = goQuote(start === url ? url : `${start}…`);
+        return `contact point ${goQuote(name)}: ${setting}: expected an address such as https://example.com/alerts, found ${found}`;
+      }),
+    ),
+  );
 
 /** Names of all receivers that the routes of a document use. */
 export function routedReceivers(document: DocNode): ReadonlySet<string> {

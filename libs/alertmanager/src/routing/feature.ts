@@ -1,5 +1,5 @@
 /** Lets people edit contact points and routing through the APIs of Grafana and Mimir. */
-import { withContactPoints, type ContactPoint } from '@tocsin/alerting';
+import { addressErrors, withContactPoints, type ContactPoint } from '@tocsin/alerting';
 import { checkApiLimits, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { AppError, inBackground } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
@@ -39,7 +39,8 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
       checkApiLimits(withContactPoints(documentOf({}), points), running.templateFiles);
     const written = await readConfiguration();
     const next = await core.loader.judgeAsFile(contactPoints?.joined(written, points) ?? written);
-    const added = next.problems.filter((problem) => !running.problems.includes(problem));
+    const accepted = new Set([...running.problems, ...addressErrors(running)]);
+    const added = [...next.problems, ...addressErrors(next)].filter((problem) => !accepted.has(problem));
     if (added.length > 0) throw AppError.invalid(added.join('\n'));
     if (parts.contactPoints !== undefined)
       await requireNamesOfRules(

@@ -1,5 +1,6 @@
 /** The routing of a tenant as the API stores it, and the checks that a new version must pass. */
 import {
+  addressErrors,
   loadConfiguration,
   maskedSecretIn,
   templateText,
@@ -75,6 +76,7 @@ export async function checkRouting(
       integrations.flatMap(({ files }) => files.map(({ file }) => notAllowed(`the file ${file}`))),
     ),
     ...integrationErrors(configuration, settingsError).map(({ message }) => message),
+    ...addressErrors(configuration),
   ];
   let accepted: ReadonlySet<string> | undefined;
   const requireAccepted = async (needs: readonly string[]): Promise<void> => {

@@ -514,3 +514,43 @@ describe('what a rule of the schedulers names', () => {
     expect((await upload(alertmanager, configOf('file'))).status).toBe(409);
   });
 });
+
+describe.each([
+  ['the API', {}],
+  ['the file', FILE_OWNED],
+])('the URL of a contact point, if %s owns the routing,', (_, options) => {
+  const post = (alertmanager: TestAlertmanager, url: string, uid = 'a') =>
+    alertmanager.request('POST', `${API}/contact-points`, { ...pointOf(uid), settings: { url } });
+
+  it('must be an address or a template', async () => {
+    const alertmanager = await started(options);
+    for (const [url, found] of [
+      ['garbage', 'garbage'],
+      ['hook.test/hunter2', 'hook.test…'],
+      ['htps://hook.test/hunter2', 'htps://hook.test…'],
+    ] as const)
+      expect(await post(alertmanager, url)).toEqual({
+        status: 400,
+        body: {
+          message: `contact point "a": url: expected an address such as https://example.com/alerts, found "${found}"`,
+        },
+      });
+    for (const [index, url] of ['grafana://noop', '{{ .CommonLabels.hook }}'].entries())
+      expect((await post(alertmanager, url, `good-${index}`)).status).toBe(202);
+  });
+
+  it('still loads if it was stored before that check, and blocks no other change', async () => {
+    const settings = box.seal('{"url":"garbage"}', 'old');
+    const text = JSON.stringify({ name: 'old', type: 'webhook', disableResolveMessage: false, settings });
+    await store.write({
+      tenant: 'contact-points/',
+      basedOn: 0,
+      at: 0,
+      by: '',
+      changes: [{ key: 'old', text }],
+    });
+    const alertmanager = await started(options);
+    expect((await post(alertmanager, 'http://hook.test/')).status).toBe(202);
+    expect(receiversOf(alertmanager).toSorted()).toEqual(['a', 'file', 'old']);
+  });
+});

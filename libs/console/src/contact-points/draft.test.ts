@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { changed, checkUrl, MASK, shows, type Point } from './draft.ts';
+import { changed, MASK, shows, type Point } from './draft.ts';
 
 const saved: Point = {
   uid: 'p',
@@ -20,11 +20,4 @@ it('keeps untouched settings, finds one in another case, and drops an emptied ob
 it('calls a contact point saved only if all values but the secrets were read back', () => {
   expect(shows(saved, changed(saved, [[['settings', 'url'], 'http://new']]))).toBe(true);
   expect(shows(saved, changed(saved, [[['settings', 'title'], 'new']]))).toBe(false);
-});
-
-it('refuses a url that is no address, but not a template', () => {
-  const typed = (url: string) => (): void => checkUrl([[['settings', 'url'], url]]);
-  expect(typed('example.com/alerts')).toThrow('url: expected an address');
-  for (const url of ['https://example.com', 'grafana://noop', '{{ .CommonLabels.hook }}'])
-    expect(typed(url)).not.toThrow();
 });

@@ -78,10 +78,3 @@ export const receiverOf = ({ disableResolveMessage, name, settings, type }: Poin
 });
 
 export const yamlOf = (point: Point): string => formatYaml({ receivers: [receiverOf(point) as YamlValue] });
-
-/** Throws if a new `url` is no address. It is a secret, so nobody could see the typing error later. */
-export function checkUrl(changes: Changes): void {
-  const [, url] = changes.find(([path]) => path.join() === 'settings,url') ?? [];
-  if (typeof url === 'string' && url !== '' && !/^\s*\w+:\/\/\S|\{\{/.test(url))
-    throw new Error(`url: expected an address such as https://example.com/alerts, found "${url}"`);
-}

@@ -8,17 +8,7 @@ import { ConfirmButton } from '../shared/dialog.tsx';
 import { basedOn, changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
 import { call, save } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
-import {
-  changed,
-  checkUrl,
-  differences,
-  hasMasks,
-  MASK,
-  receiverOf,
-  shows,
-  valueAt,
-  yamlOf,
-} from './draft.ts';
+import { changed, differences, hasMasks, MASK, receiverOf, shows, valueAt, yamlOf } from './draft.ts';
 import type { Changes, Integration, Path, Point, Setting } from './draft.ts';
 import { Doc, SettingField } from './setting-field.tsx';
 
@@ -51,7 +41,6 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
   const integration = types.find(({ type }) => type === `grafana/${point.type.trim().toLowerCase()}`);
   const write = useMutation({
     async mutationFn(sent: Point | undefined) {
-      if (sent !== undefined) checkUrl(changes);
       // Without this header, the contact point would count as written by Terraform.
       const headers = {
         ...basedOn(base),
