@@ -45,6 +45,17 @@ describe('a server with a security file', () => {
     expect((await server.send('/-/healthy', { host: 'any.example' })).statusCode).toBe(200);
   });
 
+  it('accepts a token as the password of any user, as cortextool --key sends it', async () => {
+    const server = await start(WITH_TOKEN);
+    const basic = (password: string) => ({ authorization: `Basic ${btoa(`anonymous:${password}`)}` });
+    expect(await server.ask(basic('tocsin_right'))).toBe('200 token bot');
+    expect(await server.ask(basic('tocsin_wrong'))).toMatch(/^401/);
+    // `--web.config.file` has users, and this is none of them.
+    expect(await server.access.admit({ ...arrival, headers: basic('tocsin_right') })).toMatchObject({
+      identity: { name: 'bot' },
+    });
+  });
+
   it('refuses a wrong token although anonymous callers are allowed, and does not log it', async () => {
     const server = await start({ security: 'anonymous: viewer' });
     expect(await server.ask()).toBe('200 anonymous');

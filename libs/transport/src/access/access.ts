@@ -43,6 +43,7 @@ import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.t
 import { grantsOf, openPolicy, requireKnownHost, requireOwnOrigin, type Policy } from './policy.ts';
 import { SignIn } from './sign-in.ts';
 import { Signer } from './signed-value.ts';
+import { readBasic } from '../web/passwords.ts';
 import { hashOfToken } from './tokens.ts';
 
 interface AccessOptions {
@@ -203,7 +204,9 @@ export class Access {
 
   async #authenticate(policy: Policy, headers: Arrival['headers'], isFromProxy: boolean): Promise<Identity> {
     const [, token] = /^bearer +(.*)$/i.exec(headers['authorization'] ?? '') ?? [];
-    const name = token === undefined ? undefined : policy.tokenNames.get(hashOfToken(token));
+    // cortextool and mimirtool send their `--key` as a password, with the tenant as the user.
+    const secret = token ?? readBasic(headers['authorization'])?.[1];
+    const name = secret === undefined ? undefined : policy.tokenNames.get(hashOfToken(secret));
     if (name !== undefined) return { name, method: 'token', groups: [] };
     const proxied = isFromProxy ? userOfProxy(policy, headers) : undefined;
     if (proxied !== undefined) return proxied;

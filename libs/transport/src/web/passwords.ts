@@ -221,3 +221,13 @@ class RecentKeys {
     setNewest(this.#keys, key, true, this.#max);
   }
 }
+
+/** Returns user and password of a header like `Basic dXNlcjpwYXNz`. */
+export function readBasic(
+  authorization: string | undefined,
+): readonly [user: string, password: string] | undefined {
+  if (authorization === undefined || !/^basic /i.test(authorization)) return undefined;
+  const text = Buffer.from(authorization.slice('basic '.length).trim(), 'base64').toString('utf8');
+  const colon = text.indexOf(':');
+  return colon < 0 ? undefined : [text.slice(0, colon), text.slice(colon + 1)];
+}

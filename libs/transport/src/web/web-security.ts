@@ -22,7 +22,7 @@ import { AppError, messageOf, unnamed, type Identity, type Logger } from '@tocsi
 import { readTextFile, readYaml } from '@tocsin/runtime';
 import { signaturesOf } from '../fresh-files.ts';
 import type { Lane } from '../http/capacity.ts';
-import { Passwords } from './passwords.ts';
+import { Passwords, readBasic } from './passwords.ts';
 import { TokenBucket, TokenBuckets } from './rate-limit.ts';
 import { NO_CLIENT_AUTH, readWebConfig, type WebConfig } from './web-config.ts';
 import { readTls, tlsFiles, type ReadTls } from './web-tls.ts';
@@ -231,14 +231,6 @@ const refusedFor = (refusal: Refusal, headers: Verdict['headers']): Verdict => (
   refusal,
   headers,
 });
-
-/** Returns user and password of a header like `Basic dXNlcjpwYXNz`. */
-function readBasic(authorization: string | undefined): readonly [user: string, password: string] | undefined {
-  if (authorization === undefined || !/^basic /i.test(authorization)) return undefined;
-  const text = Buffer.from(authorization.slice('basic '.length).trim(), 'base64').toString('utf8');
-  const colon = text.indexOf(':');
-  return colon < 0 ? undefined : [text.slice(0, colon), text.slice(colon + 1)];
-}
 
 /**
  * Reads the files if they have changed, and otherwise returns `before`. Throws only when there is no
