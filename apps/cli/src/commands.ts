@@ -128,7 +128,7 @@ async function findCommand(args: readonly string[]): Promise<Found> {
   return { path, rest: [...rest, ...args.slice(at)], name: nameOf(path), unknownFlag };
 }
 
-const nameOf = (path: string): string | undefined => (path in table ? path : aliases.get(path));
+const nameOf = (path: string): string | undefined => (Object.hasOwn(table, path) ? path : aliases.get(path));
 const commandOf = async (name = ''): Promise<Command | undefined> => table[name]?.();
 const flagsAt = async (path: string): Promise<FlagSpecs> => ({
   ...helpFlags,

@@ -15,7 +15,7 @@ export interface Rights {
 
 /** A label that is not given may still match: the labels of a problem are only those that its alerts share. */
 function mayMatch({ name, type, value }: PlainMatcher, labels: Labels): boolean {
-  const given = labels[name];
+  const given = Object.hasOwn(labels, name) ? labels[name] : undefined;
   if (given === undefined) return true;
   if (type === '=' || type === '!=') return (given === value) === (type === '=');
   try {

@@ -84,7 +84,7 @@ function AlertLabels({
   return (
     <span className="labels">
       {names
-        .filter((name) => labels[name] !== undefined)
+        .filter((name) => Object.hasOwn(labels, name))
         .map((name) => (
           <span key={name}>
             {name} <b>{labels[name]}</b>

@@ -72,7 +72,7 @@ export function AlertText({
     ([name]) => name !== 'alertname',
   );
   const own = problem?.differing.flatMap((name) =>
-    name in alert.labels ? `${name}=${alert.labels[name]}` : [],
+    Object.hasOwn(alert.labels, name) ? `${name}=${alert.labels[name]}` : [],
   );
   return (
     <div className="alert-text">

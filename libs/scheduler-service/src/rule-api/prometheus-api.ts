@@ -13,7 +13,7 @@ import {
   ruleFileJson,
 } from '@tocsin/evaluation';
 import type { PrometheusImport, RuleGroup } from '@tocsin/evaluation';
-import { AppError, messageOf } from '@tocsin/kernel';
+import { append, AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
@@ -161,8 +161,8 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     return groups;
   };
   const list = (call: ApiCall, deps: RuleApiDeps): Answer => {
-    const namespaces: Record<string, JsonValue[]> = {};
-    for (const { group, namespace } of asked(call, deps)) (namespaces[namespace] ??= []).push(group());
+    const namespaces = new Map<string, JsonValue[]>();
+    for (const { group, namespace } of asked(call, deps)) append(namespaces, namespace, group());
     return TextAnswer.yaml(namespaces);
   };
   const remove = async (call: ApiCall, deps: RuleApiDeps): Promise<Answer> => {

@@ -344,6 +344,13 @@ rules:
       expect((await replica.ask('DELETE', `${root}/b`)).status).toBe(404);
     });
 
+    it.each(['constructor', '__proto__', 'toString'])('lists a namespace named %s', async (name) => {
+      expect((await replica.ask('POST', `${root}/${name}`, group, headers)).status).toBe(202);
+      expect((await replica.ask('GET', root)).text).toContain(`${name}:\n- name:`);
+      await replica.ask('POST', RULES, single('a', { folderUID: name }));
+      expect(Object.keys((await replica.ask('GET', `${RULER}/rules`)).json)).toContain(name);
+    });
+
     it('refuses a group whose query language is not supported', async () => {
       const written = { name: 'g', type: 'graphite', rules: [{ alert: 'A', expr: 'a.*.b' }] };
       const answer = await replica.ask('POST', `${root}/a`, written, headers);

@@ -65,13 +65,16 @@ const isGrafanaRule = (rule: ShownRule['rule']): rule is GrafanaRule => 'uid' in
 /** Sorted by importance, most important first. */
 const ALERT_STATES = ['alerting', 'pending', 'recovering', 'error', 'nodata', 'normal'] as const;
 type AlertState = (typeof ALERT_STATES)[number];
-const STATE_NAMES: Readonly<Record<string, AlertState>> = { inactive: 'normal', firing: 'alerting' };
+const STATE_NAMES: ReadonlyMap<string, AlertState> = new Map([
+  ['inactive', 'normal'],
+  ['firing', 'alerting'],
+]);
 const HEALTHS = ['ok', 'error', 'nodata', 'unknown'] as const;
 
 /** Throws AppError `invalid` for an invalid parameter. */
 function listOf(call: ApiCall, deps: RuleApiDeps): AsyncIterable<string> {
   const states = new Set(
-    call.queries('state').map((name) => oneOf('state', ALERT_STATES, STATE_NAMES[name] ?? name)),
+    call.queries('state').map((name) => oneOf('state', ALERT_STATES, STATE_NAMES.get(name) ?? name)),
   );
   const matchers = call.queries('matcher').map(matcherOf);
   const alertsMax = countOf(call, 'limit_alerts');
@@ -137,7 +140,7 @@ function ruleFilter(call: ApiCall, states: ReadonlySet<AlertState>): (shown: Sho
     if (folderUid !== '' && rule.folderUid !== folderUid) return false;
     if (names.size > 0 && !names.has(rule.name)) return false;
     if (healths.size > 0 && !healths.has(status.health === 'err' ? 'error' : status.health)) return false;
-    if (states.size > 0 && !states.has(STATE_NAMES[state] ?? oneOf('state', ALERT_STATES, state)))
+    if (states.size > 0 && !states.has(STATE_NAMES.get(state) ?? oneOf('state', ALERT_STATES, state)))
       return false;
     if (dashboardUid === '' && receiver === '') return true;
     if (rule.kind !== 'grafana-alerting') return false;

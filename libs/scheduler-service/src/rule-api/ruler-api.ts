@@ -1,6 +1,6 @@
 /** Implements Grafana's ruler API, which its rule editor uses (docs/spec/rules.md 7.3). */
 import { encodeGrafanaGroup } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
+import { append, AppError } from '@tocsin/kernel';
 import type { JsonValue } from '@tocsin/settings';
 import { definitionOf, grafanaKey } from '../edited-rules/definition.ts';
 import { deleteRules, replaceGroup } from '../edited-rules/rule-edits.ts';
@@ -178,19 +178,15 @@ type Folders = Readonly<Record<string, readonly Readonly<Record<string, JsonValu
 
 function foldersOf(deps: RuleApiDeps, isWanted: (shown: ShownDefinition) => boolean): Folders {
   const groups = new Map<ShownDefinition['group'], ShownDefinition[]>();
-  for (const shown of shownRules(deps).filter(isWanted)) {
-    const members = groups.get(shown.group);
-    if (members === undefined) groups.set(shown.group, [shown]);
-    else members.push(shown);
-  }
-  const folders: Record<string, Readonly<Record<string, JsonValue>>[]> = {};
+  for (const shown of shownRules(deps).filter(isWanted)) append(groups, shown.group, shown);
+  const folders = new Map<string, Readonly<Record<string, JsonValue>>[]>();
   for (const [group, members] of groups) {
-    (folders[group.folder] ??= []).push({
+    append(folders, group.folder, {
       ...encodeGrafanaGroup({ ...group, rules: [] }, 'ruler'),
       rules: members.map((each) => ruleJson(each, 'ruler', deps.settings.orgId)),
     });
   }
-  return folders;
+  return Object.fromEntries(folders);
 }
 
 /** Like in Grafana, deleted rules are in one group without a name, in a folder without a name. */

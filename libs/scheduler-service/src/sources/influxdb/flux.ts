@@ -23,7 +23,10 @@ export function fluxQuery(query: GrafanaQuery, { from, stepMs, to }: QueryWindow
     organization: JSON.stringify(names.organization),
   };
   return requiredText(query, 'query', 'a Flux query')
-    .replace(/\bv\.([a-zA-Z]+)/g, (all, name: string) => variables[name] ?? all)
+    .replace(
+      /\bv\.([a-zA-Z]+)/g,
+      (all, name: string) => (Object.hasOwn(variables, name) ? variables[name] : undefined) ?? all,
+    )
     .replaceAll('$__interval_ms', String(stepMs))
     .replaceAll('$__interval', formatDuration(stepMs));
 }
