@@ -12,11 +12,15 @@ variable "token" {
   sensitive = true
 }
 variable "folder_title" { default = "Shop" }
-variable "data_source_uid" { default = "main" }
+variable "data_source_name" { default = "main" }
 
 provider "grafana" {
   url  = var.tocsin_url
   auth = var.token
+}
+
+data "grafana_data_source" "metrics" {
+  name = var.data_source_name
 }
 
 resource "grafana_folder" "shop" {
@@ -102,7 +106,7 @@ resource "grafana_rule_group" "checkout" {
 
     data {
       ref_id         = "A"
-      datasource_uid = var.data_source_uid
+      datasource_uid = data.grafana_data_source.metrics.uid
       model          = jsonencode({ refId = "A", expr = "vector(1)", instant = true })
       relative_time_range {
         from = 600

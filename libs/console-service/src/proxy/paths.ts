@@ -6,7 +6,7 @@ const SCHEDULER_PATHS: readonly RegExp[] = [
   /^\/api\/v1\/(?:rules?|alerts|alertmanagers|ngalert|tocsin|openapi\.json)(?:\/|$)/,
   /^\/api\/v1\/provisioning\/(?:alert-rules|folder)(?:\/|$)/,
   /^\/api\/(?:ruler|prometheus|prom|convert)\//,
-  /^\/api\/(?:folders|search)(?:\/|$)/,
+  /^\/api\/(?:datasources|folders|search)(?:\/|$)/,
   /^\/mimir\/api\/v1\/rules(?:\/|$)/,
   /^\/prometheus\//,
 ];

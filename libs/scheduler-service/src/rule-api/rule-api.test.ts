@@ -518,3 +518,31 @@ it('refuses the rules of another tenant, which would replace its own', async () 
     (await shop.ask('GET', '/prometheus/config/v1/rules', {}, { 'x-scope-orgid': tenant })).status;
   expect([await statusFor('shop'), await statusFor('search')]).toEqual([200, 400]);
 });
+
+it('lists data sources and finds them by name, uid and id, without secrets', async () => {
+  const source = {
+    name: 'Main metrics',
+    uid: 'main',
+    type: 'prometheus',
+    url: 'http://prometheus:9090/hunter2',
+    basicAuth: true,
+    basicAuthUser: 'ann',
+    secureJsonData: { basicAuthPassword: 'hunter2' },
+  };
+  const text = JSON.stringify({ apiVersion: 1, datasources: [source] });
+  world.files = { ...world.files, dataSources: { file: 'sources.yml', text } };
+  const get = (path: string): Promise<Reply> =>
+    new Replica(world, store).ask('GET', `/api/datasources${path}`);
+  const list = await get('');
+  expect(list.json).toMatchObject([
+    { name: 'Main metrics', uid: 'main', type: 'prometheus', url: 'http://prometheus:9090', isDefault: true },
+  ]);
+  expect(list.text).not.toContain('hunter2');
+  const { id } = (await get('/id/Main%20metrics')).json;
+  for (const path of ['/name/Main%20metrics', '/uid/main', `/${String(id)}`])
+    expect([(await get(path)).json], path).toEqual(list.json);
+  expect(await get('/name/Loki')).toMatchObject({
+    status: 404,
+    json: { message: 'there is no data source with name "Loki" (known: Main metrics)' },
+  });
+});

@@ -12,6 +12,7 @@ import { ruleApiPolicy } from '../settings.ts';
 import { singleRuleRoutes } from '../single-rules/routes.ts';
 import { checkTenant } from './check-routing.ts';
 import { dataSourceRoutes } from './data-source-api.ts';
+import { dataSourceListRoutes } from './data-source-list-api.ts';
 import { folderRoutes } from './folders-api.ts';
 import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
@@ -43,6 +44,7 @@ export const ruleRoutes: readonly ApiRoute[] = [
   ...listRoutes,
   ...prometheusRoutes,
   ...dataSourceRoutes,
+  ...dataSourceListRoutes,
   ...singleRuleRoutes,
   ...versionRoutes,
   ...trialRoutes,
