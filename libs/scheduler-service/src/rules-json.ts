@@ -139,7 +139,7 @@ function ruleFields({ rule, state, status }: ShownRule): string {
   ].join(',');
 }
 
-const queryOf = (rule: Rule | GrafanaRule): string =>
+export const queryOf = (rule: Rule | GrafanaRule): string =>
   'expr' in rule ? rule.expr : JSON.stringify(rule.data.map(({ model }) => model));
 
 /** Formats RFC 3339. Undefined becomes the zero time of Go. */

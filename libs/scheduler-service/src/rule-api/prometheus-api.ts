@@ -25,6 +25,7 @@ import type { LoadedSource } from '../rules/rule-set.ts';
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { checkRouting } from './check-routing.ts';
 import { folderOf } from './grafana-rules-body.ts';
+import { isSyncTool, readOnlyGroups, type ReadOnlyGroup } from './read-only-groups.ts';
 import { changing, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 import { checkRuleSize, RULE_LABELS_MAX } from '../edited-rules/rule-size.ts';
@@ -49,6 +50,8 @@ interface StoredGroup {
   readonly group: () => JsonValue;
   /** '' if the group is not in a folder. */
   readonly folderUid: string;
+  /** Only read-only groups have it. */
+  readonly owner?: string;
 }
 
 const DATA_SOURCE = 'X-Grafana-Alerting-Datasource-UID';
@@ -63,16 +66,22 @@ const plain: GroupStorage = {
   root: '/prometheus/config/v1/rules',
   id: 'Prometheus',
   headers: { 'If-None-Match': '`*`: a group that exists is not replaced.' },
-  list: (_, { edited }) =>
-    edited.book.prometheusGroups.map(({ definition: { group, name, namespace } }) => ({
+  list: (call, deps) => [
+    ...deps.edited.book.prometheusGroups.map(({ definition: { group, name, namespace } }) => ({
       namespace,
       name,
       group: () => group,
       folderUid: '',
     })),
+    ...(isSyncTool(call) ? [] : readOnlyGroups(deps)).map((group) => ({ folderUid: '', ...group })),
+  ],
   put: (namespace, document, call, deps) => {
     const written = ruleFileJson(document);
     const group = readRuleGroup(namespace, written, defaultSource(deps), deps);
+    const other = isSyncTool(call)
+      ? undefined
+      : readOnlyGroups(deps).find((each) => each.namespace === namespace && each.name === group.name);
+    if (other !== undefined) throw readOnly(other);
     return (book) => {
       if (call.header('if-none-match') === '*' && book.prometheusGroup(namespace, group.name) !== undefined)
         throw new AppError(
@@ -82,11 +91,14 @@ const plain: GroupStorage = {
       return editPrometheusGroup(book, namespace, group.name, written);
     };
   },
-  remove:
-    ({ name, namespace }) =>
-    (book) =>
-      editPrometheusGroup(book, namespace, name, undefined),
+  remove: ({ name, namespace, owner }) => {
+    if (owner !== undefined) throw readOnly({ name, owner });
+    return (book) => editPrometheusGroup(book, namespace, name, undefined);
+  },
 };
+
+const readOnly = ({ name, owner }: Pick<ReadOnlyGroup, 'name' | 'owner'>): AppError =>
+  new AppError('conflict', `group ${JSON.stringify(name)} comes from ${owner} and can only be changed there`);
 
 const converted = (root: string, id: string): GroupStorage => ({
   root,

@@ -1,6 +1,7 @@
 import { EditedTexts, RuleTable } from '@tocsin/kernel';
 import { unnamed, type Identity, type RuleStore } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
+import { jsonOf } from '@tocsin/settings';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RuleBook, type EditedRules } from '../edited-rules/rule-book.ts';
@@ -45,6 +46,8 @@ interface Reply {
 /** Ann has the password "x", which the HTTP server has already checked. */
 const ANN = { authorization: 'Basic YW5uOng=' };
 
+const MIMIRTOOL = { 'user-agent': 'mimirtool/2.16.0 (version=2.16.0)' };
+
 class Replica {
   readonly edited: EditedRules;
   readonly #deps: RuleApiDeps;
@@ -54,7 +57,6 @@ class Replica {
     this.edited = new EditedTexts({ ...parts, what: 'rules', book: new RuleBook(), tenant: '', store });
     const files: ConfigurationFiles = {
       ...world.files,
-      rules: [],
       provisioning: [{ file: 'rules.yml', text: JSON.stringify(file) }],
     };
     this.#deps = {
@@ -126,6 +128,7 @@ let store: RuleTable;
 let replica: Replica;
 beforeEach(() => {
   world = new World([]);
+  world.files = { ...world.files, rules: [] };
   store = new RuleTable();
   replica = new Replica(world, store);
 });
@@ -319,9 +322,9 @@ rules:
     it('accepts encoded slashes in a namespace, as Grafana Alloy sends them', async () => {
       const namespace = `${root}/alloy%2Fshop%2Frules%2F1`;
       expect((await replica.ask('POST', namespace, group, headers)).status).toBe(202);
-      expect((await replica.ask('GET', root)).text).toContain('alloy/shop/rules/1');
+      expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toContain('alloy/shop/rules/1');
       expect((await replica.ask('DELETE', `${namespace}/g%201`)).status).toBe(202);
-      expect((await replica.ask('GET', root)).text).toBe('{}\n');
+      expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toBe('{}\n');
     });
 
     it('returns groups as they were written, by group, by namespace and all together', async () => {
@@ -332,7 +335,7 @@ rules:
       expect((await replica.ask('GET', `${root}/team%20a/g%201`)).text).toBe(
         group.replace('name: g 1', 'name: "g 1"'),
       );
-      expect((await replica.ask('GET', root)).text).toMatch(/^"team a":\n- name: "g 1"\n/);
+      expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toMatch(/^"team a":\n- name: "g 1"\n/);
       const many = {
         'team a': [{ name: 'g 1', rules: [] }],
         b: [{ name: 'h', rules: [{ record: 'x', expr: 'y' }] }],
@@ -346,7 +349,7 @@ rules:
 
     it.each(['constructor', '__proto__', 'toString'])('lists a namespace named %s', async (name) => {
       expect((await replica.ask('POST', `${root}/${name}`, group, headers)).status).toBe(202);
-      expect((await replica.ask('GET', root)).text).toContain(`${name}:\n- name:`);
+      expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toContain(`${name}:\n- name:`);
       await replica.ask('POST', RULES, single('a', { folderUID: name }));
       expect(Object.keys((await replica.ask('GET', `${RULER}/rules`)).json)).toContain(name);
     });
@@ -374,10 +377,54 @@ rules:
         400,
         "groups[0].rules[0]: field 'expr' must be set in rule",
       ]);
-      expect((await replica.ask('GET', root)).text).toBe('{}\n');
+      expect((await replica.ask('GET', root, {}, MIMIRTOOL)).text).toBe('{}\n');
     });
   },
 );
+
+describe("groups of files and of Grafana's APIs in the ruler API of Mimir", () => {
+  const root = '/prometheus/config/v1/rules';
+  const filed = {
+    name: 'up',
+    interval: '30s',
+    rules: [{ alert: 'Down', expr: 'up == 0', for: '5m', labels: { team: 'db' } }],
+  };
+  beforeEach(async () => {
+    const text = JSON.stringify({ groups: [filed] });
+    world.files = { ...world.files, rules: [{ file: 'rules/up.yml', dataSource: '', text }] };
+    replica = new Replica(world, store);
+    await replica.ask('POST', RULES, single('a'));
+  });
+
+  it('can be read', async () => {
+    const read = async (path: string): Promise<unknown> =>
+      jsonOf(readYaml((await replica.ask('GET', root + path)).text));
+    expect(await read('/rules%2Fup.yml/up')).toEqual(filed);
+    expect(await read('')).toMatchObject({
+      'rules/up.yml': [filed],
+      infra: [
+        { name: 'of a file', rules: [{ alert: 'Rule filed' }] },
+        { name: 'web', rules: [{ alert: 'Rule a', expr: expect.stringContaining('"expr":"up"') as string }] },
+      ],
+    });
+  });
+
+  it.each([
+    ['DELETE', '/rules%2Fup.yml/up', 'the file rules/up.yml'],
+    ['POST', '/rules%2Fup.yml', 'the file rules/up.yml'],
+    ['DELETE', '/infra', "Grafana's provisioning files or APIs"],
+  ])('refuse %s %s', async (method, path, owner) => {
+    const { status, text } = await replica.ask(method, root + path, filed);
+    expect([status, text]).toEqual([409, expect.stringContaining(`comes from ${owner}`)]);
+  });
+
+  it.each([MIMIRTOOL, { 'user-agent': 'Go-http-client/1.1' }])(
+    'are hidden from %j, which would try to delete them',
+    async (headers) => {
+      expect((await replica.ask('GET', root, {}, headers)).text).toBe('{}\n');
+    },
+  );
+});
 
 describe('imported Prometheus rules', () => {
   const root = '/api/convert/prometheus/config/v1/rules';

@@ -281,5 +281,5 @@ export class GroupRunner {
   }
 }
 
-const fileOf = (loaded: LoadedGroup): string =>
+export const fileOf = (loaded: LoadedGroup): string =>
   loaded.kind === 'prometheus' ? loaded.group.file : loaded.group.folder;
