@@ -19,6 +19,7 @@ import { userOf } from '@tocsin/wire';
 import { last } from '../http/query.ts';
 import type { OtherRoute } from '../http/route.ts';
 import type { ContactPointChange, ContactPoints } from './contact-points.ts';
+import { ignoredFields } from './ignored-fields.ts';
 import { requireVersion } from './parts.ts';
 import {
   apiOwned,
@@ -28,6 +29,7 @@ import {
   isWithoutProvenance,
   json,
   JsonBody,
+  reported,
   routingOf,
   type RoutingDeps,
 } from './routing-request.ts';
@@ -58,7 +60,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
           throw new AppError('limit', `${POINTS_MAX} contact points are there already`);
         return { uid, point: { ...given, uid, settings: withKeptSecrets(given, undefined) } };
       });
-      return json(202, shown({ ...given, uid }));
+      return json(202, { ...shown({ ...given, uid }), ...warningsOf(deps, request, given) });
     }),
     route('GET', '/contact-points/{id}', async (request, uid) =>
       json(200, shown(found(await list(request), uid))),
@@ -69,7 +71,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
         uid,
         point: { ...given, settings: withKeptSecrets(given, found(all, uid)) },
       }));
-      return json(202, { message: 'contactpoint updated' });
+      return json(202, { message: 'contactpoint updated', ...warningsOf(deps, request, given) });
     }),
     route('DELETE', '/contact-points/{id}', async (request, uid) => {
       await edit(deps, request, (all) => ({ uid: found(all, uid).uid, point: undefined }));
@@ -152,7 +154,13 @@ function found(all: readonly ContactPoint[], uid: string): ContactPoint {
   return point;
 }
 
-const shown = (point: ContactPoint): unknown => ({
+const warningsOf = (deps: RoutingDeps, request: HttpRequest, point: ContactPoint): object =>
+  reported(deps, [
+    ...ignoredFields(new JsonBody(request).fields, point),
+    ...(deps.contactPoints?.warningsOf(point) ?? []),
+  ]);
+
+const shown = (point: ContactPoint): object => ({
   provenance: 'api',
   ...point,
   settings: maskedSettings(point),

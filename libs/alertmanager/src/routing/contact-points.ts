@@ -10,7 +10,13 @@
  *  - An invalid contact point affects only itself. Routes to it and all other contact points are kept.
  *  - A contact point is saved only after it was checked as part of the whole configuration.
  */
-import { loadConfiguration, routedReceivers, withContactPoints, type ContactPoint } from '@tocsin/alerting';
+import {
+  loadConfiguration,
+  routedReceivers,
+  withContactPoints,
+  type Configuration,
+  type ContactPoint,
+} from '@tocsin/alerting';
 import {
   integrationErrors,
   writtenText,
@@ -148,13 +154,26 @@ export class ContactPoints {
     return this.#errors.get(point);
   }
 
-  #judge(point: ContactPoint): string | undefined {
-    const { settings, settingsError } = this.#parts;
-    const alone = documentOf({ route: { receiver: point.name }, receivers: [] });
+  /** Returns the settings that have no effect. Empty if the contact point is invalid. */
+  warningsOf(point: ContactPoint): readonly string[] {
     try {
-      const mode = settings.matcherMode;
-      const configuration = loadConfiguration(withContactPoints(alone, [point]), '', { mode });
-      return integrationErrors(configuration, settingsError)[0]?.message;
+      return this.#loadAlone(point).warnings.map((line) => line.replace(/^.*?_configs\[0\](?:\.|: )?/, ''));
+    } catch (thrown) {
+      if (thrown instanceof AppError) return [];
+      throw thrown;
+    }
+  }
+
+  #loadAlone(point: ContactPoint): Configuration {
+    const alone = documentOf({ route: { receiver: point.name }, receivers: [] });
+    return loadConfiguration(withContactPoints(alone, [point]), '', {
+      mode: this.#parts.settings.matcherMode,
+    });
+  }
+
+  #judge(point: ContactPoint): string | undefined {
+    try {
+      return integrationErrors(this.#loadAlone(point), this.#parts.settingsError)[0]?.message;
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
       const errors = (thrown.facts['errors'] ?? []) as readonly DocumentError[];

@@ -9,12 +9,13 @@
 import { muteTimingsIn, policyTreeIn, withMuteTiming, withPolicyTree, withRouteOf } from '@tocsin/alerting';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { jsonOf, type DocNode } from '@tocsin/settings';
+import { documentOf, jsonOf, type DocNode } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { empty } from '../http/answer.ts';
 import { mediaTypeOf } from '../http/negotiation.ts';
 import type { OtherRoute } from '../http/route.ts';
 import { contactPointRoutes } from './contact-points-api.ts';
+import { ignoredFields } from './ignored-fields.ts';
 import { partIn, requireVersion, withTemplate, withWrittenPart, type PartName } from './parts.ts';
 import {
   changePart,
@@ -23,6 +24,7 @@ import {
   json,
   JsonBody,
   provenanceOf,
+  reported,
   requireApiOwned,
   routingOf,
   type PartChange,
@@ -66,7 +68,10 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
           ? withWrittenPart(before, ROUTES, yamlOf(deps, request))
           : withPolicyTree(before, new JsonBody(request).document),
       );
-      return json(202, { message: 'policies updated' });
+      const given = isYaml(request) ? undefined : new JsonBody(request);
+      const ignored =
+        given && ignoredFields(given.fields, policyTreeIn(withPolicyTree(documentOf({}), given.document)));
+      return json(202, { message: 'policies updated', ...reported(deps, ignored ?? []) });
     }),
     // Grafana goes back to a policy that notifies nobody. The route of the file is safer.
     route('DELETE', '/policies', async (request) => {
@@ -126,10 +131,18 @@ function collectionRoutes(
       provenance: provenanceOf(deps, request, routing, `${path}/${part.name}`),
     }));
   };
-  const one = async (status: number, request: HttpRequest, name: string): Promise<HttpResponse> => {
+  const one = async (
+    status: number,
+    request: HttpRequest,
+    name: string,
+    body?: JsonBody | DocNode,
+  ): Promise<HttpResponse> => {
     const part = (await shown(request)).find((each) => each.name === name);
     if (part === undefined) throw notFound(name);
-    return json(status, part);
+    return json(status, {
+      ...part,
+      ...reported(deps, body instanceof JsonBody ? ignoredFields(body.fields, part) : []),
+    });
   };
   const change = (request: HttpRequest, name: string, body: JsonBody | DocNode | undefined): Promise<void> =>
     changePart(deps, request, (document, routing) => {
@@ -161,19 +174,16 @@ function collectionRoutes(
     const body = new JsonBody(request);
     const name = body.requiredText('name');
     await change(request, name, body);
-    return one(201, request, name);
+    return one(201, request, name, body);
   });
   return [
     route('GET', `/${path}`, async (request) => json(200, await shown(request))),
     ...(hasPost ? [create] : []),
     route('GET', `/${path}/{id:.+}`, (request, name) => one(200, request, name)),
     route('PUT', `/${path}/{id:.+}`, async (request, name) => {
-      await change(
-        request,
-        name,
-        kind === 'mute-timing' && isYaml(request) ? yamlOf(deps, request) : new JsonBody(request),
-      );
-      return one(202, request, name);
+      const body = kind === 'mute-timing' && isYaml(request) ? yamlOf(deps, request) : new JsonBody(request);
+      await change(request, name, body);
+      return one(202, request, name, body);
     }),
     route('DELETE', `/${path}/{id:.+}`, async (request, name) => {
       await change(request, name, undefined);

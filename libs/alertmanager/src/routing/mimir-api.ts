@@ -99,7 +99,8 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       routing.checkLimits(tenant, body);
       const uploaded = readUpload(deps.parts.readDocument(body));
       await audited(request, () => routing.edit(tenant, userOf(request), () => uploaded));
-      return text(201, '');
+      const warnings = deps.findTenant(request)?.configuration.warnings ?? [];
+      return text(201, warnings.map((line) => `warning: ${line}\n`).join(''));
     }),
     route('DELETE', changing('configuration.delete'), async (request) => {
       const routing = requireApiOwned(deps, request);

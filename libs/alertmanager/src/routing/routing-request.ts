@@ -190,6 +190,21 @@ export function ifLoaded(
 
 const grafanaFailure = (status: number, message: string): HttpResponse => json(status, { message });
 
+const WARNINGS_MAX = 100;
+
+/** Returns the field for the answer to a change. Terraform and mimirtool do not show it, so it is logged, too. */
+export function reported(
+  { parts }: RoutingDeps,
+  all: readonly string[],
+): { readonly warnings?: readonly string[] } {
+  if (all.length === 0) return {};
+  const warnings = all.slice(0, WARNINGS_MAX);
+  parts.logger.warn('Saved a routing that probably does not do what was written; check it', {
+    at: warnings.join('; '),
+  });
+  return { warnings };
+}
+
 /**
  * Returns a function that makes routes of Grafana's provisioning API. `kind` names their actions in the audit trail.
  * `answer` gets the parameter `id` of the path.

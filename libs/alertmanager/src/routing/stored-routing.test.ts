@@ -554,3 +554,52 @@ describe.each([
     expect(receiversOf(alertmanager).toSorted()).toEqual(['a', 'file', 'old']);
   });
 });
+
+it.each([
+  [
+    'POST',
+    'contact-points',
+    { ...pointOf('a'), secureSettings: { password: 'x' } },
+    'field "secureSettings" is ignored',
+  ],
+  [
+    'POST',
+    'contact-points',
+    { ...pointOf('a'), settings: { url: 'http://hook.test/', colour: 'red' } },
+    'settings: setting "colour" is unknown and has no effect',
+  ],
+  [
+    'PUT',
+    'policies',
+    {
+      receiver: 'file',
+      provenance: 'api',
+      routes: [{ matchers: ['a="b"'], groupWait: '1s', group_by: null }],
+    },
+    'routes[0]: field "groupWait" is ignored',
+  ],
+  [
+    'POST',
+    'mute-timings',
+    { name: 'nights', intervals: [{ weekdays: ['monday'] }] },
+    'field "intervals" is ignored',
+  ],
+  ['PUT', 'templates/a', { name: 'b', template: 'text', version: '1' }, 'field "name" is ignored'],
+])(
+  'answers %s %s with the fields of %j that have no effect, and logs them',
+  async (method, path, body, warning) => {
+    const alertmanager = await started();
+    expect((await alertmanager.request(method, `${API}/${path}`, body)).body).toMatchObject({
+      warnings: [warning],
+    });
+    expect(JSON.stringify(alertmanager.logger.lines)).toContain(JSON.stringify(warning));
+  },
+);
+
+it('answers an upload with the warnings of its configuration', async () => {
+  const config = configOf('a').replace('group_wait: 1s', 'repeat_interval: 1s');
+  expect(await upload(await started(), config)).toEqual({
+    status: 201,
+    body: expect.stringMatching(/^warning: .*repeat_interval/) as string,
+  });
+});

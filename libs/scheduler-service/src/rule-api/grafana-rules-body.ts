@@ -78,12 +78,13 @@ export function readRule(body: DocNode, uid: string, deps: RuleApiDeps): RuleBod
 export function decodingOf(
   folderUid: string,
   format: RuleFormat,
-  { edited, random }: RuleApiDeps,
+  { edited, random, warnings }: RuleApiDeps,
 ): Parameters<typeof decodeGrafanaGroup>[2] {
   return {
     format,
     folderUid: checkUid(folderUid, 'folder UID'),
     newUid: () => newUid({ random }),
+    warnings,
     ...(format === 'ruler' ? { before: (uid) => edited.book.rule(uid)?.definition.rule } : {}),
   };
 }

@@ -15,7 +15,7 @@ import {
 import type { PrometheusImport, RuleGroup } from '@tocsin/evaluation';
 import { append, AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
+import { documentOf, Field, formatDuration, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { deleteRules, editPrometheusGroup, replaceGroup } from '../edited-rules/rule-edits.ts';
 import type { Edit } from '../edited-rules/rule-edits.ts';
@@ -134,6 +134,8 @@ const converted = (root: string, id: string): GroupStorage => ({
       imported.rules.map(({ uid }) => uid),
     );
     await checkRouting(imported.rules, deps);
+    for (const message of lostInImport(group, imported.intervalMs))
+      deps.warnings?.add(document, `group ${JSON.stringify(name)}`, message);
     return (book) => {
       const otherRule = book
         .rulesOf(folderUid, name)
@@ -150,6 +152,21 @@ const converted = (root: string, id: string): GroupStorage => ({
     return (book) => deleteRules(book.rulesOf(folderUid, name), { channel: 'import' });
   },
 });
+
+/** Grafana's rules cannot express these settings of a group. */
+const lostInImport = (
+  { evaluationOffsetMs, intervalMs, limit, request }: RuleGroup,
+  importedIntervalMs: number,
+): readonly string[] => [
+  ...(limit > 0 ? ['limit has no effect on converted rules'] : []),
+  ...(evaluationOffsetMs === undefined
+    ? []
+    : ['the offset or alignment of evaluations has no effect on converted rules']),
+  ...(request === undefined ? [] : ['params and headers have no effect on converted rules']),
+  ...(intervalMs === importedIntervalMs
+    ? []
+    : [`interval ${formatDuration(intervalMs)} is rounded to ${formatDuration(importedIntervalMs)}`]),
+];
 
 export const prometheusRoutes: readonly ApiRoute[] = [
   plain,
@@ -293,7 +310,7 @@ export function readRuleGroup(
   namespace: string,
   written: JsonValue,
   source: LoadedSource,
-  { settings }: RuleApiDeps,
+  { settings, warnings: ofRequest }: RuleApiDeps,
 ): RuleGroup {
   // Decoding copies the labels of the group to each rule.
   const labels = Object.keys((written as { readonly labels?: object } | null)?.labels ?? {}).length;
@@ -303,6 +320,12 @@ export function readRuleGroup(
   const [group] = groups;
   if (errors.length === 0 && group !== undefined) {
     for (const rule of group.rules) checkRuleSize(rule);
+    for (const each of warnings)
+      ofRequest?.add(
+        each,
+        each.path.replace('groups[0]', () => `group ${JSON.stringify(group.name)}`),
+        each.message,
+      );
     return group;
   }
   // In a file, a group of an unsupported type is only a warning.

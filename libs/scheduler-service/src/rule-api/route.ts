@@ -6,9 +6,17 @@
  */
 import { readInput, type Endpoint, type Input, type Output } from '@tocsin/api';
 import { AppError, BODY_BYTES, inErrorForm, isOwnApi, messageOf } from '@tocsin/kernel';
-import type { ErrorCode, HttpRequest, HttpResponse, Random, Route, RouteAccess } from '@tocsin/kernel';
+import type {
+  ErrorCode,
+  HttpRequest,
+  HttpResponse,
+  Logger,
+  Random,
+  Route,
+  RouteAccess,
+} from '@tocsin/kernel';
 import { documentOf, formatYaml } from '@tocsin/settings';
-import type { DocNode, DocumentError, ReadDocument, YamlValue } from '@tocsin/settings';
+import type { DocNode, DocumentError, DocumentErrors, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import type { LabelTest } from '../access/visible-rules.ts';
@@ -40,6 +48,9 @@ export interface RuleApiDeps extends SourceDeps {
   readonly readDocument: ReadDocument;
   readonly random: Random;
   readonly alertmanagers: AlertmanagerDirectory;
+  readonly logger: Logger;
+  /** Gets the fields of the request that are accepted but have no effect. */
+  readonly warnings?: DocumentErrors | undefined;
 }
 
 export interface ApiRoute extends Route {

@@ -354,6 +354,16 @@ rules:
       expect(Object.keys((await replica.ask('GET', `${RULER}/rules`)).json)).toContain(name);
     });
 
+    it('reports fields without an effect in its answer and in the log', async () => {
+      const written = { name: 'g', notifier_headers: ['a: b'], rules: [{ alert: 'A', expr: 'up' }] };
+      const { json, status } = await replica.ask('POST', `${root}/a`, written, headers);
+      expect([status, json['warnings']]).toEqual([
+        202,
+        [expect.stringMatching(/^group "g".notifier_headers: has no effect/)],
+      ]);
+      expect(JSON.stringify(world.log.lines)).toContain('notifier_headers');
+    });
+
     it('refuses a group whose query language is not supported', async () => {
       const written = { name: 'g', type: 'graphite', rules: [{ alert: 'A', expr: 'a.*.b' }] };
       const answer = await replica.ask('POST', `${root}/a`, written, headers);
@@ -428,6 +438,17 @@ describe("groups of files and of Grafana's APIs in the ruler API of Mimir", () =
 
 describe('imported Prometheus rules', () => {
   const root = '/api/convert/prometheus/config/v1/rules';
+
+  it('are answered with the settings of their group that get lost', async () => {
+    const group = { name: 'web', interval: '15s', limit: 5, rules: [{ alert: 'Down', expr: 'up == 0' }] };
+    const { json } = await replica.ask('POST', `${root}/infra`, group, {
+      'x-grafana-alerting-datasource-uid': 'main',
+    });
+    expect(json['warnings']).toEqual([
+      'group "web": limit has no effect on converted rules',
+      'group "web": interval 15s is rounded to 20s',
+    ]);
+  });
 
   it('need a data source, and can only be changed by another import', async () => {
     const group = { name: 'web', rules: [{ alert: 'Down', expr: 'up == 0' }] };

@@ -6,6 +6,7 @@
  */
 import { adminApiRefusal, AppError, encodedPath, guarded, Router } from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse, RouteFinder } from '@tocsin/kernel';
+import { DocumentErrors } from '@tocsin/settings';
 import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
@@ -18,8 +19,8 @@ import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
 import { prometheusRoutes } from './prometheus-api.ts';
 import { provisioningRoutes } from './provisioning-api.ts';
-import { ApiCall, refusalOf, responseOf } from './route.ts';
-import type { ApiRoute, RuleApiDeps } from './route.ts';
+import { ApiCall, refusalOf, responseOf, TextAnswer } from './route.ts';
+import type { Answer, ApiRoute, RuleApiDeps } from './route.ts';
 import { listRoutes } from './rule-list.ts';
 import { rulerRoutes } from './ruler-api.ts';
 import { trialRoutes } from './trial-api.ts';
@@ -80,16 +81,39 @@ export async function answerRuleApi(
     const refusal = isOpen ? undefined : adminApiRefusal(request, ruleApiPolicy(deps.settings));
     if (refusal !== undefined) throw new AppError('permission', refusal);
     await checkTenant(request.headers['x-scope-orgid']?.trim() ?? '', deps);
-    return responseOf(
-      route,
-      await route.answer(new ApiCall(allowed, parameters, deps.readDocument), depsFor(allowed, deps)),
-    );
+    const warnings = new DocumentErrors();
+    const call = new ApiCall(allowed, parameters, deps.readDocument);
+    const result = await route.answer(call, { ...depsFor(allowed, deps), warnings });
+    return responseOf(route, withWarnings(route, result, warnings, deps));
   };
   try {
     return await guarded(route, request, answer, deps.settings.tenant);
   } catch (cause) {
     return refusalOf(cause, request);
   }
+}
+
+const WARNINGS_MAX = 100;
+
+/**
+ * Adds `warnings` to the answer to a change, as Prometheus does for queries. Terraform and mimirtool ignore fields that
+ * they do not know, so the warnings are logged, too.
+ */
+function withWarnings(
+  { action, endpoint }: ApiRoute,
+  answer: Answer,
+  { list }: DocumentErrors,
+  { logger }: RuleApiDeps,
+): Answer {
+  if (list.length === 0 || action !== 'rule.save' || endpoint !== undefined || answer instanceof TextAnswer)
+    return answer;
+  const warnings = list
+    .slice(0, WARNINGS_MAX)
+    .map(({ message, path }) => (path === '' ? message : `${path}: ${message}`));
+  logger.warn('Saved rules that probably do not do what was written; check them', {
+    at: warnings.join('; '),
+  });
+  return { ...answer, warnings };
 }
 
 function depsFor(request: HttpRequest, deps: RuleApiDeps): RuleApiDeps {
