@@ -101,13 +101,23 @@ resource "grafana_rule_group" "checkout" {
 
   rule {
     name      = "AlwaysFiring"
-    condition = "A"
+    condition = "B"
     labels    = { severity = "critical" }
 
     data {
       ref_id         = "A"
       datasource_uid = data.grafana_data_source.metrics.uid
       model          = jsonencode({ refId = "A", expr = "vector(1)", instant = true })
+      relative_time_range {
+        from = 600
+        to   = 0
+      }
+    }
+
+    data {
+      ref_id         = "B"
+      datasource_uid = "__expr__"
+      model          = jsonencode({ type = "math", expression = "$A > 0" })
       relative_time_range {
         from = 600
         to   = 0

@@ -36,7 +36,9 @@ export const maskedSettings = (
   { areUrlsShown = true }: { readonly areUrlsShown?: boolean } = {},
 ): ContactPointSettings =>
   mapSecrets(type, settings, {}, (value, _, name) =>
-    value === '' || (areUrlsShown && SHOWN.has(`${type} ${name}`)) ? value : REDACTED,
+    value === '' || typeof value === 'boolean' || (areUrlsShown && SHOWN.has(`${type} ${name}`))
+      ? value
+      : REDACTED,
   );
 
 /** Replaces masks in the given settings with the secrets of `stored`. */

@@ -169,7 +169,7 @@ describe('Grafana rules', () => {
       data: [
         {
           range: { fromMs: 600_000, toMs: 0 },
-          model: { refId: 'A', intervalMs: 1000, maxDataPoints: 43_200 },
+          model: { intervalMs: 1000, maxDataPoints: 43_200 },
         },
         { dataSourceUid: '__expr__' },
       ],

@@ -14,7 +14,7 @@ import { Field, jsonOf, parseDuration } from '@tocsin/settings';
 import type { DocumentErrors } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
-import { EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
+import { EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
 import type {
   ErrorOption,
   GrafanaAlertRule,
@@ -122,6 +122,8 @@ export function decodeGrafanaRule(
   return new RuleReading(new Field(given.node, `${place}${called}`, given.errors), decoding).rule();
 }
 
+type MissingEvaluations = Pick<GrafanaAlertRule, 'missingSeriesEvalsToResolve' | 'namesDefaultMissingEvals'>;
+
 class RuleReading {
   readonly #rule: Field;
   readonly #decoding: RuleDecoding;
@@ -157,7 +159,7 @@ class RuleReading {
     if (record !== undefined && !record.isNull) {
       const rule = this.#recordingRule(base, record);
       this.#checkPipeline(data, rule.from, errorsBefore);
-      return rule;
+      return annotations.size === 0 ? rule : { annotations, ...rule };
     }
     const given = this.#at('condition')?.string() ?? '';
     const condition = given === '' ? before.condition : given;
@@ -172,7 +174,7 @@ class RuleReading {
       execErrState: this.#option('execErrState', ERRORS, before.execErrState),
       forMs: this.#duration('for', before.forMs),
       keepFiringForMs: this.#duration('keepFiringFor', before.keepFiringForMs),
-      missingSeriesEvalsToResolve: this.#missingEvaluations(before.missingSeriesEvalsToResolve),
+      ...this.#missingEvaluations(before),
       annotations,
       ...this.#panel(annotations),
       notificationSettings: notificationSettingsOf(this.#at('notificationSettings')),
@@ -261,15 +263,23 @@ class RuleReading {
     return durationOf(field) ?? 0;
   }
 
-  #missingEvaluations(fallback: number): number {
+  #missingEvaluations({
+    missingSeriesEvalsToResolve,
+    namesDefaultMissingEvals,
+  }: MissingEvaluations): MissingEvaluations {
+    const fallback = {
+      missingSeriesEvalsToResolve,
+      ...(namesDefaultMissingEvals && { namesDefaultMissingEvals }),
+    };
     const field = this.#at('missingSeriesEvalsToResolve');
     if (field === undefined || field.isNull) return fallback;
-    const count = field.integer() ?? fallback;
+    const count = field.integer() ?? -1;
     if (count === -1) return fallback;
     // In files, 0 means the default.
     if (count === 0 && this.#decoding.format === 'file') return fallback;
     if (count < 1) field.fail(`expected a number of evaluations above 0, found ${count}`);
-    return count;
+    const isDefault = count === DEFAULTS.missingSeriesEvalsToResolve;
+    return { missingSeriesEvalsToResolve: count, ...(isDefault && { namesDefaultMissingEvals: true }) };
   }
 
   #labels(): LabelSet {
@@ -326,7 +336,7 @@ function queryOf(field: Field): GrafanaQuery | undefined {
   if (field.entries() === undefined) return undefined;
   const refId = requiredText(field, fieldAt(field, 'refId'), 'a refId');
   const uid = requiredText(field, fieldAt(field, 'datasourceUid'), 'a datasourceUid');
-  const isExpression = uid === EXPRESSION_SOURCE || uid === '-100';
+  const isExpression = uid === EXPRESSION_SOURCE || uid === OLD_EXPRESSION_SOURCE;
   const range = fieldAt(field, 'relativeTimeRange');
   const secondsOf = (name: 'from' | 'to'): number =>
     (range === undefined ? undefined : fieldAt(range, name))?.integer() ?? 0;
@@ -340,9 +350,10 @@ function queryOf(field: Field): GrafanaQuery | undefined {
   return {
     refId,
     queryType: fieldAt(field, 'queryType')?.string() ?? '',
-    range: isExpression ? { fromMs: 0, toMs: 0 } : { fromMs: from * 1000, toMs: to * 1000 },
+    range: { fromMs: from * 1000, toMs: to * 1000 },
     dataSourceUid: isExpression ? EXPRESSION_SOURCE : uid,
-    model: { intervalMs: 1000, maxDataPoints: 43_200, ...modelOf(fieldAt(field, 'model')), refId },
+    ...(uid === OLD_EXPRESSION_SOURCE && { hasOldSource: true }),
+    model: { intervalMs: 1000, maxDataPoints: 43_200, ...modelOf(fieldAt(field, 'model')) },
   };
 }
 

@@ -2,6 +2,7 @@
 import type { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { JsonValue } from '@tocsin/settings';
+import { OLD_EXPRESSION_SOURCE } from './rule.ts';
 import type { GrafanaGroup, GrafanaQuery, GrafanaRule, NotificationSettings } from './rule.ts';
 import { GROUP_NAMES, RULE_NAMES } from './rule-formats.ts';
 import type { GroupField, Names, RuleField, RuleFormat } from './rule-formats.ts';
@@ -22,8 +23,10 @@ export function encodeGrafanaRule(rule: GrafanaRule, format: RuleFormat): JsonOb
     for: formatDuration(isAlerting ? rule.forMs : 0),
     keepFiringFor: isAlerting && rule.keepFiringForMs > 0 ? formatDuration(rule.keepFiringForMs) : undefined,
     missingSeriesEvalsToResolve:
-      isAlerting && rule.missingSeriesEvalsToResolve !== 2 ? rule.missingSeriesEvalsToResolve : undefined,
-    annotations: isAlerting ? encodeTexts(rule.annotations) : undefined,
+      isAlerting && (rule.missingSeriesEvalsToResolve !== 2 || rule.namesDefaultMissingEvals)
+        ? rule.missingSeriesEvalsToResolve
+        : undefined,
+    annotations: rule.annotations && encodeTexts(rule.annotations),
     labels: encodeTexts(rule.labels),
     isPaused: rule.isPaused,
     notificationSettings:
@@ -65,11 +68,18 @@ function formatted<F extends string>(
   return written;
 }
 
-const encodeQuery = ({ dataSourceUid, model, queryType, range, refId }: GrafanaQuery): JsonValue => ({
+const encodeQuery = ({
+  dataSourceUid,
+  hasOldSource,
+  model,
+  queryType,
+  range,
+  refId,
+}: GrafanaQuery): JsonValue => ({
   refId,
   ...given('queryType', queryType),
   relativeTimeRange: { from: range.fromMs / 1000, to: range.toMs / 1000 },
-  datasourceUid: dataSourceUid,
+  datasourceUid: hasOldSource ? OLD_EXPRESSION_SOURCE : dataSourceUid,
   model: model as JsonObject,
 });
 

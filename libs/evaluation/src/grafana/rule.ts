@@ -7,17 +7,20 @@ import type { LabelSet } from '@tocsin/model';
 /** The JSON of a query, unchanged. Only the data source or the expression knows its content. */
 export type QueryModel = Readonly<Record<string, unknown>>;
 
-/** The data source of server-side expressions. Old rules use `-100`. */
+/** The data source of server-side expressions. */
 export const EXPRESSION_SOURCE = '__expr__';
+export const OLD_EXPRESSION_SOURCE = '-100';
 
 export interface GrafanaQuery {
   /** Unique within the rule. */
   readonly refId: string;
   readonly queryType: string;
-  /** Milliseconds before the evaluation time. `fromMs` > `toMs`, or both 0 for expressions. */
+  /** Milliseconds before the evaluation time. `fromMs` > `toMs`. Expressions ignore it, and may have any. */
   readonly range: { readonly fromMs: number; readonly toMs: number };
   /** `EXPRESSION_SOURCE` for expressions. */
   readonly dataSourceUid: string;
+  /** Set if an expression was written with `OLD_EXPRESSION_SOURCE`, so that the APIs can return that. */
+  readonly hasOldSource?: true;
   readonly model: QueryModel;
 }
 
@@ -78,6 +81,8 @@ export interface GrafanaAlertRule extends GrafanaRuleBase {
   readonly keepFiringForMs: number;
   /** After this many evaluations without a series its instance ends. At least 1. The default of Grafana is 2. */
   readonly missingSeriesEvalsToResolve: number;
+  /** Set if the rule was written with the default of that field, so that the APIs can return it. */
+  readonly namesDefaultMissingEvals?: true;
   /** Templates. */
   readonly annotations: LabelSet;
   /** Empty if there is none. */
@@ -94,6 +99,8 @@ export interface GrafanaRecordingRule extends GrafanaRuleBase {
   readonly from: string;
   /** Empty for the default data source. */
   readonly targetDataSourceUid: string;
+  /** They have no effect, but the APIs return them. */
+  readonly annotations?: LabelSet;
 }
 
 export type GrafanaRule = GrafanaAlertRule | GrafanaRecordingRule;

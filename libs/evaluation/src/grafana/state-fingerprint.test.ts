@@ -46,6 +46,15 @@ describe('an edit of a Grafana rule', () => {
     },
   );
 
+  it('keeps the state when it changes what only the APIs return', () => {
+    const math = { refId: 'B', queryType: '', dataSourceUid: '__expr__', model: { type: 'math' } };
+    const before = { ...math, range: { fromMs: 0, toMs: 0 }, model: { type: 'math', refId: 'B' } };
+    const after = { ...math, range: { fromMs: 600_000, toMs: 0 }, hasOldSource: true } as const;
+    expect(stateFingerprint({ ...rule, data: [after] }, 'Infra')).toBe(
+      stateFingerprint({ ...rule, data: [before] }, 'Infra'),
+    );
+  });
+
   it.each([
     ['the title', { name: 'CPU load' }],
     ['labels', { labels: LabelSet.fromObject({ team: 'db' }) }],

@@ -38,6 +38,8 @@ export interface Editor {
   readonly channel: Channel;
   /** The new provenance of the rules. */
   readonly provenance: Provenance;
+  /** The UIDs of rules that get this provenance even if nothing else changes. */
+  readonly written?: ReadonlySet<string>;
   /** Maximum number of rules in a group; 0 for no limit. */
   readonly groupRulesMax: number;
 }
@@ -72,7 +74,11 @@ export function replaceGroup(
     // A rule that only moves because of other rules keeps its provenance.
     const isSame = before !== undefined && isSameRule(before.definition.rule, rule);
     if (!isSame) checkRuleSize(rule);
-    const provenance = isSame ? before.definition.provenance : editor.provenance;
+    const isTaken =
+      isSame &&
+      editor.written?.has(rule.uid) === true &&
+      MAY_EDIT[editor.channel].includes(before.definition.provenance);
+    const provenance = isSame && !isTaken ? before.definition.provenance : editor.provenance;
     const definition: EditedRule = {
       kind: 'grafana',
       rule,

@@ -12,7 +12,7 @@ const QUERIES_MAX = 100;
 
 /** Throws AppError `invalid`. */
 export function checkRuleSize(rule: Rule | GrafanaRule): void {
-  const pairs = [...rule.labels.pairs, ...('annotations' in rule ? rule.annotations.pairs : [])];
+  const pairs = [...rule.labels.pairs, ...('annotations' in rule ? (rule.annotations?.pairs ?? []) : [])];
   const limit = (what: string, found: number, max: number): void => {
     if (found <= max) return;
     throw AppError.invalid(

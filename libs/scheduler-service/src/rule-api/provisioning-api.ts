@@ -171,7 +171,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
       );
       await checkRouting(group.rules, deps);
       await deps.edited.edit(call.user, (book) =>
-        replaceGroup(book, group, editorOf(call, deps), read.known),
+        replaceGroup(book, group, editorOf(call, group.rules, deps), read.known),
       );
       return groupAnswer(call, deps);
     },
@@ -195,7 +195,8 @@ export const provisioningRoutes: readonly ApiRoute[] = [
 
 const NO_GROUP = { folderUid: '', name: '' };
 
-const editorOf = (call: ApiCall, { settings }: RuleApiDeps): Editor => ({
+const editorOf = (call: ApiCall, written: GrafanaGroup['rules'], { settings }: RuleApiDeps): Editor => ({
+  written: new Set(written.map(({ uid }) => uid)),
   channel: 'provisioning',
   provenance: call.header('x-disable-provenance') === '' ? 'api' : '',
   groupRulesMax: settings.groupRulesMax,
@@ -222,7 +223,7 @@ async function putRule(
     const rules = isThere
       ? group.rules.map((each) => (each.uid === uid ? rule : each))
       : [...group.rules, rule];
-    return replaceGroup(book, { ...group, rules }, editorOf(call, deps), known);
+    return replaceGroup(book, { ...group, rules }, editorOf(call, [rule], deps), known);
   });
   return ruleJson(shownRule(deps, uid), 'provisioning', deps.settings.orgId);
 }

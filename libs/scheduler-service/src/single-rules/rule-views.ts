@@ -121,7 +121,8 @@ function definitionOf(found: FoundRule): RuleDefinition {
     steps: stepsOf(found),
     for: formatDuration('forMs' in rule ? rule.forMs : 0),
     labels: textsOf(rule.labels),
-    annotations: 'annotations' in rule ? textsOf(rule.annotations) : {},
+    annotations:
+      rule.kind === 'alerting' || rule.kind === 'grafana-alerting' ? textsOf(rule.annotations) : {},
     isPaused: rule.isPaused === true,
     origin: originOf(found),
     file,
