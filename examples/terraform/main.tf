@@ -104,6 +104,12 @@ resource "grafana_rule_group" "checkout" {
     condition = "B"
     labels    = { severity = "critical" }
 
+    notification_settings {
+      contact_point   = grafana_contact_point.shop.name
+      group_wait      = "1s"
+      repeat_interval = "24h"
+    }
+
     data {
       ref_id         = "A"
       datasource_uid = data.grafana_data_source.metrics.uid

@@ -1,7 +1,7 @@
 /**
  * Writes objects through the APIs of Grafana and Mimir, reads them back, and lists what has changed. Terraform plans a
  * change on every run unless this list is empty. The comparison knows nothing about our decoders. It only allows what
- * Grafana does, too: it fills in defaults, masks secrets, drops empty values and spells durations its own way.
+ * Grafana does, too: it fills in defaults, masks secrets, drops empty values and spells some durations its own way.
  */
 import { setImmediate } from 'node:timers/promises';
 import { TestAlertmanager } from '@tocsin/alertmanager/testing';
@@ -18,7 +18,8 @@ export const API = '/api/v1/provisioning';
 /** These fields may be in an answer without having been written. Patterns are matched against dotted paths. */
 const FILLED_IN =
   /(?:^|\.)(?:uid|orgI[Dd]|folderUID|folderUid|ruleGroup|updated|updated_by|provenance|version|guid|intervalSeconds|namespace_uid|rule_group|noDataState|execErrState|no_data_state|exec_err_state|for|interval|relativeTimeRange|model\.intervalMs|model\.maxDataPoints)$/;
-const DURATION = /(?:^|\.)(?:for|keep_firing_for|interval|group_wait|group_interval|repeat_interval)$/;
+/** Terraform compares only these as durations. */
+const DURATION = /(?:^|\.)(?:for|keep_firing_for|interval)$/;
 /** Inside these, an empty value is a value. */
 const VERBATIM = /(?:^|\.)(?:model|labels|annotations|settings)\./;
 

@@ -10,8 +10,7 @@
 import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
-import { Field, jsonOf, parseDuration } from '@tocsin/settings';
-import type { DocumentErrors } from '@tocsin/settings';
+import { DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
 import { EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
@@ -178,6 +177,7 @@ class RuleReading {
       annotations,
       ...this.#panel(annotations),
       notificationSettings: notificationSettingsOf(this.#at('notificationSettings')),
+      ...writtenTimingsOf(this.#at('notificationSettings')),
     };
   }
 
@@ -383,6 +383,17 @@ export function notificationSettingsOf(field: Field | undefined): NotificationSe
     muteTimeIntervals: listAt('mute_time_intervals'),
     activeTimeIntervals: listAt('active_time_intervals'),
   };
+}
+
+function writtenTimingsOf(settings: Field | undefined): Pick<GrafanaAlertRule, 'writtenTimings'> {
+  // `notificationSettingsOf` reports the errors.
+  const quiet = settings && Field.root(settings.node, new DocumentErrors());
+  const entries = ['group_wait', 'group_interval', 'repeat_interval'].flatMap((name) => {
+    const field = quiet && fieldAt(quiet, name);
+    const [ms, text = ''] = [durationOf(field), field?.string()];
+    return ms === undefined || formatDuration(ms) === text ? [] : [[name, text] as const];
+  });
+  return entries.length === 0 ? {} : { writtenTimings: Object.fromEntries(entries) };
 }
 
 /** Reads a duration, or a number of seconds as in the provisioning API. */

@@ -31,7 +31,7 @@ export function encodeGrafanaRule(rule: GrafanaRule, format: RuleFormat): JsonOb
     isPaused: rule.isPaused,
     notificationSettings:
       isAlerting && rule.notificationSettings !== undefined
-        ? encodeNotificationSettings(rule.notificationSettings)
+        ? { ...encodeNotificationSettings(rule.notificationSettings), ...rule.writtenTimings }
         : undefined,
     record: isAlerting
       ? undefined
@@ -83,7 +83,7 @@ const encodeQuery = ({
   model: model as JsonObject,
 });
 
-export function encodeNotificationSettings(settings: NotificationSettings): JsonValue {
+export function encodeNotificationSettings(settings: NotificationSettings): JsonObject {
   const { activeTimeIntervals, groupBy, muteTimeIntervals, policy, receiver } = settings;
   if (policy !== undefined) return { policy };
   const listed = (name: string, list: readonly string[]): JsonObject =>

@@ -90,6 +90,8 @@ export interface GrafanaAlertRule extends GrafanaRuleBase {
   /** 0 if there is none. */
   readonly panelId: number;
   readonly notificationSettings: NotificationSettings | undefined;
+  /** The durations in these settings that are not spelt as we do, such as `24h`. Terraform compares them as texts. */
+  readonly writtenTimings?: Readonly<Record<string, string>>;
 }
 
 export interface GrafanaRecordingRule extends GrafanaRuleBase {

@@ -84,6 +84,10 @@ export function ruleJson(
   const written = encodeGrafanaRule(rule, format);
   if (format === 'provisioning')
     return {
+      // Terraform's provider crashes if a recording rule lacks these fields.
+      condition: '',
+      noDataState: '',
+      execErrState: '',
       ...written,
       orgID: orgId,
       folderUID: group.folderUid,

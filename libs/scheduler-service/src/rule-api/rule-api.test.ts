@@ -161,6 +161,11 @@ describe("Grafana's provisioning API", () => {
     expect((await replica.ask('PUT', `${RULES}/${uid}`, single(uid))).status).toBe(404);
   });
 
+  it('returns a recording rule with the fields without which Terraform crashes', async () => {
+    const { json } = await replica.ask('POST', RULES, single('a', { record: { metric: 'a', from: 'A' } }));
+    expect(json).toMatchObject({ condition: '', noDataState: '', execErrState: '', for: '0s' });
+  });
+
   it('replaces a group completely or not at all', async () => {
     const group = { title: 'web', folderUid: 'infra', interval: 30, rules: [body('a'), body('b')] };
     expect((await replica.ask('PUT', GROUP, group)).status).toBe(200);
