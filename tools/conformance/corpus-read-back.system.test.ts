@@ -57,7 +57,7 @@ async function readBack(folder: string): Promise<readonly (readonly string[])[]>
     (file) => jsonOf(readYaml(withValues(readFileSync(file, 'utf8')))) as Fields | null,
   );
   const all = (section: string): readonly Fields[] =>
-    files.flatMap((file) => listOf(file?.[section])).map(({ orgId: _, ...part }) => part);
+    files.flatMap((file) => listOf(file?.[section])).map((part) => ({ ...part, orgId: undefined }));
   const routing = await startRoutingApi();
   const scheduler = new Client((await new World([]).start({}, { readDocument: readYaml })).http);
   const found: (readonly string[])[] = [];

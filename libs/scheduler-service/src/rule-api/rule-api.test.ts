@@ -579,6 +579,11 @@ describe('folders', () => {
   });
 });
 
+it('refuses the state "constructor" in the list of rules like any unknown one', async () => {
+  const { status, text } = await replica.ask('GET', '/api/prometheus/grafana/api/v1/rules?state=constructor');
+  expect([status, text]).toEqual([400, expect.stringContaining('constructor')]);
+});
+
 it('passes no query of an anonymous caller on to the data source', async () => {
   expect((await replica.ask('GET', '/prometheus/api/v1/query?query=up', {}, {}, 'anonymous')).status).toBe(
     403,

@@ -73,7 +73,9 @@ function patchedGrafanaRule(definition: EditedRule, steps: Steps, fields: RulePa
       'conflict',
       `rule ${before.uid} was imported and can only be paused here; import it again to change it`,
     );
-  const data = before.data.map((query) => patchedQuery(query, steps[query.refId]));
+  const data = before.data.map((query) =>
+    Object.hasOwn(steps, query.refId) ? patchedQuery(query, steps[query.refId]) : query,
+  );
   const written = documentOf({ ...encodeGrafanaRule({ ...before, data }, 'file'), ...fields });
   const errors = new DocumentErrors();
   const rule = decodeGrafanaRule(

@@ -107,6 +107,19 @@ it('reports its last evaluation with the failing rules, and alerts that no alert
   expect((await read()).health?.isCutOff).toBe(true);
 });
 
+it('keeps a query with the refId "constructor" in an edit of something else', async () => {
+  const data = [{ ...busy.data[0], refId: 'constructor' }];
+  await call('POST', '/api/v1/provisioning/alert-rules', {
+    ...busy,
+    uid: 'odd',
+    title: 'Odd',
+    condition: 'constructor',
+    data,
+  });
+  await call('PATCH', `${RULES}/odd`, { labels: { tier: '1' } });
+  expect((await call<RuleDetails>('GET', `${RULES}/odd`)).definition.yaml).toContain('expr: cpu');
+});
+
 describe.each([
   ['Prometheus', 'Hot', { query: 'cpu > 95' }, { query: 'cpu >' }],
   ['Grafana', 'Busy', { C: [95] }, { C: ['much'] }],
