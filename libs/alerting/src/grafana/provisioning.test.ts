@@ -166,7 +166,7 @@ describe('provisioning files of Grafana', () => {
 
   it('use the other integrations of a contact point if one is broken, and all mute timings that are valid', async () => {
     const receivers = [
-      { uid: 'a', type: 'webhook', settings: { maxAlerts: 'many', url: 'http://a' } },
+      { uid: 'a', type: 'webhook', settings: { maxAlerts: 5 } },
       { uid: 'b', type: 'webhook', settings: { url: 'http://b' } },
       { uid: 'c', type: 'webhook', settings: { url: '$__vault{x}' } },
     ];
@@ -186,7 +186,7 @@ describe('provisioning files of Grafana', () => {
     expect(problems).toEqual([
       expect.stringContaining('$__vault{…} is not known'),
       'all.json:1: ignoring a contact point without a name',
-      expect.stringMatching(/contact point "hook": settings.maxAlerts: expected/),
+      expect.stringMatching(/contact point "hook": settings: missing url; ignoring this part/),
       expect.stringMatching(/mute timing "bad": .*someday/),
       'all.json:1: mute timing "bad" does not exist and is ignored',
     ]);

@@ -3,13 +3,14 @@
  *
  * One broken contact point in a provisioning file must not stop the alerts of everybody else. Broken parts are
  * removed from the composed configuration, and references to them are replaced. No alert is lost: after a reload, the
- * last valid version of a contact point stays in use. If there is none, a policy uses the receiver of the policy above
- * it. Without a mute timing, people are notified.
+ * last valid version of a contact point stays in use. If there is none, an invalid template, word or number is replaced
+ * by its default, because Grafana loads many such contact points. After other errors, a policy uses the receiver of the
+ * policy above it. Without a mute timing, people are notified.
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import type { DocNode, DocumentError, Position } from '@tocsin/settings';
-import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
+import { CONTACT_POINT_KEY, contactPointSchema } from '../configuration/contact-point.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, withEntries } from './nodes.ts';
 import { DEFAULT_CONTACT_POINT, replaceByName, type ComposedConfiguration } from './provisioning.ts';
 
@@ -76,20 +77,26 @@ function withoutBrokenParts(
   problems: string[],
 ): DocNode | undefined {
   const parts = removableParts(document);
-  const broken = new Set<DocNode>();
+  /** What remains of each part with errors. */
+  const broken = new Map<DocNode, DocNode | undefined>();
   const found: string[] = [];
   for (const error of errors) {
     const part = parts.find(({ node, path }) => error.path.startsWith(path) || isAt(node, error));
     if (part === undefined) continue;
-    broken.add(part.node);
     const inner = error.path.slice(part.path.length).replace(/^\./, '');
     const message = error.message.replace(/^receiver ".*": \w+\[\d+\]: /, '');
     const { kind, name } = part;
     const isKept = kind === 'contact point' && lastValid.has(name);
+    const before = broken.has(part.node) ? broken.get(part.node) : part.node;
+    const setting = /^(?:settings\.|failed to template )(\w+)/.exec(inner || message)?.[1];
+    const isEnough = before !== undefined && setting !== undefined && canOmit(part.node, setting);
+    const rest = isEnough ? withoutSetting(before, setting) : undefined;
+    broken.set(part.node, rest);
+    const ignored = rest === undefined ? 'ignoring this part' : 'ignoring this setting';
     found.push(
       problemAt(
         error,
-        `${kind} ${goQuote(name)}: ${inner === '' ? '' : `${inner}: `}${message}; ${isKept ? 'its last valid version stays in use' : 'ignoring this part'}`,
+        `${kind} ${goQuote(name)}: ${inner === '' ? '' : `${inner}: `}${message}; ${isKept ? 'its last valid version stays in use' : ignored}`,
       ),
     );
   }
@@ -98,7 +105,7 @@ function withoutBrokenParts(
   const without = (list: DocNode): DocNode =>
     listAt(
       list,
-      itemsOf(list).filter((item) => !broken.has(item)),
+      itemsOf(list).flatMap((item) => (broken.has(item) ? (broken.get(item) ?? []) : item)),
     );
   const receivers = itemsOf(entryOf(document, 'receivers')).flatMap((receiver) => {
     const integrations = entryOf(receiver, CONTACT_POINT_KEY);
@@ -116,6 +123,29 @@ function withoutBrokenParts(
     ['receivers', listAt(document, receivers)],
   ]);
 }
+
+/** Whether a contact point of Grafana has this setting, and it is no secret, URL or group of settings. */
+function canOmit(integration: DocNode, name: string): boolean {
+  const schema = contactPointSchema(
+    textOf(entryOf(integration, 'type')),
+    textOf(entryOf(integration, 'version')),
+  );
+  const row = schema?.dialect === 'grafana' ? schema.settings[name] : undefined;
+  const settings = entryOf(integration, 'settings');
+  const isWritten = settings?.kind === 'map' && settings.entries.some(({ key }) => isSameName(key, name));
+  return (
+    isWritten && row !== undefined && !('isSecret' in row) && /^(texts?|map|word|integer)$/.test(row.type)
+  );
+}
+
+function withoutSetting(integration: DocNode, name: string): DocNode {
+  const settings = entryOf(integration, 'settings');
+  if (settings?.kind !== 'map') return integration;
+  const entries = settings.entries.filter(({ key }) => !isSameName(key, name));
+  return withEntries(integration, [['settings', { ...settings, entries }]]);
+}
+
+const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
 const removableParts = (document: DocNode): readonly Part[] => [
   ...itemsOf(entryOf(document, 'receivers')).flatMap((receiver, index) =>

@@ -93,6 +93,8 @@ export interface MapRow extends Row {
   readonly template?: 'values' | 'names-and-values';
   /** Each value is masked wherever the setting is shown. */
   readonly isSecret?: true;
+  /** In a contact point, a list or map may be written instead of a text with its JSON. */
+  readonly isJson?: true;
   /** Templates for values that apply unless the same name, in any case, is given. */
   readonly defaults?: Readonly<Record<string, string>>;
 }

@@ -1,10 +1,11 @@
 /**
- * Prepares the settings of a contact point in the same way as Grafana: names may differ in upper and lower case, numbers
- * and booleans may be strings, empty strings count as missing, and unknown settings are ignored. After that, the common
- * code can read them.
+ * Prepares the settings of a contact point in the same way as Grafana: names and words may differ in upper and lower
+ * case, numbers and booleans may be strings, empty strings count as missing, and unknown settings are ignored. After
+ * that, the common code can read them.
  */
 import { goQuote } from '@tocsin/model';
-import { Field, type DocNode, type Position } from '@tocsin/settings';
+import { Field, jsonOf, type DocNode, type Position } from '@tocsin/settings';
+import { scalarAt } from '../../grafana/nodes.ts';
 import type { SettingRow, SettingRows } from '../setting-rows.ts';
 
 /** Adds a warning for every setting that is ignored. */
@@ -23,7 +24,12 @@ function objectNode(rows: SettingRows, node: DocNode, path: string, warnings: st
   const written = new Set(node.entries.map(({ key }) => key));
   const entries = node.entries.flatMap((entry) => {
     const name = settingName(rows, entry.key) ?? '';
-    if (name !== entry.key && written.has(name)) return [];
+    if (name !== entry.key && written.has(name)) {
+      warnings.push(
+        `${placeOf(entry)}${path}: setting ${goQuote(entry.key)} has no effect, because ${name} is set`,
+      );
+      return [];
+    }
     const row = Object.hasOwn(rows, name) ? rows[name] : undefined;
     const isEmpty = entry.value.kind === 'scalar' && entry.value.text === '';
     if (row === undefined && !isEmpty)
@@ -44,9 +50,21 @@ function valueNode(row: SettingRow, node: DocNode, path: string, warnings: strin
     );
     return { ...node, items };
   }
-  const isLoose = row.type === 'bool' || row.type === 'integer';
-  return isLoose && node.kind === 'scalar' ? { ...node, text: node.text.trim(), isPlain: true } : node;
+  if (row.type === 'map' && row.isJson === true && node.kind === 'map')
+    return { ...node, entries: node.entries.map((entry) => ({ ...entry, value: asJsonText(entry.value) })) };
+  if (row.type === 'word' && node.kind === 'scalar') {
+    const text = row.words.find((word) => word.toLowerCase() === node.text.toLowerCase());
+    return text === undefined ? node : { ...node, text };
+  }
+  return row.type === 'bool' || row.type === 'integer' ? unquoted(node) : node;
 }
+
+const asJsonText = (node: DocNode): DocNode =>
+  node.kind === 'scalar' ? node : scalarAt(node, JSON.stringify(jsonOf(node)));
+
+/** Lets a string be read as a number or boolean. */
+export const unquoted = (node: DocNode): DocNode =>
+  node.kind === 'scalar' ? { ...node, text: node.text.trim(), isPlain: true } : node;
 
 /** Inserts secure settings into the others. `tlsConfig.clientKey` is the setting `clientKey` in `tlsConfig`. */
 export function withSecureSettings(settings: Field, secure: Field | undefined): Field {

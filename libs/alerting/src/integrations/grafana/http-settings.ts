@@ -30,7 +30,7 @@ export const credentials = {
 } as const;
 
 export function checkCredentials(settings: SettingMap, owner: Field): void {
-  if (settings.has('username') && settings.has('authorization_credentials'))
+  if (['username', 'password', 'authorization_credentials'].every((name) => settings.has(name)))
     owner.fail('at most one of username and authorization_credentials must be configured');
 }
 
@@ -80,7 +80,7 @@ export function httpConfigOf(settings: SettingMap): SettingMap {
     ([name, value]) => [name, settingMap([['values', [value]]])] as const,
   );
   return settingMap([
-    ['basic_auth', username === undefined ? undefined : settingMap([['username', username], ['password', password]])], // prettier-ignore
+    ['basic_auth', username === undefined || token !== undefined ? undefined : settingMap([['username', username], ['password', password]])], // prettier-ignore
     ['authorization', token === undefined ? undefined : settingMap([['type', settings.get('authorization_scheme')], ['credentials', token]])], // prettier-ignore
     ['oauth2', tokens.size === 0 ? undefined : oauth2Of(tokens)],
     ['tls_config', tlsOf(settings.get('tlsConfig'))],

@@ -52,6 +52,7 @@ const jiraSettings = {
   fields: {
     type: 'map',
     template: 'values',
+    isJson: true,
     doc: 'Additional fields of the issue, by ID. Values that are valid JSON are sent as JSON.',
   },
   // Must be the last one, because it reports when another setting cannot be rendered.

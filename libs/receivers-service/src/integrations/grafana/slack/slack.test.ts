@@ -54,3 +54,8 @@ it('requires a webhook URL, or a token and a recipient', async () => {
     'one of token or url must be configured',
   );
 });
+
+it('sends the token of a Slack app also to a URL of its own', async () => {
+  const { sent } = await exchangeWith(slack, { url: 'http://proxy', token: 'xoxb-1' }, { answer: ok });
+  expect(sent[0]).toMatchObject({ url: 'http://proxy/', headers: { Authorization: 'Bearer xoxb-1' } });
+});

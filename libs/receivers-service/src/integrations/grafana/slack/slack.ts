@@ -18,12 +18,11 @@ type SlackJob = SendJobFor<typeof grafana.slack>;
 
 export const slack: IntegrationDefinition = defineIntegration(grafana.slack, async (job) => {
   const { settings, context } = job;
-  const isWebhook = settings.url !== '';
   const answer = await job.send({
     method: 'POST',
-    url: isWebhook ? settings.url : settings.endpointUrl,
+    url: settings.url || settings.endpointUrl,
     headers: { 'Content-Type': 'application/json; charset=utf-8' },
-    secretHeaders: isWebhook ? {} : { Authorization: `Bearer ${settings.token}` },
+    secretHeaders: settings.token === '' ? {} : { Authorization: `Bearer ${settings.token}` },
     body: goJson(messageOf(job)),
     answerBytesMax: CHAT_ANSWER_BYTES_MAX,
   });

@@ -14,3 +14,9 @@ it('sends a message with one image to Webex', async () => {
     ) as string,
   });
 });
+
+it('sends neither room nor token to an incoming webhook of Webex', async () => {
+  const { sent } = await exchangeWith(webex, { api_url: 'http://incoming', message: 'M' });
+  expect(sent[0]?.body).toBe('{"markdown":"M"}');
+  expect(sent[0]?.headers).not.toHaveProperty('Authorization');
+});

@@ -1,7 +1,7 @@
 import { grafana } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
-import { goJson } from '../../../go-json.ts';
+import { goJson, omitEmpty } from '../../../go-json.ts';
 import { grafanaDataOf } from '../../../grafana-message.ts';
 import { bytes, textWithin } from '../../../message-size.ts';
 
@@ -15,9 +15,9 @@ export const webex: IntegrationDefinition = defineIntegration(grafana.webex, asy
     method: 'POST',
     url: settings.api_url,
     headers: { 'Content-Type': 'application/json' },
-    secretHeaders: { Authorization: `Bearer ${settings.bot_token}` },
+    secretHeaders: settings.bot_token === '' ? {} : { Authorization: `Bearer ${settings.bot_token}` },
     body: goJson({
-      roomId: settings.room_id,
+      roomId: omitEmpty(settings.room_id),
       markdown: textWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message),
       files: image === undefined ? undefined : [image],
     }),
