@@ -28,7 +28,7 @@ const VARIABLE = /\$(?:__env)?\{?([A-Z][A-Z0-9_]+)\b/g;
 const EXPECTED_PROBLEM = new RegExp(
   [
     'expected a datasourceUid|expected a relativeTimeRange|uid: expected|uid "" is repeated',
-    'one of .* must be configured|secure_settings is unknown|unsupported scheme "" for URL',
+    'one of .* must be configured|"secure_settings" is ignored|unsupported scheme "" for URL',
     '(contact point|mute timing) ".*" does not exist',
   ].join('|'),
 );

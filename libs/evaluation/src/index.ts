@@ -1,6 +1,7 @@
 export * from './rule.ts';
 export * from './rule-file.ts';
 export * from './rule-lint.ts';
+export * from './harmless-fields.ts';
 export * from './expression-check.ts';
 export * from './expression-threshold.ts';
 export * from './expression-limits.ts';
@@ -34,8 +35,10 @@ export {
   encodeProvisioningFile,
   interpolated,
   orgIdOf,
+  unknownSections,
 } from './grafana/provisioning-file.ts';
 export type { ProvisionedRules } from './grafana/provisioning-file.ts';
+export { MODEL_FIELDS } from './grafana/rule-formats.ts';
 export type { RuleFormat } from './grafana/rule-formats.ts';
 export * from './expressions/pipeline.ts';
 export * from './expressions/condition-result.ts';

@@ -134,6 +134,8 @@ export interface DocumentError extends Position {
 /** Collects all errors in a file, so that its author can fix them together. */
 export class DocumentErrors {
   readonly list: DocumentError[] = [];
+  /** For each map, the keys that a reader has asked for with `Field.at`, whether they exist or not. */
+  readonly asked: WeakMap<DocNode, Set<string>> = new WeakMap();
 
   /** Adds an error. `file` is needed if it is not in the document itself but in another file. */
   add(node: Position, path: string, message: string, file: string | undefined = node.file): void {
@@ -162,6 +164,25 @@ export class DocumentErrors {
 }
 
 const ERRORS_SHOWN_MAX = 100;
+
+/**
+ * The reasons why fields need not be read, by their dotted path without positions in lists. `hide=false` stands for a
+ * field with this value only.
+ */
+export type HarmlessFields = Readonly<Record<string, string>>;
+
+export interface UnreadField extends DocumentError {
+  /** Whether the reader has asked for a key that differs only in case, `_` or `-`. */
+  readonly isMisspelt: boolean;
+}
+
+/** Whether a value says nothing: null, an empty text, or a list or map without anything else. */
+export const isBlank = (node: DocNode): boolean =>
+  node.kind === 'scalar'
+    ? node.text === '' || isNull(node)
+    : (node.kind === 'list' ? node.items : node.entries.map(({ value }) => value)).every(isBlank);
+
+const lettersOf = (key: string): string => key.replace(/[_-]/g, '').toLowerCase();
 
 /**
  * A value in a document, with methods that read it as a certain type. If it has another type, they add an
@@ -254,6 +275,39 @@ export class Field {
         );
     }
     return found;
+  }
+
+  /** Returns a field of a map in a format that allows unknown keys. `unread` finds those that nobody has asked for. */
+  at(key: string): Field | undefined {
+    const { errors, node } = this;
+    if (node.kind !== 'map') return undefined;
+    errors.asked.set(node, (errors.asked.get(node) ?? new Set<string>()).add(key));
+    const entry = node.entries.find((each) => each.key === key);
+    return entry === undefined ? undefined : this.child(entry);
+  }
+
+  /**
+   * Returns the fields below this one that were not read with `at`, and are neither blank nor harmless. A map in which
+   * no key was asked for, such as labels, has been taken as a whole. Each field is returned only once, so the reader of
+   * a part can report its fields before the reader of the whole does.
+   */
+  unread(harmless: HarmlessFields = {}, prefix = ''): readonly UnreadField[] {
+    const { errors, node, path } = this;
+    if (node.kind === 'list') return (this.items() ?? []).flatMap((item) => item.unread(harmless, prefix));
+    const asked = errors.asked.get(node);
+    if (asked === undefined || node.kind !== 'map') return [];
+    errors.asked.delete(node);
+    return node.entries.flatMap((entry) => {
+      const { column, file, key, line, value } = entry;
+      const name = prefix + key;
+      if (asked.has(key)) return this.child(entry).unread(harmless, `${name}.`);
+      const names = value.kind === 'scalar' ? [name, `${name}=${value.text}`] : [name];
+      if (isBlank(value) || names.some((each) => Object.hasOwn(harmless, each))) return [];
+      const meant = [...asked].find((each) => lettersOf(each) === lettersOf(key));
+      const message = `field ${JSON.stringify(key)} is ignored${meant === undefined ? '' : `; write ${meant}`}`;
+      const isMisspelt = meant !== undefined;
+      return [{ line, column, path, message, isMisspelt, ...(file === undefined ? {} : { file }) }];
+    });
   }
 
   describe(): string {

@@ -35,10 +35,10 @@ describe('a contact point of Grafana', () => {
 
   it('says how a misspelt key is written', () => {
     const secret = { type: 'slack', settings: {}, secure_settings: { url: 'http://slack' } };
-    expect(() => contactPoint(secret)).toThrow('secure_settings is unknown; write secureSettings');
+    expect(() => contactPoint(secret)).toThrow('field "secure_settings" is ignored; write secureSettings');
     const { warnings } = contactPoint(webhook({ url: 'http://hook' }, { disable_resolve_message: true }));
     expect(warnings).toEqual([
-      expect.stringContaining('disable_resolve_message is unknown; write disableResolveMessage'),
+      expect.stringContaining('"disable_resolve_message" is ignored; write disableResolveMessage'),
     ]);
   });
 
@@ -80,7 +80,7 @@ describe('a contact point of Grafana', () => {
       TLSConfig: { InsecureSkipVerify: true },
     };
     const { receivers, warnings } = contactPoint({ type: 'WebHook', settings });
-    expect(warnings).toEqual([]);
+    expect(warnings).toEqual([expect.stringContaining('setting "URL" has no effect, because url is set')]);
     expect(receivers[0]?.integrations).toMatchObject([
       {
         type: 'grafana/webhook',
@@ -95,6 +95,20 @@ describe('a contact point of Grafana', () => {
       settings: { Password: 'x' },
     };
     expect(maskedSettings(point)).toEqual({ Password: '[REDACTED]' });
+  });
+
+  it.each<readonly [string, JsonValue, object]>([
+    ['telegram', { bottoken: 't', chatid: 1, parse_mode: 'html' }, { parse_mode: 'HTML' }],
+    ['webex', { api_url: 'http://incoming' }, { api_url: 'http://incoming' }],
+    ['webhook', { url: 'http://hook', username: 'me', authorization_credentials: 't' }, { username: 'me' }],
+    [
+      'jira',
+      { api_url: 'http://jira', api_token: 't', project: 'P', issue_type: 'Bug', fields: { a: { id: 1 } } },
+      { fields: { a: '{"id":1}' } },
+    ],
+  ])('accepts what Grafana accepts: %s %j', (type, settings, expected) => {
+    const { receivers } = contactPoint({ type, settings, disableResolveMessage: 'true' });
+    expect(receivers[0]?.integrations).toMatchObject([{ sendResolved: false, settings: expected }]);
   });
 
   it('cannot name files, but uses the file with the mail password from the global section', () => {

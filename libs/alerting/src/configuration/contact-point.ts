@@ -2,10 +2,10 @@
  * Reads `grafana_managed_receiver_configs` (docs/spec/integrations.md 2.2), the integrations of a contact point of
  * Grafana. An entry with a version like `v0mimir1` has the settings of Alertmanager instead of those of Grafana.
  */
-import { fieldAt } from '@tocsin/evaluation';
+import { fieldAt, HARMLESS_FIELDS } from '@tocsin/evaluation';
 import { goQuote } from '@tocsin/model';
-import type { DocNode, Field, Position } from '@tocsin/settings';
-import { placeOf, withSecureSettings } from '../integrations/grafana/as-grafana-reads.ts';
+import { Field, type DocNode } from '@tocsin/settings';
+import { placeOf, unquoted, withSecureSettings } from '../integrations/grafana/as-grafana-reads.ts';
 import {
   grafanaSchemas,
   integrationSchemas,
@@ -63,18 +63,6 @@ export function readContactPoint(
   return { integrations, rendered };
 }
 
-const KEYS = ['uid', 'name', 'type', 'version', 'disableResolveMessage', 'settings', 'secureSettings'];
-
-/** Finds keys such as `secure_settings`. */
-function misspeltKeys({ node }: Field): readonly { readonly at: Position; readonly message: string }[] {
-  if (node.kind !== 'map') return [];
-  return node.entries.flatMap((at) => {
-    const meant = KEYS.find((key) => key.toLowerCase() === at.key.replace(/[_-]/g, '').toLowerCase());
-    const isMisspelt = meant !== undefined && /[_-]/.test(at.key);
-    return isMisspelt ? [{ at, message: `${at.key} is unknown; write ${meant}` }] : [];
-  });
-}
-
 /** Returns the names of the settings whose secret an export has masked, such as `hmacConfig.secret`. */
 const maskedIn = (node: DocNode, path: readonly string[] = []): readonly string[] => {
   if (node.kind === 'map') return node.entries.flatMap(({ key, value }) => maskedIn(value, [...path, key]));
@@ -89,7 +77,7 @@ function readEntry(
   | { readonly integration: Omit<IntegrationConfig, 'index' | 'place'>; readonly rendered: SettingMap }
   | undefined {
   const text = (name: string): string => readText(fieldAt(entry, name)) ?? '';
-  const [type, version] = [text('type'), text('version')];
+  const [type, version, uid, name] = [text('type'), text('version'), text('uid'), text('name')];
   const schema = contactPointSchema(type, version);
   if (schema === undefined)
     return entry.fail(
@@ -97,7 +85,9 @@ function readEntry(
     );
   const settings = fieldAt(entry, 'settings');
   if (settings === undefined) return entry.fail('missing settings');
-  const isSilentOnResolve = readBoolean(fieldAt(entry, 'disableResolveMessage')) ?? false;
+  const flag = fieldAt(entry, 'disableResolveMessage');
+  const isSilentOnResolve =
+    readBoolean(flag && new Field(unquoted(flag.node), flag.path, flag.errors)) ?? false;
   const given = withSecureSettings(settings, fieldAt(entry, 'secureSettings'));
   const masked = maskedIn(given.node);
   if (masked.length > 0)
@@ -105,15 +95,15 @@ function readEntry(
       `${masked.join(', ')}: ${REDACTED} is not the secret; fill it in, or export the contact point from Grafana with decrypt=true`,
     );
   const reading = schema.dialect === 'grafana' ? readContactPointSettings : readIntegration;
-  const misspelt = misspeltKeys(entry);
+  const unread = entry.unread(HARMLESS_FIELDS.integration);
+  const misspelt = unread.filter(({ isMisspelt }) => isMisspelt);
   const known = entry.errors.list.length;
   const read = reading(schema, given, global, context);
   // Grafana ignores unknown keys, so they are errors only if settings are missing without them.
   if (misspelt.length > 0 && entry.errors.list.length > known) {
     entry.errors.list.splice(known);
-    for (const { at, message } of misspelt) entry.errors.add(at, entry.path, message);
-  } else
-    context.warnings.push(...misspelt.map(({ at, message }) => `${placeOf(at)}${entry.path}: ${message}`));
+    for (const at of misspelt) entry.errors.add(at, at.path, at.message);
+  } else context.warnings.push(...unread.map((at) => `${placeOf(at)}${at.path}: ${at.message}`));
   return {
     integration: {
       type: integrationType(schema),
@@ -123,8 +113,8 @@ function readEntry(
       files: filesIn(read.settings),
     },
     rendered: settingMap([
-      ['uid', text('uid') || undefined],
-      ['name', text('name') || undefined],
+      ['uid', uid || undefined],
+      ['name', name || undefined],
       ['type', type],
       ['version', version || undefined],
       ['disableResolveMessage', isSilentOnResolve],

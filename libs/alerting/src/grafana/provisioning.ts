@@ -10,12 +10,19 @@
  *  - One broken contact point affects only itself. `usable-parts.ts` removes it before the configuration is loaded.
  *  - Everything that is ignored is reported.
  */
-import { fieldAt, interpolated, orgIdOf, ROUTE_LABELS } from '@tocsin/evaluation';
+import {
+  fieldAt,
+  HARMLESS_FIELDS,
+  interpolated,
+  orgIdOf,
+  ROUTE_LABELS,
+  unknownSections,
+} from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { createMatcher, goQuote } from '@tocsin/model';
 import type { MatchType } from '@tocsin/model';
-import { Field, inFile, DocumentErrors } from '@tocsin/settings';
-import type { DocNode, Position, VariableLookup } from '@tocsin/settings';
+import { Field, inFile, isBlank, DocumentErrors } from '@tocsin/settings';
+import type { DocNode, DocumentError, Position, VariableLookup } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, textsAt, withEntries } from './nodes.ts';
@@ -100,25 +107,24 @@ export function composeConfiguration(
     );
   const written = base === undefined ? undefined : inFile(base.document, base.file);
   const incomplete = new Set<string>();
+  const points = raw('contactPoints');
+  const [muteTimes, policies] = [objects('muteTimes'), objects('policies')];
+  const givenTemplates = objects('templates');
   const receivers = replaceByName(
-    readContactPoints(raw('contactPoints'), variables, { problems, incomplete }),
+    readContactPoints(points, variables, { problems, incomplete }),
     entryOf(written, 'receivers'),
   );
-  const timeIntervals = replaceByName(
-    objects('muteTimes').map(readMuteTime),
-    entryOf(written, 'time_intervals'),
-  );
+  const timeIntervals = replaceByName(muteTimes.map(readMuteTime), entryOf(written, 'time_intervals'));
   const fallback = entryOf(written, 'route');
-  const root = readPolicies(objects('policies'), fallback ?? newPolicy(files, written), warnings);
-  for (const each of objects('inhibitionRules'))
-    warnings.push(
-      warningAt(
-        each.node,
-        'inhibition rules of provisioning files are ignored; use inhibit_rules in the configuration',
-      ),
-    );
-  const templates = objects('templates').map(readTemplate);
+  const root = readPolicies(policies, fallback ?? newPolicy(files, written), warnings);
+  const templates = givenTemplates.map(readTemplate);
   errors.throwIfAny();
+  for (const each of [...points, ...muteTimes, ...policies, ...givenTemplates]) {
+    // The organisation was read from another copy of the part.
+    each.at('orgId');
+    warnings.push(...each.unread(HARMLESS_FIELDS.routing).map(unreadWarning));
+  }
+  warnings.push(...files.flatMap(ignoredSections));
 
   const groups = files.flatMap(({ document }) => itemsOf(entryOf(document, 'groups')));
   const own = groups.filter((group) => organisationOf(group, variables) === orgId);
@@ -141,6 +147,27 @@ export function composeConfiguration(
     },
   };
 }
+
+const NOT_DELETED = 'is ignored; remove these parts from the files, or delete them through the API';
+const IGNORED_SECTIONS: Readonly<Record<string, string>> = {
+  inhibitionRules: 'is ignored; use inhibit_rules in the configuration',
+  deleteInhibitionRules: NOT_DELETED,
+  deleteContactPoints: NOT_DELETED,
+  deleteMuteTimes: NOT_DELETED,
+  deleteTemplates: NOT_DELETED,
+  resetPolicies: NOT_DELETED,
+};
+
+const ignoredSections = ({ document, file }: ProvisioningFile): readonly string[] => [
+  ...unknownSections(Field.root(document, new DocumentErrors())).map((at) => unreadWarning({ ...at, file })),
+  ...Object.entries(IGNORED_SECTIONS).flatMap(([name, message]) => {
+    const node = entryOf(document, name);
+    return node === undefined || isBlank(node) ? [] : [warningAt({ ...node, file }, `${name} ${message}`)];
+  }),
+];
+
+const unreadWarning = (at: DocumentError): string =>
+  warningAt(at, at.path === '' ? at.message : `${at.path}: ${at.message}`);
 
 const organisationOf = (node: DocNode, variables: VariableLookup): number =>
   orgIdOf(Field.root(node, new DocumentErrors()), variables);
@@ -170,15 +197,17 @@ function readContactPoints(
     problems.push(...errors.list.map((error) => warningAt(error, error.message)));
     return errors.list.length === 0 ? result : undefined;
   };
-  for (const { node } of fields) {
-    const name = textOf(expanded(entryOf(node, 'name') ?? node)).trim();
+  for (const field of fields) {
+    const { node } = field;
+    const name = textOf(expanded(field.at('name')?.node ?? node)).trim();
+    const given = itemsOf(field.at('receivers')?.node);
     if (name === '') {
       problems.push(warningAt(node, 'ignoring a contact point without a name'));
       continue;
     }
     const point = points.get(name) ?? { at: node, integrations: [] };
     points.set(name, point);
-    for (const each of itemsOf(entryOf(node, 'receivers'))) {
+    for (const each of given) {
       const integration = expanded(each);
       if (integration === undefined) incomplete.add(name);
       else point.integrations.push(integration);
@@ -217,13 +246,16 @@ function readPolicies(policies: readonly Field[], fallback: DocNode, warnings: s
     const name = fieldAt(each, 'name')?.string() ?? '';
     const tree = name === '' ? DEFAULT_POLICY : name;
     const replaced = trees.get(tree);
-    if (replaced !== undefined)
+    if (replaced !== undefined) {
       warnings.push(
         warningAt(
           replaced.node,
           'this policy tree is ignored, because the organisation has another one with the same name further on',
         ),
       );
+      // Its fields are not reported one by one.
+      for (const [key] of replaced.entries() ?? []) replaced.at(key);
+    }
     trees.set(tree, each);
   }
   const policy = trees.get(DEFAULT_POLICY);

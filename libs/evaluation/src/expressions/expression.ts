@@ -4,8 +4,8 @@
  * Server-side expressions of Grafana rules. An expression is parsed once from the JSON of its query and then
  * evaluated again and again.
  *
- * We have no SQL engine. An `sql` expression can be parsed, so that the other rules of its file work, but its
- * evaluation fails.
+ * We have no SQL engine. An `sql` expression can be parsed, because a rule works if its condition does not depend on
+ * it, but its evaluation fails.
  */
 import { AppError } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
@@ -46,6 +46,8 @@ export interface ExpressionResult {
   readonly matches: readonly LabelledNumber[];
 }
 
+export const NO_SQL = 'sql expressions are not supported; use math, reduce and threshold';
+
 /** The refIds that the expression uses, without duplicates. */
 export function inputsOf(expression: Expression): ReadonlySet<string> {
   switch (expression.type) {
@@ -81,7 +83,7 @@ export function runExpression(
       return { values: [result], matches };
     }
     case 'sql':
-      throw AppError.invalid('sql expressions are not supported; use math, reduce and threshold');
+      throw AppError.invalid(NO_SQL);
   }
 }
 

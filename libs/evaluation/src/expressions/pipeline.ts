@@ -13,7 +13,7 @@ import type { WallMs } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { EXPRESSION_SOURCE } from '../grafana/rule.ts';
 import type { GrafanaQuery } from '../grafana/rule.ts';
-import { inputsOf, readExpression, runExpression } from './expression.ts';
+import { inputsOf, NO_SQL, readExpression, runExpression } from './expression.ts';
 import type { Expression, ExpressionResult } from './expression.ts';
 import type { TimeRange } from './resample.ts';
 import type { Value } from './value.ts';
@@ -67,6 +67,17 @@ export class Pipeline {
         throw AppError.invalid(`${query.refId}: a threshold with a recovery threshold must be the condition`);
     }
     this.#expressions = inOrder(nodes);
+  }
+
+  /** Says why the condition can never be evaluated. Undefined if it can. */
+  get unsupported(): string | undefined {
+    const needed = new Set([this.condition]);
+    for (const { expression, query } of this.#expressions.toReversed()) {
+      if (!needed.has(query.refId)) continue;
+      if (expression.type === 'sql') return `${query.refId}: ${NO_SQL}`;
+      for (const input of inputsOf(expression)) needed.add(input);
+    }
+    return undefined;
   }
 
   /**

@@ -23,13 +23,18 @@ export interface ProvisionedRules {
   readonly warnings: readonly DocumentError[];
 }
 
-const SECTIONS: ReadonlySet<string> = new Set(
-  [
-    ['apiVersion', 'groups', 'deleteRules', 'contactPoints', 'deleteContactPoints', 'policies'],
-    ['resetPolicies', 'muteTimes', 'deleteMuteTimes', 'templates', 'deleteTemplates'],
-    ['inhibitionRules', 'deleteInhibitionRules'],
-  ].flat(),
-);
+const SECTIONS: readonly string[] = [
+  ['apiVersion', 'groups', 'deleteRules', 'contactPoints', 'deleteContactPoints', 'policies'],
+  ['resetPolicies', 'muteTimes', 'deleteMuteTimes', 'templates', 'deleteTemplates'],
+  ['inhibitionRules', 'deleteInhibitionRules'],
+].flat();
+
+/** Finds the sections that neither the scheduler nor the alertmanager reads. */
+export function unknownSections(file: Field): readonly DocumentError[] {
+  if (file.entries() === undefined) return [];
+  for (const name of SECTIONS) file.at(name);
+  return file.unread();
+}
 
 /** Never throws. */
 export function decodeProvisioningFile(root: DocNode, variables: VariableLookup): ProvisionedRules {
@@ -43,14 +48,15 @@ export function decodeProvisioningFile(root: DocNode, variables: VariableLookup)
   // Rules are expanded one by one, so that an error concerns only one of them.
   const expandedExceptRules = ({ key, value }: DocEntry): DocNode =>
     key === 'rules' ? value : interpolated(value, `groups.${key}`, variables, errors);
-  for (const [key, , at] of file.entries() ?? [])
-    if (!SECTIONS.has(key)) warnings.add(at, '', `unknown section ${JSON.stringify(key)} is ignored`);
+  warnings.list.push(...unknownSections(file));
   const groups = (fieldAt(file, 'groups')?.items() ?? []).flatMap((given) => {
     const each = new Field(withValues(given.node, expandedExceptRules), given.path, errors);
     const folder = fieldAt(each, 'folder');
     const path = folder?.string() ?? '';
     const hasFolder = path.trim() !== '';
     if (!hasFolder) (folder ?? each).fail('expected a folder that is not empty');
+    // The decoder reports the fields that have not been read by then.
+    each.at('orgId');
     const group = decodeGrafanaGroup(each, path, {
       format: 'file',
       folderUid: folderUidOf(path),
@@ -62,10 +68,12 @@ export function decodeProvisioningFile(root: DocNode, variables: VariableLookup)
       brokenGroups.add(`${folderUidOf(path)};${fieldAt(each, 'name')?.string() ?? ''}`);
     return group === undefined || !hasFolder ? [] : [{ ...group, orgId: orgIdOf(each, variables) }];
   });
-  const deleted = (fieldAt(file, 'deleteRules')?.items() ?? []).map((each) => ({
-    orgId: orgIdOf(each, variables),
-    uid: fieldAt(expanded(each, 'deleteRules'), 'uid')?.string() ?? '',
-  }));
+  const deleted = (fieldAt(file, 'deleteRules')?.items() ?? []).map((each) => {
+    const orgId = orgIdOf(each, variables);
+    const uid = each.at('uid');
+    warnings.list.push(...each.unread());
+    return { orgId, uid: (uid && expanded(uid, 'deleteRules.uid').string()) ?? '' };
+  });
   return { groups, deleted, errors: errors.list, warnings: warnings.list, brokenUids, brokenGroups };
 }
 

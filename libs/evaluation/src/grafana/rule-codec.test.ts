@@ -14,7 +14,7 @@ const query = {
   refId: 'A',
   relativeTimeRange: { from: 600, to: 0 },
   datasourceUid: 'prom',
-  model: { expr: 'rate(errors[5m])', instant: true, $x: '$keep' },
+  model: { expr: 'rate(errors[5m])', instant: true, legendFormat: '$keep' },
 };
 const threshold = {
   refId: 'B',
@@ -198,7 +198,7 @@ describe('Grafana rules', () => {
     const rule = decodeFile(file).groups[0]?.rules[0];
     expect(rule?.labels.get('team')).toBe('db db db hidden $TEAM');
     expect(rule?.labels.get('model')).toBe('db ');
-    expect(rule).toMatchObject({ data: [{ model: { $x: '$keep' } }, {}] });
+    expect(rule).toMatchObject({ data: [{ model: { legendFormat: '$keep' } }, {}] });
     expect(rule?.kind === 'grafana-alerting' && rule.annotations.get('cost')).toBe('$TEAM');
   });
 
@@ -272,12 +272,12 @@ describe('Grafana rules', () => {
     const { errors, warnings } = decodeFile({
       ...fileWith(aRule({ keepFiringfor: '5m' })),
       contactPoints: [{ orgId: 1 }],
-      policys: [],
+      policys: [{ receiver: 'a' }],
     });
     expect(errors).toEqual([]);
     expect(warnings.map(({ message }) => message)).toEqual([
-      'unknown section "policys" is ignored',
-      'unknown field "keepFiringfor" is ignored',
+      'field "policys" is ignored',
+      'field "keepFiringfor" is ignored; write keepFiringFor',
     ]);
   });
 

@@ -4,8 +4,8 @@
  * Reads Grafana rules and groups in all of their formats and reports every error (docs/spec/rules.md 1.1 to
  * 1.4).
  *
- * Like Grafana, we ignore unknown fields, because newer releases write more of them. In files they cause a
- * warning, because there they are usually misspelt.
+ * Like Grafana, we accept unknown fields, because newer releases write more of them. Every field that is not read
+ * causes a warning.
  */
 import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
@@ -13,6 +13,7 @@ import type { LabelPair } from '@tocsin/model';
 import { DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
+import { HARMLESS_FIELDS } from '../harmless-fields.ts';
 import { EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
 import type {
   ErrorOption,
@@ -25,7 +26,7 @@ import type {
   NotificationSettings,
   QueryModel,
 } from './rule.ts';
-import { GROUP_NAMES, RULE_NAMES } from './rule-formats.ts';
+import { GROUP_NAMES, MODEL_FIELDS, RULE_NAMES } from './rule-formats.ts';
 import type { Names, RuleField, RuleFormat } from './rule-formats.ts';
 
 export interface RuleDecoding {
@@ -35,7 +36,10 @@ export interface RuleDecoding {
   readonly before?: ((uid: string) => GrafanaRule | undefined) | undefined;
   /** Creates a UID for rules that have none. Without this function a UID is required. */
   readonly newUid?: (() => string) | undefined;
+  /** Gets the fields that have no effect. */
   readonly warnings?: DocumentErrors | undefined;
+  /** A stored rule must be read even if it cannot be evaluated. */
+  readonly isStored?: boolean;
   /** Replaces variables in a rule of a group. */
   readonly expand?: ((rule: Field) => Field) | undefined;
   /** Gets the UIDs of rules with errors. */
@@ -60,6 +64,8 @@ const RESERVED_LABELS: ReadonlySet<string> = new Set([
 ]);
 const DASHBOARD_ANNOTATION = '__dashboardUid__';
 const PANEL_ANNOTATION = '__panelId__';
+
+const HARMLESS_IN_RECORDING = { ...HARMLESS_FIELDS.rule, ...HARMLESS_FIELDS.recordingRule };
 
 const DEFAULTS = {
   name: '',
@@ -104,6 +110,7 @@ export function decodeGrafanaGroup(
     inRules += list.length - known;
   }
   const intervalMs = intervalOf(at(GROUP_NAMES.interval));
+  decoding.warnings?.list.push(...group.unread(HARMLESS_FIELDS.group));
   if (list.length - before > inRules) return undefined;
   return { folder, folderUid: decoding.folderUid, name, intervalMs, rules };
 }
@@ -118,7 +125,11 @@ export function decodeGrafanaRule(
   if (root.entries() === undefined) return undefined;
   const title = fieldAt(root, RULE_NAMES.title[decoding.format]);
   const called = title?.node.kind === 'scalar' ? ` ${JSON.stringify(title.node.text)}` : '';
-  return new RuleReading(new Field(given.node, `${place}${called}`, given.errors), decoding).rule();
+  const field = new Field(given.node, `${place}${called}`, given.errors);
+  const rule = new RuleReading(field, decoding).rule();
+  const harmless = rule.kind === 'grafana-recording' ? HARMLESS_IN_RECORDING : HARMLESS_FIELDS.rule;
+  decoding.warnings?.list.push(...field.unread(harmless));
+  return rule;
 }
 
 type MissingEvaluations = Pick<GrafanaAlertRule, 'missingSeriesEvalsToResolve' | 'namesDefaultMissingEvals'>;
@@ -133,7 +144,6 @@ class RuleReading {
   }
 
   rule(): GrafanaRule {
-    this.#warnOfUnknown();
     const uid = this.#uid();
     const known = this.#decoding.before?.(uid);
     const before = { ...DEFAULTS, ...known };
@@ -157,14 +167,14 @@ class RuleReading {
     };
     if (record !== undefined && !record.isNull) {
       const rule = this.#recordingRule(base, record);
-      this.#checkPipeline(data, rule.from, errorsBefore);
+      this.#checkPipeline(base, rule.from, errorsBefore);
       return annotations.size === 0 ? rule : { annotations, ...rule };
     }
     const given = this.#at('condition')?.string() ?? '';
     const condition = given === '' ? before.condition : given;
     if (!data.some(({ refId }) => refId === condition))
       this.#fail('condition', unknownRefId(condition, data));
-    this.#checkPipeline(data, condition, errorsBefore);
+    this.#checkPipeline(base, condition, errorsBefore);
     return {
       ...base,
       kind: 'grafana-alerting',
@@ -199,7 +209,9 @@ class RuleReading {
       kind: 'grafana-recording',
       metric,
       from: refId,
-      targetDataSourceUid: fieldAt(record, 'target_datasource_uid')?.string() ?? '',
+      // Files of Grafana have the second name.
+      targetDataSourceUid:
+        (record.at('target_datasource_uid') ?? record.at('targetDatasourceUid'))?.string() ?? '',
     };
   }
 
@@ -217,16 +229,6 @@ class RuleReading {
     else this.#rule.fail(`${names[this.#decoding.format] ?? name}: ${message}`);
   }
 
-  #warnOfUnknown(): void {
-    const { format, warnings } = this.#decoding;
-    if (format !== 'file' || warnings === undefined) return;
-    const known = new Set(Object.values(RULE_NAMES).map((names) => names.file?.split('.')[0]));
-    for (const [key, , at] of this.#rule.entries() ?? []) {
-      if (!known.has(key) && key !== 'dasboardUid')
-        warnings.add(at, this.#rule.path, `unknown field ${JSON.stringify(key)} is ignored`);
-    }
-  }
-
   #uid(): string {
     const uid = this.#at('uid')?.string() ?? '';
     const { newUid } = this.#decoding;
@@ -237,10 +239,16 @@ class RuleReading {
   }
 
   /** Checks the pipeline only if all queries are valid, so that a rule without errors can always be run. */
-  #checkPipeline(data: readonly GrafanaQuery[], refId: string, errorsBefore: number): void {
+  #checkPipeline(
+    { data, isPaused }: Pick<GrafanaRule, 'data' | 'isPaused'>,
+    refId: string,
+    errorsBefore: number,
+  ): void {
     if (this.#rule.errors.list.length > errorsBefore) return;
     try {
-      new Pipeline(data, refId);
+      const { unsupported } = new Pipeline(data, refId);
+      if (unsupported !== undefined && !isPaused && this.#decoding.isStored !== true)
+        this.#fail('data', unsupported);
     } catch (cause) {
       this.#fail('data', messageOf(cause));
     }
@@ -359,6 +367,7 @@ function queryOf(field: Field): GrafanaQuery | undefined {
 
 function modelOf(field: Field | undefined): QueryModel {
   if (field === undefined || field.entries() === undefined) return {};
+  for (const name of MODEL_FIELDS) field.at(name);
   return jsonOf(field.node) as QueryModel;
 }
 
@@ -442,11 +451,7 @@ function checkName(field: Field, text: string, what: string): void {
 /** Returns the field at a dotted path, or undefined if it does not exist. */
 export function fieldAt(field: Field, path: string | undefined): Field | undefined {
   let found: Field | undefined = path === undefined ? undefined : field;
-  for (const name of path?.split('.') ?? []) {
-    if (found?.node.kind !== 'map') return undefined;
-    const entry = found.node.entries.find(({ key }) => key === name);
-    found = entry === undefined ? undefined : found.child(entry);
-  }
+  for (const name of path?.split('.') ?? []) found = found?.at(name);
   return found;
 }
 

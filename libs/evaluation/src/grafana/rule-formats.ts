@@ -71,3 +71,25 @@ export const GROUP_NAMES: Readonly<Record<GroupField, Names>> = {
   interval: everywhere('interval'),
   rules: everywhere('rules'),
 };
+
+/**
+ * The fields in the `model` of a query that data sources and expressions read. They do so only when a rule is evaluated,
+ * which is too late to report the others.
+ */
+export const MODEL_FIELDS: readonly string[] = [
+  ['interval', 'intervalMs', 'maxDataPoints', 'queryType'],
+  // Expressions.
+  ['type', 'expression', 'conditions', 'reducer', 'settings', 'window', 'downsampler', 'upsampler'],
+  // Prometheus and Loki.
+  ['expr', 'instant', 'range'],
+  // SQL databases.
+  ['rawSql', 'format'],
+  // InfluxDB.
+  ['query', 'rawQuery', 'resultFormat', 'measurement', 'policy', 'select', 'tags', 'groupBy'],
+  ['orderByTime', 'limit', 'slimit', 'tz'],
+  // Elasticsearch.
+  ['metrics', 'bucketAggs'],
+  // TestData.
+  ['scenarioId', 'stringInput', 'csvContent', 'labels', 'pulseWave', 'seriesCount', 'seed', 'startValue'],
+  ['spread', 'min', 'max'],
+].flat();

@@ -75,7 +75,7 @@ export function definitionOf(text: string): Definition {
   const errors = new DocumentErrors();
   const rule = decodeGrafanaRule(
     Field.root(documentOf(read.rule), errors),
-    { format: 'file', folderUid },
+    { format: 'file', folderUid, isStored: true },
     'rule',
   );
   errors.throwIfAny();
