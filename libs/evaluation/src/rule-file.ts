@@ -11,7 +11,7 @@
 import { messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
-import { Field, DocumentErrors, parseDuration } from '@tocsin/settings';
+import { Field, DocumentErrors, isBlank, parseDuration } from '@tocsin/settings';
 import type { DocNode, DocumentError, Position } from '@tocsin/settings';
 import { checkRuleTemplate } from '@tocsin/templating';
 import { isWellFormed } from '@tocsin/wire';
@@ -56,7 +56,7 @@ const GROUP_FIELDS = [
   ...(['name', 'interval', 'query_offset', 'limit', 'labels', 'rules'] as const),
   // Fields of Mimir.
   ...(['evaluation_delay', 'align_evaluation_time_on_interval', 'source_tenants'] as const),
-  // Fields of vmalert. `concurrency` and `debug` do not change results.
+  // Fields of vmalert.
   ...(['type', 'eval_offset', 'eval_delay', 'eval_alignment', 'concurrency', 'debug'] as const),
   ...(['params', 'headers', 'notifier_headers'] as const),
   // Thanos.
@@ -114,6 +114,9 @@ class Decoder {
     if (alerting !== undefined) this.#checkTemplates(fields.labels, alerting.name);
     if (fields.notifier_headers !== undefined && !isEmpty(fields.notifier_headers))
       this.#warn(fields.notifier_headers, 'has no effect: all alerts go to the same alertmanagers');
+    const offsets = [fields.query_offset, fields.evaluation_delay, fields.eval_delay];
+    const [offset, ...overruled] = offsets.filter((each) => each !== undefined);
+    for (const each of overruled) this.#warn(each, `has no effect, because ${offset?.path} is set`);
     const request = requestOf(fields);
     const choosesData = [fields.params, fields.headers, fields.source_tenants].some(
       (each) => each !== undefined && !isEmpty(each),
@@ -128,10 +131,20 @@ class Decoder {
       ...evaluationOffsetOf(fields, intervalMs),
       queryOffsetMs: queryOffsetOf(fields) ?? this.#options.queryOffsetMs,
       limit: fields.limit === undefined || fields.limit.isNull ? 0 : (fields.limit.integer() ?? 0),
+      ...this.#concurrency(fields.concurrency),
       ...(request === undefined ? {} : { request }),
       rules,
     };
     return isSupported ? group : undefined;
+  }
+
+  /** An invalid value is only a warning, because stored groups may have one. */
+  #concurrency(field: Field | undefined): Pick<RuleGroup, 'concurrency'> {
+    if (field === undefined || isBlank(field.node)) return {};
+    const text = field.node.kind === 'scalar' ? field.node.text : '';
+    if (/^[1-9]\d*$/.test(text)) return { concurrency: Number(text) };
+    if (text !== '0') this.#warn(field, `has no effect: expected a whole number, found ${field.describe()}`);
+    return {};
   }
 
   /** False for the types of vmalert whose queries no data source here understands. */

@@ -51,6 +51,8 @@ export interface RuleGroup {
   readonly queryOffsetMs: number;
   /** Maximum number of alerts of a rule, including pending ones. 0 or less means no limit. */
   readonly limit: number;
+  /** How many rules may be evaluated at the same time. Absent: the scheduler decides. */
+  readonly concurrency?: number;
   readonly request?: GroupRequest;
   readonly rules: readonly Rule[];
 }

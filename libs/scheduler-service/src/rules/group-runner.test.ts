@@ -101,13 +101,17 @@ it('has the metrics that people know from Grafana', async () => {
 });
 
 describe('a Prometheus group', () => {
-  it('has at most four simultaneous queries', async () => {
+  it.each([
+    [{}, 4],
+    [{ concurrency: 2 }, 2],
+    [{ concurrency: 10 }, 10],
+  ])('with %j has at most %i simultaneous queries', async (more, expected) => {
     const { underWayMax, world } = worldWithSlowSource(1_000);
     const exprs = Array.from({ length: 20 }, (_, index) => `m${index}`);
-    world.setRules(ruleFile('a.yml', 'slow', [groupOf('g', exprs)]));
+    world.setRules(ruleFile('a.yml', 'slow', [{ ...groupOf('g', exprs), ...more }]));
     const { meter } = await world.start({ sourceOutageShare: 0 });
     await world.time.pass(4 * INTERVAL_MS);
-    expect(underWayMax()).toBe(4);
+    expect(underWayMax()).toBe(expected);
     expect(meter.value('prometheus_rule_group_iterations_missed_total', { rule_group: 'a.yml;g' })).toBe(0);
   });
 

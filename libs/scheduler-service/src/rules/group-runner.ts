@@ -22,8 +22,8 @@ export interface GroupRunnerDeps extends RunnerDeps {
 }
 
 /**
- * Maximum number of rules in a group that query their data source at the same time. It also has to answer
- * other groups.
+ * Maximum number of rules that query their data source at the same time, in a group without `concurrency`. The
+ * data source also has to answer other groups.
  */
 const CONCURRENT_RULES_MAX = 4;
 
@@ -220,6 +220,8 @@ export class GroupRunner {
     const startedAt = clock.mono();
     this.#lastEvaluation = clock.wall();
     this.#count(stages, missed, slot);
+    const own = this.loaded.kind === 'prometheus' ? this.loaded.group.concurrency : undefined;
+    const concurrency = own ?? CONCURRENT_RULES_MAX;
     let samples = 0;
     for (const [index, stage] of stages.entries()) {
       // Later stages may read the alerts of earlier ones.
@@ -233,7 +235,7 @@ export class GroupRunner {
           if (this.#isStopped) return;
         }
       };
-      await Promise.all(Array.from({ length: Math.min(stage.length, CONCURRENT_RULES_MAX) }, work));
+      await Promise.all(Array.from({ length: Math.min(stage.length, concurrency) }, work));
       if (this.#isStopped) return;
     }
     const seconds = (clock.mono() - startedAt) / 1000;
