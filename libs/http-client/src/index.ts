@@ -8,6 +8,6 @@ export * from './form.ts';
 export { readHttpConfig, type HttpConfig } from './http-config.ts';
 export { httpPoster } from './http-poster.ts';
 export { HttpSender, type OutgoingRequest } from './http-sender.ts';
-export { escapePath, parseHttpUrl, withSlash } from './http-url.ts';
+export { decodePart, escapePath, parseHttpUrl, withSlash } from './http-url.ts';
 export * from './secret-source.ts';
 export * from './tls-config.ts';

@@ -500,7 +500,8 @@ class RunningScheduler {
     meter.set(reloadMetrics.brokenFiles, broken.length, {});
     for (const warning of [...files.values()].flatMap((file) => file.warnings))
       logger.warn('A rule file probably does not do what was written; check it', { at: warning });
-    for (const warning of warnings) logger.warn('A rule is in several files', { at: warning });
+    for (const warning of warnings)
+      logger.warn('A rule or a setting of a data source has no effect; check it', { at: warning });
     if (problems.length > 0) {
       const { message } = invalidFilesError(ruleSet);
       logger.error('Invalid rule files; fix them and reload', { err: message });

@@ -151,6 +151,40 @@ contactPoints:
     expect(printed.at(-1)).toBe('Verdict: starts, but not everything works. Fix what is marked BROKEN (1).');
   });
 
+  it('keeps a contact point that Grafana loads, without the settings that are invalid', async () => {
+    const settings = { url: 'http://hook', maxAlerts: 'many', title: '{{ $$labels.job }}' };
+    const receivers = [{ uid: 'a', type: 'webhook', settings }];
+    const text = JSON.stringify({ apiVersion: 1, contactPoints: [{ name: 'hook', receivers }] });
+    const { printed } = await ran(['migrate', 'check', 'cp.json', 'np.yml'], {
+      files: { 'cp.json': text, 'np.yml': policies('hook') },
+    });
+    expect(printed.slice(0, -1)).toEqual([
+      expect.stringMatching(/^BROKEN .*"hook": settings\.maxAlerts: .*; ignoring this setting$/),
+      expect.stringMatching(/^BROKEN .*"hook": failed to template title: .*; ignoring this setting$/),
+      expect.stringMatching(/^taken over/),
+    ]);
+  });
+
+  it('lists each field that has no effect once, with its line', async () => {
+    const files = {
+      'g/alerting/a.yml': `contactPoints: [{name: a, receivers: [{type: webhook, settings: {url: 'http://a'}}]}]
+policies: [{receiver: a, routes: [{receiver: a, groupWait: 1m}]}]
+mutetimes: [{name: night}]
+`,
+      'g/datasources/b.yml': `apiVersion: 1
+datasources: [{name: b, type: loki, url: 'http://b', basicAuthUser: me}]
+`,
+    };
+    const { printed } = await ran(['migrate', 'check', 'g'], { files });
+    expect(
+      printed.filter((line) => line.startsWith('differs')).map((line) => line.replace(/^\w+ +/, '')),
+    ).toEqual([
+      'g/alerting/a.yml:2  policies[0].routes[0]: field "groupWait" is ignored; write group_wait',
+      'g/alerting/a.yml:3  field "mutetimes" is ignored; write muteTimes',
+      'g/datasources/b.yml:2  data source "b": field "basicAuthUser" is ignored',
+    ]);
+  });
+
   it('says who gets the alerts of an unknown contact point', async () => {
     const { code, printed } = await checkBoth('nobody');
     expect(code).toBe(1);

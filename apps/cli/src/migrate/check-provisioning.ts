@@ -87,7 +87,8 @@ export async function checkProvisioning(
       key: '',
       message: `these environment variables are not set here, so values were made up for this check; set them for the alertmanager and the scheduler: ${[...missing].join(', ')}`,
     });
-  return findings;
+  // Both services read the same files, and report some things alike.
+  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }
 
 async function routingFindings(

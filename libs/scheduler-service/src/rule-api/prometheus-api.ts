@@ -20,7 +20,7 @@ import type { DocNode, JsonValue } from '@tocsin/settings';
 import { deleteRules, editPrometheusGroup, replaceGroup } from '../edited-rules/rule-edits.ts';
 import type { Edit } from '../edited-rules/rule-edits.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
-import { decodeEditedGroup } from '../rules/rule-set.ts';
+import { decodeEditedGroup, sourcesByUid } from '../rules/rule-set.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { checkRouting } from './check-routing.ts';
@@ -343,7 +343,7 @@ export function defaultSource({ ruleSet }: RuleApiDeps): LoadedSource {
 function sourceOf(call: ApiCall, { ruleSet }: RuleApiDeps): LoadedSource {
   const uid = call.header(DATA_SOURCE);
   const sources = [...ruleSet().sources.values()];
-  const source = sources.find(({ config }) => config.uid === uid);
+  const source = sourcesByUid(ruleSet().sources).get(uid);
   if (source?.config.type === 'prometheus' || source?.config.type === 'loki') return source;
   const known = sources.map(({ config }) => config.uid).join(', ') || 'none';
   throw AppError.invalid(

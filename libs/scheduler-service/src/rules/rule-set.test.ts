@@ -1,6 +1,7 @@
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
+import { grafanaKey } from '../edited-rules/definition.ts';
 import { RuleBook } from '../edited-rules/rule-book.ts';
 import { groupKeyOf, loadRuleSet } from './rule-set.ts';
 import type { ConfigurationFiles, RuleSet, RuleSetDeps } from './rule-set.ts';
@@ -161,6 +162,92 @@ describe('the rules of provisioning files', () => {
     const later = loadRuleSet(broken, new RuleBook(), deps, set);
     expect(uidsOf(later)).toEqual(['one', 'lost']);
     expect(uidsOf(loadRuleSet(broken, new RuleBook(), deps, later))).toEqual(['one', 'lost']);
+  });
+});
+
+describe('data sources in the format of Grafana', () => {
+  const on = (datasourceUid: string): object => ({
+    ...rule(datasourceUid),
+    data: [{ refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid, model: {} }],
+  });
+  const load = (datasources: readonly object[], ...uids: readonly string[]): RuleSet =>
+    loadRuleSet(
+      {
+        ...files({ 'a.yml': { groups: [{ name: 'g', folder: 'F', rules: uids.map(on) }] } }),
+        dataSources: { file: 'd.yml', text: JSON.stringify({ apiVersion: 1, datasources }) },
+      },
+      new RuleBook(),
+      deps,
+    );
+  const namesOf = ({ groups: [loaded] }: RuleSet): unknown =>
+    loaded?.kind === 'grafana' && [...loaded.sources].map(([uid, { config }]) => `${uid} ${config.name}`);
+  const prometheus = { ...source, name: 'Prometheus' };
+
+  it('get the UID that Grafana derives from the name, and are still found by their name', () => {
+    const set = load([prometheus], 'PBFA97CFB590B2093', 'Prometheus');
+    expect(set.problems).toEqual([]);
+    expect(namesOf(set)).toEqual(['PBFA97CFB590B2093 Prometheus', 'Prometheus Prometheus']);
+  });
+
+  it('leave a derived UID to a data source that has it in the file', () => {
+    const set = load([prometheus, { ...source, uid: 'PBFA97CFB590B2093' }], 'PBFA97CFB590B2093');
+    expect([set.problems, namesOf(set)]).toEqual([[], ['PBFA97CFB590B2093 prom']]);
+  });
+
+  it('belong to the configured organisation, unless their only file has none of it', () => {
+    const [own, other] = [1, 2].map((orgId) => ({ ...source, orgId, uid: `org${orgId}` }));
+    expect(namesOf(load([{ ...own }, { ...other }], 'org1'))).toEqual(['org1 prom']);
+    expect(namesOf(load([{ ...other }], 'org2'))).toEqual(['org2 prom']);
+  });
+
+  it('cause a warning for each setting without effect, which never shows its value', () => {
+    const jsonData = { httpMethod: 'PUT', customqueryparameters: 'a=b', manageAlerts: false };
+    const { problems, warnings } = load([{ ...source, jsonData, secureJsonData: { token: 'secret' } }]);
+    expect(problems).toEqual([]);
+    expect(warnings.map((line) => line.replace('d.yml: line 1, column 1: data source "prom".', ''))).toEqual([
+      'jsonData: field "httpMethod" is ignored',
+      'jsonData: field "customqueryparameters" is ignored; write customQueryParameters',
+      'secureJsonData: field "token" is ignored',
+    ]);
+  });
+});
+
+describe('a rule with an SQL expression', () => {
+  const data = [
+    { refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid: 'prom', model: {} },
+    { refId: 'B', datasourceUid: '__expr__', model: { type: 'sql', expression: 'SELECT * FROM A' } },
+    { refId: 'C', datasourceUid: '__expr__', model: { type: 'math', expression: '$B > 0' } },
+  ];
+  const needsSql = { ...rule('sql'), condition: 'C', data };
+
+  it('is reported and left out, unless it is paused or its condition does not need the expression', () => {
+    const rules = [
+      needsSql,
+      { ...rule('spare'), data },
+      { ...needsSql, uid: 'paused', title: 'p', isPaused: true },
+    ];
+    const set = loadRuleSet(
+      files({ 'a.yml': { groups: [{ name: 'g', folder: 'F', rules }] } }),
+      new RuleBook(),
+      deps,
+    );
+    expect(uidsOf(set)).toEqual(['spare', 'paused']);
+    expect(set.problems).toEqual([
+      expect.stringContaining('"sql".data: B: sql expressions are not supported'),
+    ]);
+  });
+
+  it('that an older release has stored is still read, but reported instead of evaluated', () => {
+    const place = { kind: 'grafana', folder: 'F', folderUid: 'F', group: 'g', intervalMs: 60_000 };
+    const text = JSON.stringify({ ...place, position: 0, provenance: 'api', rule: needsSql });
+    const book = new RuleBook();
+    const row = { key: grafanaKey('sql'), text, version: 1, revision: 1, at: 0, by: '', isDeleted: false };
+    book.take([row], 1, new World([]).parts().logger);
+    const set = loadRuleSet(files({}), book, deps);
+    expect([uidsOf(set), set.problems]).toEqual([[], []]);
+    expect(set.warnings).toEqual([
+      expect.stringMatching(/^rule "sql" .* is not evaluated: B: sql expressions/),
+    ]);
   });
 });
 

@@ -5,19 +5,19 @@
  * data sources. Each file is loaded independently. If one is invalid, its last valid version stays in use,
  * and changes in the others still apply (docs/adr/0046-a-broken-file-keeps-its-last-good-rules.md).
  */
-import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf } from '@tocsin/evaluation';
+import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf, Pipeline } from '@tocsin/evaluation';
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';
 import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { documentOf, Field, inFile, DocumentErrors } from '@tocsin/settings';
-import type { DocNode } from '@tocsin/settings';
+import type { DocNode, DocumentError } from '@tocsin/settings';
 import type { EditedGroup } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
 import { lineOf, loadProvisioningFile, loadRuleFile } from './loaded-file.ts';
 import type { FileDeps, FileText, LoadedFile } from './loaded-file.ts';
 import type { SchedulerSettings } from '../settings.ts';
 import type { DataSource } from '../sources/data-source.ts';
-import { unsupportedTypes } from '../sources/grafana-data-sources.ts';
+import { sourcesIn } from '../sources/grafana-data-sources.ts';
 import { decodeDataSources, openDataSource } from '../sources/source-file.ts';
 import type { DataSourceConfig } from '../sources/source-file.ts';
 import type { SourceDeps } from '../sources/source-type.ts';
@@ -77,7 +77,7 @@ export interface RuleSet {
   readonly files: ReadonlyMap<string, LoadedFile>;
   /** All errors in the files, one per line: `rules.yml: line 7, column 3: …`. */
   readonly problems: readonly string[];
-  /** Rules that are in several provisioning files. */
+  /** What needs attention and is not in the warnings of a single file of rules. */
   readonly warnings: readonly string[];
   /**
    * Hash of all files and edited rules, 16 hexadecimal digits. It is equal on replicas with the same rules.
@@ -98,7 +98,8 @@ export function loadRuleSet(
   before?: RuleSet,
 ): RuleSet {
   const problems: string[] = [];
-  const { sources, unsupported } = loadSources(given.dataSources, deps, problems, before);
+  const warnings: string[] = [];
+  const { sources, unsupported } = loadSources(given.dataSources, deps, { problems, warnings }, before);
   const files = new Map<string, LoadedFile>();
   const named = new Map<string, string>();
   for (const each of given.rules) {
@@ -118,11 +119,10 @@ export function loadRuleSet(
       files.set(each.file, loadProvisioningFile(each, sourcesOf, deps, before?.files.get(each.file)));
   }
   problems.push(...[...files.values()].flatMap((file) => file.problems));
-  const warnings: string[] = [];
   const queryable = [...files.values()].map((file) => queryableRules(file, sources, unsupported, problems));
   const groups = mergedGroups(queryable, warnings);
   return {
-    groups: [...groups, ...editedGroups(edited, groups, sources, deps)],
+    groups: [...groups, ...editedGroups(edited, groups, sources, deps, warnings)],
     sources,
     unsupported,
     files,
@@ -155,7 +155,7 @@ function queryableRules(
   unsupported: ReadonlyMap<string, string>,
   problems: string[],
 ): LoadedFile {
-  const known = new Set([...[...sources.values()].map(({ config }) => config.uid), EXPRESSION_SOURCE]);
+  const known = new Set([...sourcesByUid(sources).keys(), EXPRESSION_SOURCE]);
   const isQueryable = ({ data, name }: GrafanaRule): boolean => {
     const missing = data.find(({ dataSourceUid: uid }) => !known.has(uid))?.dataSourceUid;
     if (missing === undefined) return true;
@@ -231,6 +231,7 @@ function editedGroups(
   provisioned: readonly LoadedGroup[],
   sources: ReadonlyMap<string, LoadedSource>,
   deps: RuleSetDeps,
+  warnings: string[],
 ): readonly LoadedGroup[] {
   const taken = new Set(
     provisioned.flatMap((loaded) =>
@@ -240,7 +241,7 @@ function editedGroups(
     ),
   );
   const ofGrafana = grafanaGroups.flatMap((group): readonly LoadedGroup[] => {
-    const rules = group.rules.filter(({ uid }) => !taken.has(uid));
+    const rules = group.rules.filter((rule) => !taken.has(rule.uid) && canBeEvaluated(rule, warnings));
     const loaded: LoadedGroup = {
       kind: 'grafana',
       group: rules.length === group.rules.length ? group : { ...group, rules },
@@ -261,6 +262,18 @@ function editedGroups(
     return loaded;
   });
   return [...ofGrafana, ...ofPrometheus.filter((loaded) => !taken.has(groupKeyOf(loaded)))];
+}
+
+/** The APIs refuse rules that can only fail, but older releases have stored them. */
+function canBeEvaluated(rule: GrafanaRule, warnings: string[]): boolean {
+  if (rule.isPaused || !rule.data.some(({ model }) => model['type'] === 'sql')) return true;
+  const { unsupported } = new Pipeline(
+    rule.data,
+    rule.kind === 'grafana-recording' ? rule.from : rule.condition,
+  );
+  if (unsupported !== undefined)
+    warnings.push(`rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) is not evaluated: ${unsupported}`);
+  return unsupported === undefined;
 }
 
 const withPauses = (group: RuleGroup, { paused = [] }: EditedGroup): RuleGroup => ({
@@ -323,11 +336,18 @@ export function queriedSources(
     ]),
   );
   uids.delete(EXPRESSION_SOURCE);
-  return new Map(
-    [...sources.values()].flatMap((source) =>
-      uids.has(source.config.uid) ? [[source.config.uid, source] as const] : [],
-    ),
-  );
+  return new Map([...sourcesByUid(sources)].filter(([uid]) => uids.has(uid)));
+}
+
+/** A UID that is written in the file wins over one that is derived from a name. */
+export function sourcesByUid(sources: ReadonlyMap<string, LoadedSource>): ReadonlyMap<string, LoadedSource> {
+  const found = new Map<string, LoadedSource>();
+  for (const source of sources.values()) {
+    const { formerUid, uid } = source.config;
+    if (formerUid === undefined) found.set(uid, source);
+    else for (const each of [uid, formerUid]) if (!found.has(each)) found.set(each, source);
+  }
+  return found;
 }
 
 /** `sources` are those of a group, by UID. Expressions and missing data sources are left out. */
@@ -342,14 +362,16 @@ export const sourcesQueriedBy = (
 function loadSources(
   given: ConfigurationFiles['dataSources'],
   deps: RuleSetDeps,
-  problems: string[],
+  { problems, warnings }: Record<'problems' | 'warnings', string[]>,
   before: RuleSet | undefined,
 ): Pick<RuleSet, 'sources' | 'unsupported'> {
   const files = [given].flat();
-  const document = joinedSources(files, deps, problems);
-  const { dataSources, errors } = decodeDataSources(document, deps.variables);
-  const unsupported = unsupportedTypes(document);
-  problems.push(...errors.map((error) => lineOf(error.file ?? files[0]?.file ?? '', error)));
+  const unread: DocumentError[] = [];
+  const decoded = decodeDataSources(joinedSources(files, deps, problems, unread), deps.variables);
+  const { dataSources, unsupported } = decoded;
+  const lineIn = (error: DocumentError): string => lineOf(error.file ?? files[0]?.file ?? '', error);
+  problems.push(...decoded.errors.map(lineIn));
+  warnings.push(...[...unread, ...decoded.warnings].map(lineIn));
   if (problems.length > 0) {
     if (before === undefined) throw AppError.invalid(problems.join('\n'), { problems });
     return { sources: before.sources, unsupported: new Map([...before.unsupported, ...unsupported]) };
@@ -372,6 +394,7 @@ function joinedSources(
   files: readonly SourceFile[],
   { readDocument, settings, variables }: RuleSetDeps,
   problems: string[],
+  warnings: DocumentError[],
 ): DocNode {
   const documents = files.flatMap(({ file, text }) => {
     try {
@@ -382,13 +405,24 @@ function joinedSources(
     }
   });
   const [only] = documents;
-  if (only !== undefined && files.length === 1) return only.document;
+  if (only !== undefined && files.length === 1) {
+    // A single file counts as a whole, unless it has data sources both of this organisation and of others.
+    const root = Field.root(only.document, new DocumentErrors());
+    const orgIds = new Set(
+      root
+        .at('datasources')
+        ?.items()
+        ?.map((source) => orgIdOf(source, variables)),
+    );
+    if (root.at('apiVersion') === undefined || orgIds.size < 2 || !orgIds.has(settings.orgId))
+      return only.document;
+  }
   /** By name. Those without a valid name are kept, so that their errors are reported. */
   const sources = new Map<string | DocNode, DocNode>();
   for (const { document, file } of documents) {
     const errors = new DocumentErrors();
     const root = Field.root(inFile(document, file), errors);
-    for (const source of (root.entries() ?? []).find(([key]) => key === 'datasources')?.[1].items() ?? []) {
+    for (const source of sourcesIn(root, warnings)) {
       if (orgIdOf(source, variables) !== settings.orgId) continue;
       const name = fieldAt(source, 'name')?.node;
       sources.set(name?.kind === 'scalar' ? name.text : source.node, source.node);

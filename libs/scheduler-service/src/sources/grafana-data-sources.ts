@@ -1,9 +1,15 @@
 /**
  * Converts Grafana's provisioning format for data sources to our own, so that a single reader is enough.
  * Values keep their positions in the file for error messages. Such a file contains all data sources of an
- * organisation. Types that alert rules cannot query are ignored, and so are settings that we do not have.
+ * organisation. Types that alert rules cannot query are ignored.
+ *
+ * A field is only read if the type of the data source has a setting for it, because all others are reported.
  */
-import type { DocEntry, DocMap, DocNode, DocScalar } from '@tocsin/settings';
+import { fieldAt, HARMLESS_FIELDS, interpolated } from '@tocsin/evaluation';
+import { DocumentErrors, Field, isBlank } from '@tocsin/settings';
+import type { DocEntry, DocNode, DocScalar, DocumentError, VariableLookup } from '@tocsin/settings';
+import { sha256Hex } from '@tocsin/wire';
+import { sourceTypes } from './source-types.ts';
 
 const TYPES: ReadonlyMap<string, string> = new Map([
   ['prometheus', 'prometheus'],
@@ -19,12 +25,16 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['grafana-testdata-datasource', 'testdata'],
 ]);
 
-const NAMES: readonly (readonly [theirs: string, ours: string])[] = [
+const COMMON_NAMES: readonly (readonly [theirs: string, ours: string])[] = [
   ['name', 'name'],
   ['uid', 'uid'],
   ['isDefault', 'is_default'],
+];
+
+const NAMES: readonly (readonly [theirs: string, ours: string])[] = [
   ['url', 'url'],
   ['jsonData.timeInterval', 'time_interval'],
+  ['jsonData.customQueryParameters', 'query_parameters'],
   ['jsonData.tlsSkipVerify', 'tls.insecure_skip_verify'],
   ['jsonData.serverName', 'tls.server_name'],
   ['secureJsonData.tlsCACert', 'tls.ca'],
@@ -49,92 +59,144 @@ const NAMES: readonly (readonly [theirs: string, ours: string])[] = [
 
 type Pair = readonly [name: string, value: DocNode];
 
-/** Returns undefined for types that we do not support. */
-export function fromGrafana(source: DocMap): DocMap | undefined {
-  const type = TYPES.get(textAt(source, 'type'));
-  const version = textAt(source, 'jsonData.version');
-  if (type === undefined || (type === 'influxdb' && version === 'SQL')) return undefined;
-  const pairs = NAMES.flatMap(([theirs, ours]): readonly Pair[] => {
-    const value = nodeAt(source, theirs);
-    return value === undefined ? [] : [[ours, withBraces(value)]];
-  });
-  return {
-    ...source,
-    entries: nested([
-      ['type', scalarBeside(source, type)],
-      ...pairs,
-      ...timeout(source),
-      ...(textAt(source, 'jsonData.sigV4Auth') === 'true' ? sigv4(source) : credentials(source)),
-      ...headers(source),
-      ...certificateFiles(source),
-      ...(version === 'Flux' ? [['language', scalarBeside(source, 'flux')] as const] : []),
-      ...(type === 'mysql' ? [['sslmode', scalarBeside(source, mysqlTls(source))] as const] : []),
-    ]),
-  };
+/** The UID that Grafana gives a provisioned data source that has none. */
+export const derivedUid = (name: string): string => `P${sha256Hex(name).slice(0, 16).toUpperCase()}`;
+
+/** Returns the data sources of a file, and adds its other sections to `warnings`. */
+export function sourcesIn(file: Field, warnings: DocumentError[]): readonly Field[] {
+  if (file.entries() === undefined) return [];
+  file.at('apiVersion');
+  const list = file.at('datasources');
+  warnings.push(...file.unread(HARMLESS_FIELDS.dataSourceFile));
+  return list?.items() ?? [];
 }
 
-/** Types of the data sources in a file that are ignored, by UID. Empty for a file in our own format. */
-export function unsupportedTypes(root: DocNode): ReadonlyMap<string, string> {
-  const found = new Map<string, string>();
-  const sources = nodeAt(root, 'apiVersion') === undefined ? undefined : nodeAt(root, 'datasources');
-  for (const source of sources?.kind === 'list' ? sources.items : [])
-    if (source.kind === 'map' && fromGrafana(source) === undefined)
-      found.set(textAt(source, 'uid') || textAt(source, 'name'), textAt(source, 'type'));
-  return found;
+/** Returns undefined for types that we do not support, and adds them to `unsupported`. */
+export function fromGrafana(
+  field: Field,
+  variables: VariableLookup,
+  {
+    unsupported,
+    warnings,
+  }: { readonly unsupported: Map<string, string>; readonly warnings: DocumentError[] },
+): Field | undefined {
+  if (field.node.kind !== 'map') return undefined;
+  const source = new Source(field, variables);
+  const type = TYPES.get(source.text('type'));
+  const version = type === 'influxdb' ? source.text('jsonData.version') : '';
+  if (type === undefined || version === 'SQL') {
+    const [name, uid] = [source.text('name'), source.text('uid')];
+    for (const each of uid === '' ? [derivedUid(name), name] : [uid])
+      unsupported.set(each, source.text('type'));
+    return undefined;
+  }
+  const own = new Set(Object.values(sourceTypes[type]?.settings ?? {}).map(({ name }) => name));
+  // For MySQL, other fields decide about TLS.
+  const isSql = own.has('sslmode');
+  if (type === 'mysql') own.delete('sslmode');
+  const names = NAMES.filter(([, ours]) => own.has(ours));
+  const entries = nested([
+    ['type', source.scalar(type)],
+    ...[...COMMON_NAMES, ...names].flatMap(([theirs, ours]) => source.pair(ours, theirs)),
+    ...timeout(source),
+    ...(own.has('headers') ? [...credentials(source), ...headers(source)] : []),
+    ...(own.has('tls.ca') ? certificateFiles(source) : []),
+    ...(own.has('http_method') ? method(source, type === 'influxdb' ? 'httpMode' : 'httpMethod') : []),
+    ...(isSql ? connections(source) : []),
+    ...(version === 'Flux' ? [['language', source.scalar('flux')] as const] : []),
+    ...(type === 'mysql' ? [['sslmode', source.scalar(mysqlTls(source))] as const] : []),
+  ]);
+  // The caller has chosen the data sources of its organisation.
+  field.at('orgId');
+  const called = new Field(field.node, `data source ${JSON.stringify(source.text('name'))}`, field.errors);
+  warnings.push(...called.unread(HARMLESS_FIELDS.dataSource));
+  return new Field({ ...field.node, entries }, field.path, field.errors);
 }
 
-function nodeAt(node: DocNode, path: string): DocNode | undefined {
-  const [key = '', ...rest] = path.split('.');
-  const found = node.kind === 'map' ? node.entries.find((entry) => entry.key === key)?.value : undefined;
-  return found === undefined || rest.length === 0 ? found : nodeAt(found, rest.join('.'));
-}
+/** Reads the fields of one data source by their dotted paths. */
+class Source {
+  readonly #field: Field;
+  readonly #variables: VariableLookup;
 
-function textAt(node: DocNode, path: string): string {
-  const found = nodeAt(node, path);
-  return found?.kind === 'scalar' ? found.text : '';
-}
+  constructor(field: Field, variables: VariableLookup) {
+    this.#field = field;
+    this.#variables = variables;
+    // A map of which no key is asked for would count as read.
+    for (const name of ['jsonData', 'secureJsonData']) field.at(name)?.at('');
+  }
 
-const scalarBeside = ({ column, line }: DocNode, text: string): DocScalar => ({
-  kind: 'scalar',
-  text,
-  isPlain: true,
-  line,
-  column,
-});
+  /** The variables in the value are replaced later. Grafana also supports `$NAME`, and `$$` for a dollar sign. */
+  node(path: string): DocNode | undefined {
+    const node = fieldAt(this.#field, path)?.node;
+    if (node?.kind !== 'scalar') return node;
+    const text = node.text.replace(/\$\$|\$([A-Za-z]\w*)/g, (_all, name?: string) =>
+      name === undefined ? '$' : `\${${name}}`,
+    );
+    return { ...node, text };
+  }
 
-/** Grafana also supports `$NAME`, and `$$` for a dollar sign. */
-function withBraces(node: DocNode): DocNode {
-  if (node.kind !== 'scalar') return node;
-  const text = node.text.replace(/\$\$|\$([A-Za-z]\w*)/g, (_all, name?: string) =>
-    name === undefined ? '$' : `\${${name}}`,
-  );
-  return { ...node, text };
+  pair(ours: string, theirs: string): readonly Pair[] {
+    const value = this.node(theirs);
+    return value === undefined ? [] : [[ours, value]];
+  }
+
+  /** Returns a text with its variables replaced, but does not count the field as read. */
+  peek(path: string): string {
+    const errors = new DocumentErrors();
+    const node = fieldAt(Field.root(this.#field.node, errors), path)?.node;
+    const value = node && !isBlank(node) ? interpolated(node, path, this.#variables, errors) : undefined;
+    return value?.kind === 'scalar' ? value.text : '';
+  }
+
+  text(path: string): string {
+    this.node(path);
+    return this.peek(path);
+  }
+
+  /** Values other than true and false are reported. */
+  isOn(path: string): boolean {
+    return /^(true|false)$/i.test(this.peek(path)) && this.text(path).toLowerCase() === 'true';
+  }
+
+  scalar(text: string): DocScalar {
+    const { column, line } = this.#field.node;
+    return { kind: 'scalar', text, isPlain: true, line, column };
+  }
 }
 
 /** In Grafana's format, the timeout is a number of seconds. */
-function timeout(source: DocMap): readonly Pair[] {
-  const found = nodeAt(source, 'jsonData.timeout');
+function timeout(source: Source): readonly Pair[] {
+  const found = source.node('jsonData.timeout');
   return found?.kind === 'scalar' ? [['timeout', { ...found, text: `${found.text}s` }]] : [];
 }
 
+/** Other values are reported instead of being an error, which would stop all data sources. */
+const method = (source: Source, name: string): readonly Pair[] =>
+  /^(get|post)$/i.test(source.peek(`jsonData.${name}`)) ? source.pair('http_method', `jsonData.${name}`) : [];
+
+const connections = (source: Source): readonly Pair[] =>
+  /^[1-9]\d{0,8}$/.test(source.peek('jsonData.maxOpenConns'))
+    ? source.pair('max_concurrent', 'jsonData.maxOpenConns')
+    : [];
+
 /** Without basic authentication, Grafana sends the user of the database in the same way. */
-function credentials(source: DocMap): readonly Pair[] {
-  const isBasic = textAt(source, 'basicAuth') === 'true';
-  const user = nodeAt(source, isBasic ? 'basicAuthUser' : 'user');
+function credentials(source: Source): readonly Pair[] {
+  if (source.isOn('jsonData.sigV4Auth')) return sigv4(source);
+  const isBasic = source.isOn('basicAuth');
+  const user = source.node(isBasic ? 'basicAuthUser' : 'user');
   if (user?.kind !== 'scalar' || user.text === '') return [];
-  const password = nodeAt(source, `secureJsonData.${isBasic ? 'basicAuthPassword' : 'password'}`);
   return [
-    ['basic_auth.username', withBraces(user)],
-    ...(password === undefined ? [] : [['basic_auth.password', withBraces(password)] as const]),
+    ['basic_auth.username', user],
+    ...source.pair('basic_auth.password', `secureJsonData.${isBasic ? 'basicAuthPassword' : 'password'}`),
   ];
 }
 
 /** Grafana uses keys or a profile only if `sigV4AuthType` selects them. */
-function sigv4(source: DocMap): readonly Pair[] {
-  const type = textAt(source, 'jsonData.sigV4AuthType');
+function sigv4(source: Source): readonly Pair[] {
+  const type = source.text('jsonData.sigV4AuthType');
   const pair = (ours: string, theirs: string, ifMissing = ''): Pair => [
     `sigv4.${ours}`,
-    withBraces(nodeAt(source, theirs) ?? scalarBeside(source, ifMissing)),
+    source.node(theirs) ?? source.scalar(ifMissing),
   ];
   return [
     pair('region', 'jsonData.sigV4Region'),
@@ -150,34 +212,36 @@ function sigv4(source: DocMap): readonly Pair[] {
   ];
 }
 
-/** Headers are defined by `httpHeaderName1` in one map and `httpHeaderValue1` in another. */
-function headers(source: DocMap): readonly Pair[] {
-  const found: DocEntry[] = [];
-  for (let index = 1; ; index++) {
-    const name = nodeAt(source, `jsonData.httpHeaderName${index}`);
-    const value = nodeAt(source, `secureJsonData.httpHeaderValue${index}`);
-    if (name?.kind !== 'scalar' || value === undefined) break;
-    found.push({ key: name.text, value: withBraces(value), line: name.line, column: name.column });
+/** Headers are defined by `httpHeaderName1` in one map and `httpHeaderValue1` in another, without gaps in the numbers. */
+function headers(source: Source): readonly Pair[] {
+  const entries: DocEntry[] = [];
+  for (let index = 1; source.peek(`jsonData.httpHeaderName${index}`) !== ''; index++) {
+    const value = source.node(`secureJsonData.httpHeaderValue${index}`);
+    if (value === undefined) continue;
+    const { column, line } = value;
+    entries.push({ key: source.text(`jsonData.httpHeaderName${index}`), value, line, column });
   }
-  return found.length === 0 ? [] : [['headers', { ...source, entries: found }]];
+  const [at] = entries;
+  return at === undefined ? [] : [['headers', { kind: 'map', entries, line: at.line, column: at.column }]];
 }
 
 /** For PostgreSQL, certificates can also be the paths of files. */
-const certificateFiles = (source: DocMap): readonly Pair[] =>
-  [
+function certificateFiles(source: Source): readonly Pair[] {
+  if (source.text('jsonData.tlsConfigurationMethod') === 'file-content') return [];
+  return [
     ['sslRootCertFile', 'tls.ca'],
     ['sslCertFile', 'tls.certificate'],
     ['sslKeyFile', 'tls.key'],
   ].flatMap(([theirs = '', ours = '']): readonly Pair[] => {
-    const path = textAt(source, `jsonData.${theirs}`);
-    const isUsed = path !== '' && textAt(source, 'jsonData.tlsConfigurationMethod') !== 'file-content';
-    return isUsed ? [[ours, scalarBeside(source, `$__file{${path}}`)]] : [];
+    const path = source.text(`jsonData.${theirs}`);
+    return path === '' ? [] : [[ours, source.scalar(`$__file{${path}}`)]];
   });
+}
 
 /** For MySQL, Grafana uses TLS only if one of these options is set. */
-function mysqlTls(source: DocMap): string {
-  if (textAt(source, 'jsonData.tlsSkipVerify') === 'true') return 'require';
-  const isUsed = ['tlsAuth', 'tlsAuthWithCACert'].some((key) => textAt(source, `jsonData.${key}`) === 'true');
+function mysqlTls(source: Source): string {
+  if (source.isOn('jsonData.tlsSkipVerify')) return 'require';
+  const isUsed = ['tlsAuth', 'tlsAuthWithCACert'].some((key) => source.isOn(`jsonData.${key}`));
   return isUsed ? 'verify-full' : 'disable';
 }
 

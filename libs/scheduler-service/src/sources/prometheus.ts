@@ -1,5 +1,5 @@
 /** Queries Prometheus and servers with the same HTTP API, such as Thanos, Mimir and VictoriaMetrics. */
-import { formEscape } from '@tocsin/http-client';
+import { decodePart, formEscape } from '@tocsin/http-client';
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { expressionError } from '@tocsin/evaluation';
@@ -10,7 +10,7 @@ import { numberIn, queryWindow, rateIntervalMs, requiredText, withVariables } fr
 import { encodeWriteRequest } from './remote-write.ts';
 import type { WrittenSample } from './remote-write.ts';
 import { labelValues, samplesByTime, SeriesAnswer } from './series-answer.ts';
-import { httpSettings, linkBase, SourceHttp } from './source-http.ts';
+import { httpSettings, linkBase, methodSetting, SourceHttp } from './source-http.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 
@@ -26,6 +26,13 @@ export const prometheus: SourceType = sourceType({
   doc: 'Prometheus, and other servers with the same HTTP API.',
   settings: {
     ...httpSettings,
+    method: { ...methodSetting, default: 'POST' },
+    parameters: {
+      kind: 'string',
+      name: 'query_parameters',
+      default: '',
+      doc: 'Parameters for the URL of every query, such as `dedup=true&partial_response=false` for Thanos.',
+    },
     timeInterval: {
       kind: 'duration',
       name: 'time_interval',
@@ -48,6 +55,8 @@ export const prometheus: SourceType = sourceType({
   },
   open(values, { concurrentMax, name, samplesMax }, deps): DataSource {
     const http = new SourceHttp(name, concurrentMax, values, deps);
+    const method = values.method.toUpperCase() === 'GET' ? 'GET' : 'POST';
+    const parameters = parametersIn(values.parameters);
     // Has a limit of its own, so that writes that hang do not delay queries.
     const writer = new SourceHttp(name, concurrentMax, values, deps);
     /**
@@ -75,8 +84,9 @@ export const prometheus: SourceType = sourceType({
     ): Promise<SeriesAnswer> => {
       const { status, text } = await http.send(
         {
-          method: 'POST',
+          method,
           path: `/api/v1/${path}`,
+          query: parameters,
           fields: (timeoutMs) => [...fields, ['timeout', `${timeoutMs}ms`]],
           accept: 'application/json',
         },
@@ -136,12 +146,18 @@ export const prometheus: SourceType = sourceType({
       },
       async metricNames(options) {
         const path = '/api/v1/label/__name__/values';
-        const request = { method: 'GET', path, fields: () => [], accept: 'application/json' } as const;
+        const request = {
+          method: 'GET',
+          path,
+          query: parameters,
+          fields: () => [],
+          accept: 'application/json',
+        } as const;
         const { status, text } = await http.send(request, options);
         return new Set(labelValues(status, text, http.what));
       },
       passOn({ fields, form, path }, options) {
-        const request = { path, fields: () => fields, accept: 'application/json' };
+        const request = { path, query: parameters, fields: () => fields, accept: 'application/json' };
         const content = { bytes: encodeUtf8(form) };
         return http.send(
           form === '' ? { ...request, method: 'GET' } : { ...request, method: 'POST', content },
@@ -191,5 +207,11 @@ function kindsOf({ model }: GrafanaQuery): { readonly isInstant: boolean; readon
   const isInstant = model['instant'] === true;
   return { isInstant, isRange: model['range'] === true || !isInstant };
 }
+
+/** Reads the query of a URL. People often leave characters unescaped in it, so it is escaped again when it is sent. */
+const parametersIn = (text: string): readonly (readonly [string, string])[] =>
+  [...text.replaceAll('+', ' ').matchAll(/([^?&=]+)=?([^&]*)/g)].map(
+    ([, name = '', value = '']) => [decodePart(name), decodePart(value)] as const,
+  );
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(3);

@@ -15,7 +15,7 @@ import { assert, messageOf } from '@tocsin/kernel';
 import { Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, DocumentError, VariableLookup } from '@tocsin/settings';
 import type { DataSource } from './data-source.ts';
-import { fromGrafana } from './grafana-data-sources.ts';
+import { derivedUid, fromGrafana, sourcesIn } from './grafana-data-sources.ts';
 import { httpConfigOf, usesHttp } from './source-http.ts';
 import { readSettings } from './source-settings.ts';
 import type { SourceDeps } from './source-type.ts';
@@ -26,6 +26,8 @@ export interface DataSourceConfig {
   readonly name: string;
   /** Unique. Grafana rules refer to data sources by UID. */
   readonly uid: string;
+  /** The name, if the UID is derived from it. It was the UID in older releases, so stored rules may use it. */
+  readonly formerUid?: string;
   readonly type: string;
   readonly isDefault: boolean;
   /** 0 for the scheduler's query timeout. */
@@ -50,7 +52,7 @@ export const commonSettings = {
     kind: 'string',
     name: 'uid',
     default: '',
-    doc: 'UID that Grafana rules refer to. Default: the name.',
+    doc: "UID that Grafana rules refer to. Default: the name, and in Grafana's files also the UID that Grafana derives from it.",
   },
   type: { kind: 'string', name: 'type', default: '', isRequired: true, doc: 'See below.' },
   isDefault: {
@@ -82,41 +84,42 @@ export const commonSettings = {
 export const isSourceName = (text: string): boolean =>
   new RegExp(commonSettings.name.form.pattern).test(text);
 
-/** Never throws. If there are errors, the list is incomplete. */
-export function decodeDataSources(
-  root: DocNode,
-  variables: VariableLookup,
-): { readonly dataSources: readonly DataSourceConfig[]; readonly errors: readonly DocumentError[] } {
+interface DecodedDataSources {
+  /** Incomplete if there are errors. */
+  readonly dataSources: readonly DataSourceConfig[];
+  /** Types of the data sources in Grafana's format that are ignored, by UID. */
+  readonly unsupported: ReadonlyMap<string, string>;
+  readonly errors: readonly DocumentError[];
+  /** Fields in Grafana's format that have no effect. */
+  readonly warnings: readonly DocumentError[];
+}
+
+/** Never throws. */
+export function decodeDataSources(root: DocNode, variables: VariableLookup): DecodedDataSources {
   const errors = new DocumentErrors();
+  const file = Field.root(root, errors);
   const isGrafana = root.kind === 'map' && root.entries.some(({ key }) => key === 'apiVersion');
   const dataSources: DataSourceConfig[] = [];
-  for (const field of listOf(Field.root(root, errors), isGrafana)) {
-    const config = sourceOf(field, variables, isGrafana);
+  const unsupported = new Map<string, string>();
+  const warnings: DocumentError[] = [];
+  const list = isGrafana ? sourcesIn(file, warnings) : file.object(['datasources'])?.datasources?.items();
+  for (const given of list ?? []) {
+    const field = isGrafana ? fromGrafana(given, variables, { unsupported, warnings }) : given;
+    const config = field && sourceOf(field, variables, isGrafana);
     if (config === undefined) continue;
     for (const key of ['name', 'uid'] as const) {
-      if (dataSources.some((other) => other[key] === config[key]))
-        field.fail(`data source ${key} ${JSON.stringify(config[key])} is repeated`);
+      const isRepeated = (other: DataSourceConfig): boolean =>
+        other[key] === config[key] && (key === 'name' || (other.formerUid ?? config.formerUid) === undefined);
+      if (dataSources.some(isRepeated))
+        given.fail(`data source ${key} ${JSON.stringify(config[key])} is repeated`);
     }
     if (config.isDefault && dataSources.some((other) => other.isDefault))
-      field.fail('only one data source can be the default');
+      given.fail('only one data source can be the default');
     dataSources.push(config);
   }
   const [only] = dataSources;
   if (only !== undefined && dataSources.length === 1) dataSources[0] = { ...only, isDefault: true };
-  return { dataSources, errors: errors.list };
-}
-
-function listOf(root: Field, isGrafana: boolean): readonly Field[] {
-  if (!isGrafana) return root.object(['datasources'])?.datasources?.items() ?? [];
-  const sources =
-    root
-      .entries()
-      ?.find(([key]) => key === 'datasources')?.[1]
-      .items() ?? [];
-  return sources.flatMap(({ node, path }) => {
-    const ours = node.kind === 'map' ? fromGrafana(node) : undefined;
-    return ours === undefined ? [] : [new Field(ours, path, root.errors)];
-  });
+  return { dataSources, unsupported, errors: errors.list, warnings };
 }
 
 function sourceOf(field: Field, variables: VariableLookup, isGrafana: boolean): DataSourceConfig | undefined {
@@ -129,14 +132,14 @@ function sourceOf(field: Field, variables: VariableLookup, isGrafana: boolean): 
     field,
     table,
     variables,
-    !isGrafana,
   );
   try {
     if (usesHttp(own)) httpConfigOf(own, variables);
   } catch (cause) {
     field.fail(messageOf(cause));
   }
-  return { name, uid: uid === '' ? name : uid, type, isDefault, timeoutMs, concurrentMax, samplesMax, own };
+  const uids = uid === '' && isGrafana ? { uid: derivedUid(name), formerUid: name } : { uid: uid || name };
+  return { name, ...uids, type, isDefault, timeoutMs, concurrentMax, samplesMax, own };
 }
 
 export function openDataSource(config: DataSourceConfig, deps: SourceDeps): DataSource {

@@ -122,6 +122,14 @@ export const httpSettings: typeof requestSettings & {
   },
 };
 
+/** For types whose servers accept queries with both methods. */
+export const methodSetting = {
+  kind: 'string',
+  name: 'http_method',
+  form: { pattern: '^([Gg][Ee][Tt]|[Pp][Oo][Ss][Tt])$', expected: 'GET or POST' },
+  doc: 'Method of queries: `GET` or `POST`. Long queries need `POST`.',
+} as const;
+
 type HttpValues = SettingValues<typeof requestSettings>;
 
 export interface HttpDeps {
@@ -139,6 +147,8 @@ interface SourceRequest {
   readonly method: 'GET' | 'POST';
   /** Appended to the URL of the data source. */
   readonly path: string;
+  /** Sent in the URL, also with POST. */
+  readonly query?: readonly (readonly [name: string, value: string])[];
   /** Sent as a form with POST, and in the URL with GET. The function gets the remaining time. */
   readonly fields: (timeoutMs: number) => readonly (readonly [name: string, value: string])[];
   readonly accept: string;
@@ -175,7 +185,7 @@ export class SourceHttp {
    * `limit`.
    */
   async send(
-    { accept, content, fields, method, path }: SourceRequest,
+    { accept, content, fields, method, path, query = [] }: SourceRequest,
     options: QueryOptions,
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { clock, http, timers, variables } = this.#deps;
@@ -184,17 +194,16 @@ export class SourceHttp {
     try {
       const timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
       const isPost = method === 'POST';
+      const all = [...fields(timeoutMs), ...(options.request?.params ?? [])];
       // In a URL, a plus sign for a space would be ambiguous in a signature.
-      const form = [...fields(timeoutMs), ...(options.request?.params ?? [])]
-        .map((field) => field.map(isPost ? formEscape : uriEscape).join('='))
-        .join('&');
+      const search = encoded(isPost ? query : [...all, ...query], uriEscape);
       // A header that the client also sets would be sent twice if its name were spelled differently.
       const given = { ...this.#headers, ...options.request?.headers };
       if (isPost) delete given['content-type'];
       const { authorization, 'user-agent': agent = 'Tocsin', ...others } = given;
       const request = {
         method,
-        url: `${this.#url}${path}${isPost || form === '' ? '' : `?${form}`}`,
+        url: `${this.#url}${path}${search === '' ? '' : `?${search}`}`,
         headers: {
           'User-Agent': agent,
           ...(options.traceparent === '' ? {} : { traceparent: options.traceparent }),
@@ -205,7 +214,7 @@ export class SourceHttp {
           ...others,
           ...(authorization === undefined ? {} : { Authorization: authorization }),
         },
-        body: isPost ? (content?.bytes ?? form) : undefined,
+        body: isPost ? (content?.bytes ?? encoded(all, formEscape)) : undefined,
         answerBytesMax: this.#answerBytesMax,
         bodyTimeoutMs: timeoutMs,
       };
@@ -241,6 +250,9 @@ export class SourceHttp {
     if (status >= 500) throw new AppError('unavailable', `${this.what}: HTTP ${status}`);
   }
 }
+
+const encoded = (fields: readonly (readonly string[])[], escape: (text: string) => string): string =>
+  fields.map((field) => field.map((text) => escape(text)).join('=')).join('&');
 
 /** Base URL of links, without the password, because people see them. */
 export const linkBase = (values: { readonly externalUrl: string; readonly url: string }): string =>

@@ -39,19 +39,15 @@ export type SettingValues<T extends SourceSettings> = {
   readonly [K in keyof T]: ValueOf[T[K]['kind']];
 };
 
-/**
- * Reads the settings of one data source, and reports errors with their position in the file. If `isStrict`
- * is set, unknown settings are errors.
- */
+/** Reads the settings of one data source, and reports errors with their position in the file. */
 export function readSettings<T extends SourceSettings>(
   field: Field,
   table: T,
   variables: VariableLookup,
-  isStrict: boolean,
 ): SettingValues<T> {
   const names = Object.values(table).map(({ name }) => name);
   const given = new Map<string, Field>();
-  gather(field, '', names, isStrict, given);
+  gather(field, '', names, given);
   const read = (setting: SourceSetting): unknown => {
     const found = given.get(setting.name);
     if (found !== undefined) return valueOf(found, setting, variables) ?? setting.default;
@@ -64,20 +60,13 @@ export function readSettings<T extends SourceSettings>(
 }
 
 /** Collects fields by their dotted names. null counts as missing. */
-function gather(
-  field: Field,
-  prefix: string,
-  names: readonly string[],
-  isStrict: boolean,
-  found: Map<string, Field>,
-): void {
+function gather(field: Field, prefix: string, names: readonly string[], found: Map<string, Field>): void {
   for (const [key, value, at] of field.entries() ?? []) {
     const name = prefix + key;
     if (names.includes(name)) {
       if (!value.isNull) found.set(name, value);
-    } else if (names.some((each) => each.startsWith(`${name}.`)))
-      gather(value, `${name}.`, names, isStrict, found);
-    else if (isStrict) {
+    } else if (names.some((each) => each.startsWith(`${name}.`))) gather(value, `${name}.`, names, found);
+    else {
       const known = names.flatMap((each) =>
         each.startsWith(prefix) ? (each.slice(prefix.length).split('.')[0] ?? '') : [],
       );

@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { MODEL_FIELDS, Pipeline } from '@tocsin/evaluation';
 import type { GrafanaQuery, QueryModel, Value } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import type { OutboundHttp } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
+import { documentOf } from '@tocsin/settings';
 import { encodeUtf8 } from '@tocsin/wire';
+import { openSource } from '../testing/open-source.ts';
 import { NOON, settled, VirtualTime } from '../testing/world.ts';
 import type { DataSource } from './data-source.ts';
 import { decodeDataSources, openDataSource } from './source-file.ts';
@@ -56,6 +59,79 @@ const shown = (values: readonly Value[]): readonly unknown[] =>
         ? [value.kind, value.labels.toJsonText(), value.value]
         : [value.kind],
   );
+
+describe('a data source from a file of Grafana', () => {
+  const requestsOf = async (
+    source: object,
+    ask: (opened: DataSource) => unknown,
+  ): Promise<readonly string[]> => {
+    const sent: string[] = [];
+    const send = ({ body, method, url }: Sent): Promise<never> => {
+      sent.push(`${method} ${url} ${typeof body === 'string' ? body : ''}`.trim());
+      return Promise.reject(new AppError('unavailable', 'no answer'));
+    };
+    const file = documentOf({ apiVersion: 1, datasources: [{ name: 'a', url: 'http://a', ...source }] });
+    await Promise.allSettled([ask(openSource(file, { http: { send } }))].flat());
+    return sent;
+  };
+
+  it('sends customQueryParameters in the URL of every query to Prometheus', async () => {
+    const jsonData = { customQueryParameters: 'dedup=true&extra_label=env=a b' };
+    const sent = await requestsOf({ type: 'prometheus', jsonData }, (source) => [
+      source.instant('up', 0, options),
+      source.metricNames?.(options),
+      source.passOn?.({ path: '/api/v1/labels', fields: [['limit', '1']], form: '' }, options),
+    ]);
+    const parameters = 'dedup=true&extra_label=env%3Da%20b';
+    expect(sent).toEqual([
+      `POST http://a/api/v1/query?${parameters} query=up&time=0.000&timeout=10000ms`,
+      `GET http://a/api/v1/label/__name__/values?${parameters}`,
+      `GET http://a/api/v1/labels?limit=1&${parameters}`,
+    ]);
+  });
+
+  it.each([
+    ['prometheus', { httpMethod: 'GET' }, /^GET http:\/\/a\/api\/v1\/query\?query=up&\S+$/],
+    ['influxdb', { httpMode: 'POST', dbName: 'b' }, /^POST http:\/\/a\/query\?db=b&epoch=ms q=SELECT\+1$/],
+  ])('asks %s with the method in %j', async (type, jsonData, expected) => {
+    const query = grafanaQuery({ expr: 'up', instant: true, rawQuery: true, query: 'SELECT 1' });
+    const sent = await requestsOf({ type, jsonData }, (source) => source.query(query, NOON, options));
+    expect(sent).toEqual([expect.stringMatching(expected)]);
+  });
+});
+
+it('data sources and expressions read the fields of a model that are not reported, and no others', async () => {
+  const read = new Set<string | symbol>();
+  const watched = (model: QueryModel): GrafanaQuery =>
+    grafanaQuery(
+      new Proxy(model, {
+        get: (target, name) => {
+          read.add(name);
+          return Reflect.get(target, name) as unknown;
+        },
+      }),
+    );
+  const samples: readonly (readonly [settings: string, model: QueryModel])[] = [
+    ['type: prometheus, url: "http://a"', { expr: 'up' }],
+    ['type: loki, url: "http://a"', { expr: 'up' }],
+    ['type: postgres, url: a, user: a, database: a', { rawSql: 'SELECT 1' }],
+    ['type: influxdb, url: "http://a"', { measurement: 'a', select: [[]] }],
+    ['type: influxdb, url: "http://a", language: flux', { query: 'a' }],
+    ['type: elasticsearch, url: "http://a"', {}],
+    ...['random_walk', 'predictable_pulse', 'csv_content', 'csv_metric_values'].map(
+      (scenarioId) => ['type: testdata', { scenarioId }] as const,
+    ),
+  ];
+  for (const [settings, model] of samples)
+    await Promise.allSettled([open(settings, () => [500, '']).source.query(watched(model), NOON, options)]);
+  const all = { expression: 'A', reducer: 'last', window: '1m', downsampler: 'last', upsampler: 'pad' };
+  const conditions = [{ evaluator: { type: 'gt', params: [0] } }];
+  for (const type of ['reduce', 'resample', 'threshold']) {
+    const expression = { ...watched({ ...all, conditions, type }), refId: 'B', dataSourceUid: '__expr__' };
+    expect(new Pipeline([grafanaQuery({}), expression], 'B').condition).toBe('B');
+  }
+  expect(read).toEqual(new Set(MODEL_FIELDS));
+});
 
 it.each(['elasticsearch', 'influxdb'])('%s is unreachable if its proxy answers 502', async (type) => {
   let status = 200;

@@ -5,7 +5,7 @@ import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from '../data-source.ts';
 import { grafanaRulesOnly } from '../grafana-only.ts';
 import { queryWindow, textIn } from '../query-window.ts';
-import { requestSettings, SourceHttp } from '../source-http.ts';
+import { methodSetting, requestSettings, SourceHttp } from '../source-http.ts';
 import { sourceType } from '../source-type.ts';
 import type { SourceType } from '../source-type.ts';
 import { fluxQuery, fluxValues } from './flux.ts';
@@ -22,6 +22,7 @@ export const influxdb: SourceType = sourceType({
       form: { pattern: '^(influxql|flux)$', expected: 'influxql or flux' },
       doc: 'Language of the queries: `influxql` or `flux`.',
     },
+    method: { ...methodSetting, default: 'GET' },
     database: { kind: 'string', name: 'database', default: '', doc: 'Name of the database, for InfluxQL.' },
     organization: { kind: 'string', name: 'organization', default: '', doc: 'Organization, for Flux.' },
     bucket: {
@@ -44,16 +45,16 @@ export const influxdb: SourceType = sourceType({
       isTable: boolean,
       options: QueryOptions,
     ): Promise<readonly Value[]> => {
-      const fields = [
+      const target = [
         ['db', values.database],
         ['epoch', 'ms'],
         ...(policy === '' || policy === 'default' ? [] : [['rp', policy] as const]),
-        ['q', text],
       ] as const;
-      const answer = await http.send(
-        { method: 'GET', path: '/query', fields: () => fields, accept: 'application/json' },
-        options,
-      );
+      const request =
+        values.method.toUpperCase() === 'POST'
+          ? ({ method: 'POST', query: target, fields: () => [['q', text]] as const } as const)
+          : ({ method: 'GET', fields: () => [...target, ['q', text]] as const } as const);
+      const answer = await http.send({ path: '/query', accept: 'application/json', ...request }, options);
       return influxQlValues(answer.status, answer.text, http.what, samplesMax, isTable);
     };
     const flux = async (text: string, options: QueryOptions): Promise<readonly Value[]> => {
