@@ -10,7 +10,7 @@ const REPORTED: Readonly<Record<Format, readonly string[]>> = {
   alertmanager: [],
   provisioning: [
     ...['inhibitionRules', 'resetPolicies', 'deleteContactPoints', 'deleteMuteTimes', 'deleteTemplates'],
-    ...['deleteInhibitionRules', 'hide', 'intervalFactor', 'step', 'resolution', 'uploadImage'],
+    ...['deleteInhibitionRules', 'hide', 'resolution', 'uploadImage'],
   ],
   datasources: [
     ...['enableSecureSocksProxy', 'queryTimeout', 'azureCredentials', 'maxSeries', 'includeFrozen'],

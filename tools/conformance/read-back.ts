@@ -30,7 +30,7 @@ const isEmpty = (value: unknown): boolean =>
 const own = (fields: Fields, name: string): unknown =>
   Object.hasOwn(fields, name) ? fields[name] : undefined;
 
-export function differences(written: unknown, read: unknown, path = ''): readonly string[] {
+function differences(written: unknown, read: unknown, path = ''): readonly string[] {
   const below = (name: string | number): string => (path === '' ? `${name}` : `${path}.${name}`);
   if (Array.isArray(written) && Array.isArray(read) && written.length === read.length)
     return written.flatMap((item, index) => differences(item, read[index], below(index)));

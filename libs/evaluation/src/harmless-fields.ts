@@ -62,7 +62,7 @@ export const HARMLESS_FIELDS: Readonly<Record<Part, HarmlessFields>> = {
     ),
     ...because(
       USUAL_VALUE,
-      ...below('data.model', 'hide=false', 'intervalFactor=1', 'resolution=1', 'utcOffsetSec=0'),
+      ...below('data.model', 'hide=false', 'resolution=1', 'utcOffsetSec=0'),
     ),
   },
   recordingRule: because(

@@ -2,7 +2,7 @@
 
 export type PromqlType = 'instant vector' | 'range vector' | 'scalar' | 'string';
 
-export interface PromqlFunction {
+interface PromqlFunction {
   /** The last type also applies to all further arguments. */
   readonly takes: readonly PromqlType[];
   readonly argumentsMin: number;

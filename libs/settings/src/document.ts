@@ -171,7 +171,7 @@ const ERRORS_SHOWN_MAX = 100;
  */
 export type HarmlessFields = Readonly<Record<string, string>>;
 
-export interface UnreadField extends DocumentError {
+interface UnreadField extends DocumentError {
   /** Whether the reader has asked for a key that differs only in case, `_` or `-`. */
   readonly isMisspelt: boolean;
 }

@@ -81,7 +81,7 @@ export const MODEL_FIELDS: readonly string[] = [
   // Expressions.
   ['type', 'expression', 'conditions', 'reducer', 'settings', 'window', 'downsampler', 'upsampler'],
   // Prometheus and Loki.
-  ['expr', 'instant', 'range'],
+  ['expr', 'instant', 'range', 'intervalFactor', 'step'],
   // SQL databases.
   ['rawSql', 'format'],
   // InfluxDB.

@@ -118,7 +118,7 @@ function valuesOf(table: Table): readonly Value[] {
     const cells = rows.map((row) => row[index] ?? '');
     return [columnOf(name, isKey && name !== '_time' ? 'string' : type, cells)];
   });
-  // Of several columns with times or numbers, those with the usual names count.
+  // If several columns have times or numbers, those with the usual names count.
   const chosen = (kind: SqlColumn['kind'], usual: string): readonly SqlColumn[] => {
     const all = columns.filter((column) => column.kind === kind);
     return all.some(({ name }) => name === usual) ? all.filter(({ name }) => name === usual) : all;
