@@ -23,11 +23,11 @@ RUN for app in apps/*; do (cd "$app" && node ../../tools/bundle.mjs) || exit 1; 
 RUN node tools/release/main.mjs folder
 
 FROM ${NODE_IMAGE} AS programs
-# The first process of a container ignores SIGTERM until it installs a handler, so tini is the first process. Health
-# checks that were written for Prometheus Alertmanager use wget.
+# The first process of a container ignores SIGTERM until it installs a handler, so tini is the first process. Our
+# health check uses wget, and so do those that were written for Prometheus Alertmanager.
 RUN apt-get update && apt-get install -y --no-install-recommends tini ca-certificates wget && rm -rf /var/lib/apt/lists/*
 COPY --from=build /src/dist/release/programs /opt/tocsin
-COPY --chmod=644 deploy/healthy.mjs /opt/tocsin/healthy.mjs
+COPY --chmod=755 deploy/healthy.sh /opt/tocsin/healthy.sh
 RUN set -e; \
     for program in alertmanager scheduler receivers console; do ln -sf "/opt/tocsin/bin/tocsin-$program" "/bin/$program"; done; \
     for name in tocsin amtool; do ln -sf /opt/tocsin/bin/tocsin "/bin/$name"; done
@@ -58,6 +58,6 @@ USER 1000:1000
 WORKDIR /data
 VOLUME /data
 EXPOSE 3000 9093 9094 9094/udp 9095 9096 9097 9098 9099 9194 9194/udp
-HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["node", "/opt/tocsin/healthy.mjs"]
+HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["/opt/tocsin/healthy.sh"]
 ENTRYPOINT ["tini", "-s", "--"]
 CMD ["alertmanager", "--config.file=/etc/tocsin/alertmanager.yml"]

@@ -31,6 +31,7 @@ const programs = [
   { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },
   { package: 'curl', isThere: () => onPath('curl'), skipped: 'tests of the manual' },
   { package: 'openssl', isThere: () => onPath('openssl'), skipped: 'tests of the manual' },
+  { package: 'wget', isThere: () => onPath('wget'), skipped: 'tests of the images' },
   { package: 'jq', isThere: () => onPath('jq'), skipped: 'tests of the manual' },
   { package: 'chromium', isThere: () => onPath('chromium'), skipped: 'the page in a browser' },
   { package: 'redis-server', isThere: () => onPath('redis-server'), skipped: 'clusters over Redis' },

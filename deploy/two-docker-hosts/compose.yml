@@ -30,12 +30,12 @@ services:
       - --receivers.address=${HOST_2}:9098
       - --web.external-url=${TOCSIN_URL:?}
     volumes: ['./config:/etc/tocsin:ro', 'alertmanager:/data']
-    healthcheck: { test: [CMD, node, /opt/tocsin/healthy.mjs, '9093'] }
+    healthcheck: { test: [CMD, /opt/tocsin/healthy.sh, '9093'] }
 
   receivers:
     <<: *tocsin
     command: [receivers]
-    healthcheck: { test: [CMD, node, /opt/tocsin/healthy.mjs, '9099'] }
+    healthcheck: { test: [CMD, /opt/tocsin/healthy.sh, '9099'] }
 
   scheduler:
     <<: *tocsin
@@ -48,7 +48,7 @@ services:
       - --alertmanager.address=${HOST_2}:9095
       - --web.external-url=${TOCSIN_URL}
     volumes: ['./config:/etc/tocsin:ro', 'scheduler:/data']
-    healthcheck: { test: [CMD, node, /opt/tocsin/healthy.mjs, '9096'] }
+    healthcheck: { test: [CMD, /opt/tocsin/healthy.sh, '9096'] }
 
   console:
     <<: *tocsin
@@ -59,6 +59,6 @@ services:
       - --scheduler.url=http://${HOST_1}:9096
       - --scheduler.url=http://${HOST_2}:9096
       - --web.external-url=${TOCSIN_URL}
-    healthcheck: { test: [CMD, node, /opt/tocsin/healthy.mjs, '3000'] }
+    healthcheck: { test: [CMD, /opt/tocsin/healthy.sh, '3000'] }
 
 volumes: { alertmanager: {}, scheduler: {} }

@@ -57,7 +57,7 @@ const foreign: Readonly<Record<string, string>> = {
   'prom/prometheus': programs.prometheus,
   'prom/alertmanager': programs.alertmanager,
 };
-const healthy = fileURLToPath(new URL('../../deploy/healthy.mjs', import.meta.url));
+const healthy = fileURLToPath(new URL('../../deploy/healthy.sh', import.meta.url));
 
 interface Instance {
   readonly name: string;
@@ -252,7 +252,7 @@ async function untilHealthy(stage: Stage, { name, kind, ports }: Instance): Prom
     return answer.ok ? true : undefined;
   });
   await until(`${name} is healthy`, async () => {
-    const { code } = await stage.call(process.execPath, [healthy, String(ports.get(port))]);
+    const { code } = await stage.call(healthy, [String(ports.get(port))]);
     return code === 0 ? true : undefined;
   });
 }

@@ -28,7 +28,7 @@ interface Task {
   isHealthy: boolean;
 }
 
-const HEALTH_CHECK = ['node', '/opt/tocsin/healthy.mjs'];
+const HEALTH_CHECK = ['/opt/tocsin/healthy.sh'];
 
 export async function checkSwarm(stage: Stage): Promise<void> {
   const platform = await Platform.start(stage);

@@ -1,15 +1,10 @@
 /**
  * Goal: anybody who reaches the HTTP ports over a network cannot change rules, run queries or have messages sent,
- * unless the operator wants it; what has no password still finds out whether a service is alive.
- * Method: real processes that listen on every address, and the health check of the image.
+ * unless the operator wants it.
+ * Method: real processes that listen on every address.
  */
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { makeCertificate } from '../support/certificates.ts';
 import { HOST, freePort, stageOfTest, type Stage } from '../support/processes.ts';
-
-const HASH = '$2b$10$8Mdqq5roaLqCLGO.xtcnr.2EWj.aOnbIyfQ6RRs4fXnbn2B2ZfnIy';
-const healthCheck = fileURLToPath(new URL('../../deploy/healthy.mjs', import.meta.url));
 
 /** On every address of the machine; gives the port. */
 async function start(
@@ -70,24 +65,4 @@ it('an alertmanager on a network address accepts alerts from anyone, but sends t
   );
   expect(await post(open, '/api/v2/tocsin/receivers/test', test)).not.toEqual(refused(''));
   expect((await post(closed, '/api/v2/alerts', [{ labels: { alertname: 'A' } }]))[0]).toBe(200);
-});
-
-it('the health check of the image works with a login, TLS, a path prefix and client certificates', async (context) => {
-  const stage = stageOfTest(context);
-  makeCertificate(stage.dir, 'localhost');
-  const users = `basic_auth_users: {alice: '${HASH}'}\n`;
-  const tls = 'tls_server_config:\n  cert_file: localhost.pem\n  key_file: localhost.key\n';
-  const clients = '  client_auth_type: RequireAndVerifyClientCert\n  client_ca_file: localhost.pem\n';
-  const ports = await Promise.all([
-    start(stage, 'scheduler', [`--web.config.file=${stage.file('login.yml', users)}`]),
-    start(stage, 'alertmanager', [
-      `--web.config.file=${stage.file('tls.yml', tls + users)}`,
-      '--web.external-url=https://alerts.test/am/',
-    ]),
-    start(stage, 'alertmanager', [`--web.config.file=${stage.file('clients.yml', tls + clients)}`]),
-  ]);
-  for (const port of ports)
-    expect(await stage.call(process.execPath, [healthCheck, String(port)])).toMatchObject({ code: 0 });
-  const nobody = await stage.call(process.execPath, [healthCheck, String(await freePort())]);
-  expect(nobody).toMatchObject({ code: 1, output: expect.stringContaining('ECONNREFUSED') as string });
 });
