@@ -15,11 +15,23 @@ const FEATURES: ReadonlySet<string> = new Set([
   'auto-gomemlimit',
   'event-recorder',
 ]);
+/** Alertmanager has removed these, but people who run it with prometheus-operator keep an older `version`. */
+const REMOVED_FEATURES: ReadonlySet<string> = new Set(['auto-gomaxprocs']);
+
+export const featureWarnings = (values: Values): readonly string[] =>
+  values.enableFeature
+    .filter((feature) => REMOVED_FEATURES.has(feature))
+    .map(
+      (feature) =>
+        `--enable-feature=${feature} has no effect, because Alertmanager has removed it; leave it out`,
+    );
+
 /** One line for each error. */
 export function checkSettings(values: Values): readonly string[] {
   const errors: string[] = [];
   for (const feature of values.enableFeature) {
-    if (!FEATURES.has(feature)) errors.push(`unknown option '${feature}' for --enable-feature`);
+    if (!FEATURES.has(feature) && !REMOVED_FEATURES.has(feature))
+      errors.push(`unknown option '${feature}' for --enable-feature`);
   }
   if (values.enableFeature.includes('classic-mode') && values.enableFeature.includes('utf8-strict-mode')) {
     errors.push('--enable-feature: classic-mode and utf8-strict-mode exclude each other');

@@ -76,7 +76,14 @@ import {
   type GossipTransport,
 } from '@tocsin/transport';
 import { busOf, busWarnings } from './bus.ts';
-import { apiOwnedOf, checkSettings, matcherModeOf, metricFeaturesOf, routePrefixOf } from './check.ts';
+import {
+  apiOwnedOf,
+  checkSettings,
+  featureWarnings,
+  matcherModeOf,
+  metricFeaturesOf,
+  routePrefixOf,
+} from './check.ts';
 import { configurationFiles } from './configuration-files.ts';
 import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';
@@ -97,7 +104,7 @@ async function main(): Promise<void> {
   guardPeerCertificates();
   const memory = fitIntoMemory();
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
-  const allWarnings = [...warnings, ...memoryWarnings(memory)];
+  const allWarnings = [...warnings, ...featureWarnings(values), ...memoryWarnings(memory)];
   const { life, ...seams } = openProcess('alertmanager', values, allWarnings, versionInfo.version);
   const { clock, logger, meter, random, timers } = seams;
   const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));

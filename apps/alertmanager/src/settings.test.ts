@@ -1,6 +1,6 @@
 import { parseIni, resolveSettings, type SettingValues } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
-import { checkSettings, matcherModeOf, routePrefixOf } from './check.ts';
+import { checkSettings, featureWarnings, matcherModeOf, routePrefixOf } from './check.ts';
 import { settings } from './settings.ts';
 
 const valuesOf = (...args: string[]): SettingValues<typeof settings> =>
@@ -39,6 +39,22 @@ describe('the command line', () => {
       '--cluster.probe-interval=0',
     );
     expect([clusterGossipInterval, clusterProbeInterval]).toEqual([200, 1000]);
+  });
+
+  it('accepts every flag that prometheus-operator passes, and only warns about a feature that was removed', () => {
+    const flags = `config.file=/etc/alertmanager/config_out/alertmanager.env.yaml storage.path=/alertmanager
+      data.retention=120h dispatch.start-delay=30s log.level=debug log.format=json
+      enable-feature=auto-gomaxprocs,auto-gomemlimit silences.max-silences=100 silences.max-per-silence-bytes=1024
+      web.listen-address=:9093 web.external-url=http://main.monitoring:9093 web.route-prefix=/ web.get-concurrency=8
+      web.timeout=0 web.config.file=/etc/alertmanager/web_config/web-config.yaml cluster.listen-address=[10.0.0.1]:9094
+      cluster.advertise-address=203.0.113.1:9094 cluster.gossip-interval=200ms cluster.pushpull-interval=1m
+      cluster.peer-timeout=15s cluster.label=monitoring/main cluster.peer-name=alertmanager-main-0
+      cluster.peer=alertmanager-main-0.alertmanager-operated.monitoring.svc.cluster.local.:9094
+      cluster.reconnect-timeout=5m cluster.tls-config=/etc/alertmanager/cluster_tls_config/cluster-tls-config.yaml`;
+    const values = valuesOf(...flags.split(/\s+/).map((flag) => `--${flag}`));
+    expect(checkSettings(values)).toEqual([]);
+    expect(values.maxSilenceSizeBytes).toBe(1024);
+    expect(featureWarnings(values)).toEqual([expect.stringContaining('auto-gomaxprocs has no effect')]);
   });
 
   it('has the defaults of Alertmanager', () => {

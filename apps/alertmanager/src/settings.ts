@@ -102,6 +102,8 @@ const own = {
   maxSilenceSizeBytes: {
     type: 'int',
     flag: 'silences.max-silence-size-bytes',
+    // prometheus-operator passes this name for `limits.maxPerSilenceBytes`.
+    formerFlag: 'silences.max-per-silence-bytes',
     grafana: 'unified_alerting.alertmanager_max_silence_size_bytes',
     default: 131_072,
     min: 0,
@@ -411,7 +413,7 @@ const own = {
     flag: 'enable-feature',
     default: [],
     isSplit: true,
-    doc: 'Comma-separated list of features to enable: alert-names-in-metrics, receiver-name-in-metrics, group-key-in-metrics (labels that can have many values), classic-mode, utf8-strict-mode, event-recorder, auto-gomemlimit (no effect here).',
+    doc: 'Comma-separated list of features to enable: alert-names-in-metrics, receiver-name-in-metrics, group-key-in-metrics (labels that can have many values), classic-mode, utf8-strict-mode, event-recorder, auto-gomemlimit (no effect here). auto-gomaxprocs, which Alertmanager has removed, only causes a warning.',
   },
 } as const;
 

@@ -188,6 +188,7 @@ const FEATURES: ReadonlySet<string> = new Set([
   'receiver-name-in-metrics',
   'group-key-in-metrics',
   'auto-gomemlimit',
+  'auto-gomaxprocs',
   'event-recorder',
 ]);
 
