@@ -138,6 +138,7 @@ async function main(): Promise<void> {
       externalUrl,
       orgId: values.rulesOrgId,
       isStrict: values.rulesStrict,
+      isAlertingOnly: values.rulesAlertingOnly,
       version: build.version,
       groupRulesMax: values.rulesPerGroup,
       evaluationIntervalMs: values.evaluationInterval,

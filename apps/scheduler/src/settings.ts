@@ -30,6 +30,12 @@ const own = {
     default: false,
     doc: 'Refuse to start if any rule file has an error. Without this flag, the scheduler starts with the other files and reports the errors in its log and in tocsin_scheduler_rule_files_broken.',
   },
+  rulesAlertingOnly: {
+    type: 'bool',
+    flag: 'rules.alerting-only',
+    default: false,
+    doc: 'Leave out the recording rules in the files of --rules. Set this if the data source is a Prometheus that evaluates the same files, and so records their results and the series ALERTS itself.',
+  },
   rulesPerGroup: {
     type: 'int',
     flag: 'rules.max-per-group',

@@ -21,6 +21,8 @@ export interface SchedulerSettings {
   readonly orgId: number;
   /** Whether an invalid rule file prevents the start. */
   readonly isStrict: boolean;
+  /** Whether the data source evaluates the Prometheus rule files, too, so that their recording rules are left out. */
+  readonly isAlertingOnly: boolean;
   /** Maximum number of rules in a group that is written through Grafana's APIs; 0 for no limit. */
   readonly groupRulesMax: number;
   /** The release of this program. */
@@ -82,6 +84,7 @@ export const schedulerDefaults: SchedulerSettings = {
   externalUrl: '',
   orgId: 1,
   isStrict: false,
+  isAlertingOnly: false,
   groupRulesMax: 100,
   evaluationIntervalMs: 60_000,
   queryOffsetMs: 0,

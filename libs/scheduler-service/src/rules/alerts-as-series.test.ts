@@ -72,4 +72,18 @@ describe('the alerts of a rule', () => {
       'InfoInhibitor: reads ALERTS, but the alerts of this scheduler are not written to the data source main; set its remote_write_path',
     );
   });
+
+  it('are left to the data source with --rules.alerting-only, and so are recording rules', async () => {
+    const inhibitor = { alert: 'InfoInhibitor', expr: 'ALERTS{severity="info"} == 1' };
+    const recording = { record: 'a:b', expr: 'sum(up)' };
+    const groups = [
+      { ...group, rules: [recording, inhibitor] },
+      { ...group, name: 'recordings', rules: [recording] },
+    ];
+    const world = new World(groups, [source]);
+    await world.start({ isAlertingOnly: true });
+    await world.time.pass(MINUTE);
+    expect(world.sources.requests).toHaveLength(1);
+    expect(world.log.at('warn')).toEqual([]);
+  });
 });

@@ -64,7 +64,7 @@ export function loadRuleFile(
       }),
     );
     return {
-      groups: decoded.flatMap((each) => each.groups),
+      groups: decoded.flatMap(({ groups }) => (settings.isAlertingOnly ? alertingOnly(groups) : groups)),
       errors: decoded.flatMap((each) => each.errors),
       warnings: decoded.flatMap((each) => each.warnings),
     };
@@ -80,6 +80,11 @@ export function loadRuleFile(
     );
   return { file, text, source: known, groups, deletedUids: [], problems, warnings };
 }
+
+const alertingOnly = (groups: readonly RuleGroup[]): readonly RuleGroup[] =>
+  groups
+    .map((group) => ({ ...group, rules: group.rules.filter(({ kind }) => kind !== 'recording') }))
+    .filter(({ rules }) => rules.length > 0);
 
 const NAMESPACE = /^namespace:\s*['"]?([^'"\s#]+)/m;
 

@@ -109,7 +109,8 @@ export function loadRuleSet(
     else {
       named.set(each.file, each.dataSource);
       const file = loadRuleFile(each, pickSource(each, sources), deps, before?.files.get(each.file));
-      files.set(each.file, { ...file, warnings: [...new Set([...file.warnings, ...missingAlerts(file)])] });
+      const missing = deps.settings.isAlertingOnly ? [] : missingAlerts(file);
+      files.set(each.file, { ...file, warnings: [...new Set([...file.warnings, ...missing])] });
     }
   }
   const sourcesOf = (group: GrafanaGroup): ReadonlyMap<string, LoadedSource> =>
