@@ -6,10 +6,11 @@ import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
+import { samplesOf, valuesOf, type Sample, type Schema } from './chart-samples.ts';
 
 interface Manifest {
   readonly kind: string;
-  readonly metadata: { readonly name: string };
+  readonly metadata: { readonly name: string; readonly labels: object };
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
     readonly template: { readonly spec: { readonly terminationGracePeriodSeconds: number } };
@@ -20,6 +21,12 @@ const COMPONENTS = ['alertmanager', 'receivers', 'scheduler', 'console'];
 const read = (path: string): string => readFileSync(join(rootDir, path), 'utf8');
 const on = { enabled: true };
 const config = 'route: { receiver: a }\n';
+const onlySchedulers = {
+  mode: 'scheduler',
+  config: '',
+  externalAlertmanager: { url: 'http://alertmanager-operated:9093' },
+  dataSources: [{ name: 'main', type: 'prometheus' }],
+};
 
 const helm = (values: object, ...args: readonly string[]): string =>
   execFileSync(condaProgram('helm'), [...args, 'deploy/helm/tocsin', '--values=-'], {
@@ -35,6 +42,14 @@ function render(values: object, release = 'tocsin'): Readonly<Record<string, Man
   const manifests = documents.flatMap((each) => (each.toJS() as Manifest | null) ?? []);
   return Object.fromEntries(manifests.map((each) => [`${each.kind} ${each.metadata.name}`, each]));
 }
+
+/** The values that change nothing, each with the reason. So do keys of `global` that the schema does not name. */
+const WITHOUT_EFFECT = { enabled: 'A parent chart uses it as the condition of its dependency.' };
+/** The chart refuses to switch off the first while the second is set. */
+const NEEDED_BY: Readonly<Record<string, string>> = {
+  'serviceAccount.create': 'serviceAccount.annotations',
+  'serviceMonitor.enabled': 'prometheusRule.enabled',
+};
 
 describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
   it('is the source of the kustomize base; run npm run gen if it is not', () => {
@@ -66,7 +81,19 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
   it.each([
     [{ config: '' }, /config is empty, so nobody would be notified/],
     [{ existingSecret: 'own' }, /config and existingSecret are both set/],
-    [{ mode: 'alertmanager', rules: { a: 'groups: []' } }, /has no scheduler/],
+    [
+      { mode: 'alertmanager', rules: { a: 'groups: []' } },
+      /rules is set, but mode "alertmanager" has no component/,
+    ],
+    [
+      { mode: 'alertmanager', tls: { certManager: { ...on, issuerRef: { name: 'a' } } } },
+      /tls.certManager.enabled is set/,
+    ],
+    [{ ...onlySchedulers, config }, /config is set, but mode "scheduler"/],
+    [{ ...onlySchedulers, dataSources: [] }, /dataSources is empty/],
+    [{ ...onlySchedulers, externalAlertmanager: {} }, /externalAlertmanager.url is empty/],
+    [{ ingress: { ...on, host: 'a', path: '/a' }, externalUrl: 'https://a/b' }, /expected the same path/],
+    [{ commonLabels: { 'app.kubernetes.io/name': 'a' } }, /app.kubernetes.io\/name/],
     [{ rules: { a: 'groups: []' } }, /dataSources is empty/],
     [{ receivers: { replica: 3 } }, /receivers.*'replica' not allowed/],
     [{ alertmanager: { replicas: 0 } }, /alertmanager\/replicas.*got 0, want 1/],
@@ -85,6 +112,117 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     expect(objects['Service tocsin']?.spec).toMatchObject({
       selector: { 'app.kubernetes.io/component': 'alertmanager' },
       ports: [{ port: 9093 }],
+    });
+  });
+
+  it('runs only schedulers and the console in mode scheduler, and does not report missing alertmanagers', () => {
+    const objects = render({ ...onlySchedulers, serviceMonitor: on, prometheusRule: on });
+    expect(Object.keys(objects).join()).not.toMatch(/alertmanager|receivers/);
+    const rules = JSON.stringify(objects['PrometheusRule tocsin']);
+    expect(rules).toContain('"alert":"TocsinServiceDown"');
+    expect(rules).not.toContain('"alert":"AlertmanagerClusterDown"');
+  });
+
+  it('accepts no value that it ignores', () => {
+    const samples = samplesOf(JSON.parse(read('deploy/helm/tocsin/values.schema.json')) as Schema).filter(
+      ({ path }) => path !== 'mode',
+    );
+    const output = (given: readonly Sample[], mode = 'full'): string =>
+      helm({ ...valuesOf(given), mode }, 'template', 'tocsin');
+    const alternatives = /^(existing|security\.existing|rulesOfPrometheus|externalAlertmanager|externalUrl)/;
+    const usual = samples.filter(({ path }) => !alternatives.test(path));
+    const except = (pattern: RegExp): readonly Sample[] => samples.filter(({ path }) => !pattern.test(path));
+    // Each case leaves out the values that its mode refuses, or that exclude the others. The defaults of components
+    // that do not run cannot be told from given values, so these are accepted.
+    const cases = [
+      { mode: 'full', given: usual, absent: /^$/ },
+      {
+        mode: 'alertmanager',
+        given: except(
+          /^(config|rules|existing(Rules|Data)|dataSources|security\.file|externalAlertm|ingress|tls)/,
+        ),
+        absent: /^(receivers|scheduler|console)\./,
+      },
+      {
+        mode: 'scheduler',
+        given: except(
+          /^(config|rules$|existing(Secret|Rules)|dataSources|security\.file|externalUrl|demo|console.imageTag)/,
+        ),
+        absent: /^(alertmanager|receivers)\./,
+      },
+      {
+        mode: 'full',
+        given: samples.filter(({ path }) => /^(existingRules|demo\.enabled)/.test(path)),
+        absent: /^$/,
+      },
+    ];
+    const ignored = cases.flatMap(({ absent, given, mode }) => {
+      const text = output(given, mode).replaceAll(
+        /(?<=: "?)[\w+/]{8,}=*(?="?$)/gm,
+        (each) => each + Buffer.from(each, 'base64').toString(),
+      );
+      return given.filter(
+        ({ marker, path }) => marker !== '' && !text.includes(marker) && !absent.test(path),
+      );
+    });
+    const allOn = output(usual);
+    expect(output(usual)).toBe(allOn);
+    for (const sample of samples.filter(({ value }) => value === true)) {
+      const needing = NEEDED_BY[sample.path];
+      const before = needing === undefined ? usual : usual.filter(({ path }) => path !== needing);
+      const after = output(before.map((each) => (each === sample ? { ...each, value: false } : each)));
+      if (after === (needing === undefined ? allOn : output(before))) ignored.push(sample);
+    }
+    expect(samples.filter((sample) => !cases.some(({ given }) => given.includes(sample)))).toEqual([]);
+    expect(ignored.map(({ path }) => path)).toEqual(Object.keys(WITHOUT_EFFECT));
+  });
+
+  it('puts commonLabels on every object and pod, but into no selector, which could not be upgraded', () => {
+    const ingress = { ...on, host: 'a' };
+    const options = {
+      ingress,
+      demo: on,
+      dashboards: on,
+      serviceMonitor: on,
+      serviceAccount: { create: true },
+    };
+    const objects = Object.values(render({ ...options, commonLabels: { team: 'sre' } }));
+    for (const { metadata, ...rest } of objects) {
+      expect(metadata.labels, metadata.name).toMatchObject({ team: 'sre' });
+      const inSpec =
+        JSON.stringify(rest).match(/"(labels|matchLabels|selector)":\{[^{}]*"team":"sre"/g) ?? [];
+      expect(inSpec.map((text) => text.split('"')[1])).toEqual(
+        /Deployment|StatefulSet/.test(rest.kind) ? ['labels'] : [],
+      );
+    }
+  });
+
+  it('replaces the registry of all images, and pins all but those with their own tag', () => {
+    const digest = `sha256:${'a'.repeat(64)}`;
+    const values = {
+      global: { imageRegistry: 'mirror.example.org/hub' },
+      image: { repository: 'registry.example.org:5000/team/tocsin', tag: 'old', digest },
+      demo: { ...on, prometheusImage: 'prom/prometheus:v3' },
+      scheduler: { imageTag: 'new' },
+    };
+    expect(
+      new Set(
+        helm(values, 'template').match(/(?<= image: mirror.example.org\/hub\/).*|(?<= image: )(?!mirror).*/g),
+      ),
+    ).toEqual(new Set([`team/tocsin:old@${digest}`, 'team/tocsin:new', 'prom/prometheus:v3']));
+  });
+
+  it('renders extraManifests that are texts as templates, and leaves the templates in objects alone', () => {
+    const text = 'kind: ConfigMap\nmetadata: { name: {{ .Release.Name }}-text }';
+    const object = { kind: 'ConfigMap', metadata: { name: 'object' }, data: { a: '{{ .Status }}' } };
+    const page = read('docs/operations/kube-prometheus.md');
+    const { extraManifests } = parse(/^extraManifests:.*?(?=```)/ms.exec(page)?.[0] ?? '') as {
+      extraManifests: object[];
+    };
+    expect(render({ extraManifests: [text, object, ...extraManifests] })).toMatchObject({
+      'ConfigMap tocsin-text': {},
+      'ConfigMap object': object,
+      'NetworkPolicy from-tocsin': {},
     });
   });
 

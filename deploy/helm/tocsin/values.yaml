@@ -2,7 +2,23 @@
 
 # full: alertmanagers, receivers, schedulers and the console.
 # alertmanager: only alertmanagers, which send notifications and serve the console themselves.
+# scheduler: only schedulers and the console, for alertmanagers that you already run. See externalAlertmanager.
 mode: full
+
+# The alertmanagers of mode scheduler.
+externalAlertmanager:
+  # The host must resolve to the addresses of all replicas, as in http://alertmanager-operated:9093.
+  url: ''
+  # Settings for the schedulers, as in an item of alerting.alertmanagers of Prometheus, such as authorization or
+  # alert_relabel_configs. With IPv6, set dns_sd_configs. They are stored in a Secret.
+  config: {}
+
+# A parent chart passes these on.
+global:
+  # Replaces the registry of all images.
+  imageRegistry: ''
+  # Names of Secrets, or items such as {name: login}. They are added to image.pullSecrets.
+  imagePullSecrets: []
 
 demo:
   # Adds a Prometheus, example rules and a receiver that prints notifications. Anyone may use all APIs.
@@ -13,12 +29,29 @@ image:
   repository: tocsin
   # The default is the version of the chart.
   tag: ''
+  # Pins the image, as in sha256:0123…. It does not apply to a component with its own imageTag.
+  digest: ''
   pullPolicy: IfNotPresent
   # Names of Secrets with the login of the registry.
   pullSecrets: []
 
 # All names begin with this. The default is the name of the release, with "-tocsin" unless it contains that word.
 fullnameOverride: ''
+# Labels of all objects and pods, except extraManifests.
+commonLabels: {}
+
+# The service account of the pods. serviceAccountName of a component takes precedence.
+serviceAccount:
+  create: false
+  # With create, the default is the name of the chart's Service.
+  name: ''
+  annotations: {}
+  # Tocsin does not use the API of Kubernetes, but your extraContainers may.
+  automountServiceAccountToken: false
+
+# Further objects. An item that is a text is a Helm template. Others stay unchanged, so they can contain the templates
+# of rules and notifications.
+extraManifests: []
 
 # Your alertmanager.yml, as YAML or as text (--set-file config=alertmanager.yml). It is stored in a Secret.
 config:
@@ -34,6 +67,9 @@ checkConfig: true
 rules: {}
 # Your own ConfigMap with files named *.yml or *.yaml, instead of rules.
 existingRules: ''
+# The name of a Prometheus resource of prometheus-operator in this namespace, instead of rules. The schedulers evaluate
+# the alerting rules that it selects, and leave the recording rules to it. See docs/operations/kube-prometheus.md.
+rulesOfPrometheus: ''
 # The data sources of the rules, such as {name: main, type: prometheus, url: 'http://prometheus:9090'}.
 dataSources: []
 # Your own Secret with the key datasources.yml, instead of dataSources.
@@ -59,8 +95,8 @@ security:
   # Lets callers without a login send test messages and change rules and contact points.
   openAdminApi: false
 
-# The address that people open, without a path. Links in notifications use it. The default is the host of the ingress
-# or the gateway route, else http://localhost:9093.
+# The address that people open. Links in notifications use it. The default is the address of the ingress or the gateway
+# route, else http://localhost:9093. If it has a path, the one address answers only below that path.
 externalUrl: ''
 
 # The one address of the console and all APIs, on port 9093.
@@ -71,6 +107,8 @@ service:
 ingress:
   enabled: false
   host: ''
+  # A path such as /tocsin. The ingress must pass it on unchanged.
+  path: /
   className: ''
   # The Secret with the certificate of the host.
   tlsSecret: ''
@@ -102,6 +140,9 @@ serviceMonitor:
   enabled: false
   labels: {}
   interval: 30s
+  # As in an endpoint of a ServiceMonitor. The alerts and dashboards need the labels job and namespace as they are.
+  relabelings: []
+  metricRelabelings: []
   # With a security file: a Secret whose key token may read metrics.
   tokenSecret: ''
 
@@ -139,6 +180,7 @@ podSecurityContext:
 
 # Each of the four components below also accepts:
 #   extraArgs, extraEnv, extraVolumes, extraVolumeMounts, tolerations    lists
+#   extraContainers, extraInitContainers                                 lists
 #   affinity, nodeSelector, podAnnotations, podLabels                    maps
 #   priorityClassName, serviceAccountName                                names
 #   imageTag                                                             to upgrade one component at a time

@@ -6,9 +6,9 @@ kind: NetworkPolicy
 metadata:
   name: tocsin-alertmanager
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   podSelector:
     matchLabels:
@@ -57,9 +57,9 @@ kind: NetworkPolicy
 metadata:
   name: tocsin-console
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: console
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   podSelector:
     matchLabels:
@@ -85,9 +85,9 @@ kind: NetworkPolicy
 metadata:
   name: tocsin-receivers
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: receivers
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   podSelector:
     matchLabels:
@@ -120,9 +120,9 @@ kind: NetworkPolicy
 metadata:
   name: tocsin-scheduler
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: scheduler
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   podSelector:
     matchLabels:
@@ -171,9 +171,9 @@ kind: PodDisruptionBudget
 metadata:
   name: tocsin-alertmanager
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -189,9 +189,9 @@ kind: PodDisruptionBudget
 metadata:
   name: tocsin-console
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: console
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -207,9 +207,9 @@ kind: PodDisruptionBudget
 metadata:
   name: tocsin-receivers
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: receivers
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -225,9 +225,9 @@ kind: PodDisruptionBudget
 metadata:
   name: tocsin-scheduler
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: scheduler
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -244,8 +244,8 @@ kind: Service
 metadata:
   name: tocsin
   labels:
+    app.kubernetes.io/instance: tocsin
     app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
 spec:
   type: ClusterIP
   selector:
@@ -262,9 +262,9 @@ kind: Service
 metadata:
   name: tocsin-alertmanager
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   clusterIP: None
   # A replica must be able to find its peers before it is ready.
@@ -286,9 +286,9 @@ kind: Service
 metadata:
   name: tocsin-console
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: console
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   clusterIP: None
   selector:
@@ -305,9 +305,9 @@ kind: Service
 metadata:
   name: tocsin-receivers
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: receivers
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   clusterIP: None
   selector:
@@ -325,9 +325,9 @@ kind: Service
 metadata:
   name: tocsin-scheduler
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: scheduler
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   clusterIP: None
   # A replica must be able to find its peers before it is ready.
@@ -348,9 +348,9 @@ kind: Deployment
 metadata:
   name: tocsin-console
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: console
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   replicas: 2
   minReadySeconds: 5
@@ -452,9 +452,9 @@ kind: Deployment
 metadata:
   name: tocsin-receivers
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: receivers
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   minReadySeconds: 45
   strategy:
@@ -548,9 +548,9 @@ kind: Deployment
 metadata:
   name: tocsin-scheduler
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: scheduler
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   replicas: 2
   minReadySeconds: 30
@@ -672,9 +672,9 @@ kind: HorizontalPodAutoscaler
 metadata:
   name: tocsin-receivers
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: receivers
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: tocsin-receivers }
   minReplicas: 2
@@ -694,9 +694,9 @@ kind: StatefulSet
 metadata:
   name: tocsin-alertmanager
   labels:
-    app.kubernetes.io/name: tocsin
-    app.kubernetes.io/instance: "tocsin"
     app.kubernetes.io/component: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: tocsin
 spec:
   replicas: 3
   minReadySeconds: 30

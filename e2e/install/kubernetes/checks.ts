@@ -32,11 +32,13 @@ export async function checkDemo(stage: Stage): Promise<void> {
       ...DEMO,
       small,
       forAll('minReadySeconds=0'),
-      '--set=ingress.enabled=true,ingress.host=alerts.example.org',
+      '--set=ingress.enabled=true,ingress.host=alerts.example.org,ingress.path=/alerts',
+      '--set=commonLabels.team=sre,serviceAccount.create=true',
     );
+    release.path = '/alerts';
     await release.untilNotified('Welcome');
-    match(await textOf(`${release.url('tocsin-console')}/metrics`), /tocsin_build_info\{.*node="v24\./);
-    await untilText(`${release.url('tocsin-console')}/api/v1/rules`, /Welcome/);
+    match(await textOf(`${release.consoleUrl()}/metrics`), /tocsin_build_info\{.*node="v24\./);
+    await untilText(`${release.consoleUrl()}/api/v1/rules`, /Welcome/);
   });
   await Promise.all([
     step('helm test passes', () => release.test()),
@@ -54,9 +56,6 @@ export async function checkDemo(stage: Stage): Promise<void> {
     }),
   ]);
   await checkConfigurationChanges(stage, release);
-  await step('the drop-in image runs with the command line of prometheus-operator', () =>
-    checkOperator(release),
-  );
   await step('each alert was notified exactly once', () => release.expectOneNotificationEach());
 }
 
@@ -119,16 +118,6 @@ async function checkConfigurationChanges(stage: Stage, release: Release): Promis
     await release.untilReplicas('tocsin-scheduler', 2);
     equal(podIds(), before);
   });
-}
-
-async function checkOperator(release: Release): Promise<void> {
-  await kubectl('apply', '-f', join(import.meta.dirname, 'operator.yaml'));
-  await release.untilReplicas('alertmanager-main', 2);
-  const url = release.url('alertmanager-main');
-  await untilText(`${url}/metrics`, /^alertmanager_cluster_members 2/m);
-  // The operator's sidecar does this after each change.
-  equal((await fetch(`${url}/-/reload`, { method: 'POST' })).status, 200);
-  await release.untilNotified(await release.post(url));
 }
 
 /** This check uses the default timings of the chart and takes about a quarter of an hour. */

@@ -1,4 +1,4 @@
-/** This check runs the chart with a login, with certificates, and in mode `alertmanager`. */
+/** This check runs the chart with a path, with a login, with certificates, and in mode `alertmanager`. */
 import { equal } from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { makeCertificate } from '../../support/certificates.ts';
@@ -9,7 +9,8 @@ import { DEMO, forAll, Release, WAIT } from './release.ts';
 
 export async function checkOptions(stage: Stage): Promise<void> {
   const release = await Release.startCluster(stage);
-  const flags = [...DEMO, forAll('minReadySeconds=0')];
+  const flags = [...DEMO, forAll('minReadySeconds=0'), '--set=externalUrl=https://example.org/alerts'];
+  release.path = '/alerts';
   await step('mode alertmanager notifies, with one replica and with three', async () => {
     for (const count of [1, 3]) {
       await release.apply(...flags, `--set=mode=alertmanager,alertmanager.replicas=${count}`);
@@ -24,7 +25,7 @@ export async function checkOptions(stage: Stage): Promise<void> {
     await release.test();
     await release.raiseAlarm();
     for (const url of [
-      `${release.url('tocsin-console')}/api/v2/alerts`,
+      `${release.consoleUrl()}/api/v2/alerts`,
       `${release.url('tocsin-alertmanager')}/api/v2/alerts`,
       `${release.url('tocsin-scheduler', 9096)}/api/v1/rules`,
     ])

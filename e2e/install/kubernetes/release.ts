@@ -24,6 +24,8 @@ export const forAll = (value: string): string =>
 
 export class Release {
   readonly node: KubernetesNode;
+  /** The path of the ingress, if it has one. */
+  path = '';
   /** The alerts that must have been notified, as the sink names them. */
   readonly #expected = ['Welcome'];
   readonly #received: Seen[] = [];
@@ -54,6 +56,10 @@ export class Release {
     return `http://${this.node.running(prefix).find(({ state }) => state === 'ready')?.address}:${port}`;
   }
 
+  consoleUrl(): string {
+    return this.url('tocsin-console') + this.path;
+  }
+
   async untilReplicas(prefix: string, count: number): Promise<void> {
     const states = (): readonly string[] => this.node.running(prefix).map(({ state }) => state);
     const isDone = (): boolean => states().length === count && states().every((state) => state === 'ready');
@@ -61,10 +67,10 @@ export class Release {
   }
 
   /** Posts a new alert once, without a retry, and returns its name. */
-  async post(url = this.url('tocsin-console')): Promise<string> {
+  async post(): Promise<string> {
     const alertname = `Posted${this.#expected.length}`;
     this.#expected.push(alertname);
-    const answer = await fetch(`${url}/api/v2/alerts`, {
+    const answer = await fetch(`${this.consoleUrl()}/api/v2/alerts`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify([{ labels: { alertname }, endsAt: new Date(Date.now() + 3_600_000) }]),

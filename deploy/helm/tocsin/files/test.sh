@@ -1,17 +1,17 @@
 #!/bin/sh
 # `helm test` runs this. It checks all services, sends an alert to the one address and waits for its delivery.
-# The arguments are further labels of the alert.
+# The arguments are further labels of the alert. In ALERTMANAGER_URL, %s stands for the address of a replica.
 set -eu
 if [ -d /etc/tocsin/login ]; then
   echo 'authorization: { credentials_file: /etc/tocsin/login/token }'
 else
   echo '{}'
 fi > /tmp/http.yml
-ask() { tocsin "$@" --http.config.file=/tmp/http.yml "--url=http://$SERVICE:9093"; }
+ask() { tocsin "$@" --http.config.file=/tmp/http.yml "--url=$URL"; }
 
-getent ahosts "$SERVICE-alertmanager" |
-  awk '/STREAM/ { print "--url=http://" ($1 ~ /:/ ? "[" $1 "]" : $1) ":9093" }' |
-  xargs tocsin doctor --wait=1m --http.config.file=/tmp/http.yml "--url=http://$SERVICE:9093"
+getent ahosts "$ALERTMANAGERS_HOST" |
+  awk -v "flag=--url=$ALERTMANAGER_URL" '/STREAM/ { printf flag "\n", ($1 ~ /:/ ? "[" $1 "]" : $1) }' |
+  xargs tocsin doctor --wait=1m --http.config.file=/tmp/http.yml "--url=$URL"
 
 run="run=$(date +%s)"
 ask alert add TocsinTest "$run" "$@" '--annotation=summary="This is a test by helm test. Nothing is broken."'

@@ -12,10 +12,11 @@ This table says how the components differ. Workloads, services and network polic
 {{- $isFull := eq .Values.mode "full" -}}
 {{- $security := .Values.security.existingSecret | default (.Values.security.file | empty | ternary "" (print $name "-security")) -}}
 {{- $isOpen := or .Values.security.openAdminApi (and .Values.demo.enabled (not $security)) -}}
+{{- if ne .Values.mode "scheduler" }}
 alertmanager:
   kind: StatefulSet
   hasState: true
-  hasCertificate: {{ and $isFull .Values.tls.certManager.enabled }}
+  hasCertificate: {{ .Values.tls.certManager.enabled }}
   securitySecret: {{ quote $security }}
   stopSeconds: 90
   readyPath: /-/ready?state=1
@@ -39,10 +40,15 @@ alertmanager:
     {{- if $isFull }}
     - --grpc.listen-address=:9095
     - --receivers.address=dns:///{{ $name }}-receivers:9098
+    {{- if include "tocsin.path" . }}
+    # Only the console is below the path of the external URL, so Prometheus keeps its addresses.
+    - --web.route-prefix=/
+    {{- end }}
     {{- end }}
     {{- if $isOpen }}
     - --web.enable-admin-api
     {{- end }}
+{{- end }}
 {{- if $isFull }}
 receivers:
   kind: Deployment
@@ -54,6 +60,8 @@ receivers:
     grpc: { port: 9098, from: [alertmanager] }
   files: {}
   args: []
+{{- end }}
+{{- if ne .Values.mode "alertmanager" }}
 scheduler:
   kind: Deployment
   hasState: true
@@ -67,13 +75,33 @@ scheduler:
     cluster-tcp: { port: 9194, from: [scheduler] }
     cluster-udp: { port: 9194, protocol: UDP, from: [scheduler] }
   files:
+    {{- with .Values.rulesOfPrometheus }}
+    # The operator begins another ConfigMap after 500 KB of rules. Without the first, the name is wrong.
+    rules:
+      projected:
+        sources:
+          {{- range $number := until 20 }}
+          - configMap: { name: prometheus-{{ $.Values.rulesOfPrometheus }}-rulefiles-{{ $number }}, optional: {{ gt $number 0 }} }
+          {{- end }}
+    {{- else }}
     rules: { configMap: { name: {{ .Values.existingRules | default (print $name "-rules") }} } }
+    {{- end }}
+    {{- if not $isFull }}
+    alerting: { secret: { secretName: {{ $name }}-alerting } }
+    {{- end }}
     datasources: { secret: { secretName: {{ .Values.existingDataSources | default (print $name "-datasources") }} } }
   args:
     - --datasource.file=/etc/tocsin/datasources/datasources.yml
     - --rules=/etc/tocsin/rules/*.y*ml
     - --config.auto-reload-interval=5s
+    {{- if .Values.rulesOfPrometheus }}
+    - --rules.alerting-only
+    {{- end }}
+    {{- if $isFull }}
     - --alertmanager.address=dns:///{{ $name }}-alertmanager:9095
+    {{- else }}
+    - --alertmanager.config-file=/etc/tocsin/alerting/alerting.yml
+    {{- end }}
     - --evaluation.replication-factor={{ .Values.scheduler.replicationFactor }}
     - --cluster.listen-address=[$(POD_IP)]:9194
     - --cluster.peer={{ $name }}-scheduler:9194
@@ -89,9 +117,9 @@ console:
     http: { port: 9093, from: [test, prometheus] }
   files: {}
   args:
-    # With the port of the alertmanagers, the one address is the same in both modes.
+    # With the port of the alertmanagers, the one address is the same in all modes.
     - --web.listen-address=:9093
-    - --alertmanager.url=dns+http://{{ $name }}-alertmanager:9093
+    - --alertmanager.url=dns+{{ (include "tocsin.alertmanagers" . | fromYaml).url }}
     - --scheduler.url=dns+http://{{ $name }}-scheduler:9096
 {{- end }}
 {{- end }}

@@ -19,24 +19,66 @@ app.kubernetes.io/component: {{ last . }}
 
 {{- define "tocsin.metadata" -}}
 name: {{ include "tocsin.name" (first .) }}-{{ last . }}
-labels: {{- include "tocsin.labels" . | nindent 2 }}
+labels: {{- include "tocsin.objectLabels" (list (first .) (include "tocsin.labels" . | fromYaml)) | nindent 2 }}
+{{- end }}
+
+{{/* Takes the root context and any number of maps with further labels. */}}
+{{- define "tocsin.objectLabels" -}}
+{{- $labels := include "tocsin.releaseLabels" (first .) | fromYaml -}}
+{{- range append (rest .) (first .).Values.commonLabels }}{{ $labels = merge $labels (default dict .) }}{{ end -}}
+{{ toYaml $labels }}
 {{- end }}
 
 {{/* This component answers at the one address. */}}
 {{- define "tocsin.front" -}}
-{{ ternary "console" "alertmanager" (eq .Values.mode "full") }}
+{{ ternary "alertmanager" "console" (eq .Values.mode "alertmanager") }}
 {{- end }}
 
 {{- define "tocsin.externalUrl" -}}
 {{- if .Values.externalUrl -}}
 {{ .Values.externalUrl }}
 {{- else if .Values.ingress.enabled -}}
-http{{ if .Values.ingress.tlsSecret }}s{{ end }}://{{ .Values.ingress.host }}
+http{{ if .Values.ingress.tlsSecret }}s{{ end }}://{{ .Values.ingress.host }}{{ trimSuffix "/" .Values.ingress.path }}
 {{- else if .Values.gatewayRoute.enabled -}}
 https://{{ .Values.gatewayRoute.host }}
 {{- else -}}
 http://localhost:9093
 {{- end -}}
+{{- end }}
+
+{{/* The one address answers below this path. It is empty, or has a slash only at its beginning and between its parts. */}}
+{{- define "tocsin.path" -}}
+{{ (include "tocsin.externalUrl" . | urlParse).path | trimSuffix "/" }}
+{{- end }}
+
+{{/* Returns the scheme, host, port and path at which each alertmanager answers. */}}
+{{- define "tocsin.alertmanagers" -}}
+{{- $own := printf "http://%s-alertmanager:9093%s" (include "tocsin.name" .) (ternary (include "tocsin.path" .) "" (eq .Values.mode "alertmanager")) -}}
+{{- $url := .Values.externalAlertmanager.url | default $own | trimSuffix "/" -}}
+{{- $parts := urlParse $url -}}
+{{ dict "url" $url "scheme" $parts.scheme "host" $parts.hostname "port" (splitList ":" $parts.host | last) "path" $parts.path | toYaml }}
+{{- end }}
+
+{{/* Takes the root context and the name of an image. As in Docker, a first part with a dot or a port is a registry. */}}
+{{- define "tocsin.inRegistry" -}}
+{{- $image := last . -}}
+{{- with ((first .).Values.global).imageRegistry -}}
+{{ trimSuffix "/" . }}/{{ regexReplaceAll `^(localhost|[^/]*[.:][^/]*)/` $image "" }}
+{{- else -}}
+{{ $image }}
+{{- end -}}
+{{- end }}
+
+{{/* Takes the root context and the imageTag of a component. A digest would override that tag, so it is left out. */}}
+{{- define "tocsin.image" -}}
+{{- $root := first . -}}
+{{- $image := $root.Values.image -}}
+{{- $common := print ($image.tag | default $root.Chart.AppVersion) (empty $image.digest | ternary "" (print "@" $image.digest)) -}}
+{{ include "tocsin.inRegistry" (list $root $image.repository) }}:{{ last . | default $common }}
+{{- end }}
+
+{{- define "tocsin.serviceAccountName" -}}
+{{ .Values.serviceAccount.name | default (ternary (include "tocsin.name" .) "" .Values.serviceAccount.create) }}
 {{- end }}
 
 {{/* Returns the content of a file that was given as text or as YAML. */}}
@@ -54,13 +96,12 @@ alertmanager.yml: {{ include "tocsin.text" $config | b64enc }}
 {{- end }}
 
 {{- define "tocsin.podDefaults" -}}
-automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- with concat (.Values.image.pullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ . }}
+  - name: {{ if kindIs "string" . }}{{ . }}{{ else }}{{ .name }}{{ end }}
   {{- end }}
 {{- end }}
 {{- end }}
@@ -75,9 +116,8 @@ securityContext:
 {{- define "tocsin.containerDefaults" -}}
 {{- $root := first . -}}
 {{- $values := get $root.Values (last .) -}}
-{{- $image := $root.Values.image -}}
-image: {{ $image.repository }}:{{ coalesce $values.imageTag $image.tag $root.Chart.AppVersion }}
-imagePullPolicy: {{ $image.pullPolicy }}
+image: {{ include "tocsin.image" (list $root $values.imageTag) }}
+imagePullPolicy: {{ $root.Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 resources: {{- toYaml $values.resources | nindent 2 }}
 {{ include "tocsin.containerSecurity" $root }}

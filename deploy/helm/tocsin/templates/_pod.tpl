@@ -26,14 +26,18 @@
 {{- end -}}
 
 metadata:
-  labels: {{- merge (include "tocsin.labels" . | fromYaml) ($values.podLabels | default dict) | toYaml | nindent 4 }}
+  labels: {{- include "tocsin.objectLabels" (list $root (include "tocsin.labels" . | fromYaml) $values.podLabels) | nindent 4 }}
   {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
+  automountServiceAccountToken: {{ $root.Values.serviceAccount.automountServiceAccountToken }}
   {{- include "tocsin.podDefaults" $root | nindent 2 }}
-  {{- with pick $values "affinity" "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
+  {{- with pick $values "affinity" "nodeSelector" "tolerations" "priorityClassName" }}
   {{- toYaml . | nindent 2 }}
+  {{- end }}
+  {{- with $values.serviceAccountName | default (include "tocsin.serviceAccountName" $root) }}
+  serviceAccountName: {{ . }}
   {{- end }}
   terminationGracePeriodSeconds: {{ add $row.stopSeconds 5 }}
   topologySpreadConstraints:
@@ -44,6 +48,9 @@ spec:
       labelSelector:
         matchLabels: {{- include "tocsin.labels" $ | nindent 10 }}
     {{- end }}
+  {{- with $values.extraInitContainers }}
+  initContainers: {{- toYaml . | nindent 4 }}
+  {{- end }}
   containers:
     - name: {{ $component }}
       {{- include "tocsin.containerDefaults" . | nindent 6 }}
@@ -109,6 +116,9 @@ spec:
         {{- with $values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+    {{- with $values.extraContainers }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
   volumes:
     {{- if and $row.hasState (not ($values.persistence).enabled) }}
     - { name: data, emptyDir: {} }

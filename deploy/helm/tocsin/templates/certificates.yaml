@@ -1,4 +1,4 @@
-{{- if and .Values.tls.certManager.enabled (eq .Values.mode "full") }}
+{{- if .Values.tls.certManager.enabled }}
 {{- $name := include "tocsin.name" . }}
 {{- $prefix := printf "spiffe://tocsin/%s/%s/" .Release.Namespace $name }}
 {{- $issuer := .Values.tls.certManager.issuerRef }}

@@ -1,24 +1,44 @@
 {{- /* These combinations of values would install something that silently does not do what was meant. */ -}}
 {{- with .Values }}
-{{- if not (or .config .existingSecret .demo.enabled) }}
+{{- $unused := dict
+  "full" (dict "externalAlertmanager.url" .externalAlertmanager.url "externalAlertmanager.config" .externalAlertmanager.config)
+  "alertmanager" (dict "externalAlertmanager.url" .externalAlertmanager.url "externalAlertmanager.config" .externalAlertmanager.config
+    "rules" .rules "existingRules" .existingRules "rulesOfPrometheus" .rulesOfPrometheus
+    "dataSources" .dataSources "existingDataSources" .existingDataSources "tls.certManager.enabled" .tls.certManager.enabled)
+  "scheduler" (dict "config" .config "configFiles" .configFiles "existingSecret" .existingSecret "demo.enabled" .demo.enabled) }}
+{{- range $value, $given := get $unused .mode }}
+  {{- if $given }}
+    {{- fail (printf "%s is set, but mode %q has no component that uses it; expected another mode, or no such value" $value $.Values.mode) }}
+  {{- end }}
+{{- end }}
+{{- if eq .mode "scheduler" }}
+  {{- $_ := required "externalAlertmanager.url is empty, so nobody would be notified; expected a URL such as http://alertmanager-operated:9093" .externalAlertmanager.url }}
+  {{- if not (or .dataSources .existingDataSources) }}
+    {{- fail "dataSources is empty, so the schedulers could evaluate no rule; expected at least one data source" }}
+  {{- end }}
+{{- else if not (or .config .existingSecret .demo.enabled) }}
   {{- fail "config is empty, so nobody would be notified. Use --set-file config=alertmanager.yml or existingSecret, or try Tocsin with --set demo.enabled=true" }}
 {{- end }}
 {{- range list
   (list "config" .config "existingSecret" .existingSecret)
   (list "configFiles" .configFiles "existingSecret" .existingSecret)
   (list "rules" .rules "existingRules" .existingRules)
+  (list "rules" .rules "rulesOfPrometheus" .rulesOfPrometheus)
+  (list "existingRules" .existingRules "rulesOfPrometheus" .rulesOfPrometheus)
   (list "dataSources" .dataSources "existingDataSources" .existingDataSources)
   (list "security.file" .security.file "security.existingSecret" .security.existingSecret) }}
   {{- if and (index . 1) (index . 3) }}
     {{- fail (printf "%s and %s are both set; expected only one of them" (index . 0) (index . 2)) }}
   {{- end }}
 {{- end }}
-{{- if or .rules .existingRules }}
-  {{- if ne .mode "full" }}
-    {{- fail "rules are set, but mode \"alertmanager\" has no scheduler that evaluates them; expected mode \"full\"" }}
-  {{- else if not (or .dataSources .existingDataSources .demo.enabled) }}
-    {{- fail "rules are set, but dataSources is empty; expected at least one data source" }}
-  {{- end }}
+{{- if and (or .rules .existingRules .rulesOfPrometheus) (not (or .dataSources .existingDataSources .demo.enabled)) }}
+  {{- fail "rules are set, but dataSources is empty; expected at least one data source" }}
+{{- end }}
+{{- if and .ingress.enabled (ne (trimSuffix "/" .ingress.path) (include "tocsin.path" $)) }}
+  {{- fail (printf "ingress.path is %q, but externalUrl is %q; expected the same path in both" .ingress.path .externalUrl) }}
+{{- end }}
+{{- if and .serviceAccount.annotations (not .serviceAccount.create) }}
+  {{- fail "serviceAccount.annotations is set, but the chart creates no service account; expected serviceAccount.create, too" }}
 {{- end }}
 {{- if and .security.files (not .security.file) }}
   {{- fail "security.files is set, but security.file is empty; expected the security file that names them" }}

@@ -16,8 +16,9 @@ spec:
     matchLabels: {{- include "tocsin.labels" $it | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "tocsin.labels" $it | nindent 8 }}
+      labels: {{- include "tocsin.objectLabels" (list $ (include "tocsin.labels" $it | fromYaml)) | nindent 8 }}
     spec:
+      automountServiceAccountToken: false
       {{- include "tocsin.podDefaults" $ | nindent 6 }}
       containers:
         - name: {{ $component }}
@@ -30,11 +31,11 @@ spec:
             httpGet: { path: /-/ready, port: http }
             periodSeconds: 3
           {{- if eq $component "sink" }}
-          image: {{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}
+          image: {{ include "tocsin.image" (list $ "") }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args: [tocsin, sink, '--listen=:9080']
           {{- else }}
-          image: {{ $.Values.demo.prometheusImage }}
+          image: {{ include "tocsin.inRegistry" (list $ $.Values.demo.prometheusImage) }}
           args:
             - --config.file=/etc/prometheus/prometheus.yml
             - --storage.tsdb.path=/prometheus

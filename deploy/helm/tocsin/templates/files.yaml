@@ -1,4 +1,14 @@
-{{- if not .Values.existingSecret }}
+{{- if eq .Values.mode "scheduler" }}
+{{- $to := include "tocsin.alertmanagers" . | fromYaml }}
+{{- $discovery := list (dict "names" (list $to.host) "type" "A" "port" (int $to.port)) }}
+{{- $item := merge (deepCopy .Values.externalAlertmanager.config) (dict "scheme" $to.scheme "path_prefix" $to.path "dns_sd_configs" $discovery) }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "tocsin.metadata" (list . "alerting") | nindent 2 }}
+data:
+  alerting.yml: {{ include "tocsin.text" (dict "alerting" (dict "alertmanagers" (list $item))) | b64enc }}
+{{- else if not .Values.existingSecret }}
 ---
 apiVersion: v1
 kind: Secret
@@ -18,7 +28,7 @@ data:
   {{- end }}
 {{- end }}
 
-{{- if and (eq .Values.mode "full") (not .Values.existingDataSources) }}
+{{- if and (ne .Values.mode "alertmanager") (not .Values.existingDataSources) }}
 {{- $sources := .Values.dataSources }}
 {{- if and .Values.demo.enabled (not $sources) }}
   {{- $sources = list (dict "name" "demo" "type" "prometheus" "url" (printf "http://%s-prometheus:9090" (include "tocsin.name" .))) }}
@@ -31,7 +41,7 @@ data:
   datasources.yml: {{ include "tocsin.text" (dict "datasources" $sources) | b64enc }}
 {{- end }}
 
-{{- if and (eq .Values.mode "full") (not .Values.existingRules) }}
+{{- if and (ne .Values.mode "alertmanager") (not .Values.existingRules) (not .Values.rulesOfPrometheus) }}
 {{- $rules := dict }}
 {{- if .Values.demo.enabled }}{{ $_ := set $rules "demo.yml" (.Files.Get "files/demo/rules.yml") }}{{ end }}
 {{- range $file, $content := .Values.rules }}

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "tocsin.name" . }}
-  labels: {{- include "tocsin.releaseLabels" . | nindent 4 }}
+  labels: {{- include "tocsin.objectLabels" (list .) | nindent 4 }}
   {{- with .Values.service.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}

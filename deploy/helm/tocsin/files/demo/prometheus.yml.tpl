@@ -8,4 +8,5 @@ rule_files: [rules.yml]
 alerting:
   alertmanagers:
     - static_configs: [{ targets: ['{{ $name }}:9093'] }]
+      path_prefix: {{ include "tocsin.path" . | default "/" }}
 {{- end }}

@@ -20,9 +20,16 @@ metadata: {{- include "tocsin.metadata" $it | nindent 2 }}
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
+  automountServiceAccountToken: false
   {{- include "tocsin.podDefaults" . | nindent 2 }}
-  {{- with pick .Values.alertmanager "nodeSelector" "tolerations" "serviceAccountName" }}
+  {{- with pick .Values.alertmanager "nodeSelector" "tolerations" }}
   {{- toYaml . | nindent 2 }}
+  {{- end }}
+  {{- /* A service account that this upgrade creates does not exist yet. */}}
+  {{- $account := include "tocsin.serviceAccountName" . }}
+  {{- $exists := or (not .Values.serviceAccount.create) (lookup "v1" "ServiceAccount" .Release.Namespace $account) }}
+  {{- with .Values.alertmanager.serviceAccountName | default (and $exists $account) }}
+  serviceAccountName: {{ . }}
   {{- end }}
   restartPolicy: Never
   containers:

@@ -1,4 +1,5 @@
-{{- $name := include "tocsin.name" . }}
+{{- $like := ternary "console" "alertmanager" (eq .Values.mode "scheduler") }}
+{{- $alertmanagers := include "tocsin.alertmanagers" . | fromYaml }}
 apiVersion: v1
 kind: Pod
 metadata: {{- include "tocsin.metadata" (list . "test") | nindent 2 }}
@@ -6,14 +7,18 @@ metadata: {{- include "tocsin.metadata" (list . "test") | nindent 2 }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
+  automountServiceAccountToken: false
   {{- include "tocsin.podDefaults" . | nindent 2 }}
-  {{- with pick .Values.alertmanager "nodeSelector" "tolerations" }}
+  {{- with pick (get .Values $like) "nodeSelector" "tolerations" }}
   {{- toYaml . | nindent 2 }}
+  {{- end }}
+  {{- with include "tocsin.serviceAccountName" . }}
+  serviceAccountName: {{ . }}
   {{- end }}
   restartPolicy: Never
   containers:
     - name: test
-      {{- include "tocsin.containerDefaults" (list . "alertmanager") | nindent 6 }}
+      {{- include "tocsin.containerDefaults" (list . $like) | nindent 6 }}
       args:
         - sh
         - -c
@@ -23,7 +28,9 @@ spec:
         - {{ printf "%s=%q" $label $value | quote }}
         {{- end }}
       env:
-        - { name: SERVICE, value: {{ $name }} }
+        - { name: URL, value: 'http://{{ include "tocsin.name" . }}:9093{{ include "tocsin.path" . }}' }
+        - { name: ALERTMANAGERS_HOST, value: {{ quote $alertmanagers.host }} }
+        - { name: ALERTMANAGER_URL, value: {{ printf "%s://%%s:%s%s" $alertmanagers.scheme $alertmanagers.port $alertmanagers.path | quote }} }
       volumeMounts:
         - { name: tmp, mountPath: /tmp }
         {{- if .Values.test.tokenSecret }}

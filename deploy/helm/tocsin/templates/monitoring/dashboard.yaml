@@ -4,7 +4,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "tocsin.name" $ }}-dashboards
-  labels: {{- merge dict .labels (include "tocsin.releaseLabels" $ | fromYaml) | toYaml | nindent 4 }}
+  labels: {{- include "tocsin.objectLabels" (list $ .labels) | nindent 4 }}
 data:
   {{- range $path, $_ := $.Files.Glob "files/mixin/*.json" }}
   {{- $dashboard := include "tocsin.mixinFile" (list $ $path) | fromJson }}

@@ -3,7 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "tocsin.name" $ }}
-  labels: {{- merge dict .labels (include "tocsin.releaseLabels" $ | fromYaml) | toYaml | nindent 4 }}
+  labels: {{- include "tocsin.objectLabels" (list $ .labels) | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "tocsin.releaseLabels" $ | nindent 6 }}
@@ -12,6 +12,21 @@ spec:
   endpoints:
     - port: http
       interval: {{ .interval }}
+      {{- $relabelings := .relabelings }}
+      {{- with include "tocsin.path" $ }}
+      {{- $relabelings = prepend $relabelings (dict
+        "action" "replace"
+        "sourceLabels" (list "__meta_kubernetes_service_label_app_kubernetes_io_component")
+        "regex" (include "tocsin.front" $)
+        "targetLabel" "__metrics_path__"
+        "replacement" (print . "/metrics")) }}
+      {{- end }}
+      {{- with $relabelings }}
+      relabelings: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .metricRelabelings }}
+      metricRelabelings: {{- toYaml . | nindent 8 }}
+      {{- end }}
       {{- with .tokenSecret }}
       authorization:
         credentials: { name: {{ . }}, key: token }
