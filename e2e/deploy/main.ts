@@ -22,6 +22,7 @@ const INSTALLATIONS = [
   'ecs',
   'two-docker-hosts',
   'two-kubernetes-clusters',
+  'kube-prometheus',
 ];
 const LOG_LINES_SHOWN = 15;
 const wanted = process.argv[2] ?? '';

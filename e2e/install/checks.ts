@@ -3,6 +3,7 @@ import { ok } from 'node:assert';
 import { tmpdir } from 'node:os';
 import { procedures } from '../manual/procedures.ts';
 import { checkEcs } from '../recipes/ecs.ts';
+import { checkKubePrometheus } from '../recipes/kube-prometheus.ts';
 import { checkSwarm } from '../recipes/swarm.ts';
 import { checkTwoDockerHosts } from '../recipes/two-docker-hosts.ts';
 import { checkTwoKubernetesClusters } from '../recipes/two-kubernetes-clusters.ts';
@@ -19,6 +20,7 @@ const checks: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   kubernetes: checkLifeCycle,
   ...procedures,
   ecs: checkEcs,
+  'kube-prometheus': checkKubePrometheus,
   swarm: checkSwarm,
   'two-docker-hosts': checkTwoDockerHosts,
   'two-kubernetes-clusters': checkTwoKubernetesClusters,

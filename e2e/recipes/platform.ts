@@ -14,7 +14,7 @@ import type { Texts } from '../install/kubernetes/api.ts';
 import { firing } from '../support/alerts.ts';
 import { PEER_TIMEOUT_MS } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
-import { programs, until, type Stage } from '../support/processes.ts';
+import { programs, until, type CommandResult, type Stage } from '../support/processes.ts';
 import type { Seen } from '../support/sink.ts';
 
 /** The test, the sink and Prometheus have this address. All machines reach it by their default route. */
@@ -24,6 +24,8 @@ const HOSTS_BYTES = 2_048;
 
 export interface Container {
   readonly name: string;
+  /** The default is `tocsin`. */
+  readonly image?: string;
   readonly command: readonly string[];
   readonly env?: Texts;
   /** The folder for each path in the container. Without one, /data is empty. */
@@ -43,14 +45,14 @@ export class Platform {
   readonly #stage: Stage;
   /** The machines that have not failed. */
   readonly machines: Set<Machine> = new Set();
-  readonly #image: Image;
+  readonly #images: Readonly<Record<string, Image>>;
   readonly #bridges = new Set<string>();
   /** How many notifications of each alert the sink must have. */
   readonly #expected: Record<string, number> = {};
 
   private constructor(stage: Stage) {
     this.#stage = stage;
-    this.#image = buildImages(stage)['tocsin'] as Image;
+    this.#images = buildImages(stage);
   }
 
   /** Starts the sink and a Prometheus that scrapes it. The user's files are in `folder`, below that of the stage. */
@@ -68,6 +70,7 @@ export class Platform {
     const flags = [
       `--config.file=${stage.file('prometheus.yml', scrape)}`,
       `--storage.tsdb.path=${stage.dir}/prometheus`,
+      '--web.enable-lifecycle',
     ];
     await stage.run('prometheus', programs.prometheus, flags, '');
     await stage.app('sink', 'cli', ['sink', `--listen=${OUTSIDE}:9080`]);
@@ -140,6 +143,11 @@ export class Platform {
     await this.#stage.run(name, 'ip', this.#arguments(machine, container), ready);
   }
 
+  /** Runs a container until it ends. */
+  call(machine: Machine, container: Container): Promise<CommandResult> {
+    return this.#stage.call('ip', this.#arguments(machine, container));
+  }
+
   /** Runs a health check until it passes. */
   async untilHealthy(machine: Machine, command: readonly string[]): Promise<void> {
     const args = this.#arguments(machine, { name: 'health', command });
@@ -154,8 +162,9 @@ export class Platform {
     return this.untilHealthy(alertmanagers[0] as Machine, ['tocsin', 'doctor', ...urls]);
   }
 
-  #arguments(machine: Machine, { name, command, env = {}, mounts = {} }: Container): readonly string[] {
-    const { root, entrypoint, workdir } = this.#image;
+  #arguments(machine: Machine, container: Container): readonly string[] {
+    const { name, image = 'tocsin', command, env = {}, mounts = {} } = container;
+    const { root, entrypoint, workdir, env: imageEnv } = this.#images[image] as Image;
     const folders = { '/data': this.folder(`${machine.name}-${name}`), ...mounts };
     for (const path of Object.keys(folders)) mkdirSync(root + path, { recursive: true });
     const script = [
@@ -167,7 +176,7 @@ export class Platform {
     ].join('\n');
     // Only this differs from the recipes. It shortens the wait until no duplicate can come any more.
     const variables = Object.entries({ ...env, TOCSIN_CLUSTER_PEER_TIMEOUT: `${PEER_TIMEOUT_MS}ms` });
-    const words = [...this.#image.env, ...variables.map((pair) => pair.join('=')), ...entrypoint, ...command];
+    const words = [...imageEnv, ...variables.map((pair) => pair.join('=')), ...entrypoint, ...command];
     return ['netns', 'exec', machine.name, 'unshare', '--uts', 'sh', '-ec', script, 'sh', ...words];
   }
 
@@ -247,7 +256,8 @@ export class Platform {
   }
 }
 
-async function countNotifications(): Promise<Readonly<Record<string, number>>> {
+/** Returns how many notifications the sink has of each firing alert. */
+export async function countNotifications(): Promise<Readonly<Record<string, number>>> {
   const seen = (await (await fetch(`${SINK}/notifications`)).json()) as readonly Seen[];
   const counts: Record<string, number> = {};
   for (const alert of seen.flatMap((each) => each.firing)) counts[alert] = (counts[alert] ?? 0) + 1;

@@ -7,7 +7,9 @@ import { has, stageOfTest } from '../support/processes.ts';
 
 const canRun = canIsolate() && hasCondaPrograms() && hasPostgres() && has('prometheus') && has('nats');
 
-it.skipIf(!canRun).concurrent.for(['swarm', 'ecs', 'two-docker-hosts', 'two-kubernetes-clusters'])(
+it
+  .skipIf(!canRun)
+  .concurrent.for(['swarm', 'ecs', 'two-docker-hosts', 'two-kubernetes-clusters', 'kube-prometheus'])(
   'the recipe %s notifies once, also when a machine fails',
   async (recipe, context) => {
     const { output } = await stageOfTest(context).call('unshare', isolated(recipe));

@@ -2,37 +2,11 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { condaProgram } from '@tocsin/tools/conda-programs';
-import { parseAllDocuments } from 'yaml';
 import { rootDir, step } from '../install/isolation.ts';
-import type { Resource, Texts } from '../install/kubernetes/api.ts';
-import type { Volume } from '../install/kubernetes/pod.ts';
 import { Terminal } from '../manual/page.ts';
 import type { Stage } from '../support/processes.ts';
-import { Platform, type Container, type Machine } from './platform.ts';
-
-interface Variable {
-  readonly name: string;
-  readonly value?: string;
-  readonly valueFrom?: { readonly secretKeyRef?: { readonly name: string; readonly key: string } };
-}
-interface PodSpec {
-  readonly volumes: readonly Volume[];
-  readonly containers: readonly [
-    {
-      readonly name: string;
-      readonly command?: readonly string[];
-      readonly args?: readonly string[];
-      readonly env: readonly Variable[];
-      readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
-    },
-  ];
-}
-interface Manifest extends Resource<{
-  readonly replicas: number;
-  readonly template: { readonly spec: PodSpec };
-}> {
-  readonly kind: string;
-}
+import { containerOf, manifestsIn, type Manifest } from './manifests.ts';
+import { Platform, type Machine } from './platform.ts';
 
 const CLUSTERS = ['east', 'west'];
 
@@ -56,9 +30,7 @@ export async function checkTwoKubernetesClusters(stage: Stage): Promise<void> {
   const addresses = (prefix: string): readonly string[] => pods(prefix).map(({ address }) => address);
   const alertmanagers = (cluster: string): readonly Machine[] => pods(`${cluster}-tocsin-alertmanager`);
   const install = async (cluster: string, index: number): Promise<void> => {
-    const manifests = parseAllDocuments(platform.read(cluster)).flatMap(
-      (each) => (each.toJS() as Manifest | null) ?? [],
-    );
+    const manifests = manifestsIn(platform.read(cluster));
     const dns: Machine['dns'] = () => ({
       nats: addresses(`${cluster}-nats`),
       'tocsin-receivers': addresses(`${cluster}-tocsin-receivers`),
@@ -112,34 +84,4 @@ export async function checkTwoKubernetesClusters(stage: Stage): Promise<void> {
     await platform.post('WithOne', CLUSTERS.flatMap(alertmanagers));
     await platform.expectNoDuplicates(all);
   });
-}
-
-/** Fills in what a kubelet would: the files of volumes, variables from Secrets, and `$(NAME)`. */
-function containerOf(
-  platform: Platform,
-  pod: Machine,
-  { containers, volumes }: PodSpec,
-  manifests: readonly Manifest[],
-): Container {
-  const filesOf = (kind: string, name: string | undefined): Texts => {
-    const { data = {} } = manifests.find((each) => each.kind === kind && each.metadata.name === name) ?? {};
-    const encoding = kind === 'Secret' ? 'base64' : 'utf8';
-    return Object.fromEntries(
-      Object.entries(data).map(([key, text]) => [key, Buffer.from(text, encoding).toString()]),
-    );
-  };
-  const [{ name, command = [], args = [], env: variables, volumeMounts }] = containers;
-  const env: Record<string, string> = {};
-  const expanded = (text: string): string =>
-    text.replaceAll(/\$\((\w+)\)/g, (written, key: string) => env[key] ?? written);
-  for (const { name: key, value = pod.address, valueFrom } of variables) {
-    const source = valueFrom?.secretKeyRef;
-    env[key] = source === undefined ? expanded(value) : (filesOf('Secret', source.name)[source.key] ?? '');
-  }
-  const mounts = volumeMounts.map((mount) => {
-    const { secret, configMap } = volumes.find((each) => each.name === mount.name) ?? {};
-    const files = { ...filesOf('Secret', secret?.secretName), ...filesOf('ConfigMap', configMap?.name) };
-    return [mount.mountPath, platform.folder(`${pod.name}-${mount.name}`, files)] as const;
-  });
-  return { name, command: [...command, ...args].map(expanded), env, mounts: Object.fromEntries(mounts) };
 }
