@@ -45,7 +45,7 @@ async function loginValues(stage: Stage): Promise<string> {
   const token = `tocsin_${randomUUID()}`;
   await kubectl('create', 'secret', 'generic', 'login', `--from-literal=token=${token}`);
   const security = {
-    file: { tokens: [{ name: 'test', serviceName: 'admin', hash_file: 'test' }] },
+    file: { tokens: [{ name: 'test', role: 'admin', hash_file: 'test' }] },
     files: { test: `sha256:${createHash('sha256').update(token).digest('hex')}` },
   };
   const test = { tokenSecret: 'login', labels: { team: 'on call' } };
@@ -71,7 +71,7 @@ async function issueCertificates(stage: Stage): Promise<void> {
   const [certificate, key] = [`${stage.dir}/tls.crt`, `${stage.dir}/tls.key`];
   for (const serviceName of ['alertmanager', 'receivers', 'scheduler']) {
     const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=tocsin-${serviceName}
-      -addext subjectAltName=URI:spiffe://tocsin/default/tocsin/${serviceName}
+      -config /dev/null -addext subjectAltName=URI:spiffe://tocsin/default/tocsin/${serviceName}
       -CA ${ca.certFile} -CAkey ${ca.keyFile} -out ${certificate} -keyout ${key}`;
     run('openssl', ...request.split(/\s+/));
     await kubectl(
