@@ -3,7 +3,7 @@
  * starts the alertmanagers with the operator's flags, and writes the rule files and the configuration of Prometheus.
  */
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
-import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { condaProgram } from '@tocsin/tools/conda-programs';
 import { parse } from 'yaml';
@@ -91,7 +91,7 @@ export async function checkKubePrometheus(stage: Stage): Promise<void> {
     await configurePrometheus(stage, { alertmanagers, ruleFiles });
     await expectOneNotificationEach(
       'Hint',
-      ...(CORPUS === 'none' ? [] : ['Watchdog', 'InfoInhibitor', 'KubeAPIDown']),
+      ...(existsSync(CORPUS) ? ['Watchdog', 'InfoInhibitor', 'KubeAPIDown'] : []),
     );
   });
 
@@ -202,7 +202,7 @@ const valuesUnder = <Values>(heading: string): Values =>
   parse(blocksUnder(PAGE, heading, 'yaml').join('')) as Values;
 
 function rulesOfKubePrometheus(): readonly RuleFile[] {
-  if (CORPUS === 'none') return [];
+  if (!existsSync(CORPUS)) return [];
   const folder = join(CORPUS, 'rules');
   return readdirSync(folder)
     .filter((file) => file.startsWith('prometheus-operator+kube-prometheus__manifests'))
