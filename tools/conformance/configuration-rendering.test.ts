@@ -14,6 +14,8 @@ const plainRoute = (route: RouteNode): unknown => ({
   groupBy: route.groupBy === 'all' ? 'all' : [...route.groupBy],
   labels: [...(route.labels ?? [])],
   routes: route.routes.map(plainRoute),
+  // The routes of rules are derived from the rest.
+  ruleRoutes: undefined,
 });
 const plain = ({
   rendered,

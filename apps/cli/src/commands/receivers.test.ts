@@ -44,7 +44,10 @@ describe('tocsin template render', () => {
     };
     const text = '{{ .CommonLabels.alertname }} {{ len .Alerts.Firing }}';
     const args = ['template', 'render', '--template.glob=*.tmpl', '--template.text', text];
-    const { written } = await ran([...args, '--alerts', 'alertname=Down'], { client: { get } });
+    const { written } = await ran([...args, '--alerts', 'alertname=Down'], {
+      client: { get },
+      files: { 'a.tmpl': '' },
+    });
     expect(written).toBe('Down 2');
   });
 });
