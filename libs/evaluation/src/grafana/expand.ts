@@ -14,7 +14,7 @@ import type { GrafanaTemplateData, TemplateBudget, TemplateReserve } from '@tocs
 import { EvaluationBudget } from '../evaluation-budget.ts';
 import type { ConditionResult } from '../expressions/condition-result.ts';
 import { templateValue } from './alert.ts';
-import { ROUTE_LABELS } from './rule.ts';
+import { EMPTY_NAME, ROUTE_LABELS } from './rule.ts';
 import type { GrafanaAlertRule, NotificationSettings } from './rule.ts';
 import type { GrafanaResult } from './state.ts';
 
@@ -125,8 +125,11 @@ export class GrafanaExpander {
 const RESERVED_LABELS = new Set<string>([ROUTE_LABELS.marker, ROUTE_LABELS.receiver, ROUTE_LABELS.settings]);
 
 /** Only the rule may name a receiver, so such labels of a series lose their leading and trailing `__`. */
-const harmless = (pair: LabelPair): LabelPair =>
-  RESERVED_LABELS.has(pair[0]) ? [pair[0].slice(2, -2), pair[1]] : pair;
+function harmless(pair: LabelPair): LabelPair {
+  const [name, value] = pair;
+  if (name === '') return [EMPTY_NAME, value];
+  return RESERVED_LABELS.has(name) ? [name.slice(2, -2), value] : pair;
+}
 
 const withoutEmpty = (pairs: readonly LabelPair[]): LabelSet =>
   LabelSet.of(pairs).filter((_, text) => text !== '');

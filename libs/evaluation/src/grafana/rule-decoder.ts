@@ -14,7 +14,7 @@ import { DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@t
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
 import { HARMLESS_FIELDS } from '../harmless-fields.ts';
-import { EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
+import { EMPTY_NAME, EXPRESSION_SOURCE, OLD_EXPRESSION_SOURCE, ROUTE_LABELS } from './rule.ts';
 import type {
   ErrorOption,
   GrafanaAlertRule,
@@ -430,8 +430,8 @@ const flagOf = (field: Field | undefined): boolean | undefined =>
 function textsOf(field: Field | undefined): LabelSet {
   return LabelSet.of(
     (field?.entries() ?? []).map(([name, value]) => {
-      if (name === '' || !isWellFormed(name)) value.fail(`expected a name that is not empty`);
-      return [name, value.string() ?? ''];
+      if (!isWellFormed(name)) value.fail('expected a name in valid Unicode');
+      return [name === '' ? EMPTY_NAME : name, value.string() ?? ''];
     }),
   );
 }

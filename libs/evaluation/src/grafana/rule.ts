@@ -54,6 +54,9 @@ export const ROUTE_LABELS = {
 /** Contains the notification settings of the rule as JSON, if its alerts have the label `ROUTE_LABELS.settings`. */
 export const ROUTE_ANNOTATION = '__notification_settings__';
 
+/** Replaces an empty name of a label or annotation, because alertmanagers refuse alerts that have one. */
+export const EMPTY_NAME = '__empty_label_key__';
+
 interface GrafanaRuleBase {
   /** Unique within the tenant. It has 1 to 40 letters, digits, `-` and `_`. */
   readonly uid: string;
