@@ -64,10 +64,17 @@ function joinValues(left: readonly Value[], right: readonly Value[], combine: Co
       joined.push(combineValues(a, b, combine));
     }
   }
-  if (joined.length > 0 || left.length > 1 || right.length > 1) return joined;
+  if (joined.length > 0) return joined;
   // When each side has only one value, they are combined even if their labels differ.
-  return [combineValues(withoutLabels(first), withoutLabels(other), combine)];
+  if (left.length === 1 && right.length === 1)
+    return [combineValues(withoutLabels(first), withoutLabels(other), combine)];
+  // InfluxDB gives a total without tags a name. Grafana then finds no pair, and the rule can never fire.
+  if (hasOnlyName(left)) return joinValues([withoutLabels(first)], right, combine);
+  return hasOnlyName(right) ? joinValues(left, [withoutLabels(other)], combine) : [];
 }
+
+const hasOnlyName = (values: readonly Value[]): boolean =>
+  values.length === 1 && values.every((value) => labelsOf(value).names.join() === '__name__');
 
 const withoutLabels = (value: Value): Value =>
   'labels' in value ? { ...value, labels: LabelSet.empty } : value;

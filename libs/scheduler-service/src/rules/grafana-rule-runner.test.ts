@@ -698,6 +698,12 @@ describe('a whole rule, from the answers of its data source to its alerts', () =
       ]);
     });
 
+    it('names series without tags after their field', async () => {
+      const columns = { _time: 'dateTime:RFC3339', _value: 'double' };
+      const answer = tables(columns, `load1,,${TIME},90`, `load5,,${TIME},10`);
+      expect(await alertsOf(source, () => answer, data)).toEqual([fires({ __name__: 'load1' }, '90')]);
+    });
+
     it('keeps _field if only that tells the series apart', async () => {
       const columns = { _time: 'dateTime:RFC3339', _value: 'double' };
       const answer = tables(columns, `load1,a,${TIME},90`, `load5,a,${TIME},10`);
@@ -726,6 +732,41 @@ describe('a whole rule, from the answers of its data source to its alerts', () =
     expect(await alertsOf({ type: 'influxdb' }, () => ({ results: [{ series }] }), data)).toEqual([
       fires({ host: 'a' }, '90'),
     ]);
+  });
+
+  describe('with InfluxQL and series without tags', () => {
+    const source = { type: 'influxdb' };
+    const raw = (refId: string, text: string, alias = ''): object =>
+      asking(refId, { rawQuery: true, query: text, alias });
+    const answerOf = (...series: readonly object[]): object => ({ results: [{ series }] });
+
+    it.each([
+      ['', 'disk.sda.used'],
+      ['$col of [[1]] in $m, $other', 'used of sda in disk.sda, $other'],
+    ])('tells the columns apart by name, with the alias %j', async (alias, name) => {
+      const answer = answerOf({ name: 'disk.sda', columns: ['time', 'used', 'free'], values: [[0, 90, 10]] });
+      const data = [raw('A', 'SELECT used, free FROM /disk/', alias), reduced('B', 'A'), math('$B > 80')];
+      expect(await alertsOf(source, () => answer, data, '{{ $labels.__name__ }}')).toEqual([
+        fires({ __name__: name }, name),
+      ]);
+    });
+
+    it('compares each host with a single total', async () => {
+      const row = (value: number, tags?: object): object => ({
+        name: 'cpu',
+        tags,
+        columns: ['time', 'sum'],
+        values: [[0, value]],
+      });
+      const answer = (request: string): object =>
+        request.includes('total')
+          ? answerOf(row(100))
+          : answerOf(row(90, { host: 'a' }), row(10, { host: 'b' }));
+      const data = [raw('A', 'hosts'), raw('T', 'total'), reduced('B', 'A'), reduced('U', 'T')];
+      expect(await alertsOf(source, answer, [...data, math('$B / $U > 0.5')])).toEqual([
+        fires({ host: 'a' }, '90'),
+      ]);
+    });
   });
 
   /** Answers with 90 if the request contains all the texts, and otherwise as to an invalid query. */

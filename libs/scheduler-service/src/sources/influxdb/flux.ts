@@ -2,6 +2,7 @@
 import { AppError } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
+import { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { requiredText } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
@@ -49,7 +50,21 @@ export function fluxValues(status: number, text: string, what: string, samplesMa
       (table) => !table.names.includes(name) || isInGroupKey(table, name) || table.names.includes('_time'),
     ),
   );
-  return found.length === 0 ? [{ kind: 'no-data' }] : withoutNames(found, names);
+  if (found.length === 0) return [{ kind: 'no-data' }];
+  return namedAfterFields(found, names) ?? withoutNames(found, names);
+}
+
+/** Series that have no labels except `names` get their field as `__name__`, if that tells them apart. */
+function namedAfterFields(values: readonly Value[], names: readonly string[]): readonly Value[] | undefined {
+  const byField = new Map<string, Value>();
+  for (const value of values) {
+    if (value.kind !== 'series' || !value.labels.names.every((name) => names.includes(name)))
+      return undefined;
+    const field = value.labels.get('_field');
+    if (field === undefined || byField.has(field)) return undefined;
+    byField.set(field, { ...value, labels: LabelSet.of([['__name__', field]]) });
+  }
+  return [...byField.values()];
 }
 
 const refusal = (status: number, reason: string, what: string): AppError =>

@@ -98,13 +98,13 @@ describe.skipIf(missingProgram('influxd', 'influxdb') !== undefined)('InfluxDB w
       raw(`SELECT one, up, note FROM load WHERE $timeFilter AND host = 'a' GROUP BY host`),
     );
     expect(found).toEqual([
-      ['{"host":"a"}', [3, 2, 1, 0].map((minute) => [minute, minute])],
-      ['{"host":"a"}', [3, 2, 1, 0].map((minute) => [minute, 1])],
+      ['{"__name__":"load.one","host":"a"}', [3, 2, 1, 0].map((minute) => [minute, minute])],
+      ['{"__name__":"load.up","host":"a"}', [3, 2, 1, 0].map((minute) => [minute, 1])],
     ]);
     const grouped = raw('SELECT max(one) FROM load WHERE $timeFilter GROUP BY time($interval)', {
       interval: '4m',
     });
-    expect(await ask(grouped)).toEqual([['{}', expect.any(Array)]]);
+    expect(await ask(grouped)).toEqual([['{"__name__":"load.max"}', expect.any(Array)]]);
   });
 
   it('uses columns with text as labels of a table', async () => {

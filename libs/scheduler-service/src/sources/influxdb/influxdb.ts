@@ -1,5 +1,5 @@
 /** Queries InfluxDB with InfluxQL or Flux. */
-import type { Value } from '@tocsin/evaluation';
+import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { formEscape } from '@tocsin/http-client';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from '../data-source.ts';
@@ -42,7 +42,7 @@ export const influxdb: SourceType = sourceType({
     const influx = async (
       text: string,
       policy: string,
-      isTable: boolean,
+      query: GrafanaQuery,
       options: QueryOptions,
     ): Promise<readonly Value[]> => {
       const target = [
@@ -55,7 +55,7 @@ export const influxdb: SourceType = sourceType({
           ? ({ method: 'POST', query: target, fields: () => [['q', text]] as const } as const)
           : ({ method: 'GET', fields: () => [...target, ['q', text]] as const } as const);
       const answer = await http.send({ path: '/query', accept: 'application/json', ...request }, options);
-      return influxQlValues(answer.status, answer.text, http.what, samplesMax, isTable);
+      return influxQlValues(answer.status, answer.text, http.what, samplesMax, query);
     };
     const flux = async (text: string, options: QueryOptions): Promise<readonly Value[]> => {
       const dialect = { header: true, delimiter: ',', annotations: ['datatype', 'group', 'default'] };
@@ -85,12 +85,7 @@ export const influxdb: SourceType = sourceType({
         const window = queryWindow(query, at);
         return values.language === 'flux'
           ? flux(fluxQuery(query, window, values), options)
-          : influx(
-              influxQl(query, window),
-              textIn(query, 'policy'),
-              textIn(query, 'resultFormat') === 'table',
-              options,
-            );
+          : influx(influxQl(query, window), textIn(query, 'policy'), query, options);
       },
     };
   },

@@ -6,7 +6,7 @@ import { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { itemsIn, error, requiredText, textIn } from '../query-window.ts';
 import type { QueryWindow } from '../query-window.ts';
-import { tableValues } from '../table.ts';
+import { tableValues, withoutNames } from '../table.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -81,32 +81,38 @@ function condition(tag: Facts, index: number): string {
 type Cell = string | number | boolean | null;
 
 interface Row {
+  /** The measurement. */
+  readonly name: string;
   readonly tags: Readonly<Record<string, string>>;
   readonly columns: readonly string[];
   readonly values: readonly (readonly Cell[])[];
 }
 
 /**
- * Each column of each group of tags is a series. `isTable` returns what a table with the tags as columns
- * would give. Throws AppError: `invalid` if the server rejected the query, `limit` if the answer is too large.
+ * Each column of each group of tags is a series. It has the label `__name__` if there are no tags, or if they do
+ * not tell the series apart. The format `table` returns what a table with the tags as columns would give.
+ * Throws AppError: `invalid` if the server rejected the query, `limit` if the answer is too large.
  */
 export function influxQlValues(
   status: number,
   text: string,
   what: string,
   samplesMax: number,
-  isTable: boolean,
+  query: GrafanaQuery,
 ): readonly Value[] {
   const rows = rowsOf(status, text, what);
   if (rows.reduce((sum, { values }) => sum + values.length, 0) > samplesMax)
     throw new AppError('limit', `${what}: the answer has more than ${samplesMax} rows`);
   if (rows.length === 0) return [{ kind: 'no-data' }];
+  const isTable = textIn(query, 'resultFormat') === 'table';
+  const hasTags = rows.some(({ tags }) => Object.keys(tags).length > 0);
+  const alias = hasTags ? '' : textIn(query, 'alias');
   const found = rows.flatMap((row) =>
-    isTable || !row.columns.includes('time') ? tableValues(tableOf(row)) : seriesOf(row),
+    isTable || !row.columns.includes('time') ? tableValues(tableOf(row)) : seriesOf(row, alias),
   );
   if (found.length === 0)
     throw AppError.invalid(`${what}: expected numbers, but all columns contain text or nothing`);
-  return found;
+  return hasTags ? withoutNames(found, ['__name__']) : found;
 }
 
 function rowsOf(status: number, text: string, what: string): readonly Row[] {
@@ -124,17 +130,27 @@ function rowsOf(status: number, text: string, what: string): readonly Row[] {
       `${what}: InfluxDB refuses the query: ${typeof problem === 'string' ? problem : `HTTP ${status}`}`,
     );
   return itemsIn(result?.['series']).map((series) => {
-    const { columns, tags, values } = series as Partial<Row>;
-    return { tags: tags ?? {}, columns: columns ?? [], values: values ?? [] };
+    const { columns, name, tags, values } = series as Partial<Row>;
+    return { name: name ?? '', tags: tags ?? {}, columns: columns ?? [], values: values ?? [] };
   });
 }
 
-function seriesOf({ columns, tags, values }: Row): readonly Value[] {
+/** An alias may contain the measurement, its parts between dots by number, and the column. */
+function nameOf(measurement: string, column: string, alias: string): string {
+  if (alias === '') return `${measurement}.${column}`;
+  return alias.replace(/\[\[(\w+)\]\]|\$(\w+)/g, (all, bracketed?: string, bare?: string) => {
+    const variable = bracketed ?? bare;
+    if (variable === 'm' || variable === 'measurement') return measurement;
+    return variable === 'col' ? column : (measurement.split('.')[Number(variable)] ?? all);
+  });
+}
+
+function seriesOf({ columns, name, tags, values }: Row, alias: string): readonly Value[] {
   const time = columns.indexOf('time');
-  const labels = labelsOf(tags);
-  return columns.flatMap((_name, index): readonly Value[] => {
+  return columns.flatMap((column, index): readonly Value[] => {
     if (index === time || values.some((row) => typeof row[index] === 'string')) return [];
     const points = values.map((row): Point => ({ at: Number(row[time]), value: numberOf(row[index]) }));
+    const labels = labelsOf({ __name__: nameOf(name, column, alias), ...tags });
     return [{ kind: 'series', labels, points: points.sort((left, right) => left.at - right.at) }];
   });
 }
