@@ -34,7 +34,7 @@ export type Expression =
 
 interface ExpressionContext {
   readonly valuesOf: (refId: string) => readonly Value[];
-  /** The time range of the queries. */
+  /** The time range that `resample` fills. */
   readonly range: TimeRange;
   /** Fingerprints of the result labels that were active at the last evaluation. */
   readonly loaded: ReadonlySet<Fingerprint>;

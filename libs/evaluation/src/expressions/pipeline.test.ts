@@ -106,6 +106,28 @@ describe('the pipeline of a Grafana rule', () => {
     expect(result).toMatchObject({ state: 'Error', error: expect.stringContaining('sql expressions') });
   });
 
+  it.each([
+    [120_000, 3],
+    [0, 11],
+  ])('resamples %d ms, or else the range of the queries, to %d points', (fromMs, count) => {
+    const model = { type: 'resample', expression: 'A', window: '1m', downsampler: 'sum', upsampler: 'pad' };
+    const data = [
+      source('A'),
+      { ...expression('B', model), range: { fromMs, toMs: 0 } },
+      expression('C', { type: 'reduce', expression: 'B', reducer: 'count' }),
+    ];
+    const series = { kind: 'series', labels: LabelSet.empty, points: [{ at: NOW, value: 1 }] } as const;
+    expect(run(data, 'C', { A: [series] })).toMatchObject([{ values: { C: count } }]);
+  });
+
+  it('reduces the series of a query whose instant part has no data', () => {
+    const data = [source('A'), expression('B', { type: 'reduce', expression: 'A', reducer: 'last' })];
+    const labels = LabelSet.fromObject({ host: 'a' });
+    const series = { kind: 'series', labels, points: [{ at: NOW, value: 1 }] } as const;
+    const results = run(data, 'B', { A: [{ kind: 'no-data' }, series] });
+    expect(results.map(({ state }) => state)).toEqual(['NoData', 'Alerting']);
+  });
+
   it('names each data source without data once', () => {
     const data = [source('A'), source('B'), math('C', '$A + $B')];
     expect(run(data, 'C', { A: [{ kind: 'no-data' }], B: [] })).toEqual([

@@ -112,16 +112,16 @@ export class Pipeline {
     }
     try {
       const valuesOf = (refId: string): readonly Value[] => inputs.get(refId) ?? [];
-      return runExpression(expression, { valuesOf, range: this.#rangeAt(at), loaded });
+      return runExpression(expression, { valuesOf, range: this.#rangeOf(query, at), loaded });
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
       return failureOf(query.refId, query.dataSourceUid, thrown);
     }
   }
 
-  /** The time range that covers all queries. */
-  #rangeAt(at: WallMs): TimeRange {
-    const ranges = this.sources.map(({ range }) => range);
+  /** Returns the time range of an expression. If it has none, that is the range that covers all queries. */
+  #rangeOf({ range: own }: GrafanaQuery, at: WallMs): TimeRange {
+    const ranges = own.fromMs > own.toMs ? [own] : this.sources.map(({ range }) => range);
     return {
       from: at - Math.max(...ranges.map(({ fromMs }) => fromMs)),
       to: at - Math.min(...ranges.map(({ toMs }) => toMs)),

@@ -20,7 +20,8 @@ export function reduceValues(values: readonly Value[], reduction: Reduction): re
   for (const value of values) {
     switch (value.kind) {
       case 'no-data':
-        return [value];
+        reduced.push(value);
+        break;
       case 'scalar':
         throw AppError.invalid('expected series to reduce, found a scalar');
       case 'number': {
