@@ -9,6 +9,7 @@ import {
 } from '../../../storage/src/testing/debian-postgres.ts';
 import { sql } from '../../../storage/src/testing/test-database.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
+import { labelsOf, World } from '../testing/world.ts';
 import type { DataSource } from './data-source.ts';
 import { decodeDataSources, openDataSource } from './source-file.ts';
 import type { SourceDeps } from './source-type.ts';
@@ -101,6 +102,57 @@ describe.skipIf(noDebianPostgres() !== undefined)('PostgreSQL', () => {
       kind: 'series',
       points: [5, 4, 3, 0, 1].map((value, index) => ({ at: NOON - (4 - index) * 60_000, value })),
     });
+  });
+
+  it('evaluates whole rules, from their queries to their alerts', async () => {
+    const { host, password, pathname, username: user } = new URL(server.url);
+    const settings = { url: host, sslmode: 'disable', user, password, database: pathname.slice(1) };
+    const world = new World([], [{ name: 'shop', type: 'postgres', ...settings }]);
+    const ruleOf = (title: string, format: string, rawSql: string): object => ({
+      uid: title,
+      title,
+      condition: 'C',
+      execErrState: 'Error',
+      labels: { summary: '{{ $$labels.region }} has {{ $$values.B }}' },
+      data: [
+        { refId: 'A', datasourceUid: 'shop', relativeTimeRange: { from: 600 }, model: { format, rawSql } },
+        ...Object.entries({
+          B: { type: 'reduce', expression: 'A', reducer: 'max' },
+          C: { type: 'threshold', expression: 'B', conditions: [{ evaluator: { type: 'gt', params: [9] } }] },
+        }).map(([refId, model]) => ({ refId, datasourceUid: '__expr__', model })),
+      ],
+    });
+    const rules = [
+      ruleOf('table', 'table', "SELECT region, sum(total) FROM orders WHERE region = 'us' GROUP BY 1"),
+      ruleOf(
+        'series',
+        'time_series',
+        "SELECT $__timeGroup(placed, '1m'), region, max(total) FROM orders WHERE region = 'eu' GROUP BY 1, 2",
+      ),
+      // The average of no rows is NULL, which is not NoData in Grafana.
+      ruleOf('null', 'table', 'SELECT avg(total) FROM orders WHERE false'),
+    ];
+    const groups = [{ name: 'shop', folder: 'Shop', interval: '1m', rules }];
+    world.files = { ...world.files, provisioning: [{ file: 'shop.yml', text: JSON.stringify({ groups }) }] };
+    const alertmanager = world.alertmanager('am');
+    // Virtual time must not pass while the real database is working.
+    const running: Promise<unknown>[] = [];
+    const read: SourceDeps['sql']['read'] = (...given) => {
+      const answer = reader.read(...given);
+      running.push(answer);
+      return answer;
+    };
+    const scheduler = await world.start({}, { sql: { read } });
+    for (let second = 0; second < 120; second++) {
+      await Promise.allSettled(running);
+      await world.time.pass(1_000);
+    }
+    await scheduler.stop();
+    await Promise.allSettled(running);
+    const alerts = alertmanager.alerts
+      .map(labelsOf)
+      .map(({ alertname, summary }) => `${alertname}: ${summary}`);
+    expect(new Set(alerts)).toEqual(new Set(['table: us has 53', 'series: eu has 10']));
   });
 
   it('reports missing data and invalid queries', async () => {

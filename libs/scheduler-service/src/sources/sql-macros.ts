@@ -18,7 +18,9 @@ interface ExpandedSql {
 /** `$__interval` must already be replaced in `sql`. Throws AppError `invalid`, which names the macro. */
 export function expandSqlMacros(sql: string, window: QueryWindow, macros: SqlMacros): ExpandedSql {
   let fill: GapFill | undefined;
-  const statement = sql.replace(/\$__([a-zA-Z]+)\(([^)]*)\)/g, (_all, name: string, list: string) => {
+  // In queries from before Grafana 5.3, `$__timeGroup` also names its column.
+  const current = sql.replace(/(\bselect\s+\$__timeGroup)(?=\([^)]*\),)/gi, '$1Alias');
+  const statement = current.replace(/\$__([a-zA-Z]+)\(([^)]*)\)/g, (_all, name: string, list: string) => {
     const [column = '', ...rest] = list.split(',').map((argument) => argument.trim());
     const macro = macros.get(name);
     if (macro === undefined) {

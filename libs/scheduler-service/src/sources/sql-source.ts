@@ -122,13 +122,14 @@ export function openSqlSource(
       const found = await query(expr, { from: at, to: at, stepMs: 1_000 }, false, options);
       return { samples: found.flatMap((value) => sampleOf(value, what)), warnings: [] };
     },
-    query: (given, at, options) =>
-      query(
-        requiredText(given, 'rawSql', 'an SQL query'),
-        queryWindow(given, at),
-        isTimeSeries(given),
-        options,
-      ),
+    async query(given, at, options) {
+      const text = requiredText(given, 'rawSql', 'an SQL query');
+      const found = await query(text, queryWindow(given, at), isTimeSeries(given), options);
+      // Grafana reads NULL in a table as NaN, so the average of no rows does not count as NoData.
+      return found.map((value) =>
+        value.kind === 'number' ? { ...value, value: value.value ?? NaN } : value,
+      );
+    },
   };
 }
 
