@@ -58,12 +58,9 @@ export const HARMLESS_FIELDS: Readonly<Record<Part, HarmlessFields>> = {
     ),
     ...because(
       'It changes how panels show results, but no labels or values.',
-      ...below('data.model', 'legendFormat', 'alias', 'exemplar', 'maxLines', 'direction'),
+      ...below('data.model', 'legendFormat', 'exemplar', 'maxLines', 'direction'),
     ),
-    ...because(
-      USUAL_VALUE,
-      ...below('data.model', 'hide=false', 'resolution=1', 'utcOffsetSec=0'),
-    ),
+    ...because(USUAL_VALUE, ...below('data.model', 'hide=false', 'resolution=1', 'utcOffsetSec=0')),
   },
   recordingRule: because(
     'A recording rule has no alerts, so Grafana ignores it, too.',

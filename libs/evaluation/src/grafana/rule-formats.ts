@@ -86,7 +86,7 @@ export const MODEL_FIELDS: readonly string[] = [
   ['rawSql', 'format'],
   // InfluxDB.
   ['query', 'rawQuery', 'resultFormat', 'measurement', 'policy', 'select', 'tags', 'groupBy'],
-  ['orderByTime', 'limit', 'slimit', 'tz'],
+  ['orderByTime', 'limit', 'slimit', 'tz', 'alias'],
   // Elasticsearch.
   ['metrics', 'bucketAggs'],
   // TestData.

@@ -122,8 +122,12 @@ it('data sources and expressions read the fields of a model that are not reporte
       (scenarioId) => ['type: testdata', { scenarioId }] as const,
     ),
   ];
+  // InfluxQL reads some fields only when there is a series. The other sources refuse this answer.
+  const answer = '{"results":[{"series":[{"name":"a","columns":["time","b"],"values":[[1,1]]}]}]}';
   for (const [settings, model] of samples)
-    await Promise.allSettled([open(settings, () => [500, '']).source.query(watched(model), NOON, options)]);
+    await Promise.allSettled([
+      open(settings, () => [200, answer]).source.query(watched(model), NOON, options),
+    ]);
   const all = { expression: 'A', reducer: 'last', window: '1m', downsampler: 'last', upsampler: 'pad' };
   const conditions = [{ evaluator: { type: 'gt', params: [0] } }];
   for (const type of ['reduce', 'resample', 'threshold']) {
