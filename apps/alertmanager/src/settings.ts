@@ -156,6 +156,12 @@ const own = {
     default: false,
     doc: 'Allow callers without a login to send test messages, replay dead letters, edit contact points, render templates and check configurations over a network. Without this flag they need a login (--web.config.file), or the server must listen on loopback addresses only. The API of Prometheus Alertmanager is not affected.',
   },
+  allowedHosts: {
+    type: 'list',
+    flag: 'web.allowed-host',
+    default: [],
+    doc: 'A further name under which callers without a login may read secrets of the routing and make changes in a browser, like alerts.example.org or *.svc.cluster.local. Repeatable. IP addresses, names without a dot and the host of --web.external-url always work. This keeps out web pages that point their own name to this server (DNS rebinding). The API of Prometheus Alertmanager, health checks and /metrics work under any name.',
+  },
   testGivenReceivers: {
     type: 'bool',
     flag: 'web.test-given-receivers',

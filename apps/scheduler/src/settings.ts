@@ -101,6 +101,12 @@ const own = {
     default: false,
     doc: 'Allow callers without a login to write, test and reload rules over a network. Without this flag they need a login (--web.config.file), or the server must listen on loopback addresses only. Reading is always allowed.',
   },
+  allowedHosts: {
+    type: 'list',
+    flag: 'web.allowed-host',
+    default: [],
+    doc: 'A further name under which callers without a login may run queries and make changes in a browser, like alerts.example.org or *.svc.cluster.local. Repeatable. IP addresses, names without a dot and the host of --web.external-url always work. This keeps out web pages that point their own name to this server (DNS rebinding). Rules, alerts, health checks and /metrics can be read under any name.',
+  },
   databaseUrl: {
     type: 'url',
     flag: 'database.url',

@@ -49,6 +49,8 @@ export interface AlertmanagerSettings {
   readonly isTestingGivenReceivers?: boolean;
   /** `--web.enable-admin-api`: allows clients without a login to use these APIs over the network. */
   readonly isAdminApiEnabled?: boolean;
+  /** `--web.allowed-host`: further names under which clients without a login may read secrets. */
+  readonly allowedHosts?: readonly string[];
   /** `--notifications.once`: one notification for each alert and destination, even if several routes lead there. */
   readonly isNotifyingOnce?: boolean;
   /** False with `--ledger.messages=none`: the messages themselves are not stored. */
@@ -69,10 +71,15 @@ export interface VersionInfo {
   readonly goVersion: string;
 }
 
-export const adminApiPolicy = ({ externalUrl, isAdminApiEnabled }: AlertmanagerSettings): AdminApiPolicy => ({
+export const adminApiPolicy = ({
+  allowedHosts,
+  externalUrl,
+  isAdminApiEnabled,
+}: AlertmanagerSettings): AdminApiPolicy => ({
   isEnabled: isAdminApiEnabled === true,
   flag: '--web.enable-admin-api',
   externalUrl,
+  hosts: allowedHosts,
 });
 
 /**

@@ -6,10 +6,16 @@ const refusal = (
   method: Identity['method'],
   headers: Readonly<Record<string, string>>,
   isEnabled = false,
+  verb = 'POST',
 ): string =>
   adminApiRefusal(
-    { identity: unnamed(method), headers },
-    { isEnabled, flag: '--open', externalUrl: 'https://alerts.example.org/am' },
+    { method: verb, identity: unnamed(method), headers },
+    {
+      isEnabled,
+      flag: '--open',
+      externalUrl: 'https://alerts.example.org/am',
+      hosts: ['Inner.example.net', '*.svc'],
+    },
   ) ?? '';
 
 describe('an admin API', () => {
@@ -46,6 +52,28 @@ describe('an admin API', () => {
     { host: 'tocsin.example.com' },
   ])('accepts requests from its own pages and from programs: %j', (headers) => {
     expect(refusal('loopback', headers)).toBe('');
+  });
+
+  it('answers reads without a login only under known names, because browsers send no origin with them', () => {
+    const read = (host: string, caller: Identity['method'] = 'loopback'): string =>
+      refusal(caller, { host }, true, 'GET');
+    for (const host of [
+      'evil.example:9093',
+      'evil.example.',
+      'alerts.example.org.evil.example',
+      'evilsvc.example',
+    ])
+      expect(read(host)).toMatch(/^Host: ".*" is unknown.*--web.allowed-host/);
+    for (const host of [
+      'localhost:9093',
+      '10.0.0.1',
+      'alerts.example.org:9093',
+      'inner.example.net',
+      'a.b.svc:1',
+    ])
+      expect(read(host)).toBe('');
+    expect(read('evil.example', 'password')).toBe('');
+    expect(refusal('loopback', { host: 'a.svc', origin: 'http://a.svc' })).toBe('');
   });
 
   it('accepts its own pages under any host name after a login', () => {

@@ -5,22 +5,13 @@ import { isSignedIn } from './identity.ts';
  * Tells whether a web page of another site made a browser send this request (CSRF). Such a request has the
  * network access and login of the person who views that page, so it must not change anything. Other programs
  * send neither of these headers.
- *
- * Without a login, comparing `Origin` with `Host` is not enough. An attacker can let a domain of his own
- * point to the address of this server (DNS rebinding), and then both are equal. So only names are trusted
- * that an attacker cannot own: IP addresses, localhost, names without a dot, and the host of `externalUrl`.
  */
-function isCrossSiteRequest(
-  { headers, identity }: Pick<HttpRequest, 'headers' | 'identity'>,
-  externalUrl: string,
-): boolean {
+function isCrossSiteRequest({ headers }: Pick<HttpRequest, 'headers'>, externalUrl: string): boolean {
   const { host = '', origin, 'sec-fetch-site': site } = headers;
-  if (origin === undefined && site === undefined) return false;
   if (site !== undefined && site !== 'same-origin' && site !== 'none') return true;
-  const page = origin === undefined ? host.toLowerCase() : (hostOf(origin) ?? origin);
-  if (page === hostOf(externalUrl)) return false;
-  if (page !== host.toLowerCase()) return true;
-  return (identity === undefined || !isSignedIn(identity)) && !isUnownedHost(host);
+  return (
+    origin !== undefined && ![hostOf(externalUrl), host.toLowerCase()].includes(hostOf(origin) ?? origin)
+  );
 }
 
 const hostOf = (url: string): string | undefined => /^https?:\/\/([^/?#]+)/i.exec(url)?.[1]?.toLowerCase();
@@ -31,19 +22,49 @@ const hostOf = (url: string): string | undefined => /^https?:\/\/([^/?#]+)/i.exe
  */
 const UNOWNED_HOST = /^(?:[\d.]+|\[[\da-f:.]+\]|[^.:]*|(?:[^:]+\.)?localhost)(?::\d+)?$/i;
 
-/** Tells whether a `Host` header has a name that no attacker can own. */
-export const isUnownedHost = (host: string): boolean => UNOWNED_HOST.test(host);
+const withoutPort = (host: string): string => host.toLowerCase().replace(/:\d+$/, '');
+
+interface KnownHosts {
+  readonly externalUrl: string;
+  /** Further names of the server, like `alerts.example.org` or `*.svc.cluster.local`. */
+  readonly hosts?: readonly string[] | undefined;
+}
+
+/** Tells whether a `Host` header has a name that the operator has listed, or one that no attacker can own. */
+export function isKnownHost(host: string, { externalUrl, hosts = [] }: KnownHosts): boolean {
+  const name = withoutPort(host);
+  return (
+    UNOWNED_HOST.test(host) ||
+    [hostOf(externalUrl) ?? '', ...hosts]
+      .map(withoutPort)
+      .some((each) => (each.startsWith('*.') ? name.endsWith(each.slice(1)) : name === each))
+  );
+}
+
+/**
+ * Returns the reason why a caller without a login may not read secrets or run queries under this host name. An attacker
+ * can let a domain of their own point to this server (DNS rebinding). The browser then takes the server for a part of
+ * the attacker's site, and over plain HTTP only `Host` tells its GET requests from those of a program.
+ */
+export function hostRefusal(
+  { headers: { host = '' }, identity }: Pick<HttpRequest, 'headers' | 'identity'>,
+  known: KnownHosts,
+): string | undefined {
+  // A security file has its own list of names, and the attacker's page has no credentials.
+  if (identity !== undefined && (identity.grants !== undefined || isSignedIn(identity))) return undefined;
+  if (isKnownHost(host, known)) return undefined;
+  return `Host: ${JSON.stringify(withoutPort(host).slice(0, 253))} is unknown, and web pages of other sites may not use this API; expected the host of --web.external-url, or one of --web.allowed-host`;
+}
 
 /** Names the caller whose share of a limit a request uses: the one who is signed in, or else the address. */
 export const callerKeyOf = ({ address = '', identity }: Pick<HttpRequest, 'address' | 'identity'>): string =>
   identity === undefined || identity.name === '' ? address : `${identity.method} ${identity.name}`;
 
-export interface AdminApiPolicy {
+export interface AdminApiPolicy extends KnownHosts {
   /** True if the operator allows these APIs without a login. */
   readonly isEnabled: boolean;
   /** The flag that allows them. */
   readonly flag: string;
-  readonly externalUrl: string;
 }
 
 /**
@@ -52,14 +73,21 @@ export interface AdminApiPolicy {
  * (docs/adr/0069-admin-apis-need-a-login.md).
  */
 export function adminApiRefusal(
-  request: Pick<HttpRequest, 'headers' | 'identity'>,
-  { externalUrl, flag, isEnabled }: AdminApiPolicy,
+  request: Pick<HttpRequest, 'method' | 'headers' | 'identity'>,
+  policy: AdminApiPolicy,
 ): string | undefined {
+  const { externalUrl, flag, isEnabled } = policy;
   // With a security file, roles decide, and requests from other sites were refused already.
   if (request.identity?.grants !== undefined) return undefined;
   if (request.identity?.method === 'anonymous' && !isEnabled)
     return `this API requires a login, because the server listens on a network address; configure users with --web.config.file, or allow everybody with ${flag}`;
   if (isCrossSiteRequest(request, externalUrl))
     return 'web pages of other sites may not use this API; if this is your own page, set --web.external-url to its address';
-  return undefined;
+  const { origin, 'sec-fetch-site': site } = request.headers;
+  // A proxy may have changed `Host`, but no other page has this origin.
+  if (origin !== undefined && hostOf(origin) === hostOf(externalUrl)) return undefined;
+  // Browsers name the origin of every other request, so programs may use any name for those.
+  const mayBeBrowser =
+    (origin ?? site) !== undefined || request.method === 'GET' || request.method === 'HEAD';
+  return mayBeBrowser ? hostRefusal(request, policy) : undefined;
 }

@@ -69,12 +69,19 @@ export interface SchedulerSettings {
   readonly alertmanagersChoice: AlertmanagersChoice;
   /** Whether callers without a login may change and test rules over the network. */
   readonly isRuleApiEnabled: boolean;
+  /** Further names under which callers without a login may run queries. */
+  readonly allowedHosts?: readonly string[];
 }
 
-export const ruleApiPolicy = ({ externalUrl, isRuleApiEnabled }: SchedulerSettings): AdminApiPolicy => ({
+export const ruleApiPolicy = ({
+  allowedHosts,
+  externalUrl,
+  isRuleApiEnabled,
+}: SchedulerSettings): AdminApiPolicy => ({
   isEnabled: isRuleApiEnabled,
   flag: '--web.enable-rule-api',
   externalUrl,
+  hosts: allowedHosts,
 });
 
 export const schedulerDefaults: SchedulerSettings = {

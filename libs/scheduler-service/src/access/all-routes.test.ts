@@ -52,13 +52,18 @@ beforeEach(async () => {
 });
 
 /** Returns the status and the text of the answer. */
-async function ask(identity: Identity, line: string, content: object = {}): Promise<string> {
+async function ask(
+  identity: Identity,
+  line: string,
+  content: object = {},
+  host = 'localhost',
+): Promise<string> {
   const [method = '', path = '', search] = line.split(/[ ?]/);
   const { body, status } = await scheduler.http({
     method,
     path,
     query: [...new URLSearchParams(search)],
-    headers: { 'content-type': 'application/json' },
+    headers: { 'content-type': 'application/json', host },
     body: encodeUtf8(JSON.stringify(content)),
     identity,
     trail,
@@ -88,6 +93,26 @@ it('requires an editor and records an action for everything but reading, which l
         !['edit', 'administer'].includes(right),
   );
   expect(odd.map(({ line }) => line)).toEqual([]);
+});
+
+it('runs no query without a login for a page that has pointed its name to the scheduler', async () => {
+  const refused = [];
+  for (const { line } of routes.filter((route) => route.line.startsWith('GET')))
+    if ((await ask(unnamed('loopback'), line, {}, 'evil.example')).includes('--web.allowed-host'))
+      refused.push(line);
+  expect(refused).toMatchInlineSnapshot(`
+    [
+      "GET /prometheus/api/v1/query",
+      "GET /prometheus/api/v1/query_range",
+      "GET /prometheus/api/v1/series",
+      "GET /prometheus/api/v1/labels",
+      "GET /prometheus/api/v1/label/a/values",
+      "GET /prometheus/api/v1/metadata",
+      "GET /api/v1/tocsin/rules/a/chart",
+      "GET /api/v1/tocsin/alert-chart",
+      "GET /api/v1/tocsin/new-rule",
+    ]
+  `);
 });
 
 it('shows a limited caller the own alerts wherever others see all, and no others', async () => {

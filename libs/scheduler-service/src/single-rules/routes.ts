@@ -16,14 +16,22 @@ import {
   previewNewRuleChart,
   previewRuleChart,
 } from '@tocsin/api';
+import { AppError, hostRefusal, type HttpRequest } from '@tocsin/kernel';
 import { requireTestableSources } from '../access/testable-sources.ts';
-import { handle, type ApiRoute } from '../rule-api/route.ts';
+import { handle, type ApiRoute, type RuleApiDeps } from '../rule-api/route.ts';
+import { ruleApiPolicy } from '../settings.ts';
 import { alertChart } from './alert-chart.ts';
 import { requireRule } from './find-rule.ts';
 import { newRuleChart, newRuleFacts } from './new-rule.ts';
 import { ruleChart } from './rule-chart.ts';
 import { loadChanged, patched, saveChanged } from './rule-patch.ts';
 import { ruleDetails, ruleSummaries } from './rule-views.ts';
+
+/** Charts of saved rules need no login, but they run queries. Throws AppError `permission`. */
+function requireKnownHost(request: HttpRequest, { settings }: RuleApiDeps): void {
+  const refusal = hostRefusal(request, ruleApiPolicy(settings));
+  if (refusal !== undefined) throw new AppError('permission', refusal);
+}
 
 export const singleRuleRoutes: readonly ApiRoute[] = [
   handle(getRuleSummaries, ({ only }, deps) => ruleSummaries(deps, only === 'failing')),
@@ -34,8 +42,14 @@ export const singleRuleRoutes: readonly ApiRoute[] = [
     const found = requireRule(uid, deps);
     return { uid: await saveChanged(found, patched(found, body), user, deps) };
   }),
-  handle(getRuleChart, ({ minutes, uid }, deps) => ruleChart(requireRule(uid, deps), minutes * 60_000, deps)),
-  handle(getAlertChart, (input, deps, { request }) => alertChart(input, request, deps)),
+  handle(getRuleChart, ({ minutes, uid }, deps, { request }) => {
+    requireKnownHost(request, deps);
+    return ruleChart(requireRule(uid, deps), minutes * 60_000, deps);
+  }),
+  handle(getAlertChart, (input, deps, { request }) => {
+    requireKnownHost(request, deps);
+    return alertChart(input, request, deps);
+  }),
   handle(previewRuleChart, ({ body, minutes, uid }, deps, { request }) => {
     const found = requireRule(uid, deps);
     requireTestableSources(found.loaded, request, deps.settings.tenant);

@@ -1,6 +1,6 @@
 /** Loads the security file with the files that it names, and applies it to callers. */
 import { dirname, resolve } from 'node:path';
-import { AppError, isUnownedHost, messageOf, type Grant, type Identity, type Logger } from '@tocsin/kernel';
+import { AppError, isKnownHost, messageOf, type Grant, type Identity, type Logger } from '@tocsin/kernel';
 import { readTextFile, readYaml } from '@tocsin/runtime';
 import { FreshFiles } from '../fresh-files.ts';
 import { readSecurityFile, type SecurityFile } from './security-file.ts';
@@ -77,9 +77,8 @@ const urlOf = (text: string): URL | undefined => (URL.canParse(text) ? new URL(t
 
 /** Throws AppError `permission` for a name that an attacker may have pointed to this server (DNS rebinding). */
 export function requireKnownHost({ hosts }: Policy, { host = '' }: Headers, externalUrl: string): void {
+  if (isKnownHost(host, { externalUrl, hosts })) return;
   const name = host.toLowerCase().replace(/:\d+$/, '');
-  if (isUnownedHost(host) || name === urlOf(externalUrl)?.hostname) return;
-  if (hosts.some((each) => (each.startsWith('*.') ? name.endsWith(each.slice(1)) : name === each))) return;
   throw new AppError(
     'permission',
     `Host: ${JSON.stringify(name.slice(0, 253))} is unknown; expected the host of --web.external-url, or one of "hosts" in the security file`,
