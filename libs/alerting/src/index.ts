@@ -47,6 +47,7 @@ export { composeConfiguration, provisionedOrganisations, templateText } from './
 export { namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';
+export { inheritedLoginError } from './grafana/changed-destination.ts';
 export * from './grafana/edited-contact-points.ts';
 export * from './grafana/edited-routing.ts';
 export { EXPORTED, exportProvisioning, type ExportedSection } from './grafana/export.ts';

@@ -5,6 +5,7 @@
 import { fieldAt, HARMLESS_FIELDS } from '@tocsin/evaluation';
 import { goQuote } from '@tocsin/model';
 import { Field, type DocNode } from '@tocsin/settings';
+import { hasLogin, isDestination } from '../grafana/changed-destination.ts';
 import { placeOf, unquoted, withSecureSettings } from '../integrations/grafana/as-grafana-reads.ts';
 import {
   grafanaSchemas,
@@ -16,7 +17,7 @@ import { readContactPointSettings, readIntegration } from '../integrations/read-
 import type { IntegrationConfig } from '../configuration.ts';
 import type { GlobalConfig } from './global.ts';
 import { readBoolean, readText, setField, type ReadingContext } from './reading.ts';
-import { filesIn, REDACTED, settingMap, toJson, type SettingMap } from './setting.ts';
+import { filesIn, REDACTED, Secret, settingMap, toJson, type SettingMap } from './setting.ts';
 
 export const CONTACT_POINT_KEY = 'grafana_managed_receiver_configs';
 
@@ -69,6 +70,18 @@ const maskedIn = (node: DocNode, path: readonly string[] = []): readonly string[
   return node.kind === 'scalar' && node.text === REDACTED ? [path.join('.')] : [];
 };
 
+/** An address that is no secret by itself may still contain a password. */
+const withMaskedLogins = (settings: SettingMap): SettingMap =>
+  settingMap(
+    [...settings].map(([name, value]) => {
+      if (value instanceof Map) return [name, withMaskedLogins(value as SettingMap)];
+      return [
+        name,
+        typeof value === 'string' && isDestination(name) && hasLogin(value) ? new Secret(value) : value,
+      ];
+    }),
+  );
+
 function readEntry(
   entry: Field,
   global: GlobalConfig,
@@ -118,7 +131,7 @@ function readEntry(
       ['type', type],
       ['version', version || undefined],
       ['disableResolveMessage', isSilentOnResolve],
-      ['settings', read.rendered],
+      ['settings', withMaskedLogins(read.rendered)],
     ]),
   };
 }

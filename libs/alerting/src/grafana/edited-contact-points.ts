@@ -4,6 +4,7 @@
  * Contact points that people edit through the provisioning API of Grafana: masks their secrets, and adds them to a
  * configuration.
  */
+import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { documentOf, type DocNode, type JsonValue } from '@tocsin/settings';
 import type { Configuration } from '../configuration.ts';
@@ -11,6 +12,7 @@ import { CONTACT_POINT_KEY, contactPointSchema } from '../configuration/contact-
 import { REDACTED } from '../configuration/setting.ts';
 import { settingName } from '../integrations/grafana/as-grafana-reads.ts';
 import type { SettingRows } from '../integrations/index.ts';
+import { changedSettings, hasLogin, isDestination } from './changed-destination.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, textOf } from './nodes.ts';
 
 export interface ContactPointSettings {
@@ -28,27 +30,42 @@ export interface ContactPoint {
   readonly provenance?: '';
 }
 
-/** URLs that this API returns unmasked, as Grafana does. Terraform compares them with its own values. */
+/** URLs that this API returns unmasked to editors, as Grafana does. Terraform compares them with its own values. */
 const SHOWN: ReadonlySet<string> = new Set(['webhook url', 'oncall url']);
+
+/** Any other address is a secret if it contains a login. */
+const ADDRESS_WITH_LOGIN = 'address with login';
+
+const isShown = (type: string, name: string): boolean =>
+  name === ADDRESS_WITH_LOGIN || SHOWN.has(`${type} ${name}`);
 
 export const maskedSettings = (
   { settings, type }: ContactPoint,
   { areUrlsShown = true }: { readonly areUrlsShown?: boolean } = {},
 ): ContactPointSettings =>
   mapSecrets(type, settings, {}, (value, _, name) =>
-    value === '' || typeof value === 'boolean' || (areUrlsShown && SHOWN.has(`${type} ${name}`))
-      ? value
-      : REDACTED,
+    value === '' || typeof value === 'boolean' || (areUrlsShown && isShown(type, name)) ? value : REDACTED,
   );
 
-/** Replaces masks in the given settings with the secrets of `stored`. */
-export const withKeptSecrets = (
+/** Replaces masks in the given settings with the secrets of `stored`. Throws AppError `invalid` if they would go elsewhere. */
+export function withKeptSecrets(
   { settings, type }: ContactPoint,
   stored: ContactPoint | undefined,
-): ContactPointSettings =>
-  mapSecrets(type, settings, stored?.type === type ? stored.settings : {}, (value, kept) =>
+): ContactPointSettings {
+  const before = stored?.type === type ? stored.settings : {};
+  const filled = mapSecrets(type, settings, before, (value, kept) =>
     value === REDACTED ? (kept ?? '') : value,
   );
+  const emptied = mapSecrets(type, settings, {}, (value) => (value === REDACTED ? '' : value));
+  const [kept, moved] = [
+    changedSettings(emptied, filled),
+    changedSettings(before, filled).filter(isDestination),
+  ];
+  if (kept.length === 0 || moved.length === 0) return filled;
+  throw AppError.invalid(
+    `${kept.join(', ')}: expected the secret itself, found ${REDACTED}; enter it again, because ${moved.join(', ')} has changed and a stored secret is not sent to a new destination`,
+  );
+}
 
 type Change = (value: JsonValue, stored: JsonValue | undefined, name: string) => JsonValue;
 
@@ -72,6 +89,8 @@ function mapSecretsIn(
     const row = known === undefined ? undefined : rows[known];
     const before = stored[name];
     if (row === undefined || 'isSecret' in row) return [name, change(value, before, known ?? name)];
+    if (isDestination(name) && typeof value === 'string' && (value === REDACTED || hasLogin(value)))
+      return [name, change(value, before, ADDRESS_WITH_LOGIN)];
     if (row.type === 'tls' && isObject(value) && value['key'] !== undefined) {
       const key = isObject(before) ? before['key'] : undefined;
       return [name, { ...value, key: change(value['key'], key, 'key') }];

@@ -7,6 +7,7 @@
  */
 import {
   contactPointsIn,
+  inheritedLoginError,
   maskedSettings,
   withContactPoint,
   withKeptSecrets,
@@ -21,6 +22,7 @@ import type { OtherRoute } from '../http/route.ts';
 import type { ContactPointChange, ContactPoints } from './contact-points.ts';
 import { ignoredFields } from './ignored-fields.ts';
 import { requireVersion } from './parts.ts';
+import { revealUrls } from './reading-secrets.ts';
 import {
   apiOwned,
   changePart,
@@ -42,11 +44,17 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
   const route = grafanaRoutes(deps, 'contact-point');
   const list = async (request: HttpRequest): Promise<readonly ContactPoint[]> =>
     besideFile(deps, request)?.all ?? contactPointsIn(documentIn(deps, await routingOf(deps, request)));
+  const read = (request: HttpRequest, points: readonly ContactPoint[]): readonly unknown[] => {
+    // The URLs of a file are masked already.
+    const isStored = (besideFile(deps, request) ?? apiOwned(deps, request)) !== undefined;
+    const areUrlsShown = !isStored || revealUrls(deps, request, points);
+    return points.map((point) => shown(point, areUrlsShown));
+  };
   return [
     route('GET', '/contact-points', async (request) => {
       const name = last(request, 'name');
       const points = (await list(request)).filter((each) => name === undefined || each.name === name);
-      return json(200, points.map(shown));
+      return json(200, read(request, points));
     }),
     route('POST', '/contact-points', async (request) => {
       const given = readPoint(request, undefined);
@@ -63,7 +71,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       return json(202, { ...shown({ ...given, uid }), ...warningsOf(deps, request, given) });
     }),
     route('GET', '/contact-points/{id}', async (request, uid) =>
-      json(200, shown(found(await list(request), uid))),
+      json(200, read(request, [found(await list(request), uid)])[0]),
     ),
     route('PUT', '/contact-points/{id}', async (request, uid) => {
       const given = readPoint(request, uid);
@@ -108,6 +116,9 @@ async function edit(
     );
     const error = point && deps.contactPoints?.errorOf(point);
     if (error !== undefined) throw AppError.invalid(error);
+    // Editors cannot read the secrets of the file, so they must not be able to send them elsewhere.
+    const leak = points && point && inheritedLoginError(point, deps.tenantOf(request).configuration.rendered);
+    if (leak !== undefined) throw AppError.invalid(leak);
     if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
       requireNotInFile(deps, request, point.name);
     return {
@@ -160,10 +171,10 @@ const warningsOf = (deps: RoutingDeps, request: HttpRequest, point: ContactPoint
     ...(deps.contactPoints?.warningsOf(point) ?? []),
   ]);
 
-const shown = (point: ContactPoint): object => ({
+const shown = (point: ContactPoint, areUrlsShown = true): object => ({
   provenance: 'api',
   ...point,
-  settings: maskedSettings(point),
+  settings: maskedSettings(point, { areUrlsShown }),
 });
 
 /** `uid` is the one in the path. Throws AppError `invalid`, which names the field. */

@@ -57,7 +57,12 @@ it('creates, shows, changes and deletes contact points for Terraform, without sh
   expect((await alertmanager.request('GET', `${PATH}?name=team%20a`)).body).toEqual([shown]);
   expect((await alertmanager.request('GET', `${PATH}?name=other`)).body).toEqual([]);
 
-  const settings = { ...shown.settings, url: 'http://new.test/' };
+  const moved = { ...POINT, settings: { ...shown.settings, url: 'http://new.test/' } };
+  expect(await alertmanager.request('PUT', `${PATH}/a`, moved)).toMatchObject({
+    status: 400,
+    body: { message: expect.stringMatching(/^password: expected the secret.*url has changed/) as unknown },
+  });
+  const settings = { ...shown.settings, title: 'new' };
   expect((await alertmanager.request('PUT', `${PATH}/a`, { ...POINT, settings })).status).toBe(202);
   expect(await storedPassword(store)).toBe('hunter2');
   expect((await alertmanager.request('PUT', `${PATH}/b`, POINT)).status).toBe(404);
@@ -66,6 +71,31 @@ it('creates, shows, changes and deletes contact points for Terraform, without sh
   expect((await alertmanager.request('GET', PATH)).body).toEqual([]);
   expect(await store.versions('contact-points/', 'a', 10)).toHaveLength(3);
   await alertmanager.settled(alertmanager.service.stop());
+});
+
+it('sends the mail password of the file to no server that an editor names', async () => {
+  const global = {
+    smtp_smarthost: 'mail.test:25',
+    smtp_from: 'a@b.test',
+    smtp_auth_password_file: '/secret',
+  };
+  const alertmanager = replica(new RuleTable(), { global, ...CONFIGURATION });
+  await alertmanager.start();
+  const save = async (uid: string, more: object): Promise<string> => {
+    const point = { uid, name: uid, type: 'email', settings: { addresses: 'c@d.test', ...more } };
+    const { body, status } = await alertmanager.request('POST', PATH, point);
+    return `${status} ${JSON.stringify(body)}`;
+  };
+  const smarthost = 'evil.test:25';
+  for (const more of [{ smarthost }, { SmartHost: smarthost, auth_password: '' }, { require_tls: false }])
+    expect(await save('a', more)).toMatch(/^400 .*auth_password: expected a value/);
+  expect(await save('b', { smarthost, auth_password: 'own', auth_secret_file: '/secret' })).toMatch(/^202/);
+  expect(await save('c', {})).toMatch(/^202/);
+  await alertmanager.run(SECOND);
+  const { receivers } = alertmanager.service.tenantOf('').configuration;
+  const filesOf = (name: string): unknown =>
+    receivers.find((each) => each.name === name)?.integrations[0]?.files;
+  expect([filesOf('b'), filesOf('c')]).toMatchObject([[], [{ file: '/secret' }]]);
 });
 
 it.each([

@@ -14,6 +14,7 @@ import { Field, formatYaml, DocumentErrors, type DocNode } from '@tocsin/setting
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
 import type { Answer, OtherRoute } from '../http/route.ts';
+import { recordSecretsRead } from './reading-secrets.ts';
 import {
   apiOwned,
   changing,
@@ -86,6 +87,8 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       if (deps.configurationPath(deps.tenantNameOf(request)) === undefined)
         throw new AppError('not-found', 'alertmanager storage object not found');
       const { config, templates } = await routingOf(deps, request);
+      if (apiOwned(deps, request) !== undefined)
+        recordSecretsRead(deps, request, 'configuration.read', 'configuration');
       const files = new Map(templates.map((template) => [template.name, template.text]));
       return {
         status: 200,

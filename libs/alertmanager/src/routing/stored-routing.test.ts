@@ -473,6 +473,15 @@ it('shows stored secrets only to editors, and keeps them out of the audit trail'
   expect(text).toMatch(/contact-point\.save.*configuration\.save/);
   expect(text).toContain('receiver: next');
   expect(text).not.toContain('hunter2');
+  expect(text).toContain('"action":"configuration.read","object":"configuration","result":"done"');
+
+  // A page whose name points to this machine sends nothing but its name.
+  const readAt = async (host: string): Promise<number> =>
+    (await ask(unnamed('loopback'), `GET ${MIMIR}`, undefined, { host })).status;
+  expect([await readAt('localhost:9093'), await readAt('evil.example:9093')]).toEqual([200, 403]);
+  expect(
+    (await ask(unnamed('loopback'), 'GET /api/v2/status', undefined, { host: 'evil.example' })).status,
+  ).toBe(200);
 });
 
 describe('what a rule of the schedulers names', () => {
