@@ -219,6 +219,7 @@ async function main(): Promise<void> {
         alertsPerAlertname: values.alertsPerAlertname,
         isTestingGivenReceivers: values.testGivenReceivers,
         isAdminApiEnabled: values.enableAdminApi,
+        allowedHosts: values.allowedHosts,
         metricFeatures: metricFeaturesOf(values),
         matcherMode: matcherModeOf(values),
         version: versionInfo satisfies VersionInfo,
@@ -249,7 +250,7 @@ async function main(): Promise<void> {
     ...front,
     bodyValuesMax: bodyValuesFor(memory),
     access,
-    handler: withMetrics(service.http, meter),
+    handler: withMetrics(service.http, meter, values.tenantsPath === '' ? [''] : 'all'),
     routeOf: service.routeOf,
     meter,
   });

@@ -163,6 +163,7 @@ async function main(): Promise<void> {
       queueCapacity: values.queueCapacity,
       alertmanagersChoice: values.alertmanagersChoice,
       isRuleApiEnabled: values.enableRuleApi,
+      allowedHosts: values.allowedHosts,
     },
     ...seams,
     tracer,
@@ -207,6 +208,7 @@ async function main(): Promise<void> {
     handler: withMetrics(
       withReplicaReport(handler, { name: replica, version: build.version, edits: service.edits }),
       meter,
+      [values.tenant],
     ),
     routeOf: schedulerRouteOf,
     maxBodyBytes: BODY_BYTES_MAX,

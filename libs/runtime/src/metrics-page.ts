@@ -1,4 +1,11 @@
-import { guarded, type HttpHandler, type HttpResponse } from '@tocsin/kernel';
+import {
+  AppError,
+  guarded,
+  type Grant,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+} from '@tocsin/kernel';
 import { build, buildMetrics } from './build.ts';
 import { OPENMETRICS_TYPE, openMetricsOf, prefersOpenMetrics } from './openmetrics.ts';
 import type { PrometheusMeter } from './prometheus-meter.ts';
@@ -21,8 +28,15 @@ export const metricsPageMetrics = {
 
 /**
  * Adds `/metrics` to a handler, in Prometheus' text format, or in OpenMetrics for scrapers that prefer it.
+ *
+ * Metrics name tenants, receivers and rules. So the caller needs a role in each of `tenants`, whose data the process
+ * has. A page without the series of other tenants would make alerts about them stop unnoticed; a failed scrape shows.
  */
-export function withMetrics(handler: HttpHandler, meter: PrometheusMeter): HttpHandler {
+export function withMetrics(
+  handler: HttpHandler,
+  meter: PrometheusMeter,
+  tenants: Grant['tenants'] = [],
+): HttpHandler {
   meter.declare({ ...metricsPageMetrics });
   meter.set(buildMetrics.info, 1, build);
   let inFlight = 0;
@@ -43,11 +57,24 @@ export function withMetrics(handler: HttpHandler, meter: PrometheusMeter): HttpH
   return (request) => {
     if (request.path !== '/metrics') return handler(request);
     if (request.method === 'GET')
-      return guarded({ right: 'any' }, request, ({ headers }) => page(headers['accept']));
+      return guarded({ right: 'any' }, request, (allowed) => {
+        requireRoleIn(tenants, allowed);
+        return page(allowed.headers['accept']);
+      });
     return request.method === 'OPTIONS'
       ? { status: 200, headers: { Allow: 'GET,OPTIONS' }, body: '' }
       : NOT_ALLOWED;
   };
+}
+
+function requireRoleIn(tenants: Grant['tenants'], { identity }: HttpRequest): void {
+  const own = identity?.grants?.map((grant) => grant.tenants);
+  if (own === undefined || own.includes('all')) return;
+  if (tenants !== 'all' && tenants.every((tenant) => own.some((list) => list.includes(tenant)))) return;
+  throw new AppError(
+    'permission',
+    "these metrics are about other tenants; reading them needs a role with tenants: ['*']",
+  );
 }
 
 const NOT_ALLOWED: HttpResponse = {

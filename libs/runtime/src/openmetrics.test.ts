@@ -1,3 +1,5 @@
+import type { Grant } from '@tocsin/kernel';
+import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { describe, expect, it } from 'vitest';
 import { withMetrics } from './metrics-page.ts';
 import { openMetricsOf, prefersOpenMetrics } from './openmetrics.ts';
@@ -67,6 +69,32 @@ describe('/metrics', () => {
     const { body } = await get();
     expect(body).toContain('promhttp_metric_handler_requests_total{code="200"} 1\n');
     expect(body).toContain('\npromhttp_metric_handler_requests_in_flight 1\n');
+  });
+
+  it.each<[Grant['tenants'], Grant['tenants'], number | string]>([
+    ['all', ['shop'], 'permission'],
+    ['all', [''], 'permission'],
+    ['all', 'all', 200],
+    [['bank'], ['shop'], 'permission'],
+    [['bank'], ['bank'], 200],
+  ])('about the tenants %j answers a sender of %j with %s', async (served, tenants, expected) => {
+    const meter = prometheusMeter({ hasProcessMetrics: false });
+    const handler = withMetrics(() => ({ status: 404, headers: {}, body: '' }), meter, served);
+    const identity = annWith({ ...grantOf('sender'), tenants });
+    const answer = handler({
+      method: 'GET',
+      path: '/metrics',
+      query: [],
+      headers: {},
+      body: new Uint8Array(0),
+      identity,
+    });
+    expect(
+      await Promise.resolve(answer).then(
+        ({ status }) => status,
+        ({ code }: { code: string }) => code,
+      ),
+    ).toBe(expected);
   });
 
   it('only supports GET', async () => {

@@ -10,7 +10,7 @@ import {
   type Role,
 } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
-import { secretBox } from '@tocsin/runtime';
+import { readYaml, secretBox } from '@tocsin/runtime';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { callersOf, type Ask } from '../testing/callers.ts';
 import { configurationOf } from '../testing/configuration.ts';
@@ -36,6 +36,7 @@ beforeEach(async () => {
     turn: () => setImmediate(),
     configuration: configurationOf(),
     contactPoints: { store: new RuleTable(), box },
+    readDocument: readYaml,
     tenants: {
       folder: '',
       list: () => Promise.resolve(['bank', 'shop'].map((tenant) => ({ tenant, path: tenant, read }))),
@@ -98,6 +99,46 @@ describe('grants', () => {
     alertmanager.service.tenantOf('bank').log.unappliedSilences = () => ['hush'];
     expect(await get(admin, 'tocsin/cluster')).toHaveProperty('unappliedSilences');
     expect(JSON.stringify(await get(annIn('admin', 'shop'), 'tocsin/cluster'))).not.toContain('hush');
+  });
+
+  it('let only an admin of all tenants reload them', async () => {
+    for (const tenant of ['shop', ''])
+      expect(await ask(annIn('admin', tenant), 'POST /-/reload')).toMatchObject({
+        status: 403,
+        text: expect.stringContaining("tenants: ['*']") as unknown,
+      });
+    expect((await ask(admin, 'POST /-/reload')).status).toBe(200);
+  });
+
+  it('show credentials in the addresses of contact points only to editors, and record that', async () => {
+    const kafka = { kafkaRestProxy: 'http://ann:hunter2@kafka.test', kafkaTopic: 'a' };
+    const mqtt = { brokerUrl: 'tcp://ann:hunter2@mqtt.test:1883', topic: 'a' };
+    for (const point of [
+      POINT,
+      { ...POINT, uid: 'b', type: 'oncall' },
+      { ...POINT, uid: 'c', type: 'kafka', settings: kafka },
+      { ...POINT, uid: 'd', type: 'mqtt', settings: mqtt },
+    ])
+      expect((await ask(admin, `POST ${POINTS}`, point)).status).toBe(202);
+    await alertmanager.run(MINUTE);
+    const paths = [POINTS, `${POINTS}/a`, `${POINTS}/export`, '/api/v2/status', '/api/v2/tocsin/routing'];
+    for (const caller of [
+      annIn('responder', ''),
+      annWith(grantOf('editor', { team: 'db' })),
+      unnamed('anonymous'),
+    ])
+      for (const path of paths) {
+        const { status, text } = await ask(caller, `GET ${path}`);
+        expect([status, /.{0,30}hunter2/.exec(text)?.[0]], path).toEqual([200, undefined]);
+      }
+    const reads = async (): Promise<unknown> =>
+      (await get<AuditPage>(admin, 'tocsin/audit?action=contact-point.read')).records;
+    expect(await reads()).toEqual([]);
+    expect((await ask(annIn('editor', ''), `GET ${POINTS}`)).text.match(/hunter2/g)).toHaveLength(4);
+    expect(await reads()).toMatchObject([{ caller: 'ann', object: 'a, b, c, d' }]);
+    expect(
+      (await ask(unnamed('loopback'), `GET ${POINTS}`, undefined, { host: 'evil.example' })).status,
+    ).toBe(403);
   });
 
   it('end answers to other origins', async () => {

@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import { RIGHTS_OF, ROLES, Router, unnamed, type Identity, type Route } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
+import { readYaml } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { callersOf, type Ask } from '../testing/callers.ts';
@@ -53,7 +54,11 @@ beforeEach(async () => {
     turn: () => setImmediate(),
     consoleFiles: new Map([['index.html', INDEX]]),
     configuration: {
-      route: { receiver: 'all', group_by: ['alertname'] },
+      route: {
+        receiver: 'all',
+        group_by: ['alertname'],
+        labels: { hosts: '{{ range .Alerts }}{{ .Labels.instance }}{{ end }}' },
+      },
       receivers: [{ name: 'all', webhook_configs: [{ url: 'http://sink.test/' }] }],
       inhibit_rules: [{ source_matchers: ['role=cause'], target_matchers: ['role=effect'] }],
     },
@@ -218,6 +223,44 @@ it('shows nothing of another team on any route or in any document of the console
   expect(await revealing(limited)).toEqual([]);
   expect(await revealing(nobody)).toEqual([]);
 }, 120_000);
+
+it('names no other tenant on any route, also if its configuration is invalid', async () => {
+  const valid = JSON.stringify({
+    route: { receiver: 'all' },
+    receivers: [{ name: 'all', webhook_configs: [{ url: 'http://sink.test/' }] }],
+  });
+  const files = Object.entries({ shop: valid, hush: valid, hushed: '{}' });
+  alertmanager = new TestAlertmanager({
+    turn: () => setImmediate(),
+    configuration: valid,
+    readDocument: readYaml,
+    tenants: {
+      folder: '',
+      list: () =>
+        Promise.resolve(
+          files.map(([tenant, text]) => ({ tenant, path: tenant, read: () => Promise.resolve(text) })),
+        ),
+      readTemplates: () => Promise.resolve([]),
+    },
+  });
+  await alertmanager.start();
+  ask = callersOf(alertmanager);
+  alertmanager.only.answer = () => ({ status: 'failed', reason: 'clientError', error: 'no' });
+  const everywhere = annWith({ ...grantOf('admin'), tenants: 'all' });
+  await ask(everywhere, 'POST /api/v2/alerts?tenant=hush', [{ labels: ALERTS.cause }]);
+  await alertmanager.run(MINUTE);
+  await ask(everywhere, 'POST /api/v2/silences?tenant=hush', silenceFor('web', 'hush'));
+  const lines = keysWhere((_, key) => /^GET (?!.*watch)|reload/.test(key)).flatMap((key) => linesOf(key, []));
+  const revealing = async (identity: Identity): Promise<readonly string[]> => {
+    const found = [];
+    for (const line of lines)
+      if ((await ask(identity, `${line}?replicas=all`)).text.includes('hush')) found.push(line);
+    return found;
+  };
+  expect(await revealing(everywhere)).toContain('POST /-/reload');
+  for (const tenant of ['shop', ''])
+    expect(await revealing(annWith({ ...grantOf('admin'), tenants: [tenant] })), tenant).toEqual([]);
+});
 
 it('shows a limited caller the own alerts, and that another one inhibits them', async () => {
   for (const path of ['/', '/api/v2/alerts', '/api/v2/alerts/groups', `${OWN}/events`])

@@ -13,7 +13,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
+import { LabelSet, type Alert, type Fingerprint } from '@tocsin/model';
 import { alertJson, receiverJson } from './alert-json.ts';
 import type { AlertReader } from './alert-reader.ts';
 import { empty, okJson, refusedAlerts } from '../http/answer.ts';
@@ -139,9 +139,16 @@ export function getGroups(
       },
       head: () => '{"alerts":[',
       tail: () =>
-        `],"labels":${group.labels.json},"receiver":${receiverJson(group.route.receiver)},"routeLabels":${tenant.running.routeLabels.ofGroup(group, tenant.parts.clock.wall()).json}}`,
+        `],"labels":${group.labels.json},"receiver":${receiverJson(group.route.receiver)},"routeLabels":${routeLabelsOf(tenant, group, request).json}}`,
     })),
   );
+}
+
+/** Templates read all alerts of the group, so a caller who may not see them all only gets the fixed labels. */
+function routeLabelsOf(tenant: TenantAlertmanager, group: Group, { scope }: HttpRequest): LabelSet {
+  if (scope === undefined || [...group.alerts.values()].every(({ labels }) => isInScope(scope, labels)))
+    return tenant.running.routeLabels.ofGroup(group, tenant.parts.clock.wall());
+  return LabelSet.of([...(group.route.labels ?? [])].filter(([, text]) => !text.includes('{{')));
 }
 
 /**

@@ -3,7 +3,15 @@
  *
  * Routes outside of API v2: health checks, reload, and those that features declare.
  */
-import { guarded, messageOf, Router, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import {
+  AppError,
+  guarded,
+  hasEverywhere,
+  messageOf,
+  Router,
+  type HttpRequest,
+  type HttpResponse,
+} from '@tocsin/kernel';
 import { otherMethod, text } from './answer.ts';
 import { last } from './query.ts';
 import type { Answer, HttpApiDeps, OtherRoute } from './route.ts';
@@ -31,7 +39,7 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
       path: '/-/reload',
       right: 'administer',
       action: 'reload',
-      answer: () => reloaded(deps),
+      answer: (request) => reloaded(deps, request),
     },
     {
       method: ANY,
@@ -48,7 +56,13 @@ function otherRoutes(deps: HttpApiDeps): readonly OtherRoute[] {
 
 const healthy = ({ method }: HttpRequest): HttpResponse => text(200, method === 'HEAD' ? '' : 'OK');
 
-async function reloaded(deps: HttpApiDeps): Promise<HttpResponse> {
+async function reloaded(deps: HttpApiDeps, { identity }: HttpRequest): Promise<HttpResponse> {
+  // A reload can also add the first tenant, so `tenantNames` cannot decide this.
+  if (deps.parts.tenants !== undefined && !hasEverywhere(identity?.grants, 'administer'))
+    throw new AppError(
+      'permission',
+      "a reload affects all tenants, so it needs the role admin with tenants: ['*']",
+    );
   try {
     await deps.core.reload();
     return text(200, '');
