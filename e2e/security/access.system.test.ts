@@ -26,6 +26,7 @@ grants:
 
 interface Company {
   readonly url: string;
+  readonly schedulerUrl: string;
   readonly token: string;
   readonly security: string;
   readonly replicas: readonly Replica[];
@@ -70,7 +71,7 @@ async function startCompany(stage: Stage): Promise<Company> {
     `--web.listen-address=${address}`,
     ...replicas.map((each) => `--alertmanager.url=${each.url}`),
   ]);
-  return { url, token: token.trim(), security, replicas };
+  return { url, schedulerUrl: `http://${scheduler}`, token: token.trim(), security, replicas };
 }
 
 async function signIn(page: Page, login: string): Promise<void> {
@@ -97,7 +98,7 @@ it.skipIf(!has('chromium'))(
   'a responder signs in, and works only with the alerts of the own team',
   async (context) => {
     const stage = stageOfTest(context);
-    const [{ replicas, security, token, url }, browser] = await Promise.all([
+    const [{ replicas, schedulerUrl, security, token, url }, browser] = await Promise.all([
       startCompany(stage),
       startBrowser(stage),
     ]);
@@ -158,8 +159,18 @@ it.skipIf(!has('chromium'))(
     await page.waitForSelector('.headline:has-text("PostgresPrimaryDown")');
     expect(await page.innerText('.headline .actions')).not.toMatch(/Silence|take/);
     await page.click('.account-button');
+    const cookie = (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join('; ');
+    const withCopy = (): Promise<number[]> =>
+      Promise.all(
+        [url, replicaAt(replicas, 1).url, schedulerUrl].map(
+          async (each) => (await fetch(`${each}/metrics`, { headers: { cookie } })).status,
+        ),
+      );
+    // The alertmanager has tenants in which this person has no role.
+    await expect.poll(withCopy, { timeout: 60_000, interval: 500 }).toEqual([200, 403, 200]);
     await page.click('text=Sign out');
     await page.waitForSelector('text=Sign in to see alerts');
+    await expect.poll(withCopy, { timeout: 60_000, interval: 500 }).toEqual([401, 401, 401]);
 
     await seeTheBanner(stage, page);
 

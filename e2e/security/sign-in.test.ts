@@ -1,5 +1,6 @@
 /** Signs in at a real OpenID provider, with the requests that a browser would make. It starts no process. */
 import { readFileSync } from 'node:fs';
+import { AppError, type AuditRecord } from '@tocsin/kernel';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../libs/transport/src/secret/cluster-secret.ts';
 import {
@@ -12,6 +13,7 @@ import {
   EXTERNAL_URL,
   startSecuredServer,
   type SecuredServer,
+  type Surroundings,
 } from '../../libs/transport/src/testing/secured-server.ts';
 
 let provider: OpenIdServer;
@@ -26,10 +28,11 @@ async function start(
   more: Record<string, string> = {},
   { issuer } = provider,
   settings = '',
+  surroundings: Surroundings = {},
 ): Promise<SecuredServer> {
   const security = `oidc: {issuer: '${issuer}', client_id: tocsin, client_secret_file: client, ${settings}}
 grants: [{groups: [db], role: viewer, matchers: [team=db]}, {users: [boss@example.org], role: admin}]`;
-  const server = await startSecuredServer({ security, client: `${CLIENT_SECRET}\n`, ...more });
+  const server = await startSecuredServer({ security, client: `${CLIENT_SECRET}\n`, ...more }, surroundings);
   onTestFinished(() => server.stop());
   return server;
 }
@@ -78,6 +81,72 @@ it('keeps sessions while the cluster secret is replaced, and ends them with the 
   const session = await sessionOf(await start({ secret: old }));
   expect(await (await start({ secret: next + old })).ask(session)).toBe(ANN);
   expect(await (await start({ secret: next })).ask(session)).toMatch(/^401/);
+});
+
+const SOON = { timeout: 20_000, interval: 200 };
+const signOut = (server: SecuredServer, session: { cookie: string }): Promise<unknown> =>
+  server.send('/auth/sign-out', session, '');
+
+it('refuses a copy of the cookie after signing out, however it is spelt, and ends its event streams', async () => {
+  const server = await start();
+  const [laptop, phone] = [await sessionOf(server), await sessionOf(server)];
+  const stream = await server.send('/watch', laptop);
+  await signOut(server, laptop);
+  for (const end of ['', '=', '.x'])
+    expect(await server.ask({ cookie: laptop.cookie + end })).toMatch(/^401/);
+  await expect(stream.body.text()).rejects.toThrow('closed');
+  expect(await server.ask(phone)).toBe(ANN);
+  expect(JSON.stringify(server.audited())).not.toContain(laptop.cookie.split('.')[1]);
+});
+
+it('ends a session on all services with the same database, and keeps the others while that is unreachable', async () => {
+  const records: AuditRecord[] = [];
+  let isReachable = true;
+  const store: NonNullable<Surroundings['store']> = {
+    append: (_, batch) => Promise.resolve(void records.push(...batch)),
+    async *search() {
+      if (!isReachable) throw new AppError('unavailable', 'no database');
+      yield* records;
+    },
+    trim: () => Promise.resolve(),
+  };
+  const replica = (): Promise<SecuredServer> => start({}, provider, '', { store });
+  const [first, second] = [await replica(), await replica()];
+  const [ended, kept] = [await sessionOf(first), await sessionOf(first)];
+  expect(await second.ask(ended)).toBe(ANN);
+  await signOut(first, ended);
+  second.skip(2_000);
+  for (const server of [second, await replica()])
+    await expect.poll(() => server.ask(ended), SOON).toMatch(/^401/);
+  isReachable = false;
+  second.skip(2_000);
+  expect(await second.ask(kept)).toBe(ANN);
+  expect(await second.ask(ended)).toMatch(/^401/);
+});
+
+it('ends a session on all backends and other console services without a database', async () => {
+  const files = { secret: newSecret() };
+  const backend = await start(files);
+  const consoleService = async (): Promise<SecuredServer> => {
+    const server: SecuredServer = await start(files, provider, '', {
+      async askBackends(request, onAnswer) {
+        const signed = server.access.sign(request, { ...request, processIds: [backend.access.processId] });
+        const answer = await backend.send(
+          request.path,
+          { 'tocsin-identity': signed },
+          Buffer.from(request.body).toString(),
+        );
+        onAnswer({ status: answer.statusCode, headers: {}, body: await answer.body.text() });
+      },
+    });
+    return server;
+  };
+  const [first, second] = [await consoleService(), await consoleService()];
+  const session = await sessionOf(first);
+  await signOut(first, session);
+  for (const server of [backend, second]) await expect.poll(() => server.ask(session), SOON).toMatch(/^401/);
+  const admin = { authorization: `Bearer ${await provider.token(BOSS)}` };
+  expect((await backend.send('/auth/ended-sessions', admin, '[]')).statusCode).toBe(403);
 });
 
 it('refuses a changed session, and the cookie of an attempt as a session', async () => {

@@ -50,7 +50,13 @@ async function main(): Promise<void> {
   const forward = (records: readonly AuditRecord[]): Promise<void> =>
     access.forwardRecords(service.http, records);
   const trail = new AuditTrail({ replica, forward, ...seams, logger: auditLogger(values) });
-  const access = await openAccess({ settings: values, externalUrl, trail, ...seams });
+  const access = await openAccess({
+    settings: values,
+    externalUrl,
+    trail,
+    askBackends: (request, onAnswer): Promise<void> => service.askBackends(request, onAnswer),
+    ...seams,
+  });
   const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
   const security =
     values.webConfigFile === ''
@@ -71,7 +77,10 @@ async function main(): Promise<void> {
     tracer,
     forward: client.forward,
     resolve: (host) => resolver.resolve(host),
-    identityHeaders: (request) => ({ [IDENTITY_HEADER]: access.sign(request, request) }),
+    identityHeaders: (request, processIds) => ({
+      [IDENTITY_HEADER]:
+        processIds === undefined ? 'anonymous' : access.sign(request, { processIds, ...request }),
+    }),
     ...seams,
   });
   life.onStop('post the last alerts to slow alertmanagers', 4_000, () => service.stop());

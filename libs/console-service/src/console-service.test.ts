@@ -1,8 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { delay, EditedTexts, RuleTable, unnamed, type Identity } from '@tocsin/kernel';
-import { captureLogger } from '@tocsin/kernel/testing';
+import { delay, EditedTexts, REPORT, RuleTable, unnamed, type Identity } from '@tocsin/kernel';
+import { captureLogger, grantOf } from '@tocsin/kernel/testing';
 import { createMatcher } from '@tocsin/model';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { base64Of, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { json, textOf } from './answers.ts';
 import { TestConsole, type TestServer } from './testing/test-console.ts';
@@ -317,6 +317,71 @@ describe('the console service', () => {
     const passed = { traceparent: '00-1-2-01', 'x-scope-orgid': 'pay', host: 'tocsin.example.org' };
     await read('/api/v2/alerts', { ...passed, 'tocsin-identity': 'loopback', 'x-forwarded-user': 'root' });
     expect(a.received[0]?.headers).toEqual({ ...passed, 'tocsin-identity': 'anonymous' });
+  });
+
+  const bot: Identity = { name: 'bot', method: 'token', groups: [], grants: [grantOf('admin')] };
+  const basic = (password: string): string => `Basic ${base64Of(`ann:${password}`)}`;
+
+  it.each<[string, Identity, boolean, boolean]>([
+    ['Bearer tocsin_a', bot, false, false],
+    [basic('a'), bot, false, false],
+    ['Bearer a.b.c', { ...bot, method: 'oidc' }, false, false],
+    ['Bearer tocsin_a', unnamed('anonymous'), true, false],
+    [basic('tocsin_a'), unnamed('anonymous'), true, false],
+    ['Bearer of-a-gateway', unnamed('anonymous'), true, true],
+    [basic('a'), { ...bot, method: 'password' }, true, true],
+  ])(
+    'passes "%s" only to backends that need it, and an identity only to Tocsin',
+    async (authorization, identity, ...expected) => {
+      b.isTocsin = false;
+      await start();
+      await front.request('POST', '/api/v2/alerts', { identity, headers: { authorization, cookie: 'a=b' } });
+      const [tocsin, plain] = [a, b].map(({ received: [first] }) => first?.headers ?? {});
+      expect([tocsin, plain].map((headers) => headers?.['authorization'] === authorization)).toEqual(
+        expected,
+      );
+      expect(tocsin?.['tocsin-identity']).toBe(identity.method);
+      expect([plain?.['tocsin-identity'], plain?.['cookie']]).toEqual(['anonymous', undefined]);
+    },
+  );
+
+  it('sends the identity with the first alerts for a backend that has just come up or restarted', async () => {
+    a.state = 'down';
+    await front.start(['http://a:1']);
+    a.state = 'up';
+    let id = 'first';
+    a.answerCheck = () => ({ ...json('OK'), headers: { [REPORT.process]: id } });
+    a.answer = ({ headers }) =>
+      headers['tocsin-identity']?.includes(id)
+        ? json('OK')
+        : { status: 421, headers: { [REPORT.process]: id }, body: '' };
+    const post = async (): Promise<number> =>
+      (await front.request('POST', '/api/v2/alerts', { identity: bot })).status;
+    expect(await post()).toBe(200);
+    id = 'second';
+    expect(await post()).toBe(200);
+    expect(a.received.map(({ headers }) => headers['tocsin-identity'])).toEqual([
+      'token first',
+      'token first',
+      'token second first',
+    ]);
+  });
+
+  it('asks the backends of all clusters that are Tocsin for ended sessions', async () => {
+    b.isTocsin = false;
+    await front.start(['eu=http://a:1', 'eu=http://b:1', 'us=http://d:1'], ['us=http://c:1']);
+    const answers: string[] = [];
+    const request = {
+      method: 'POST',
+      path: '/auth/ended-sessions',
+      query: [],
+      headers: {},
+      body: new Uint8Array(),
+    };
+    await front.settled(
+      front.service.askBackends(request, (answer) => void answers.push(textOf(answer).trim())),
+    );
+    expect(new Set(answers)).toEqual(new Set(['"a"', '"c"', '"d"']));
   });
 
   it('follows the addresses of a DNS name, and keeps them while DNS fails', async () => {

@@ -18,12 +18,15 @@ import { forwardedRouteOf } from './proxy/forwarded-route.ts';
 export interface ConsoleService {
   readonly http: HttpHandler;
   readonly routeOf: RouteFinder;
+  /** Sends a request of the service itself to each reachable backend that is Tocsin, in all clusters. Never rejects. */
+  askBackends(request: HttpRequest, onAnswer: (response: HttpResponse) => void): Promise<void>;
   /** Finishes posting the alerts that were accepted, which takes 10 seconds at most, and ends the health checks. */
   stop(): Promise<void>;
 }
 
 /** Backends that are busy with many alerts miss some health checks. That must not cut them off from further alerts. */
 const READY_FOR_MS = 60_000;
+const ASK_TIMEOUT_MS = 3_000;
 const IN_CLUSTER = /^\/clusters\/([^/]+)(.*)$/s;
 const SIGN_IN = /^\/auth\/[\w-]+$/;
 
@@ -55,6 +58,14 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
     routeOf(request) {
       const path = IN_CLUSTER.exec(request.path)?.[2] ?? request.path;
       return forwardedRouteOf(fromMimirLayout({ ...request, path }));
+    },
+    async askBackends(request, onAnswer) {
+      const backends = clusters.flatMap(backendsOf).filter((each) => each.isTocsin && each.isReachable);
+      await Promise.allSettled(
+        backends.map((backend) =>
+          backend.send(request, 'repeatable', ASK_TIMEOUT_MS).response.then(onAnswer),
+        ),
+      );
     },
     async stop() {
       await Promise.all(proxies.map(({ alerts }) => alerts.drain()));

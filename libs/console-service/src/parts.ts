@@ -14,6 +14,12 @@ export interface ConsoleParts extends Seams {
   readonly forward: Forward;
   /** Returns all IP addresses of a name. */
   readonly resolve: (host: string) => Promise<readonly string[]>;
-  /** Returns the headers that prove to a backend who has sent this request. */
-  readonly identityHeaders: (request: HttpRequest) => Readonly<Record<string, string>>;
+  /**
+   * Returns the headers that prove to these processes who has sent this request. Without `processIds`, the backend is
+   * not known to be Tocsin. The headers then only say that the caller is no local program, and prove nothing.
+   */
+  readonly identityHeaders: (
+    request: HttpRequest,
+    processIds: readonly string[] | undefined,
+  ) => Readonly<Record<string, string>>;
 }

@@ -16,6 +16,8 @@ export const REPORT_REQUEST = 'tocsin-report';
 export const REPORT = {
   replica: 'Tocsin-Replica',
   version: 'Tocsin-Version',
+  /** The random ID of the process, for which the console service signs identities. The server adds it. */
+  process: 'Tocsin-Process',
   /** The revision of the edited rules, contact points or routing that is in effect. */
   revision: 'Tocsin-Revision',
   /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
@@ -25,6 +27,9 @@ export const REPORT = {
   /** The key of the routing that the request has changed. */
   edited: 'Tocsin-Edited',
 } as const;
+
+/** The identity was signed for another process, so nothing was done. The answer has `REPORT.process`. */
+export const MISDIRECTED_STATUS = 421;
 
 /** The status of a change that is stored but not in effect. Terraform would repeat it after a status from 500 on. */
 export const NOT_LOADED_STATUS = 424;

@@ -3,6 +3,7 @@ import { endHttpSpan } from '@tocsin/alertmanager';
 import {
   AppError,
   messageOf,
+  MISDIRECTED_STATUS,
   noSpan,
   NotSentError,
   REPORT,
@@ -26,6 +27,8 @@ import { forwardedHeaders, targetOf } from './forwarded-request.ts';
 
 const CHECK_EVERY_MS = 1_000;
 const CHECK_TIMEOUT_MS = 2_000;
+/** One address leads to several processes if it is that of a load balancer. */
+const PROCESSES_MAX = 16;
 
 /** A backend that is `not-ready` answers, but may not have the state of its peers yet. */
 type Health = 'healthy' | 'not-ready' | 'unreachable';
@@ -47,6 +50,8 @@ export class Backend {
   revision = 0;
   /** The keys of the routings that it cannot load. */
   #notLoaded: readonly string[] = [];
+  /** The processes that have answered at this address. The latest comes first. */
+  #processIds: readonly string[] = [];
   readonly #parts: ConsoleParts;
   readonly #listeners = new Set<() => void>();
   #cancelCheck: Cancel | undefined;
@@ -101,6 +106,7 @@ export class Backend {
       const response = await this.#forward(probe, timeoutMs).response;
       this.answeredAt = this.#parts.clock.mono();
       this.readReport(response);
+      this.#noteProcess(response);
       // A Prometheus Alertmanager with passwords also wants one for health checks.
       if (isSuccess(response) || response.status === 401) this.#setHealth('healthy', undefined);
       else this.#setHealth('not-ready', summaryOf(response));
@@ -128,16 +134,41 @@ export class Backend {
 
   /** Passes a caller's request on. A `write` is sent at most once, and asks for a report. */
   send(request: HttpRequest, mode: 'repeatable' | 'write', timeoutMs: number): Forwarding {
-    if (this.isTocsin) return this.#send(request, mode, timeoutMs);
+    const { clock } = this.#parts;
+    const deadline = clock.mono() + timeoutMs;
     let sent: Forwarding | undefined;
-    const send = (): Promise<HttpResponse> => (sent = this.#send(request, mode, timeoutMs)).response;
-    const response = guardedForPlain(request, send).catch((error: unknown) => {
-      if (sent !== undefined || !(error instanceof AppError)) throw error;
-      // A backend that never answered may well be able to check the rights itself.
-      if (!this.isReachable) throw new NotSentError(this.error ?? 'not checked yet');
-      return failure(error.code === 'unauthenticated' ? 401 : 403, error.message);
-    });
-    return { response, cancel: () => sent?.cancel() };
+    let isCancelled = false;
+    const send = async (attempt = 1): Promise<HttpResponse> => {
+      if (isCancelled) throw new NotSentError('no answer');
+      const response = await (sent = this.#send(request, mode, Math.max(0, deadline - clock.mono())))
+        .response;
+      if (response.status !== MISDIRECTED_STATUS || !this.#noteProcess(response)) return response;
+      // A process that has just started has done nothing with the request, so even a write may be sent again.
+      return attempt < PROCESSES_MAX ? send(attempt + 1) : response;
+    };
+    const sendChecked = (): Promise<HttpResponse> =>
+      this.isTocsin
+        ? send()
+        : guardedForPlain(request, () => send()).catch((error: unknown) => {
+            if (sent !== undefined || isCancelled || !(error instanceof AppError)) throw error;
+            // A backend that never answered may well be able to check the rights itself.
+            if (!this.isReachable) throw new NotSentError(this.error ?? 'not checked yet');
+            return failure(error.code === 'unauthenticated' ? 401 : 403, error.message);
+          });
+    // A backend that has just come up may be Tocsin, which would refuse alerts without the identity of their sender.
+    const response = this.answeredAt === -Infinity ? this.check().then(sendChecked) : sendChecked();
+    const cancel = (): void => {
+      isCancelled = true;
+      sent?.cancel();
+    };
+    return { response, cancel };
+  }
+
+  /** Returns whether the answer names a process. */
+  #noteProcess({ headers }: HttpResponse): boolean {
+    const id = headers[REPORT.process];
+    if (id !== undefined) this.#processIds = [...new Set([id, ...this.#processIds])].slice(0, PROCESSES_MAX);
+    return id !== undefined;
   }
 
   #send(request: HttpRequest, mode: 'repeatable' | 'write', timeoutMs: number): Forwarding {
@@ -153,7 +184,10 @@ export class Backend {
           })
         : noSpan;
     span.rename(method);
-    const headers = Object.assign(forwardedHeaders(request, this.isTocsin), identityHeaders(request));
+    const headers = Object.assign(
+      forwardedHeaders(request, this.isTocsin),
+      identityHeaders(request, this.isTocsin ? this.#processIds : undefined),
+    );
     if (span.traceparent !== '') headers['traceparent'] = span.traceparent;
     if (mode === 'write') headers[REPORT_REQUEST] = '0';
     const startedAt = clock.mono();

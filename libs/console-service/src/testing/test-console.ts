@@ -113,7 +113,11 @@ export class TestConsole {
         tracer: noTracer,
         forward: (request) => this.server(request.server.host).receive(request),
         resolve: async (name) => this.names.get(name) ?? Promise.reject(new Error('no such name')),
-        identityHeaders: ({ identity }) => ({ 'tocsin-identity': identity?.method ?? 'anonymous' }),
+        identityHeaders: ({ identity }, processIds) => ({
+          'tocsin-identity': [(processIds && identity?.method) ?? 'anonymous', ...(processIds ?? [])].join(
+            ' ',
+          ),
+        }),
       }),
     );
   }

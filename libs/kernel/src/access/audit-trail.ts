@@ -73,6 +73,10 @@ export class AuditTrail {
     });
   }
 
+  get hasStore(): boolean {
+    return this.#deps.store !== undefined;
+  }
+
   /** Never waits and never throws. */
   record(source: AuditSource, entry: AuditEntry): void {
     const draft = draftOf(source, entry);

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { unnamed, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { newSecret } from '../secret/cluster-secret.ts';
+import { newSecret, readSecrets } from '../secret/cluster-secret.ts';
 import { EXTERNAL_URL, startSecuredServer, type SecuredServer } from '../testing/secured-server.ts';
 import type { Arrival } from './access.ts';
-import { IDENTITY_HEADER } from './forwarded-identity.ts';
+import { IDENTITY_HEADER, type Call } from './forwarded-identity.ts';
+import { Signer } from './signed-value.ts';
 import { hashOfToken } from './tokens.ts';
 
 const SOON = { timeout: 20_000, interval: 200 };
@@ -150,13 +151,21 @@ describe('a server with a security file', () => {
 describe('the identity that the console passes on', () => {
   const [secret, next] = [newSecret(), newSecret()];
   const ann = annWith(grantOf('viewer', { team: 'db' }));
-  const signed = ({ access }: SecuredServer, identity: Identity, path = '/'): Record<string, string> => ({
-    [IDENTITY_HEADER]: access.sign({ identity, address: '10.9.9.9' }, { method: 'GET', path }),
+  const signed = (
+    proxy: SecuredServer,
+    identity: Identity,
+    call: Partial<Call> = {},
+    backend = proxy,
+  ): Record<string, string> => ({
+    [IDENTITY_HEADER]: proxy.access.sign(
+      { identity, address: '10.9.9.9' },
+      { ...arrival, body: new Uint8Array(), processIds: [backend.access.processId], ...call },
+    ),
   });
 
   it('keeps its limits at a backend without a security file, also while the secret is replaced', async () => {
     const [proxy, backend] = [await start({ secret }), await start({ secret: next + secret })];
-    expect(await backend.ask(signed(proxy, ann))).toBe('200 oidc ann {team="db"}');
+    expect(await backend.ask(signed(proxy, ann, {}, backend))).toBe('200 oidc ann {team="db"}');
   });
 
   it('gets its roles from the security file of the backend, if there is one', async () => {
@@ -172,9 +181,45 @@ describe('the identity that the console passes on', () => {
     const header = signed(server, ann);
     expect(await other.ask(header)).toMatch(/^401 .*--cluster.secret-file/);
     expect(await server.ask(header, '{}')).toMatch(/^401/);
-    expect(await server.ask(signed(server, ann, '/other'))).toMatch(/^401/);
+    expect(await server.ask(signed(server, ann, { path: '/other' }))).toMatch(/^401/);
     server.skip(5 * 60_000);
     expect(await server.ask(header)).toMatch(/^401/);
+  });
+
+  it('is refused with another body, query or tenant, and by another cluster with the same secret', async () => {
+    const [server, other] = [await start({ secret }), await start({ secret })];
+    const tenant = { 'x-scope-orgid': 'shop' };
+    const call = { method: 'POST', query: [['a', 'b c']], headers: tenant, body: Buffer.from('{}') } as const;
+    const header = signed(server, ann, call);
+    const statusOf = async (
+      target: string,
+      headers: object,
+      body: string,
+      backend = server,
+    ): Promise<number> => (await backend.send(target, { ...header, ...headers }, body)).statusCode;
+    expect(await statusOf('/?a=b%20c', tenant, '{}')).toBe(200);
+    for (const body of ['[]', '']) expect(await statusOf('/?a=b%20c', tenant, body)).toBe(401);
+    for (const target of ['/', '/?a=b%20c&tenant=bank'])
+      expect(await statusOf(target, tenant, '{}')).toBe(401);
+    for (const headers of [{}, { 'x-scope-orgid': 'bank' }])
+      expect(await statusOf('/?a=b%20c', headers, '{}')).toBe(401);
+    expect(server.audited()[0]).toMatchObject({ action: 'authenticate', result: 'refused', caller: '' });
+    expect(await statusOf('/?a=b%20c', tenant, '{}', other)).toBe(421);
+    for (const { headers } of [
+      await other.send('/?a=b%20c', { ...header, ...tenant }, '{}'),
+      await other.send('/-/ready', { 'tocsin-report': '0' }),
+    ])
+      expect(headers['tocsin-process']).toBe(other.access.processId);
+  });
+
+  it('works between an older and a newer service, in both directions', async () => {
+    const server = await start({ secret });
+    const older = new Signer(readSecrets(secret));
+    const caller = { address: '10.9.9.9', identity: annWith(grantOf('viewer')) };
+    const header = `signed ${older.sign('forward GET /', caller, Date.now() + 300_000)}`;
+    expect(await server.ask({ [IDENTITY_HEADER]: header })).toBe('200 oidc ann');
+    const [, newer = ''] = signed(server, caller.identity)[IDENTITY_HEADER]?.split(' ') ?? [];
+    expect(older.verify('forward GET /', newer, Date.now())).toMatchObject(caller);
   });
 
   it('stays valid for an event stream that lasts longer than its signature', async () => {
@@ -186,14 +231,11 @@ describe('the identity that the console passes on', () => {
 
   it('does not let an admin invent audit records', async () => {
     const server = await start({ secret });
-    const header = server.access.sign(
-      { identity: annWith(grantOf('admin')) },
-      { method: 'POST', path: '/auth/audit' },
-    );
-    expect(
-      (await server.send('/auth/audit', { [IDENTITY_HEADER]: header }, header.slice('signed '.length)))
-        .statusCode,
-    ).toBe(403);
+    const call = { method: 'POST', path: '/auth/audit' };
+    const admin = annWith(grantOf('admin'));
+    const body = signed(server, admin, call)[IDENTITY_HEADER]?.slice('signed '.length) ?? '';
+    const header = signed(server, admin, { ...call, body: Buffer.from(body) });
+    expect((await server.send(call.path, header, body)).statusCode).toBe(403);
   });
 
   it('never turns an anonymous caller into a local one, with or without a secret', async () => {
@@ -201,7 +243,7 @@ describe('the identity that the console passes on', () => {
     for (const backend of servers) {
       expect(await backend.ask()).toBe('200 loopback');
       for (const proxy of servers)
-        expect(await backend.ask(signed(proxy, unnamed('anonymous')))).toBe('200 anonymous');
+        expect(await backend.ask(signed(proxy, unnamed('anonymous'), {}, backend))).toBe('200 anonymous');
     }
   });
 });

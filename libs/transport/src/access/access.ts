@@ -13,6 +13,7 @@
  *
  * Why: docs/adr/0078-roles-and-label-scopes.md
  */
+import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   AppError,
@@ -31,6 +32,7 @@ import {
 } from '@tocsin/kernel';
 import type { FreshFiles } from '../fresh-files.ts';
 import { openSecrets } from '../secret/cluster-secret.ts';
+import { ENDED_SESSIONS_PATH, EndedSessions, type AskBackends } from './ended-sessions.ts';
 import {
   IDENTITY_HEADER,
   plainIdentity,
@@ -38,6 +40,7 @@ import {
   verifyCaller,
   type Call,
   type Caller,
+  type ForwardedCaller,
 } from './forwarded-identity.ts';
 import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
 import { grantsOf, openPolicy, requireKnownHost, requireOwnOrigin, type Policy } from './policy.ts';
@@ -54,6 +57,8 @@ interface AccessOptions {
   readonly trail: AuditTrail;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Only the console service has backends. */
+  readonly askBackends?: AskBackends | undefined;
 }
 
 /** A request before its body is read. Its identity is the one that the connection or `--web.config.file` gives. */
@@ -62,10 +67,10 @@ export interface Arrival extends Caller, Pick<HttpRequest, 'method' | 'path' | '
   readonly lacksPassword: boolean;
 }
 
-/** `password` means that the client should be asked for one. */
-type Refusal = AppError | 'password';
+/** `password` means that the client should be asked for one, and `misdirected` that the console signed for another process. */
+type Refusal = AppError | 'password' | 'misdirected';
 
-export interface Admitted extends Caller {
+export interface Admitted extends ForwardedCaller {
   /** Resolves with false when the session has ended, the token was revoked, or a grant has changed. */
   readonly isStillValid?: () => Promise<boolean>;
 }
@@ -86,9 +91,12 @@ const ANONYMOUS = unnamed('anonymous');
 
 export class Access {
   readonly trail: AuditTrail;
+  /** The console signs identities for this ID. */
+  readonly processId: string = randomUUID();
   readonly #options: AccessOptions;
   readonly #policy: FreshFiles<Policy> | undefined;
   readonly #signer: FreshFiles<Signer> | undefined;
+  readonly #ended: EndedSessions;
   #lastSignIn: SignIn | undefined;
 
   constructor(options: AccessOptions, policy?: FreshFiles<Policy>, signer?: FreshFiles<Signer>) {
@@ -96,6 +104,7 @@ export class Access {
     this.#options = options;
     this.#policy = policy;
     this.#signer = signer;
+    this.#ended = new EndedSessions({ ...options, signer: () => signer?.value });
   }
 
   /** Tells whether `admit` has anything to do for a request that `--web.config.file` says nothing about. */
@@ -113,30 +122,38 @@ export class Access {
         refusal: decision.refusal,
         isSlowed: this.#recordRefusal({ ...arrival, address }, decision.refusal),
       };
-    const { identity } = decision;
+    const { binding, identity } = decision;
     const isStillValid = async (): Promise<boolean> => {
       const now = await this.#decide(arrival, arrivedAt);
       return 'identity' in now && textOf(now.identity) === textOf(identity);
     };
-    return { address, identity, isStillValid };
+    return { address, identity, binding, isStillValid };
   }
 
   /** The console's signature only has to be valid when a request arrives, however long its answer lasts. */
-  async #decide(given: Arrival, arrivedAt: WallMs): Promise<Caller | { address: string; refusal: Refusal }> {
+  async #decide(
+    given: Arrival,
+    arrivedAt: WallMs,
+  ): Promise<ForwardedCaller | { address: string; refusal: Refusal }> {
     const [policy, signer] = await Promise.all([this.#policy?.latest(), this.#signer?.latest()]);
     let arrival = given;
     try {
       const header = given.headers[IDENTITY_HEADER];
       const forwarded = header === undefined ? undefined : verifyCaller(signer, header, given, arrivedAt);
+      const binding = forwarded?.binding;
+      if (binding?.processIds.includes(this.processId) === false)
+        return { address: given.address, refusal: 'misdirected' };
       if (forwarded !== undefined) arrival = behindConsole(given, forwarded);
       if (policy === undefined)
-        return arrival.lacksPassword ? { address: arrival.address, refusal: 'password' } : arrival;
+        return arrival.lacksPassword
+          ? { address: arrival.address, refusal: 'password' }
+          : { binding, ...arrival };
       const isFromProxy = isTrustedProxy(policy, forwarded?.address ?? given.address);
       if (isFromProxy) arrival = behindProxy(arrival);
       const identity = await this.#identify(policy, arrival, isFromProxy);
       return needsPassword(arrival, identity)
         ? { address: arrival.address, refusal: 'password' }
-        : { address: arrival.address, identity };
+        : { address: arrival.address, identity, binding };
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       return { address: arrival.address, refusal: error };
@@ -145,13 +162,16 @@ export class Access {
 
   /** Returns the route of a request if it is one below `/auth/` that has a body. */
   routeOf({ path }: HttpRequest): RouteAccess | undefined {
-    return path === RECORDS_PATH ? { right: 'administer', bodyBytesMax: BODY_BYTES.list } : undefined;
+    return path === RECORDS_PATH || path === ENDED_SESSIONS_PATH
+      ? { right: 'administer', bodyBytesMax: BODY_BYTES.list }
+      : undefined;
   }
 
   /** Answers the routes below `/auth/`. Returns undefined for all others, and without an OpenID provider. */
   answer(request: HttpRequest): ReturnType<HttpHandler> | undefined {
     if (request.path === RECORDS_PATH)
       return receiveRecords(request, this.#signer?.value, this.#options.clock.wall());
+    if (request.path === ENDED_SESSIONS_PATH) return this.#ended.answer(request);
     return this.#signIn?.answer(request);
   }
 
@@ -178,7 +198,11 @@ export class Access {
     // Replicas without a cluster secret still share the client secret.
     const fallback = new Signer([Buffer.from(policy.clientSecret)]);
     const signer = (): Signer => this.#signer?.value ?? fallback;
-    return (this.#lastSignIn = new SignIn(policy, policy.oidc, { ...this.#options, signer }));
+    return (this.#lastSignIn = new SignIn(policy, policy.oidc, {
+      ...this.#options,
+      signer,
+      ended: this.#ended,
+    }));
   }
 
   async #identify(policy: Policy, arrival: Arrival, isFromProxy: boolean): Promise<Identity> {
@@ -211,7 +235,7 @@ export class Access {
     const proxied = isFromProxy ? userOfProxy(policy, headers) : undefined;
     if (proxied !== undefined) return proxied;
     const signIn = this.#signIn;
-    if (token === undefined) return signIn?.sessionOf(headers) ?? ANONYMOUS;
+    if (token === undefined) return (await signIn?.sessionOf(headers)) ?? ANONYMOUS;
     if (signIn !== undefined && token.split('.').length === 3) return (await signIn.provider()).verify(token);
     throw new AppError('unauthenticated', 'the token is unknown or was revoked');
   }
@@ -220,6 +244,8 @@ export class Access {
   #recordRefusal({ address, headers, method, path }: Arrival, refusal: Refusal): boolean {
     // Browsers first try without a password, which is no failure.
     if (refusal === 'password' && !('authorization' in headers)) return false;
+    // The console has not noticed a restart yet, and sends the request again.
+    if (refusal === 'misdirected') return false;
     const reason = refusal === 'password' ? 'wrong user or password' : refusal.message;
     const source = { address, headers };
     this.trail.record(source, {

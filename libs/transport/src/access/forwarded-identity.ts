@@ -1,11 +1,19 @@
 /**
- * The header in which the console's proxy tells a backend who is calling. It is signed for one method and path.
+ * The header in which the console's proxy tells a backend who is calling. It is valid for one request, with its
+ * query, tenant and body, and only at the backend for which it was signed. A backend does not know the name of its
+ * cluster, and replicas of two clusters may have equal names, so each process reports a random ID instead.
+ *
+ * These limits are part of the signed value. An older backend ignores them, an older proxy sends none, and nobody else
+ * can remove them.
  *
  * The proxy always sends it, because a backend on the same machine would otherwise take every caller for a local
  * program. Its first word says what happens if the backend cannot check the signature. After `anonymous` the caller
  * just counts as anonymous, so a cluster without a login needs neither equal secrets nor equal clocks. After `signed`
  * the request is refused, because the backend would otherwise lose the caller's name and limits.
+ *
+ * Why: docs/adr/0165-a-signed-identity-is-valid-for-one-request.md
  */
+import { createHash } from 'node:crypto';
 import { AppError, isSignedIn, unnamed, type HttpRequest, type Identity, type WallMs } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import type { Signer } from './signed-value.ts';
@@ -20,10 +28,45 @@ export interface Caller {
   readonly address: string;
 }
 
-/** The path is decoded, and has neither route prefix nor query. */
-export type Call = Pick<HttpRequest, 'method' | 'path'>;
+/** What a backend knows of a request before it reads the body. The path is decoded, and has no route prefix. */
+type Head = Pick<HttpRequest, 'method' | 'path' | 'query' | 'headers'>;
 
-const purposeOf = ({ method, path }: Call): string => `forward ${method} ${path}`;
+export interface Call extends Head, Pick<HttpRequest, 'body'> {
+  /** The IDs of the processes that may accept the call. */
+  readonly processIds: readonly string[];
+}
+
+/** `head` and `body` are hashes. */
+interface Binding extends Pick<Call, 'processIds'> {
+  readonly head: string;
+  readonly body: string;
+}
+
+export interface ForwardedCaller extends Caller {
+  readonly binding?: Binding | undefined;
+}
+
+/** These headers select the tenant or change what a request does. A proxy on the way may rewrite others. */
+const BOUND_HEADERS = [
+  'x-scope-orgid',
+  'x-grafana-org-id',
+  'content-type',
+  'if-match',
+  'x-disable-provenance',
+];
+
+const purposeOf = ({ method, path }: Head): string => `forward ${method} ${path}`;
+
+const hashOf = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('base64url');
+
+const hashOfHead = ({ headers, query }: Head): string =>
+  hashOf(JSON.stringify([query, BOUND_HEADERS.map((name) => headers[name])]));
+
+export const isSignedBody = ({ binding }: ForwardedCaller, body: Uint8Array): boolean =>
+  binding === undefined || binding.body === hashOf(body);
+
+export const OTHER_REQUEST =
+  'the identity that the console passed on was signed for another query, tenant or body';
 
 /** Returns the identity as plain data, without compiled matchers. */
 export const plainIdentity = (identity: Identity): object => ({
@@ -42,19 +85,27 @@ export function signCaller(
 ): string {
   const isLimited = identity.grants !== undefined;
   if (signer === undefined) return isLimited ? 'signed' : 'anonymous';
+  const binding: Binding = { processIds: call.processIds, head: hashOfHead(call), body: hashOf(call.body) };
   const signed = signer.sign(
     purposeOf(call),
-    { address, identity: plainIdentity(identity) },
+    { address, identity: plainIdentity(identity), binding },
     now + LIFETIME_MS,
   );
   return `${isLimited || isSignedIn(identity) ? 'signed' : 'anonymous'} ${signed}`;
 }
 
-/** The address is empty if it is unknown. Throws AppError `unauthenticated`. */
-export function verifyCaller(signer: Signer | undefined, header: string, call: Call, now: WallMs): Caller {
+/** The address is empty if it is unknown. Process and body are not checked yet. Throws AppError `unauthenticated`. */
+export function verifyCaller(
+  signer: Signer | undefined,
+  header: string,
+  head: Head,
+  now: WallMs,
+): ForwardedCaller {
   const [kind, signed = ''] = header.split(' ');
-  const caller = signer?.verify<Caller>(purposeOf(call), signed, now);
-  if (caller !== undefined) return { address: caller.address, identity: compiled(caller.identity) };
+  const caller = signer?.verify<ForwardedCaller>(purposeOf(head), signed, now);
+  if (caller?.binding !== undefined && caller.binding.head !== hashOfHead(head))
+    throw new AppError('unauthenticated', OTHER_REQUEST);
+  if (caller !== undefined) return { ...caller, identity: compiled(caller.identity) };
   if (kind === 'anonymous') return { address: '', identity: unnamed('anonymous') };
   throw new AppError(
     'unauthenticated',

@@ -1,10 +1,12 @@
 /**
  * @module transport/access/sign-in
  *
- * Signs people in and out with OpenID Connect. Nothing is stored: both a sign-in that is under way and the session are
+ * Signs people in and out with OpenID Connect. Both a sign-in that is under way and the session are
  * signed cookies. So any replica can finish what another has begun, and people stay signed in while the provider or
  * the database is unreachable. A session holds name and groups, but no roles, so a changed grant applies at once.
+ * Only sessions that were ended early are remembered (`ended-sessions.ts`).
  */
+import { createHash } from 'node:crypto';
 import {
   AppError,
   messageOf,
@@ -19,12 +21,13 @@ import {
   type Route,
   type SignInError,
 } from '@tocsin/kernel';
+import { SESSION_LIFETIME_MS, type EndedSessions } from './ended-sessions.ts';
 import type { Challenge, OpenIdProvider } from './openid-provider.ts';
 import type { Policy } from './policy.ts';
 import { isProtectedUrl, type OidcSettings } from './security-file.ts';
 import type { Signer } from './signed-value.ts';
 
-const SESSION = { name: 'tocsin_session', lifetimeMs: 8 * 3_600_000 };
+const SESSION = { name: 'tocsin_session', lifetimeMs: SESSION_LIFETIME_MS };
 const ATTEMPT = { name: 'tocsin_sign_in', lifetimeMs: 15 * 60_000 };
 type Cookie = typeof SESSION;
 
@@ -39,6 +42,7 @@ interface Attempt extends Challenge {
 interface Deps {
   readonly externalUrl: string;
   readonly signer: () => Signer;
+  readonly ended: EndedSessions;
   readonly trail: AuditTrail;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -68,8 +72,10 @@ export class SignIn {
     return this.#router.find(request)?.route.answer(request);
   }
 
-  sessionOf(headers: HttpRequest['headers']): Identity | undefined {
-    return this.#read<Identity>(SESSION, headers);
+  async sessionOf(headers: HttpRequest['headers']): Promise<Identity | undefined> {
+    for (const { id, value } of this.#read<Identity>(SESSION, headers))
+      if (!(await this.#deps.ended.has(id))) return value;
+    return undefined;
   }
 
   /** Rejects with AppError `unavailable`. The next call then tries again. */
@@ -109,7 +115,7 @@ export class SignIn {
   async #finish(request: HttpRequest): Promise<HttpResponse> {
     const { externalUrl } = this.#deps;
     const query = queryOf(request);
-    const attempt = this.#read<Attempt>(ATTEMPT, request.headers);
+    const attempt = this.#read<Attempt>(ATTEMPT, request.headers)[0]?.value;
     if (attempt?.state !== query.get('state'))
       return this.#refuse(
         request,
@@ -128,8 +134,15 @@ export class SignIn {
     }
   }
 
-  #signOut(request: HttpRequest): HttpResponse {
-    if (request.identity?.method === 'oidc') this.#record(request, 'sign-out');
+  async #signOut(request: HttpRequest): Promise<HttpResponse> {
+    const { ended, trail } = this.#deps;
+    if ((await this.sessionOf(request.headers)) !== undefined) {
+      const sessions = this.#read(SESSION, request.headers).map(({ id }) => id);
+      const about = { tenant: '', action: 'sign-out', object: this.#oidc.issuer };
+      // Other processes learn the ended sessions from this record.
+      trail.record(request, { ...about, before: { sessions }, result: 'done' });
+      await ended.add(sessions);
+    }
     return redirect('../', this.#cookieLine(SESSION.name, '', 0));
   }
 
@@ -151,15 +164,22 @@ export class SignIn {
     return redirect(`../?sign-in-error=${error}`);
   }
 
-  #read<T>({ name }: Cookie, { cookie = '' }: HttpRequest['headers']): T | undefined {
+  /** Returns the valid cookies. An ID is the hash of the signed part only, because the rest can be spelt in many ways. */
+  #read<T>({ name }: Cookie, { cookie = '' }: HttpRequest['headers']): readonly { id: string; value: T }[] {
     const { clock, signer } = this.#deps;
     // Another installation on the same host may have a cookie of the same name.
     return cookie
       .split(/;\s*/)
       .filter((pair) => pair.startsWith(`${name}=`))
       .slice(0, 4)
-      .map((pair) => signer().verify<T>(this.#purposeOf(name), pair.slice(name.length + 1), clock.wall()))
-      .find((value) => value !== undefined);
+      .flatMap((pair) => {
+        const value = signer().verify<T>(this.#purposeOf(name), pair.slice(name.length + 1), clock.wall());
+        const id = createHash('sha256')
+          .update(pair.split('.')[0] ?? '')
+          .digest('base64url')
+          .slice(0, 22);
+        return value === undefined ? [] : [{ id, value }];
+      });
   }
 
   #write({ lifetimeMs, name }: Cookie, value: object): string {

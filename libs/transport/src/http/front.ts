@@ -22,6 +22,9 @@ import {
   unnamed,
   inErrorForm,
   isOwnApi,
+  MISDIRECTED_STATUS,
+  REPORT,
+  REPORT_REQUEST,
   type Claim,
   type HttpHandler,
   type HttpRequest,
@@ -34,6 +37,7 @@ import {
   type Shares,
 } from '@tocsin/kernel';
 import type { Access, Admission, Admitted, Arrival } from '../access/access.ts';
+import { isSignedBody, OTHER_REQUEST } from '../access/forwarded-identity.ts';
 import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
 import { capacityOf, EVENT_STREAMS_MAX, type Capacity, type Lane } from './capacity.ts';
@@ -129,17 +133,29 @@ export class Front {
   request(wire: Wire): void {
     const { security } = this.#options;
     const target = readTarget(wire.url, this.#prefix, wire.method);
-    if (isHealthCheck(target))
-      return this.#accept(wire, target, security?.headers ?? NO_HEADERS, {
-        identity: this.#stranger,
-        address: wire.address,
-      });
+    if (isHealthCheck(target)) {
+      const headers = security?.headers ?? NO_HEADERS;
+      return this.#accept(
+        wire,
+        target,
+        REPORT_REQUEST in wire.headers ? this.#withProcessId(headers) : headers,
+        {
+          identity: this.#stranger,
+          address: wire.address,
+        },
+      );
+    }
     const verdict = security?.admit(wire.headers['authorization'], wire.address) ?? NO_LOGIN;
     if (!(verdict instanceof Promise)) return this.#onVerdict(wire, target, verdict);
     verdict.then(
       (each) => this.#onVerdict(wire, target, each),
       (thrown: unknown) => this.#loginFailed(wire, thrown),
     );
+  }
+
+  #withProcessId(headers: Verdict['headers']): Verdict['headers'] {
+    const { access } = this.#options;
+    return access === undefined ? headers : [...headers, [REPORT.process, access.processId]];
   }
 
   #loginFailed(wire: Wire, thrown: unknown): void {
@@ -181,6 +197,7 @@ export class Front {
     }
     if (!('refusal' in admission)) return this.#accept(wire, arrival, extra, admission);
     const { isSlowed, refusal } = admission;
+    if (refusal === 'misdirected') return this.#refuse(wire, this.#withProcessId(extra), MISDIRECTED);
     const reason = refusal === 'password' && verdict.refusal === 'rate_limit' ? 'rate_limit' : 'unauthorized';
     const answer = refusal === 'password' ? REFUSALS[reason] : answerOf(refusal);
     this.#observer?.refused(reason);
@@ -216,7 +233,20 @@ export class Front {
       const request = requestWith(body);
       this.#run({ wire, startedAt, extra, request, caller, lane, bodyClaim, runningClaim: undefined });
     };
-    if (!wire.hasBody) return run(NO_BYTES);
+    const runIfSigned = (body: Uint8Array, bodyClaim?: Claim): void => {
+      if (isSignedBody(caller, body)) return run(body, bodyClaim);
+      bodyClaim?.release();
+      const refused = {
+        tenant: '',
+        action: 'authenticate',
+        result: 'refused',
+        reason: OTHER_REQUEST,
+      } as const;
+      trail?.record({ address: wire.address, headers }, { object: `${method} ${path}`, ...refused });
+      this.#observer?.refused('unauthorized');
+      this.#refuse(wire, extra, answerOf(new AppError('unauthenticated', OTHER_REQUEST)));
+    };
+    if (!wire.hasBody) return runIfSigned(NO_BYTES);
     if (!hasRight(identity, route.right)) {
       // The route still runs, so that the refusal is explained and recorded like any other.
       wire.dropBody();
@@ -236,7 +266,7 @@ export class Front {
     };
     const onBody = (body: Uint8Array, bodyClaim?: Claim): void => {
       const expected = this.#expectedOf(body, route, bytesMax);
-      if (expected === undefined) return run(body, bodyClaim);
+      if (expected === undefined) return runIfSigned(body, bodyClaim);
       bodyClaim?.release();
       this.#refuse(wire, extra, plain(413, `request body: expected ${expected}\n`));
     };
@@ -531,6 +561,10 @@ const REFUSALS: Readonly<Record<Refusal, RouteResponse>> = {
   busy: plain(503, 'too many passwords are being checked, try again later\n', { 'Retry-After': '1' }),
 };
 
+const MISDIRECTED = plain(
+  MISDIRECTED_STATUS,
+  'the identity that the console passed on was signed for another backend\n',
+);
 const STREAMS_FULL = plain(503, `${EVENT_STREAMS_MAX} event streams are already open; close some of them\n`);
 const tooMany = (what: string): RouteResponse =>
   plain(503, `too many ${what} at once, try again later\n`, { 'Retry-After': '1' });

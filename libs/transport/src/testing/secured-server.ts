@@ -2,11 +2,19 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AuditTrail, formatScope, guarded, type HttpHandler, type LogFacts } from '@tocsin/kernel';
+import {
+  AuditTrail,
+  formatScope,
+  guarded,
+  type AppendOnlyStore,
+  type HttpHandler,
+  type LogFacts,
+} from '@tocsin/kernel';
 import { captureLogger, type CaptureLogger } from '@tocsin/kernel/testing';
 import { nodeTimers, systemRandom } from '@tocsin/runtime';
 import { request, type Dispatcher } from 'undici';
 import { openAccess, type Access } from '../access/access.ts';
+import type { AskBackends } from '../access/ended-sessions.ts';
 import { serveHttp } from '../http/server.ts';
 
 export const EXTERNAL_URL = 'https://alerts.example.org';
@@ -17,7 +25,7 @@ export interface SecuredServer {
   readonly address: string;
   readonly dir: string;
   readonly logger: CaptureLogger;
-  /** Moves the wall clock. */
+  /** Moves the clocks. */
   skip(ms: number): void;
   write(files: Texts): void;
   audited(): readonly LogFacts[];
@@ -40,8 +48,16 @@ const answer: HttpHandler = ({ identity, path, scope }) =>
         body: `${identity?.method ?? ''} ${identity?.name ?? ''} ${formatScope(scope)}`,
       };
 
+export interface Surroundings {
+  readonly askBackends?: AskBackends;
+  readonly store?: AppendOnlyStore<'audit'>;
+}
+
 /** The files `security` and `secret` are used if they are given. */
-export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
+export async function startSecuredServer(
+  files: Texts,
+  { askBackends, store }: Surroundings = {},
+): Promise<SecuredServer> {
   const dir = mkdtempSync(join(tmpdir(), 'tocsin-access-'));
   const write = (texts: Texts): void => {
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(dir, name), text);
@@ -49,9 +65,10 @@ export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
   write(files);
   let skippedMs = 0;
   const logger = captureLogger();
-  const clock = { wall: () => Date.now() + skippedMs, mono: () => performance.now() };
+  const clock = { wall: () => Date.now() + skippedMs, mono: () => performance.now() + skippedMs };
   const trail = new AuditTrail({
     replica: 'one',
+    store,
     clock,
     logger,
     timers: nodeTimers(),
@@ -62,6 +79,7 @@ export async function startSecuredServer(files: Texts): Promise<SecuredServer> {
   const access = await openAccess({
     settings,
     externalUrl: EXTERNAL_URL,
+    askBackends,
     trail,
     clock,
     logger,
