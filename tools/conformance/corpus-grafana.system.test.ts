@@ -8,10 +8,16 @@ import { checkedConfiguration } from '@tocsin/alertmanager-core';
 import { settingsError } from '@tocsin/receivers-service';
 import { nodeClock, nodeTimers, provisioningFilesIn, readYaml, WatchedFiles } from '@tocsin/runtime';
 import { loadRuleSet, RuleBook, schedulerDefaults } from '@tocsin/scheduler-service';
+import { jsonOf } from '@tocsin/settings';
 import { outboundHttp } from '@tocsin/transport';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { configurationFiles as alertmanagerFiles } from '../../apps/alertmanager/src/configuration-files.ts';
 import { checkProvisioning } from '../../apps/cli/src/migrate/check-provisioning.ts';
+import {
+  requireReadingFlux,
+  requireReadingInfluxQl,
+} from '../../libs/scheduler-service/src/sources/influxdb/reading-queries.ts';
+import { requireReadingSql } from '../../libs/scheduler-service/src/sources/reading-sql.ts';
 
 const corpus = join(
   process.env['CORPUS_DIR'] ?? join(import.meta.dirname, '../../../shared/corpus'),
@@ -96,6 +102,31 @@ async function schedulerProblems(folder: string): Promise<readonly string[]> {
   );
   return problems;
 }
+
+/** Returns all objects in a value that describe a query. */
+const modelsIn = (value: unknown): readonly Readonly<Record<string, unknown>>[] =>
+  typeof value !== 'object' || value === null
+    ? []
+    : 'model' in value
+      ? [value.model as Record<string, unknown>]
+      : Object.values(value).flatMap(modelsIn);
+
+it.skipIf(folders.length === 0)(
+  'takes the SQL, InfluxQL and Flux of real rules for queries that only read',
+  async () => {
+    const texts = (await Promise.all(folders.map((folder) => textsIn(join(corpus, folder))))).flat();
+    const models = texts
+      .filter(({ text }) => /rawSql|rawQuery|from\(bucket/.test(text))
+      .flatMap(({ text }) => modelsIn(jsonOf(readYaml(text))));
+    expect(models.length).toBeGreaterThan(0);
+    for (const { query, rawQuery, rawSql } of models) {
+      if (typeof rawSql === 'string')
+        for (const product of ['MySQL', 'PostgreSQL'] as const) requireReadingSql(rawSql, product);
+      else if (typeof query === 'string' && query.includes('|>')) requireReadingFlux(query);
+      else if (typeof query === 'string' && rawQuery === true) requireReadingInfluxQl(query);
+    }
+  },
+);
 
 describe.skipIf(folders.length === 0)('a provisioning folder that Grafana accepts', () => {
   it.each(folders)('%s starts both services', async (name) => {

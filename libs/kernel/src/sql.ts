@@ -32,7 +32,7 @@ export interface SqlTls extends HttpTls {
 /** Queries databases that are used as data sources. */
 export interface OutboundSql {
   /**
-   * Runs a read-only statement. Rejects with AppError `invalid` (the database rejects the statement),
+   * Runs a statement in a read-only transaction. Rejects with AppError `invalid` (the database rejects the statement),
    * `precondition` (wrong password, database or TLS settings), `unavailable`, `deadline` or `limit` (more
    * rows or bytes than allowed).
    */

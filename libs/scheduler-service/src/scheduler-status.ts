@@ -36,6 +36,7 @@ export function statusJson(
     ...status,
     invalidFiles: status.invalidFiles.slice(0, LINES_MAX),
     unknownRouting: status.unknownRouting.slice(0, LINES_MAX),
+    writableSources: isLimited ? [] : status.writableSources,
     rules: groups.reduce((sum, { runners }) => sum + runners.length, 0),
     failingRules: failingRules.slice(0, LINES_MAX),
     ...(isLimited && { isLimited }),

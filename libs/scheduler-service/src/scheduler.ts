@@ -60,6 +60,7 @@ import {
 } from './rules/rule-set.ts';
 import { schedulerHttp } from './scheduler-http.ts';
 import { rulesHashOf, type SchedulerStatus } from './scheduler-status.ts';
+import { writableSources } from './sources/write-rights.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards } from './sources/source-guard.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
@@ -254,9 +255,10 @@ class RunningScheduler {
     const { book } = this.#edited;
     // The alertmanagers check the rules of provisioning files themselves.
     const edited = book.rules.map(({ definition }) => definition.rule);
-    const [alertmanagers, unknownRouting] = await Promise.all([
+    const [alertmanagers, unknownRouting, writable] = await Promise.all([
       this.#delivery.probe(),
       routingErrors(edited, this.#parts),
+      writableSources(this.#ruleSet.sources.values(), this.#parts.clock),
     ]);
     return {
       name: this.#parts.settings.replica,
@@ -265,6 +267,7 @@ class RunningScheduler {
       isEvaluating: this.#parts.settings.isEvaluating,
       rulesHash: rulesHashOf(this.#files, book.revision),
       unknownRouting,
+      writableSources: writable,
       alertmanagers,
       databaseTrouble: this.#parts.store.unreachable,
     };

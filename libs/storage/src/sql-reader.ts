@@ -1,8 +1,8 @@
 /**
  * @module storage/sql-reader
  *
- * Queries databases of users, for rules that evaluate SQL. All statements are read-only, have a timeout on
- * the server, and are stopped when they return too much.
+ * Queries databases of users, for rules that evaluate SQL. All statements run in a read-only transaction, have a
+ * timeout on the server, and are stopped when they return too much.
  */
 import { postgresReader } from './postgres-reader.ts';
 import type { OutboundSqlClient } from './sql-answer.ts';

@@ -27,6 +27,7 @@ export const getSchedulerStatus = {
       isEvaluating: flag,
       rulesHash: text,
       unknownRouting: texts,
+      writableSources: texts,
       databaseTrouble: text,
       isLimited: v.literal(true),
     }),

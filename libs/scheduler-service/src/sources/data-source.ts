@@ -63,6 +63,8 @@ export interface DataSource {
   query(query: GrafanaQuery, at: WallMs, options: QueryOptions): Promise<readonly Value[]>;
   /** Returns the number of series, by a cheap query. It shows whether the data source has lost them. */
   size(at: WallMs, options: QueryOptions): Promise<number>;
+  /** Names the rights of the user that go beyond reading. Missing if queries cannot write, or if nobody can tell. */
+  readonly writeRights?: (options: QueryOptions) => Promise<readonly string[]>;
   /** Returns the names of all metrics. Missing if the data source has no metrics. */
   readonly metricNames?: (options: QueryOptions) => Promise<ReadonlySet<string>>;
   /**

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { QueryModel, Value } from '@tocsin/evaluation';
@@ -10,6 +10,7 @@ import { missingProgram, run, startProgram } from '../../../runtime/src/testing/
 import type { RunningProgram } from '../../../runtime/src/testing/real-programs.ts';
 import type { DataSource } from './data-source.ts';
 import { decodeDataSources, openDataSource } from './source-file.ts';
+import { writableSources } from './write-rights.ts';
 
 const NOON = Date.UTC(2026, 10, 22, 12);
 const options = { timeoutMs: 5_000, traceparent: '' };
@@ -173,18 +174,55 @@ describe.skipIf(missingProgram('mariadbd', 'mariadb-server') !== undefined)('MyS
       'DROP TABLE orders',
       'CREATE TABLE other (a INT)',
       'TRUNCATE orders',
+      'begin not atomic set session tx_read_only=0; drop table orders; end',
+      'SET STATEMENT tx_read_only=0 FOR DELETE FROM orders',
+      "EXECUTE IMMEDIATE 'SET STATEMENT tx_read_only=0 FOR DROP TABLE orders'",
+      "CALL sys.execute_prepared_stmt('SET STATEMENT tx_read_only=0 FOR DROP TABLE orders')",
+      '/*!SET STATEMENT tx_read_only=0 FOR DELETE FROM orders WHERE 1 IN (*/ SELECT 1)',
+      'WITH one AS (SELECT 1) DELETE FROM orders',
+      ...[
+        'SELECT 1 INTO OUTFILE',
+        'SELECT 1.0INTO/**/DUMPFILE',
+        'SELECT 1 /*M!100000 INTO OUTFILE */',
+        'SELECT 1--1 INTO OUTFILE',
+        "SELECT '\\'' # '\nINTO OUTFILE",
+      ].map((start) => `${start} '${join(server.folder, 'written')}'`),
+      `SELECT LENGTH(LOAD_FILE('${join(server.folder, 'key.pem')}'))`,
     ];
-    for (const trick of tricks) await expect(ask(trick)).rejects.toMatchObject({ code: 'invalid' });
+    sql('CREATE USER owner; GRANT ALL ON *.* TO owner');
+    const owner = open("sslmode: disable, user: owner, password: ''");
+    for (const trick of tricks)
+      await expect(ask(trick, {}, owner), trick).rejects.toMatchObject({ code: 'invalid' });
+    expect(existsSync(join(server.folder, 'written'))).toBe(false);
     expect(sql('SELECT COUNT(*) FROM shop.orders').trim()).toBe('18');
   });
 
+  it('accepts queries that only mention statements that write', async () => {
+    for (const query of [
+      "-- drop\n# it's old\n/* INTO OUTFILE */ (SELECT 1 AS value FROM orders WHERE region <> 'into outfile /*!' LIMIT 1);",
+      "with `into outfile` as (select 'it\\'s' as a) select count(*) as value from `into outfile`",
+    ])
+      expect(await ask(query)).toMatchObject([{ value: 1 }]);
+  });
+
+  it('names the rights of a user who may write', async () => {
+    sql(`CREATE USER careful; GRANT SELECT, SHOW VIEW ON shop.* TO careful; GRANT SELECT (total, region) ON shop.orders TO careful;
+      CREATE ROLE clerk; GRANT UPDATE (total), DELETE ON shop.orders TO clerk;
+      CREATE USER ann; GRANT clerk TO ann; SET DEFAULT ROLE clerk FOR ann`);
+    const of = (user: string): DataSource => open(`sslmode: disable, user: ${user}, password: ''`);
+    const sources = [source, of('careful'), of('ann'), of('nobody')];
+    const named = sources.map((query, index) => ({ config: { name: String(index) }, query }));
+    const lines = await writableSources(named, nodeClock(), 60_000);
+    expect(lines).toEqual([
+      'data source 0: its user may do more than read (ALL PRIVILEGES)',
+      'data source 2: its user may do more than read (UPDATE, DELETE)',
+      'data source 3: cannot check the rights of its user (precondition)',
+    ]);
+  });
+
   it('resets the settings of connections that other rules use', async () => {
-    expect(await ask('SET @@session.time_zone = "+05:00", @@session.sql_mode = ""')).toEqual([
-      { kind: 'no-data' },
-    ]);
-    expect(await ask('SELECT IF(@@session.time_zone = "+01:00", 1, 0) AS value')).toMatchObject([
-      { value: 1 },
-    ]);
+    expect(await ask('SELECT @left := 1 AS value')).toMatchObject([{ value: 1 }]);
+    expect(await ask('SELECT @left IS NULL AS value')).toMatchObject([{ value: 1 }]);
   });
 
   it('only affects its own rules if it is slow or returns too much, and leaves no connection behind', async () => {

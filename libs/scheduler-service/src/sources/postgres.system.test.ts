@@ -194,6 +194,40 @@ describe.skipIf(noDebianPostgres() !== undefined)('PostgreSQL', () => {
     expect(await sql(server.url, 'SELECT count(*)::int AS count FROM orders')).toEqual([{ count: 18 }]);
   });
 
+  it('refuses functions whose effects no rollback undoes, however they are hidden', async () => {
+    const call = 'pg_cancel_backend(0)::int';
+    for (const hidden of [
+      call.toUpperCase(),
+      'pg_catalog."pg_cancel_backend"(0)::int',
+      '(0).pg_cancel_backend::int',
+      'U&"pg_cancel_backen\\0064"(0)::int',
+      "length(query_to_xml('SELECT pg_cancel' || '_backend(0)', true, true, '')::text)",
+      `length('\\') + ${call} --'`,
+      `length(E'\\'') + ${call} --'`,
+      `length(E'a''\\'' || '\\') + ${call} --'`,
+      `length(E'a' -- b\n'\\'' || '\\') + ${call} --'`,
+      `length($a$ $A$ '$a$) + ${call} --'`,
+      `/* /* */ ' */ ${call} --'`,
+      `1 AS a$$, ${call} --$$`,
+      `-- '\r${call} --'`,
+    ]) {
+      // The server confirms that each of them is valid.
+      await sql(server.url, `SELECT ${hidden}`);
+      await expect(ask(`SELECT ${hidden}`), hidden).rejects.toThrow('expected a query that only reads');
+    }
+    const mentioning = `SELECT 1 AS value /* ${call} */ WHERE '${call}' <> $$ ${call}$$ -- ${call}`;
+    expect(await ask(mentioning)).toMatchObject([{ value: 1 }]);
+  });
+
+  it('names the rights of a user who may write', async () => {
+    const url = Object.assign(new URL(server.url), { username: 'ann', password: 'p' }).href;
+    await sql(server.url, "CREATE USER ann PASSWORD 'p'; GRANT SELECT ON orders TO ann");
+    expect(await open(url, '').writeRights?.(options)).toEqual([]);
+    await sql(server.url, 'GRANT DELETE ON orders TO ann');
+    expect(await open(url, '').writeRights?.(options)).toEqual(['DELETE']);
+    expect(await source.writeRights?.(options)).toEqual(['superuser']);
+  });
+
   it('resets the settings of connections that other rules use', async () => {
     expect(await ask("SELECT 1 AS value FROM set_config('search_path', 'nowhere', false)")).toHaveLength(1);
     expect(await ask('SELECT count(*) FROM orders')).toMatchObject([{ value: 18 }]);

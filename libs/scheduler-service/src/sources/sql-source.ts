@@ -6,11 +6,13 @@ import type { DataSource, QueryOptions } from './data-source.ts';
 import { Semaphore } from './semaphore.ts';
 import { queryWindow, requiredText, textIn, withVariables } from './query-window.ts';
 import type { QueryWindow } from './query-window.ts';
+import { requireReadingSql } from './reading-sql.ts';
 import { expandSqlMacros } from './sql-macros.ts';
 import type { GapFill, SqlMacros } from './sql-macros.ts';
 import type { SettingValues } from './source-settings.ts';
 import type { SourceDeps, SourceLimits } from './source-type.ts';
 import { tableValues } from './table.ts';
+import { sqlWriteRights } from './write-rights.ts';
 
 export const sqlSettings = {
   url: {
@@ -30,7 +32,7 @@ export const sqlSettings = {
     name: 'user',
     default: '',
     isRequired: true,
-    doc: 'User, preferably with read-only permissions.',
+    doc: 'User. Choose one who [may only read](tenants.md#queries-of-rules).',
   },
   password: { kind: 'string', name: 'password', default: '', doc: 'Password.' },
   sslmode: {
@@ -87,6 +89,7 @@ export function openSqlSource(
     const deadline = clock.mono() + options.timeoutMs;
     const release = await semaphore.acquire(options.timeoutMs, what);
     try {
+      requireReadingSql(statement, dialect.product);
       const timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
       const limits = { timeoutMs, rowsMax: samplesMax, bytesMax: values.answerBytesMax, isIsolated };
       return await withTimeout(timers, timeoutMs, what, sql.read(server, statement, limits));
@@ -118,6 +121,7 @@ export function openSqlSource(
     link: () => '',
     // The only thing we can check is whether the database answers.
     size: async (_at, options) => (await read('SELECT 1', options)).length,
+    writeRights: (options) => sqlWriteRights(dialect.product, (statement) => read(statement, options)),
     async instant(expr, at, options) {
       const found = await query(expr, { from: at, to: at, stepMs: 1_000 }, false, options);
       return { samples: found.flatMap((value) => sampleOf(value, what)), warnings: [] };

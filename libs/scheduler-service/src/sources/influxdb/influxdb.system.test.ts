@@ -142,6 +142,44 @@ describe.skipIf(missingProgram('influxd', 'influxdb') !== undefined)('InfluxDB w
     );
   });
 
+  it('refuses statements that write, however they are hidden', async () => {
+    for (const hidden of [
+      'DROP DATABASE scratch',
+      'SELECT one FROM load; drop database scratch',
+      "SELECT one FROM /'/; DROP DATABASE scratch --'",
+      "SELECT one / 2 FROM load WHERE host = '/'; DROP DATABASE scratch --'",
+      "SELECT one FROM load WHERE host =~ /\\\\/'/; DROP DATABASE scratch --'",
+      "SELECT one FROM load WHERE one = 1 /* ' */ -- '\r;DROP DATABASE scratch",
+    ]) {
+      await expect(ask(raw(hidden)), hidden).rejects.toThrow('expected a query that only reads, found DROP');
+      // The server confirms that it would have dropped the database.
+      await post('/query?u=admin&p=p', 'q=CREATE DATABASE scratch');
+      await post('/query?u=admin&p=p&db=site', `q=${encodeURIComponent(hidden)}`);
+      expect(await (await fetch(`${url}/query?u=admin&p=p&q=SHOW+DATABASES`)).text()).not.toContain(
+        'scratch',
+      );
+    }
+    await expect(ask(raw('SELECT one * 1.0INTO copy FROM load'))).rejects.toThrow('found INTO');
+    const fromEditor = {
+      measurement: 'load"; DROP DATABASE site --',
+      select: [[{ type: 'field', params: ['one'] }]],
+    };
+    await expect(ask(fromEditor)).rejects.toThrow('found DROP');
+    const mentioning = `SELECT one / 1 AS "drop" FROM /load|set/ WHERE host !~ /kill/ AND note != 'logged into' -- delete`;
+    expect(await ask(raw(mentioning))).toHaveLength(1);
+  });
+
+  it('tells whether its user is an administrator', async () => {
+    await post('/query?u=admin&p=p', "q=CREATE USER ann WITH PASSWORD 'p'");
+    const rightsOf = (user: string): unknown =>
+      openSource(fileOf(`type: influxdb, url: "${url}", basic_auth: {username: ${user}, password: p}`), {
+        http,
+        clock: nodeClock(),
+        timers: nodeTimers(),
+      }).writeRights?.(options);
+    expect([await rightsOf('admin'), await rightsOf('ann')]).toEqual([[expect.any(String)], []]);
+  });
+
   it('fails a query that returns too much', async () => {
     const narrow = `type: influxdb, url: "${url}", database: site, basic_auth: {username: admin, password: p}, max_samples: 3`;
     await expect(ask(raw('SELECT one FROM load'), narrow)).rejects.toMatchObject({

@@ -1,6 +1,7 @@
 /** Queries InfluxDB with InfluxQL or Flux. */
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { formEscape } from '@tocsin/http-client';
+import { messageOf } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from '../data-source.ts';
 import { grafanaRulesOnly } from '../grafana-only.ts';
@@ -10,9 +11,10 @@ import { sourceType } from '../source-type.ts';
 import type { SourceType } from '../source-type.ts';
 import { fluxQuery, fluxValues } from './flux.ts';
 import { influxQl, influxQlValues } from './influxql.ts';
+import { requireReadingFlux, requireReadingInfluxQl } from './reading-queries.ts';
 
 export const influxdb: SourceType = sourceType({
-  doc: 'InfluxDB, with InfluxQL or Flux.',
+  doc: 'InfluxDB, with InfluxQL or Flux. Queries that write are refused. That is [no substitute for a user or token that may only read](tenants.md#queries-of-rules).',
   settings: {
     ...requestSettings,
     language: {
@@ -45,6 +47,7 @@ export const influxdb: SourceType = sourceType({
       query: GrafanaQuery,
       options: QueryOptions,
     ): Promise<readonly Value[]> => {
+      requireReadingInfluxQl(text);
       const target = [
         ['db', values.database],
         ['epoch', 'ms'],
@@ -58,6 +61,7 @@ export const influxdb: SourceType = sourceType({
       return influxQlValues(answer.status, answer.text, http.what, samplesMax, query);
     };
     const flux = async (text: string, options: QueryOptions): Promise<readonly Value[]> => {
+      requireReadingFlux(text);
       const dialect = { header: true, delimiter: ',', annotations: ['datatype', 'group', 'default'] };
       const answer = await http.send(
         {
@@ -74,6 +78,20 @@ export const influxdb: SourceType = sourceType({
       );
       return fluxValues(answer.status, answer.text, http.what, samplesMax);
     };
+    // Only administrators may list users. InfluxDB tells nobody else which rights they have.
+    const writeRights = async (options: QueryOptions): Promise<readonly string[]> => {
+      const fields = () => [['q', 'SHOW USERS'] as const];
+      try {
+        const { text } = await http.send(
+          { method: 'GET', path: '/query', fields, accept: 'application/json' },
+          options,
+        );
+        return text.includes('"admin"') ? ['administrator, or authentication is off'] : [];
+      } catch (error) {
+        if (messageOf(error).includes('HTTP 403')) return [];
+        throw error;
+      }
+    };
     return {
       ...grafanaRulesOnly,
       // The only thing we can check is whether the server answers.
@@ -81,6 +99,7 @@ export const influxdb: SourceType = sourceType({
         await http.probe('/ping', options);
         return 1;
       },
+      ...(values.language === 'influxql' && { writeRights }),
       async query(query, at, options) {
         const window = queryWindow(query, at);
         return values.language === 'flux'
