@@ -44,6 +44,7 @@ import {
 } from './forwarded-identity.ts';
 import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
 import { grantsOf, openPolicy, requireKnownHost, requireOwnOrigin, type Policy } from './policy.ts';
+import { isSetByReceiver } from './receiver-requests.ts';
 import { SignIn } from './sign-in.ts';
 import { Signer } from './signed-value.ts';
 import { readBasic } from '../web/passwords.ts';
@@ -148,7 +149,7 @@ export class Access {
         return arrival.lacksPassword
           ? { address: arrival.address, refusal: 'password' }
           : { binding, ...arrival };
-      const isFromProxy = isTrustedProxy(policy, forwarded?.address ?? given.address);
+      const isFromProxy = isTrustedProxy(policy, forwarded?.address ?? given.address, given.headers);
       if (isFromProxy) arrival = behindProxy(arrival);
       const identity = await this.#identify(policy, arrival, isFromProxy);
       return needsPassword(arrival, identity)
@@ -273,8 +274,9 @@ function behindConsole(arrival: Arrival, { address, identity }: Caller): Arrival
   };
 }
 
-const isTrustedProxy = ({ proxy }: Policy, address: string): boolean =>
+const isTrustedProxy = ({ proxy }: Policy, address: string, headers: Arrival['headers']): boolean =>
   proxy !== undefined &&
+  !isSetByReceiver(headers, [proxy.userHeader, proxy.groupsHeader, 'x-forwarded-for']) &&
   isIP(address) !== 0 &&
   proxy.from.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6');
 

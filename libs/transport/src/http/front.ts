@@ -38,6 +38,7 @@ import {
 } from '@tocsin/kernel';
 import type { Access, Admission, Admitted, Arrival } from '../access/access.ts';
 import { isSignedBody, OTHER_REQUEST } from '../access/forwarded-identity.ts';
+import { isFromReceiver } from '../access/receiver-requests.ts';
 import { httpStatusOf } from '../errors.ts';
 import type { Refusal, Verdict, WebSecurity } from '../web/web-security.ts';
 import { capacityOf, EVENT_STREAMS_MAX, type Capacity, type Lane } from './capacity.ts';
@@ -140,7 +141,7 @@ export class Front {
         target,
         REPORT_REQUEST in wire.headers ? this.#withProcessId(headers) : headers,
         {
-          identity: this.#stranger,
+          identity: this.#strangerOf(wire),
           address: wire.address,
         },
       );
@@ -164,12 +165,12 @@ export class Front {
   }
 
   /** The identity of a request without a login. */
-  get #stranger(): Identity {
-    return this.isLocal ? LOOPBACK : ANONYMOUS;
+  #strangerOf({ headers }: Wire): Identity {
+    return this.isLocal && !isFromReceiver(headers) ? LOOPBACK : ANONYMOUS;
   }
 
   #onVerdict(wire: Wire, target: Target | RouteResponse, verdict: Verdict): void {
-    const { headers, identity = this.#stranger, refusal } = verdict;
+    const { headers, identity = this.#strangerOf(wire), refusal } = verdict;
     const { access } = this.#options;
     const { address, method } = wire;
     const lacksPassword = refusal === 'unauthorized' || refusal === 'rate_limit';

@@ -5,6 +5,7 @@
  */
 import { AppError, messageOf, outdatedError, type OutboundMqtt } from '@tocsin/kernel';
 import type { IClientOptions, MqttClient } from 'mqtt';
+import { RECEIVER_HEADER } from '../access/receiver-requests.ts';
 import type { Firewall } from '../firewall.ts';
 import { tlsOptionsOf } from '../tls/options.ts';
 
@@ -49,7 +50,7 @@ async function optionsFor(message: Message, firewall: Firewall | undefined): Pro
     ...(url.port === '' ? {} : { port: Number(url.port) }),
     path: url.pathname + url.search,
     ...tls,
-    wsOptions: { headers: { Host: url.host }, ...tls },
+    wsOptions: { headers: { Host: url.host, [RECEIVER_HEADER]: 'Host' }, ...tls },
     ...message.login,
     clientId: message.clientId,
     protocolVersion: 4,
