@@ -27,6 +27,7 @@ import {
 } from '@tocsin/kernel';
 import {
   buildMessage,
+  firewallOptionsOf,
   ownMailServer,
   settingsError,
   settingsWarnings,
@@ -69,6 +70,7 @@ import {
   isGossipProtected,
   loadClientOf,
   memberlistCluster,
+  Firewall,
   openAccess,
   openOutbound,
   serveHttp,
@@ -179,6 +181,7 @@ async function main(): Promise<void> {
       ...configurationFiles(values, files),
       readDocument: readYaml,
       environment,
+      isBlockedForTenants: Firewall.forTenants(firewallOptionsOf(values)).isBlocked,
       readTemplates: (globs) =>
         files.read('templates', () => readTemplateFiles(globs, dirname(values.configFile))),
       readSecret: readTextFile,
@@ -217,6 +220,7 @@ async function main(): Promise<void> {
         isNotifyingOnce: values.notifyOnce,
         isStoringMessages: values.ledgerMessages === 'all',
         alertsPerAlertname: values.alertsPerAlertname,
+        trustedTenants: values.tenantsTrusted,
         isTestingGivenReceivers: values.testGivenReceivers,
         isAdminApiEnabled: values.enableAdminApi,
         allowedHosts: values.allowedHosts,
@@ -398,8 +402,7 @@ async function receiversLinks(
   }
   const out = openOutbound({
     meter: deps.meter,
-    blocksPrivateAddresses: values.receiversFirewallBlockPrivateAddresses,
-    blockedNetworks: values.receiversFirewallBlockCidrNetworks,
+    ...firewallOptionsOf(values),
   });
   const receivers = startReceivers({
     ...deps,

@@ -35,6 +35,12 @@ const own = {
     default: [],
     doc: 'Tenants whose routing is changed through the APIs, as with --config.owner=api. `*` stands for all except the default tenant. They need no file in --tenants.path; the first change creates them.',
   },
+  tenantsTrusted: {
+    type: 'list',
+    flag: 'tenants.trusted',
+    default: [],
+    doc: 'Tenants whose receivers may reach private addresses and use the AWS credentials and the proxy of this machine, even if they were written through the API. `*` stands for all. The default tenant is always trusted.',
+  },
   tenantsLimitsFile: {
     type: 'path',
     flag: 'tenants.limits-file',

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { HttpHandler } from '@tocsin/kernel';
-import { ownMailServer, startReceivers } from '@tocsin/receivers-service';
+import { firewallOptionsOf, ownMailServer, startReceivers } from '@tocsin/receivers-service';
 import {
   build,
   loadSettings,
@@ -37,8 +37,7 @@ async function main(): Promise<void> {
   });
   const out = openOutbound({
     meter,
-    blocksPrivateAddresses: values.receiversFirewallBlockPrivateAddresses,
-    blockedNetworks: values.receiversFirewallBlockCidrNetworks,
+    ...firewallOptionsOf(values),
   });
   life.onStop('close connections to receivers', 2_000, () => out.close());
   const service = startReceivers({

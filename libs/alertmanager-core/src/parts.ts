@@ -61,6 +61,8 @@ export interface AlertmanagerParts extends Seams {
   readonly readDocument: ReadDocument;
   /** Environment variables that configurations refer to as `${NAME}`. */
   readonly environment?: (name: string) => string | undefined;
+  /** Tells whether the firewall for tenants blocks all addresses of a host. If absent, only receivers find out. */
+  readonly isBlockedForTenants?: ((host: string) => Promise<boolean>) | undefined;
   /** Reads the files that match `templates:`, relative to the folder of the configuration. */
   readonly readTemplates: (globs: readonly string[]) => Promise<readonly TemplateFile[]>;
   /** Reads the file with `alert_relabel_configs`. Absent if there is none. */

@@ -45,6 +45,8 @@ export interface AlertmanagerSettings {
   readonly metricFeatures?: ReadonlySet<MetricFeature>;
   readonly matcherMode: 'fallback' | 'classic' | 'utf8';
   readonly version: VersionInfo;
+  /** `--tenants.trusted`. `*` stands for all. */
+  readonly trustedTenants?: readonly string[];
   /** `--web.test-given-receivers`. If absent, only receivers of the configuration can be tested. */
   readonly isTestingGivenReceivers?: boolean;
   /** `--web.enable-admin-api`: allows clients without a login to use these APIs over the network. */

@@ -150,6 +150,7 @@ const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
   truncatedAlerts: int32,
   reached: fc.array(text, { maxLength: 3 }),
   round: int32,
+  isRestricted: fc.boolean(),
 });
 const notifyOutcome: fc.Arbitrary<NotifyOutcome> = fc.record({
   notificationId: text,

@@ -70,6 +70,8 @@ export interface NotifyRequest {
   readonly reached?: readonly string[] | undefined;
   /** Greater than 0 if targets that got a message with this ID must take this one as a new message. */
   readonly round?: number | undefined;
+  /** A tenant has written the settings. They get the firewall for tenants, and no credentials of the machine. */
+  readonly isRestricted?: boolean | undefined;
 }
 
 /** The values of the `reason` label in Alertmanager's metric of failed notifications. */
@@ -182,6 +184,7 @@ export const emptyNotifyRequest: NotifyRequest = {
   truncatedAlerts: 0,
   reached: [],
   round: 0,
+  isRestricted: false,
 };
 
 const notifyRequestCodec: MessageCodec<NotifyRequest> = codecOf('receivers.v1.NotifyRequest');

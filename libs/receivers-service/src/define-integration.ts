@@ -28,6 +28,7 @@ import { sendHttpFor } from './http/http-dialects.ts';
 import type { Delivery, Integration, ReadDeps, SendContext } from './integration.ts';
 import { mapInSlices, notificationOf, shownAlertOf, type Notification } from './notification.ts';
 import { Rendering } from './rendering.ts';
+import { noEnvironment } from './restricted.ts';
 import { secretsIn, SentMessage, spellings } from './sent-message.ts';
 import { compileSettings, type ValuesOf } from './settings-values.ts';
 import { readTemplates } from './template-text.ts';
@@ -100,14 +101,22 @@ function read<S extends SettingRows>(
     readDocument,
     path: '',
   });
-  const send = sendHttpFor(schema, settings, deps);
-  const credentialCache = new CredentialCache();
+  const senderWith = (environment: ReadDeps['environment']) => ({
+    environment,
+    send: sendHttpFor(schema, settings, { ...deps, environment }),
+    credentialCache: new CredentialCache(),
+  });
+  const trusted = senderWith(deps.environment);
+  // Equal settings of a restricted tenant must not get the proxy or the cached credentials of a trusted one.
+  let restricted: typeof trusted | undefined;
   const settingSecrets = secretsIn(settings);
   const maskedAlways = settingSecrets.flatMap(spellings);
   const secretsOf = secretReader(schema.settings);
   const maxAlerts = Number(settings.get('max_alerts') ?? settings.get('maxAlerts') ?? 0);
   return {
     notify: async (request, context) => {
+      const { credentialCache, environment, send } =
+        request.isRestricted === true ? (restricted ??= senderWith(noEnvironment)) : trusted;
       const kept = withinMaxAlerts(request.alerts, maxAlerts, ({ endsAt }) => endsAt === undefined);
       const shown =
         kept.length > SLICE_LENGTH
@@ -130,7 +139,7 @@ function read<S extends SettingRows>(
           rendering,
           context: limited,
           credentialCache,
-          environment: deps.environment,
+          environment,
           send: async (outgoing) => {
             if (outgoing.method !== 'GET') sent?.add(outgoing.body ?? '');
             const answer = await send(outgoing, limited);

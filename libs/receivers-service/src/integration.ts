@@ -47,6 +47,8 @@ export interface SendContext extends HttpContext {
   readonly mqtt?: OutboundMqtt | undefined;
   /** Used by Grafana contact points without a mail server of their own. */
   readonly mailServer?: MailServer | undefined;
+  /** The client for `mailServer`, if `mail` has the firewall for tenants. */
+  readonly operatorMail?: OutboundMail | undefined;
   /** The templates of all notifications share it. Previews and checks have none. */
   readonly templateReserve?: TemplateReserve | undefined;
   /** Large messages are built in slices with these. If missing, they are built at once. */

@@ -19,6 +19,13 @@ export const outboundSettings = {
     default: [],
     doc: 'Do not send notifications to this network, for example 10.0.0.0/8 or 2001:db8::/32. Repeatable.',
   },
+  receiversFirewallTenantNetworks: {
+    type: 'list',
+    of: 'string',
+    flag: 'receivers.firewall.tenant-networks',
+    default: [],
+    doc: 'A private network, such as 10.8.0.0/16, that receivers may reach although a tenant has written them through the API. The other firewall settings take precedence. Give alertmanagers and receivers the same value. Repeatable.',
+  },
   smtpEnabled: {
     type: 'bool',
     flag: 'receivers.smtp.enabled',
@@ -98,6 +105,18 @@ export const outboundSettings = {
     doc: 'Whether to encrypt the connection with STARTTLS: if the server supports it, always, or never.',
   },
 } as const;
+
+export const firewallOptionsOf = (
+  values: SettingValues<typeof outboundSettings>,
+): {
+  blocksPrivateAddresses: boolean;
+  blockedNetworks: readonly string[];
+  tenantNetworks: readonly string[];
+} => ({
+  blocksPrivateAddresses: values.receiversFirewallBlockPrivateAddresses,
+  blockedNetworks: values.receiversFirewallBlockCidrNetworks,
+  tenantNetworks: values.receiversFirewallTenantNetworks,
+});
 
 const ENCRYPTION = {
   OpportunisticStartTLS: 'if-offered',

@@ -50,6 +50,7 @@ import { receiversMetrics as metrics } from './metrics.ts';
 import type { MailServer } from './mail/mail-server.ts';
 import { outcomeKey, Outcomes } from './outcomes.ts';
 import { PAUSE_MS, PauseWatch } from './pause-watch.ts';
+import { restrictedContext, type RestrictedClients } from './restricted.ts';
 
 /** Maximum number of unanswered requests in a stream. Further ones are rejected and have to be retried. */
 export const NOTIFY_WINDOW = 256;
@@ -77,6 +78,8 @@ export interface ReceiversParts extends Seams {
   readonly mail?: OutboundMail;
   /** If missing, MQTT messages cannot be sent. */
   readonly mqtt?: OutboundMqtt;
+  /** If missing, notifications with `isRestricted` fail. */
+  readonly restricted?: RestrictedClients;
   /** Used by Grafana contact points if the `global` section has no mail server. */
   readonly mailServer?: MailServer | undefined;
   /** Returns the SHA-256 of the text in UTF-8 as 64 lower-case hexadecimal digits. */
@@ -344,7 +347,9 @@ class Service {
 
   async #deliver(request: NotifyRequest, integration: Integration, context: SendContext): Promise<Delivery> {
     try {
-      return await integration.notify(request, context);
+      const allowed =
+        request.isRestricted === true ? restrictedContext(context, this.#parts.restricted) : context;
+      return await integration.notify(request, allowed);
     } catch (thrown) {
       if (thrown instanceof AppError) return failureOf(thrown);
       this.#parts.logger.error('An integration failed unexpectedly; please report this', {

@@ -1,8 +1,12 @@
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Firewall } from './firewall.ts';
 import { outboundHttp } from './http/out.ts';
+import { outboundMqtt } from './mqtt/mqtt-out.ts';
 import { outboundMail } from './smtp/smtp-out.ts';
 
 const hits: string[] = [];
@@ -47,6 +51,60 @@ describe('a firewall', () => {
     await expect(sending).rejects.toMatchObject({ code: 'permission', isRetryable: false });
     expect(hits).toEqual([]);
     await out.close();
+  });
+
+  it.each([
+    ['NAT64', '64:ff9b::a9fe:a9fe', '64:ff9b::808:808'],
+    ['local NAT64', '64:ff9b:1::10.0.0.1', '64:ff9b:1::8.8.8.8'],
+    ['local NAT64 with 64 bits', '64:ff9b:1:0:a:0:100:0', '64:ff9b:1:0:8:808:800:0'],
+    ['6to4', '2002:7f00:1::1', '2002:808:808::1'],
+    ['Teredo client', '2001:0:808:808:0:0:f5ff:fffe', '2001:0:808:808:0:0:f7f7:f7f7'],
+    ['Teredo server', '2001:0:c0a8:1:0:0:f7f7:f7f7', '2001:4860:c0a8:1::8888'],
+    ['mapped', '::ffff:a00:1', '::ffff:808:808'],
+    ['translated', '::ffff:0:a00:1', '::ffff:0:808:808'],
+    ['compatible', '::127.0.0.1', '::8.8.8.8'],
+    ['ISATAP', '2001:4860::5efe:a00:1', '2001:4860::200:5efe:808:808'],
+  ])('judges an IPv6 address by the IPv4 address in it: %s', (_, hidden, open) => {
+    expect(() => firewall?.check(`[${hidden}]`)).toThrow('blocked');
+    expect(() => firewall?.check(`[${open}]`)).not.toThrow();
+  });
+
+  it('lets tenants reach the networks that are meant for them, unless they are blocked for all', async () => {
+    const options = {
+      blocksPrivateAddresses: false,
+      blockedNetworks: ['10.8.1.0/24'],
+      tenantNetworks: ['10.8.0.0/16'],
+    };
+    const hosts = ['10.8.0.1', '8.8.8.8', '10.8.1.1', '10.9.0.1', 'localhost', '[::1]', '0x7f.1'];
+    expect(await Promise.all(hosts.map(Firewall.forTenants(options).isBlocked))).toEqual(
+      hosts.map((_, index) => index > 1),
+    );
+    expect(
+      await Firewall.forTenants({ ...options, blocksPrivateAddresses: true }).isBlocked('10.8.0.1'),
+    ).toBe(true);
+  });
+
+  it('does not let the path in the URL of an MQTT broker lead to a Unix socket', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'tocsin-'));
+    let connections = 0;
+    const socket = createServer().on('connection', (each) => {
+      connections++;
+      each.destroy();
+    });
+    await new Promise<void>((listening) => socket.listen(join(folder, 's'), listening));
+    const message = {
+      topic: 'a',
+      payload: 'b',
+      clientId: 'c',
+      qos: 0,
+      retain: false,
+      timeoutMs: 5_000,
+    } as const;
+    const brokerUrl = `tcp://127.0.0.1:1${join(folder, 's')}`;
+    await expect(outboundMqtt().publish({ ...message, brokerUrl })).rejects.toThrow('MQTT');
+    socket.close();
+    rmSync(folder, { recursive: true });
+    expect(connections).toBe(0);
   });
 
   it('blocks mail servers, too', async () => {

@@ -17,6 +17,7 @@ export { readTarget } from './http/target.ts';
 export type { OutboundHttpClient } from './http/out.ts';
 export { outboundHttp } from './http/lazy-out.ts';
 export { forwardingClient } from './http/forward.ts';
+export { Firewall } from './firewall.ts';
 export { loadClientOf, openOutbound } from './outbound.ts';
 export { outboundMail } from './smtp/smtp-out.ts';
 export { dialerMetrics } from './http/dialer.ts';

@@ -1,6 +1,7 @@
 /** The clients that a receivers service uses for outbound connections, opened and closed together. */
 import type { DialRpc, OutboundHttp, OutboundMail, Meter, OutboundMqtt } from '@tocsin/kernel';
-import { Firewall, type FirewallOptions } from './firewall.ts';
+import { markingRequests } from './access/receiver-requests.ts';
+import { Firewall, type TenantFirewallOptions } from './firewall.ts';
 import type { GrpcLinkCache } from './grpc/kept-links.ts';
 import { outboundHttp } from './http/lazy-out.ts';
 import { outboundMqtt } from './mqtt/mqtt-out.ts';
@@ -12,6 +13,8 @@ interface Outbound {
   readonly mqtt: OutboundMqtt;
   /** Missing when there is a firewall, because gRPC resolves host names itself and would bypass it. */
   readonly dialRpc?: DialRpc;
+  /** For receivers that tenants have written. They share no connection with the others. */
+  readonly restricted: Pick<Outbound, 'http' | 'mail' | 'mqtt'>;
 }
 
 interface OpenOutbound {
@@ -37,10 +40,13 @@ export const loadClientOf = async (integration: string): Promise<void> =>
 export function openOutbound({
   meter,
   ...blocked
-}: FirewallOptions & { readonly meter: Meter }): OpenOutbound {
+}: TenantFirewallOptions & { readonly meter: Meter }): OpenOutbound {
   const firewall = Firewall.of(blocked);
   const http = outboundHttp({ meter, firewall });
   const mail = outboundMail(firewall);
+  const forTenants = Firewall.forTenants(blocked);
+  const tenantHttp = outboundHttp({ meter, firewall: forTenants });
+  const tenantMail = outboundMail(forTenants);
   let grpcLinks: GrpcLinkCache | undefined;
   const dialRpc: DialRpc = async (target, tls) => {
     // Loaded on demand, because it is large and rarely needed.
@@ -49,15 +55,17 @@ export function openOutbound({
   };
   return {
     clients: {
-      http,
+      http: markingRequests(http),
+      restricted: { http: markingRequests(tenantHttp), mail: tenantMail, mqtt: outboundMqtt(forTenants) },
       mail,
       mqtt: outboundMqtt(firewall),
       ...(firewall === undefined ? { dialRpc } : {}),
     },
-    close: () => {
+    close: async () => {
       grpcLinks?.close();
       mail.close();
-      return http.close();
+      tenantMail.close();
+      await Promise.all([http.close(), tenantHttp.close()]);
     },
   };
 }

@@ -24,6 +24,7 @@ import type { MatchType } from '@tocsin/model';
 import { Field, inFile, isBlank, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, DocumentError, Position, VariableLookup } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
+import type { Configuration } from '../configuration.ts';
 import { CONTACT_POINT_KEY } from '../configuration/contact-point.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, textsAt, withEntries } from './nodes.ts';
 import { ruleSettingsIn, type RuleSettings } from './rule-routes.ts';
@@ -47,6 +48,8 @@ export interface ComposedConfiguration {
   readonly provisioned?: Provisioned;
   /** Whether it contains the edited contact points already. */
   readonly isComplete?: true;
+  /** Sets `restriction` in the integrations that a tenant has written. */
+  readonly restrict?: (loaded: Configuration) => Configuration;
 }
 
 interface Provisioned {

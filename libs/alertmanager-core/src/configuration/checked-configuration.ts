@@ -103,7 +103,8 @@ async function check(
   const own = parseTemplates(DEFAULT_TEMPLATE_SET, named, errors);
   const brokenTemplates = new DocumentErrors();
   const { parsed, set } = parseTemplates(own.set, composed?.templates ?? [], brokenTemplates);
-  const configuration = loaded && withTemplates(loaded, [...own.parsed, ...parsed]);
+  const configuration =
+    loaded && withTemplates(composed?.restrict?.(loaded) ?? loaded, [...own.parsed, ...parsed]);
   const refused = configuration === undefined ? [] : integrationErrors(configuration, seams.settingsError);
   const placeOf = ({ place, receiverIndex }: IntegrationError): Position =>
     positionOf(document, ['receivers', receiverIndex, ...place]);

@@ -66,7 +66,10 @@ export class SettingsReader {
     const contents = await Promise.all(files.map((each) => this.#contentOf(each)));
     const last = this.#last.get(integration);
     if (last?.contents.every((text, index) => text === contents[index]) === true) return last.settings;
-    const settings = settingsOf({ type, settings: withFileContents(integration.settings, files, contents) });
+    const settings = {
+      isRestricted: integration.restriction === 'restricted',
+      ...settingsOf({ type, settings: withFileContents(integration.settings, files, contents) }),
+    };
     this.#last.set(integration, { contents, settings });
     return settings;
   }

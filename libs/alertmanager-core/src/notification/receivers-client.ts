@@ -61,6 +61,8 @@ export interface IntegrationSettings {
   /** SHA-256 of `json` in hexadecimal digits. */
   readonly hash: string;
   readonly json: string;
+  /** Becomes `isRestricted` of each request. */
+  readonly isRestricted?: boolean;
 }
 
 interface Waiting {
@@ -206,10 +208,11 @@ export class ReceiversClient {
 
   /** Never rejects. Errors lead to an outcome that says whether to try again. `links` are added to the span. */
   notify(
-    request: NotifyRequest,
+    given: NotifyRequest,
     settings: IntegrationSettings,
     links?: readonly string[],
   ): Promise<ClientOutcome> {
+    const request = settings.isRestricted === true ? { ...given, isRestricted: true } : given;
     if (request.traceparent === '')
       return new Promise((settle) => this.#assign({ request, settings, settle }));
     const span = this.#deps.tracer.start(spans.callReceivers, {

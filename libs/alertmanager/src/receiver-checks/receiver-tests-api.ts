@@ -12,6 +12,7 @@ import { bodyText } from '@tocsin/wire';
 import { Malformed, ok } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
 import { parseJson, readLabels } from '../http/post-body.ts';
+import { isRestrictedTenant, restrictedForTest } from '../routing/restricted-receivers.ts';
 import { recordOnDemand } from './last-deliveries.ts';
 import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
 
@@ -30,7 +31,8 @@ export async function sendTests(
   deps: TestDeps,
   { input: { body }, request, tenant }: Call<typeof testReceivers>,
 ): Promise<Output<typeof testReceivers>> {
-  const receivers = body.receivers === undefined ? [chosen(tenant, body)] : await givenReceivers(deps, body);
+  const receivers =
+    body.receivers === undefined ? [chosen(tenant, body)] : await givenReceivers(deps, tenant, body);
   return { receivers: await tested(deps, { request, tenant }, receivers, body.alert) };
 }
 
@@ -41,7 +43,12 @@ export async function testAsGrafana(
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const body = readBody(request);
-  const results = await tested(deps, { request, tenant }, await givenReceivers(deps, body), body['alert']);
+  const results = await tested(
+    deps,
+    { request, tenant },
+    await givenReceivers(deps, tenant, body),
+    body['alert'],
+  );
   const all = results.flatMap(({ integrations }) => integrations);
   const isFine = all.every(({ status }) => status === 'delivered');
   const { labels, annotations } = alertOf(body['alert']);
@@ -94,6 +101,7 @@ function chosen({ configuration }: TenantAlertmanager, body: Body): ReceiverConf
 
 async function givenReceivers(
   { parts, judgeConfiguration }: TestDeps,
+  { tenant }: TenantAlertmanager,
   { receivers, global }: Body,
 ): Promise<readonly ReceiverConfig[]> {
   if (parts.settings.isTestingGivenReceivers !== true) {
@@ -109,7 +117,8 @@ async function givenReceivers(
   // Otherwise a request could send the content of any file to any address.
   const [named] = judged.receivers.flatMap(({ integrations }) => integrations.flatMap(({ files }) => files));
   if (named !== undefined) throw AppError.invalid(`${named.path.join('.')}: files are not read for a test`);
-  return judged.receivers;
+  return (isRestrictedTenant(tenant, parts.settings) ? await restrictedForTest(judged, parts) : judged)
+    .receivers;
 }
 
 async function tested(

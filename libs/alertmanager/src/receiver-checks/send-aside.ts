@@ -49,6 +49,7 @@ export async function sendOnDemand(
     timeoutMs: TIMEOUT_MS,
     attempt: 1,
     ...message,
+    isRestricted: integration.restriction === 'restricted',
   };
   let settingsJson: string;
   try {

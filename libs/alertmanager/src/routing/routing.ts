@@ -18,6 +18,7 @@ import {
 } from '@tocsin/alertmanager-core';
 import { AppError } from '@tocsin/kernel';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
+import type { Exemptions } from './restricted-receivers.ts';
 
 export interface Routing {
   /** The text of an Alertmanager configuration. The paths in its section `templates` are not read. */
@@ -25,6 +26,8 @@ export interface Routing {
   readonly templates: readonly TemplateFile[];
   /** Parts that were written with `X-Disable-Provenance`, such as `templates/slack`. Terraform reads this back. */
   readonly withoutProvenance: readonly string[];
+  /** Absent for the default tenant, and if a release without restrictions has stored the routing. */
+  readonly exemptions?: Exemptions | undefined;
 }
 
 export const routingDocument = ({ config }: Pick<Routing, 'config'>, readDocument: ReadDocument): DocNode =>

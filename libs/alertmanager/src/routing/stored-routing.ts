@@ -16,6 +16,7 @@
  */
 import { muteTimingsIn, receiversIn, templateGlobsIn, withContactPoints } from '@tocsin/alerting';
 import {
+  checkApiLimits,
   writtenText,
   type AlertmanagerParts,
   type TemplateFile,
@@ -35,6 +36,7 @@ import { formatDocument, type DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import type { ContactPoints, EncryptedStorage } from './contact-points.ts';
 import { requireNamesOfRules, type RoutingNames } from './named-by-rules.ts';
+import { exemptionsAfter, isRestrictedTenant, withRestrictions } from './restricted-receivers.ts';
 import { RoutingBook, tenantWords } from './routing-book.ts';
 import { checkRouting, routingDocument, routingText, writtenRouting, type Routing } from './routing.ts';
 
@@ -176,7 +178,12 @@ export class StoredRouting {
     const routing = this.#edited.book.of(tenant);
     if (routing === undefined) return this.#files.get(tenant);
     const read = (): Promise<WrittenConfiguration> =>
-      Promise.resolve().then(() => writtenRouting(routing, this.#parts.readDocument));
+      Promise.resolve().then(() => ({
+        ...writtenRouting(routing, this.#parts.readDocument),
+        ...(isRestrictedTenant(tenant, this.#parts.settings) && {
+          restrict: (loaded) => withRestrictions(loaded, routing.exemptions),
+        }),
+      }));
     return { tenant, path: 'the database', read };
   }
 
@@ -268,7 +275,8 @@ export class StoredRouting {
       const stored = book.of(tenant);
       if (stored === undefined) await this.#contactPoints?.edits.catchUp();
       const current = stored ?? (await this.original(tenant));
-      const next = await plan(current);
+      const planned = await plan(current);
+      const next = planned && (await this.#withExemptions(tenant, planned, stored));
       const isSame = JSON.stringify(next) === JSON.stringify(stored);
       if (isSame && !book.hasPreviousKey(tenant)) return this.#edited.catchUp();
       if (next !== undefined) await this.#check(tenant, next, current);
@@ -278,6 +286,22 @@ export class StoredRouting {
       if (changes.length > 0) return;
     }
     throw new AppError('conflict', `others keep changing the routing of ${tenantWords(tenant)}; try again`);
+  }
+
+  /** Rejects with AppError `invalid` or `limit`. */
+  async #withExemptions(tenant: Tenant, next: Routing, stored: Routing | undefined): Promise<Routing> {
+    if (tenant === '') return next;
+    if (next.config === stored?.config) return { ...next, exemptions: stored.exemptions };
+    const documentOf = (routing: Routing): DocNode => routingDocument(routing, this.#parts.readDocument);
+    this.checkLimits(tenant, routingText(next));
+    const document = documentOf(next);
+    checkApiLimits(document, next.templates);
+    const edit = {
+      next: document,
+      stored: stored && { document: documentOf(stored), exemptions: stored.exemptions },
+      file: await this.original(tenant).then(documentOf, () => undefined),
+    };
+    return { ...next, exemptions: await exemptionsAfter(tenant, edit, this.#parts) };
   }
 
   async #check(tenant: Tenant, next: Routing, current: Routing): Promise<void> {

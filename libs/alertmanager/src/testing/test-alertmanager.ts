@@ -66,6 +66,7 @@ export interface TestAlertmanagerOptions {
   /** If given, the API owns the routing of some tenants. */
   readonly routing?: FeatureParts['routing'];
   readonly environment?: AlertmanagerParts['environment'];
+  readonly isBlockedForTenants?: AlertmanagerParts['isBlockedForTenants'];
   /** Default: there are no files. */
   readonly readTemplates?: AlertmanagerParts['readTemplates'];
   /** `alert_relabel_configs`. Default: none. */
@@ -287,6 +288,7 @@ export class TestAlertmanager {
       ...(this.#options.recorder === undefined ? {} : { recorder: this.#options.recorder }),
       ...(this.#options.contactPoints === undefined ? {} : { contactPoints: this.#options.contactPoints }),
       ...(this.#options.routing && { routing: this.#options.routing }),
+      isBlockedForTenants: this.#options.isBlockedForTenants,
       ...(this.#options.environment && { environment: this.#options.environment }),
       ...(this.#options.tenants === undefined ? {} : { tenants: this.#options.tenants }),
       cluster: this.#options.cluster?.() ?? disabledCluster(),

@@ -73,6 +73,7 @@ const tenant = v.object({
     hasNoIntegrations: onlyTrue,
     replicaLabels: texts,
     senderClocks: texts,
+    unrestricted: texts,
   }),
 });
 

@@ -49,6 +49,8 @@ export type CheckName =
   | 'database'
   | 'service-links'
   | 'grpc-insecure'
+  | 'data-source-rights'
+  | 'unrestricted-receivers'
   | 'alert-exchange'
   | 'bus-split'
   | 'unseen-replica'

@@ -505,6 +505,16 @@ export const checks: Readonly<Record<CheckName, Check>> = {
       ...linkProblems(replicas, true),
     ],
   },
+  'data-source-rights': {
+    severity: 'warning',
+    fix: 'Give the data source a user who may only read. Tocsin refuses the statements that it knows to write, but only the database can stop every editor of rules from changing data.',
+    detect: ({ schedulers }) => merged(schedulers, ({ writableSources = [] }) => writableSources),
+  },
+  'unrestricted-receivers': {
+    severity: 'notice',
+    fix: 'These receivers were stored before the upgrade, so they may still reach private addresses and use credentials of the machine. Review them. Each is restricted as soon as one of its settings changes. If the tenant may keep these rights, add it to --tenants.trusted.',
+    detect: (scene) => ofTenants(scene, ({ unrestricted }) => unrestricted),
+  },
   'bus-split': {
     severity: 'error',
     isTransient: true,

@@ -152,6 +152,8 @@ export interface TenantReport {
   readonly replicaLabels?: readonly string[];
   /** Senders of alerts whose clock differs from that of the replica. */
   readonly senderClocks?: readonly string[];
+  /** Integrations that were stored through the API before such receivers were restricted. */
+  readonly unrestricted?: readonly string[];
 }
 
 /** What a replica needs for notifying people, apart from its peers. */
@@ -184,6 +186,8 @@ export interface SchedulerReport {
   readonly rulesHash?: string;
   /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
   readonly unknownRouting?: readonly string[];
+  /** Data sources whose user may write, or whose rights could not be checked, one line each. */
+  readonly writableSources?: readonly string[];
   /** Errors in rule files, and why the last reload has failed. */
   readonly invalidFiles: readonly string[];
   /** Rules whose last evaluation has failed, one line each. */

@@ -379,6 +379,10 @@ export const tocsinDescriptor: object = {
                     "round": {
                       "type": "int32",
                       "id": 24
+                    },
+                    "isRestricted": {
+                      "type": "bool",
+                      "id": 25
                     }
                   }
                 },

@@ -510,6 +510,7 @@ function writeReceiversNotifyRequest(writer: ProtoWriter, message: any): void {
   if (message.truncatedAlerts) writer.int(22, message.truncatedAlerts);
   if (message.reached !== undefined) for (const each of message.reached) writer.text(23, each);
   if (message.round) writer.int(24, message.round);
+  if (message.isRestricted) writer.bool(25, message.isRestricted);
 }
 function readReceiversNotifyRequest(reader: ProtoReader): any {
   const message = {
@@ -537,6 +538,7 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
     truncatedAlerts: 0,
     reached: [],
     round: 0,
+    isRestricted: false,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -611,6 +613,9 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
         break;
       case 24:
         message.round = reader.int();
+        break;
+      case 25:
+        message.isRestricted = reader.bool();
         break;
       default:
         reader.skip();

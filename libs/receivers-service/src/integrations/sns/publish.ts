@@ -42,6 +42,10 @@ export async function publish(settings: SnsSettings, job: SendJob): Promise<Deli
   if (topic === '' && target === '' && phone === '')
     throw AppError.invalid('topic_arn, target_arn and phone_number are empty after templating');
   const region = awsRegion(sigv4.region || (topic || target).split(':')[3], job);
+  if (job.request.isRestricted === true && sigv4.access_key === '')
+    throw AppError.invalid(
+      'sigv4: this tenant may not use the AWS credentials of this machine (--tenants.trusted); expected access_key and secret_key',
+    );
   const credentials = await awsCredentials(sigv4, region, job);
   const url = settings.api_url === '' ? `https://${awsHost('sns', region)}/` : settings.api_url;
   const headers = { 'Content-Type': 'application/x-www-form-urlencoded' };

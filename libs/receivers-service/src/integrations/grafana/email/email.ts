@@ -33,5 +33,7 @@ export const email: IntegrationDefinition = defineIntegration(grafana.email, asy
     headers: [['Subject', settings.subject]] as const,
     parts: [{ contentType: 'text/html', text: page }] as const,
   }));
-  return deliverMails(mails, server, job);
+  // The operator has set up this server for all contact points, and it often has a private address.
+  const mail = (server === context.mailServer ? context.operatorMail : undefined) ?? context.mail;
+  return deliverMails(mails, server, { ...job, context: { ...context, mail } });
 });

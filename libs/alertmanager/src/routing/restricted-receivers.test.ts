@@ -1,0 +1,166 @@
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { MINUTE, SECOND, TestAlertmanager, type TestAlertmanagerOptions } from '@tocsin/alertmanager/testing';
+import { RuleTable } from '@tocsin/kernel';
+import { readYaml, secretBox } from '@tocsin/runtime';
+import { RoutingBook } from './routing-book.ts';
+
+const box = secretBox('phrase');
+const configOf = (...integrations: readonly string[]): string =>
+  `route: {receiver: a, group_wait: 1s}\nreceivers: [{name: a, ${integrations.join(', ')}}]\n`;
+const hooks = (...settings: readonly string[]): string =>
+  `webhook_configs: [${settings.map((each) => `{${each}}`).join(', ')}]`;
+const [PUBLIC, PRIVATE] = ['url: "http://hook.test/"', 'url: "http://vault.internal:8200/"'];
+const OF_FILE = `${PRIVATE}, http_config: {basic_auth: {username: '\${USER}', password_file: /password}}`;
+
+let store: RuleTable;
+beforeEach(() => {
+  store = new RuleTable();
+});
+
+/** Only the tenant `shop` has a file. */
+async function started(settings: TestAlertmanagerOptions['settings'] = {}): Promise<TestAlertmanager> {
+  const read = (): Promise<string> => Promise.resolve(configOf(hooks(OF_FILE)));
+  const alertmanager = new TestAlertmanager({
+    turn: () => setImmediate(),
+    configuration: configOf(hooks(PUBLIC)),
+    readDocument: readYaml,
+    contactPoints: { store, box },
+    routing: { store, box, isApiOwned: () => true },
+    tenants: {
+      folder: 'tenants',
+      list: () => Promise.resolve([{ tenant: 'shop', path: 'tenants/shop.yml', read }]),
+      readTemplates: () => Promise.resolve([]),
+    },
+    environment: () => 's3cret',
+    readSecret: () => Promise.resolve('hunter2'),
+    isBlockedForTenants: (host) => Promise.resolve(host.endsWith('.internal')),
+    settings: { isTestingGivenReceivers: true, ...settings },
+  });
+  await alertmanager.start();
+  await alertmanager.run(SECOND);
+  return alertmanager;
+}
+
+const upload = (alertmanager: TestAlertmanager, tenant: string, config: string) =>
+  alertmanager.request('POST', '/mimir/api/v1/alerts', { alertmanager_config: config }, tenant);
+
+/** Fires an alert, and returns for each integration whether its notification was restricted. */
+async function restrictions(alertmanager: TestAlertmanager, tenant: string): Promise<readonly boolean[]> {
+  const labels = { alertname: `Down${alertmanager.only.requests.length}` };
+  const before = alertmanager.only.requests.length;
+  await alertmanager.request(
+    'POST',
+    '/api/v2/alerts',
+    [{ labels, endsAt: alertmanager.time(60 * MINUTE) }],
+    tenant,
+  );
+  await alertmanager.run(6 * MINUTE);
+  const found: boolean[] = [];
+  for (const { request } of alertmanager.only.requests.slice(before))
+    if (request.tenant === tenant) found[request.receiver?.index ?? 0] = request.isRestricted === true;
+  return found;
+}
+
+describe('what a tenant writes through the API', () => {
+  it('is restricted, unless the tenant is the default one or is trusted', async () => {
+    const alertmanager = await started({ trustedTenants: ['ops'] });
+    for (const tenant of ['', 'ops']) {
+      expect((await upload(alertmanager, tenant, configOf(hooks(PRIVATE)))).status).toBe(201);
+      expect(await restrictions(alertmanager, tenant)).toEqual([false]);
+    }
+    expect((await upload(alertmanager, 'web', configOf(hooks(PUBLIC)))).status).toBe(201);
+    expect(await restrictions(alertmanager, 'web')).toEqual([true]);
+    await alertmanager.request('POST', '/api/v2/tocsin/receivers/test', { receiver: 'a' }, 'web');
+    expect(alertmanager.only.requests.at(-1)?.request).toMatchObject({
+      notice: expect.stringContaining('test') as string,
+      isRestricted: true,
+    });
+    expect(await restrictions(await started(), 'ops')).toEqual([true]);
+  });
+
+  it("leaves the receivers of the operator's file as they are, wherever they are moved", async () => {
+    const alertmanager = await started();
+    expect(await restrictions(alertmanager, 'shop')).toEqual([false]);
+    expect((await upload(alertmanager, 'shop', configOf(hooks(PUBLIC, OF_FILE)))).status).toBe(201);
+    expect(await restrictions(alertmanager, 'shop')).toEqual([true, false]);
+  });
+
+  it('is refused if it needs the network, the files or the credentials of the machine', async () => {
+    const alertmanager = await started();
+    for (const [config, error] of [
+      [configOf(hooks(PRIVATE)), 'receiver "a": webhook_configs[0]: url: the firewall blocks vault.internal'],
+      [
+        configOf(hooks(`${PUBLIC}, http_config: {proxy_url: "http://a:b@proxy.internal"}`)),
+        'blocks proxy.internal',
+      ],
+      [
+        configOf('email_configs: [{to: a@b.test, from: a@b.test, smarthost: "mx.internal:25"}]'),
+        'blocks mx.internal',
+      ],
+      [
+        configOf(hooks(`${PUBLIC}, http_config: {proxy_from_environment: true}`)),
+        'the proxy of this machine',
+      ],
+      [
+        configOf('sns_configs: [{topic_arn: a, sigv4: {region: eu-west-1}}]'),
+        'the AWS credentials of this machine',
+      ],
+      [configOf('grpc_configs: [{address: "hook.test:1"}]'), 'gRPC cannot be used'],
+      // The file of this tenant uses both, but not for these destinations.
+      [configOf(hooks(OF_FILE.replace(PRIVATE, PUBLIC))), 'password_file: files of this machine'],
+      [configOf(hooks('url: "http://hook.test/${USER}"')), 'environment variables of this machine'],
+      [configOf(hooks(`${PUBLIC}, timeout: "\${USER}"`)), 'not a valid duration'],
+      [`global: {smtp_hello: "\${USER}"}\n${configOf(hooks(PUBLIC))}`, 'global: smtp_hello: "${USER}"'],
+    ] as const) {
+      const { body, status } = await upload(alertmanager, 'shop', config);
+      expect([status, body]).toEqual([400, expect.stringContaining(error)]);
+      expect(body).not.toContain('s3cret');
+    }
+    const point = { name: 'b', type: 'webhook', settings: { url: 'http://vault.internal/' } };
+    const answer = await alertmanager.request('POST', '/api/v1/provisioning/contact-points', point, 'shop');
+    expect([answer.status, JSON.stringify(answer.body)]).toEqual([
+      400,
+      expect.stringContaining('--tenants.trusted'),
+    ]);
+  });
+
+  it('is restricted in a test, too', async () => {
+    const alertmanager = await started();
+    const test = (url: string) =>
+      alertmanager.request(
+        'POST',
+        '/api/v2/tocsin/receivers/test',
+        { receivers: [{ name: 'new', webhook_configs: [{ url }] }] },
+        'shop',
+      );
+    expect([(await test('http://vault.internal/')).status, (await test('http://hook.test/')).status]).toEqual(
+      [400, 200],
+    );
+    expect(alertmanager.only.requests.map(({ request }) => request.isRestricted)).toEqual([true]);
+  });
+
+  it('keeps delivering if it was stored before the upgrade, and is reported until it changes', async () => {
+    const earlier = { config: configOf(hooks(PRIVATE, PUBLIC)), templates: [], withoutProvenance: [] };
+    const changes = [new RoutingBook(box, () => true).changeOf('web', earlier)];
+    await store.write({ tenant: 'routing/', basedOn: 0, at: 0, by: 'ann', changes });
+    const alertmanager = await started();
+    const reported = async (): Promise<unknown> =>
+      JSON.stringify((await alertmanager.request('GET', '/api/v2/tocsin/cluster?fresh=true')).body).match(
+        /a\/webhook\[\d\](?= is not restricted)/g,
+      );
+    expect(await restrictions(alertmanager, 'web')).toEqual([false, false]);
+    expect(new Set((await reported()) as string[])).toEqual(new Set(['a/webhook[0]', 'a/webhook[1]']));
+
+    const page = await alertmanager.request('GET', '/api/v2/tocsin/cluster?fresh=true&replicas=all');
+    expect(JSON.stringify(page.body)).toContain('"check":"unrestricted-receivers"');
+
+    const changed = configOf(hooks(`${PUBLIC}, max_alerts: 5`, PRIVATE));
+    expect((await upload(alertmanager, 'web', changed)).status).toBe(201);
+    expect(await restrictions(alertmanager, 'web')).toEqual([true, false]);
+    expect(new Set((await reported()) as string[])).toEqual(new Set(['a/webhook[1]']));
+    expect((await upload(alertmanager, 'web', configOf(hooks(`${PRIVATE}, max_alerts: 5`)))).status).toBe(
+      400,
+    );
+  });
+});
