@@ -47,5 +47,11 @@ export * from './grafana/alert.ts';
 export * from './grafana/instance-record.ts';
 export { stateFingerprint } from './grafana/state-fingerprint.ts';
 export * from './grafana/expand.ts';
-export { exportPrometheusGroup, importPrometheusGroup, ruleFileJson } from './grafana/prometheus-import.ts';
+export {
+  exportPrometheusGroup,
+  importPrometheusGroup,
+  lostInExport,
+  lostInImport,
+  ruleFileJson,
+} from './grafana/prometheus-import.ts';
 export type { PrometheusImport } from './grafana/prometheus-import.ts';

@@ -33,6 +33,46 @@ describe('rules import', () => {
     expect(exported.written).toBe(rules);
   });
 
+  it('names each setting that converted rules cannot have', async () => {
+    const file = `groups:
+- {name: g, interval: 15s, limit: 5, concurrency: 2, eval_offset: 5s, params: {a: [b]}, source_tenants: [shop],
+   rules: [{alert: A, expr: up, annotations: {tocsin_hold_down: 5m}}]}
+- {name: plain, query_offset: 1m, labels: {a: b}, rules: [{alert: A, expr: up, keep_firing_for: 1m}]}`;
+    const { code, errors } = await ran(['rules', 'import', '--datasource-uid=prom', 'a.yml'], {
+      files: { 'a.yml': file },
+    });
+    expect([code, ...errors.map((line) => line.replace('warning: a.yml: group "g": ', ''))]).toEqual([
+      0,
+      'limit has no effect on converted rules',
+      'concurrency has no effect on converted rules',
+      'the offset or alignment of evaluations has no effect on converted rules',
+      expect.stringMatching(/^params, headers, source_tenants and partial_response_strategy have no effect/),
+      'interval 15s is rounded to 20s',
+      'rule "A": tocsin_hold_down has no effect on converted rules',
+    ]);
+  });
+
+  it('is followed by an export that names what was changed in the provisioning file', async () => {
+    const { written } = await ran(['rules', 'import', '--datasource-uid=prom', 'web.yml'], {
+      files: { 'web.yml': rules },
+    });
+    const warningsAfter = async (from: string, to: string): Promise<readonly string[]> =>
+      (await ran(['rules', 'export', 'g.yml'], { files: { 'g.yml': written.replace(from, to) } })).errors;
+    expect(await warningsAfter('', '')).toEqual([]);
+    expect(await warningsAfter('for: 5m', 'for: 9m')).toEqual([
+      'warning: g.yml: group "web": rule "Down" is exported as it was imported, without its own for',
+    ]);
+    expect(await warningsAfter('isPaused: false', 'isPaused: true')).toEqual([
+      expect.stringContaining('without its own isPaused'),
+    ]);
+    expect(await warningsAfter('interval: 30s', 'interval: 2m')).toEqual([
+      'warning: g.yml: group "web": is exported as it was imported, without the interval 2m',
+    ]);
+    expect(await warningsAfter('isPaused: false', 'isPaused: false\n    colour: red')).toEqual([
+      expect.stringContaining('colour'),
+    ]);
+  });
+
   it('refuses invalid files, and names groups that do not fit into a rule file', async () => {
     const bad = await ran(['rules', 'import', '--datasource-uid=prom', 'a.yml'], {
       files: { 'a.yml': 'groups: [{name: g, rules: [{alert: A}]}]' },
@@ -66,7 +106,10 @@ describe('rules import', () => {
     const imported = await ran(['rules', 'import', '--datasource-uid=prom', 'r.yml'], {
       files: { 'r.yml': text },
     });
-    expect(imported.errors).toEqual([expect.stringMatching(/^warning: r\.yml: line 2.*type graphite/)]);
+    expect(imported.errors).toEqual([
+      expect.stringMatching(/^warning: r\.yml: line 2.*type graphite/),
+      expect.stringContaining('limit'),
+    ]);
     const exported = await ran(['rules', 'export', 'g.yml'], { files: { 'g.yml': imported.written } });
     expect(exported.written).toBe(rules);
   });

@@ -8,14 +8,16 @@ import {
   fieldAt,
   folderUidOf,
   importPrometheusGroup,
+  lostInExport,
+  lostInImport,
 } from '@tocsin/evaluation';
-import type { GrafanaGroup } from '@tocsin/evaluation';
+import type { DecodedRuleFile, GrafanaGroup } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
 import { documentsIn, lineOf } from '@tocsin/scheduler-service';
-import { Field, formatYaml, DocumentErrors } from '@tocsin/settings';
-import type { JsonValue, DocumentError } from '@tocsin/settings';
+import { documentOf, Field, formatYaml, DocumentErrors } from '@tocsin/settings';
+import type { DocNode, JsonValue, DocumentError } from '@tocsin/settings';
 import type { Arguments } from '../arguments.ts';
 import {
   asFailure,
@@ -69,6 +71,7 @@ export const rulesExport: Command = {
       const document = readYaml(await deps.files.readText(file));
       const read = decodeProvisioningFile(document, deps.sources.variables);
       refuse(file, read.errors);
+      for (const warning of read.warnings) warn(lineOf(file, warning), deps);
       for (const group of read.groups) {
         if (args.text('folder') !== '' && group.folder !== args.text('folder')) continue;
         if (names.has(group.name))
@@ -76,7 +79,10 @@ export const rulesExport: Command = {
             `${file}: group ${JSON.stringify(group.name)} is in several folders, but a Prometheus file can have only one; choose it with --folder`,
           );
         names.add(group.name);
-        groups.push(asFailure(() => exportPrometheusGroup(group, readYaml)));
+        const exported = asFailure(() => exportPrometheusGroup(group, readYaml));
+        groups.push(exported);
+        for (const each of decoded(documentOf({ groups: [exported] }), file).groups)
+          for (const line of lostInExport(group, each)) warn(ofGroup(file, group.name, line), deps);
       }
     }
     if (groups.length === 0)
@@ -96,20 +102,16 @@ async function importedGroups(
   if (documentsIn(text).length > 1)
     throw new CommandFailure(`${file}: expected one YAML document; move each of them to a file of its own`);
   const document = readYaml(text);
-  const { groups, errors, warnings } = decodeRuleFile(document, {
-    file,
-    intervalMs: 60_000,
-    queryOffsetMs: 0,
-    checkExpression: expressionError,
-  });
+  const { groups, errors, warnings } = decoded(document, file);
   refuse(file, errors);
-  for (const warning of warnings) deps.printError(printable(`warning: ${lineOf(file, warning)}`));
+  for (const warning of warnings) warn(lineOf(file, warning), deps);
   const written = fieldAt(Field.root(document, new DocumentErrors()), 'groups')?.items() ?? [];
   const folder = args.text('folder') || (file.split('/').at(-1) ?? file).replace(/\.\w+$/, '');
   return groups.flatMap((group) => {
     // Positions differ, because groups of unsupported types are left out.
     const node = written.find((each) => fieldAt(each, 'name')?.string() === group.name)?.node;
     if (node === undefined) return [];
+    for (const line of lostInImport(group)) warn(ofGroup(file, group.name, line), deps);
     return [
       importPrometheusGroup(group, node, {
         orgId: 1,
@@ -125,6 +127,14 @@ async function importedGroups(
     ];
   });
 }
+
+const decoded = (document: DocNode, file: string): DecodedRuleFile =>
+  decodeRuleFile(document, { file, intervalMs: 60_000, queryOffsetMs: 0, checkExpression: expressionError });
+
+const warn = (line: string, deps: CommandDeps): void => deps.printError(printable(`warning: ${line}`));
+
+const ofGroup = (file: string, name: string, line: string): string =>
+  `${file}: group ${JSON.stringify(name)}: ${line}`;
 
 function refuse(file: string, errors: readonly DocumentError[]): void {
   const all = new DocumentErrors();

@@ -8,7 +8,7 @@
  * and `query_offset` of the group can be restored, too.
  */
 import { AppError } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import { LabelSet } from '@tocsin/model';
 import { formatDuration, formatYaml } from '@tocsin/settings';
 import type { DocNode, JsonValue, ReadDocument } from '@tocsin/settings';
 import { encodeUtf8, sha1Hex } from '@tocsin/wire';
@@ -16,6 +16,7 @@ import type { Rule, RuleGroup } from '../rule.ts';
 import { EXPRESSION_SOURCE } from './rule.ts';
 import type { GrafanaGroup, GrafanaQuery, GrafanaRule, NotificationSettings } from './rule.ts';
 import { BASE_INTERVAL_MS } from './rule-decoder.ts';
+import { encodeGrafanaRule } from './rule-encoder.ts';
 
 export interface PrometheusImport {
   readonly orgId: number;
@@ -48,12 +49,37 @@ export function importPrometheusGroup(
     folder: options.folder,
     folderUid: options.folderUid,
     name: group.name,
-    intervalMs: Math.max(1, Math.round(group.intervalMs / BASE_INTERVAL_MS)) * BASE_INTERVAL_MS,
+    intervalMs: roundedInterval(group),
     rules: group.rules.map((rule, position) => {
       const original = formatYaml({ ...head, rules: [written[position] ?? null] });
       return importRule(rule, group, position, original, options);
     }),
   };
+}
+
+const roundedInterval = ({ intervalMs }: RuleGroup): number =>
+  Math.max(1, Math.round(intervalMs / BASE_INTERVAL_MS)) * BASE_INTERVAL_MS;
+
+/** Returns a line for each setting of the group that Grafana's rules cannot express. */
+export function lostInImport(group: RuleGroup): readonly string[] {
+  const { concurrency, evaluationOffsetMs, intervalMs, limit, request, rules } = group;
+  const lines: string[] = [];
+  const lose = (what: string): void => void lines.push(`${what} has no effect on converted rules`);
+  if (limit > 0) lose('limit');
+  if (concurrency !== undefined) lose('concurrency');
+  if (evaluationOffsetMs !== undefined) lose('the offset or alignment of evaluations');
+  if (request !== undefined)
+    lines.push(
+      'params, headers, source_tenants and partial_response_strategy have no effect on converted rules, which may therefore read other data; use a data source with these settings',
+    );
+  if (intervalMs !== roundedInterval(group))
+    lines.push(
+      `interval ${formatDuration(intervalMs)} is rounded to ${formatDuration(roundedInterval(group))}`,
+    );
+  for (const rule of rules)
+    if (rule.kind === 'alerting' && rule.holdDownMs !== undefined)
+      lose(`rule ${JSON.stringify(rule.name)}: tocsin_hold_down`);
+  return lines;
 }
 
 function importRule(
@@ -148,6 +174,47 @@ export function exportPrometheusGroup(
     return (inner as readonly JsonValue[])[0] ?? null;
   });
   return { ...head, rules: written };
+}
+
+/**
+ * An export restores the original text, so it lacks what was added by the import or changed since. Returns a line for
+ * each such rule. `exported` is the decoded export of `group`.
+ */
+export function lostInExport(group: GrafanaGroup, exported: RuleGroup): readonly string[] {
+  const lines = group.rules.flatMap((rule, position) => {
+    const original = exported.rules[position];
+    if (original === undefined) return [];
+    const imported = importRule(original, exported, position, rule.original, {
+      orgId: 1,
+      folder: group.folder,
+      folderUid: group.folderUid,
+      dataSourceUid: rule.data[0]?.dataSourceUid ?? '',
+      targetDataSourceUid: rule.kind === 'grafana-recording' ? rule.targetDataSourceUid : '',
+      areAlertRulesPaused: false,
+      areRecordingRulesPaused: false,
+      extraLabels: LabelSet.empty,
+      notificationSettings: undefined,
+    });
+    const [now, before] = [comparable(rule), comparable(imported)];
+    const changed = Object.keys({ ...before, ...now }).filter(
+      (name) => name !== 'uid' && JSON.stringify(now[name]) !== JSON.stringify(before[name]),
+    );
+    return changed.length === 0
+      ? []
+      : `rule ${JSON.stringify(rule.name)} is exported as it was imported, without its own ${changed.join(', ')}`;
+  });
+  if (group.intervalMs !== roundedInterval(exported))
+    lines.push(`is exported as it was imported, without the interval ${formatDuration(group.intervalMs)}`);
+  return lines;
+}
+
+/** Leaves out the defaults that a model gets when it is read, which do not matter for instant queries. */
+function comparable(rule: GrafanaRule): Readonly<Record<string, JsonValue>> {
+  const data = rule.data.map(({ model: { intervalMs: _, maxDataPoints: __, ...model }, ...query }) => ({
+    ...query,
+    model,
+  }));
+  return encodeGrafanaRule({ ...rule, data }, 'file');
 }
 
 /** Content of a rule file. `1.10` stays a string, while `5` becomes a number. */

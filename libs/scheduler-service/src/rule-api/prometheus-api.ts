@@ -9,13 +9,14 @@ import {
   exportPrometheusGroup,
   folderUidOf,
   importPrometheusGroup,
+  lostInImport,
   notificationSettingsOf,
   ruleFileJson,
 } from '@tocsin/evaluation';
 import type { PrometheusImport, RuleGroup } from '@tocsin/evaluation';
 import { append, AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, formatDuration, DocumentErrors } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { deleteRules, editPrometheusGroup, replaceGroup } from '../edited-rules/rule-edits.ts';
 import type { Edit } from '../edited-rules/rule-edits.ts';
@@ -134,7 +135,7 @@ const converted = (root: string, id: string): GroupStorage => ({
       imported.rules.map(({ uid }) => uid),
     );
     await checkRouting(imported.rules, deps);
-    for (const message of lostInImport(group, imported.intervalMs))
+    for (const message of lostInImport(group))
       deps.warnings?.add(document, `group ${JSON.stringify(name)}`, message);
     return (book) => {
       const otherRule = book
@@ -152,21 +153,6 @@ const converted = (root: string, id: string): GroupStorage => ({
     return (book) => deleteRules(book.rulesOf(folderUid, name), { channel: 'import' });
   },
 });
-
-/** Grafana's rules cannot express these settings of a group. */
-const lostInImport = (
-  { evaluationOffsetMs, intervalMs, limit, request }: RuleGroup,
-  importedIntervalMs: number,
-): readonly string[] => [
-  ...(limit > 0 ? ['limit has no effect on converted rules'] : []),
-  ...(evaluationOffsetMs === undefined
-    ? []
-    : ['the offset or alignment of evaluations has no effect on converted rules']),
-  ...(request === undefined ? [] : ['params and headers have no effect on converted rules']),
-  ...(intervalMs === importedIntervalMs
-    ? []
-    : [`interval ${formatDuration(intervalMs)} is rounded to ${formatDuration(importedIntervalMs)}`]),
-];
 
 export const prometheusRoutes: readonly ApiRoute[] = [
   plain,
