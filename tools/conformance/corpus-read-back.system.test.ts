@@ -5,7 +5,7 @@ import { parseMatchers } from '@tocsin/model';
 import { provisioningFilesIn, readYaml } from '@tocsin/runtime';
 import { jsonOf, parseDuration } from '@tocsin/settings';
 import { describe, expect, it } from 'vitest';
-import { World } from '../../libs/scheduler-service/src/testing/world.ts';
+import { SOURCE_URL, World } from '../../libs/scheduler-service/src/testing/world.ts';
 import { API, Client, forRuler, startRoutingApi, type Fields } from './read-back.ts';
 
 const corpus = join(
@@ -59,7 +59,17 @@ async function readBack(folder: string): Promise<readonly (readonly string[])[]>
   const all = (section: string): readonly Fields[] =>
     files.flatMap((file) => listOf(file?.[section])).map((part) => ({ ...part, orgId: undefined }));
   const routing = await startRoutingApi();
-  const scheduler = new Client((await new World([]).start({}, { readDocument: readYaml })).http);
+  // The APIs refuse rules whose data source does not exist.
+  const queries = all('groups').flatMap(({ rules }) => listOf(rules).flatMap(({ data }) => listOf(data)));
+  const sources = [...new Set(queries.map(({ datasourceUid }) => String(datasourceUid)))]
+    .filter((uid) => !['', '__expr__', '-100'].includes(uid))
+    .map((uid, index) => ({
+      name: `source-${index}`,
+      uid: uid.replaceAll('$', '$$$$'),
+      type: 'prometheus',
+      url: SOURCE_URL,
+    }));
+  const scheduler = new Client((await new World([], sources).start({}, { readDocument: readYaml })).http);
   const found: (readonly string[])[] = [];
   const inPath = (name: unknown): string => encodeURIComponent(name as string);
   for (const template of all('templates')) {

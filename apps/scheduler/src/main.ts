@@ -206,7 +206,12 @@ async function main(): Promise<void> {
     access,
     addresses: [values.webListenAddress],
     handler: withMetrics(
-      withReplicaReport(handler, { name: replica, version: build.version, edits: service.edits }),
+      withReplicaReport(handler, {
+        name: replica,
+        version: build.version,
+        edits: service.edits,
+        notLoaded: service.notLoaded,
+      }),
       meter,
       [values.tenant],
     ),

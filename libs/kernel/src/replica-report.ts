@@ -22,9 +22,9 @@ export const REPORT = {
   revision: 'Tocsin-Revision',
   /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
   applied: 'Tocsin-Applied',
-  /** The keys of the stored routings that the replica has read but cannot load, or `*` if there are too many to list. */
+  /** The keys of the routings or writes of rules that the replica has read but cannot load, or `*` for too many. */
   notLoaded: 'Tocsin-Not-Loaded',
-  /** The key of the routing that the request has changed. */
+  /** The key of the routing that the request has changed, or of its write of rules. */
   edited: 'Tocsin-Edited',
 } as const;
 
@@ -35,7 +35,7 @@ export const MISDIRECTED_STATUS = 421;
 export const NOT_LOADED_STATUS = 424;
 
 /** More keys would make the header too long for proxies. */
-const NOT_LOADED_MAX = 100;
+export const NOT_LOADED_MAX = 100;
 
 /** Rules, contact points or routings that replicas share through a store. */
 export interface SharedEdits {

@@ -43,6 +43,7 @@ import { ownershipJson } from './ownership/ownership-json.ts';
 import { Ownership, type Sharing } from './ownership/ownership.ts';
 import { routingErrors } from './rule-api/check-routing.ts';
 import { answerRuleApi } from './rule-api/rule-api.ts';
+import { writesNotLoaded } from './rule-api/saved-rules.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
 import { missingMetrics } from './rules/missing-metrics.ts';
@@ -93,6 +94,8 @@ export interface SchedulerParts extends Seams {
 export interface Scheduler {
   readonly http: HttpHandler;
   readonly edits: SharedEdits;
+  /** Returns the keys of the writes that this scheduler cannot load, for its report to the console service. */
+  readonly notLoaded: () => readonly string[];
   /** Methods for other schedulers. */
   readonly rpc: readonly RpcHandler[];
   /** Resolves when the instances were restored and the groups have started. Never rejects. */
@@ -149,6 +152,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
   return {
     http: running.http,
     edits: edited,
+    notLoaded: () => running.notLoaded(),
     rpc: running.rpc,
     ready: running.start(),
     reload: () => running.reload(),
@@ -245,6 +249,10 @@ class RunningScheduler {
 
   get rpc(): readonly RpcHandler[] {
     return this.#ownership?.handlers ?? [];
+  }
+
+  notLoaded(): readonly string[] {
+    return writesNotLoaded(this.settings.tenant, this.#edited.book, this.#ruleSet);
   }
 
   ownership(): AsyncIterable<string> {

@@ -48,7 +48,7 @@ export class Backend {
   version: string | undefined;
   /** The revision of the edited rules or contact points that it uses. */
   revision = 0;
-  /** The keys of the routings that it cannot load. */
+  /** The keys of the routings and writes of rules that it cannot load. */
   #notLoaded: readonly string[] = [];
   /** The processes that have answered at this address. The latest comes first. */
   #processIds: readonly string[] = [];

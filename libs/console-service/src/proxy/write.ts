@@ -9,7 +9,7 @@
  *
  * Silences and acknowledgements travel through the cluster, and the alertmanager reports which peers have merged
  * them. Rules and contact points travel through the database, and each replica is asked to read it at once. A
- * replica that is only late catches up by itself. One that cannot load a routing does not, so the write then fails.
+ * replica that is only late catches up by itself. One that cannot load the change does not, so the write then fails.
  *
  * Why: docs/adr/0084-writes-through-the-console-service.md
  */
@@ -116,7 +116,7 @@ async function writeTo(
 const notLoaded = (backends: readonly Backend[]): HttpResponse =>
   failure(
     NOT_LOADED_STATUS,
-    `the change is stored, but ${backends.map(({ name }) => name).join(', ')} cannot load it, so the replicas have different routings; tocsin doctor says why. Undo the change, or repair these replicas and reload them`,
+    `the change is stored, but ${backends.map(({ name }) => name).join(', ')} cannot load it, so the replicas differ; their logs say why. Undo the change, or repair these replicas and reload them`,
   );
 
 /** Asks twice, because the first request may join a read of the store that began before the write. */

@@ -32,6 +32,19 @@ export class RuleBook implements Book {
   /** By folder and name. Undefined if the group has to be built again. */
   readonly #groupCache = new Map<string, GrafanaGroup | undefined>();
   readonly #members = new Map<string, Set<string>>();
+  /** The revision that has written each text, by key. */
+  readonly #revisions = new Map<string, number>();
+  readonly #unreadable = new Map<string, string>();
+
+  /** Why the newest version could not be read, by key. */
+  get unreadable(): ReadonlyMap<string, string> {
+    return this.#unreadable;
+  }
+
+  /** Returns 0 if there is no such text. */
+  revisionOf(key: string): number {
+    return this.#revisions.get(key) ?? 0;
+  }
 
   get revision(): number {
     return this.#revision;
@@ -90,10 +103,14 @@ export class RuleBook implements Book {
     for (const row of rows) {
       // Another replica may have written rows between our two queries.
       this.#revision = Math.max(this.#revision, row.revision);
+      if (row.isDeleted) this.#revisions.delete(row.key);
+      else this.#revisions.set(row.key, row.revision);
+      this.#unreadable.delete(row.key);
       try {
         const { at, by, version } = row;
         this.#put(row, { definition: definitionOf(row.text), version, at, by });
       } catch (cause) {
+        if (!row.isDeleted) this.#unreadable.set(row.key, messageOf(cause));
         logger.error('Cannot read an edited rule, so it is not evaluated; save it again', {
           rule: row.key,
           err: messageOf(cause),

@@ -213,16 +213,25 @@ export function responseOf(route: ApiRoute, answer: Answer): HttpResponse {
 }
 
 /** Rethrows unexpected errors. */
-export function refusalOf(cause: unknown, { path }: HttpRequest): HttpResponse {
+export function refusalOf(cause: unknown, request: HttpRequest): HttpResponse {
   if (!(cause instanceof AppError)) throw cause;
   const [status, errorType] = STATUSES[cause.code] ?? [500, 'server_error'];
-  const { message } = cause;
+  return errorResponse(request, status, errorType, cause.message, factsOf(cause));
+}
+
+export function errorResponse(
+  { path }: HttpRequest,
+  status: number,
+  errorType: string,
+  message: string,
+  facts: AppError['facts'] = {},
+): HttpResponse {
   const response = {
     status,
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ status: 'error', errorType, error: message, message }),
   };
-  return isOwnApi(path) ? inErrorForm(response, factsOf(cause)) : response;
+  return isOwnApi(path) ? inErrorForm(response, facts) : response;
 }
 
 /** The error of a document lists all wrong fields. Problem details name the first one. */

@@ -441,6 +441,58 @@ describe("groups of files and of Grafana's APIs in the ruler API of Mimir", () =
   );
 });
 
+describe('the answer to a saved rule', () => {
+  const withQuery = (more: object): object => single('a', { data: [{ ...query, ...more }, threshold] });
+
+  it('warns about invalid PromQL, only in the rules of the request', async () => {
+    const invalid = await replica.ask('POST', RULES, withQuery({ model: { expr: 'rate(up)' } }));
+    expect([invalid.status, invalid.json['warnings']]).toEqual([
+      201,
+      [expect.stringMatching(/^group "web": Rule a: query A: invalid PromQL: .*range vector/)],
+    ]);
+    expect(JSON.stringify(world.log.lines)).toContain('invalid PromQL');
+    expect((await replica.ask('POST', RULES, single('b'))).json['warnings']).toBeUndefined();
+  });
+
+  it.each(['/prometheus', '/api/convert/prometheus'])('warns about invalid PromQL below %s', async (root) => {
+    const group = { name: 'g', rules: [{ alert: 'A', expr: 'rate(up) > 1' }] };
+    const { json } = await replica.ask('POST', `${root}/config/v1/rules/a`, group, {
+      'x-grafana-alerting-datasource-uid': 'main',
+    });
+    expect(json['warnings']).toEqual([expect.stringMatching(/group "g": A: .*invalid PromQL/)]);
+  });
+
+  const ways = (more: object): readonly (readonly [string, string, object])[] => [
+    ['POST', RULES, single('a', more)],
+    ['PUT', GROUP, { title: 'web', interval: 60, rules: [body('a', more)] }],
+    ['POST', `${RULER}/rules/infra`, { name: 'web', rules: [{ grafana_alert: body('', more) }] }],
+  ];
+
+  it.each(ways({ colour: 'red' }))('names unknown fields: %s %s', async (method, path, content) => {
+    const { json } = await replica.ask(method, path, content);
+    expect(json['warnings']).toEqual([expect.stringContaining('colour')]);
+  });
+
+  const sql = { ...threshold, model: { type: 'sql', expression: 'SELECT * FROM A' } };
+  it.each(ways({ data: [query, sql] }))('refuses a SQL expression: %s %s', async (method, path, content) => {
+    const { status, text } = await replica.ask(method, path, content);
+    expect([status, text, replica.edited.book.rules]).toEqual([
+      400,
+      expect.stringContaining('sql expressions are not'),
+      [],
+    ]);
+  });
+
+  it('refuses an unknown data source, unless the rule is paused', async () => {
+    const rule = withQuery({ datasourceUid: 'typo' });
+    expect(await replica.ask('POST', RULES, rule)).toMatchObject({
+      status: 400,
+      json: { message: 'rule "Rule a": the data source "typo" does not exist (known: main)' },
+    });
+    expect((await replica.ask('POST', RULES, { ...rule, isPaused: true })).status).toBe(201);
+  });
+});
+
 describe('imported Prometheus rules', () => {
   const root = '/api/convert/prometheus/config/v1/rules';
 

@@ -4,7 +4,16 @@
  * The APIs for reading, writing, exporting and restoring rules. All their routes are described in an OpenAPI
  * document, which is served, too.
  */
-import { adminApiRefusal, AppError, encodedPath, guarded, Router } from '@tocsin/kernel';
+import {
+  adminApiRefusal,
+  AppError,
+  encodedPath,
+  guarded,
+  NOT_LOADED_STATUS,
+  REPORT,
+  REPORT_REQUEST,
+  Router,
+} from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse, RouteFinder } from '@tocsin/kernel';
 import { DocumentErrors } from '@tocsin/settings';
 import { checkedEdits } from '../access/checked-edits.ts';
@@ -19,10 +28,11 @@ import { historyRoutes } from './history-api.ts';
 import { openApiDocument } from './openapi.ts';
 import { prometheusRoutes } from './prometheus-api.ts';
 import { provisioningRoutes } from './provisioning-api.ts';
-import { ApiCall, refusalOf, responseOf, TextAnswer } from './route.ts';
+import { ApiCall, errorResponse, refusalOf, responseOf, TextAnswer } from './route.ts';
 import type { Answer, ApiRoute, RuleApiDeps } from './route.ts';
 import { listRoutes } from './rule-list.ts';
 import { rulerRoutes } from './ruler-api.ts';
+import { invalidQueries, savingTo, writeKeyOf } from './saved-rules.ts';
 import { trialRoutes } from './trial-api.ts';
 import { versionRoutes } from './versions-api.ts';
 
@@ -83,8 +93,14 @@ export async function answerRuleApi(
     await checkTenant(request.headers['x-scope-orgid']?.trim() ?? '', deps);
     const warnings = new DocumentErrors();
     const call = new ApiCall(allowed, parameters, deps.readDocument);
-    const result = await route.answer(call, { ...depsFor(allowed, deps), warnings });
-    return responseOf(route, withWarnings(route, result, warnings, deps));
+    const saved = new Set<string>();
+    const result = await route.answer(call, { ...depsFor(allowed, saved, deps), warnings });
+    const lines = warnings.list.map(({ message, path: at }) => (at === '' ? message : `${at}: ${message}`));
+    const answered = withWarnings(route, result, [...lines, ...invalidQueries(saved, deps)], deps);
+    // A deletion also rewrites the other rules of its group.
+    return route.method === 'DELETE'
+      ? responseOf(route, answered)
+      : ifLoaded(request, responseOf(route, answered), [...saved], deps);
   };
   try {
     return await guarded(route, request, answer, deps.settings.tenant);
@@ -95,6 +111,26 @@ export async function answerRuleApi(
 
 const WARNINGS_MAX = 100;
 
+/** Returns `response`, unless this scheduler cannot load one of the `saved` keys. */
+function ifLoaded(
+  request: HttpRequest,
+  response: HttpResponse,
+  saved: readonly string[],
+  { edited, ruleSet, settings }: RuleApiDeps,
+): HttpResponse {
+  const [first] = saved;
+  if (first === undefined) return response;
+  const { notLoaded } = ruleSet();
+  const reasons = saved.flatMap((key) => notLoaded.get(key) ?? []).slice(0, WARNINGS_MAX);
+  if (reasons.length > 0) {
+    const message = `the change is stored, but this scheduler cannot load it; correct the rules, or repair the scheduler and reload it: ${reasons.join('; ')}`;
+    return errorResponse(request, NOT_LOADED_STATUS, 'not_loaded', message);
+  }
+  if (request.headers[REPORT_REQUEST] === undefined) return response;
+  const key = writeKeyOf(settings.tenant, edited.book.revisionOf(first));
+  return { ...response, headers: { [REPORT.edited]: key, ...response.headers } };
+}
+
 /**
  * Adds `warnings` to the answer to a change, as Prometheus does for queries. Terraform and mimirtool ignore fields that
  * they do not know, so the warnings are logged, too.
@@ -102,26 +138,23 @@ const WARNINGS_MAX = 100;
 function withWarnings(
   { action, endpoint }: ApiRoute,
   answer: Answer,
-  { list }: DocumentErrors,
+  all: readonly string[],
   { logger }: RuleApiDeps,
 ): Answer {
-  if (list.length === 0 || action !== 'rule.save' || endpoint !== undefined || answer instanceof TextAnswer)
-    return answer;
-  const warnings = list
-    .slice(0, WARNINGS_MAX)
-    .map(({ message, path }) => (path === '' ? message : `${path}: ${message}`));
+  if (all.length === 0 || action !== 'rule.save') return answer;
+  const warnings = all.slice(0, WARNINGS_MAX);
   logger.warn('Saved rules that probably do not do what was written; check them', {
     at: warnings.join('; '),
   });
-  return { ...answer, warnings };
+  return endpoint !== undefined || answer instanceof TextAnswer ? answer : { ...answer, warnings };
 }
 
-function depsFor(request: HttpRequest, deps: RuleApiDeps): RuleApiDeps {
+function depsFor(request: HttpRequest, saved: Set<string>, deps: RuleApiDeps): RuleApiDeps {
   const isVisible = labelTestOf(request.scope, deps.settings.externalLabels);
   return {
     ...deps,
     isVisible,
-    edited: checkedEdits(deps.edited, request),
+    edited: savingTo(saved, checkedEdits(deps.edited, request), deps),
     groups: visibleGroups(deps.groups, isVisible),
   };
 }

@@ -11,7 +11,7 @@ import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { documentOf, Field, inFile, DocumentErrors } from '@tocsin/settings';
 import type { DocNode, DocumentError } from '@tocsin/settings';
-import type { EditedGroup } from '../edited-rules/definition.ts';
+import { grafanaKey, keyOf, type EditedGroup } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
 import { lineOf, loadProvisioningFile, loadRuleFile } from './loaded-file.ts';
 import type { FileDeps, FileText, LoadedFile } from './loaded-file.ts';
@@ -79,6 +79,8 @@ export interface RuleSet {
   readonly problems: readonly string[];
   /** What needs attention and is not in the warnings of a single file of rules. */
   readonly warnings: readonly string[];
+  /** Why edited rules and groups do not run as they are stored, by their key in the store. */
+  readonly notLoaded: ReadonlyMap<string, string>;
   /**
    * Hash of all files and edited rules, 16 hexadecimal digits. It is equal on replicas with the same rules.
    */
@@ -122,13 +124,17 @@ export function loadRuleSet(
   problems.push(...[...files.values()].flatMap((file) => file.problems));
   const queryable = [...files.values()].map((file) => queryableRules(file, sources, unsupported, problems));
   const groups = mergedGroups(queryable, warnings);
+  const notLoaded = new Map<string, string>();
+  const ofApis = editedGroups(edited, groups, sources, deps, notLoaded);
+  for (const [key, why] of edited.unreadable) notLoaded.set(key, `${key} cannot be read: ${why}`);
   return {
-    groups: [...groups, ...editedGroups(edited, groups, sources, deps, warnings)],
+    groups: [...groups, ...ofApis],
     sources,
     unsupported,
     files,
     problems,
-    warnings,
+    warnings: [...warnings, ...notLoaded.values()],
+    notLoaded,
     hash: hashOf(given, edited.revision),
   };
 }
@@ -232,7 +238,7 @@ function editedGroups(
   provisioned: readonly LoadedGroup[],
   sources: ReadonlyMap<string, LoadedSource>,
   deps: RuleSetDeps,
-  warnings: string[],
+  notLoaded: Map<string, string>,
 ): readonly LoadedGroup[] {
   const taken = new Set(
     provisioned.flatMap((loaded) =>
@@ -241,40 +247,84 @@ function editedGroups(
         : [groupKeyOf(loaded)],
     ),
   );
+  const known = sourcesByUid(sources);
   const ofGrafana = grafanaGroups.flatMap((group): readonly LoadedGroup[] => {
-    const rules = group.rules.filter((rule) => !taken.has(rule.uid) && canBeEvaluated(rule, warnings));
-    const loaded: LoadedGroup = {
-      kind: 'grafana',
-      group: rules.length === group.rules.length ? group : { ...group, rules },
-      sources: queriedSources(group, sources),
-    };
-    return rules.length === 0 || taken.has(groupKeyOf(loaded)) ? [] : [loaded];
+    const loaded: LoadedGroup = { kind: 'grafana', group, sources: queriedSources(group, sources) };
+    const isTaken = taken.has(groupKeyOf(loaded));
+    const rules = group.rules.filter((rule) => {
+      const why = isTaken || taken.has(rule.uid) ? IN_A_FILE : unsupportedIn(rule);
+      // As in Grafana, a rule without its data source is evaluated, so that it reports errors.
+      const problem = why === undefined ? missingSourceOf(rule, known) : `is not evaluated: ${why}`;
+      if (problem !== undefined)
+        notLoaded.set(
+          grafanaKey(rule.uid),
+          `rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) ${why === undefined ? 'fails: ' : ''}${problem}`,
+        );
+      return why === undefined;
+    });
+    if (rules.length === 0) return [];
+    return [rules.length === group.rules.length ? loaded : { ...loaded, group: { ...group, rules } }];
   });
   const source = [...sources.values()].find(({ config }) => config.isDefault);
-  if (source === undefined) return ofGrafana;
   const ofPrometheus = prometheusGroups.flatMap(({ definition }) => {
-    const known = loadedGroups.get(definition);
-    if (known?.every((loaded) => loaded.source.query === source.query) === true) return known;
-    const { groups } = decodeEditedGroup(definition, source, deps.settings);
-    const loaded = groups.map(
-      (group) => ({ kind: 'prometheus', group: withPauses(group, definition), source }) as const,
-    );
-    loadedGroups.set(definition, loaded);
-    return loaded;
+    const { groups, error } =
+      source === undefined
+        ? { groups: [], error: 'there is no default data source' }
+        : loadEditedGroup(definition, source, deps.settings);
+    const kept = groups.filter((loaded) => !taken.has(groupKeyOf(loaded)));
+    const why = kept.length < groups.length ? IN_A_FILE : error;
+    if (why !== undefined)
+      notLoaded.set(
+        keyOf(definition),
+        `group ${JSON.stringify(definition.name)} of ${JSON.stringify(definition.namespace)} cannot be loaded: ${why}`,
+      );
+    return kept;
   });
-  return [...ofGrafana, ...ofPrometheus.filter((loaded) => !taken.has(groupKeyOf(loaded)))];
+  return [...ofGrafana, ...ofPrometheus];
 }
 
+const IN_A_FILE = 'a file has a rule or group with the same ID';
+
 /** The APIs refuse rules that can only fail, but older releases have stored them. */
-function canBeEvaluated(rule: GrafanaRule, warnings: string[]): boolean {
-  if (rule.isPaused || !rule.data.some(({ model }) => model['type'] === 'sql')) return true;
-  const { unsupported } = new Pipeline(
-    rule.data,
-    rule.kind === 'grafana-recording' ? rule.from : rule.condition,
-  );
-  if (unsupported !== undefined)
-    warnings.push(`rule ${JSON.stringify(rule.name)} (uid ${rule.uid}) is not evaluated: ${unsupported}`);
-  return unsupported === undefined;
+const unsupportedIn = (rule: GrafanaRule): string | undefined =>
+  rule.isPaused || !rule.data.some(({ model }) => model['type'] === 'sql')
+    ? undefined
+    : new Pipeline(rule.data, rule.kind === 'grafana-recording' ? rule.from : rule.condition).unsupported;
+
+/** Describes the first data source that the rule queries in vain. `known` has the data sources by UID. */
+export function missingSourceOf(
+  { data, isPaused }: GrafanaRule,
+  known: ReadonlyMap<string, LoadedSource>,
+): string | undefined {
+  const missing = data.find(({ dataSourceUid: uid }) => uid !== EXPRESSION_SOURCE && !known.has(uid));
+  return isPaused || missing === undefined
+    ? undefined
+    : `the data source ${JSON.stringify(missing.dataSourceUid)} does not exist`;
+}
+
+interface LoadedEdit {
+  readonly query: DataSource;
+  readonly groups: readonly LoadedGroup[];
+  readonly error: string | undefined;
+}
+
+function loadEditedGroup(
+  definition: EditedGroup,
+  source: LoadedSource,
+  settings: SchedulerSettings,
+): LoadedEdit {
+  const known = loadedGroups.get(definition);
+  if (known?.query === source.query) return known;
+  const { errors, groups, warnings } = decodeEditedGroup(definition, source, settings);
+  // In a file, a group of an unsupported type is only a warning.
+  const reason = errors[0] ?? (groups.length === 0 ? warnings[0] : undefined);
+  const loaded: LoadedEdit = {
+    query: source.query,
+    groups: groups.map((group) => ({ kind: 'prometheus', group: withPauses(group, definition), source })),
+    error: reason && `${reason.path}: ${reason.message}`,
+  };
+  loadedGroups.set(definition, loaded);
+  return loaded;
 }
 
 const withPauses = (group: RuleGroup, { paused = [] }: EditedGroup): RuleGroup => ({
@@ -285,10 +335,7 @@ const withPauses = (group: RuleGroup, { paused = [] }: EditedGroup): RuleGroup =
 });
 
 /** Caches loaded groups, so that an edit of one group does not parse thousands of others again. */
-const loadedGroups = new WeakMap<
-  EditedGroup,
-  readonly Extract<LoadedGroup, { readonly kind: 'prometheus' }>[]
->();
+const loadedGroups = new WeakMap<EditedGroup, LoadedEdit>();
 
 /** Reads a group of the ruler API like a rule file that is named after its namespace. */
 export const decodeEditedGroup = (

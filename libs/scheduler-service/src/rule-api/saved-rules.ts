@@ -1,0 +1,76 @@
+/**
+ * Checks the rules that a request saves, whichever API it uses.
+ *
+ * Schedulers share edited rules, but not their files or their release, so one may be unable to load what another has
+ * accepted. Each reports the writes that it cannot load, and the console service compares them with the write that it
+ * has passed on. A write is identified by its revision, because it can change thousands of rules.
+ */
+import { AppError, NOT_LOADED_MAX } from '@tocsin/kernel';
+import { encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
+import type { RuleEditor } from '../access/checked-edits.ts';
+import { definitionOf, grafanaKey, prometheusKey } from '../edited-rules/definition.ts';
+import type { RuleBook } from '../edited-rules/rule-book.ts';
+import { promqlWarnings, queriesOf } from '../rules/rule-queries.ts';
+import { missingSourceOf, sourcesByUid, type LoadedGroup, type RuleSet } from '../rules/rule-set.ts';
+import type { RuleApiDeps } from './route.ts';
+
+/** Parsing this many takes less than a tenth of a second. The scheduler checks all queries later, and logs the result. */
+const QUERIES_CHECKED_MAX = 500;
+
+/** Returns an editor that refuses rules with an unknown data source, and adds the keys of what it stores to `saved`. */
+export const savingTo = (saved: Set<string>, edited: RuleEditor, deps: RuleApiDeps): RuleEditor => ({
+  ...edited,
+  async edit(by, plan) {
+    const done = await edited.edit(by, (book) => {
+      const edit = plan(book);
+      const known = sourcesByUid(deps.ruleSet().sources);
+      for (const { text } of edit.changes) {
+        const definition = text === undefined ? undefined : definitionOf(text);
+        if (definition?.kind !== 'grafana') continue;
+        const { rule } = definition;
+        const missing = missingSourceOf(rule, known);
+        const before = book.rule(rule.uid)?.definition.rule;
+        // A rule that was broken before must not block changes of its group.
+        if (missing !== undefined && missing !== (before && missingSourceOf(before, known)))
+          throw AppError.invalid(
+            `rule ${JSON.stringify(rule.name)}: ${missing} (known: ${namesOf(deps.ruleSet())})`,
+          );
+      }
+      return edit;
+    });
+    for (const { key, text } of done.changes) if (text !== undefined) saved.add(key);
+    return done;
+  },
+});
+
+const namesOf = ({ sources }: RuleSet): string =>
+  [...sources.values()].map(({ config }) => config.uid).join(', ') || 'none';
+
+/** Health checks show this key without a login, so it does not contain the name of the tenant. */
+export const writeKeyOf = (tenant: string, revision: number): string =>
+  `${fnv1a64Hex(encodeUtf8(tenant))}-${revision}`;
+
+/** Returns the keys for `REPORT.notLoaded`. Only the latest writes can still be waiting for their answer. */
+export const writesNotLoaded = (tenant: string, book: RuleBook, { notLoaded }: RuleSet): readonly string[] =>
+  [...new Set([...notLoaded.keys()].map((key) => book.revisionOf(key)))]
+    .sort((a, b) => b - a)
+    .slice(0, NOT_LOADED_MAX)
+    .map((revision) => writeKeyOf(tenant, revision));
+
+/** Returns a line for each query of the saved rules that is not valid PromQL. */
+export function invalidQueries(saved: ReadonlySet<string>, deps: RuleApiDeps): readonly string[] {
+  if (saved.size === 0) return [];
+  const savedPartOf = (loaded: LoadedGroup): readonly LoadedGroup[] => {
+    if (loaded.kind === 'prometheus')
+      return saved.has(prometheusKey(loaded.group.file, loaded.group.name)) ? [loaded] : [];
+    const rules = loaded.group.rules.filter(({ uid }) => saved.has(grafanaKey(uid)));
+    return [{ ...loaded, group: { ...loaded.group, rules } }];
+  };
+  const queries = deps.ruleSet().groups.flatMap(savedPartOf).flatMap(queriesOf);
+  const lines = promqlWarnings(queries.slice(0, QUERIES_CHECKED_MAX));
+  if (queries.length <= QUERIES_CHECKED_MAX) return lines;
+  return [
+    `only ${QUERIES_CHECKED_MAX} of ${queries.length} queries are checked here; the log reports the others`,
+    ...lines,
+  ];
+}
