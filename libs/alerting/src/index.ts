@@ -43,7 +43,12 @@ export * from './likely-cause.ts';
 export * from './content-hash.ts';
 export * from './configuration/index.ts';
 export * from './integrations/index.ts';
-export { composeConfiguration, provisionedOrganisations, templateText } from './grafana/provisioning.ts';
+export {
+  composeConfiguration,
+  DEFAULT_CONTACT_POINT,
+  provisionedOrganisations,
+  templateText,
+} from './grafana/provisioning.ts';
 export { namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';

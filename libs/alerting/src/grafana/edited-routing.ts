@@ -19,7 +19,7 @@ import { SECRET_TOKEN } from '../configuration/setting.ts';
 import type { ContactPoint, ContactPointSettings } from './edited-contact-points.ts';
 import { policyOf, type Fields } from './export.ts';
 import { entryOf, itemsOf, listAt, mapAt, nameOf, scalarAt, textOf, withEntries } from './nodes.ts';
-import { readPolicy } from './provisioning.ts';
+import { DEFAULT_CONTACT_POINT, readPolicy } from './provisioning.ts';
 
 const INTERVAL_SECTIONS = ['mute_time_intervals', 'time_intervals'] as const;
 /** These sections concern the process, so only `--config.file` sets them. */
@@ -56,6 +56,55 @@ export function withPolicyTree(document: DocNode, policy: DocNode): DocNode {
   const route = readPolicy(Field.root(withoutUnset(policy), errors));
   errors.throwIfAny();
   return withRoute(document, route);
+}
+
+/** The label of a receiver that only stands in for a contact point. */
+const COPY_LABEL = 'tocsin_copy_of';
+
+/**
+ * Every Grafana has the contact point `grafana-default-email`, so policies name it without defining it. If it is
+ * missing, it becomes a copy of the default receiver of `original`, the file. The copy has no UIDs, so no tool owns it.
+ * A contact point with that name replaces it.
+ */
+export async function withDefaultContactPoint(
+  document: DocNode,
+  original: () => Promise<DocNode>,
+): Promise<{ readonly document: DocNode; readonly warnings: readonly string[] }> {
+  const isNamedIn = (route: DocNode | undefined): boolean =>
+    textOf(entryOf(route, 'receiver')) === DEFAULT_CONTACT_POINT ||
+    itemsOf(entryOf(route, 'routes')).some(isNamedIn);
+  if (!isNamedIn(entryOf(document, 'route'))) return { document, warnings: [] };
+  const receiverOf = (within: DocNode, name: string): DocNode | undefined =>
+    itemsOf(entryOf(within, 'receivers')).find((each) => nameOf(each) === name);
+  const integrationsOf = (receiver: DocNode | undefined): readonly (readonly [string, DocNode])[] =>
+    (receiver?.kind === 'map' ? receiver.entries : [])
+      .filter(({ value }) => itemsOf(value).length > 0)
+      .map(({ key, value }) => [
+        key,
+        listAt(
+          value,
+          itemsOf(value).map((each) => withEntries(each, [['uid', undefined]])),
+        ),
+      ]);
+  const nobody = `nobody is notified of alerts that go to ${DEFAULT_CONTACT_POINT}; create a contact point with this name, or name another one in the policy`;
+  const present = receiverOf(document, DEFAULT_CONTACT_POINT);
+  if (present !== undefined)
+    return { document, warnings: integrationsOf(present).length > 0 ? [] : [nobody] };
+  const file = await original();
+  const name = textOf(entryOf(entryOf(file, 'route'), 'receiver'));
+  const integrations = integrationsOf(receiverOf(file, name));
+  const copy = withEntries(
+    documentOf({ name: DEFAULT_CONTACT_POINT, labels: { [COPY_LABEL]: name } }),
+    integrations,
+  );
+  return {
+    document: withItem(document, 'receivers', () => false, copy),
+    warnings: [
+      integrations.length === 0
+        ? nobody
+        : `${DEFAULT_CONTACT_POINT} did not exist, and is now a copy of the receiver ${JSON.stringify(name)} of the configuration file`,
+    ],
+  };
 }
 
 export const withRoute = (document: DocNode, route: DocNode | undefined): DocNode =>
@@ -174,7 +223,9 @@ export function withContactPoint(document: DocNode, uid: string, point: ContactP
     model = documentOf({}),
   ): DocNode => {
     const before = receiverOf(within, name) ?? withEntries(model, [['name', scalarAt(model, name)]]);
-    const after = withItem(before, CONTACT_POINT_KEY, (each) => uidOf(each) === uid, integration);
+    const isCopy = entryOf(entryOf(before, 'labels'), COPY_LABEL) !== undefined;
+    const kept = isCopy ? documentOf({ name }) : before;
+    const after = withItem(kept, CONTACT_POINT_KEY, (each) => uidOf(each) === uid, integration);
     const isEmpty = entryOf(after, CONTACT_POINT_KEY) === undefined;
     return withItem(within, 'receivers', (each) => each === before, isEmpty ? undefined : after);
   };

@@ -1,4 +1,5 @@
 /** Collects the problems of tenants: invalid configurations, and notifications that have not reached anybody. */
+import { DEFAULT_CONTACT_POINT } from '@tocsin/alerting';
 import {
   usedReceivers,
   type ConfigurationStatus,
@@ -102,8 +103,12 @@ function notifiesNobody(tenant: TenantAlertmanager): boolean {
   const hasIntegrations = new Set(
     receivers.filter(({ integrations }) => integrations.length > 0).map(({ name }) => name),
   );
-  if ([...usedReceivers(route)].some((name) => hasIntegrations.has(name))) return false;
-  return tenant.dispatcher.groups.some((group) => !hasIntegrations.has(group.route.receiver));
+  const isAnyUsed = [...usedReceivers(route)].some((name) => hasIntegrations.has(name));
+  // Other receivers without integrations discard alerts on purpose. Grafana's default one was only never defined.
+  return tenant.dispatcher.groups.some(
+    ({ route: { receiver } }) =>
+      !hasIntegrations.has(receiver) && (!isAnyUsed || receiver === DEFAULT_CONTACT_POINT),
+  );
 }
 
 /** These failures were followed by a delivery. They must not return when its entry in the log expires. */

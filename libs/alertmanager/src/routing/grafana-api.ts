@@ -6,7 +6,14 @@
  * the policy and mute timings may be sent as YAML of a configuration file, because Grafana's format cannot express
  * everything that a route has, such as `labels` or an empty `group_by`.
  */
-import { muteTimingsIn, policyTreeIn, withMuteTiming, withPolicyTree, withRouteOf } from '@tocsin/alerting';
+import {
+  muteTimingsIn,
+  policyTreeIn,
+  withDefaultContactPoint,
+  withMuteTiming,
+  withPolicyTree,
+  withRouteOf,
+} from '@tocsin/alerting';
 import { AppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { documentOf, jsonOf, type DocNode } from '@tocsin/settings';
@@ -56,6 +63,8 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       const document = await change(before);
       return { object: 'policies', document, before: policyTreeIn(before), after: policyTreeIn(document) };
     });
+  const original = async (request: HttpRequest): Promise<DocNode> =>
+    documentIn(deps, await requireApiOwned(deps, request).original(deps.tenantNameOf(request)));
   return [
     route('GET', '/policies', async (request) => {
       const routing = await routingOf(deps, request);
@@ -63,20 +72,25 @@ function policyRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       return json(200, { ...policyTreeIn(documentIn(deps, routing)), provenance });
     }),
     route('PUT', '/policies', async (request) => {
-      await replace(request, (before) =>
-        isYaml(request)
-          ? withWrittenPart(before, ROUTES, yamlOf(deps, request))
-          : withPolicyTree(before, new JsonBody(request).document),
-      );
+      let warnings: readonly string[] = [];
+      await replace(request, async (before) => {
+        if (isYaml(request)) return withWrittenPart(before, ROUTES, yamlOf(deps, request));
+        const completed = await withDefaultContactPoint(
+          withPolicyTree(before, new JsonBody(request).document),
+          () => original(request),
+        );
+        warnings = completed.warnings;
+        return completed.document;
+      });
       const given = isYaml(request) ? undefined : new JsonBody(request);
       const ignored =
         given && ignoredFields(given.fields, policyTreeIn(withPolicyTree(documentOf({}), given.document)));
-      return json(202, { message: 'policies updated', ...reported(deps, ignored ?? []) });
+      return json(202, { message: 'policies updated', ...reported(deps, [...warnings, ...(ignored ?? [])]) });
     }),
     // Grafana goes back to a policy that notifies nobody. The route of the file is safer.
     route('DELETE', '/policies', async (request) => {
-      const original = await requireApiOwned(deps, request).original(deps.tenantNameOf(request));
-      await replace(request, (before) => withRouteOf(before, documentIn(deps, original)));
+      const file = await original(request);
+      await replace(request, (before) => withRouteOf(before, file));
       return json(202, { message: 'policies reset' });
     }),
   ];

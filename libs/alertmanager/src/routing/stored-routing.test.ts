@@ -612,3 +612,40 @@ it('answers an upload with the warnings of its configuration', async () => {
     body: expect.stringMatching(/^warning: .*repeat_interval/) as string,
   });
 });
+
+describe('a policy that names grafana-default-email', () => {
+  const policy = { receiver: 'grafana-default-email', group_wait: '1s' };
+
+  it('notifies like the default receiver of the file, until that contact point is created', async () => {
+    const alertmanager = await started();
+    expect(await alertmanager.request('PUT', `${API}/policies`, policy)).toMatchObject({
+      status: 202,
+      body: { warnings: [expect.stringContaining('copy of the receiver "file"')] },
+    });
+    expect((await alertmanager.request('GET', `${API}/policies`)).body).toMatchObject(policy);
+    await alertmanager.post({ labels: { alertname: 'Down', instance: 'a' } });
+    await alertmanager.run(MINUTE);
+    expect(alertmanager.notified).toMatchObject([{ firing: ['a'] }]);
+    const point = pointOf('grafana-default-email');
+    expect((await alertmanager.request('POST', `${API}/contact-points`, point)).status).toBe(202);
+    const { receivers } = alertmanager.service.tenantOf('').configuration;
+    expect(receivers.at(-1)?.integrations).toMatchObject([
+      { place: ['grafana_managed_receiver_configs', 0] },
+    ]);
+  });
+
+  it('is reported in the answer and to doctor if the file notifies nobody either', async () => {
+    const alertmanager = await started({ configuration: 'route: {receiver: a}\nreceivers: [{name: a}]' });
+    await alertmanager.request('POST', `${API}/contact-points`, pointOf('pager'));
+    const tree = { ...policy, routes: [{ receiver: 'pager', object_matchers: [['page', '=', 'yes']] }] };
+    for (let write = 0; write < 2; write++)
+      expect(await alertmanager.request('PUT', `${API}/policies`, tree)).toMatchObject({
+        status: 202,
+        body: { warnings: [expect.stringContaining('nobody is notified')] },
+      });
+    await alertmanager.post({ labels: { alertname: 'Down', instance: 'a' } });
+    await alertmanager.run(2 * MINUTE);
+    const { body } = await alertmanager.request('GET', '/api/v2/tocsin/cluster');
+    expect(JSON.stringify(body)).toContain('"hasNoIntegrations":true');
+  });
+});

@@ -368,7 +368,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'Add an integration to a receiver that a route uses. Until then, nobody is notified of these alerts.',
     detect: (scene) =>
       ofTenants(scene, ({ hasNoIntegrations }) =>
-        hasNoIntegrations === true ? ['alerts are firing, but no route leads to an integration'] : [],
+        hasNoIntegrations === true ? ['alerts are firing, but no route leads them to an integration'] : [],
       ),
   },
   'evaluation-off': {

@@ -51,5 +51,13 @@ export const sns: IntegrationSchema<typeof snsSettings> = {
   example: { topic_arn: 'arn:aws:sns:eu-central-1:123456789012:alerts' },
   sendResolved: true,
   settings: snsSettings,
-  check: checkSns,
+  check: (settings, owner) => {
+    // Grafana refuses these settings, too. The block `sns` of Terraform's provider sends them.
+    if (['topic_arn', 'phone_number', 'target_arn'].some((name) => settings.has(name)))
+      checkSns(settings, owner);
+    else
+      owner.fail(
+        'expected topic_arn, phone_number or target_arn; topic and authProvider are settings of Amazon Managed Grafana only',
+      );
+  },
 };
