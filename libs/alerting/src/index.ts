@@ -49,7 +49,7 @@ export {
   provisionedOrganisations,
   templateText,
 } from './grafana/provisioning.ts';
-export { namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
+export { hasRuleSettings, namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';
 export { inheritedLoginError } from './grafana/changed-destination.ts';

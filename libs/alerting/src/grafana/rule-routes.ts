@@ -10,6 +10,9 @@
  * configuration remembers the settings that it has seen, for callers that only have labels. Rules in provisioning files
  * are known in advance, which also covers schedulers that do not send the annotation yet.
  *
+ * A sender can make up settings with the hash of another rule. So an alert with the annotation gets the route of its own
+ * settings, and the ID of that route contains a second hash, which cannot be forged.
+ *
  * Why: docs/adr/0158-alerts-carry-the-notification-settings-of-their-rule.md
  */
 import {
@@ -23,6 +26,7 @@ import type { NotificationSettings } from '@tocsin/evaluation';
 import { createMatcher, formatMatchers, goQuote, LabelSet } from '@tocsin/model';
 import { DocumentErrors, documentOf, Field } from '@tocsin/settings';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
+import { encodeUtf8, sha256Hex } from '@tocsin/wire';
 import type { Configuration, RouteNode, RuleRoutes } from '../configuration.ts';
 import { listAt, mapAt } from './nodes.ts';
 
@@ -71,12 +75,12 @@ export function ruleRoutes(
   );
   const withoutSettings = { ...first, routes: [...byReceiver.values()] };
   /** Returns a tree with only the way to the route of these settings. */
-  const treeOf = (settings: NotificationSettings, labels: LabelSet): RouteNode => {
+  const treeOf = (settings: NotificationSettings, labels: LabelSet, idSuffix = ''): RouteNode => {
     const parent = byReceiver.get(settings.receiver);
     const hash = labels.get(ROUTE_LABELS.settings);
     if (parent === undefined || hash === undefined) return withoutSettings;
     const own = childOf(parent, ROUTE_LABELS.settings, hash, optionsOf(settings, parent, timeIntervals));
-    return { ...first, routes: [{ ...parent, routes: [own] }] };
+    return { ...first, routes: [{ ...parent, routes: [{ ...own, id: own.id + idSuffix }] }] };
   };
   const ofFiles = new Map(
     rules.map(({ settings }) => {
@@ -84,30 +88,44 @@ export function ruleRoutes(
       return [keyOf(labels), treeOf(settings, labels)];
     }),
   );
-  const remembered = new Map<string, { tree: RouteNode; labels: LabelSet; annotations: LabelSet }>();
+  const byText = new Map<string, RememberedSettings>();
+  const byKey = new Map<string, RememberedSettings>();
   let rememberedChars = 0;
+  const remember = (text: string): RememberedSettings | undefined => {
+    const settings = settingsIn(text);
+    if (settings === undefined) return undefined;
+    rememberedChars += text.length;
+    if (rememberedChars > REMEMBERED_CHARS_MAX) {
+      byText.clear();
+      byKey.clear();
+      rememberedChars = text.length;
+    }
+    const labels = LabelSet.of(routingLabels(settings));
+    const tree = treeOf(settings, labels, `/${sha256Hex(encodeUtf8(JSON.stringify(settings))).slice(0, 24)}`);
+    const entry = { key: keyOf(labels), tree, labels, annotations: LabelSet.of([[ROUTE_ANNOTATION, text]]) };
+    byText.set(text, entry);
+    if (!byKey.has(entry.key)) byKey.set(entry.key, entry);
+    return entry;
+  };
   return {
-    examples: () => remembered.values(),
+    examples: () => byKey.values(),
     startOf(ofAlert, annotations) {
       if (!ofAlert.has(ROUTE_LABELS.settings)) return withoutSettings;
       const key = keyOf(ofAlert);
-      const known = ofFiles.get(key) ?? remembered.get(key)?.tree;
-      if (known !== undefined) return known;
+      const ofFile = ofFiles.get(key);
+      if (ofFile !== undefined) return ofFile;
       const text = annotations?.get(ROUTE_ANNOTATION);
-      const settings = text === undefined ? undefined : settingsIn(text);
-      const labels = LabelSet.of(routingLabels(settings));
-      // Settings that do not fit the hash would also apply to the alerts of other rules.
-      if (text === undefined || settings === undefined || keyOf(labels) !== key) return withoutSettings;
-      rememberedChars += text.length;
-      if (rememberedChars > REMEMBERED_CHARS_MAX) {
-        remembered.clear();
-        rememberedChars = text.length;
-      }
-      const tree = treeOf(settings, labels);
-      remembered.set(key, { tree, labels, annotations: LabelSet.of([[ROUTE_ANNOTATION, text]]) });
-      return tree;
+      const own = text === undefined ? undefined : (byText.get(text) ?? remember(text));
+      return (own?.key === key ? own : byKey.get(key))?.tree ?? withoutSettings;
     },
   };
+}
+
+interface RememberedSettings {
+  readonly key: string;
+  readonly tree: RouteNode;
+  readonly labels: LabelSet;
+  readonly annotations: LabelSet;
 }
 
 const keyOf = (labels: LabelSet): string =>
@@ -201,3 +219,6 @@ export function ruleProblems(
     ];
   });
 }
+
+/** Whether the alert can have another route than an earlier one with the same labels. */
+export const hasRuleSettings = (annotations: LabelSet): boolean => annotations.has(ROUTE_ANNOTATION);

@@ -22,6 +22,7 @@ import {
   groupKey,
   groupLabels,
   groupSnapshot,
+  hasRuleSettings,
   matchRoutes,
   ORDERED_FROM_SIZE,
   restoredTimer,
@@ -202,6 +203,7 @@ export class Dispatcher {
   insert(alert: Alert): void {
     if (this.#isStopped) return;
     const fingerprint = alert.labels.fingerprint;
+    if (hasRuleSettings(alert.annotations)) this.#leaveOutdatedRoute(alert);
     const known = this.#memberships.get(fingerprint);
     if (known?.isComplete === true) {
       for (const runner of known.runners) this.#put(runner, alert);
@@ -215,6 +217,21 @@ export class Dispatcher {
     const membership = first && sharedMembership(first, runners, runners.length === routes.length);
     if (membership !== undefined) this.#memberships.set(fingerprint, membership);
     if (!this.#isAsBefore(fingerprint, runners)) this.#explain(alert, membership?.runners ?? NO_GROUPS);
+  }
+
+  /**
+   * An older scheduler sends alerts without the settings of their rule. When the settings arrive, the alert leaves its
+   * group, which would notify during the rule's mute timings. An empty group ends at its next flush. A resolved alert
+   * stays, because that group has notified of it.
+   */
+  #leaveOutdatedRoute(alert: Alert): void {
+    const { annotations, labels } = alert;
+    const runners = this.#memberships.get(labels.fingerprint)?.runners;
+    if (runners === undefined || isResolvedAt(alert, this.#deps.clock.wall())) return;
+    const routes = matchRoutes(this.#root, labels, annotations);
+    if (runners.every(({ group }) => routes.some(({ id }) => id === group.route.id))) return;
+    for (const { group } of runners) group.alerts.delete(labels.fingerprint);
+    this.#memberships.delete(labels.fingerprint);
   }
 
   /**

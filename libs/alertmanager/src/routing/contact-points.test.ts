@@ -4,6 +4,7 @@ import { TestAlertmanager, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/tes
 import { AlertmanagerMethods } from '@tocsin/contracts';
 import { notificationSettingsOf, ROUTE_ANNOTATION, routingLabels } from '@tocsin/evaluation';
 import { AppError, loopback, RuleTable, type SecretBox } from '@tocsin/kernel';
+import { LabelSet } from '@tocsin/model';
 import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { DocumentErrors, documentOf, Field } from '@tocsin/settings';
@@ -209,6 +210,57 @@ describe('the notification settings of a rule that is in no file', () => {
     },
   );
 
+  it('apply to an alert that an older scheduler has sent without them', async () => {
+    const alertmanager = await atNight();
+    const alert = alertOf(alertmanager, { mute_time_intervals: ['nights'] });
+    const old = { ...alert, annotations: {} };
+    await alertmanager.post(old);
+    for (let minute = 0; minute < 50; minute += 10) {
+      await alertmanager.post(alert);
+      await alertmanager.post(old);
+      await alertmanager.run(10 * MINUTE);
+    }
+    expect(alertmanager.notified).toEqual([]);
+    expect(alertmanager.service.tenantOf('').dispatcher.groupCount).toBe(1);
+    await alertmanager.run(20 * MINUTE);
+    expect(alertmanager.notified).toMatchObject([{ firing: ['a'] }]);
+  });
+
+  it('do not report an end when an alert that people know gets them', async () => {
+    const alertmanager = await atNight();
+    const alert = alertOf(alertmanager, { group_wait: '1s' });
+    await alertmanager.post({ ...alert, annotations: {} });
+    await alertmanager.run(MINUTE);
+    await alertmanager.post(alert);
+    await alertmanager.run(20 * MINUTE);
+    expect(alertmanager.notified).toMatchObject([{ firing: ['a'] }, { firing: ['a'] }]);
+    expect(alertmanager.service.tenantOf('').dispatcher.groupCount).toBe(1);
+  });
+
+  it('cannot be replaced by other settings with the same hash', async () => {
+    const alertmanager = await atNight();
+    const real = alertOf(alertmanager, { active_time_intervals: ['gonexxxxxx'] }, 'real');
+    const settings = {
+      mute_time_intervals: ['nights'],
+      active_time_intervals: ['000000000000002348|HWr9F[E'],
+    };
+    const forged = alertOf(alertmanager, settings, 'forged');
+    expect({ ...forged.labels, instance: 'real' }).toEqual(real.labels);
+    await alertmanager.post(forged, real);
+    await alertmanager.run(10 * MINUTE);
+    expect(alertmanager.notified).toMatchObject([{ firing: ['real'] }]);
+  });
+
+  it('are remembered only up to a limit', async () => {
+    const alertmanager = await atNight();
+    const { ruleRoutes } = alertmanager.service.tenantOf('').configuration.route;
+    for (let index = 0; index < 150; index++) {
+      const { annotations, labels } = alertOf(alertmanager, { group_by: [`${'a'.repeat(10_000)}${index}`] });
+      ruleRoutes?.startOf(LabelSet.of(Object.entries(labels)), LabelSet.of(Object.entries(annotations)));
+    }
+    expect([...(ruleRoutes?.examples() ?? [])]).toHaveLength(51);
+  });
+
   it('decide about groups and timings', async () => {
     const alertmanager = await atNight();
     const settings = {
@@ -256,6 +308,7 @@ describe('the notification settings of a rule that is in no file', () => {
 it.each([
   [{ ...POINT, type: 'pigeon' }, 'pigeon'],
   [{ ...POINT, settings: {} }, 'url'],
+  [{ ...POINT, type: 'sns', settings: { topic: 'arn:aws:sns:eu-west-1:1:a' } }, 'Amazon Managed Grafana'],
   [{ ...POINT, name: '' }, 'name: expected'],
   [{ ...POINT, uid: 'a b' }, 'uid: expected'],
   [{ ...POINT, settings: 'x' }, 'settings: expected an object'],
