@@ -1,4 +1,6 @@
 /** A template that can't be parsed: refused at the start and at a reload, and foretold by check-config. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import { planCluster, startReplica, untilReady } from '../support/cluster.ts';
 import { stageOfTest } from '../support/processes.ts';
@@ -45,4 +47,14 @@ it('refuses a broken template with file and line, and keeps the running configur
   stage.file('bad.tmpl', '{{ define "bad" }}fixed{{ end }}');
   expect((await reload())[0]).toBe(200);
   expect(await running()).toContain('receiver: new');
+});
+
+it('lets check-config exit with 1 even if nobody reads its output', async (context) => {
+  const stage = stageOfTest(context);
+  const files = [stage.file('good.yml', config('a')), stage.file('bad.yml', 'route: {}')];
+  const child = spawn(process.execPath, [stage.script('cli'), 'check-config', ...files], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  child.stdout.destroy();
+  expect(await once(child, 'exit')).toEqual([1, null]);
 });

@@ -194,6 +194,19 @@ it.each([
   expect([code, printed]).toEqual([1, expect.arrayContaining([title])]);
 });
 
+it('doctor reports a rule whose contact point no longer exists', async () => {
+  const line = 'rule "Disk": receiver "gone" does not exist';
+  const lists = { invalidFiles: [], failingRules: [], alertmanagers: [], unknownRouting: [line] };
+  const client = answering({
+    '/api/v2/tocsin/cluster': OLD_REPORT,
+    '/api/v1/tocsin/status': { name: 's', isReady: true, rules: 1, ...lists },
+  });
+  const args = ['doctor', '--url=http://a', '--scheduler.url=http://s', '--wait=0s'];
+  expect((await ran(args, { client })).printed).toEqual(
+    expect.arrayContaining(['WARNING rule-routing', expect.stringContaining(line)]),
+  );
+});
+
 it('doctor refuses an invalid --wait', async () => {
   const { code, errors } = await ran(['doctor', '--wait=soon']);
   expect([code, errors[0]]).toEqual([2, expect.stringContaining('--wait soon: expected a duration')]);

@@ -1,11 +1,13 @@
 import {
   TestAlertmanager,
+  callersOf,
   configurationOf,
   HOUR,
   MINUTE,
   SECOND,
   type TestAlertmanagerOptions,
 } from '@tocsin/alertmanager/testing';
+import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { describe, expect, it } from 'vitest';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -207,6 +209,21 @@ describe('a dead letter', () => {
     expect((await alertmanager.request('DELETE', `/api/v2/tocsin/deadletters?id=${id}`)).status).toBe(200);
     expect(await letters(alertmanager)).toEqual([]);
     expect((await alertmanager.request('DELETE', `/api/v2/tocsin/deadletters?id=${id}`)).status).toBe(404);
+  });
+
+  it('has a failed replay in the audit trail as failed', async () => {
+    const { alertmanager, id } = await dead();
+    const [ask, admin] = [callersOf(alertmanager), annWith(grantOf('admin'))];
+    await ask(admin, 'POST /api/v2/tocsin/deadletters/replay', { id });
+    await alertmanager.run(MINUTE);
+    alertmanager.only.answer = () => ({});
+    await ask(admin, 'POST /api/v2/tocsin/deadletters/replay', { id });
+    expect(JSON.parse((await ask(admin, 'GET /api/v2/tocsin/audit')).text)).toMatchObject({
+      records: [
+        { object: id, result: 'done' },
+        { object: id, result: 'failed', reason: 'not delivered' },
+      ],
+    });
   });
 
   it('is mentioned in the explanation of its alert', async () => {
