@@ -210,10 +210,10 @@ export function lostInExport(group: GrafanaGroup, exported: RuleGroup): readonly
 
 /** Leaves out the defaults that a model gets when it is read, which do not matter for instant queries. */
 function comparable(rule: GrafanaRule): Readonly<Record<string, JsonValue>> {
-  const data = rule.data.map(({ model: { intervalMs: _, maxDataPoints: __, ...model }, ...query }) => ({
-    ...query,
-    model,
-  }));
+  const data = rule.data.map((query) => {
+    const { intervalMs: _interval, maxDataPoints: _points, ...model } = query.model;
+    return { ...query, model };
+  });
   return encodeGrafanaRule({ ...rule, data }, 'file');
 }
 
