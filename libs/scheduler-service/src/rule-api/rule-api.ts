@@ -32,7 +32,7 @@ import { ApiCall, errorResponse, refusalOf, responseOf, TextAnswer } from './rou
 import type { Answer, ApiRoute, RuleApiDeps } from './route.ts';
 import { listRoutes } from './rule-list.ts';
 import { rulerRoutes } from './ruler-api.ts';
-import { invalidQueries, savingTo, writeKeyOf } from './saved-rules.ts';
+import { savedRuleWarnings, savingTo, writeKeyOf } from './saved-rules.ts';
 import { trialRoutes } from './trial-api.ts';
 import { versionRoutes } from './versions-api.ts';
 
@@ -96,7 +96,7 @@ export async function answerRuleApi(
     const saved = new Set<string>();
     const result = await route.answer(call, { ...depsFor(allowed, saved, deps), warnings });
     const lines = warnings.list.map(({ message, path: at }) => (at === '' ? message : `${at}: ${message}`));
-    const answered = withWarnings(route, result, [...lines, ...invalidQueries(saved, deps)], deps);
+    const answered = withWarnings(route, result, [...lines, ...savedRuleWarnings(saved, deps)], deps);
     // A deletion also rewrites the other rules of its group.
     return route.method === 'DELETE'
       ? responseOf(route, answered)

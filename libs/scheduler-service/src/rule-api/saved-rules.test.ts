@@ -85,6 +85,44 @@ it.each([
   expect(scheduler.notLoaded()).toHaveLength(1);
 });
 
+it('refuses a rule on a data source of an unsupported type, and names the type', async () => {
+  const world = new World([]);
+  const datasources = [source('main'), { ...source('Tempo'), type: 'tempo', uid: 'traces' }];
+  const text = JSON.stringify({ apiVersion: 1, datasources });
+  world.files = { ...world.files, dataSources: { file: 'datasources.yml', text } };
+  expect(await write(await started(world), 'POST', RULES, ruleOf('a', 'traces'))).toMatchObject({
+    status: 400,
+    body: expect.stringContaining('has the type tempo, which is not supported') as string,
+  });
+});
+
+const recording = (target: string, more: object = {}): object =>
+  ruleOf('a', 'main', { record: { metric: 'a', from: 'A', target_datasource_uid: target }, ...more });
+
+it.each([
+  [RULES, recording(''), /"main" accepts no samples.*remote_write_path/],
+  [RULES, recording('typo'), /its target "typo" is no supported data source/],
+  [RULES, recording('writable'), undefined],
+  [RULES, recording('', { isPaused: true }), undefined],
+  [
+    '/prometheus/config/v1/rules/a',
+    { name: 'g', rules: [{ record: 'a', expr: 'up' }] },
+    /"main" accepts no samples/,
+  ],
+])('warns if a saved recording rule cannot write its samples: %#', async (path, body, warning) => {
+  const world = new World(
+    [],
+    [
+      { ...source('main'), is_default: true },
+      { ...source('writable'), remote_write_path: '/api/v1/write' },
+    ],
+  );
+  const answer = await write(await started(world), 'POST', path, body);
+  expect(answer.status).toBeLessThan(300);
+  const { warnings } = JSON.parse(answer.body as string) as { warnings?: unknown };
+  expect(warnings).toEqual(warning && [expect.stringMatching(warning)]);
+});
+
 it('names in its status the rules whose contact point has disappeared', async () => {
   const world = new World([]);
   let receivers = ['pager'];

@@ -10,6 +10,7 @@ import { encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import { definitionOf, grafanaKey, prometheusKey } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
+import { targetUidOf } from '../rules/recordings.ts';
 import { promqlWarnings, queriesOf } from '../rules/rule-queries.ts';
 import { missingSourceOf, sourcesByUid, type LoadedGroup, type RuleSet } from '../rules/rule-set.ts';
 import type { RuleApiDeps } from './route.ts';
@@ -23,15 +24,16 @@ export const savingTo = (saved: Set<string>, edited: RuleEditor, deps: RuleApiDe
   async edit(by, plan) {
     const done = await edited.edit(by, (book) => {
       const edit = plan(book);
-      const known = sourcesByUid(deps.ruleSet().sources);
+      const { sources, unsupported } = deps.ruleSet();
+      const known = sourcesByUid(sources);
       for (const { text } of edit.changes) {
         const definition = text === undefined ? undefined : definitionOf(text);
         if (definition?.kind !== 'grafana') continue;
         const { rule } = definition;
-        const missing = missingSourceOf(rule, known);
+        const missing = missingSourceOf(rule, known, unsupported);
         const before = book.rule(rule.uid)?.definition.rule;
         // A rule that was broken before must not block changes of its group.
-        if (missing !== undefined && missing !== (before && missingSourceOf(before, known)))
+        if (missing !== undefined && missing !== (before && missingSourceOf(before, known, unsupported)))
           throw AppError.invalid(
             `rule ${JSON.stringify(rule.name)}: ${missing} (known: ${namesOf(deps.ruleSet())})`,
           );
@@ -57,8 +59,8 @@ export const writesNotLoaded = (tenant: string, book: RuleBook, { notLoaded }: R
     .slice(0, NOT_LOADED_MAX)
     .map((revision) => writeKeyOf(tenant, revision));
 
-/** Returns a line for each query of the saved rules that is not valid PromQL. */
-export function invalidQueries(saved: ReadonlySet<string>, deps: RuleApiDeps): readonly string[] {
+/** Returns a line for each saved rule that cannot record its samples, and for each query that is not valid PromQL. */
+export function savedRuleWarnings(saved: ReadonlySet<string>, deps: RuleApiDeps): readonly string[] {
   if (saved.size === 0) return [];
   const savedPartOf = (loaded: LoadedGroup): readonly LoadedGroup[] => {
     if (loaded.kind === 'prometheus')
@@ -66,11 +68,29 @@ export function invalidQueries(saved: ReadonlySet<string>, deps: RuleApiDeps): r
     const rules = loaded.group.rules.filter(({ uid }) => saved.has(grafanaKey(uid)));
     return [{ ...loaded, group: { ...loaded.group, rules } }];
   };
-  const queries = deps.ruleSet().groups.flatMap(savedPartOf).flatMap(queriesOf);
-  const lines = promqlWarnings(queries.slice(0, QUERIES_CHECKED_MAX));
+  const groups = deps.ruleSet().groups.flatMap(savedPartOf);
+  const queries = groups.flatMap(queriesOf);
+  const lines = [
+    ...groups.flatMap(recordingWarnings),
+    ...promqlWarnings(queries.slice(0, QUERIES_CHECKED_MAX)),
+  ];
   if (queries.length <= QUERIES_CHECKED_MAX) return lines;
   return [
     `only ${QUERIES_CHECKED_MAX} of ${queries.length} queries are checked here; the log reports the others`,
     ...lines,
   ];
+}
+
+function recordingWarnings(loaded: LoadedGroup): readonly string[] {
+  return loaded.group.rules.flatMap((rule) => {
+    if (rule.isPaused === true || (rule.kind !== 'recording' && rule.kind !== 'grafana-recording')) return [];
+    const uid = rule.kind === 'grafana-recording' ? targetUidOf(rule) : '';
+    const target = loaded.kind === 'prometheus' ? loaded.source : loaded.sources.get(uid);
+    if (target?.query.write !== undefined) return [];
+    const why =
+      target === undefined
+        ? `its target ${JSON.stringify(uid)} is no supported data source`
+        : `the data source ${JSON.stringify(target.config.name)} accepts no samples`;
+    return `group ${JSON.stringify(loaded.group.name)}: ${rule.name}: this recording rule is not evaluated, because ${why}; it needs a Prometheus data source with remote_write_path`;
+  });
 }

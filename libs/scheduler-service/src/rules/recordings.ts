@@ -33,6 +33,9 @@ export const prometheusRecording = (
 });
 
 /** If the rule has no target, it writes to the first data source that it queries. */
+export const targetUidOf = ({ data, from, targetDataSourceUid }: GrafanaRecordingRule): string =>
+  targetDataSourceUid || (new Pipeline(data, from).sources[0]?.dataSourceUid ?? '');
+
 export function grafanaRecording(
   rule: GrafanaRecordingRule,
   { folder, name }: GrafanaGroup,
@@ -43,7 +46,7 @@ export function grafanaRecording(
   const ruleLabels = rule.labels.filter((label) => !label.startsWith('__'));
   return {
     facts: { rule: rule.name, group: name, file: folder },
-    target: sources.get(rule.targetDataSourceUid || (pipeline.sources[0]?.dataSourceUid ?? '')),
+    target: sources.get(targetUidOf(rule)),
     timeOf: (slot) => slot,
     async samples(slot, { timeoutMs, traceparent }) {
       const deps = { timers, random, sources, attempts: settings.attempts, timeoutMs };

@@ -125,7 +125,7 @@ export function loadRuleSet(
   const queryable = [...files.values()].map((file) => queryableRules(file, sources, unsupported, problems));
   const groups = mergedGroups(queryable, warnings);
   const notLoaded = new Map<string, string>();
-  const ofApis = editedGroups(edited, groups, sources, deps, notLoaded);
+  const ofApis = editedGroups(edited, groups, { sources, unsupported }, deps, notLoaded);
   for (const [key, why] of edited.unreadable) notLoaded.set(key, `${key} cannot be read: ${why}`);
   return {
     groups: [...groups, ...ofApis],
@@ -236,7 +236,7 @@ const joined = (a: LoadedGrafanaGroup, b: LoadedGrafanaGroup): LoadedGrafanaGrou
 function editedGroups(
   { grafanaGroups, prometheusGroups }: RuleBook,
   provisioned: readonly LoadedGroup[],
-  sources: ReadonlyMap<string, LoadedSource>,
+  { sources, unsupported }: Pick<RuleSet, 'sources' | 'unsupported'>,
   deps: RuleSetDeps,
   notLoaded: Map<string, string>,
 ): readonly LoadedGroup[] {
@@ -254,7 +254,8 @@ function editedGroups(
     const rules = group.rules.filter((rule) => {
       const why = isTaken || taken.has(rule.uid) ? IN_A_FILE : unsupportedIn(rule);
       // As in Grafana, a rule without its data source is evaluated, so that it reports errors.
-      const problem = why === undefined ? missingSourceOf(rule, known) : `is not evaluated: ${why}`;
+      const problem =
+        why === undefined ? missingSourceOf(rule, known, unsupported) : `is not evaluated: ${why}`;
       if (problem !== undefined)
         notLoaded.set(
           grafanaKey(rule.uid),
@@ -295,11 +296,13 @@ const unsupportedIn = (rule: GrafanaRule): string | undefined =>
 export function missingSourceOf(
   { data, isPaused }: GrafanaRule,
   known: ReadonlyMap<string, LoadedSource>,
+  unsupported: RuleSet['unsupported'],
 ): string | undefined {
   const missing = data.find(({ dataSourceUid: uid }) => uid !== EXPRESSION_SOURCE && !known.has(uid));
-  return isPaused || missing === undefined
-    ? undefined
-    : `the data source ${JSON.stringify(missing.dataSourceUid)} does not exist`;
+  if (isPaused || missing === undefined) return undefined;
+  const type = unsupported.get(missing.dataSourceUid);
+  const why = type === undefined ? 'does not exist' : `has the type ${type}, which is not supported`;
+  return `the data source ${JSON.stringify(missing.dataSourceUid)} ${why}`;
 }
 
 interface LoadedEdit {
