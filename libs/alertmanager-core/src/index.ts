@@ -14,7 +14,12 @@ export { TenantStates, type CoreFeature } from './feature.ts';
 export type { Group } from './groups/group.ts';
 export type { HeldAlert } from './alerts/held-alert.ts';
 export type { Attempt, DraftedNotification, Hooks, MessageContent, Notifier } from './hooks.ts';
-export { integrationErrors, settingsOf, withTemplates } from './configuration/integration-settings.ts';
+export {
+  integrationErrors,
+  integrationWarnings,
+  settingsOf,
+  withTemplates,
+} from './configuration/integration-settings.ts';
 export { AlertCollector } from './memory/alert-collector.ts';
 export { AlertMemory } from './memory/alert-memory.ts';
 export type { RequireMemory, SilenceUsage } from './memory/silence-memory.ts';

@@ -14,6 +14,7 @@ import {
   type ContactPoint,
   type ContactPointSettings,
 } from '@tocsin/alerting';
+import { integrationWarnings } from '@tocsin/alertmanager-core';
 import { AppError, type AuditedChange, type HttpRequest } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
 import { userOf } from '@tocsin/wire';
@@ -68,7 +69,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
           throw new AppError('limit', `${POINTS_MAX} contact points are there already`);
         return { uid, point: { ...given, uid, settings: withKeptSecrets(given, undefined) } };
       });
-      return json(202, { ...shown({ ...given, uid }), ...warningsOf(deps, request, given) });
+      return json(202, { ...shown({ ...given, uid }), ...(await warningsOf(deps, request, given)) });
     }),
     route('GET', '/contact-points/{id}', async (request, uid) =>
       json(200, read(request, [found(await list(request), uid)])[0]),
@@ -79,7 +80,7 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
         uid,
         point: { ...given, settings: withKeptSecrets(given, found(all, uid)) },
       }));
-      return json(202, { message: 'contactpoint updated', ...warningsOf(deps, request, given) });
+      return json(202, { message: 'contactpoint updated', ...(await warningsOf(deps, request, given)) });
     }),
     route('DELETE', '/contact-points/{id}', async (request, uid) => {
       await edit(deps, request, (all) => ({ uid: found(all, uid).uid, point: undefined }));
@@ -165,11 +166,32 @@ function found(all: readonly ContactPoint[], uid: string): ContactPoint {
   return point;
 }
 
-const warningsOf = (deps: RoutingDeps, request: HttpRequest, point: ContactPoint): object =>
+const warningsOf = async (deps: RoutingDeps, request: HttpRequest, point: ContactPoint): Promise<object> =>
   reported(deps, [
     ...ignoredFields(new JsonBody(request).fields, point),
     ...(deps.contactPoints?.warningsOf(point) ?? []),
+    ...(await sendingProblems(deps, request, point)),
   ]);
+
+/**
+ * Tries the saved contact point as it was loaded, because its mail server and templates are elsewhere in the
+ * configuration. Loaded integrations have no uid, so this includes those with the same name and type.
+ */
+async function sendingProblems(
+  { findTenant, parts: { settingsWarnings } }: RoutingDeps,
+  request: HttpRequest,
+  point: ContactPoint,
+): Promise<readonly string[]> {
+  const configuration = findTenant(request)?.configuration;
+  const receiver = configuration?.receivers.find(({ name }) => name === point.name);
+  if (configuration === undefined || receiver === undefined || settingsWarnings === undefined) return [];
+  const integrations = receiver.integrations.filter(
+    ({ type }) => type === `grafana/${point.type.trim().toLowerCase()}`,
+  );
+  const receivers = [{ ...receiver, integrations }];
+  const problems = await integrationWarnings({ ...configuration, receivers }, settingsWarnings);
+  return problems.map(({ message }) => message);
+}
 
 const shown = (point: ContactPoint, areUrlsShown = true): object => ({
   provenance: 'api',

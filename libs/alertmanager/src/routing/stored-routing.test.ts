@@ -11,7 +11,7 @@ import type { TenantSource } from '@tocsin/alertmanager-core';
 import { RuleTable, unnamed } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
-import { settingsError } from '@tocsin/receivers-service';
+import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
 import { jsonOf } from '@tocsin/settings';
 import { encodeUtf8 } from '@tocsin/wire';
@@ -604,6 +604,40 @@ it.each([
     expect(JSON.stringify(alertmanager.logger.lines)).toContain(JSON.stringify(warning));
   },
 );
+
+describe.each([
+  ['the API', {}],
+  ['a file', FILE_OWNED],
+])('an e-mail contact point in a routing that %s owns', (_, owner) => {
+  const mail = { uid: 'mail', name: 'ops', type: 'email', settings: { addresses: 'ops@example.org' } };
+  const options = {
+    ...owner,
+    settingsWarnings: settingsWarnings({ readDocument: readYaml, hasMailServer: false }),
+  };
+
+  it('is saved with a warning if there is no mail server', async () => {
+    const alertmanager = await started(options);
+    const warned = {
+      status: 202,
+      body: { warnings: [expect.stringContaining('no mail server is configured')] },
+    };
+    expect(await alertmanager.request('POST', `${API}/contact-points`, mail)).toMatchObject(warned);
+    expect(await alertmanager.request('PUT', `${API}/contact-points/mail`, mail)).toMatchObject(warned);
+    const other = await alertmanager.request('POST', `${API}/contact-points`, pointOf('ops'));
+    expect([other.status, other.body]).toEqual([
+      202,
+      expect.not.objectContaining({ warnings: expect.anything() as unknown }),
+    ]);
+  });
+
+  it('is saved without a warning if the global section has a mail server', async () => {
+    const configuration = `global: {smtp_smarthost: 'mail.test:25', smtp_from: a@example.org}\n${configOf('file')}`;
+    const alertmanager = await started({ ...options, configuration });
+    const { body, status } = await alertmanager.request('POST', `${API}/contact-points`, mail);
+    expect(status).toBe(202);
+    expect(body).not.toHaveProperty('warnings');
+  });
+});
 
 it('answers an upload with the warnings of its configuration', async () => {
   const config = configOf('a').replace('group_wait: 1s', 'repeat_interval: 1s');
