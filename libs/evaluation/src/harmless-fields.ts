@@ -75,6 +75,7 @@ export const HARMLESS_FIELDS: Readonly<Record<Part, HarmlessFields>> = {
     ...because('All servers also speak HTTP/1.1, which Tocsin always uses.', 'http_config.enable_http2'),
     ...because('It only chooses between two HTTP clients of Alertmanager.', 'use_aws_http_client'),
     ...because('Grafana does not use it, either.', 'sectiontitle'),
+    ...because(USUAL_VALUE, 'uploadImage=false'),
   },
   routing: because(SET_BY_SERVER, 'provenance', 'version', 'routes.provenance'),
   dataSourceFile: because(

@@ -42,6 +42,13 @@ describe('a contact point of Grafana', () => {
     ]);
   });
 
+  it('reports uploadImage of Pushover only if it asks for images', () => {
+    const warningsWith = (uploadImage: boolean): readonly string[] =>
+      contactPoint({ type: 'pushover', settings: { userKey: 'a', apiToken: 'b', uploadImage } }).warnings;
+    expect(warningsWith(false)).toEqual([]);
+    expect(warningsWith(true)).toEqual([expect.stringContaining('"uploadImage"')]);
+  });
+
   it('refuses secrets that an export has masked, unless a secure setting replaces them', () => {
     const settings = { url: 'http://hook', hmacConfig: { secret: '[REDACTED]' } };
     expect(() => contactPoint(webhook(settings))).toThrow(/hmacConfig\.secret.*\[REDACTED\].*decrypt=true/);

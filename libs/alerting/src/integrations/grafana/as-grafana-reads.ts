@@ -3,8 +3,9 @@
  * case, numbers and booleans may be strings, empty strings count as missing, and unknown settings are ignored. After
  * that, the common code can read them.
  */
+import { HARMLESS_FIELDS } from '@tocsin/evaluation';
 import { goQuote } from '@tocsin/model';
-import { Field, jsonOf, type DocNode, type Position } from '@tocsin/settings';
+import { Field, jsonOf, type DocEntry, type DocNode, type Position } from '@tocsin/settings';
 import { scalarAt } from '../../grafana/nodes.ts';
 import type { SettingRow, SettingRows } from '../setting-rows.ts';
 
@@ -32,13 +33,16 @@ function objectNode(rows: SettingRows, node: DocNode, path: string, warnings: st
     }
     const row = Object.hasOwn(rows, name) ? rows[name] : undefined;
     const isEmpty = entry.value.kind === 'scalar' && entry.value.text === '';
-    if (row === undefined && !isEmpty)
+    if (row === undefined && !isEmpty && !hasHarmlessValue(entry))
       warnings.push(`${placeOf(entry)}${path}: setting ${goQuote(entry.key)} is unknown and has no effect`);
     if (row === undefined || isEmpty) return [];
     return [{ ...entry, key: name, value: valueNode(row, entry.value, `${path}.${name}`, warnings) }];
   });
   return { ...node, entries };
 }
+
+const hasHarmlessValue = ({ key, value }: DocEntry): boolean =>
+  value.kind === 'scalar' && Object.hasOwn(HARMLESS_FIELDS.integrationSettings, `${key}=${value.text}`);
 
 export const placeOf = ({ file, line }: Position): string => (file === undefined ? '' : `${file}:${line}: `);
 
