@@ -79,8 +79,12 @@ export function adminApiRefusal(
   const { externalUrl, flag, isEnabled } = policy;
   // With a security file, roles decide, and requests from other sites were refused already.
   if (request.identity?.grants !== undefined) return undefined;
-  if (request.identity?.method === 'anonymous' && !isEnabled)
-    return `this API requires a login, because the server listens on a network address; configure users with --web.config.file, or allow everybody with ${flag}`;
+  if (request.identity?.method === 'anonymous' && !isEnabled) {
+    const remedy = `configure users with --web.config.file, or allow everybody with ${flag}`;
+    return request.identity.isUnverified === true
+      ? `this API requires a login, because the request came through the console service, which cannot prove who sent it unless all services have the same --cluster.secret-file; create one with "tocsin secret create FILE", which is enough if the console service listens on loopback, or ${remedy}`
+      : `this API requires a login, because the server that you called listens on a network address; ${remedy}`;
+  }
   if (isCrossSiteRequest(request, externalUrl))
     return 'web pages of other sites may not use this API; if this is your own page, set --web.external-url to its address';
   const { origin, 'sec-fetch-site': site } = request.headers;

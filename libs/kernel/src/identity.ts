@@ -14,6 +14,8 @@ export interface Identity {
   readonly grants?: readonly Grant[] | undefined;
   /** The server that the caller has reached has an OpenID provider. */
   readonly canSignIn?: boolean;
+  /** The caller is anonymous because the console service has passed the request on without a valid signature. */
+  readonly isUnverified?: true;
 }
 
 export type Role = 'sender' | 'viewer' | 'responder' | 'editor' | 'admin';

@@ -1,12 +1,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { unnamed, type Identity } from '@tocsin/kernel';
+import { adminApiRefusal, unnamed, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { newSecret, readSecrets } from '../secret/cluster-secret.ts';
 import { EXTERNAL_URL, startSecuredServer, type SecuredServer } from '../testing/secured-server.ts';
 import type { Arrival } from './access.ts';
-import { IDENTITY_HEADER, type Call } from './forwarded-identity.ts';
+import { IDENTITY_HEADER, signCaller, verifyCaller, type Call } from './forwarded-identity.ts';
 import { Signer } from './signed-value.ts';
 import { hashOfToken } from './tokens.ts';
 
@@ -236,6 +236,22 @@ describe('the identity that the console passes on', () => {
     const body = signed(server, admin, call)[IDENTITY_HEADER]?.slice('signed '.length) ?? '';
     const header = signed(server, admin, { ...call, body: Buffer.from(body) });
     expect((await server.send(call.path, header, body)).statusCode).toBe(403);
+  });
+
+  it('says that the secret is missing if a local caller of the console may not use an admin API', () => {
+    const signerOf = (key: string): Signer => new Signer([Buffer.from(key)]);
+    const call = { ...arrival, body: new Uint8Array(), processIds: [] };
+    const refusal = (method: Identity['method'], proxy?: Signer, backend?: Signer): string | undefined => {
+      const header = signCaller(proxy, { address: '127.0.0.1', identity: unnamed(method) }, call, 0);
+      const { identity } = verifyCaller(backend, header, call, 0);
+      const policy = { isEnabled: false, flag: '--open', externalUrl: '' };
+      return adminApiRefusal({ method: 'POST', headers: {}, identity }, policy);
+    };
+    const [one, other] = [signerOf(secret), signerOf(next)];
+    for (const [proxy, backend] of [[], [one], [undefined, one], [one, other]])
+      expect(refusal('loopback', proxy, backend)).toMatch(/console service.*--cluster\.secret-file.*--open/);
+    expect(refusal('loopback', one, one)).toBeUndefined();
+    expect(refusal('anonymous', one, one)).toContain('listens on a network address');
   });
 
   it('never turns an anonymous caller into a local one, with or without a secret', async () => {

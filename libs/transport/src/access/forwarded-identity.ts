@@ -106,7 +106,7 @@ export function verifyCaller(
   if (caller?.binding !== undefined && caller.binding.head !== hashOfHead(head))
     throw new AppError('unauthenticated', OTHER_REQUEST);
   if (caller !== undefined) return { ...caller, identity: compiled(caller.identity) };
-  if (kind === 'anonymous') return { address: '', identity: unnamed('anonymous') };
+  if (kind === 'anonymous') return { address: '', identity: { ...unnamed('anonymous'), isUnverified: true } };
   throw new AppError(
     'unauthenticated',
     'cannot verify the identity that the console passed on; all services need the same --cluster.secret-file, and clocks that differ by less than 5 minutes',
