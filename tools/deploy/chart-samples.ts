@@ -32,7 +32,7 @@ export function samplesOf(root: Schema): readonly Sample[] {
     const [kind] = [type].flat();
     if (kind === 'integer') return Number(marker);
     if (kind === 'array') return [valueOf(items, marker)];
-    if (kind === 'object') return { name: `x${marker}`, type: 'a' };
+    if (kind === 'object') return { name: `x${marker}`, type: 'prometheus' };
     const texts = TEXTS.map((text) => text.replace('#', text === '#' ? `x${marker}` : marker));
     return texts.find((text) => new RegExp(pattern).test(text));
   };

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { sourceTypes } from '@tocsin/scheduler-service';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
@@ -95,6 +96,10 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     [{ ingress: { ...on, host: 'a', path: '/a' }, externalUrl: 'https://a/b' }, /expected the same path/],
     [{ commonLabels: { 'app.kubernetes.io/name': 'a' } }, /app.kubernetes.io\/name/],
     [{ rules: { a: 'groups: []' } }, /dataSources is empty/],
+    [
+      { dataSources: [{ name: 'a', type: 'promethus' }] },
+      /dataSources\/0\/type.*must be one of 'prometheus'/,
+    ],
     [{ receivers: { replica: 3 } }, /receivers.*'replica' not allowed/],
     [{ alertmanager: { replicas: 0 } }, /alertmanager\/replicas.*got 0, want 1/],
     [{ ingress: on }, /ingress.host is empty/],
@@ -103,6 +108,11 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     [{ prometheusRule: { runbookUrl: 'example.org' } }, /runbookUrl.*does not match/],
   ])('refuses %j', (values, message) => {
     expect(() => render(values)).toThrow(message);
+  });
+
+  it('accepts every type of data source that the scheduler has', () => {
+    const dataSources = Object.keys(sourceTypes).map((type) => ({ name: type, type }));
+    expect(render({ dataSources })).toHaveProperty(['Secret tocsin-datasources']);
   });
 
   it('runs only alertmanagers in mode alertmanager, behind the same address', () => {
