@@ -4,6 +4,7 @@
  */
 import { AppError, messageOf } from './errors.ts';
 import type { Cancel, Logger, Timers } from './seams.ts';
+import { Shares, type Claim } from './shares.ts';
 import { withTimeout } from './within.ts';
 
 export interface BackgroundWriterOptions<T> {
@@ -11,10 +12,10 @@ export interface BackgroundWriterOptions<T> {
   readonly target: string;
   /** Resolves when the batch is stored. AppErrors that are retryable make the writer try again. */
   readonly append: (batch: readonly T[]) => Promise<void>;
-  /** Maximum number of records that wait. Further ones are lost. */
+  /** Maximum number of records that wait, or their total size if there is `shared`. Further ones are lost. */
   readonly waitingMax: number;
-  /** For records of any size. Further ones are lost while those that wait have the size `max` together. */
-  readonly size?: { readonly of: (record: T) => number; readonly max: number };
+  /** If a shared queue is full, the tenant that holds most of it loses its oldest records to make space for others. */
+  readonly shared?: { readonly tenantOf: (record: T) => string; readonly sizeOf: (record: T) => number };
   /** Maximum number of records in a batch. Creating them blocks everything else. */
   readonly batchMax: number;
   /**
@@ -32,7 +33,11 @@ export class BackgroundWriter<T> {
   readonly #timers: Timers;
   readonly #logger: Logger;
   readonly #waiting: T[] = [];
-  #waitingSize = 0;
+  /** In a shared queue, each waiting record has a claim at the same index. */
+  readonly #claims: Claim[] = [];
+  readonly #shares: Shares;
+  /** This many records at the head of the queue are being written. */
+  #inFlight = 0;
   #writing: Promise<void> | undefined;
   #isStopped = false;
   #isFull = false;
@@ -46,6 +51,7 @@ export class BackgroundWriter<T> {
     this.#options = options;
     this.#timers = timers;
     this.#logger = logger;
+    this.#shares = new Shares(options.waitingMax);
   }
 
   get waiting(): number {
@@ -53,11 +59,8 @@ export class BackgroundWriter<T> {
   }
 
   add(record: T): void {
-    const { size, waitingMax } = this.#options;
-    const isFull = this.#waiting.length >= waitingMax || this.#waitingSize >= (size?.max ?? Infinity);
-    if (this.#isStopped || isFull) return this.#lose();
+    if (this.#isStopped || !this.#claimSpace(record)) return this.#lose();
     this.#waiting.push(record);
-    this.#waitingSize += size?.of(record) ?? 0;
     if (this.#cancelCollecting === undefined || this.#isDue) this.#writeNow();
   }
 
@@ -98,7 +101,10 @@ export class BackgroundWriter<T> {
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const batch = this.#waiting.slice(0, this.#options.batchMax);
-      if (await this.#append(batch)) this.#remove(batch);
+      this.#inFlight = batch.length;
+      const isDone = await this.#append(batch);
+      this.#inFlight = 0;
+      if (isDone) this.#remove(0, batch.length);
       else if (this.#isStopped) break;
       else await this.#pause();
       if (!this.#isDue) break;
@@ -110,9 +116,30 @@ export class BackgroundWriter<T> {
       this.#cancelCollecting = this.#timers.after(collectMs, () => this.#writeNow());
   }
 
-  #remove(batch: readonly T[]): void {
-    this.#waiting.splice(0, batch.length);
-    for (const record of batch) this.#waitingSize -= this.#options.size?.of(record) ?? 0;
+  #claimSpace(record: T): boolean {
+    const { shared, waitingMax } = this.#options;
+    if (shared === undefined) return this.#waiting.length < waitingMax;
+    const tenant = shared.tenantOf(record);
+    const size = Math.min(shared.sizeOf(record), waitingMax);
+    if (!this.#shares.isEntitled(tenant, size)) return false;
+    const giveWay = (holdsMore: boolean): boolean => holdsMore && claim !== undefined && this.#drop(claim);
+    const claim = this.#shares.take(tenant, size, giveWay);
+    if (claim !== undefined) this.#claims.push(claim);
+    return claim !== undefined;
+  }
+
+  #remove(index: number, count: number): void {
+    this.#waiting.splice(index, count);
+    for (const claim of this.#claims.splice(index, count)) claim.release();
+  }
+
+  /** Returns false if the record is being written. */
+  #drop(claim: Claim): boolean {
+    const index = this.#claims.indexOf(claim);
+    if (index < this.#inFlight) return false;
+    this.#remove(index, 1);
+    this.#lose();
+    return true;
   }
 
   /** Returns false if the batch has to be written again. */

@@ -1,6 +1,10 @@
 import { describe, expect, it, vi } from 'vitest';
 import { configurationOf, MINUTE, SECOND, TestAlertmanager } from '@tocsin/alertmanager/testing';
-import { AlertMemory } from '@tocsin/alertmanager-core';
+import { AlertMemory, type AlertmanagerParts } from '@tocsin/alertmanager-core';
+import { noMeter } from '@tocsin/kernel';
+import { captureLogger } from '@tocsin/kernel/testing';
+import { MemoryLedger } from '../testing/memory-ledger.ts';
+import { Ledger } from './ledger.ts';
 
 async function started(settings = {}, limitBytes = Infinity): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
@@ -11,6 +15,29 @@ async function started(settings = {}, limitBytes = Infinity): Promise<TestAlertm
   });
   await alertmanager.start();
   return alertmanager;
+}
+
+/** Each record becomes a batch, and all wait for the store together. Returns the tenants of the stored ones. */
+async function storedOf(
+  records: readonly (readonly [tenant: string, chars: number])[],
+): Promise<readonly string[]> {
+  const store = new MemoryLedger();
+  const parts = {
+    settings: { replica: 'a' },
+    alertMemory: new AlertMemory(16_000_000),
+    clock: { wall: () => 0, mono: () => 0 },
+    timers: { after: () => () => undefined },
+    logger: captureLogger(),
+    meter: noMeter,
+  };
+  const ledger = new Ledger(parts as unknown as AlertmanagerParts, store);
+  for (const [tenant, chars] of records) {
+    const decision = { type: 'configuration-refused', error: 'x'.repeat(chars) } as const;
+    ledger.decided({ id: '', at: 0, tenant, replica: 'a', traceId: '', decision });
+    ledger.historyOf(tenant)?.decisions.write(0);
+  }
+  await ledger.stop(SECOND);
+  return store.batches.map(({ tenant }) => tenant);
 }
 
 describe('the ledger', () => {
@@ -71,6 +98,18 @@ describe('the ledger', () => {
     const { length } = alertmanager.ledger.batches.flatMap(({ lines }) => lines).join('');
     expect(length).toBeGreaterThan(1_000_000);
     expect(length).toBeLessThan(11_000_000);
+  });
+
+  it('loses no history when 1,000 tenants write at once', async () => {
+    const tenants = Array.from({ length: 1_000 }, (_, index) => `team-${index}`);
+    expect(await storedOf(tenants.map((tenant) => [tenant, 500]))).toEqual(tenants);
+  });
+
+  it('keeps the history of a tenant while another one has filled the queue', async () => {
+    const flood = Array.from({ length: 100 }, () => ['noisy', 100_000] as const);
+    const stored = await storedOf([...flood, ['quiet', 200_000], ...flood]);
+    expect(stored).toContain('quiet');
+    expect(stored.length).toBeLessThan(50);
   });
 
   it('keeps only the beginning of a huge invalid label', async () => {

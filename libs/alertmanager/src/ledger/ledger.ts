@@ -48,6 +48,9 @@ const MESSAGES_WAITING_MAX = 4_000;
 /** The message of a digest is stored with each of its notifications, of which there may be a thousand. */
 const DIGEST_CHARS_MAX = 1_000;
 const HISTORY_WAITING_CHARS_MIN = 4_000_000;
+const HISTORY_WAITING_CHARS_MAX = 64 * 1024 * 1024;
+/** A waiting batch needs about this much memory in addition to its lines. */
+const BATCH_OVERHEAD_CHARS = 300;
 
 interface Deps extends Seams {
   readonly store: AppendOnlyStore<LedgerKind> | undefined;
@@ -85,6 +88,7 @@ export class Ledger {
       target: 'the list of sent notifications',
       append: (batch) => this.#append(batch),
       waitingMax: 10_000,
+      shared: { tenantOf: ({ tenant }) => tenant, sizeOf: () => 1 },
       batchMax: 500,
       collectMs: 500,
       onLost: (attempts) => deps.meter.add(metrics.lost, attempts, {}),
@@ -94,11 +98,15 @@ export class Ledger {
       append: async (batches) => {
         for (const batch of batches) await deps.store?.append(batch.topic, [batch]);
       },
-      waitingMax: 256,
-      // The episodes of all alerts must fit, because they may end together.
-      size: {
-        of: ({ lines }) => lines.reduce((chars, line) => chars + line.length, 0),
-        max: Math.max(HISTORY_WAITING_CHARS_MIN, (parts.alertMemory?.limitBytes ?? Infinity) / 4),
+      // The episodes of all alerts must fit, because they may end together. The number of batches has no limit of its
+      // own, because each tenant has its own batches, however small they are.
+      waitingMax: Math.min(
+        HISTORY_WAITING_CHARS_MAX,
+        Math.max(HISTORY_WAITING_CHARS_MIN, (parts.alertMemory?.limitBytes ?? Infinity) / 4),
+      ),
+      shared: {
+        sizeOf: ({ lines }) => lines.reduce((chars, line) => chars + line.length, BATCH_OVERHEAD_CHARS),
+        tenantOf: ({ tenant }) => tenant,
       },
       batchMax: 1,
       onLost: (batches) => deps.meter.add(metrics.historyLost, batches, {}),
