@@ -1,5 +1,6 @@
 /** Checks that involve several settings, and the features of `--enable-feature`. */
-import { parseReceiversName, tenantNameError, type MetricFeature } from '@tocsin/alertmanager-core';
+import { tenantNameError } from '@tocsin/kernel';
+import { parseReceiversName, type MetricFeature } from '@tocsin/alertmanager-core';
 import type { SettingSource, SettingValues } from '@tocsin/settings';
 import { busErrors } from './bus.ts';
 import type { settings } from './settings.ts';

@@ -50,7 +50,6 @@ export { countSnapshot } from './metrics/snapshot-report.ts';
 export { stateMetrics } from './metrics/state-metrics.ts';
 export type { TenantAlertmanager } from './tenant.ts';
 export { tenantMetrics } from './tenants/tenant-metrics.ts';
-export { tenantNameError } from './tenants/tenant-name.ts';
 export type { TenantFile, TenantSource } from './tenants/tenant-source.ts';
 export { usedReceivers } from './configuration/used-receivers.ts';
 export {

@@ -13,6 +13,7 @@ import {
   combinedEdits,
   uuidV4,
   withReplicaReport,
+  tenantOfRequest,
   type HttpHandler,
   type HttpRequest,
   type RouteFinder,
@@ -23,7 +24,6 @@ import type { Feature, RouteDeps } from './feature.ts';
 import { featuresOf, type FeatureParts } from './features.ts';
 import { httpApi } from './http/http-api.ts';
 import { peerAnswers } from './http/peers.ts';
-import { tenantOfRequest } from './http/tenant-of-request.ts';
 import { tracedHttp } from './http/traced-http.ts';
 import { ValidationTurns } from './http/validation-turns.ts';
 

@@ -17,6 +17,8 @@ export type * from './access/sign-in-error.ts';
 export * from './router.ts';
 export * from './encoded-path.ts';
 export * from './callers.ts';
+export * from './tenant-name.ts';
+export * from './tenant-of-request.ts';
 export * from './shares.ts';
 export * from './forwarding.ts';
 export * from './replica-report.ts';

@@ -2,10 +2,10 @@
  * Limits for each tenant, so that none uses the resources of others. Names and sections are those of Mimir:
  * `limits` applies to all tenants, `overrides` to a single one.
  */
+import { tenantNameError } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
 import type { AlertmanagerSettings } from '../settings.ts';
-import { tenantNameError } from './tenant-name.ts';
 
 /** 0 means no limit. */
 export interface TenantLimits {
@@ -26,6 +26,9 @@ const KEYS = {
   alertmanager_max_dispatcher_aggregation_groups: 'groups',
   alertmanager_max_config_size_bytes: 'configurationBytes',
 } as const satisfies Readonly<Record<string, keyof TenantLimits>>;
+
+/** The schedulers may read the same file. */
+const SCHEDULER_KEYS = ['ruler_max_rule_groups_per_tenant', 'ruler_max_rules_per_rule_group'];
 
 /** Reading a configuration blocks all tenants for a second for each megabyte. */
 const CONFIGURATION_BYTES = 1024 * 1024;
@@ -58,12 +61,13 @@ export function readTenantLimits(
 }
 
 function limitsIn(field: Field | undefined): Partial<TenantLimits> {
-  const given = field?.object(Object.keys(KEYS) as (keyof typeof KEYS)[]) ?? {};
+  const given = field?.object([...Object.keys(KEYS), ...SCHEDULER_KEYS]) ?? {};
   return Object.fromEntries(
-    Object.entries(given).map(([key, value]) => {
+    Object.entries(given).flatMap(([key, value]) => {
+      if (value === undefined || SCHEDULER_KEYS.includes(key)) return [];
       const limit = value.integer();
       if (limit !== undefined && limit < 0) value.fail(`expected 0 (no limit) or more, found ${limit}`);
-      return [KEYS[key as keyof typeof KEYS], limit];
+      return [[KEYS[key as keyof typeof KEYS], limit]];
     }),
   );
 }

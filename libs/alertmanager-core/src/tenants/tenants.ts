@@ -10,7 +10,7 @@
  *  - A tenant gets the entries of its channels before it decides anything.
  */
 import type { ChannelEntry, ClusterHandlers, EntryStamp } from '@tocsin/cluster';
-import { AppError, delay, messageOf } from '@tocsin/kernel';
+import { AppError, delay, messageOf, tenantNameError } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
 import {
@@ -27,7 +27,6 @@ import { writtenText, type WrittenConfiguration } from '../configuration/written
 import { StoredByTenant } from './stored-by-tenant.ts';
 import { limitsOfFlags, readTenantLimits, type TenantLimits } from './tenant-limits.ts';
 import { tenantMetrics as metrics } from './tenant-metrics.ts';
-import { tenantNameError } from './tenant-name.ts';
 import type { TenantFile, TenantSource } from './tenant-source.ts';
 
 /** Limit for tenants in addition to the default one. */

@@ -1,9 +1,8 @@
 /** `GET /api/v2/tocsin/audit` lists who changed what, newest first. */
 import type { getAudit } from '@tocsin/api';
-import { hasEverywhere, type AuditPage, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import { hasEverywhere, namedTenant, type AuditPage, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Call } from '../http/handle.ts';
 import { timeOf } from '../http/query.ts';
-import { namedTenant } from '../http/tenant-of-request.ts';
 
 const DAY_MS = 24 * 3_600_000;
 

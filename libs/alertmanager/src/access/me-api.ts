@@ -1,8 +1,15 @@
 /** `GET /api/v2/tocsin/me` says who the caller is and what they may do. It needs no login. */
 import type { Me } from '@tocsin/api';
-import { grantsWith, RIGHTS_OF, scopeOf, unnamed, type Grant, type HttpRequest } from '@tocsin/kernel';
+import {
+  grantsWith,
+  RIGHTS_OF,
+  scopeOf,
+  unnamed,
+  namedTenant,
+  type Grant,
+  type HttpRequest,
+} from '@tocsin/kernel';
 import type { HttpApiDeps } from '../http/route.ts';
-import { namedTenant } from '../http/tenant-of-request.ts';
 
 interface Deps extends Pick<HttpApiDeps, 'tenantNameOf' | 'tenantNames'> {
   readonly parts: { readonly settings: Pick<HttpApiDeps['parts']['settings'], 'isAdminApiEnabled'> };

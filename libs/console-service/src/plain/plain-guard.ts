@@ -2,10 +2,10 @@
  * Checks rights on behalf of a backend that does not read the caller's identity: a Prometheus Alertmanager, or an older
  * release. Such a backend cannot limit a caller by labels, and may take the console service for a local program.
  */
-import { tenantOfRequest } from '@tocsin/alertmanager';
 import {
   AppError,
   guarded,
+  tenantOfRequest,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,

@@ -1,5 +1,5 @@
-import type { HttpRequest } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
+import type { HttpRequest } from './http.ts';
 import { tenantOfRequest } from './tenant-of-request.ts';
 
 const withHeaders = (headers: Readonly<Record<string, string>>): HttpRequest => ({
