@@ -122,8 +122,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Alerts are not notified because a limit is reached.
-          description: "{{ with $labels.tenant }}The tenant {{ . }}{{ else }}The default tenant{{ end }} has reached its limit of {{ $labels.limit }}. Nobody is notified of the alerts above it."
+          summary: Notifications are missing or repeated because a limit is reached.
+          description: '{{ with $labels.tenant }}The tenant {{ . }}{{ else }}The default tenant{{ end }} has reached its limit of {{ $labels.limit }}. {{ if eq $labels.limit "notification_log" }}People may get duplicates.{{ else }}Nobody is notified of the alerts above it.{{ end }}'
           runbook_url: docs/runbooks/TocsinLimitReached.md
       - alert: TocsinMemoryFull
         expr: max by (namespace, job, tenant) (tocsin_tenant_memory_full{job="tocsin-alertmanager"}) == 1

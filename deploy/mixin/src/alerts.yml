@@ -129,10 +129,11 @@
     sum by (namespace, job, tenant, limit) (
       rate(tocsin_tenant_limit_reached_total{$alertmanagers, limit!~"silences|memory"}[15m])
     ) > 0
-  summary: Alerts are not notified because a limit is reached.
+  summary: Notifications are missing or repeated because a limit is reached.
   description: >-
     {{ with $labels.tenant }}The tenant {{ . }}{{ else }}The default tenant{{ end }} has reached its limit of
-    {{ $labels.limit }}. Nobody is notified of the alerts above it.
+    {{ $labels.limit }}. {{ if eq $labels.limit "notification_log" }}People may get duplicates.{{ else }}Nobody is
+    notified of the alerts above it.{{ end }}
 
 - alert: TocsinMemoryFull
   severity: critical

@@ -142,6 +142,16 @@ export class TenantAlertmanager {
     };
     log.onPeerNotified((entry) => alerts.restored.onPeerResolved(entry.resolved, entry.at));
     for (const limit of COUNTED_LIMITS) meter.add(tenantMetrics.limitReached, 0, { tenant, limit });
+    const counted = { silences: 0, notification_log: 0 };
+    const countRefused = (limit: keyof typeof counted, refused: number): void => {
+      if (refused > counted[limit])
+        meter.add(tenantMetrics.limitReached, refused - counted[limit], { tenant, limit });
+      counted[limit] = refused;
+    };
+    meter.onCollect(() => {
+      countRefused('silences', log.silences.refused);
+      countRefused('notification_log', log.nflog.refused);
+    });
     meter.onCollect(() => meter.set(tenantMetrics.memoryFull, Number(alerts.isPartial), { tenant }));
     hooks.add('events', () => alertEvents(tenant, emit));
     for (const { name, start } of deps.features) hooks.add(name, () => start?.(this) ?? {});

@@ -39,7 +39,7 @@ export const tenantMetrics = {
   },
   limitReached: {
     name: 'tocsin_tenant_limit_reached_total',
-    help: 'Alerts, aggregation groups and silences that were refused because a tenant reached its limit, or for lack of memory. The default tenant is the empty string.',
+    help: 'Alerts, aggregation groups, silences and entries of the notification log that were refused because a tenant reached its limit, or for lack of memory. The default tenant is the empty string.',
     type: 'counter',
     labels: ['tenant', 'limit'],
   },
