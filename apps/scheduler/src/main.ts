@@ -1,6 +1,14 @@
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { getSchedulerEvents } from '@tocsin/api';
-import { AppError, AuditTrail, guarded, withReplicaReport, type HttpHandler } from '@tocsin/kernel';
+import {
+  AppError,
+  AuditTrail,
+  guarded,
+  withReplicaReport,
+  type HttpHandler,
+  type HttpResponse,
+} from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
   auditLogger,
@@ -24,6 +32,8 @@ import {
   rowHistoryStore,
   schedulerRouteOf,
   startScheduler,
+  startTenants,
+  type SchedulerParts,
   type SchedulerSettings,
 } from '@tocsin/scheduler-service';
 import {
@@ -49,6 +59,7 @@ import { alertmanagerDirectory } from './alertmanager-directory.ts';
 import { configurationFiles } from './rule-files.ts';
 import { settings } from './settings.ts';
 import { openSharing } from './sharing.ts';
+import { filesOfDefaultTenant, TenantFolder } from './tenant-folder.ts';
 
 const program = {
   program: 'scheduler',
@@ -65,6 +76,8 @@ async function main(): Promise<void> {
   guardPeerCertificates();
   const memory = fitIntoMemory();
   const { readAgain, values, warnings } = loadSettings(settings, program);
+  const hasTenants = values.tenantsPath !== '';
+  checkTenantFlags(values);
   const { life, ...seams } = openProcess('scheduler', values, warnings);
   const { clock, logger, meter, random, timers } = seams;
 
@@ -127,9 +140,9 @@ async function main(): Promise<void> {
     );
 
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
-  const source = configurationFiles(values);
+  const source = hasTenants ? filesOfDefaultTenant(values) : configurationFiles(values);
   const others = openSharing(values, { replica, security, logger, meter, timers, life });
-  const service = await startScheduler({
+  const parts: SchedulerParts = {
     isCheckingMetrics: true,
     settings: {
       tenant: values.tenant,
@@ -144,7 +157,8 @@ async function main(): Promise<void> {
       evaluationIntervalMs: values.evaluationInterval,
       queryOffsetMs: values.queryOffset,
       ticks: ticksOf(values),
-      isEvaluating: values.executeAlerts && !values.disabledOrgs.includes(String(values.rulesOrgId)),
+      isEvaluating:
+        values.executeAlerts && (hasTenants || !values.disabledOrgs.includes(String(values.rulesOrgId))),
       resendDelayMs: values.resendDelay,
       holdDownMs: values.holdDown,
       queryTimeoutMs: values.queryTimeout,
@@ -179,22 +193,36 @@ async function main(): Promise<void> {
     configuration: { load: () => files.read('all', () => source.load()) },
     readDocument: readYaml,
     ...(others === undefined ? {} : { sharing: others.sharing }),
-  });
+  };
+  const folder = new TenantFolder(values, parts.variables);
+  const tenants = hasTenants
+    ? await startTenants(parts, {
+        list: async () => {
+          if (values.configAutoReloadInterval > 0) await files.read('tenants', () => folder.contents());
+          return folder.list();
+        },
+        ruleCopyOf:
+          database && ((tenant) => localCopy(join(values.storagePath, 'edited-rules'), `${tenant}.json`)),
+        disabledOrgs: values.disabledOrgs,
+      })
+    : undefined;
+  const service = tenants ?? (await startScheduler(parts));
   life.onStop('stop evaluating', 12_000, () => service.stop());
   await others?.open(service.rpc);
   const reload = (): Promise<void> => service.reload();
   const stopWatching = files.watch({ everyMs: values.configAutoReloadInterval, reload, timers, logger });
   life.onStop('stop looking for changed files', 1_000, () => Promise.resolve(stopWatching()));
 
-  const listEvents: HttpHandler = () => ({
+  const listEvents = (tenant: string): HttpResponse => ({
     status: 200,
     headers: { 'Content-Type': 'application/json' },
-    body: `${JSON.stringify(events.query({}))}\n`,
+    body: `${JSON.stringify(events.query({ tenant }))}\n`,
   });
-  const handler: HttpHandler = (request) =>
-    request.path === getSchedulerEvents.path && request.method === 'GET'
-      ? guarded(getSchedulerEvents, request, listEvents, values.tenant)
-      : service.http(request);
+  const handler: HttpHandler = (request) => {
+    if (request.path !== getSchedulerEvents.path || request.method !== 'GET') return service.http(request);
+    const tenant = tenants?.tenantOf(request) ?? values.tenant;
+    return guarded(getSchedulerEvents, request, () => listEvents(tenant), tenant);
+  };
   const passwordWorkerUrl = new URL('./password-worker.js', import.meta.url);
   const web =
     values.webConfigFile === ''
@@ -213,7 +241,7 @@ async function main(): Promise<void> {
         notLoaded: service.notLoaded,
       }),
       meter,
-      [values.tenant],
+      hasTenants ? 'all' : [values.tenant],
     ),
     routeOf: schedulerRouteOf,
     maxBodyBytes: BODY_BYTES_MAX,
@@ -227,6 +255,26 @@ async function main(): Promise<void> {
 
 /** The scheduler has no snapshot files in the format of Alertmanager. */
 const noEntries = (): never[] => [];
+
+function checkTenantFlags(values: {
+  readonly tenant: string;
+  readonly tenantsPath: string;
+  readonly tenantsLimitsFile: string;
+  readonly alertmanagerAddress: readonly string[];
+  readonly alertmanagerConfigFile: string;
+}): void {
+  const { tenant, tenantsLimitsFile, tenantsPath } = values;
+  if (tenantsPath === '') {
+    if (tenantsLimitsFile !== '') throw AppError.invalid('--tenants.limits-file needs --tenants.path');
+  } else if (tenant !== '')
+    throw AppError.invalid(
+      `--tenant=${tenant} cannot be combined with --tenants.path; put its data sources into ${join(tenantsPath, `${tenant}.yml`)}`,
+    );
+  else if (values.alertmanagerAddress.length === 0 && values.alertmanagerConfigFile !== '')
+    throw AppError.invalid(
+      '--tenants.path needs --alertmanager.address, because the alertmanagers of --alertmanager.config-file only get the alerts of the default tenant',
+    );
+}
 
 function ticksOf(values: {
   readonly tickInterval: number;

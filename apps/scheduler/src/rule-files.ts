@@ -58,5 +58,5 @@ async function readProvisioning(folder: string): Promise<ConfigurationFiles['pro
   return Promise.all(files.map(async (file) => ({ file, text: await textOf(file) })));
 }
 
-const textOf = (file: string): Promise<FileText> =>
+export const textOf = (file: string): Promise<FileText> =>
   readTextFile(file).catch((cause: unknown) => ({ problem: messageOf(cause) }));

@@ -82,6 +82,18 @@ const own = {
     default: '',
     doc: 'Tenant to which the alerts of these rules belong, as defined in --tenants.path of the alertmanagers. Empty: the default tenant.',
   },
+  tenantsPath: {
+    type: 'path',
+    flag: 'tenants.path',
+    default: '',
+    doc: 'Folder with the data sources of each tenant in TENANT.yml, and its rule files in the folder TENANT. In the files of --provisioning.path, organisation N then belongs to tenant N. Read at the start and at each reload. Requests select the tenant with the header X-Scope-OrgID or X-Grafana-Org-Id. If this is empty, the scheduler only serves --tenant.',
+  },
+  tenantsLimitsFile: {
+    type: 'path',
+    flag: 'tenants.limits-file',
+    default: '',
+    doc: 'YAML file with the limits of the tenants in --tenants.path: `limits` for each, and `overrides` by tenant. It can be the file of the alertmanagers. Read at the start and at each reload.',
+  },
   webListenAddress: {
     type: 'address',
     flag: 'web.listen-address',
@@ -167,7 +179,7 @@ const own = {
     flag: 'evaluation.disabled-orgs',
     grafana: 'unified_alerting.disabled_orgs',
     default: [],
-    doc: 'Numbers of Grafana organisations whose rules are not evaluated. This only matters if --rules.org-id is one of them.',
+    doc: 'Numbers of Grafana organisations whose rules are not evaluated. Without --tenants.path, this only matters if --rules.org-id is one of them.',
   },
   minInterval: {
     type: 'duration',

@@ -12,6 +12,7 @@ const granted: Readonly<Record<ServiceName, readonly { readonly path: string }[]
     AlertmanagerMethods.postAlerts,
     AlertmanagerMethods.listRouting,
     SchedulerMethods.follow,
+    SchedulerMethods.followTenants,
   ],
   alertmanager: [
     ReceiversMethods.notifyStream,

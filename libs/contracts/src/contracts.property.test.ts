@@ -222,6 +222,16 @@ const cases = [
   ),
   caseOf('scheduler.v1.FollowRequest', SchedulerMethods.follow.request, fc.record({ follower: text })),
   caseOf('scheduler.v1.News', SchedulerMethods.follow.response, news),
+  caseOf(
+    'scheduler.v1.TenantFollowRequest',
+    SchedulerMethods.followTenants.request,
+    fc.record({ stream: fc.nat(), tenant: text, isEnd: fc.boolean() }),
+  ),
+  caseOf(
+    'scheduler.v1.TenantNews',
+    SchedulerMethods.followTenants.response,
+    fc.record({ stream: fc.nat(), news, isEnd: fc.boolean() }),
+  ),
   caseOf('receivers.v1.NotifyRequest', ReceiversMethods.notifyStream.request, notifyRequest),
   caseOf('receivers.v1.NotifyOutcome', ReceiversMethods.notify.response, notifyOutcome),
   caseOf('receivers.v1.OutcomeRequest', ReceiversMethods.outcome.request, outcomeRequest),

@@ -6,6 +6,18 @@ export interface FollowRequest {
   readonly follower: string;
 }
 
+export interface TenantFollowRequest {
+  readonly stream: number;
+  readonly tenant: string;
+  readonly isEnd: boolean;
+}
+
+export interface TenantNews {
+  readonly stream: number;
+  readonly news?: News | undefined;
+  readonly isEnd: boolean;
+}
+
 export interface News {
   readonly rulesHash: string;
   readonly isEvaluating: boolean;
@@ -37,11 +49,20 @@ export interface RuleReport {
   readonly evaluatedAtMs: number;
 }
 
-export const SchedulerMethods: { readonly follow: RpcMethod<FollowRequest, News> } = {
+export const SchedulerMethods: {
+  readonly follow: RpcMethod<FollowRequest, News>;
+  readonly followTenants: RpcMethod<TenantFollowRequest, TenantNews>;
+} = {
   follow: {
     path: '/tocsin.scheduler.v1.SchedulerService/Follow',
     kind: 'bidi',
     request: codecOf('scheduler.v1.FollowRequest'),
     response: codecOf('scheduler.v1.News'),
+  },
+  followTenants: {
+    path: '/tocsin.scheduler.v1.SchedulerService/FollowTenants',
+    kind: 'bidi',
+    request: codecOf('scheduler.v1.TenantFollowRequest'),
+    response: codecOf('scheduler.v1.TenantNews'),
   },
 };

@@ -49,6 +49,8 @@ export interface RuleStore {
    * call it every few seconds.
    */
   revision(tenant: string): Promise<number>;
+  /** Only for stores where each call is a request. Returns the revisions of all tenants that have one. */
+  revisions?(): Promise<ReadonlyMap<string, number>>;
   /**
    * Returns the newest version of each rule that was written after revision `since`, including deleted ones,
    * sorted by key.

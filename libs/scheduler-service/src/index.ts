@@ -1,6 +1,8 @@
 export * from './settings.ts';
 export * from './scheduler.ts';
 export * from './metrics.ts';
+export { startTenants } from './tenants/tenants.ts';
+export type { TenantList } from './tenants/tenants.ts';
 export { schedulerRouteOf } from './scheduler-http.ts';
 export { parseRulesFlag } from './rules/rules-flag.ts';
 export { commonSettings, decodeDataSources, openDataSource } from './sources/source-file.ts';

@@ -21,7 +21,7 @@ import type { ShownRule } from './rules/rule-runner.ts';
 import { alertsJson, rulesJson } from './rules-json.ts';
 import { parseRulesQuery, selectRules } from './rules-query.ts';
 import { statusJson, type SchedulerStatus } from './scheduler-status.ts';
-import { ruleApiPolicy, type SchedulerSettings } from './settings.ts';
+import { ruleApiPolicy, tenantParameter, type SchedulerSettings } from './settings.ts';
 
 interface HttpSource {
   readonly isReady: boolean;
@@ -136,11 +136,14 @@ const groupsFor = ({ scope }: HttpRequest, { groups, settings }: HttpSource): re
 /** Alerts of Grafana rules contain this URL, like in Grafana. Here it leads to the history of the rule. */
 function ruleHistory(
   _request: HttpRequest,
-  _source: HttpSource,
+  { settings }: HttpSource,
   { uid = '' }: RouteMatch<Route>['parameters'],
 ): HttpResponse {
   // Relative, because a proxy may have added a prefix.
-  return { ...text(302, ''), headers: { location: `../../../api/v1/rules/history?ruleUID=${uid}` } };
+  return {
+    ...text(302, ''),
+    headers: { location: `../../../api/v1/rules/history?ruleUID=${uid}${tenantParameter(settings)}` },
+  };
 }
 
 function rules(request: HttpRequest, source: HttpSource): HttpResponse {

@@ -64,6 +64,7 @@ import { rulesHashOf, type SchedulerStatus } from './scheduler-status.ts';
 import { writableSources } from './sources/write-rights.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards } from './sources/source-guard.ts';
+import { withinLimits, type RuleLimits } from './tenants/tenant-limits.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
 
 export interface SchedulerParts extends Seams {
@@ -89,6 +90,8 @@ export interface SchedulerParts extends Seams {
   readonly readDocument: ReadDocument;
   /** If missing, this scheduler evaluates all groups, even if there are others. */
   readonly sharing?: Sharing;
+  /** Returns the current limits of the tenant. */
+  readonly ruleLimits?: () => RuleLimits;
 }
 
 export interface Scheduler {
@@ -142,7 +145,13 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
   });
   const files = await configuration.load();
   await edited.start();
-  const ruleSet = loadRuleSet(files, edited.book, parts);
+  let ruleSet: RuleSet;
+  try {
+    ruleSet = loadRuleSet(files, edited.book, parts);
+  } catch (cause) {
+    await edited.stop();
+    throw cause;
+  }
   meter.observe(tickMetrics.loadDuration, (clock.mono() - startedAt) / 1000, {});
   if (settings.isStrict && ruleSet.problems.length > 0) {
     await edited.stop();
@@ -288,9 +297,10 @@ class RunningScheduler {
   };
 
   ruleApi(request: HttpRequest): Promise<HttpResponse | undefined> {
+    const limits = this.#parts.ruleLimits?.();
     return answerRuleApi(request, {
       ...this.#parts,
-      edited: this.#edited,
+      edited: limits === undefined ? this.#edited : withinLimits(this.#edited, limits),
       history: this.#history,
       ruleSet: () => this.#ruleSet,
       groups: this.groups,

@@ -8,6 +8,8 @@ import type { Attempts } from './rules/grafana-queries.ts';
 
 export interface SchedulerSettings {
   readonly tenant: Tenant;
+  /** Whether the process serves other tenants, too, so that links must name this one. */
+  readonly isOneOfMany?: boolean;
   /** Name of this replica in events and in the batches that it sends. */
   readonly replica: string;
   /**
@@ -111,3 +113,7 @@ export const schedulerDefaults: SchedulerSettings = {
   alertmanagersChoice: 'all',
   isRuleApiEnabled: false,
 };
+
+/** Returns what the query of a link to this scheduler must end with. */
+export const tenantParameter = ({ isOneOfMany, tenant }: SchedulerSettings): string =>
+  isOneOfMany === true ? `&tenant=${tenant}` : '';

@@ -17,6 +17,11 @@ export function postgresRuleStoreOn(database: PostgresDatabase, random: Random):
         const { rows } = await session.query<{ revision: string }>(revisionStatement, [tenant]);
         return Number(rows[0]?.revision ?? 0);
       }),
+    revisions: () =>
+      database.run('asking for the revisions of the rules', async (session) => {
+        const { rows } = await session.query<{ tenant: string; revision: string }>(revisionsStatement, []);
+        return new Map(rows.map(({ revision, tenant }) => [tenant, Number(revision)]));
+      }),
     load: (tenant, since) =>
       database.run('loading rules', async (session) => {
         const { rows } = await session.query<RuleRow>(loadStatement, [tenant, since]);
@@ -68,6 +73,10 @@ const COLUMNS = 'key, version, revision, at_ms, author, is_deleted, text';
 const revisionStatement: Statement = {
   name: 'tocsin_rule_revision',
   text: 'SELECT revision FROM tocsin_rule_revisions WHERE tenant = $1',
+};
+const revisionsStatement: Statement = {
+  name: 'tocsin_rule_revisions',
+  text: 'SELECT tenant, revision FROM tocsin_rule_revisions',
 };
 const loadStatement: Statement = {
   name: 'tocsin_rule_load',

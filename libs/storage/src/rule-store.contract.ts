@@ -40,6 +40,7 @@ export function ruleStoreContract(
       expect(await put(store, 0, 10, set('b', 'one'), set('a', '{"x":"\u00e9\\u0000"}'))).toBe(1);
       expect(await put(store, 1, 20, set('b', 'two'))).toBe(2);
       expect(await put(store, 2, 30, drop('b'))).toBe(3);
+      expect((await store.revisions?.()) ?? new Map([['t', 3]])).toEqual(new Map([['t', 3]]));
       if (isDurable) {
         await store.close();
         store = open();

@@ -588,6 +588,12 @@ export const tocsinDescriptor: object = {
                       "requestStream": true,
                       "responseType": "News",
                       "responseStream": true
+                    },
+                    "FollowTenants": {
+                      "requestType": "TenantFollowRequest",
+                      "requestStream": true,
+                      "responseType": "TenantNews",
+                      "responseStream": true
                     }
                   }
                 },
@@ -596,6 +602,38 @@ export const tocsinDescriptor: object = {
                     "follower": {
                       "type": "string",
                       "id": 1
+                    }
+                  }
+                },
+                "TenantFollowRequest": {
+                  "fields": {
+                    "stream": {
+                      "type": "int64",
+                      "id": 1
+                    },
+                    "tenant": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "isEnd": {
+                      "type": "bool",
+                      "id": 3
+                    }
+                  }
+                },
+                "TenantNews": {
+                  "fields": {
+                    "stream": {
+                      "type": "int64",
+                      "id": 1
+                    },
+                    "news": {
+                      "type": "News",
+                      "id": 2
+                    },
+                    "isEnd": {
+                      "type": "bool",
+                      "id": 3
                     }
                   }
                 },

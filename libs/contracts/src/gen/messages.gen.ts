@@ -973,6 +973,64 @@ function readSchedulerRuleReport(reader: ProtoReader): any {
   return message;
 }
 
+function writeSchedulerTenantFollowRequest(writer: ProtoWriter, message: any): void {
+  if (message.stream) writer.int(1, message.stream);
+  if (message.tenant) writer.text(2, message.tenant);
+  if (message.isEnd) writer.bool(3, message.isEnd);
+}
+function readSchedulerTenantFollowRequest(reader: ProtoReader): any {
+  const message = {
+    stream: 0,
+    tenant: '',
+    isEnd: false,
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.stream = reader.int();
+        break;
+      case 2:
+        message.tenant = reader.text();
+        break;
+      case 3:
+        message.isEnd = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeSchedulerTenantNews(writer: ProtoWriter, message: any): void {
+  if (message.stream) writer.int(1, message.stream);
+  if (message.news !== undefined) { const start = writer.open(2); writeSchedulerNews(writer, message.news); writer.close(start); }
+  if (message.isEnd) writer.bool(3, message.isEnd);
+}
+function readSchedulerTenantNews(reader: ProtoReader): any {
+  const message = {
+    stream: 0,
+    news: undefined,
+    isEnd: false,
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.stream = reader.int();
+        break;
+      case 2:
+        message.news = reader.message(readSchedulerNews);
+        break;
+      case 3:
+        message.isEnd = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export const messageTypes: ReadonlyMap<string, MessageType> = new Map<string, MessageType>([
   ['google.protobuf.Timestamp', { write: writeTimestamp, read: readTimestamp }],
   ['tocsin.alertmanager.v1.Alert', { write: writeAlertmanagerAlert, read: readAlertmanagerAlert }],
@@ -1002,4 +1060,6 @@ export const messageTypes: ReadonlyMap<string, MessageType> = new Map<string, Me
   ['tocsin.scheduler.v1.InstanceRow', { write: writeSchedulerInstanceRow, read: readSchedulerInstanceRow }],
   ['tocsin.scheduler.v1.News', { write: writeSchedulerNews, read: readSchedulerNews }],
   ['tocsin.scheduler.v1.RuleReport', { write: writeSchedulerRuleReport, read: readSchedulerRuleReport }],
+  ['tocsin.scheduler.v1.TenantFollowRequest', { write: writeSchedulerTenantFollowRequest, read: readSchedulerTenantFollowRequest }],
+  ['tocsin.scheduler.v1.TenantNews', { write: writeSchedulerTenantNews, read: readSchedulerTenantNews }],
 ]);

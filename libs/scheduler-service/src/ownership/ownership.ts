@@ -36,6 +36,8 @@ export interface Sharing {
   readonly replicationFactor: ReplicationFactor;
   /** Whether all schedulers use the same store. Otherwise each one also stores the rows of the others. */
   readonly isStoreShared: boolean;
+  /** Spreads the groups of tenants over the schedulers, even if they all have the same names. */
+  readonly keyPrefix?: string;
 }
 
 interface OwnershipDeps extends Seams {
@@ -46,7 +48,7 @@ interface OwnershipDeps extends Seams {
   readonly newRunner: (group: LoadedGroup) => GroupRunner;
 }
 
-const HEARTBEAT_MS = 250;
+export const HEARTBEAT_MS = 250;
 /** Maximum time to wait for the state of the others after they were found. */
 const CATCH_UP_MS = 3_000;
 /** When a replica stops, the others need this time to take over. */
@@ -168,7 +170,7 @@ export class Ownership {
   }
 
   ownersOf(group: GroupRunner): readonly string[] {
-    return ownersOf(group.key, this.#evaluating, this.factorOf(group));
+    return ownersOf((this.#sharing.keyPrefix ?? '') + group.key, this.#evaluating, this.factorOf(group));
   }
 
   factorOf({ runners }: GroupRunner): ReplicationFactor {

@@ -25,7 +25,7 @@ export async function checkTenant(
 }
 
 /** Mimir has this tenant if it has no others. mimirtool cannot leave out the name. */
-const DEFAULT_TENANT_ALIAS = 'anonymous';
+export const DEFAULT_TENANT_ALIAS = 'anonymous';
 
 /** Rejects with AppError `invalid` if notification settings name something that does not exist, as Grafana does. */
 export async function checkRouting(rules: readonly GrafanaRule[], deps: Deps): Promise<void> {

@@ -60,6 +60,7 @@ import type { LoadedSource } from './rule-set.ts';
 import { textIn } from '../sources/query-window.ts';
 import { canBeHeld, isOutage, noGuard } from '../sources/source-guard.ts';
 import type { SourceGuard } from '../sources/source-guard.ts';
+import { tenantParameter } from '../settings.ts';
 
 /** The same as in Grafana, where no setting changes it. */
 const RESEND_DELAY_MS = 30_000;
@@ -344,7 +345,7 @@ export class GrafanaRuleRunner implements RuleRunner {
       {
         ...alert,
         annotations: alertAnnotations(instance, this.rule, String(orgId)),
-        generatorUrl: `${externalUrl}/alerting/grafana/${this.rule.uid}/view?orgId=${orgId}`,
+        generatorUrl: `${externalUrl}/alerting/grafana/${this.rule.uid}/view?orgId=${orgId}${tenantParameter(this.#deps.settings)}`,
         traceparent: instance.traceparent,
       },
       externalLabels,

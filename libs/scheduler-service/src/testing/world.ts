@@ -33,6 +33,7 @@ import type { Scheduler, SchedulerParts } from '../scheduler.ts';
 import { schedulerDefaults } from '../settings.ts';
 import type { SchedulerSettings } from '../settings.ts';
 import type { ConfigurationFiles, RuleFileText } from '../rules/rule-set.ts';
+import { startTenants, type TenantList } from '../tenants/tenants.ts';
 
 export const NOON: WallMs = 1_795_341_600_000;
 
@@ -346,6 +347,9 @@ export class World {
   readonly dataSources: unknown = [{ name: 'main', type: 'prometheus', url: SOURCE_URL }];
   readonly environment: Map<string, string> = new Map();
   files: ConfigurationFiles;
+  /** If this is set, schedulers serve these tenants in addition to the default one. */
+  tenants: Map<string, ConfigurationFiles> | undefined;
+  limits: object = {};
 
   constructor(groups: readonly unknown[], dataSources?: readonly unknown[]) {
     this.files = {
@@ -424,7 +428,17 @@ export class World {
     over: Partial<SchedulerParts> = {},
   ): Promise<Running> {
     const parts = this.parts(settings, over);
-    const scheduler = await startScheduler(parts);
+    const { tenants } = this;
+    const list = (): Promise<TenantList> => {
+      const sources = [...(tenants ?? [])].map(
+        ([name, files]) => [name, { load: () => Promise.resolve(tenants?.get(name) ?? files) }] as const,
+      );
+      const limits = { file: 'limits.yml', text: JSON.stringify(this.limits) };
+      return Promise.resolve({ tenants: new Map(sources), problems: [], limits });
+    };
+    const scheduler = await (tenants === undefined
+      ? startScheduler(parts)
+      : startTenants(parts, { list, disabledOrgs: [] }));
     await settled();
     return { ...scheduler, meter: parts.meter };
   }

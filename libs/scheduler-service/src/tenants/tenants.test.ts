@@ -1,0 +1,228 @@
+import { describe, expect, it } from 'vitest';
+import { AppError, RuleTable, type HttpRequest, type OutboundHttp } from '@tocsin/kernel';
+import { annWith, grantOf } from '@tocsin/kernel/testing';
+import { encodeUtf8 } from '@tocsin/wire';
+import type { ConfigurationFiles } from '../rules/rule-set.ts';
+import { SharedWorld } from '../testing/shared-world.ts';
+import { labelsOf, SOURCE_URL, World, type FakeAlertmanager, type Running } from '../testing/world.ts';
+import { withSharedRevisions } from './shared-reads.ts';
+
+const group = (name: string, ...exprs: readonly string[]): object => ({
+  name,
+  interval: '10s',
+  rules: exprs.map((expr) => ({ alert: 'Down', expr, labels: { expr } })),
+});
+const filesOf = (groups: readonly object[], source: object = {}): ConfigurationFiles =>
+  new World(groups, [{ name: 'main', type: 'prometheus', url: SOURCE_URL, ...source }]).files;
+
+/** Each tenant has the same file and group, with a firing rule whose expression is its name. */
+function worldOf(...tenants: readonly string[]): World {
+  const world = new World([]);
+  world.tenants = new Map(tenants.map((tenant) => [tenant, filesOf([group('api', tenant)])]));
+  for (const tenant of tenants) world.sources.set(tenant, { labels: {} });
+  return world;
+}
+
+async function ask(
+  scheduler: Running,
+  tenant: string,
+  path: string,
+  more: Partial<HttpRequest> = {},
+): Promise<{ readonly status: number; readonly text: string }> {
+  const headers = { 'x-scope-orgid': tenant, 'content-type': 'application/json' };
+  const request = { method: 'GET', path, query: [], headers, body: new Uint8Array(), ...more };
+  const { body, status } = await scheduler.http(request);
+  let text = '';
+  if (typeof body === 'string') text = body;
+  else if (!(body instanceof Uint8Array)) for await (const slice of body) text += slice;
+  return { status, text };
+}
+
+const RULES = '/api/v1/rules';
+const NAMESPACE = '/prometheus/config/v1/rules/edited';
+const OPEN = { isRuleApiEnabled: true };
+const posting = (body: object): Partial<HttpRequest> => ({
+  method: 'POST',
+  body: encodeUtf8(JSON.stringify(body)),
+});
+const sent = ({ batches }: FakeAlertmanager): ReadonlySet<string> =>
+  new Set(
+    batches.flatMap(({ alerts, tenant }) => alerts.map((each) => `${tenant}: ${labelsOf(each)['expr']}`)),
+  );
+
+describe('a scheduler with tenants', () => {
+  it('keeps the rules, alerts, history and metrics of tenants apart', async () => {
+    const world = worldOf('red', 'blue');
+    const alertmanager = world.alertmanager('a');
+    const scheduler = await world.start(OPEN);
+    expect((await ask(scheduler, 'red', NAMESPACE, posting(group('own', 'edited_by_red')))).status).toBe(202);
+    await world.time.pass(25_000);
+    expect(sent(alertmanager)).toEqual(new Set(['red: red', 'blue: blue']));
+    for (const path of [RULES, '/api/v1/alerts', '/api/v1/rules/history']) {
+      const { text } = await ask(scheduler, 'blue', path);
+      expect(text).toContain('blue');
+      expect(text).not.toMatch(/\bred\b|by_red/);
+    }
+    for (const more of [{ headers: { 'x-grafana-org-id': 'red' } }, { query: [['tenant', 'red']] as const }])
+      expect((await ask(scheduler, '', RULES, more)).text).toContain('edited_by_red');
+    for (const name of ['', 'anonymous'])
+      expect((await ask(scheduler, name, RULES)).text).not.toContain('Down');
+    expect(scheduler.meter.value('tocsin_scheduler_alerts', { state: 'firing' })).toBe(2);
+    expect(scheduler.meter.value('prometheus_rule_group_rules', { rule_group: 'red/rules.yml;api' })).toBe(1);
+  });
+
+  it('checks rights in the tenant of the request, and refuses unknown tenants', async () => {
+    const scheduler = await worldOf('red', 'blue').start();
+    const ofRed = { identity: annWith({ ...grantOf('admin'), tenants: ['red'] }) };
+    const statuses = [];
+    for (const tenant of ['red', 'blue', 'green'])
+      statuses.push((await ask(scheduler, tenant, RULES, ofRed)).status);
+    for (const tenant of ['green', '../red']) statuses.push((await ask(scheduler, tenant, RULES)).status);
+    expect(statuses).toEqual([200, 403, 403, 404, 400]);
+    expect((await ask(scheduler, '', RULES, ofRed)).text).toContain('"red"');
+  });
+
+  it('adds and removes tenants at a reload, and a broken one affects no other', async () => {
+    const world = worldOf('red', 'blue');
+    const alertmanager = world.alertmanager('a');
+    const scheduler = await world.start(OPEN);
+    world.tenants?.delete('blue');
+    world.tenants?.set('broken', filesOf([], { type: 'none' })).set('green', filesOf([group('api', 'red')]));
+    expect((await ask(scheduler, 'red', '/-/reload', { method: 'POST' })).status).toBe(200);
+    expect((await ask(scheduler, 'green', RULES)).status).toBe(404);
+    const { status, text } = await ask(scheduler, '', '/-/reload', { method: 'POST' });
+    expect([status, text]).toEqual([500, expect.stringContaining('tenant broken: datasources.yml')]);
+    await world.time.pass(25_000);
+    expect(sent(alertmanager)).toEqual(new Set(['red: red', 'green: red']));
+    expect((await ask(scheduler, 'broken', RULES)).status).toBe(503);
+    expect(scheduler.meter.value('prometheus_config_last_reload_successful')).toBe(0);
+    world.tenants?.delete('broken');
+    await scheduler.reload();
+    expect(scheduler.meter.value('prometheus_config_last_reload_successful')).toBe(1);
+    await Promise.all([scheduler.stop(), world.time.pass(11_000)]);
+    expect(world.time.armed).toBe(0);
+  });
+
+  it('continues with the alerts and edited rules of a scheduler with --tenant', async () => {
+    const world = new World([group('api', 'red')]);
+    world.sources.set('red', { labels: {} });
+    const single = await world.start({ ...OPEN, tenant: 'red' });
+    await ask(single, 'red', NAMESPACE, posting(group('own', 'edited_by_red')));
+    await world.time.pass(25_000);
+    const activeAt = /"activeAt":"[^"]+"/.exec((await ask(single, 'red', '/api/v1/alerts')).text)?.[0];
+    await Promise.all([single.stop(), world.time.pass(11_000)]);
+    world.tenants = new Map([['red', world.files]]);
+    world.setGroups();
+    const scheduler = await world.start();
+    await world.time.pass(25_000);
+    const { text } = await ask(scheduler, 'red', RULES);
+    expect(text).toContain(activeAt);
+    expect(text).toContain('edited_by_red');
+  });
+
+  it('refuses edits above the limits of a tenant, but lets it shrink', async () => {
+    const world = worldOf('red', 'blue');
+    world.limits = {
+      limits: { ruler_max_rule_groups_per_tenant: 1, alertmanager_max_alerts_count: 5 },
+      overrides: { blue: { ruler_max_rule_groups_per_tenant: 0 } },
+    };
+    const scheduler = await world.start(OPEN);
+    const write = async (tenant: string, ...given: Parameters<typeof group>): Promise<number> =>
+      (await ask(scheduler, tenant, NAMESPACE, posting(group(...given)))).status;
+    expect([await write('red', 'one', 'a', 'b', 'c'), await write('red', 'two', 'a')]).toEqual([202, 403]);
+    expect([await write('blue', 'one', 'a'), await write('blue', 'two', 'a')]).toEqual([202, 202]);
+    world.limits = { limits: { ruler_max_rules_per_rule_group: 1 } };
+    await scheduler.reload();
+    expect([await write('red', 'one', 'a', 'b'), await write('red', 'two', 'a', 'b')]).toEqual([202, 403]);
+  });
+
+  it('skips no evaluation of a tenant while slow queries of others could take all connections', async () => {
+    const world = worldOf('quiet');
+    const groups = Array.from({ length: 150 }, (_, index) => group(`g${index}`, 'slow'));
+    for (const tenant of ['one', 'two']) world.tenants?.set(tenant, filesOf(groups, { max_concurrent: 500 }));
+    let open = 0;
+    let mostOpen = 0;
+    let answered = 0;
+    const http: OutboundHttp = {
+      async send(request) {
+        mostOpen = Math.max(mostOpen, ++open);
+        if (String(request.body).includes('slow'))
+          await new Promise<void>((resume) => void world.time.after(request.timeoutMs, resume));
+        else answered++;
+        open--;
+        return world.sources.send(request);
+      },
+    };
+    await world.start({}, { http });
+    await world.time.pass(40_000);
+    expect(answered).toBe(4);
+    expect(mostOpen).toBeLessThan(128);
+  });
+
+  it('delivers the alerts of a tenant while the alertmanager refuses another, and again after its restart', async () => {
+    const world = worldOf('red', 'unknown');
+    const alertmanager = world.alertmanager('a');
+    const open = alertmanager.link.openStream;
+    alertmanager.link.openStream = (method, handlers) => {
+      const stream = open(method, handlers);
+      const refuse = (): boolean => {
+        void Promise.resolve().then(() => handlers.onEnd(new AppError('cancelled', 'unknown tenant')));
+        return true;
+      };
+      const send: typeof stream.send = (batch) =>
+        (batch as { readonly tenant: string }).tenant === 'unknown' ? refuse() : stream.send(batch);
+      return { ...stream, send };
+    };
+    await world.start({ resendDelayMs: 3_600_000 });
+    await world.time.pass(25_000);
+    expect(sent(alertmanager)).toEqual(new Set(['red: red']));
+    alertmanager.batches.length = 0;
+    alertmanager.cut();
+    await world.time.pass(5_000);
+    expect(sent(alertmanager)).toEqual(new Set(['red: red']));
+  });
+
+  it('shares the groups of all tenants among schedulers, which take over from one that dies', async () => {
+    const tenants = Array.from({ length: 8 }, (_, index) => `team${index}`);
+    const world = worldOf(...tenants);
+    const shared = new SharedWorld(world, ['a', 'b'], 1, { isStoreShared: false });
+    const evaluatedIn = async (ms: number): Promise<typeof shared.evaluations> => {
+      shared.evaluations.length = 0;
+      await world.time.pass(ms);
+      return shared.evaluations;
+    };
+    const alertsOn = async (name: string): Promise<readonly unknown[]> =>
+      Promise.all(
+        tenants.map(async (tenant) => {
+          const { text } = await ask(shared.replica(name).scheduler, tenant, '/api/v1/alerts');
+          return text.match(/"(?:activeAt|expr)":"[^"]+"/g);
+        }),
+      );
+    await shared.startAll();
+    await world.time.pass(10_000);
+    const together = await evaluatedIn(10_000);
+    expect(together.map(({ expr }) => expr).toSorted()).toEqual(tenants);
+    expect(new Set(together.map(({ by }) => by))).toEqual(new Set(['a', 'b']));
+    await world.time.pass(1_000);
+    const alerts = await alertsOn('a');
+    expect(alerts).not.toContain(null);
+    await shared.replica('a').kill();
+    expect((await evaluatedIn(10_000)).map(({ expr }) => expr).toSorted()).toEqual(tenants);
+    expect(await alertsOn('b')).toEqual(alerts);
+    await shared.endAll();
+  });
+
+  it('asks a database once for the revisions of all tenants', async () => {
+    const { time } = new World([]);
+    let reads = 0;
+    const revisions = (): Promise<Map<string, number>> => Promise.resolve(new Map([['red', ++reads]]));
+    const store = withSharedRevisions(Object.assign(new RuleTable(), { revisions }), time);
+    for (const revision of [1, 2]) {
+      const [answers] = await Promise.all([
+        Promise.all(['red', 'blue'].map((name) => store.revision(name))),
+        time.pass(100),
+      ]);
+      expect(answers).toEqual([revision, 0]);
+    }
+  });
+});
