@@ -33,6 +33,7 @@ import { benchSingle } from './single.ts';
 import { benchSizing } from './sizing.ts';
 import { benchStandby } from './standby.ts';
 import { benchStart } from './start.ts';
+import { benchTenants } from './tenants.ts';
 import { benchUnchanged } from './unchanged.ts';
 
 const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<void>>> = {
@@ -49,6 +50,7 @@ const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<voi
   start: benchStart,
   rest: benchRest,
   console: benchConsole,
+  tenants: benchTenants,
 };
 
 async function main(): Promise<void> {
