@@ -29,12 +29,14 @@ export interface PromqlOptions {
   readonly features?: readonly string[] | undefined;
   /** Also refuses a range vector or a string as the result. Prometheus loads such a rule, but cannot evaluate it. */
   readonly isRule?: boolean;
+  /** Also accepts `holt_winters`, which Prometheus 3 has renamed. */
+  readonly hasHoltWinters?: boolean;
 }
 
 /** Describes the first error in the expression. Undefined if there is none. */
 export function promqlError(expr: string, options: PromqlOptions = {}): string | undefined {
   try {
-    new Checker(expr, options.features ?? PROMQL_FEATURES).check(options.isRule === true);
+    new Checker(expr, options).check(options.isRule === true);
     return undefined;
   } catch (cause) {
     if (cause instanceof RangeError) return 'the expression is nested too deeply to be checked';
@@ -64,8 +66,10 @@ const DURATION_SECONDS_MAX = TIME_MAX / 1e9;
 class Checker {
   readonly #expr: string;
   readonly #features: readonly string[];
+  readonly #hasHoltWinters: boolean;
 
-  constructor(expr: string, features: readonly string[]) {
+  constructor(expr: string, { features = PROMQL_FEATURES, hasHoltWinters = false }: PromqlOptions) {
+    this.#hasHoltWinters = hasHoltWinters;
     this.#expr = expr;
     this.#features = features;
   }
@@ -87,9 +91,11 @@ class Checker {
       fail({ from: odd.index }, `unexpected character U+${hex}`);
     }
     // The grammar lacks the numbers `1.` and `0X1f`. Their replacements have the same length.
-    const text = expr.replace(/(?<![\w:.])(?:\d+\.(?!\d)|0X)/g, (found, at: number) =>
+    let text = expr.replace(/(?<![\w:.])(?:\d+\.(?!\d)|0X)/g, (found, at: number) =>
       code[at] === ' ' ? found : found === '0X' ? '0x' : `0${found.slice(0, -1)}`,
     );
+    // It also lacks this function. Any other with a name of that length will do, because names are read from `expr`.
+    if (this.#hasHoltWinters) text = text.replace(/\bholt_winters(?=\s*\()/g, 'day_of_month');
     try {
       const parse = strictParser.startParse(text);
       for (;;) {
@@ -189,7 +195,8 @@ class Checker {
 
   #call(node: SyntaxNode): PromqlType {
     const name = this.#text(node.firstChild ?? node).toLowerCase();
-    const signature = PROMQL_FUNCTIONS.get(name) ?? PROMQL_AGGREGATIONS.get(name);
+    const current = name === 'holt_winters' ? 'double_exponential_smoothing' : name;
+    const signature = PROMQL_FUNCTIONS.get(current) ?? PROMQL_AGGREGATIONS.get(name);
     if (signature === undefined) return fail(node, `unknown function ${JSON.stringify(name)}`);
     if (EXPERIMENTAL_FUNCTIONS.has(name)) this.#require('promql-experimental-functions', node, name);
     const grouping = node.getChild('AggregateModifier')?.getChild('GroupingLabels');

@@ -5,6 +5,7 @@ describe('dialectOf', () => {
   it.each([
     ['LogQL', 'sum(rate({app="a"} |= "error" | json [5m])) > 1'],
     ['LogQL', 'count_over_time({app="a"} != "debug" [5m])'],
+    ['LogQL', 'sum(bytes_rate({app="a"}[5m]))'],
     ['MetricsQL', 'median_over_time(latency[5m]) > 1'],
     ['MetricsQL', 'WITH (up1 = up{job="a"}) up1 == 0'],
     ['MetricsQL', 'rate(errors) default 0 > 1'],

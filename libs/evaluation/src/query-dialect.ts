@@ -13,8 +13,9 @@ export interface QueryDialect {
 /** Undefined if there is no sign of another language than PromQL. */
 export function dialectOf(expr: string): QueryDialect | undefined {
   const code = withoutStrings(expr);
-  // PromQL has no pipes, and no comparison of a selector with a text.
-  if (/\||\}\s*!(?:=|~)\s*""/.test(code)) return { name: 'LogQL', source: 'Loki' };
+  // PromQL has no pipes, no comparison of a selector with a text, and none of these functions.
+  if (/\||\}\s*!(?:=|~)\s*""|\b(?:bytes_rate|bytes_over_time|rate_counter)\s*\(/.test(code))
+    return { name: 'LogQL', source: 'Loki' };
   const calls = [...code.matchAll(/\b([a-z_]\w*)\s*\(/gi)].map(([, name = '']) => name.toLowerCase());
   const isMetricsQl = calls.some((name) => METRICSQL_FUNCTIONS.has(name)) || METRICSQL_SYNTAX.test(code);
   return isMetricsQl ? { name: 'MetricsQL', source: 'VictoriaMetrics' } : undefined;

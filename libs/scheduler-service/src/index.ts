@@ -8,11 +8,18 @@ export { parseRulesFlag } from './rules/rules-flag.ts';
 export { commonSettings, decodeDataSources, openDataSource } from './sources/source-file.ts';
 export type { SourceSettings } from './sources/source-settings.ts';
 export type { SourceDeps } from './sources/source-type.ts';
+export { derivedUid } from './sources/grafana-data-sources.ts';
 export { sourceTypes } from './sources/source-types.ts';
 export { RuleBook } from './edited-rules/rule-book.ts';
 export { loadRuleSet } from './rules/rule-set.ts';
-export { promqlProblem, promqlWarnings, queriesOf } from './rules/rule-queries.ts';
-export type { RuleQuery } from './rules/rule-queries.ts';
+export {
+  invalidTemplates,
+  promqlProblem,
+  rulesOf,
+  ruleWarnings,
+  unreducedQueries,
+} from './rules/rule-queries.ts';
+export type { RuleQuery, RuleWithQueries } from './rules/rule-queries.ts';
 export { missingMetrics } from './rules/missing-metrics.ts';
 export type {
   ConfigurationFiles,

@@ -47,7 +47,7 @@ import { writesNotLoaded } from './rule-api/saved-rules.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
 import { missingMetrics } from './rules/missing-metrics.ts';
-import { promqlWarnings, queriesOf } from './rules/rule-queries.ts';
+import { promqlWarnings, rulesOf, ruleWarnings } from './rules/rule-queries.ts';
 import {
   groupKeyOf,
   isSameGroup,
@@ -123,9 +123,9 @@ const STOP_BUDGET_MS = 10_000;
 const RESTORE_BUDGET_MS = 15_000;
 const RESTORE_RETRY_MS = 500;
 const MISSING_METRICS_SHOWN = 20;
-const INVALID_QUERIES_SHOWN = 5;
+const FAULTS_SHOWN = 5;
 /** Parsing this many takes a few milliseconds. */
-const QUERIES_PER_SLICE = 25;
+const CHECKS_PER_SLICE = 25;
 
 /**
  * Rejects with AppError `invalid` if the data sources are invalid, or any rule file if `isStrict` is set.
@@ -189,7 +189,7 @@ class RunningScheduler {
   #rulesPerTick = 0;
   #isReady = false;
   /** Counts the checks of PromQL, so that only the latest one continues. */
-  #promqlCheck = 0;
+  #faultCheck = 0;
   /** Why the last reload could not read the files. */
   #reloadErrors: readonly string[] = [];
   readonly #answer: HttpHandler = schedulerHttp(this);
@@ -540,7 +540,7 @@ class RunningScheduler {
     logger.info('Loaded the rules', { groups: groups.length, hash });
     if (settings.isEvaluating && this.#parts.isCheckingMetrics === true)
       void this.#reportMissingMetrics(groups);
-    if (settings.isEvaluating) void this.#reportInvalidPromql(groups);
+    if (settings.isEvaluating) void this.#reportFaults(groups);
     if (recording.length > 0) {
       logger.warn(
         'Recording rules are not evaluated, because their data source accepts no samples; set its remote_write_path, or let it evaluate them',
@@ -551,22 +551,44 @@ class RunningScheduler {
     }
   }
 
-  /** One line for all rules, because every rule for VictoriaMetrics may be among them. */
-  async #reportInvalidPromql(groups: readonly LoadedGroup[]): Promise<void> {
+  /** One line for all invalid queries, because every rule for VictoriaMetrics may be among them, and one for the rest. */
+  async #reportFaults(groups: readonly LoadedGroup[]): Promise<void> {
     const { logger, timers } = this.#parts;
-    const check = ++this.#promqlCheck;
-    const queries = groups.flatMap(queriesOf);
-    const warnings: string[] = [];
-    for (let from = 0; from < queries.length; from += QUERIES_PER_SLICE) {
-      if (from > 0) await nextSlice(timers, 'history');
-      if (check !== this.#promqlCheck || this.#stopping !== undefined) return;
-      warnings.push(...promqlWarnings(queries.slice(from, from + QUERIES_PER_SLICE)));
-    }
-    if (warnings.length === 0) return;
-    logger.warn(
-      'Rules have queries that are not valid PromQL. They fail unless their data source understands more, as VictoriaMetrics does',
-      { queries: warnings.length, first: warnings.slice(0, INVALID_QUERIES_SHOWN).join(' | ') },
+    const check = ++this.#faultCheck;
+    const inSlices = async <T>(
+      items: readonly T[],
+      warningsOf: (slice: readonly T[]) => readonly string[],
+    ): Promise<readonly string[]> => {
+      const warnings: string[] = [];
+      for (let from = 0; from < items.length; from += CHECKS_PER_SLICE) {
+        if (from > 0) await nextSlice(timers, 'history');
+        if (check !== this.#faultCheck || this.#stopping !== undefined) return [];
+        warnings.push(...warningsOf(items.slice(from, from + CHECKS_PER_SLICE)));
+      }
+      return warnings;
+    };
+    const rules = groups.flatMap((loaded) => rulesOf(loaded));
+    const invalid = await inSlices(
+      rules.flatMap(({ queries }) => queries),
+      promqlWarnings,
     );
+    if (invalid.length > 0)
+      logger.warn(
+        'Rules have queries that are not valid PromQL. They fail unless their data source understands more, as VictoriaMetrics does',
+        { queries: invalid.length, first: invalid.slice(0, FAULTS_SHOWN).join(' | ') },
+      );
+    const others = await inSlices(
+      rules.filter(({ grafana }) => grafana !== undefined),
+      ruleWarnings,
+    );
+    if (others.length > 0)
+      logger.warn(
+        'Rules have conditions or templates that cannot work; tocsin rules check lists all of them',
+        {
+          faults: others.length,
+          first: others.slice(0, FAULTS_SHOWN).join(' | '),
+        },
+      );
   }
 
   /** One line for all rules, because a missing exporter usually affects many. */

@@ -220,7 +220,7 @@ datasources: [{name: b, type: loki, url: 'http://b', basicAuthUser: me}]
         refId: 'A',
         relativeTimeRange: { from: 60, to: 0 },
         datasourceUid: 'prom',
-        model: { expr: 'rate(up)' },
+        model: { expr: 'up', instant: true },
       },
       { refId: 'B', datasourceUid: '__expr__', model: { type: 'math', expression: '$A > 0' } },
     ];
@@ -236,7 +236,6 @@ datasources: [{name: b, type: loki, url: 'http://b', basicAuthUser: me}]
     );
     const complete = await ran(['migrate', 'check', 'grafana', 'own.yml'], { files });
     expect(complete.printed.join('\n')).not.toContain('no data sources');
-    expect(complete.printed.join('\n')).toMatch(/^differs .*group "g": r: query A: invalid PromQL/m);
     expect(complete.code).toBe(0);
   });
 
@@ -245,7 +244,14 @@ datasources: [{name: b, type: loki, url: 'http://b', basicAuthUser: me}]
       uid,
       title: uid,
       condition: 'A',
-      data: [{ refId: 'A', relativeTimeRange: { from: 60, to: 0 }, datasourceUid, model: { expr: 'up' } }],
+      data: [
+        {
+          refId: 'A',
+          relativeTimeRange: { from: 60, to: 0 },
+          datasourceUid,
+          model: { expr: 'up', instant: true },
+        },
+      ],
     });
     const rules = [rule('fine', 'prom'), rule('old', 'graphite'), { uid: 'empty', title: 'empty' }];
     const datasources = [
@@ -271,6 +277,80 @@ datasources: [{name: b, type: loki, url: 'http://b', basicAuthUser: me}]
       expect.stringMatching(/^taken over .*1 rules of organisation 1/),
       expect.stringMatching(/^differs .*PROMETHEUS_HOST, PROMETHEUS_PORT$/),
       'Verdict: starts, but not everything works. Fix what is marked BROKEN (3).',
+    ]);
+  });
+});
+
+describe('tocsin migrate check of rules that the scheduler loads', () => {
+  const query = (model: object, datasourceUid = 'prometheus', refId = 'A'): object => ({
+    refId,
+    datasourceUid,
+    relativeTimeRange: { from: 60, to: 0 },
+    model: { instant: true, ...model },
+  });
+  const fine = query({ expr: 'up' });
+  const checkRule = (
+    data: readonly object[],
+    more: object = {},
+    types: readonly string[] = [],
+    ...flags: readonly string[]
+  ): ReturnType<typeof ran> => {
+    const rules = [{ uid: 'r', title: 'R', condition: 'A', data, ...more }];
+    const datasources = ['prometheus', 'loki', ...types].map((type) => ({
+      name: type,
+      uid: type,
+      type,
+      url: 'http://a',
+    }));
+    return ran(['migrate', 'check', 'g', ...flags], {
+      files: {
+        'g/alerting/a.json': JSON.stringify({ groups: [{ name: 'g', folder: 'F', rules }] }),
+        'g/datasources/a.json': JSON.stringify({ apiVersion: 1, datasources }),
+      },
+    });
+  };
+
+  it.each([
+    ['invalid PromQL.*add --language=metricsql', query({ expr: 'rate(up) > 1' })],
+    ['has no expr', query({ query: 'up' })],
+    ['has no expr', query({}, 'loki')],
+    ['is a range query', query({ expr: 'up', instant: false, queryType: 'instant' })],
+  ])('does not take over a rule that can only fail: %s', async (message, failing) => {
+    const { code, printed } = await checkRule([failing]);
+    expect([code, ...printed]).toEqual([
+      1,
+      expect.stringMatching(new RegExp(`^FAILS +g/alerting {2}group "g": R: query A: ${message}`)),
+      'Verdict: starts, but not everything works. Fix what is marked FAILS (1).',
+    ]);
+  });
+
+  it.each([
+    ['a paused rule', [query({ expr: 'rate(up)' })], { isPaused: true }],
+    ['a query that the condition does not need', [fine, query({ expr: 'rate(up)' }, 'prometheus', 'B')], {}],
+    ['holt_winters', [query({ expr: 'holt_winters(up[5m], 0.1, 0.1)' })], {}],
+    ['an invalid template', [fine], { annotations: { summary: '{{ .Value' } }],
+  ])('only warns about %s', async (_, data, more) => {
+    const { code, printed } = await checkRule(data, more);
+    expect([code, printed.at(-1)]).toEqual([0, 'Verdict: works. Read what is marked differs (1).']);
+  });
+
+  it.each([
+    ['LogQL', query({ expr: 'sum(count_over_time({a=' }, 'loki'), []],
+    ['MetricsQL', query({ expr: 'rate(up) > 1' }), ['--language=metricsql']],
+  ])('says that it has not parsed %s', async (language, other, flags) => {
+    const { code, printed } = await checkRule([other], {}, [], ...flags);
+    expect([code, printed[0], printed.at(-1)]).toEqual([
+      0,
+      expect.stringMatching(new RegExp(`^not checked .*1 queries were not parsed: ${language}$`)),
+      'Verdict: no errors found, but only partly checked. Read what is marked not checked (1).',
+    ]);
+  });
+
+  it('names an unsupported type of data source that no rule uses', async () => {
+    const { code, printed } = await checkRule([fine], {}, ['tempo']);
+    expect([code, printed[0]]).toEqual([
+      0,
+      'not supported  g/datasources  data sources of the type tempo are ignored; no rule uses them',
     ]);
   });
 });

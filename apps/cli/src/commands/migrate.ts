@@ -23,10 +23,17 @@ export const migrateCheck: Command = {
   summary:
     "shows what works of an alertmanager.yml, a grafana.ini or Grafana's provisioning files, and what does not",
   details: [
-    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is an `ERROR`, or something is `BROKEN` or `EMPTY`.',
-    'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `EMPTY`: there is nothing to check in it. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
+    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is an `ERROR`, or something `FAILS`, is `BROKEN` or is `EMPTY`.',
+    'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `FAILS`: the rule is loaded, but its evaluation fails. `not checked`: Tocsin cannot parse these queries, so they may have errors. `EMPTY`: there is nothing to check in it. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
   ],
-  flags: {},
+  flags: {
+    language: {
+      type: 'string',
+      default: 'promql',
+      values: ['promql', 'metricsql'],
+      doc: 'language of the data sources of the type prometheus; metricsql for VictoriaMetrics',
+    },
+  },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one file is needed');
     const features = featuresOf(args);
@@ -41,7 +48,8 @@ export const migrateCheck: Command = {
     }
     findings.push(...emptyFindings(args.words, folders, provisioning, findings));
     const hasMailServer = findings.some(({ key, kind }) => key === '[smtp] enabled' && kind === 'taken');
-    findings.push(...(await checkProvisioning(provisioning, features, { ...deps, hasMailServer })));
+    const language = args.text('language');
+    findings.push(...(await checkProvisioning(provisioning, features, { ...deps, hasMailServer, language })));
     if (outputOf(args) === 'json')
       printJson(deps, { canRun: !findings.some((each) => isBlocking(each) || isEmpty(each)), findings });
     else {
@@ -133,10 +141,12 @@ function verdict(findings: readonly Finding[]): string {
       .map(({ kind, count }) => `${LABELS[kind]} (${count})`)
       .join(' and ');
   if (findings.some(isBlocking))
-    return `Verdict: does not start. Fix what is marked ${marked('error', 'broken')}.`;
+    return `Verdict: does not start. Fix what is marked ${marked('error', 'broken', 'fails')}.`;
   if (findings.some(isBroken))
-    return `Verdict: starts, but not everything works. Fix what is marked ${marked('broken')}.`;
+    return `Verdict: starts, but not everything works. Fix what is marked ${marked('broken', 'fails')}.`;
   if (findings.some(isEmpty)) return `Verdict: unknown. Read what is marked ${marked('empty')}.`;
-  const others = marked('unsupported', 'differs');
+  const others = marked('unchecked', 'unsupported', 'differs');
+  if (marked('unchecked') !== '')
+    return `Verdict: no errors found, but only partly checked. Read what is marked ${others}.`;
   return others === '' ? 'Verdict: works.' : `Verdict: works. Read what is marked ${others}.`;
 }

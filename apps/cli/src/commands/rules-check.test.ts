@@ -9,6 +9,18 @@ const rule = (name: string, more = ''): string =>
 const alerts = (...expressions: readonly string[]): string =>
   `groups:\n- name: g\n  rules:\n${expressions.map((expr, index) => `  - {alert: A${index}, expr: '${expr}'}\n`).join('')}`;
 
+/** Returns a provisioning file with one rule. The last of its queries and expressions is the condition. */
+function grafanaFile(models: readonly object[], more: object = {}, uid = 'any'): string {
+  const data = models.map((model, index) => ({
+    refId: 'ABC'[index],
+    datasourceUid: 'type' in model ? '__expr__' : uid,
+    relativeTimeRange: { from: 60, to: 0 },
+    model,
+  }));
+  const rules = [{ uid: 'r', title: 'R', condition: data.at(-1)?.refId, data, ...more }];
+  return JSON.stringify({ apiVersion: 1, groups: [{ name: 'g', folder: 'F', rules }] });
+}
+
 describe('rules check', () => {
   it('reports file, line and field of each error, and warns about doubtful rules', async () => {
     const { code, printed } = await ran(['rules', 'check', 'good.yml', 'bad.yml'], {
@@ -173,6 +185,86 @@ describe('rules check', () => {
       expect.stringContaining('g.json: group "g": R: query B: invalid PromQL: character 6'),
       '  not parsed: g.json: group "g": R: query C: LogQL',
       '  not parsed: g.json: group "g": R: query D: for a data source of an unknown type',
+    ]);
+  });
+
+  const threshold = {
+    type: 'threshold',
+    expression: 'A',
+    conditions: [{ evaluator: { type: 'gt', params: [0] } }],
+  };
+  const [prometheus, loki] = [{ type: 'prometheus' }, { type: 'loki' }];
+
+  it.each([
+    [true, [{ expr: 'up' }, threshold]],
+    [true, [{ expr: 'up{a="b"}', queryType: 'instant' }, threshold]],
+    [false, [{ expr: 'rate({a="b"}[5m])', queryType: 'instant' }, threshold]],
+    [true, [{ expr: 'up', queryType: 'instant', datasource: prometheus }, threshold]],
+    [
+      true,
+      [
+        { expr: 'up', datasource: loki },
+        { type: 'math', expression: '$A > 1' },
+      ],
+    ],
+    [false, [{ expr: 'up', queryType: 'instant', datasource: loki }, threshold]],
+    [false, [{ expr: 'up', instant: true }, threshold]],
+    [false, [{ expr: 'up' }, threshold, { type: 'reduce', expression: 'B', reducer: 'last' }]],
+    [false, [{ rawSql: 'SELECT 1' }, threshold]],
+  ])('warns about a condition that is a time series: %s for %j', async (isSeries, models) => {
+    const files = { 'g.json': grafanaFile(models, { execErrState: 'OK' }) };
+    const { code, printed } = await ran(['rules', 'check', '--lint-fatal', 'g.json'], { files });
+    expect(code).toBe(Number(isSeries));
+    expect(/warning: .*query A: is a range query.*never fires/.test(printed.join())).toBe(isSeries);
+  });
+
+  it("warns about templates of Grafana's rules that cannot be parsed", async () => {
+    const templates = {
+      labels: { a: '{{ .Value' },
+      annotations: { b: '{{ $labels.x | nosuch }}', c: '{{ $value }}' },
+    };
+    const files = { 'g.json': grafanaFile([{ expr: 'up', instant: true }], templates) };
+    const { code, printed } = await ran(['rules', 'check', '--lint-fatal', 'g.json'], { files });
+    expect([code, ...printed.slice(1)]).toEqual([
+      1,
+      expect.stringContaining('warning: g.json: group "g": R: label a: '),
+      expect.stringMatching(/warning: g.json: group "g": R: annotation b: .*nosuch/),
+    ]);
+  });
+
+  it.each([
+    ['PARTLY CHECKED', { expr: 'sum(bytes_rate({job="a"}[5m]))' }],
+    ['PARTLY CHECKED', { expr: 'median_over_time(up[5m])' }],
+    ['PARTLY CHECKED', { expr: 'rate({job="a"})', queryType: 'instant' }],
+    ['FAILED', { expr: 'rate({job="a"})' }],
+  ])('says %s for %j if the type of the data source is unknown', async (verdict, model) => {
+    const { printed } = await ran(['rules', 'check', 'g.json'], {
+      files: { 'g.json': grafanaFile([model]) },
+    });
+    expect(printed[0]).toContain(verdict);
+  });
+
+  it.each([
+    ['loki', 0, 'not parsed: g.json: group "g": R: query A: LogQL'],
+    ['prometheus', 1, 'unknown function "bytes_rate"'],
+  ])('takes the type %s from a file of data sources', async (type, expected, line) => {
+    const files = {
+      'g.json': grafanaFile([{ expr: 'bytes_rate({job="a"}[5m])', instant: true }], {}, 'P8E80F9AEF21F6940'),
+      'ds.yml': `apiVersion: 1\ndatasources: [{name: Loki, type: ${type}, url: $URL}]`,
+    };
+    const { code, printed } = await ran(['rules', 'check', '--lint-fatal', 'g.json', 'ds.yml'], { files });
+    expect([code, ...printed.slice(1)]).toEqual([
+      expected,
+      expect.stringContaining(line),
+      "Checking 'ds.yml'  TYPES READ: 1 data sources",
+    ]);
+  });
+
+  it('only warns about holt_winters, and checks the rest of its expression', async () => {
+    const files = { 'r.yml': alerts('holt_winters(up[5m], 0.1, 0.1) > 1', 'holt_winters(up, 0.1, 0.1)') };
+    expect((await ran(['rules', 'check', 'r.yml'], { files })).printed.slice(1)).toEqual([
+      expect.stringContaining('A1: invalid PromQL: character 14: expected type range vector'),
+      expect.stringMatching(/^ {2}warning: .*A0: holt_winters works with Prometheus 2/),
     ]);
   });
 

@@ -1,30 +1,26 @@
 /** `tocsin rules check`: would the scheduler accept these rule files, and Prometheus their expressions? */
 import { AppError } from '@tocsin/kernel';
-import { decodeProvisioningFile, dialectOf, lintRules, PROMQL_FEATURES } from '@tocsin/evaluation';
+import { decodeProvisioningFile, lintRules, PROMQL_FEATURES } from '@tocsin/evaluation';
 import {
+  derivedUid,
   isProvisioning,
-  promqlProblem,
-  queriesOf,
+  rulesOf,
+  ruleWarnings,
   type FileDeps,
   type LoadedFile,
   type LoadedGroup,
-  type RuleQuery,
 } from '@tocsin/scheduler-service';
+import { DocumentErrors, Field } from '@tocsin/settings';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 import { printable } from '../output/table.ts';
+import { checkQuery, LANGUAGES, type QueryFinding } from '../rules/query-check.ts';
 import { loadRuleFiles, missingMetricWarnings, ruleFileDeps, sourceAt } from '../rules/rule-source.ts';
-
-const LANGUAGES: Readonly<Record<string, string>> = {
-  promql: 'PromQL',
-  metricsql: 'MetricsQL',
-  logql: 'LogQL',
-};
 
 export const rulesCheck: Command = {
   words: 'FILE...',
   summary: 'checks rule files of Prometheus, Mimir, vmalert and Grafana, and the PromQL in them',
   details: [
-    'It needs no Prometheus. Queries in other languages are listed as not parsed. The exit code is 1 if a file has an error, or if no file has a rule.',
+    'It needs no Prometheus. Queries in other languages are listed as not parsed. For rules of Grafana, also name the files of data sources, which tell the languages. The exit code is 1 if a file has an error, or if no file has a rule.',
     `As with promtool, experimental parts of PromQL need --enable-feature: ${PROMQL_FEATURES.join(', ')}.`,
   ],
   flags: {
@@ -52,18 +48,33 @@ export const rulesCheck: Command = {
     ];
     const language = LANGUAGES[args.text('language')] ?? 'PromQL';
     const features = args.text('enable-feature').split(',');
-    const results = files.map((file) => {
-      const written = writtenGroups(file, fileDeps);
-      const { notParsed, problems } = checkQueries(written.flatMap(queriesOf), language, features);
+    const sources = new Map(files.map((file) => [file, dataSourcesIn(file, fileDeps)]));
+    const types = new Map(
+      [...sources.values()].flatMap((list = []) =>
+        list.flatMap(({ type, uids }) => uids.map((uid) => [uid, type] as const)),
+      ),
+    );
+    const results = files.map((file): FileResult => {
+      const dataSources = sources.get(file)?.length;
+      if (dataSources !== undefined)
+        return { file: file.file, rules: 0, dataSources, problems: [], notParsed: [], warnings: [] };
+      const rules = writtenGroups(file, fileDeps).flatMap((loaded) => rulesOf(loaded, types));
       const inFile = (line: string): string => `${file.file}: ${line}`;
-      const rules = written.reduce((sum, { group }) => sum + group.rules.length, 0);
+      const found: Record<QueryFinding['kind'], string[]> = { invalid: [], warning: [], 'not parsed': [] };
+      for (const query of rules.flatMap(({ queries }) => queries)) {
+        const { kind, text = '' } = checkQuery(query, language, features) ?? {};
+        if (kind !== undefined)
+          found[kind].push(inFile(kind === 'not parsed' ? `${query.where}: ${text}` : text));
+      }
       return {
         file: file.file,
-        rules,
-        problems: [...file.problems, ...problems.map(inFile)],
-        notParsed: notParsed.map(inFile),
+        rules: rules.length,
+        problems: [...file.problems, ...found.invalid],
+        notParsed: found['not parsed'],
         warnings: [
           ...file.warnings,
+          ...found.warning,
+          ...ruleWarnings(rules).map(inFile),
           // The groups of a second namespace are in `FILE#NAMESPACE`.
           ...warnings.filter((line) => line.startsWith(inFile('')) || line.startsWith(`${file.file}#`)),
         ],
@@ -91,12 +102,18 @@ export const rulesCheck: Command = {
   },
 };
 
-interface QueryFindings {
+interface FileResult {
+  readonly file: string;
+  readonly rules: number;
+  /** Only set for a file of data sources. */
+  readonly dataSources?: number;
   readonly problems: readonly string[];
   readonly notParsed: readonly string[];
+  readonly warnings: readonly string[];
 }
 
-function verdictOf({ notParsed, problems, rules }: QueryFindings & { readonly rules: number }): string {
+function verdictOf({ dataSources, notParsed, problems, rules }: FileResult): string {
+  if (dataSources !== undefined) return `TYPES READ: ${dataSources} data sources`;
   if (problems.length > 0) return 'FAILED';
   if (rules === 0) return 'NO RULES';
   return `${notParsed.length > 0 ? 'PARTLY CHECKED' : 'SUCCESS'}: ${rules} rules`;
@@ -112,30 +129,26 @@ function writtenGroups({ groups, text }: LoadedFile, deps: FileDeps): readonly L
   }));
 }
 
-function checkQueries(
-  queries: readonly RuleQuery[],
-  chosen: string,
-  features: readonly string[],
-): QueryFindings {
-  const [problems, notParsed]: [string[], string[]] = [[], []];
-  for (const query of queries) {
-    const language = languageOf(query, chosen);
-    // MetricsQL extends PromQL, so most of its expressions can be parsed.
-    const isTried = language === 'PromQL' || language === 'MetricsQL';
-    const problem = isTried ? promqlProblem(query, features) : '';
-    if (problem === undefined) continue;
-    if (language === 'PromQL') problems.push(problem);
-    else notParsed.push(`${query.where}: ${language}`);
+/** Undefined for other files than those of data sources. Their settings are not read, because CI lacks the secrets. */
+function dataSourcesIn(
+  { text }: LoadedFile,
+  { readDocument }: FileDeps,
+): readonly { readonly type: string; readonly uids: readonly string[] }[] | undefined {
+  if (typeof text !== 'string' || !text.includes('datasources')) return undefined;
+  let root: Field;
+  try {
+    root = Field.root(readDocument(text), new DocumentErrors());
+  } catch {
+    // The error is already among the problems of the file.
+    return undefined;
   }
-  return { problems, notParsed };
-}
-
-function languageOf({ expr, isGrafana, sourceType }: RuleQuery, chosen: string): string {
-  if (!isGrafana) return chosen;
-  if (sourceType === 'loki') return 'LogQL';
-  if (sourceType.includes('prometheus')) return chosen === 'MetricsQL' ? chosen : 'PromQL';
-  if (sourceType !== '') return `for a data source of the type ${sourceType}`;
-  // One file of Grafana can have queries for several data sources, so a flag cannot describe all of them.
-  if (expr === '') return 'for a data source of an unknown type';
-  return dialectOf(expr)?.name === 'LogQL' ? 'LogQL' : chosen;
+  if (root.at('groups') !== undefined) return undefined;
+  return root
+    .at('datasources')
+    ?.items()
+    ?.map((source) => {
+      const [name = '', type = '', uid = ''] = ['name', 'type', 'uid'].map((key) => source.at(key)?.string());
+      return { type, uids: uid === '' ? [derivedUid(name), name] : [uid] };
+    })
+    .filter(({ type }) => type !== '');
 }

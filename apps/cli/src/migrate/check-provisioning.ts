@@ -2,20 +2,23 @@
 import { dirname } from 'node:path';
 import { composeConfiguration, provisionedOrganisations, type ProvisioningFile } from '@tocsin/alerting';
 import { checkedConfiguration } from '@tocsin/alertmanager-core';
-import { decodeProvisioningFile, EXPRESSION_SOURCE } from '@tocsin/evaluation';
+import { decodeProvisioningFile, EXPRESSION_SOURCE, Pipeline } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import { settingsError, settingsWarnings } from '@tocsin/receivers-service';
 import { readYaml } from '@tocsin/runtime';
 import {
+  invalidTemplates,
   loadRuleSet,
-  promqlWarnings,
-  queriesOf,
   RuleBook,
+  rulesOf,
   schedulerDefaults,
+  unreducedQueries,
+  type RuleWithQueries,
 } from '@tocsin/scheduler-service';
 import type { DocNode, VariableLookup } from '@tocsin/settings';
 import type { CommandDeps, ServerFeatures } from '../command.ts';
 import { errorsOf } from '../configuration-check.ts';
+import { checkQuery, LANGUAGES } from '../rules/query-check.ts';
 import type { Finding, FindingKind } from './finding.ts';
 
 /** These keys do not exist in an Alertmanager configuration. Our own files of data sources have no `apiVersion`. */
@@ -49,7 +52,11 @@ const STAND_IN_URL = 'http://variable.invalid';
 export async function checkProvisioning(
   files: readonly ProvisioningFile[],
   features: ServerFeatures,
-  { hasMailServer, sources }: Pick<CommandDeps, 'sources'> & { readonly hasMailServer: boolean },
+  {
+    hasMailServer,
+    language = 'promql',
+    sources,
+  }: Pick<CommandDeps, 'sources'> & { readonly hasMailServer: boolean; readonly language?: string },
 ): Promise<readonly Finding[]> {
   if (files.length === 0) return [];
   const missing = new Set<string>();
@@ -78,7 +85,9 @@ export async function checkProvisioning(
     );
   const rules = alerting.flatMap(({ document }) => decodeProvisioningFile(document, variables).groups);
   for (const orgId of new Set([1, ...rules.map((group) => group.orgId)]))
-    findings.push(...ruleFindings(files, orgId, folder, { ...sources, variables }));
+    findings.push(
+      ...ruleFindings(files, orgId, folder, LANGUAGES[language] ?? 'PromQL', { ...sources, variables }),
+    );
   if (missing.size > 0)
     findings.push({
       kind: 'differs',
@@ -137,6 +146,7 @@ function ruleFindings(
   files: readonly ProvisioningFile[],
   orgId: number,
   folder: string,
+  language: string,
   sources: CommandDeps['sources'],
 ): readonly Finding[] {
   const provisioning = files.filter((file) => !hasDataSources(file));
@@ -145,6 +155,7 @@ function ruleFindings(
     const {
       groups,
       problems,
+      unsupported,
       warnings,
       files: loaded,
     } = loadRuleSet(
@@ -156,16 +167,26 @@ function ruleFindings(
       new RuleBook(),
       { ...sources, readDocument: readYaml, settings: { ...schedulerDefaults, orgId } },
     );
-    const count = groups.reduce((sum, { group }) => sum + group.rules.length, 0);
+    const rules = groups.flatMap((group) => rulesOf(group));
+    // The sources that stand in for missing ones have no real type.
+    const faults = given.length > 0 ? rules.map((rule) => faultsOf(rule, language)) : [];
+    const count = rules.length - faults.filter((list) => list.some(({ kind }) => kind === 'fails')).length;
+    const queried = queriedUids(provisioning, sources.variables);
+    const unused = new Set(unsupported.values());
+    for (const uid of queried) unused.delete(unsupported.get(uid) ?? '');
     const message = `${count} rules of organisation ${orgId}, with the scheduler's --provisioning.path=${folder}`;
     return [
       ...problems.map((problem) => findingOf('broken', problem, folder)),
       ...[...warnings, ...[...loaded.values()].flatMap((file) => file.warnings)].map((warning) =>
         findingOf('differs', warning, folder),
       ),
-      // The sources that stand in for missing ones have no real type.
-      ...promqlWarnings(given.length > 0 ? groups.flatMap(queriesOf) : []).map((warning) =>
-        findingOf('differs', warning, folder),
+      ...summarised(faults.flat()).map(({ kind, text }) => findingOf(kind, text, folder)),
+      ...[...unused].map((type) =>
+        findingOf(
+          'unsupported',
+          `data sources of the type ${type} are ignored; no rule uses them`,
+          dirname(given[0]?.file ?? ''),
+        ),
       ),
       ...(count === 0 ? [] : [findingOf('taken', message, folder)]),
     ];
@@ -173,6 +194,49 @@ function ruleFindings(
     if (!(error instanceof AppError)) throw error;
     return error.message.split('\n').map((line) => findingOf('error', line, folder));
   }
+}
+
+interface Fault {
+  readonly kind: FindingKind;
+  readonly text: string;
+}
+
+/** Returns what the scheduler only warns about when it loads the rule, and the queries that cannot be checked. */
+function faultsOf(rule: RuleWithQueries, language: string): readonly Fault[] {
+  const { grafana, queries } = rule;
+  if (grafana === undefined) return [];
+  const { needed } = new Pipeline(
+    grafana.data,
+    grafana.kind === 'grafana-recording' ? grafana.from : grafana.condition,
+  );
+  const failing = grafana.isPaused ? 'differs' : 'fails';
+  return [
+    ...queries.flatMap((query): readonly Fault[] => {
+      const found = checkQuery(query, language);
+      if (found === undefined) return [];
+      if (found.kind === 'not parsed') return [{ kind: 'unchecked', text: found.text }];
+      if (found.kind === 'warning') return [{ kind: 'differs', text: found.text }];
+      const hint =
+        query.expr.trim() === '' ? '' : '; if the data source is VictoriaMetrics, add --language=metricsql';
+      return [
+        { kind: needed.has(query.grafana?.refId ?? '') ? failing : 'differs', text: found.text + hint },
+      ];
+    }),
+    ...unreducedQueries(rule).map((text): Fault => ({ kind: failing, text })),
+    ...invalidTemplates(rule).map((text): Fault => ({ kind: 'differs', text })),
+  ];
+}
+
+/** Joins the queries that were not parsed to one line for each language. */
+function summarised(faults: readonly Fault[]): readonly Fault[] {
+  const languages = faults.filter(({ kind }) => kind === 'unchecked').map(({ text }) => text);
+  return [
+    ...faults.filter(({ kind }) => kind !== 'unchecked'),
+    ...[...new Set(languages)].map((language): Fault => ({
+      kind: 'unchecked',
+      text: `${languages.filter((each) => each === language).length} queries were not parsed: ${language}`,
+    })),
+  ];
 }
 
 /** Returns the data sources that the rules name. */

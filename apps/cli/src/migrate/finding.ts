@@ -1,6 +1,15 @@
 /** What `tocsin migrate check` reports about one position in a file. */
 export type FindingKind =
-  'taken' | 'default' | 'needless' | 'differs' | 'unsupported' | 'broken' | 'error' | 'empty';
+  | 'taken'
+  | 'default'
+  | 'needless'
+  | 'differs'
+  | 'unsupported'
+  | 'unchecked'
+  | 'fails'
+  | 'broken'
+  | 'error'
+  | 'empty';
 
 export interface Finding {
   readonly kind: FindingKind;
@@ -14,8 +23,8 @@ export interface Finding {
 
 /** These have to be fixed before Tocsin can start. */
 export const isBlocking = ({ kind }: Finding): boolean => kind === 'error';
-/** Tocsin starts without these parts, and reports them as errors. */
-export const isBroken = ({ kind }: Finding): boolean => kind === 'broken';
+/** Tocsin starts, but it leaves these parts out or cannot evaluate them. */
+export const isBroken = ({ kind }: Finding): boolean => kind === 'broken' || kind === 'fails';
 
 export const LABELS: Readonly<Record<FindingKind, string>> = {
   taken: 'taken over',
@@ -23,6 +32,8 @@ export const LABELS: Readonly<Record<FindingKind, string>> = {
   needless: 'needless',
   differs: 'differs',
   unsupported: 'not supported',
+  unchecked: 'not checked',
+  fails: 'FAILS',
   broken: 'BROKEN',
   error: 'ERROR',
   empty: 'EMPTY',

@@ -69,15 +69,32 @@ export class Pipeline {
     this.#expressions = inOrder(nodes);
   }
 
+  /** The refIds on which the condition depends, and its own. Errors of the others do not affect the rule. */
+  get needed(): ReadonlySet<string> {
+    return this.#inputsOfCondition(() => true);
+  }
+
   /** Says why the condition can never be evaluated. Undefined if it can. */
   get unsupported(): string | undefined {
-    const needed = new Set([this.condition]);
-    for (const { expression, query } of this.#expressions.toReversed()) {
-      if (!needed.has(query.refId)) continue;
-      if (expression.type === 'sql') return `${query.refId}: ${NO_SQL}`;
-      for (const input of inputsOf(expression)) needed.add(input);
-    }
-    return undefined;
+    const { needed } = this;
+    const sql = this.#expressions.findLast(
+      ({ expression, query }) => expression.type === 'sql' && needed.has(query.refId),
+    );
+    return sql && `${sql.query.refId}: ${NO_SQL}`;
+  }
+
+  /** The queries whose results reach the condition without being reduced. They must not return time series. */
+  get unreduced(): readonly GrafanaQuery[] {
+    const refIds = this.#inputsOfCondition(({ type }) => type !== 'reduce' && type !== 'classic_conditions');
+    return this.sources.filter(({ refId }) => refIds.has(refId));
+  }
+
+  #inputsOfCondition(isFollowed: (expression: Expression) => boolean): ReadonlySet<string> {
+    const refIds = new Set([this.condition]);
+    for (const { expression, query } of this.#expressions.toReversed())
+      if (refIds.has(query.refId) && isFollowed(expression))
+        for (const input of inputsOf(expression)) refIds.add(input);
+    return refIds;
   }
 
   /**

@@ -156,6 +156,10 @@ const templatesOf = (labels: LabelSet, ruleName: string): readonly NamedTemplate
     }
   });
 
+/** Describes each of these labels or annotations that cannot be parsed. */
+export const templateFaults = (templates: LabelSet, ruleName: string): readonly string[] =>
+  templatesOf(templates, ruleName).flatMap(({ fault }) => fault ?? []);
+
 /** Identifies the query that failed or had no data. */
 function originOf({ failure, labels, state }: ConditionResult): LabelSet {
   if (failure !== undefined)

@@ -16,7 +16,7 @@ const query = {
   refId: 'A',
   relativeTimeRange: { from: 600, to: 0 },
   datasourceUid: 'main',
-  model: { expr: 'up' },
+  model: { expr: 'up', instant: true },
 };
 const threshold = {
   refId: 'B',
@@ -445,13 +445,26 @@ describe('the answer to a saved rule', () => {
   const withQuery = (more: object): object => single('a', { data: [{ ...query, ...more }, threshold] });
 
   it('warns about invalid PromQL, only in the rules of the request', async () => {
-    const invalid = await replica.ask('POST', RULES, withQuery({ model: { expr: 'rate(up)' } }));
+    const invalid = await replica.ask(
+      'POST',
+      RULES,
+      withQuery({ model: { expr: 'rate(up)', instant: true } }),
+    );
     expect([invalid.status, invalid.json['warnings']]).toEqual([
       201,
       [expect.stringMatching(/^group "web": Rule a: query A: invalid PromQL: .*range vector/)],
     ]);
     expect(JSON.stringify(world.log.lines)).toContain('invalid PromQL');
     expect((await replica.ask('POST', RULES, single('b'))).json['warnings']).toBeUndefined();
+  });
+
+  it('warns about a range query that is not reduced and an invalid template', async () => {
+    const rule = { ...withQuery({ model: { expr: 'up' } }), annotations: { summary: '{{ .Value' } };
+    const { json, status } = await replica.ask('POST', RULES, rule);
+    expect([status, json['warnings']]).toEqual([
+      201,
+      [expect.stringContaining('query A: is a range query'), expect.stringContaining('annotation summary: ')],
+    ]);
   });
 
   it.each(['/prometheus', '/api/convert/prometheus'])('warns about invalid PromQL below %s', async (root) => {

@@ -11,7 +11,7 @@ import type { RuleEditor } from '../access/checked-edits.ts';
 import { definitionOf, grafanaKey, prometheusKey } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
 import { targetUidOf } from '../rules/recordings.ts';
-import { promqlWarnings, queriesOf } from '../rules/rule-queries.ts';
+import { promqlWarnings, rulesOf, ruleWarnings } from '../rules/rule-queries.ts';
 import { missingSourceOf, sourcesByUid, type LoadedGroup, type RuleSet } from '../rules/rule-set.ts';
 import type { RuleApiDeps } from './route.ts';
 
@@ -59,7 +59,7 @@ export const writesNotLoaded = (tenant: string, book: RuleBook, { notLoaded }: R
     .slice(0, NOT_LOADED_MAX)
     .map((revision) => writeKeyOf(tenant, revision));
 
-/** Returns a line for each saved rule that cannot record its samples, and for each query that is not valid PromQL. */
+/** Returns a line for each fault in the saved rules that does not stop them from loading. */
 export function savedRuleWarnings(saved: ReadonlySet<string>, deps: RuleApiDeps): readonly string[] {
   if (saved.size === 0) return [];
   const savedPartOf = (loaded: LoadedGroup): readonly LoadedGroup[] => {
@@ -69,10 +69,12 @@ export function savedRuleWarnings(saved: ReadonlySet<string>, deps: RuleApiDeps)
     return [{ ...loaded, group: { ...loaded.group, rules } }];
   };
   const groups = deps.ruleSet().groups.flatMap(savedPartOf);
-  const queries = groups.flatMap(queriesOf);
+  const rules = groups.flatMap((loaded) => rulesOf(loaded));
+  const queries = rules.flatMap((rule) => rule.queries);
   const lines = [
     ...groups.flatMap(recordingWarnings),
     ...promqlWarnings(queries.slice(0, QUERIES_CHECKED_MAX)),
+    ...ruleWarnings(rules.slice(0, QUERIES_CHECKED_MAX)),
   ];
   if (queries.length <= QUERIES_CHECKED_MAX) return lines;
   return [

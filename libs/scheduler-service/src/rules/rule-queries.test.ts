@@ -24,3 +24,24 @@ it('warns once about invalid PromQL for a Prometheus data source, and still load
     },
   ]);
 });
+
+it('warns about a range query that is not reduced and an invalid template, and still loads the rule', async () => {
+  const world = new World([], [{ name: 'main', type: 'prometheus', url: 'http://main' }]);
+  const data = [
+    { refId: 'A', datasourceUid: 'main', relativeTimeRange: { from: 60, to: 0 }, model: { expr: 'up' } },
+  ];
+  const rules = [{ uid: 'r', title: 'R', condition: 'A', data, annotations: { summary: '{{ .Value' } }];
+  const text = JSON.stringify({ apiVersion: 1, groups: [{ name: 'g', folder: 'F', rules }] });
+  world.files = { ...world.files, provisioning: [{ file: 'a.json', text }] };
+  await world.start();
+  await world.time.pass(100);
+  expect(world.log.lines.filter(({ message }) => /Loaded the rules|cannot work/.test(message))).toMatchObject(
+    [
+      { facts: { groups: 1 } },
+      {
+        level: 'warn',
+        facts: { faults: 2, first: expect.stringMatching(/range query.*annotation summary/) as string },
+      },
+    ],
+  );
+});

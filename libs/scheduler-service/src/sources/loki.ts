@@ -69,7 +69,7 @@ export const loki: SourceType = sourceType({
   },
 });
 
-const isInstant = (query: GrafanaQuery): boolean =>
+export const isInstant = (query: GrafanaQuery): boolean =>
   (textIn(query, 'queryType') || query.queryType) === 'instant' || query.model['instant'] === true;
 
 const nanos = (ms: WallMs): string => `${Math.round(ms)}000000`;

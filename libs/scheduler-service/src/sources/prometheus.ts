@@ -203,7 +203,7 @@ export const prometheus: SourceType = sourceType({
 });
 
 /** Queries that set neither come from a time when Grafana only had range queries. */
-function kindsOf({ model }: GrafanaQuery): { readonly isInstant: boolean; readonly isRange: boolean } {
+export function kindsOf({ model }: GrafanaQuery): { readonly isInstant: boolean; readonly isRange: boolean } {
   const isInstant = model['instant'] === true;
   return { isInstant, isRange: model['range'] === true || !isInstant };
 }
