@@ -29,7 +29,7 @@ const PRIVATE = [
   'ff00::/8',
 ] as const;
 
-export interface FirewallOptions {
+interface FirewallOptions {
   readonly blocksPrivateAddresses: boolean;
   /** For example `10.0.0.0/8` or `2001:db8::/32`. */
   readonly blockedNetworks: readonly string[];

@@ -1,7 +1,7 @@
 /**
  * @module alertmanager/routing/restricted-receivers
  *
- * Whoever writes the settings of a receiver makes this machine send requests. So what a tenant other than the default
+ * Anyone who writes the settings of a receiver makes this machine send requests. So what a tenant other than the default
  * one writes through the API is *restricted*: it passes a firewall, and gets no file, variable or credentials of this
  * machine. The receivers service enforces the firewall for each connection. This module decides which integrations
  * are restricted, and refuses those that could never deliver, so that their author learns it now and not at night.
