@@ -62,8 +62,8 @@ export function containerOf(
     env[key] = source === undefined ? expanded(value) : (filesOf('Secret', source.name)[source.key] ?? '');
   }
   const mounts = volumeMounts.map((mount) => {
-    const volume = volumes.find((each) => each.name === mount.name) as PodVolume;
-    const files = filesIn(volume);
+    // A volume from `volumeClaimTemplates` is not listed, and starts empty.
+    const files = filesIn(volumes.find((each) => each.name === mount.name) ?? {});
     return [mount.mountPath, platform.folder(`${pod.name}-${mount.name}`, files)] as const;
   });
   return { name, command: [...command, ...args].map(expanded), env, mounts: Object.fromEntries(mounts) };
