@@ -27,7 +27,8 @@ export function differences({ case: { integration, isFailing }, theirs, ours }: 
 
 const seen = (sent: Sent): unknown => ('raw' in sent ? seenMail(sent) : seenRequest(sent));
 
-const OWN_HEADERS = /^(?:user-agent|accept-encoding|content-length|idempotency-key|traceparent|connection):/;
+const OWN_HEADERS =
+  /^(?:user-agent|accept-encoding|content-length|idempotency-key|tocsin-receiver-headers|traceparent|connection):/;
 const SIGNING = /^(?:x-amz-date|amz-sdk|authorization: aws4)/i;
 
 function seenRequest({ method, url, headers, body }: SentRequest): unknown {

@@ -112,7 +112,8 @@ it('rules backtest shows when a rule would have fired in two days of data from a
       },
     );
     expect(grafana.printed[0]).toBe('Gone: would have fired 2 times');
-    expect(grafana.printed[1]).toMatch(/ for 10m {2}NoData /);
+    // NoData waits for the pending period, too.
+    expect(grafana.printed[1]).toMatch(/ for 8m {2}NoData /);
     expect(grafana.printed[2]).toContain(' for 8m  grafana_folder="F" job="api"');
   } finally {
     await prometheus.stop();
