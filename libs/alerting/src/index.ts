@@ -60,3 +60,4 @@ export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
 export * from './episodes.ts';
 export * from './alert-tally.ts';
+export * from './replay/recording.ts';
