@@ -24,3 +24,4 @@ export * from './relabel-document.ts';
 export * from './time-interval.ts';
 export * from './time-interval-text.ts';
 export * from './time-interval-document.ts';
+export * from './cells.ts';
