@@ -31,6 +31,7 @@ import { ingestHandlers } from './alerts/ingest.ts';
 import { AlertMemory } from './memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from './metrics/metrics.ts';
 import { destinationMetrics } from './notification/destination-metrics.ts';
+import { PEER_DELIVERIES_MS, untilPeersHaveSent } from './notification/peer-deliveries.ts';
 import { ReceiversClient } from './notification/receivers-client.ts';
 import { ReceiversDiscovery } from './notification/receivers-discovery.ts';
 import type { AlertmanagerParts } from './parts.ts';
@@ -280,6 +281,9 @@ export async function startCore<Feature extends CoreFeature>(
   exchange.start();
   onView(cluster.view());
   life.onStop('leave the cluster', 12_000, () => cluster.leave());
+  life.onStop('wait for deliveries of peers', 2 * PEER_DELIVERIES_MS, () =>
+    untilPeersHaveSent(cluster, parts),
+  );
   life.onStop('stop exchanging alerts', 1_000, () => Promise.resolve(exchange.stop()));
   life.onStop('close the links to the receivers', 1_000, () => Promise.resolve(receivers.close()));
   life.onStop('stop looking for receivers', 1_000, () => Promise.resolve(discovery?.stop()));

@@ -24,6 +24,7 @@ class OtherReplica implements Leases {
   }
 
   holderOf = (): Holder | undefined => this.#holder;
+  keysOfPeers = (): readonly LeaseKey[] => [];
   failureOf = (): undefined => undefined;
   hasGivenUp = (): boolean => this.log.includes('give up');
   mustClaim = false;

@@ -120,6 +120,10 @@ export class LeaseBoard implements Leases {
     return newest;
   }
 
+  keysOfPeers(): readonly LeaseKey[] {
+    return [...this.#peerLeases.values()].flatMap((leases) => [...leases.keys()]);
+  }
+
   failureOf(peer: string, key: LeaseKey): Failure | undefined {
     return this.#peerLeases.get(peer)?.get(key)?.failure;
   }

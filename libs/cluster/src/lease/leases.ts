@@ -28,6 +28,8 @@ export interface Leases {
    * this is the one that started last, as it may still succeed.
    */
   holderOf(key: LeaseKey): Holder | undefined;
+  /** The keys that other replicas have announced. `holderOf` tells whether one is still being sent. */
+  keysOfPeers(): readonly LeaseKey[];
   /** When `peer` gave up on the key, if that was within the last minute. */
   failureOf(peer: string, key: LeaseKey): Failure | undefined;
   /** Whether this replica gave up on the key within the last minute, so that others may send. */
@@ -70,6 +72,7 @@ export interface Leases {
 /** For a replica without a cluster. */
 export const noLeases: Leases = {
   holderOf: () => undefined,
+  keysOfPeers: () => [],
   failureOf: () => undefined,
   hasGivenUp: () => false,
   mustClaim: false,
