@@ -194,7 +194,7 @@ async function main(): Promise<void> {
     readDocument: readYaml,
     ...(others === undefined ? {} : { sharing: others.sharing }),
   };
-  const folder = new TenantFolder(values, parts.variables);
+  const folder = new TenantFolder(values, parts.variables, parts.timers);
   const tenants = hasTenants
     ? await startTenants(parts, {
         list: async () => {

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { nodeTimers } from '@tocsin/runtime';
 import { TenantFolder } from './tenant-folder.ts';
 
 it('finds tenants by their files and by Grafana organisations, which keep a file that breaks', async () => {
@@ -22,6 +23,7 @@ it('finds tenants by their files and by Grafana organisations, which keep a file
       provisioningPath: join(root, 'grafana'),
     },
     { env: () => undefined, file: () => '' },
+    nodeTimers(),
   );
   const found = async (): Promise<unknown> => {
     const { problems, tenants } = await folder.list();

@@ -5,7 +5,7 @@
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fieldAt, orgIdOf } from '@tocsin/evaluation';
-import { append, AppError, messageOf } from '@tocsin/kernel';
+import { append, AppError, messageOf, withTimeout, type Timers } from '@tocsin/kernel';
 import { dataSourceFilesIn, isFolder, provisioningFilesIn, readTextFile, readYaml } from '@tocsin/runtime';
 import type { ConfigurationFiles, ConfigurationSource, TenantList } from '@tocsin/scheduler-service';
 import { DocumentErrors, Field, type VariableLookup } from '@tocsin/settings';
@@ -13,6 +13,10 @@ import { configurationFiles, textOf } from './rule-files.ts';
 
 /** Hidden files are ignored, because editors and Kubernetes create them. */
 const YAML_FILE = /^([^.].*)\.ya?ml$/;
+
+/** A read that hangs, as on a network drive, must not block the other tenants. A busy process needs the long limit. */
+const READ_MAX_MS = 60_000;
+const READS_AT_ONCE = 16;
 
 interface Flags {
   readonly tenantsPath: string;
@@ -29,11 +33,13 @@ interface TenantPaths {
 export class TenantFolder {
   readonly #flags: Flags;
   readonly #variables: VariableLookup;
+  readonly #timers: Timers;
   /** The organisations in each file when it was last valid. They keep their rules while it is broken. */
   readonly #organisations = new Map<string, { readonly text: string; readonly names: ReadonlySet<string> }>();
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #reading: Promise<unknown>[] = Array.from({ length: READS_AT_ONCE }, () => Promise.resolve());
 
-  constructor(flags: Flags, variables: VariableLookup) {
+  constructor(flags: Flags, variables: VariableLookup, timers: Timers) {
+    this.#timers = timers;
     this.#flags = flags;
     this.#variables = variables;
   }
@@ -76,10 +82,12 @@ export class TenantFolder {
     return [limits, problems, await Promise.all(files)];
   }
 
-  /** Tenants are read one after the other, so that thousands of them need few file descriptors. */
+  /** Only a few tenants are read at once, so that thousands of them need few file descriptors. */
   #inTurn<T>(read: () => Promise<T>): Promise<T> {
-    const done = this.#reading.then(read);
-    this.#reading = done.catch(() => undefined);
+    const done = Promise.resolve(this.#reading.shift()).then(() =>
+      withTimeout(this.#timers, READ_MAX_MS, 'folder of the tenant', read()),
+    );
+    this.#reading.push(done.catch(() => undefined));
     return done;
   }
 
