@@ -63,7 +63,7 @@ import { schedulerHttp } from './scheduler-http.ts';
 import { rulesHashOf, type SchedulerStatus } from './scheduler-status.ts';
 import { writableSources } from './sources/write-rights.ts';
 import type { SchedulerSettings } from './settings.ts';
-import { SourceGuards } from './sources/source-guard.ts';
+import { SourceGuards, type ShareProbe } from './sources/source-guard.ts';
 import { withinLimits, type RuleLimits } from './tenants/tenant-limits.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
 
@@ -90,6 +90,9 @@ export interface SchedulerParts extends Seams {
   readonly readDocument: ReadDocument;
   /** If missing, this scheduler evaluates all groups, even if there are others. */
   readonly sharing?: Sharing;
+  /** Returns what `tocsin doctor` reports in addition to the invalid files of this tenant. */
+  readonly problemsOfTenants?: () => readonly string[];
+  readonly shareProbe?: ShareProbe;
   /** Returns the current limits of the tenant. */
   readonly ruleLimits?: () => RuleLimits;
 }
@@ -280,7 +283,11 @@ class RunningScheduler {
     return {
       name: this.#parts.settings.replica,
       isReady: this.#isReady,
-      invalidFiles: [...this.#reloadErrors, ...this.#ruleSet.problems],
+      invalidFiles: [
+        ...this.#reloadErrors,
+        ...this.#ruleSet.problems,
+        ...(this.#parts.problemsOfTenants?.() ?? []),
+      ],
       isEvaluating: this.#parts.settings.isEvaluating,
       rulesHash: rulesHashOf(this.#files, book.revision),
       unknownRouting,

@@ -78,7 +78,14 @@ const SAVE_INTERVAL_MS = 60_000;
 /** The alert about the outage is valid for this number of resend intervals. */
 const VALIDITY_FACTOR = 4;
 
+/** May answer with a probe of an equal data source that has already started. */
+export type ShareProbe = (
+  source: LoadedSource['config'],
+  probe: () => Promise<SourceSize>,
+) => Promise<SourceSize>;
+
 interface GuardDeps extends Seams {
+  readonly shareProbe?: ShareProbe;
   readonly emit: Emit;
   readonly settings: SchedulerSettings;
   readonly instances: Pick<InstanceStore, 'write'>;
@@ -209,7 +216,7 @@ class WatchedSource {
 
   #scheduleCheck(): void {
     this.#cancel = this.#deps.timers.after(CHECK_INTERVAL_MS - (this.#now % CHECK_INTERVAL_MS), () => {
-      void this.#check().then(() => {
+      void this.#check(this.#deps.shareProbe).then(() => {
         if (!this.#isStopped) this.#scheduleCheck();
       });
     });
@@ -217,20 +224,20 @@ class WatchedSource {
 
   /**
    * Starts a check after the call, so that it sees the same state as the caller's query. Callers that wait at
-   * the same time share a check.
+   * the same time share a check. Only a regular check may pass `share`, whose probe can be older than the call.
    */
-  #check(): Promise<void> {
+  #check(share?: ShareProbe): Promise<void> {
     if (this.#checking !== undefined) {
       return (this.#next ??= this.#checking.then(() => {
         this.#next = undefined;
         return this.#check();
       }));
     }
-    return (this.#checking = this.#checkNow().finally(() => (this.#checking = undefined)));
+    return (this.#checking = this.#checkNow(share).finally(() => (this.#checking = undefined)));
   }
 
-  async #checkNow(): Promise<void> {
-    const found = await this.#size();
+  async #checkNow(share: ShareProbe | undefined): Promise<void> {
+    const found = await this.#size(share);
     const before = this.#watch;
     // If all we know is that the data source answers, the outage still has to end at some time.
     const size = found ?? (before.outage === undefined ? undefined : (before.known ?? 0));
@@ -266,11 +273,12 @@ class WatchedSource {
   }
 
   /** Returns undefined if the data source answers, but cannot return its size. */
-  async #size(): Promise<SourceSize | undefined> {
+  async #size(share: ShareProbe | undefined): Promise<SourceSize | undefined> {
     const { config, query } = this.#source;
     const timeoutMs = Math.min(CHECK_TIMEOUT_MS, config.timeoutMs || CHECK_TIMEOUT_MS);
+    const probe = (): Promise<SourceSize> => query.size(this.#now, { timeoutMs, traceparent: '' });
     try {
-      const size = await query.size(this.#now, { timeoutMs, traceparent: '' });
+      const size = await (share?.(config, probe) ?? probe());
       this.#lastError = '';
       this.#hasProbeAnswered = true;
       this.#onlyRulesAnsweredSince = undefined;

@@ -42,7 +42,7 @@ export class FairQueries {
       timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
     }
     try {
-      return await http.send({ ...request, timeoutMs });
+      return await http.send(timeoutMs === request.timeoutMs ? request : { ...request, timeoutMs });
     } finally {
       server.release(tenant);
       if (server.isIdle) this.#servers.delete(origin);

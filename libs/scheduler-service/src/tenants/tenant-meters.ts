@@ -41,9 +41,11 @@ export class TenantMeters {
     this.#collectors.set(tenant, collectors);
     const named = <L extends string>(spec: MetricSpec<L>, labels: LabelsOf<L>): LabelsOf<L> => {
       const name = ownLabelOf(spec);
-      return name === undefined || tenant === ''
-        ? labels
-        : { ...labels, [name]: `${tenant}/${labels[name]}` };
+      if (name === undefined || tenant === '') return labels;
+      // Spreading the labels with a computed key is much slower in Node.js 20.
+      const copy: Record<L, string> = Object.assign({}, labels);
+      copy[name] = `${tenant}/${labels[name]}`;
+      return copy;
     };
     return {
       add: (spec, value, labels) => meter.add(spec, value, named(spec, labels)),
@@ -60,6 +62,12 @@ export class TenantMeters {
       declare: (specs) => meter.declare(specs),
       onCollect: (collect) => void collectors.push(collect),
     };
+  }
+
+  /** Returns the tenants that have set a gauge without labels to this value. */
+  tenantsWith(spec: MetricSpec<never>, value: number): readonly Tenant[] {
+    const values = this.#gauges.get(spec.name)?.values ?? [];
+    return [...values].flatMap(([tenant, each]) => (each === value ? [tenant] : []));
   }
 
   forget(tenant: Tenant): void {

@@ -96,8 +96,11 @@ describe('a scheduler with tenants', () => {
     expect(sent(alertmanager)).toEqual(new Set(['red: red', 'green: red']));
     expect((await ask(scheduler, 'broken', RULES)).status).toBe(503);
     expect(scheduler.meter.value('prometheus_config_last_reload_successful')).toBe(0);
+    const forDoctor = async (): Promise<string> => (await ask(scheduler, '', '/api/v1/tocsin/status')).text;
+    expect(await forDoctor()).toContain('the files of 1 tenant are invalid');
     world.tenants?.delete('broken');
     await scheduler.reload();
+    expect(await forDoctor()).not.toContain('are invalid');
     expect(scheduler.meter.value('prometheus_config_last_reload_successful')).toBe(1);
     await Promise.all([scheduler.stop(), world.time.pass(11_000)]);
     expect(world.time.armed).toBe(0);
@@ -157,6 +160,45 @@ describe('a scheduler with tenants', () => {
     await world.time.pass(40_000);
     expect(answered).toBe(4);
     expect(mostOpen).toBeLessThan(128);
+  });
+
+  it('probes equal data sources once, and lets each tenant probe its own if that fails', async () => {
+    const world = worldOf('red', 'blue', 'green');
+    world.tenants?.set('green', filesOf([group('api', 'green')], { headers: { 'X-Scope-OrgID': 'green' } }));
+    let probes = 0;
+    let failing = 0;
+    const http: OutboundHttp = {
+      async send(request) {
+        const fails = String(request.body).includes('count') && ++probes === failing;
+        await new Promise<void>((resume) => void world.time.after(10, resume));
+        if (fails) throw new AppError('deadline', 'too slow');
+        return world.sources.send(request);
+      },
+    };
+    world.sources.set('count(up)', { labels: {}, value: '7' });
+    const { meter } = await world.start({ sourceOutageShare: 0.5 }, { http });
+    const series = (): unknown =>
+      ['red', 'blue', 'green'].map((tenant) =>
+        meter.value('tocsin_scheduler_source_series', { datasource: `${tenant}/main` }),
+      );
+    await world.time.pass(16_000);
+    expect([probes, series()]).toEqual([2, [7, 7, 7]]);
+    failing = 3;
+    await world.time.pass(15_000);
+    expect([probes, series()]).toEqual([5, [0, 7, 7]]);
+  });
+
+  it('opens no further streams to repeat alerts', async () => {
+    const world = worldOf('red', 'blue');
+    const alertmanager = world.alertmanager('a');
+    const open = alertmanager.link.openStream;
+    let opened = 0;
+    alertmanager.link.openStream = (method, handlers) => (opened++, open(method, handlers));
+    await world.start({ resendDelayMs: 10_000 });
+    await world.time.pass(25_000);
+    [opened, alertmanager.batches.length] = [0, 0];
+    await world.time.pass(60_000);
+    expect([opened, sent(alertmanager)]).toEqual([0, new Set(['red: red', 'blue: blue'])]);
   });
 
   it('delivers the alerts of a tenant while the alertmanager refuses another, and again after its restart', async () => {

@@ -20,6 +20,7 @@ import type { ConfigurationSource } from '../rules/rule-set.ts';
 import { schedulerRouteOf } from '../scheduler-http.ts';
 import { startScheduler, type Scheduler, type SchedulerParts } from '../scheduler.ts';
 import { FairQueries } from './fair-queries.ts';
+import { sharedProbes } from './shared-probes.ts';
 import { SharedState, withSharedRevisions } from './shared-reads.ts';
 import { readRuleLimits, type RuleLimits } from './tenant-limits.ts';
 import { alertmanagersOfTenants } from './tenant-links.ts';
@@ -87,6 +88,9 @@ interface Known {
 /** Maximum number of tenants whose errors are in one message. All are logged. */
 const PROBLEMS_SHOWN_MAX = 20;
 
+/** Errors that belong to no tenant are counted under this name, which no tenant can have. */
+const NO_TENANT = '/';
+
 class Tenants {
   default!: Scheduler;
   ready!: Promise<void>;
@@ -96,6 +100,7 @@ class Tenants {
   readonly #known = new Map<Tenant, Known>();
   readonly #meters: TenantMeters;
   readonly #queries: FairQueries;
+  readonly #shareProbe = sharedProbes();
   readonly #state: SharedState;
   readonly #ruleStore: RuleStore;
   readonly #alertmanagers: AlertmanagerDirectory;
@@ -119,7 +124,12 @@ class Tenants {
   async start(): Promise<void> {
     const parts = this.#parts;
     const list = await this.#list();
-    this.default = await startScheduler({ ...parts, meter: this.#meters.of(''), http: this.#queries.of('') });
+    this.default = await startScheduler({
+      ...parts,
+      meter: this.#meters.of(''),
+      http: this.#queries.of(''),
+      problemsOfTenants: () => this.#problems(),
+    });
     const problems = await this.#apply(list, parts.settings.isStrict);
     if (parts.settings.isStrict && problems.length > 0) {
       await this.stop(undefined);
@@ -190,6 +200,17 @@ class Tenants {
     return [this.default, ...[...this.#known.values()].flatMap(({ scheduler }) => scheduler ?? [])];
   }
 
+  /** The viewers of the default tenant read this, so it names no tenant. */
+  #problems(): readonly string[] {
+    const failed = this.#meters.tenantsWith(reloadMetrics.successful, 0);
+    const count = failed.filter((tenant) => this.#known.has(tenant)).length;
+    const problems = [
+      ...(count > 0 ? [`the files of ${count} ${count === 1 ? 'tenant' : 'tenants'} are invalid`] : []),
+      ...(failed.includes(NO_TENANT) ? ['the folder, a file in it or the limits cannot be read'] : []),
+    ];
+    return problems.map((problem) => `--tenants.path: ${problem}; see the log of the scheduler`);
+  }
+
   #refusalOf(tenant: Tenant): AppError {
     const known = this.#known.get(tenant);
     const shown = `tenant ${JSON.stringify(tenant)}`;
@@ -245,8 +266,7 @@ class Tenants {
   }
 
   #report(problems: readonly string[]): void {
-    // No tenant can have this name.
-    this.#meters.of('/').set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
+    this.#meters.of(NO_TENANT).set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
     for (const err of problems)
       this.#parts.logger.error('Cannot load the files of tenants; fix them and reload', { err });
   }
@@ -301,6 +321,7 @@ class Tenants {
       logger: logger.with({ tenant }),
       meter: this.#meters.of(tenant),
       http: this.#queries.of(tenant),
+      shareProbe: this.#shareProbe,
       store: this.#state.of(tenant),
       ruleStore: this.#ruleStore,
       ruleCopy: this.#source.ruleCopyOf?.(tenant),
