@@ -39,3 +39,4 @@ export * from './background-writer.ts';
 export * from './lifecycle.ts';
 export * from './group-commit.ts';
 export * from './random.ts';
+export * from './virtual-world.ts';
