@@ -46,6 +46,8 @@ export interface CommandDeps {
   readonly printError: (line: string) => void;
   /** Prints the text without adding a line break. */
   readonly write: (text: string) => void;
+  /** Replaces the last line of standard error; '' removes it. Absent unless that is a terminal. */
+  readonly showStatus?: ((line: string) => void) | undefined;
   readonly files: Files;
   /** For queries to the data sources of rules. */
   readonly sources: SourceDeps;
@@ -77,6 +79,11 @@ export type Commands = Readonly<Record<string, Command>>;
 /** The command failed: exit code 1. The message is '' if the command has already printed the reason. */
 export class CommandFailure extends Error {
   override readonly name = 'CommandFailure';
+}
+
+/** The command has printed the differences that it found: exit code 3. */
+export class DifferencesFound extends Error {
+  override readonly name = 'DifferencesFound';
 }
 
 /** Turns an AppError into a CommandFailure, because an error in a file or template gives exit code 1, not 2. */

@@ -1,6 +1,7 @@
 /**
  * Finds and runs commands, and prints their help. Scripts depend on the exit codes:
- * 0 success; 1 the server refused the request or is unreachable, or a check failed; 2 wrong arguments.
+ * 0 success; 1 the server refused the request or is unreachable, or a check failed; 2 wrong arguments;
+ * 3 a comparison found differences.
  */
 import { AppError } from '@tocsin/kernel';
 import { versionTextOf } from '@tocsin/runtime';
@@ -9,6 +10,7 @@ import { isAnswer } from './alertmanager-client.ts';
 import { flagHelp, flagToken, readArguments, type Arguments, type FlagSpecs } from './arguments.ts';
 import {
   CommandFailure,
+  DifferencesFound,
   sharedFlags,
   type Command,
   type CommandDeps,
@@ -60,6 +62,7 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   doctor: async () => (await import('./commands/doctor.ts')).doctor,
   why: async () => (await import('./commands/why.ts')).why,
   preview: async () => (await import('./commands/preview.ts')).preview,
+  replay: async () => (await import('./commands/replay.ts')).replay,
   events: async () => (await import('./commands/events.ts')).events,
   sink: async () => (await import('./commands/local.ts')).sink,
   demo: async () => (await import('./commands/local.ts')).demo,
@@ -147,7 +150,7 @@ const helpFlags: FlagSpecs = {
   version: { type: 'boolean', doc: 'shows the version', isHidden: true },
 };
 
-export async function runCommand(args: readonly string[], deps: CommandDeps): Promise<0 | 1 | 2> {
+export async function runCommand(args: readonly string[], deps: CommandDeps): Promise<0 | 1 | 2 | 3> {
   if (args[0] === 'help') return help(args.slice(1).join(' '), deps);
   const found = await findCommand(args);
   const before = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
@@ -202,13 +205,14 @@ async function run(
   command: Command,
   rest: readonly string[],
   deps: CommandDeps,
-): Promise<0 | 1 | 2> {
+): Promise<0 | 1 | 2 | 3> {
   try {
     const args = readArguments(rest, { ...sharedFlags, ...command.flags }, await configuredFlags(deps));
     const connection = connectionOf(args);
     await command.run(args, { ...deps, client: (url) => deps.client(url, connection) });
     return 0;
   } catch (error) {
+    if (error instanceof DifferencesFound) return 3;
     if (error instanceof CommandFailure) {
       if (error.message !== '') deps.printError(`tocsin ${name}: ${error.message}`);
       return 1;

@@ -93,6 +93,7 @@ runCommand(process.argv.slice(2), {
   print: (line) => void process.stdout.write(`${line}\n`),
   printError,
   write: (text) => void process.stdout.write(text),
+  showStatus: process.stderr.isTTY ? (line) => void process.stderr.write(`\r\u001b[K${line}`) : undefined,
   files: {
     readText: readTextFile,
     readInput,

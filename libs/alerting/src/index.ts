@@ -60,4 +60,7 @@ export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
 export * from './episodes.ts';
 export * from './alert-tally.ts';
+export * from './replay/destination.ts';
+export * from './replay/episodes-file.ts';
+export * from './replay/missing-variables.ts';
 export * from './replay/recording.ts';

@@ -291,15 +291,17 @@ export async function startCore<Feature extends CoreFeature>(
 
   collectMetrics(parts, tenants, figures);
   life.onStop('stop maintenance', 1_000, maintenance(parts, tenants));
-  // The tick waits in line with the alerts that were received, so it is late whenever they are.
-  const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
-    runInOrder(timers, 'intake', 0, () => {
-      for (const each of tenants.all()) each.alerts.timeouts.tick();
-    }),
-  );
-  life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
-  const endComparing = every(timers, COMPARE_CLOCKS_MS, compareClocks);
-  life.onStop('stop comparing clocks', 1_000, () => Promise.resolve(endComparing()));
+  if (parts.hasPerfectClock !== true) {
+    // The tick waits in line with the alerts that were received, so it is late whenever they are.
+    const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
+      runInOrder(timers, 'intake', 0, () => {
+        for (const each of tenants.all()) each.alerts.timeouts.tick();
+      }),
+    );
+    life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
+    const endComparing = every(timers, COMPARE_CLOCKS_MS, compareClocks);
+    life.onStop('stop comparing clocks', 1_000, () => Promise.resolve(endComparing()));
+  }
   const endPublishing = replicaNames.start();
   life.onStop('stop publishing the name', 1_000, () => Promise.resolve(endPublishing()));
   for (const feature of features) await feature.afterStart?.(core);

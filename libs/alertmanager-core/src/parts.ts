@@ -30,6 +30,8 @@ export interface AlertmanagerParts extends Seams {
   /** Other replicas use the same store, so each regularly writes a row to it. */
   readonly isStoreShared?: boolean;
   readonly cluster: ClusterPort;
+  /** Set in a replay, which is never late and has no peers. Checking for both each second would take most of its time. */
+  readonly hasPerfectClock?: boolean;
   /** One link for each receivers replica, or one to the receivers in this process if none is configured. */
   readonly receivers: readonly RpcLink[];
   /** Names that stand for further receivers replicas. Absent if there are none. */

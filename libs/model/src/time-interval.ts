@@ -14,6 +14,7 @@ import { daysInMonth } from './calendar.ts';
 /** A named list of specifications. It contains an instant if any of them does. */
 export interface NamedTimeInterval {
   readonly name: string;
+  readonly specs?: readonly TimeIntervalSpec[];
   /** `nowMs` is in milliseconds since the epoch. */
   contains(nowMs: number): boolean;
 }
@@ -53,7 +54,7 @@ export function createTimeInterval(name: string, specs: readonly TimeIntervalSpe
     knownMinute = minute;
     return isContained;
   };
-  return { name, contains: containsMinute };
+  return { name, specs, contains: containsMinute };
 }
 
 export function specContains(spec: TimeIntervalSpec, nowMs: number): boolean {

@@ -1,0 +1,363 @@
+import type { ReplayReport } from '@tocsin/alertmanager';
+import { describe, expect, it } from 'vitest';
+import { ran } from '../testing/run-command.ts';
+
+const OLD = `
+route:
+  receiver: chat
+  group_by: [alertname]
+  routes:
+    - matchers: [alertname=Watchdog]
+      receiver: nobody
+    - matchers: [severity=critical]
+      receiver: pager
+    - matchers: [team=legal]
+      receiver: chat
+receivers:
+  - name: nobody
+  - name: chat
+    slack_configs:
+      - api_url: https://hooks.example.com/chat-secret
+        channel: '#alerts'
+  - name: pager
+    pagerduty_configs:
+      - routing_key: pager-secret
+`;
+
+/** Times are minutes after Monday, 2 November 2026, 00:00 UTC. */
+const time = (minutes: number): string => new Date(Date.UTC(2026, 10, 2) + minutes * 60_000).toISOString();
+const episode = (labels: Record<string, string>, from: number, to?: number, more: object = {}): object => ({
+  labels,
+  startsAt: time(from),
+  ...(to === undefined ? {} : { endsAt: time(to) }),
+  ...more,
+});
+const DOWN = { alertname: 'Down', severity: 'critical', instance: 'db-1' };
+const SLOW = { alertname: 'Slow', severity: 'warning', team: 'shop' };
+const EPISODES = [
+  episode({ alertname: 'Watchdog' }, 0),
+  episode(DOWN, 180, 200),
+  episode(SLOW, 600, 660),
+  episode(DOWN, 720, 2_880),
+];
+
+interface Given {
+  readonly old?: string;
+  readonly zone?: string;
+  readonly episodes?: readonly object[];
+  readonly flags?: readonly string[];
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+const run = (
+  changed: string,
+  { episodes = EPISODES, files, flags = [], old = OLD, zone = 'UTC' }: Given = {},
+): ReturnType<typeof ran> =>
+  ran(
+    [
+      'replay',
+      'new.yml',
+      '--against',
+      'old.yml',
+      '--episodes',
+      'week.jsonl',
+      `--time-zone=${zone}`,
+      ...flags,
+    ],
+    {
+      files: {
+        'old.yml': old,
+        'new.yml': changed,
+        'week.jsonl': episodes.map((each) => JSON.stringify(each)).join('\n'),
+        ...files,
+      },
+    },
+  );
+
+async function compared(
+  changed: string,
+  given: Given = {},
+): Promise<ReplayReport & { readonly code: number }> {
+  const { code, errors, printed } = await run(changed, {
+    ...given,
+    flags: ['-o', 'json', ...(given.flags ?? [])],
+  });
+  expect(errors).toEqual([]);
+  return { code, ...(JSON.parse(printed.join('')) as ReplayReport) };
+}
+
+const withPagerRoute = (options: string, text = OLD): string =>
+  text.replace('      receiver: pager\n', `      receiver: pager\n      ${options}\n`);
+const KEY = 'routing_key: pager-secret';
+
+describe('tocsin replay finds', () => {
+  it('a pager that loses its integrations', async () => {
+    const { code, printed } = await run(OLD.replace(/ {4}pagerduty_configs:.*/s, ''));
+    expect(code).toBe(3);
+    expect(printed.join('\n')).toMatchInlineSnapshot(`
+      "Replayed 4 episodes from week.jsonl, 2026-11-02 00:00 to 2026-11-04 01:00 UTC, with old.yml and with new.yml.
+
+      Nobody would be notified any more: 2 episodes
+        Alert  Severity  Episodes  Went to            Reason                                Example
+        Down   critical  2         pager (pagerduty)  no integration in the receiver pager  instance=db-1
+
+      Messages, before and after
+        Receiver  Messages  Pages from 22:00 to 08:00 (UTC)
+        pager     12 -> 0   3 -> 0
+        chat      1         0
+
+      The replay says nothing about 1 route that no recorded alert reached
+        Route           Receiver
+        {team="legal"}  chat
+
+      The source has no silences or acknowledgements, so the real numbers of messages may be lower.
+      Differences: lost, messages."
+    `);
+  });
+
+  it('that Watchdog inhibits all critical alerts, even if the filter hides Watchdog', async () => {
+    const changed = `${OLD}inhibit_rules:\n  - source_matchers: [alertname=Watchdog]\n    target_matchers: [severity=critical]\n`;
+    expect(await compared(changed, { flags: ['--filter', 'severity=critical'] })).toMatchObject({
+      code: 3,
+      episodes: 2,
+      lost: [{ alertname: 'Down', episodes: 2, reason: 'inhibited by inhibit_rules[0]' }],
+      receivers: [{ receiver: 'pager' }],
+      unchecked: [],
+    });
+  });
+
+  const muted = (days: string): string =>
+    `${withPagerRoute('mute_time_intervals: [off]')}time_intervals:\n  - name: 'off'\n    time_intervals: [{ weekdays: [${days}] }]\n`;
+
+  it('a route that is muted all week', async () => {
+    expect(await compared(muted('sunday:saturday'))).toMatchObject({
+      code: 3,
+      lost: [{ alertname: 'Down', episodes: 2, reason: 'muted by the time interval off' }],
+    });
+  });
+
+  it('what a time interval does on the real dates', async () => {
+    expect(await compared(muted('monday'))).toMatchObject({
+      lost: [{ episodes: 1 }],
+      later: [{ maxMs: 12 * 3_600_000 }],
+    });
+    expect(await compared(muted('friday'))).toMatchObject({ code: 0 });
+  });
+
+  it('group_wait: 30h', async () => {
+    const episodes = [
+      episode(DOWN, 180, 200),
+      episode({ ...DOWN, alertname: 'Long' }, 0, 2_880),
+      episode({ ...DOWN, alertname: 'Open' }, 2_800),
+    ];
+    expect(await compared(withPagerRoute('group_wait: 30h'), { episodes })).toMatchObject({
+      code: 3,
+      lost: [
+        {
+          alertname: 'Down',
+          reason: 'ended before the next message of its group (group_wait: 1d6h, group_interval: 5m)',
+        },
+      ],
+      later: [
+        { alertname: 'Long', maxMs: 30 * 3_600_000 - 30_000, isOpenEnded: false },
+        { alertname: 'Open', isOpenEnded: true },
+      ],
+    });
+  });
+
+  it('critical alerts that go to a chat, although none is firing now', async () => {
+    const changed = OLD.replace('receiver: pager', 'receiver: chat');
+    expect(await compared(changed)).toMatchObject({
+      code: 3,
+      lost: [],
+      moved: [
+        { alertname: 'Down', episodes: 2, removed: ['pager (pagerduty)'], added: ['chat (slack #alerts)'] },
+      ],
+    });
+    expect(await compared(changed, { episodes: [episode(SLOW, 0, 60)] })).toMatchObject({
+      code: 3,
+      differences: ['unchecked'],
+      unchecked: [{ kind: 'route', subject: '{severity="critical"}' }],
+    });
+  });
+
+  it('nothing if receivers are only renamed', async () => {
+    expect(await compared(OLD.replaceAll(/: (pager|chat)$/gm, ': new-$1'))).toMatchObject({
+      code: 0,
+      differences: [],
+      receivers: [
+        { receiver: 'new-pager', renamedFrom: 'pager' },
+        { receiver: 'new-chat', renamedFrom: 'chat' },
+      ],
+      unreachedRoutes: [{ route: '{team="legal"}' }],
+    });
+  });
+
+  it('changes that no recorded alert has met', async () => {
+    const subjects = async (changed: string): Promise<readonly string[]> =>
+      (await compared(changed, { episodes: [episode(SLOW, 0, 60)] })).unchecked.map(
+        ({ reason, subject }) => `${subject}: ${reason.split(',')[0]}`,
+      );
+    expect(await subjects(OLD.replace('team=legal', 'team=law'))).toEqual([
+      '{team="law"}: the route is new',
+      '{team="legal"}: the route was removed',
+    ]);
+    expect(await subjects(withPagerRoute('group_wait: 30h'))).toEqual([
+      '{severity="critical"}: its options have changed',
+    ]);
+    expect(
+      await subjects(OLD.replace(/( {4}- matchers: \[severity.*\n.*\n)(.*\n.*\n)/, '$2$1')),
+    ).toHaveLength(2);
+    expect(
+      await subjects(`${OLD}inhibit_rules: [{ source_matchers: [a=b], target_matchers: [c=d] }]`),
+    ).toEqual(['{a="b"} inhibits {c="d"}: the rule is new']);
+  });
+});
+
+describe('tocsin replay compares destinations', () => {
+  const [inFile, inVariable] = [
+    OLD.replace(KEY, 'routing_key_file: /run/key'),
+    OLD.replace(KEY, 'routing_key: ${KEY}'),
+  ];
+
+  it('by the hash of a secret, and never shows it', async () => {
+    const report = await compared(OLD.replace('pager-secret', 'other-secret'));
+    expect(report.moved).toMatchObject([{ settings: ['routing_key'] }]);
+    expect(JSON.stringify(report)).not.toContain('-secret');
+    expect(await compared(inFile, { files: { '/run/key': 'pager-secret\n' } })).toMatchObject({ code: 0 });
+  });
+
+  it('by the name of a file or variable that is absent', async () => {
+    for (const old of [inFile, inVariable]) {
+      expect(await compared(old, { old })).toMatchObject({ code: 0 });
+      expect((await compared(old.replace(/\/key|\{KEY/, '$&2'), { old })).differences).toContain('moved');
+    }
+  });
+
+  it('with missing variables in URLs, hosts and numbers', async () => {
+    const old = `${OLD.replace('https://hooks.example.com/chat-secret', '${SLACK}')}
+    telegram_configs: [{ bot_token: '\${BOT}', chat_id: '\${CHAT}', api_url: 'https://\${HOST}:\${PORT}/x' }]
+    email_configs:
+      - to: a@b.c
+        from: \${FROM}
+        smarthost: \${SMTP}
+        require_tls: \${TLS}`;
+    expect((await compared(old.replace('{SLACK', '{SLACK2'), { old })).moved).toMatchObject([
+      { removed: ['chat (slack ${SLACK} #alerts)'], added: ['chat (slack ${SLACK2} #alerts)'] },
+    ]);
+  });
+
+  it('and reports those that it cannot compare as unchecked', async () => {
+    for (const changed of [inFile, inVariable, OLD.replace('pager-secret', '<secret>')])
+      expect(await compared(changed)).toMatchObject({
+        code: 3,
+        differences: ['unchecked'],
+        unchecked: [{ kind: 'destination' }],
+      });
+  });
+
+  it('after rendering their templates', async () => {
+    const old = OLD.replace('#alerts', '#{{ .CommonLabels.team }}');
+    expect((await compared(OLD.replace('#alerts', '#shop'), { old })).moved).toEqual([]);
+    expect((await compared(OLD, { old })).moved).toMatchObject([{ removed: ['chat (slack #shop)'] }]);
+  });
+
+  it('but only names changed texts', async () => {
+    expect(await compared(`${OLD}        description: Wake up`)).toMatchObject({
+      code: 0,
+      warnings: ['The replay does not check these changed settings of pager (pagerduty): description.'],
+    });
+  });
+});
+
+describe('tocsin replay', () => {
+  it('begins early, so that alerts that were firing already do not look new', async () => {
+    const { receivers } = await compared(OLD, {
+      episodes: [episode(DOWN, 0), episode({ alertname: 'Watchdog' }, 120)],
+      flags: ['--since=2h'],
+    });
+    expect(receivers).toEqual([]);
+  });
+
+  it('does not count an alert as lost that fires again before its end was sent', async () => {
+    const episodes = [episode(DOWN, 0, 6), episode(DOWN, 8, 20)];
+    const report = await compared(OLD, { episodes, old: withPagerRoute('group_interval: 1m') });
+    expect(report).toMatchObject({
+      lost: [],
+      receivers: [{ before: { messages: 4 }, after: { messages: 2 } }],
+    });
+  });
+
+  it('counts night-time pages in the time zone', async () => {
+    const pages = async (zone: string): Promise<unknown> =>
+      (await compared(OLD, { episodes: [episode(DOWN, 180, 200)], zone })).receivers[0]?.after;
+    expect(await pages('Europe/Berlin')).toMatchObject({ messages: 2, nightPages: 1 });
+    expect(await pages('Asia/Tokyo')).toMatchObject({ messages: 2, nightPages: 0 });
+  });
+
+  it('escalates, applies recorded acknowledgements and invents none', async () => {
+    const changed = OLD.replace(
+      'name: pager\n',
+      'name: pager\n    fallback: chat\n    escalate_after: 10m\n',
+    );
+    const acknowledged = [episode(DOWN, 0, 60, { acknowledgedAt: time(5) })];
+    expect(await compared(changed, { episodes: acknowledged })).toMatchObject({ moved: [] });
+    // Nobody would have known of the alert at that time.
+    expect(
+      (await compared(withPagerRoute('group_wait: 6m', changed), { episodes: acknowledged })).moved,
+    ).toHaveLength(1);
+    const { receivers } = await compared(changed, { episodes: [episode(DOWN, 0, 60)] });
+    expect(receivers[0]).toMatchObject({ receiver: 'chat', after: { isUnknown: true } });
+  });
+
+  it('applies silences, and saves all that it needs', async () => {
+    const silence = {
+      id: 's',
+      matcherSets: [[{ name: 'team', type: '=', value: 'shop' }]],
+      startsAt: time(10),
+      endsAt: time(700),
+    };
+    const recording = { from: time(5), to: time(900), knows: ['silences'], silences: [silence] };
+    const episodes = [{ ...episode(DOWN, 0, 30), recording }, episode(SLOW, 600, 660)];
+    const { created } = await run(OLD, { episodes, flags: ['--save=saved.jsonl'] });
+    const report = await compared(OLD, { episodes });
+    expect(report.receivers.map(({ receiver }) => receiver)).toEqual(['pager']);
+    expect(await compared(OLD, { files: { 'week.jsonl': created.get('saved.jsonl') ?? '' } })).toEqual(
+      report,
+    );
+    expect((await run(OLD, { flags: ['--save=old.yml'] })).code).toBe(1);
+  });
+
+  it('fails only on the chosen differences', async () => {
+    const slower = withPagerRoute('group_wait: 1m');
+    expect((await run(slower, { flags: ['--fail-on=lost,moved'] })).code).toBe(0);
+    expect((await run(slower, { flags: ['--fail-on=later'] })).code).toBe(3);
+    expect((await run(slower, { flags: ['--fail-on=late'] })).code).toBe(2);
+  });
+
+  it('treats no data and invalid files as errors', async () => {
+    const failure = async (given: Given, changed = OLD): Promise<string> => {
+      const { code, errors } = await run(changed, given);
+      return `${code} ${errors[0]}`;
+    };
+    expect(await failure({ episodes: [] })).toBe(
+      '1 tocsin replay: week.jsonl: expected episodes, found none',
+    );
+    expect(await failure({ flags: ['--filter=team=x'] })).toMatch(/^1 .*has no matching alert/);
+    expect(await failure({ flags: ['--to=2020-01-01T00:00:00Z'] })).toMatch(/^1 .*has no alert/);
+    expect(await failure({ episodes: [...EPISODES, { labels: DOWN, startsAt: 5 }] })).toMatch(
+      /^1 .*week.jsonl:5: startsAt: expected a time .*, found 5/,
+    );
+    expect(await failure({}, 'route: {}')).toMatch(/^1 tocsin replay: new.yml:1/);
+  });
+
+  it('writes Markdown in which labels cannot become links or mentions', async () => {
+    const episodes = [episode({ ...DOWN, instance: '[x](http://a)|@all<b>' }, 0, 60)];
+    const { printed } = await run(OLD.replace('receiver: pager', 'receiver: nobody'), {
+      episodes,
+      flags: ['-o', 'markdown'],
+    });
+    expect(printed[0]).toBe('### Replay: differences: lost, messages');
+    expect(printed.join('\n')).toContain('instance=\\[x\\](http:&#8203;//a)\\|@&#8203;all\\<b\\> |');
+  });
+});

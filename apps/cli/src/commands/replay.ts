@@ -1,0 +1,103 @@
+/** `tocsin replay`: who would have been notified of past alerts with a changed configuration? */
+import { formatEpisodes, matchesAll } from '@tocsin/alerting';
+import { DIFFERENCES, replayChange } from '@tocsin/alertmanager';
+import { AppError } from '@tocsin/kernel';
+import { checkLocation } from '@tocsin/model';
+import type { Arguments } from '../arguments.ts';
+import { CommandFailure, DifferencesFound, matcherModeOf, printJson, type Command } from '../command.ts';
+import { matcherWords } from '../matchers.ts';
+import { configurationFlags, readForReplay } from '../replay/configuration.ts';
+import { withProgress } from '../replay/progress.ts';
+import { reportMarkdown, reportText } from '../replay/report-text.ts';
+import { readRecordings, sourceFlags } from '../replay/source.ts';
+
+export const replay: Command = {
+  words: 'FILE',
+  summary: 'shows who would have been notified of past alerts with a changed configuration',
+  details: [
+    'Nothing is sent. -o markdown prints the report for a pull request.',
+    'The exit code is 0 without differences, 3 with differences, and 1 if there are no alerts to replay.',
+  ],
+  flags: {
+    against: { type: 'string', default: '', doc: 'the configuration to compare with' },
+    ...sourceFlags,
+    save: { type: 'string', default: '', doc: 'write the alerts to this new file, for --episodes' },
+    filter: {
+      type: 'string',
+      isList: true,
+      doc: 'report only the alerts that match this matcher; all are replayed',
+    },
+    'fail-on': {
+      type: 'string',
+      default: DIFFERENCES.join(','),
+      doc: 'comma-separated list of the differences that give exit code 3, or none',
+    },
+    'time-zone': {
+      type: 'string',
+      default: '',
+      doc: 'time zone for night-time pages; default: that of this machine',
+    },
+    ...configurationFlags,
+    output: {
+      type: 'string',
+      short: 'o',
+      default: 'text',
+      values: ['text', 'simple', 'extended', 'json', 'markdown'],
+      doc: 'output format',
+    },
+  },
+  run: async (args, deps) => {
+    const [file, ...others] = args.words;
+    if (file === undefined || others.length > 0) throw AppError.invalid('name one configuration file');
+    if (args.text('against') === '')
+      throw AppError.invalid('name the configuration to compare with: --against');
+    const failing = failOnOf(args);
+    const timeZone = timeZoneOf(args);
+    const filter = args.all('filter').flatMap((word) => matcherWords([word], matcherModeOf(args)));
+    const after = await readForReplay(file, args, deps);
+    const before = await readForReplay(args.text('against'), args, deps);
+    const recordings = await readRecordings(args, deps, Math.max(before.warmUpMs, after.warmUpMs));
+    const save = args.text('save');
+    const isSaving = save !== '' && recordings.recording.episodes.length > 0;
+    if (isSaving && !(await deps.files.createPrivate(save, formatEpisodes(recordings.recording))))
+      throw new CommandFailure(`--save ${save}: the file exists already; remove it or choose another name`);
+    const { clock, timers } = deps.sources;
+    const report = await withProgress(deps, (onProgress) =>
+      replayChange({
+        before,
+        after,
+        ...recordings,
+        clock,
+        timers,
+        timeZone,
+        onProgress,
+        isShown: filter.length === 0 ? undefined : (labels) => matchesAll(filter, labels),
+      }),
+    );
+    const format = args.text('output');
+    if (format === 'json') printJson(deps, report);
+    else for (const line of (format === 'markdown' ? reportMarkdown : reportText)(report)) deps.print(line);
+    if (report.differences.some((kind) => failing.includes(kind))) throw new DifferencesFound();
+  },
+};
+
+function failOnOf(args: Arguments): readonly string[] {
+  const kinds = args
+    .text('fail-on')
+    .split(',')
+    .map((kind) => kind.trim());
+  const known: readonly string[] = [...DIFFERENCES, 'none'];
+  const odd = kinds.find((kind) => !known.includes(kind));
+  if (odd !== undefined) throw AppError.invalid(`--fail-on ${odd}: expected some of ${known.join(', ')}`);
+  return kinds;
+}
+
+function timeZoneOf(args: Arguments): string {
+  const name = args.text('time-zone');
+  try {
+    checkLocation(name);
+  } catch (cause) {
+    throw new AppError('invalid', `--time-zone ${name}: expected a name such as Europe/Berlin`, { cause });
+  }
+  return name || new Intl.DateTimeFormat().resolvedOptions().timeZone || 'UTC';
+}

@@ -1,0 +1,45 @@
+import { dirname, isAbsolute, join } from 'node:path';
+import { loadForReplay, type ReplayConfiguration } from '@tocsin/alertmanager';
+import { AppError } from '@tocsin/kernel';
+import { readYaml } from '@tocsin/runtime';
+import type { Arguments, FlagSpecs } from '../arguments.ts';
+import { CommandFailure, matcherModeOf, type CommandDeps } from '../command.ts';
+import { errorsOf, errorText } from '../configuration-check.ts';
+import { printable } from '../output/table.ts';
+
+export const configurationFlags: FlagSpecs = {
+  'notifications.once': { type: 'boolean', doc: 'replay as a server with this flag' },
+};
+
+/** Loads a file, or else `text` under that name. Its secrets may be absent. An error in it gives exit code 1. */
+export async function readForReplay(
+  file: string,
+  args: Arguments,
+  deps: CommandDeps,
+  text?: string,
+): Promise<ReplayConfiguration> {
+  const { readTemplates, readText } = deps.files;
+  const matcherMode = matcherModeOf(args);
+  const folder = dirname(file);
+  try {
+    return await loadForReplay({
+      name: file,
+      written: text ?? (await readText(file)),
+      matcherMode,
+      isNotifyingOnce: args.is('notifications.once'),
+      readDocument: readYaml,
+      environment: deps.sources.variables.env,
+      readTemplates: (globs) => readTemplates(globs, folder),
+      readSecret: (path) =>
+        isAbsolute(path) ? readText(path) : readText(join(folder, path)).catch(() => readText(path)),
+    });
+  } catch (cause) {
+    if (!(cause instanceof AppError)) throw cause;
+    throw new CommandFailure(
+      errorsOf(cause, file)
+        .map((each) => printable(errorText(each)))
+        .join('\n'),
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,48 @@
+/** Chooses where `tocsin replay` gets its alerts from. */
+import { parseEpisodes, type Recording } from '@tocsin/alerting';
+import { AppError } from '@tocsin/kernel';
+import type { Arguments, FlagSpecs } from '../arguments.ts';
+import type { CommandDeps } from '../command.ts';
+import { periodOf } from './period.ts';
+
+export const sourceFlags: FlagSpecs = {
+  episodes: {
+    type: 'string',
+    default: '',
+    doc: 'read the alerts from this file, which has one JSON object in each line',
+  },
+  since: {
+    type: 'string',
+    default: '',
+    doc: 'how far to look back from the end; default: 7d, or the whole file',
+  },
+  to: {
+    type: 'string',
+    default: '',
+    doc: 'end of the period, RFC 3339; default: now, or the end of the file',
+  },
+};
+
+export interface Recordings {
+  readonly recording: Recording;
+  /** The alerts for the new configuration, if the rules change too. */
+  readonly changedRecording?: Recording;
+}
+
+/** A source should begin `warmUpMs` before the period. */
+export async function readRecordings(
+  args: Arguments,
+  deps: CommandDeps,
+  _warmUpMs: number,
+): Promise<Recordings> {
+  const file = args.text('episodes');
+  if (file !== '') {
+    const recording = parseEpisodes(await deps.files.readText(file), file);
+    const { from, to } = periodOf(args, recording.to, Infinity);
+    // The file says nothing about other times.
+    return {
+      recording: { ...recording, from: Math.max(from, recording.from), to: Math.min(to, recording.to) },
+    };
+  }
+  throw AppError.invalid('name a source of alerts: --episodes');
+}

@@ -1,0 +1,132 @@
+/**
+ * @module alerting/replay/destination
+ *
+ * Whether two integrations reach the same people. The names of receivers say nothing about that, and neither do the
+ * texts of messages. So only the settings that address a message are compared: URLs, keys, channels and recipients.
+ *
+ * A secret is compared by its hash. If it is absent, it is compared by the name of its file or variable. If one side has
+ * only the name and the other one only the value, or if a secret is masked, the answer is `unknown`.
+ */
+import type { IntegrationConfig, JsonValue } from '../configuration.ts';
+import { SECRET_TOKEN } from '../configuration/setting.ts';
+import { contentHash } from '../content-hash.ts';
+import { schemaOfType } from '../integrations/index.ts';
+import { withVariableNames } from './missing-variables.ts';
+
+/** A masked secret has neither field. */
+interface Compared {
+  readonly hash?: string | undefined;
+  /** The file, the text with its missing variables, or the template that could not be rendered. */
+  readonly name?: string | undefined;
+}
+
+export interface ReplayDestination {
+  readonly type: string;
+  /** For people: `slack #ops`. It contains no secret. */
+  readonly text: string;
+  /** Equal for destinations of one configuration that have the same address. */
+  readonly key: string;
+  readonly address: ReadonlyMap<string, Compared>;
+  readonly otherSettings: ReadonlyMap<string, Compared>;
+  /** The address depends on the alerts. */
+  readonly isTemplate: boolean;
+}
+
+export interface KnownSecrets {
+  /** The contents of the files that could be read. */
+  readonly files: ReadonlyMap<string, string>;
+  /** See `missingVariables`. */
+  readonly substitutes: ReadonlyMap<string, string>;
+}
+
+const pathsOf = (names: readonly string[]): RegExp => new RegExp(`^(${names.join('|')})(\\.|$)`, 'i');
+const RECIPIENTS = pathsOf([
+  'to|to_?(user|party|tag)|addresses|headers\\.(to|cc|bcc)|responders|recipient(_id)?|phone_number|device',
+  'channel|room_id|chat_?id|message_thread_id|project|(kafka)?topic|(topic|target)_arn|handler|namespace',
+]);
+const ENDPOINTS = pathsOf([
+  '(api_?|app_|webhook_|endpoint|broker)?url|kafkaRestProxy|kafkaClusterId|smarthost|address|settings|sigv4\\.region',
+  'routing_key|(corp|agent|gateway|token)_id',
+  // Many services choose the account or the team by the credentials.
+  'http_config\\.(authorization\\.credentials|bearer_token|basic_auth|oauth2\\.client_id|http_headers)',
+]);
+
+function isAddress(type: string, path: string): boolean {
+  // The URL of Pushover is a link in the message, and the login at a mail server does not change who gets the mail.
+  if ((type === 'pushover' && path === 'url') || path.startsWith('auth_')) return false;
+  return RECIPIENTS.test(path) || ENDPOINTS.test(path) || isSecret(type, path);
+}
+
+const isSecret = (type: string, path: string): boolean =>
+  'isSecret' in (schemaOfType(type)?.settings[path.split('.')[0] ?? ''] ?? {});
+
+function leavesOf(value: JsonValue, path: string): readonly (readonly [path: string, text: string])[] {
+  if (value === null || value === '') return [];
+  if (typeof value !== 'object') return [[path, String(value)]];
+  return Object.entries(value).flatMap(([name, each]) =>
+    leavesOf(each, path === '' ? name : `${path}.${name}`),
+  );
+}
+
+/** `render` returns undefined for a template whose result is not known. */
+export function destinationOf(
+  { files, integration, settings, type }: IntegrationConfig,
+  secrets: KnownSecrets,
+  render: (template: string) => string | undefined = () => undefined,
+  wantsOtherSettings = true,
+): ReplayDestination {
+  const [address, otherSettings] = [new Map<string, Compared>(), new Map<string, Compared>()];
+  const shown: string[] = [];
+  let isTemplate = false;
+  for (const [written, text] of leavesOf(settings, '')) {
+    const isFile = files.some(({ file, path }) => file === text && written.startsWith(path.join('.')));
+    const path = isFile ? written.replace(/_file$/, '') : written;
+    const isWanted = isAddress(type, path);
+    if (!isWanted && !wantsOtherSettings) continue;
+    const named = withVariableNames(text, secrets.substitutes);
+    let value = isFile ? secrets.files.get(text)?.trim() : named === text ? text : undefined;
+    let name = isFile || named !== text ? named : undefined;
+    if (isWanted && value?.includes('{{') === true) {
+      isTemplate = true;
+      name ??= value;
+      value = render(value);
+    }
+    const isMasked = value !== undefined && (value.includes(SECRET_TOKEN) || value.includes(':xxxxx@'));
+    const hash = value === undefined || isMasked ? undefined : contentHash(value);
+    (isWanted ? address : otherSettings).set(path, { hash, name });
+    if (!isWanted) continue;
+    if (isFile) shown.push(named);
+    else if (RECIPIENTS.test(path) && !isSecret(type, path)) shown.push(value ?? named);
+    else shown.push(...(named.match(/\$\{\w+\}/g) ?? []));
+  }
+  const key = JSON.stringify([type, ...address]);
+  return { type, text: [integration, ...shown].join(' ').trim(), key, address, otherSettings, isTemplate };
+}
+
+export type Sameness = 'same' | 'different' | 'unknown';
+
+function compareSetting(left: Compared | undefined, right: Compared | undefined): Sameness {
+  if (left === undefined || right === undefined) return 'different';
+  if (left.hash !== undefined && right.hash !== undefined)
+    return left.hash === right.hash ? 'same' : 'different';
+  if (left.name === undefined || right.name === undefined) return 'unknown';
+  if (left.name === right.name) return 'same';
+  const isOnlyNamed = ({ hash, name = '' }: Compared): boolean => hash === undefined && !name.includes('{{');
+  return isOnlyNamed(left) && isOnlyNamed(right) ? 'different' : 'unknown';
+}
+
+/** Returns the paths of the settings whose comparison has this result. */
+export const settingsThatAre = (
+  result: Sameness,
+  left: ReadonlyMap<string, Compared>,
+  right: ReadonlyMap<string, Compared>,
+): readonly string[] =>
+  [...new Set([...left.keys(), ...right.keys()])].filter(
+    (path) => compareSetting(left.get(path), right.get(path)) === result,
+  );
+
+export function compareDestinations(left: ReplayDestination, right: ReplayDestination): Sameness {
+  if (left.type !== right.type || settingsThatAre('different', left.address, right.address).length > 0)
+    return 'different';
+  return settingsThatAre('unknown', left.address, right.address).length > 0 ? 'unknown' : 'same';
+}

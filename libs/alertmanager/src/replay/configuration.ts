@@ -1,0 +1,93 @@
+/** Loads a configuration for a replay. Its secrets may be absent. */
+import {
+  destinationOf,
+  missingVariables,
+  type KnownSecrets,
+  type IntegrationConfig,
+  type ReplayDestination,
+  type RouteNode,
+} from '@tocsin/alerting';
+import {
+  checkedConfiguration,
+  type AlertmanagerParts,
+  type CheckedConfiguration,
+  type WrittenConfiguration,
+} from '@tocsin/alertmanager-core';
+import { AppError } from '@tocsin/kernel';
+import type { MatcherMode } from '@tocsin/model';
+
+/** The default of `--data.retention`. No log entry is kept longer. */
+export const RETENTION_MS: number = 120 * 3_600_000;
+
+export interface ReplayInput
+  extends
+    Pick<AlertmanagerParts, 'readDocument' | 'environment'>,
+    Partial<Pick<AlertmanagerParts, 'readSecret' | 'readTemplates'>> {
+  /** Names the configuration in reports. */
+  readonly name: string;
+  readonly written: WrittenConfiguration;
+  readonly matcherMode?: MatcherMode;
+  /** `--notifications.once` */
+  readonly isNotifyingOnce?: boolean;
+}
+
+export interface ReplayConfiguration {
+  readonly input: ReplayInput;
+  readonly configuration: CheckedConfiguration;
+  readonly secrets: KnownSecrets;
+  /** Has a value for every variable of the configuration. */
+  readonly environment: (name: string) => string | undefined;
+  /** A recording should begin this long before its period. Otherwise alerts that were firing already look new. */
+  readonly warmUpMs: number;
+  /** Addresses that are templates are not rendered. */
+  readonly destinationOf: (integration: IntegrationConfig) => ReplayDestination;
+}
+
+/** Rejects as `checkedConfiguration` does. `readSecret` gets the names of files as they are written. */
+export async function loadForReplay(input: ReplayInput): Promise<ReplayConfiguration> {
+  const { matcherMode = 'fallback', readDocument, readSecret, written } = input;
+  const given = input.environment ?? ((): undefined => undefined);
+  const document =
+    typeof written === 'string' ? readDocument(written, { areMergesInOrder: true }) : written.document;
+  const substitutes = missingVariables(document, given);
+  const environment = (name: string): string | undefined => given(name) ?? substitutes.get(name);
+  const configuration = await checkedConfiguration(
+    written,
+    { mode: matcherMode, environment },
+    {
+      readDocument,
+      readTemplates: input.readTemplates ?? (() => Promise.resolve([])),
+      settingsError: () => undefined,
+    },
+  );
+  const named = configuration.receivers.flatMap(({ integrations }) =>
+    integrations.flatMap(({ files }) => files),
+  );
+  const files = new Map<string, string>();
+  for (const file of new Set(named.map((each) => each.file))) {
+    const content = await readSecret?.(file).catch((error: unknown) => {
+      if (!(error instanceof AppError)) throw error;
+    });
+    if (typeof content === 'string') files.set(file, content);
+  }
+  const secrets = { files, substitutes };
+  const known = new WeakMap<IntegrationConfig, ReplayDestination>();
+  return {
+    input,
+    configuration,
+    secrets,
+    environment,
+    warmUpMs: Math.min(RETENTION_MS, warmUpOf(configuration.route)),
+    destinationOf(integration) {
+      const destination = known.get(integration) ?? destinationOf(integration, secrets);
+      known.set(integration, destination);
+      return destination;
+    },
+  };
+}
+
+const warmUpOf = ({ groupIntervalMs, groupWaitMs, repeatIntervalMs, routes }: RouteNode): number =>
+  routes.reduce(
+    (most, route) => Math.max(most, warmUpOf(route)),
+    Math.max(repeatIntervalMs, groupWaitMs, groupIntervalMs),
+  );

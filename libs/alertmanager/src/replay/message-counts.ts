@@ -1,0 +1,119 @@
+/** Counts the messages of two replays for each receiver, and says whether any destination gets more or fewer. */
+import { compareDestinations, type ReplayDestination } from '@tocsin/alerting';
+import { append, type WallMs } from '@tocsin/kernel';
+import { zoneOffsetMs } from '@tocsin/model';
+import { compareUtf8 } from '@tocsin/wire';
+import type { MessageCounts, ReceiverMessages } from './report.ts';
+import type { Replay, ReplayedMessage } from './result.ts';
+
+const HOUR_MS = 3_600_000;
+const OFFSET_STEP_MS = HOUR_MS / 4;
+
+/** The messages of a replay that the report is about. */
+export interface Side {
+  readonly replay: Replay;
+  readonly messages: readonly ReplayedMessage[];
+}
+
+/** Returns whether a time is between 22:00 and 08:00 in the time zone. */
+function nightIn(timeZone: string): (at: WallMs) => boolean {
+  const offsets = new Map<number, number>();
+  return (at) => {
+    const step = Math.floor(at / OFFSET_STEP_MS);
+    const offset = offsets.get(step) ?? zoneOffsetMs(timeZone, at);
+    offsets.set(step, offset);
+    const hour = Math.floor((at + offset) / HOUR_MS) % 24;
+    return hour >= 22 || hour < 8;
+  };
+}
+
+function grouped<Key>(
+  { messages }: Side,
+  keyOf: (message: ReplayedMessage) => Key,
+): ReadonlyMap<Key, readonly ReplayedMessage[]> {
+  const lists = new Map<Key, ReplayedMessage[]>();
+  for (const message of messages) append(lists, keyOf(message), message);
+  return lists;
+}
+
+const mayBeSame = (left: ReplayDestination, right: ReplayDestination): boolean =>
+  compareDestinations(left, right) !== 'different';
+
+export function compareMessages(
+  before: Side,
+  after: Side,
+  timeZone: string,
+): { readonly receivers: readonly ReceiverMessages[]; readonly isDifferent: boolean } {
+  const isNight = nightIn(timeZone);
+  const countsOf = ({ replay }: Side, messages: readonly ReplayedMessage[] = []): MessageCounts => ({
+    messages: messages.length,
+    nightPages: messages.filter(({ at, firing }) => firing.length > 0 && isNight(at)).length,
+    isUnknown:
+      !replay.recording.knows.includes('acknowledgements') &&
+      messages.some(({ reason }) => reason === 'escalation'),
+  });
+
+  const [left, right] = [grouped(before, (each) => each.receiver), grouped(after, (each) => each.receiver)];
+  const formerNames = renamed(before.replay, after.replay);
+  const oldNames = new Set(formerNames.values());
+  const names = new Set([
+    ...right.keys(),
+    ...formerNames.keys(),
+    ...[...left.keys()].filter((name) => !oldNames.has(name)),
+  ]);
+  const receivers = [...names]
+    .map((receiver): ReceiverMessages => {
+      const renamedFrom = formerNames.get(receiver);
+      const counts = {
+        before: countsOf(before, left.get(renamedFrom ?? receiver)),
+        after: countsOf(after, right.get(receiver)),
+      };
+      return renamedFrom === undefined ? { receiver, ...counts } : { receiver, renamedFrom, ...counts };
+    })
+    .filter((row) => row.before.messages + row.after.messages > 0)
+    .sort(
+      (a, b) =>
+        changeOf(b) - changeOf(a) ||
+        b.after.messages - a.after.messages ||
+        compareUtf8(a.receiver, b.receiver),
+    );
+
+  const signed = [before, after].flatMap((side) =>
+    [...grouped(side, (each) => each.destination)].map(([destination, messages]) => ({
+      destination,
+      sign: side === before ? -1 : 1,
+      ...countsOf(side, messages),
+    })),
+  );
+  const isDifferent = signed.some(({ destination }) => {
+    const same = signed.filter((each) => mayBeSame(each.destination, destination));
+    return (['messages', 'nightPages'] as const).some(
+      (figure) => same.reduce((sum, each) => sum + each.sign * each[figure], 0) !== 0,
+    );
+  });
+  return { receivers, isDifferent };
+}
+
+const changeOf = ({ after, before }: ReceiverMessages): number => Math.abs(after.messages - before.messages);
+
+/** Returns the former names of the receivers that have a new name and the same destinations. */
+function renamed(before: Replay, after: Replay): ReadonlyMap<string, string> {
+  const onlyIn = (
+    own: Replay,
+    other: Replay,
+  ): { name: string; destinations: readonly ReplayDestination[] }[] =>
+    own.loaded.configuration.receivers
+      .filter(({ name }) => !other.loaded.configuration.receivers.some((each) => each.name === name))
+      .map(({ integrations, name }) => ({ name, destinations: integrations.map(own.loaded.destinationOf) }));
+  const gone = onlyIn(before, after);
+  const names = new Map<string, string>();
+  for (const { destinations, name } of onlyIn(after, before)) {
+    const at = gone.findIndex(
+      (each) =>
+        each.destinations.length === destinations.length &&
+        each.destinations.every((former) => destinations.some((own) => mayBeSame(former, own))),
+    );
+    for (const former of at < 0 ? [] : gone.splice(at, 1)) names.set(name, former.name);
+  }
+  return names;
+}

@@ -1,0 +1,181 @@
+/**
+ * @module alertmanager/replay/replay
+ *
+ * Runs recorded alerts through the real alertmanager in virtual time, and returns the messages that it would have sent.
+ * It reads nothing and sends nothing, so it can run in the command line and in a worker thread.
+ *
+ * - It keeps the real dates, because time intervals depend on them.
+ * - It begins before the period. Otherwise every alert that was firing already would look new.
+ * - It gets all alerts, even if a report shows only some, because others inhibit them and share their groups.
+ * - It invents no acknowledgements. A recorded one counts only if somebody had been notified by then in this replay.
+ *
+ * Why: docs/adr/0170-replay-runs-the-real-alertmanager.md
+ */
+import {
+  ACK_DURATION_MAX_MS,
+  silenceVersion,
+  type RecordedEpisode,
+  type RecordedSilence,
+  type Recording,
+} from '@tocsin/alerting';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { AppError, messageOf, VirtualWorld, type Clock, type Timers, type WallMs } from '@tocsin/kernel';
+import { instantOf, LabelSet } from '@tocsin/model';
+import { formatDuration } from '@tocsin/settings';
+import { acksOf } from '../acks/tenant-acks.ts';
+import { startAlertmanager } from '../alertmanager.ts';
+import { RETENTION_MS, type ReplayConfiguration } from './configuration.ts';
+import { Observer } from './observer.ts';
+import type { Replay } from './result.ts';
+import { virtualParts } from './virtual-parts.ts';
+
+/** These features have regular work that decides nothing about messages. All others take part. */
+const LEFT_OUT: ReadonlySet<string> = new Set(['cluster-check']);
+const STEPS_PER_PASS = 500;
+const MENTIONS_MAX = 20_000_000;
+const WARNINGS_MAX = 10;
+
+export interface ReplayOptions {
+  /** The real ones, for the budget and for the passes of the event loop. */
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly budget?: {
+    /** Real time. The default is no limit. */
+    readonly timeMs?: number;
+    /** How often all messages together may name an alert. Each time needs about 10 bytes. */
+    readonly mentions?: number;
+  };
+  /** Gets numbers from 0 to 1, every few milliseconds. If it throws, the replay rejects with that error. */
+  readonly onProgress?: ((share: number) => void) | undefined;
+  /** The default is that of the configuration. Replays that are compared must have the same. */
+  readonly warmUpMs?: number;
+}
+
+/** Rejects with AppError `limit` if the budget is spent. */
+export async function replay(
+  loaded: ReplayConfiguration,
+  recording: Recording,
+  options: ReplayOptions,
+): Promise<Replay> {
+  const { budget: { mentions = MENTIONS_MAX, timeMs = Infinity } = {}, clock, timers } = options;
+  const begin = recording.from - (options.warmUpMs ?? loaded.warmUpMs);
+  const deadline = clock.mono() + timeMs;
+  const afterPass = (): void => {
+    if (clock.mono() > deadline)
+      throw new AppError(
+        'limit',
+        `the replay needs more than ${formatDuration(Math.ceil(timeMs))}; choose a shorter period`,
+      );
+    if (observer.mentions > mentions)
+      throw new AppError('limit', `the messages name more than ${mentions} alerts; choose a shorter period`);
+    options.onProgress?.(Math.min(1, world.now / (recording.to - begin || 1)));
+  };
+  const world: VirtualWorld = new VirtualWorld({
+    seed: 1,
+    wallStart: begin,
+    turn: () => new Promise((resolve) => void timers.after(0, resolve)),
+    repeat: (step) => repeat(timers, step, afterPass),
+  });
+  const warnings = new Set<string>();
+  const warn = (sentence: string): void => void (warnings.size < WARNINGS_MAX && warnings.add(sentence));
+  const observer: Observer = new Observer(loaded, recording, world.clock);
+  const parts = virtualParts(world, loaded, (message, { err = '' } = {}) =>
+    warn(`The alertmanager logged an error during the replay: ${message} ${String(err)}`.trim()),
+  );
+
+  let isSettled = false;
+  const settle = (): void => void (isSettled = true);
+  const starting = startAlertmanager(parts, undefined, (all) => [
+    ...all.filter(({ name }) => !LEFT_OUT.has(name)),
+    observer.feature,
+  ]);
+  starting.then(settle, settle);
+  if (!(await world.runUntil(() => isSettled, 60_000)))
+    throw new AppError('internal', 'the replay did not start');
+  const tenant = (await starting).tenantOf('');
+
+  const at = (time: WallMs, run: () => void): void => void world.at(Math.max(world.now, time - begin), run);
+  for (const silence of recording.silences)
+    if (silence.endsAt > begin) at(silence.startsAt, () => addSilence(tenant, silence));
+  const put = (episode: RecordedEpisode, endsAt: WallMs): void => {
+    const { annotations = LabelSet.empty, labels, startsAt } = episode;
+    const times = { startsAt: instantOf(startsAt), endsAt: instantOf(endsAt) };
+    const [rejection] = tenant.alerts.put([
+      { labels, annotations, generatorUrl: '', traceparent: '', ...times },
+    ]);
+    if (rejection !== undefined) warn(`An alert was refused: ${rejection.reason}`);
+  };
+  const acknowledge = ({ labels }: RecordedEpisode): void => {
+    const alert = tenant.alerts.get(labels.fingerprint);
+    if (alert === undefined) return;
+    acksOf(tenant)
+      .create([alert], { createdBy: 'replay', isByLink: false, note: '', durationMs: ACK_DURATION_MAX_MS })
+      .catch((error: unknown) => warn(`An acknowledgement was refused: ${messageOf(error)}`));
+  };
+  // An episode must not overtake the one before it, even if that one arrived late.
+  const busyUntil = new Map<string, WallMs>();
+  for (const [index, { arrivals, episode }] of observer.episodes.entries()) {
+    const { acknowledgedAt = Infinity, endsAt = Infinity, labels, receivedAt = 0, startsAt } = episode;
+    if (endsAt < begin) continue;
+    const arrivesAt = Math.max(startsAt, receivedAt, busyUntil.get(labels.fingerprint) ?? 0);
+    busyUntil.set(labels.fingerprint, Math.max(arrivesAt, endsAt));
+    at(arrivesAt, () => {
+      observer.onStart(tenant, index);
+      // Senders repeat an alert while it fires. An end that is never reached has the same effect.
+      put(episode, endsAt <= arrivesAt ? endsAt : Math.max(recording.to, startsAt) + RETENTION_MS);
+    });
+    if (acknowledgedAt < endsAt) at(acknowledgedAt, () => void (arrivals.length > 0 && acknowledge(episode)));
+    if (endsAt > arrivesAt && endsAt <= recording.to) at(endsAt, () => put(episode, endsAt));
+  }
+  await world.run(recording.to - world.clock.wall());
+  return {
+    loaded,
+    recording,
+    messages: observer.messages,
+    episodes: observer.episodes,
+    warnings: [...warnings],
+  };
+}
+
+function addSilence(
+  { log, parts }: TenantAlertmanager,
+  { endsAt, startsAt, ...fields }: RecordedSilence,
+): void {
+  const now = parts.clock.wall();
+  const content = {
+    ...fields,
+    startsAt: instantOf(startsAt),
+    endsAt: instantOf(endsAt),
+    annotations: LabelSet.empty,
+    receiverMatcherSets: [],
+    unknownFields: new Uint8Array(),
+  };
+  log.silences.merge([silenceVersion(content, instantOf(now), parts.settings)], now);
+}
+
+/**
+ * Calls `step` until it returns false. Node.js runs the microtasks after each timer, so many steps share one pass of
+ * the event loop, which is several times faster than a pass for each.
+ */
+const repeat = (timers: Timers, step: () => boolean, afterPass: () => void): Promise<void> =>
+  new Promise((resolve, reject) => {
+    let isDone = false;
+    let left = 0;
+    const run = (): void => {
+      if (isDone) return;
+      try {
+        isDone = !step();
+        if (isDone) return resolve();
+        if (--left > 0) return;
+        afterPass();
+        plan();
+      } catch (error) {
+        isDone = true;
+        reject(error);
+      }
+    };
+    const plan = (): void => {
+      for (; left < STEPS_PER_PASS; left++) timers.after(0, run);
+    };
+    plan();
+  });
