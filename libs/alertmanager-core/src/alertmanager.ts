@@ -278,7 +278,7 @@ export async function startCore<Feature extends CoreFeature>(
     },
     onAlerts: (peer, message) => exchange.onMessage(peer, message),
   });
-  exchange.start();
+  if (parts.isReplay !== true) exchange.start();
   onView(cluster.view());
   life.onStop('leave the cluster', 12_000, () => cluster.leave());
   life.onStop('wait for deliveries of peers', 2 * PEER_DELIVERIES_MS, () =>
@@ -291,7 +291,7 @@ export async function startCore<Feature extends CoreFeature>(
 
   collectMetrics(parts, tenants, figures);
   life.onStop('stop maintenance', 1_000, maintenance(parts, tenants));
-  if (parts.hasPerfectClock !== true) {
+  if (parts.isReplay !== true) {
     // The tick waits in line with the alerts that were received, so it is late whenever they are.
     const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
       runInOrder(timers, 'intake', 0, () => {

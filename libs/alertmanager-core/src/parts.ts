@@ -30,8 +30,11 @@ export interface AlertmanagerParts extends Seams {
   /** Other replicas use the same store, so each regularly writes a row to it. */
   readonly isStoreShared?: boolean;
   readonly cluster: ClusterPort;
-  /** Set in a replay, which is never late and has no peers. Checking for both each second would take most of its time. */
-  readonly hasPerfectClock?: boolean;
+  /**
+   * A replay is never late, never restarts and has no peers. It skips the work that only these need, which would take
+   * most of its time. No decision may depend on this.
+   */
+  readonly isReplay?: boolean;
   /** One link for each receivers replica, or one to the receivers in this process if none is configured. */
   readonly receivers: readonly RpcLink[];
   /** Names that stand for further receivers replicas. Absent if there are none. */

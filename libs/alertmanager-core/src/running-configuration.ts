@@ -235,6 +235,7 @@ export class RunningConfiguration {
       this.#state;
     const { clock, cluster, logger, meter, random, settings, timers, tracer } = parts;
     const { externalUrl, peerTimeoutMs, replica, retentionMs } = settings;
+    let drafts = 0;
     return {
       clock,
       cluster,
@@ -255,6 +256,7 @@ export class RunningConfiguration {
       receivers,
       tenant,
       stop: this.stop,
+      nextId: parts.isReplay === true ? (): string => String(++drafts) : undefined,
       recordedGroupsMax: settings.recordedGroupsMax,
       intervals: this.intervals,
       routeLabels: this.routeLabels,

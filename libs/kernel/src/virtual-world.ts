@@ -54,8 +54,9 @@ export class VirtualWorld {
     return this.#now;
   }
 
-  at(time: MonoMs, run: () => void): Cancel {
-    const event = { at: time, order: this.#order++, run, isCancelled: false };
+  /** With `isFirst`, the event runs before the others of that time. */
+  at(time: MonoMs, run: () => void, isFirst = false): Cancel {
+    const event = { at: time, order: isFirst ? -1 : this.#order++, run, isCancelled: false };
     this.#events.push(event);
     return () => {
       event.isCancelled = true;

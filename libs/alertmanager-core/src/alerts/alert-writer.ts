@@ -37,6 +37,7 @@ const WARNING_INTERVAL_MS = 60_000;
 interface Deps extends Seams {
   readonly tenant: Tenant;
   readonly committer: GroupCommitter;
+  readonly isReplay?: boolean;
 }
 
 export class AlertWriter {
@@ -63,7 +64,7 @@ export class AlertWriter {
 
   /** To be called after each change of an alert. */
   storeIfWorth(held: Held, now: WallMs): void {
-    if (this.#dirty.has(held)) return;
+    if (this.#dirty.has(held) || this.#deps.isReplay === true) return;
     const worth =
       isPostponed(held.alert) && held.stored !== undefined
         ? undefined

@@ -62,6 +62,7 @@ export class GroupSchedules {
   /** The row of a deleted group expires at once, so that a later group with the same key starts a new schedule. */
   save({ flushes, id, isGone, key, lastFlushAt, nextFlushAt }: Group): void {
     const { committer, parts, tenant } = this.#deps;
+    if (parts.isReplay === true) return;
     const now = (this.#savedAt = Math.max(parts.clock.wall(), this.#savedAt));
     const row = groupStateRow({
       tenant,

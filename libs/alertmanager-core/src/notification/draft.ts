@@ -66,6 +66,8 @@ export interface DraftDeps extends LateAlertDeps {
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   readonly mayLackAlerts: () => boolean;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
+  /** Replaces the hash in a replay, where no receivers replica has to recognise a duplicate. */
+  readonly nextId?: (() => string) | undefined;
 }
 
 /** The part of a flush that concerns one integration. */
@@ -114,6 +116,7 @@ export class Draft {
     const resolved: AlertHash[] = [];
     for (const { alert, isResolved } of alerts) (isResolved ? resolved : firing).push(alert.labels.hash);
     this.#tenant = deps.tenant;
+    this.#id = deps.nextId?.();
     this.pending = pending;
     this.alerts = alerts;
     this.firing = firing;

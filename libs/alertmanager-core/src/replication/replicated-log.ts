@@ -57,6 +57,7 @@ interface Deps extends Seams {
   /** Called for each changed silence that is sent to the cluster. */
   readonly onBroadcast?: (channel: string, entry: ChannelEntry) => void;
   readonly committer: GroupCommitter;
+  readonly isReplay?: boolean;
   readonly isLoggingSilences: boolean;
 }
 
@@ -264,7 +265,7 @@ export class ReplicatedLog {
 
   /** Records that a notification was sent, or was not necessary. Peers are informed in the same turn. */
   record(entry: NflogEntry): void {
-    if (!this.nflog.log(entry)) return;
+    if (!this.nflog.log(entry) || this.#deps.isReplay === true) return;
     const row = replicatedNflogEntry(entry);
     this.#deps.cluster.broadcast(nflogChannel(this.#deps.tenant), row);
     void this.#persist('nflog', row);

@@ -19,7 +19,15 @@ import {
   type Recording,
 } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { AppError, messageOf, VirtualWorld, type Clock, type Timers, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  messageOf,
+  VirtualWorld,
+  type Clock,
+  type MonoMs,
+  type Timers,
+  type WallMs,
+} from '@tocsin/kernel';
 import { instantOf, LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { acksOf } from '../acks/tenant-acks.ts';
@@ -29,8 +37,7 @@ import { Observer } from './observer.ts';
 import type { Replay } from './result.ts';
 import { virtualParts } from './virtual-parts.ts';
 
-/** These features have regular work that decides nothing about messages. All others take part. */
-const LEFT_OUT: ReadonlySet<string> = new Set(['cluster-check']);
+const PERIOD_MAX_MS = 400 * 86_400_000;
 const STEPS_PER_PASS = 500;
 const MENTIONS_MAX = 20_000_000;
 const WARNINGS_MAX = 10;
@@ -51,7 +58,7 @@ export interface ReplayOptions {
   readonly warmUpMs?: number;
 }
 
-/** Rejects with AppError `limit` if the budget is spent. */
+/** Rejects with AppError `limit` if the budget is spent, or the period is too long. */
 export async function replay(
   loaded: ReplayConfiguration,
   recording: Recording,
@@ -59,13 +66,14 @@ export async function replay(
 ): Promise<Replay> {
   const { budget: { mentions = MENTIONS_MAX, timeMs = Infinity } = {}, clock, timers } = options;
   const begin = recording.from - (options.warmUpMs ?? loaded.warmUpMs);
+  if (recording.to - recording.from > PERIOD_MAX_MS) {
+    const length = formatDuration(Math.round((recording.to - recording.from) / 86_400_000) * 86_400_000);
+    throw new AppError('limit', `expected a period of at most 400d, found ${length}; choose a shorter one`);
+  }
   const deadline = clock.mono() + timeMs;
   const afterPass = (): void => {
     if (clock.mono() > deadline)
-      throw new AppError(
-        'limit',
-        `the replay needs more than ${formatDuration(Math.ceil(timeMs))}; choose a shorter period`,
-      );
+      throw new AppError('limit', 'the replay takes too long; choose a shorter period');
     if (observer.mentions > mentions)
       throw new AppError('limit', `the messages name more than ${mentions} alerts; choose a shorter period`);
     options.onProgress?.(Math.min(1, world.now / (recording.to - begin || 1)));
@@ -86,7 +94,7 @@ export async function replay(
   let isSettled = false;
   const settle = (): void => void (isSettled = true);
   const starting = startAlertmanager(parts, undefined, (all) => [
-    ...all.filter(({ name }) => !LEFT_OUT.has(name)),
+    ...all.filter(({ name }) => !isIdle(name, loaded)),
     observer.feature,
   ]);
   starting.then(settle, settle);
@@ -94,7 +102,9 @@ export async function replay(
     throw new AppError('internal', 'the replay did not start');
   const tenant = (await starting).tenantOf('');
 
-  const at = (time: WallMs, run: () => void): void => void world.at(Math.max(world.now, time - begin), run);
+  const script: Step[] = [];
+  const at = (time: WallMs, run: () => void): void =>
+    void script.push({ at: Math.max(world.now, time - begin), run });
   for (const silence of recording.silences)
     if (silence.endsAt > begin) at(silence.startsAt, () => addSilence(tenant, silence));
   const put = (episode: RecordedEpisode, endsAt: WallMs): void => {
@@ -127,6 +137,10 @@ export async function replay(
     if (acknowledgedAt < endsAt) at(acknowledgedAt, () => void (arrivals.length > 0 && acknowledge(episode)));
     if (endsAt > arrivesAt && endsAt <= recording.to) at(endsAt, () => put(episode, endsAt));
   }
+  play(
+    world,
+    script.sort((left, right) => left.at - right.at),
+  );
   await world.run(recording.to - world.clock.wall());
   return {
     loaded,
@@ -135,6 +149,27 @@ export async function replay(
     episodes: observer.episodes,
     warnings: [...warnings],
   };
+}
+
+/** Whether a feature would only do regular work that decides nothing about messages. All others take part. */
+const isIdle = (feature: string, { configuration: { receivers } }: ReplayConfiguration): boolean =>
+  feature === 'cluster-check' ||
+  (feature === 'managed-silences' && receivers.every((each) => each.silenceReminderMs === undefined));
+
+interface Step {
+  readonly at: MonoMs;
+  readonly run: () => void;
+}
+
+/** Only the next step waits among the timers, because each timer makes all others slower. */
+function play(world: VirtualWorld, script: readonly Step[], index = 0): void {
+  const step = script[index];
+  if (step === undefined) return;
+  const run = (): void => {
+    play(world, script, index + 1);
+    step.run();
+  };
+  world.at(step.at, run, true);
 }
 
 function addSilence(

@@ -29,7 +29,7 @@ export function virtualParts(
     logger,
     meter: noMeter,
     tracer: noTracer,
-    hasPerfectClock: true,
+    isReplay: true,
     settings: {
       replica: 'replay',
       retentionMs: RETENTION_MS,
