@@ -1,4 +1,12 @@
-import type { ReplayReport } from '@tocsin/alertmanager';
+import { parseEpisodes } from '@tocsin/alerting';
+import {
+  loadForReplay,
+  replay,
+  type Replay,
+  type ReplayOptions,
+  type ReplayReport,
+} from '@tocsin/alertmanager';
+import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { describe, expect, it } from 'vitest';
 import { ran } from '../testing/run-command.ts';
 
@@ -348,6 +356,7 @@ describe('tocsin replay', () => {
     expect(await failure({ episodes: [...EPISODES, { labels: DOWN, startsAt: 5 }] })).toMatch(
       /^1 .*week.jsonl:5: startsAt: expected a time .*, found 5/,
     );
+    expect(await failure({ episodes: [episode(DOWN, -1e6, 0)] })).toMatch(/^1 .*at most 400d/);
     expect(await failure({}, 'route: {}')).toMatch(/^1 tocsin replay: new.yml:1/);
   });
 
@@ -359,5 +368,57 @@ describe('tocsin replay', () => {
     });
     expect(printed[0]).toBe('### Replay: differences: lost, messages');
     expect(printed.join('\n')).toContain('instance=\\[x\\](http:&#8203;//a)\\|@&#8203;all\\<b\\> |');
+  });
+});
+
+describe('a replay', () => {
+  const replayed = async (
+    written: string,
+    episodes: readonly object[],
+    options: Partial<ReplayOptions> = {},
+  ): Promise<Replay> =>
+    replay(
+      await loadForReplay({ name: 'old.yml', written, readDocument: readYaml }),
+      parseEpisodes(episodes.map((each) => JSON.stringify(each)).join('\n'), 'week.jsonl'),
+      { clock: nodeClock(), timers: nodeTimers(), ...options },
+    );
+
+  it('lists the messages with their times and episodes', async () => {
+    const { messages } = await replayed(OLD, [
+      episode(DOWN, 0, 250),
+      episode(DOWN, 300, 310, { receivedAt: time(302) }),
+    ]);
+    expect(
+      messages.map(({ at, firing, reason, resolved }) => [
+        new Date(at).toISOString(),
+        reason,
+        firing,
+        resolved,
+      ]),
+    ).toEqual([
+      [time(0.5), 'first notification', [0], []],
+      [time(245.5), 'repeat interval elapsed', [0], []],
+      [time(250.5), 'all alerts resolved', [], [0]],
+      [time(302), 'first notification', [1], []],
+      [time(312), 'all alerts resolved', [], [1]],
+    ]);
+  });
+
+  it('obeys the rate limit of a receiver', async () => {
+    const episodes = Array.from({ length: 30 }, (_, index) => episode({ alertname: `A${index}` }, 0, 30));
+    const { messages } = await replayed(
+      OLD.replace('name: chat\n', 'name: chat\n    rate_limit: 2/1m\n'),
+      episodes,
+    );
+    expect(messages.filter(({ at }) => at < Date.parse(time(1)))).toHaveLength(2);
+    expect(new Set(messages.flatMap(({ firing }) => firing)).size).toBe(30);
+  });
+
+  it('reports its progress, and ends when its budget is spent', async () => {
+    const shares: number[] = [];
+    await replayed(OLD, EPISODES, { onProgress: (share) => void shares.push(share) });
+    expect(shares.at(-1)).toBeGreaterThan(shares[0] ?? 1);
+    for (const budget of [{ timeMs: -1 }, { mentions: 1 }])
+      await expect(replayed(OLD, EPISODES, { budget })).rejects.toMatchObject({ code: 'limit' });
   });
 });
