@@ -10,7 +10,7 @@ export async function commandReference(): Promise<string> {
     '',
     'Run `node dist/apps/cli/main.js COMMAND`. On this page it is called `tocsin`. Commands that also exist in amtool have the same arguments; [the differences](#differences-from-amtool) are listed at the end.',
     '',
-    'The exit code is 0 for success, 1 if the server refused the request or is unreachable, or if a check failed, and 2 for wrong arguments.',
+    'The exit code is 0 for success, 1 if the server refused the request or is unreachable, or if a check failed, and 2 for wrong arguments. `replay` exits with 3 if it finds differences.',
     '',
     'Flags can come before or after the command. You can also set them permanently in a YAML file, with one `flag: value` per line. The first of these files that contains a flag wins:',
     '',
