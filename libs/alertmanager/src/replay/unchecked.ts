@@ -36,8 +36,12 @@ class Routes {
   readonly loaded: ReplayConfiguration;
   readonly byPlace: ReadonlyMap<string, PlacedRoute>;
   readonly unreached: readonly PlacedRoute[];
+  /** The places of the routes that have sent a message. */
+  readonly sending: ReadonlySet<string>;
+  /** Routes with integrations whose alerts were all suppressed, or ended too soon. */
+  readonly quiet: readonly PlacedRoute[];
 
-  constructor({ episodes, loaded }: Replay) {
+  constructor({ episodes, loaded, messages }: Replay) {
     const all = placedRoutes({
       route: loaded.configuration.route,
       place: '',
@@ -48,6 +52,14 @@ class Routes {
     const reached = new Set([...lists].flat().map(({ id }) => id));
     this.loaded = loaded;
     this.byPlace = new Map(all.map((each) => [each.place, each]));
+    const senders = new Set(messages.map(({ routeId }) => routeId));
+    this.sending = new Set(all.filter(({ route }) => senders.has(route.id)).map(({ place }) => place));
+    this.quiet = all.filter(
+      ({ route: { id, receiver } }) =>
+        reached.has(id) &&
+        !senders.has(id) &&
+        this.chainOf(receiver).some(({ integrations }) => integrations.length > 0),
+    );
     // No alert can stay at a route that has a child without matchers.
     this.unreached = all.filter(
       ({ route }) => !reached.has(route.id) && route.routes.every(({ matchers }) => matchers.length > 0),
@@ -134,15 +146,22 @@ export function uncheckedRoutes(
   second: Replay,
 ): { readonly unreached: readonly UnreachedRoute[]; readonly unchecked: readonly Unchecked[] } {
   const [before, after] = [new Routes(first), new Routes(second)];
-  const entry = (placed: PlacedRoute, change: string | undefined): readonly Unchecked[] =>
-    change === undefined
-      ? []
-      : [{ kind: 'route', subject: nameOf(placed), reason: `${change}, and no recorded alert reached it` }];
+  const entry = (
+    placed: PlacedRoute,
+    change: string | undefined,
+    why = 'no recorded alert reached it',
+  ): readonly Unchecked[] =>
+    change === undefined ? [] : [{ kind: 'route', subject: nameOf(placed), reason: `${change}, and ${why}` }];
   const removed = before.unreached.filter(({ place }) => !after.byPlace.has(place));
   return {
     unreached: after.unreached.map((placed) => ({ route: nameOf(placed), receiver: placed.route.receiver })),
     unchecked: [
       ...after.unreached.flatMap((placed) => entry(placed, changeOf(placed, before, after))),
+      ...after.quiet
+        .filter(({ place }) => !before.sending.has(place))
+        .flatMap((placed) =>
+          entry(placed, changeOf(placed, before, after), 'none of its alerts led to a message'),
+        ),
       ...removed.flatMap((placed) => entry(placed, 'the route was removed')),
     ],
   };
