@@ -201,6 +201,13 @@ describe('tocsin replay finds', () => {
     });
   });
 
+  it('a changed route whose alerts all ended too soon for a message', async () => {
+    const report = await compared(OLD.replace('pager-secret', 'other'), {
+      episodes: [episode(DOWN, 0, 0.1)],
+    });
+    expect(report).toMatchObject({ code: 3, unchecked: [{ subject: '{severity="critical"}' }] });
+  });
+
   it('changes that no recorded alert has met', async () => {
     const subjects = async (changed: string): Promise<readonly string[]> =>
       (await compared(changed, { episodes: [episode(SLOW, 0, 60)] })).unchecked.map(
@@ -364,7 +371,7 @@ describe('tocsin replay', () => {
     const episodes = [episode({ ...DOWN, instance: '[x](http://a)|@all<b>' }, 0, 60)];
     const { printed } = await run(OLD.replace('receiver: pager', 'receiver: nobody'), {
       episodes,
-      flags: ['-o', 'markdown'],
+      flags: ['--markdown'],
     });
     expect(printed[0]).toBe('### Replay: differences: lost, messages');
     expect(printed.join('\n')).toContain('instance=\\[x\\](http:&#8203;//a)\\|@&#8203;all\\<b\\> |');

@@ -4,7 +4,14 @@ import { DIFFERENCES, replayChange } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
 import { checkLocation } from '@tocsin/model';
 import type { Arguments } from '../arguments.ts';
-import { CommandFailure, DifferencesFound, matcherModeOf, printJson, type Command } from '../command.ts';
+import {
+  CommandFailure,
+  DifferencesFound,
+  matcherModeOf,
+  outputOf,
+  printJson,
+  type Command,
+} from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';
 import { withProgress } from '../replay/progress.ts';
@@ -15,7 +22,7 @@ export const replay: Command = {
   words: 'FILE',
   summary: 'shows who would have been notified of past alerts with a changed configuration',
   details: [
-    'Nothing is sent. -o markdown prints the report for a pull request.',
+    'Nothing is sent. docs/reference/replay.md explains the report.',
     'The exit code is 0 without differences, 3 with differences, and 1 if there are no alerts to replay.',
   ],
   flags: {
@@ -38,19 +45,15 @@ export const replay: Command = {
       doc: 'time zone for night-time pages; default: that of this machine',
     },
     ...configurationFlags,
-    output: {
-      type: 'string',
-      short: 'o',
-      default: 'text',
-      values: ['text', 'simple', 'extended', 'json', 'markdown'],
-      doc: 'output format',
-    },
+    markdown: { type: 'boolean', doc: 'print the report as Markdown, for a pull request' },
   },
   run: async (args, deps) => {
     const [file, ...others] = args.words;
     if (file === undefined || others.length > 0) throw AppError.invalid('name one configuration file');
     if (args.text('against') === '')
       throw AppError.invalid('name the configuration to compare with: --against');
+    const isJson = outputOf(args) === 'json';
+    if (isJson && args.is('markdown')) throw AppError.invalid('--markdown and -o json exclude each other');
     const failing = failOnOf(args);
     const timeZone = timeZoneOf(args);
     const filter = args.all('filter').flatMap((word) => matcherWords([word], matcherModeOf(args)));
@@ -74,9 +77,8 @@ export const replay: Command = {
         isShown: filter.length === 0 ? undefined : (labels) => matchesAll(filter, labels),
       }),
     );
-    const format = args.text('output');
-    if (format === 'json') printJson(deps, report);
-    else for (const line of (format === 'markdown' ? reportMarkdown : reportText)(report)) deps.print(line);
+    if (isJson) printJson(deps, report);
+    else for (const line of (args.is('markdown') ? reportMarkdown : reportText)(report)) deps.print(line);
     if (report.differences.some((kind) => failing.includes(kind))) throw new DifferencesFound();
   },
 };
