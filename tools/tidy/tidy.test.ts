@@ -31,11 +31,14 @@ describe('this repository', () => {
     expect(show(layerFindings(house))).toEqual([]));
   it('has no circle of imports with more than five files', () =>
     expect(show(circleFindings(house))).toEqual([]));
-  it('lets escalation be deleted with its line in the list of features', () => {
-    const args = ['grep', '-l', String.raw`'\.\.*/escalation/`, '--', 'libs/alertmanager/src', ':!*.test.ts'];
-    const importers = execFileSync('git', args, { cwd: rootDir, encoding: 'utf8' });
-    expect(importers).toBe('libs/alertmanager/src/features.ts\n');
-  });
+  it.each(['escalation', 'flap-damping'])(
+    'lets %s be deleted with its line in the list of features',
+    (name) => {
+      const args = ['grep', '-l', String.raw`'\.\.*/${name}/`, '--', 'libs/alertmanager/src', ':!*.test.ts'];
+      const importers = execFileSync('git', args, { cwd: rootDir, encoding: 'utf8' });
+      expect(importers).toBe('libs/alertmanager/src/features.ts\n');
+    },
+  );
   it('takes time, chance and the world through seams below the adapters', () =>
     expect(show(purityFindings(house))).toEqual([]));
   it('hides each npm package in one lib that uses it', () =>

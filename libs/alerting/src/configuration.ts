@@ -59,6 +59,8 @@ export interface RouteNode {
   readonly dedup?: DedupMode;
   /** Tocsin only: when a time interval no longer mutes the route, what still fires is notified at once. */
   readonly notifyAfterMute?: boolean;
+  /** Tocsin only: how long the end of an alert waits before it is sent. It is absent rather than 0. */
+  readonly resolveDelayMs?: number;
   readonly routes: readonly RouteNode[];
   /** Only the root has it: the routes of alerts whose Grafana rule names a receiver (`grafana/rule-routes.ts`). */
   readonly ruleRoutes?: RuleRoutes;

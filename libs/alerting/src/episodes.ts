@@ -3,7 +3,9 @@
  *
  * An episode is one period in which an alert fires. It lasts until a flush has seen that the alert has ended, whether
  * that end is sent or not. An alert that fires again before that continues its episode, because nobody can have
- * noticed the gap. Every part that must tell one episode from the next asks this module:
+ * noticed the gap. No flush sees an end that `resolve_delay` holds back.
+ *
+ * Every part that must tell one episode from the next asks this module:
  *
  *  - The notification log forgets the alerts of `endsSeenBy`, so that their next episode is notified.
  *  - Acknowledgements and their links cover an alert if `episodeStartOf` is not later than they are.
@@ -26,7 +28,7 @@ import {
   type LabelSet,
 } from '@tocsin/model';
 import { CLOCK_TOLERANCE_MS } from './alert-set.ts';
-import { alertsToDrop, type FlushAlert } from './group.ts';
+import { alertsToDrop, isEndDue, type FlushAlert } from './group.ts';
 import { isListed, type NflogEntry } from './nflog-entry.ts';
 import type { Batch } from './notification/suppressed-ends.ts';
 
@@ -50,7 +52,7 @@ export const endsSeenBy = (
 
 /** The episode of a group is over when nothing fires, or when all alerts that are not suppressed have ended. */
 export const isEpisodeOver = ({ unsuppressed, suppressed }: Batch): boolean =>
-  (unsuppressed.length > 0 ? unsuppressed : suppressed).every(({ isResolved }) => isResolved);
+  (unsuppressed.length > 0 ? unsuppressed : suppressed).every(isEndDue);
 
 /** Replicas exchange and store this as JSON, under the fingerprint of its alert. */
 export interface EpisodeMark {

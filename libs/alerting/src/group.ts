@@ -51,7 +51,12 @@ export interface FlushAlert {
    * the flush.
    */
   readonly endsAt: Instant;
+  /** The alert is resolved, but its end has to wait (`notification/delayed-ends.ts`). */
+  readonly isDelayed?: true;
 }
+
+/** Whether the flush may act on the end of the alert. Until then, people take the alert to be firing. */
+export const isEndDue = ({ isDelayed, isResolved }: FlushAlert): boolean => isResolved && isDelayed !== true;
 
 /** Sorts by job, then by instance (alerts without the label come last), then by all labels. */
 export function flushSnapshot(alerts: Iterable<Alert>, now: WallMs): FlushAlert[] {
@@ -95,7 +100,7 @@ export function compareLabelSets(left: LabelSet, right: LabelSet): number {
 /**
  * Returns the alerts that a group may forget after a successful flush: those that were resolved in the snapshot
  * and have neither fired nor ended again since. An alert whose resolve was only sent again may be forgotten,
- * too.
+ * too, but not one whose end is delayed.
  *
  * After a failed flush the group forgets nothing, so that the next one tries again.
  */
@@ -104,8 +109,9 @@ export function alertsToDrop(
   snapshot: readonly FlushAlert[],
 ): Fingerprint[] {
   const dropped: Fingerprint[] = [];
-  for (const { alert, isResolved } of snapshot) {
-    if (!isResolved) continue;
+  for (const each of snapshot) {
+    if (!isEndDue(each)) continue;
+    const { alert } = each;
     const current = groupAlerts.get(alert.labels.fingerprint);
     if (current !== undefined && isSameEnd(current, alert)) dropped.push(alert.labels.fingerprint);
   }

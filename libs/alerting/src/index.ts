@@ -7,6 +7,7 @@ export * from './group.ts';
 export * from './notification/turn.ts';
 export * from './notification/allowance.ts';
 export * from './notification/dedup.ts';
+export * from './notification/delayed-ends.ts';
 export * from './notification/max-alerts.ts';
 export * from './notification/missed-alerts.ts';
 export * from './notification/suppressed-ends.ts';

@@ -51,6 +51,8 @@ export interface TimelineQuestion<S extends TimelineSuppression> {
     readonly hash: AlertHash;
     /** The alert is resolved from this time on. Undefined when it keeps firing. */
     readonly resolvesAt: WallMs | undefined;
+    /** If people were notified of the alert, its end is not sent before this time (`resolve_delay`). */
+    readonly delayedUntil?: WallMs | undefined;
   };
   /** The other alerts of the group that are not suppressed now, and the firing ones that are. */
   readonly others: {
@@ -138,6 +140,13 @@ export function timeline<S extends TimelineSuppression>(question: TimelineQuesti
     if (by === undefined && wasSuppressed) items.push({ kind: 'unsuppressed', at });
     wasSuppressed = by !== undefined;
     const isResolved = alert.resolvesAt !== undefined && alert.resolvesAt <= at;
+    const isDelayed = isResolved && at < (alert.delayedUntil ?? 0);
+    if (isDelayed && states.some(({ entry }) => entry?.firing.includes(ALERT) === true)) {
+      // An entry does not expire while an end waits.
+      for (const each of states) each.entry &&= { ...each.entry, expiresAt: instantOf(until) };
+      remindSince = undefined;
+      continue;
+    }
     const batch = batchOf(question, by, isResolved, areOthersEnded);
     for (const each of states) {
       const own = by === undefined ? batch : withHeldBack(question, each, batch, isResolved);

@@ -13,6 +13,7 @@
 import type {
   Batch,
   Configuration,
+  DelayedEnds,
   FlushAlert,
   IntegrationConfig,
   NflogEntry,
@@ -171,7 +172,9 @@ export interface Hooks {
   readonly holdsRepeat?: (alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[]) => Hold | undefined;
   /** Whether one of the alerts has ended since that time and fires again, which the log does not show. */
   readonly hasNewEpisode?: (alerts: readonly FlushAlert[], since: WallMs) => boolean;
-  /** Returns the log entries of the messages that the feature has sent about a group. */
+  /** Returns those of the alerts whose end has to wait. It is only asked about routes with `resolve_delay`. */
+  readonly delayedEnds?: (group: Group, alerts: Iterable<Alert>, now: WallMs) => DelayedEnds;
+  /** Returns further log entries of a group. An alert that they list as firing gets a group even if it has ended. */
   readonly entriesOf?: (group: Pick<Group, 'key' | 'route'>) => readonly NflogEntry[];
   /** `notification` is undefined for a message that is not part of a flush. */
   readonly extendRequest?: (notification: DraftedNotification | undefined) => RequestExtras | undefined;
@@ -239,6 +242,12 @@ export class TenantHooks {
 
   hasNewEpisode(alerts: readonly FlushAlert[], since: WallMs): boolean {
     return this.#ask(this.#hooks.hasNewEpisode, (hook) => hook(alerts, since)).includes(true);
+  }
+
+  /** Returns undefined if the route delays no ends. Without `alerts`, the answer is about all alerts of the group. */
+  delayedEnds(group: Group, now: WallMs, alerts?: readonly Alert[]): DelayedEnds | undefined {
+    if (group.route.resolveDelayMs === undefined) return undefined;
+    return this.#ask(this.#hooks.delayedEnds, (hook) => hook(group, alerts ?? group.alerts.values(), now))[0];
   }
 
   entriesOf(group: Pick<Group, 'key' | 'route'>): readonly NflogEntry[] {

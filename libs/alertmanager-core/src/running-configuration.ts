@@ -5,6 +5,7 @@
  * progress during a reload ends with the configuration with which it began.
  */
 import {
+  CLOCK_TOLERANCE_MS,
   MuteHistory,
   groupKey,
   groupLabels,
@@ -17,7 +18,7 @@ import {
 } from '@tocsin/alerting';
 import type { NotifyOutcome } from '@tocsin/contracts';
 import { AppError, type WallMs } from '@tocsin/kernel';
-import type { Alert, NamedTimeInterval, Tenant } from '@tocsin/model';
+import { msOf, type Alert, type NamedTimeInterval, type Tenant } from '@tocsin/model';
 import { TemplateReserve } from '@tocsin/templating';
 import type { RestoredAlert } from './alerts/alert-state.ts';
 import type { AlertStore } from './alerts/alert-store.ts';
@@ -152,15 +153,33 @@ export class RunningConfiguration {
     );
   }
 
-  /** Like `entriesOfAlert`, but an entry lists the alert as firing if it had forgotten it before the restart. */
+  /** Whether one of its groups holds back the end of this alert, so that its episode goes on. */
+  isEndDelayed(alert: Alert): boolean {
+    const { hooks, parts } = this.#state;
+    const { fingerprint } = alert.labels;
+    return this.dispatcher
+      .sharedGroupsOf(fingerprint)
+      .some(
+        ({ group }) =>
+          group.route.resolveDelayMs !== undefined &&
+          hooks.delayedEnds(group, parts.clock.wall(), [alert])?.has(fingerprint) === true,
+      );
+  }
+
+  /**
+   * Like `entriesOfAlert`, but an entry lists the alert as firing if it had forgotten it before the restart. An entry
+   * that was written while the end was delayed is left out, because it does not show that the alert has fired again.
+   */
   entriesOfRestored({
     alert,
     isOver,
   }: RestoredAlert): readonly Pick<NflogEntry, 'at' | 'firing' | 'resolved'>[] {
     return matchRoutes(this.configuration.route, alert.labels, alert.annotations).flatMap((route) =>
-      this.#entriesOf(route, groupKey(route, groupLabels(route, alert.labels))).map((entry) => {
+      this.#entriesOf(route, groupKey(route, groupLabels(route, alert.labels))).flatMap((entry) => {
+        const delayedUntil = msOf(alert.endsAt) + (route.resolveDelayMs ?? -Infinity) + CLOCK_TOLERANCE_MS;
+        if (isOver && msOf(entry.at) < delayedUntil) return [];
         if (isOver || this.#state.log.originOf(entry)?.isRestored !== true) return entry;
-        return withForgottenEnds(entry, [{ alert, isResolved: true }], route.groupIntervalMs) ?? entry;
+        return withForgottenEnds(entry, [{ alert, isResolved: true }], route) ?? entry;
       }),
     );
   }
@@ -214,6 +233,7 @@ export class RunningConfiguration {
       },
       flush: (group, snapshot, now) =>
         runPipeline(this.#pipeline, this.notifier, this.inhibitor, group, snapshot, now),
+      delayedEnds: (group, now) => hooks.delayedEnds(group, now),
       finishIdle: (group, now) => {
         alerts.timeouts.check();
         if (!gate.isOpen || exchange.whenCurrent() !== undefined) return undefined;

@@ -48,6 +48,7 @@ describe('a build that lacks a feature', () => {
 
   it.each([
     ['escalation', 'escalate_after', onCallConfiguration(ESCALATING)],
+    ['flap-damping', 'resolve_delay', onCallConfiguration({}, { routes: [{ resolve_delay: '10m' }] })],
     ['receiver-checks', 'canary', onCallConfiguration({ team: { canary: '6h' } })],
     [
       'receiver-checks',

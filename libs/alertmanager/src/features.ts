@@ -15,6 +15,7 @@ import { deadLettersOf } from './dead-letters/dead-letters.ts';
 import { escalation } from './escalation/feature.ts';
 import { explain } from './explain/feature.ts';
 import type { Feature } from './feature.ts';
+import { flapDamping } from './flap-damping/feature.ts';
 import { ledger } from './ledger/feature.ts';
 import { histories, Ledger } from './ledger/ledger.ts';
 import { managedSilences } from './managed-silences/feature.ts';
@@ -59,6 +60,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     managedSilences,
     acks({ deadLettersOf }),
     escalation({ acksOf: ackStates.of, deadLettersOf }),
+    flapDamping({ deadLettersOf }),
     deadLetters,
     receiverChecks,
     clusterCheck(attempts),

@@ -52,6 +52,7 @@ function isInStory(decision: Decision, { fingerprint, hash, groupKeys, silences 
     case 'gave-up':
     case 'dead-letter':
     case 'resolved-not-sent':
+    case 'resolve-delayed':
     case 'notified-elsewhere':
       return groupKeys.has(decision.groupKey) && concerns(decision, hash);
     default:

@@ -220,6 +220,8 @@ export type Decision =
       Batch)
   /** Only resolved alerts are left, and the integration does not send them. They are only logged. */
   | ({ readonly type: 'resolved-not-sent' } & AboutNotification & Batch)
+  /** A flush has held back the ends of the `resolved` alerts, because their route has `resolve_delay`. */
+  | ({ readonly type: 'resolve-delayed'; readonly delayMs: number } & AboutGroup & Batch)
   /** A flush was interrupted by its deadline, a reload or the shutdown. */
   | ({ readonly type: 'flush-ended-early'; readonly error: string } & AboutGroup)
   /** A log entry of a peer was merged, so another replica has notified the receiver. */

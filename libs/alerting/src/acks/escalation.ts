@@ -46,6 +46,8 @@ export interface CountdownQuestion extends GroupNow {
   readonly entries: readonly Entry[];
   /** Tells whether an episode of the alert has ended after that time, which its log entries may not show. */
   readonly hasEndedSince: (alert: Alert, at: WallMs) => boolean;
+  /** The route has `resolve_delay`, so the resolved alerts of the batch may have ended long ago. */
+  readonly isDamped?: boolean;
 }
 
 const LOG_SUFFIX = ' (escalation)';
@@ -79,13 +81,13 @@ export function countdownBeforeFlush(
   if (countdown === undefined || isEndLogged(question)) return undefined;
   const { startedAt, waitingSince } = countdown;
   const all = [...batch.unsuppressed, ...batch.suppressed];
-  const unanswered = unansweredOf(question);
+  const unanswered = unansweredOf(question).filter((each) => question.isDamped !== true || isFiring(each));
   const isAllNews = unanswered.some(isFiring) && firstNotifiedAt(unanswered, question) === undefined;
   // The previous episode ended without a flush, for example while all replicas were down.
   if (isNewGroup && all.every(({ alert }) => knownStartOf(alert) > startedAt)) return undefined;
   // The flush of another group saw the end.
   if (all.every(({ alert }) => question.hasEndedSince(alert, startedAt))) return undefined;
-  // Everything that people know is acknowledged or suppressed, so they get the full time for the new alerts.
+  // Everything that people know is acknowledged, suppressed or over, so they get the full time for the new alerts.
   const isRestart = isAllNews && unanswered.length < all.length && waitingSince !== null;
   return isRestart ? { startedAt, waitingSince: null } : countdown;
 }

@@ -35,10 +35,14 @@ const KEYS = [
   'group_wait',
   'group_interval',
   'repeat_interval',
+  'resolve_delay',
   // Only Tocsin has these settings. They are not rendered, because the tools of Alertmanager read the result.
   'dedup',
   'notify_after_mute',
 ] as const;
+
+/** People believe for this long that an alert fires although it has ended. */
+const RESOLVE_DELAY_MAX_MS = 3_600_000;
 
 /** A route as written. Undefined means "not set". */
 export interface WrittenRoute {
@@ -54,6 +58,7 @@ export interface WrittenRoute {
   readonly groupWaitMs: number | undefined;
   readonly groupIntervalMs: number | undefined;
   readonly repeatIntervalMs: number | undefined;
+  readonly resolveDelayMs: number | undefined;
   readonly dedup: DedupMode | undefined;
   readonly notifyAfterMute: boolean | undefined;
   readonly routes: readonly WrittenRoute[];
@@ -83,6 +88,7 @@ export function readRoute(field: Field, context: ReadingContext): WrittenRoute {
     groupWaitMs: readDuration(fields.group_wait),
     groupIntervalMs: readInterval(fields.group_interval, 'group_interval'),
     repeatIntervalMs: readInterval(fields.repeat_interval, 'repeat_interval'),
+    resolveDelayMs: readResolveDelay(fields.resolve_delay),
     dedup: readDedup(fields.dedup),
     notifyAfterMute: readBoolean(fields.notify_after_mute),
     routes: (setField(fields.routes)?.items() ?? []).flatMap((child) => {
@@ -110,6 +116,12 @@ function checkGroupBy(field: Field, names: readonly string[], context: ReadingCo
 function readInterval(field: Field | undefined, name: string): number | undefined {
   const ms = readDuration(field);
   return ms === 0 ? field?.fail(`${name} cannot be zero`) : ms;
+}
+
+function readResolveDelay(field: Field | undefined): number | undefined {
+  const ms = readDuration(field);
+  if (ms === undefined || ms <= RESOLVE_DELAY_MAX_MS) return ms;
+  return field?.fail(`expected at most ${formatDuration(RESOLVE_DELAY_MAX_MS)}, found ${formatDuration(ms)}`);
 }
 
 function readDedup(field: Field | undefined): DedupMode | undefined {
@@ -149,6 +161,7 @@ type Inherited = Pick<
   | 'groupWaitMs'
   | 'groupIntervalMs'
   | 'repeatIntervalMs'
+  | 'resolveDelayMs'
   | 'dedup'
   | 'notifyAfterMute'
   | 'labels'
@@ -177,12 +190,14 @@ function resolve(route: WrittenRoute, inherited: Inherited, place: Place | undef
   const own = formatMatchers(route.matching.matchers);
   const key = place === undefined ? own : `${place.parent.key}/${own}`;
   const id = place === undefined ? own : `${place.parent.id}/${own}/${place.index}`;
+  const resolveDelayMs = route.resolveDelayMs ?? inherited.resolveDelayMs ?? 0;
   const options: Inherited = {
     receiver: route.receiver ?? inherited.receiver,
     groupBy: effectiveGroupBy(route, inherited),
     groupWaitMs: route.groupWaitMs ?? inherited.groupWaitMs,
     groupIntervalMs: route.groupIntervalMs ?? inherited.groupIntervalMs,
     repeatIntervalMs: route.repeatIntervalMs ?? inherited.repeatIntervalMs,
+    ...(resolveDelayMs === 0 ? {} : { resolveDelayMs }),
     dedup: route.dedup ?? inherited.dedup ?? 'available',
     notifyAfterMute: route.notifyAfterMute ?? inherited.notifyAfterMute ?? false,
     labels:
@@ -232,6 +247,7 @@ export function renderRoute(route: WrittenRoute): SettingMap {
     ['group_wait', duration(route.groupWaitMs)],
     ['group_interval', duration(route.groupIntervalMs)],
     ['repeat_interval', duration(route.repeatIntervalMs)],
+    ['resolve_delay', duration(route.resolveDelayMs)],
   ]);
 }
 

@@ -236,6 +236,7 @@ const KEPT = [
   'group_wait',
   'group_interval',
   'repeat_interval',
+  'resolve_delay',
   'continue',
 ] as const;
 

@@ -14,7 +14,7 @@
  */
 import type { WallMs } from '@tocsin/kernel';
 import { addMs, compareInstants, instantOf, type AlertHash } from '@tocsin/model';
-import { compareForFlush, type FlushAlert } from '../group.ts';
+import { compareForFlush, isEndDue, type FlushAlert } from '../group.ts';
 import { encodeNflogEntry } from '../nflog-codec.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 
@@ -28,13 +28,12 @@ type Known = Pick<NflogEntry, 'firing'> | undefined;
 
 /** Returns the suppressed alerts that keep an incident open: they still fire, and people were notified of them. */
 export const keepingIncidentOpen = ({ suppressed }: Batch, entry: Known): readonly FlushAlert[] =>
-  notifiedOf(suppressed, entry).filter(({ isResolved }) => !isResolved);
+  notifiedOf(suppressed, entry).filter((each) => !isEndDue(each));
 
 /** Returns the alerts for an integration that is notified of ends even if the alerts are suppressed. */
 export function withSuppressedEnds({ unsuppressed, suppressed }: Batch, entry: Known): readonly FlushAlert[] {
   const notified = notifiedOf(suppressed, entry);
-  if (notified.length === 0 || [...notified, ...unsuppressed].some(({ isResolved }) => !isResolved))
-    return unsuppressed;
+  if (notified.length === 0 || ![...notified, ...unsuppressed].every(isEndDue)) return unsuppressed;
   return [...unsuppressed, ...notified].sort((left, right) =>
     compareForFlush(left.alert.labels, right.alert.labels),
   );

@@ -21,7 +21,7 @@
  */
 import { addMs, type AlertHash, type Instant } from '@tocsin/model';
 import type { IntegrationConfig } from '../configuration.ts';
-import type { FlushAlert } from '../group.ts';
+import { isEndDue, type FlushAlert } from '../group.ts';
 import { encodeNflogEntry } from '../nflog-codec.ts';
 import { isListed, type NflogEntry } from '../nflog-entry.ts';
 import type { Batch } from './suppressed-ends.ts';
@@ -58,13 +58,11 @@ function removableOf({ batch, entry, integration, isIdleFallback }: UnsentQuesti
   const { suppressed, unsuppressed } = batch;
   const all = suppressed.concat(unsuppressed);
   if (!integration.sendResolved) return all; // 1
-  const isOpen = all.some(
-    ({ alert, isResolved }) => !isResolved && isListed(entry.firing, alert.labels.hash),
-  );
+  const isOpen = all.some((each) => !isEndDue(each) && isListed(entry.firing, each.alert.labels.hash));
   if (isOpen && isIdleFallback) return all; // 5
   if (integration.sendResolvedWhenSuppressed !== true) return suppressed; // 2
   if (!isOpen) return []; // 6
-  return unsuppressed.every(({ isResolved }) => isResolved) ? all : suppressed; // 4, 3
+  return unsuppressed.every(isEndDue) ? all : suppressed; // 4, 3
 }
 
 /** Tells whether an entry is later than `before` only because alerts were removed from it. */

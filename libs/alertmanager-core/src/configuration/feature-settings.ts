@@ -1,5 +1,5 @@
 /** The settings that only a feature can honour. Without that feature, they would be accepted and do nothing. */
-import type { Configuration } from '@tocsin/alerting';
+import type { Configuration, RouteNode } from '@tocsin/alerting';
 
 type Path = readonly (string | number)[];
 
@@ -8,12 +8,19 @@ const inReceivers =
   ({ receivers }: Configuration): readonly Path[] =>
     receivers.flatMap((receiver, index) => (receiver[field] === undefined ? [] : [['receivers', index]]));
 
-export type FeatureSetting = 'canary' | 'escalate_after' | 'watchdogs';
+/** The routes below one with `resolve_delay` may only have inherited it. */
+const dampedRoutes = ({ resolveDelayMs, routes }: RouteNode, path: Path): readonly Path[] =>
+  resolveDelayMs === undefined
+    ? routes.flatMap((child, index) => dampedRoutes(child, [...path, 'routes', index]))
+    : [path];
+
+export type FeatureSetting = 'canary' | 'escalate_after' | 'resolve_delay' | 'watchdogs';
 
 /** Each function returns the objects of a configuration in which the setting is used. */
 const USES: Readonly<Record<FeatureSetting, (configuration: Configuration) => readonly Path[]>> = {
   canary: inReceivers('canaryMs'),
   escalate_after: inReceivers('escalateAfterMs'),
+  resolve_delay: ({ route }) => dampedRoutes(route, ['route']),
   watchdogs: ({ watchdogs = [] }) => (watchdogs.length === 0 ? [] : [[]]),
 };
 

@@ -26,6 +26,8 @@ import {
   matchRoutes,
   ORDERED_FROM_SIZE,
   restoredTimer,
+  withDelayedEnds,
+  type DelayedEnds,
   type FlushAlert,
   type RouteNode,
 } from '@tocsin/alerting';
@@ -69,7 +71,7 @@ interface ScheduledGroup {
   currentFlush: Promise<CoveredUntil> | undefined;
   /**
    * The current flush contains only resolved alerts, and none has joined since. The group is deleted after
-   * it.
+   * it. `expectEnd` also sets this between flushes.
    */
   isEnding: boolean;
   /** When a tick fell due during the flush. */
@@ -94,6 +96,7 @@ interface Deps extends Seams {
   /** Called when an alert could not join a group because of the limit. */
   readonly onFull: () => void;
   readonly flush: Flush;
+  readonly delayedEnds: (group: Group, now: WallMs) => DelayedEnds | undefined;
   /** See `finishIdleFlush`. */
   readonly finishIdle: (group: Group, now: WallMs) => IdleFlush;
   /**
@@ -392,6 +395,12 @@ export class Dispatcher {
     else runner.tickAt = Infinity;
   }
 
+  /** Until the next flush, a firing alert starts a new schedule of the group, as if it had created the group. */
+  expectEnd({ id }: Group): void {
+    const runner = this.#runners.get(id);
+    if (runner !== undefined) runner.isEnding = true;
+  }
+
   /** Brings the next tick of a group forward to now. Its schedule continues from there. */
   tickNow({ id }: Group): void {
     const runner = this.#runners.get(id);
@@ -517,7 +526,9 @@ export class Dispatcher {
     runner.tickAt = undefined;
     group.flushes++;
     group.flushingSince = now;
-    const snapshot = groupSnapshot(group, now);
+    const alerts = groupSnapshot(group, now);
+    const delayed = this.#deps.delayedEnds(group, now);
+    const snapshot = delayed === undefined ? alerts : withDelayedEnds(alerts, delayed);
     runner.isEnding = snapshot.every(({ isResolved }) => isResolved);
     const coveredUntil = await this.#deps.flush(group, snapshot, now);
     runner.currentFlush = undefined;

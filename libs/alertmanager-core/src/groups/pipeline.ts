@@ -6,10 +6,12 @@
  * removed and why.
  */
 import {
+  alertsToDrop,
   endsSeenBy,
   flushDeadlineMs,
   groupSnapshot,
   turnDelayMs,
+  withDelayedEnds,
   type Batch,
   type Configuration,
   type FlushAlert,
@@ -97,7 +99,7 @@ export async function runPipeline(
       alertsDue: () => batchOf(alerts, muting.left(atStart.unsuppressed)),
       alertsNow: () => {
         deps.checkTimeouts();
-        const current = groupSnapshot(group, deps.clock.wall());
+        const current = currentAlerts(deps, group, alerts);
         return batchOf(current, muting.left(current));
       },
     };
@@ -145,6 +147,20 @@ async function prepareInSlices(
   }
 }
 
+/** The group forgets the ends that were due when the flush began, so these cannot be delayed later. */
+function currentAlerts(
+  { clock, hooks }: PipelineDeps,
+  group: Group,
+  atStart: readonly FlushAlert[],
+): readonly FlushAlert[] {
+  const now = clock.wall();
+  const current = groupSnapshot(group, now);
+  const delayed = hooks.delayedEnds(group, now);
+  if (delayed === undefined || delayed.size === 0) return current;
+  const due = new Set(alertsToDrop(group.alerts, atStart));
+  return withDelayedEnds(current, new Map([...delayed].filter(([fingerprint]) => !due.has(fingerprint))));
+}
+
 /** Ends a flush that takes too long. The deadline can only become later. */
 class Deadline {
   readonly #deps: Pick<PipelineDeps, 'clock' | 'timers'>;
@@ -178,7 +194,9 @@ async function fanOut(
   atStart: Batch,
 ): Promise<CoveredUntil> {
   const receiver = receiverOf(configuration, context.group.route.receiver);
-  const hasNews = isSuppressedEndDue(deps, context, atStart) || atStart.unsuppressed.length > 0;
+  const hasNews =
+    isSuppressedEndDue(deps, context, atStart) ||
+    atStart.unsuppressed.some(({ alert, isDelayed }) => isDelayed !== true || context.wasDue(alert));
   if (!hasNews) return context.flushedAt;
   const parts = await Promise.all(
     notifyOrFallBack(deps, configuration, context, receiver, receiver.integrations),

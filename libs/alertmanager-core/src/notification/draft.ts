@@ -13,6 +13,7 @@ import {
   newlyResolved,
   notificationId,
   progressOf,
+  splitDelayed,
   withSuppressedEnds,
   type Batch,
   type DedupAnswer,
@@ -92,7 +93,7 @@ export class Draft {
   readonly entry: NflogEntry | undefined;
   /** Alerts that the log lists as firing and that this replica may just not have got. The next entry keeps them. */
   readonly lacking: readonly AlertHash[];
-  /** Suppressed alerts that keep the incident open. The next entry keeps them, too. */
+  /** Alerts that keep the incident open, because they are suppressed or their end is delayed. The next entry keeps them, too. */
   readonly open: readonly AlertHash[];
   readonly answer: DedupAnswer;
   /** This holds back a repeat that is due. */
@@ -109,8 +110,10 @@ export class Draft {
     const { group, now } = context;
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
-    const alerts =
+    const all =
       escalation?.alerts ?? withoutNotifiedEnds(deps, alertsFor(deps, pending, batch, entry), entry);
+    const damped = group.route.resolveDelayMs === undefined ? undefined : splitDelayed(all, entry);
+    const alerts = damped?.shown ?? all;
     const hold = deps.hooks.holdsRepeat(alerts);
     const firing: AlertHash[] = [];
     const resolved: AlertHash[] = [];
@@ -128,8 +131,9 @@ export class Draft {
       integration.sendResolvedWhenSuppressed === true
         ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
         : [];
+    if (damped !== undefined) this.open = this.open.concat(damped.delayed);
     const notified = integration.sendResolved
-      ? withForgottenEnds(entry, alerts, group.route.groupIntervalMs, deps.isOutdated)
+      ? withForgottenEnds(entry, alerts, group.route, deps.isOutdated)
       : entry;
     const ends = newlyResolved(alerts, notified);
     this.answer =
@@ -149,7 +153,9 @@ export class Draft {
       });
     this.#partial = deps.partialDeliveries.since(pending.lease, entry);
     this.#isAcknowledged = hold !== undefined;
-    if (!this.answer.send && escalation === undefined) this.answer = this.#correction() ?? this.answer;
+    const isEndDelayed = firing.length === 0 && damped !== undefined && damped.delayed.length > 0;
+    if (!this.answer.send && escalation === undefined && !isEndDelayed)
+      this.answer = this.#correction() ?? this.answer;
     const isGroupEnd = integration.sendResolved && this.answer.reason === 'all alerts resolved';
     if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
       this.answer =

@@ -10,7 +10,15 @@
  *
  * Why: docs/adr/0112-late-requests-and-lacking-peers.md
  */
-import { isListed, isRenewalOf, leaseKey, type FlushAlert, type NflogEntry } from '@tocsin/alerting';
+import {
+  isListed,
+  isRenewalOf,
+  leaseKey,
+  longestDelayMs,
+  type FlushAlert,
+  type NflogEntry,
+  type RouteNode,
+} from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type AlertHash } from '@tocsin/model';
 import type { RecordTable, ReplicatedRecords } from '../replication/replicated-records.ts';
@@ -70,19 +78,19 @@ export function restoreForgotten(entry: NflogEntry, records: ForgottenRecords | 
 /**
  * Returns the entry, with those forgotten alerts as firing that have ended, or may have ended. An alert that ended a
  * whole group interval before the entry is left out, because an entry in between, which this replica never got, can
- * have covered it.
+ * have covered it. The time for which the route may delay an end does not count.
  *
  * @param isOutdated See `RestoredAlerts.isOutdated`. Such an alert is not new, and its end is sent when it times out.
  */
 export function withForgottenEnds(
   entry: NflogEntry | undefined,
   alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[],
-  groupIntervalMs: number,
+  route: Pick<RouteNode, 'groupIntervalMs' | 'resolveDelayMs'>,
   isOutdated: (hash: AlertHash) => boolean = () => false,
 ): Pick<NflogEntry, 'at' | 'firing' | 'resolved'> | undefined {
   const hashes = entry && forgotten.get(entry);
   if (entry === undefined || hashes === undefined) return entry;
-  const coveredUntil = msOf(entry.at) - groupIntervalMs;
+  const coveredUntil = msOf(entry.at) - route.groupIntervalMs - longestDelayMs(route);
   const ended = alerts
     .filter(
       ({ alert, isResolved }) =>

@@ -1,5 +1,12 @@
 /** What a replica does not know for sure must not change what people were notified of. */
-import { isListed, type Batch, type DedupAnswer, type FlushAlert, type NflogEntry } from '@tocsin/alerting';
+import {
+  isListed,
+  longestDelayMs,
+  type Batch,
+  type DedupAnswer,
+  type FlushAlert,
+  type NflogEntry,
+} from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, msOf, type AlertHash, type Fingerprint } from '@tocsin/model';
 import { isPostponed, postponedAt, statedOf } from '../alerts/postponed-timeouts.ts';
@@ -75,7 +82,7 @@ export function leaveEndToPeer(
 ): DedupAnswer | undefined {
   if (lackingAlerts(batch, entry).length === 0) return undefined;
   if (!hasNews) return { send: false, reason: 'none' };
-  const since = now - PEER_LEARNS_MS - group.route.groupIntervalMs;
+  const since = now - PEER_LEARNS_MS - group.route.groupIntervalMs - longestDelayMs(group.route);
   const isRecent = [...batch.unsuppressed, ...batch.suppressed].some(
     ({ alert, isResolved }) => isResolved && msOf(alert.endsAt) > since,
   );

@@ -30,6 +30,7 @@ interface Deps {
   readonly random: Random;
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
+  readonly isEndDelayed: (alert: Alert) => boolean;
   readonly settings: { readonly externalUrl: string };
 }
 
@@ -91,8 +92,11 @@ export class AckLinks {
     if (now >= token.sentAt + LINK_VALID_MS) return 'expired';
     if (token.sentAt <= (this.#ends.get(token.groupHash) ?? 0)) return 'ended';
     const group = groups().find(({ key }) => groupHashOf(key) === token.groupHash);
+    const { episodes, isEndDelayed } = this.#deps;
+    // People do not know of an end that is delayed, and will get no new message if the alert fires again.
     const alerts = [...(group?.alerts.values() ?? [])].filter(
-      (alert) => !isResolvedAt(alert, now) && this.#deps.episodes.startOf(alert) <= token.startedBy,
+      (alert) =>
+        (!isResolvedAt(alert, now) || isEndDelayed(alert)) && episodes.startOf(alert) <= token.startedBy,
     );
     return alerts.length === 0 ? 'ended' : alerts;
   }

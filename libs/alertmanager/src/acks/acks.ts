@@ -24,6 +24,7 @@ interface Deps {
   readonly emit: Emit;
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
+  readonly isEndDelayed: (alert: Alert) => boolean;
   readonly requireMemory: RequireMemory;
   readonly alertOf: (fingerprint: Fingerprint) => Alert | undefined;
 }
@@ -95,12 +96,14 @@ export class Acks {
     return first;
   }
 
-  /** Returns the alerts of an acknowledgement that still fire. */
+  /** Returns the alerts of an acknowledgement that still fire, or whose end is delayed. */
   firingOf(ack: Ack): readonly Alert[] {
     const now = this.#deps.clock.wall();
     return Object.keys(ack.startedBy)
       .flatMap((fingerprint) => this.#deps.alertOf(fingerprint) ?? [])
-      .filter((alert) => !isResolvedAt(alert, now) && this.#covers(ack, alert));
+      .filter(
+        (alert) => (!isResolvedAt(alert, now) || this.#deps.isEndDelayed(alert)) && this.#covers(ack, alert),
+      );
   }
 
   /** Calls the listener when any replica creates or ends an acknowledgement. */

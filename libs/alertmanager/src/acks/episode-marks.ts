@@ -26,6 +26,7 @@ interface Deps {
   readonly records: ReplicatedRecords;
   readonly isAcknowledged: (alert: Alert) => boolean;
   readonly hasLinks: () => boolean;
+  readonly isEndDelayed: (alert: Alert) => boolean;
   /** Returns the log entries of all groups of the alert. */
   readonly entriesOf: (alert: Alert) => readonly NflogEntry[];
 }
@@ -79,10 +80,11 @@ export class EpisodeMarks {
   /** Call this whenever an alert is received again. */
   onReplaced(before: Alert, after: Alert, now: WallMs): void {
     if (!hasFiredAgain(before, after, now)) return;
-    const { entriesOf, hasLinks, isAcknowledged } = this.#deps;
+    const { entriesOf, hasLinks, isAcknowledged, isEndDelayed } = this.#deps;
     const wasSeenHere = this.#ended.delete(before.labels);
     if (!hasLinks() && !isAcknowledged(before)) return;
-    const isEndSeen = wasSeenHere || isEndSeenInLog(before, after, entriesOf(before));
+    const isEndSeen =
+      wasSeenHere || (!isEndDelayed(before) && isEndSeenInLog(before, after, entriesOf(before)));
     if (isEndSeen === true && isAcknowledged(before)) this.#put(before, markOfEnd(before));
     if (isEndSeen === false && this.startOf(after) > this.startOf(before))
       this.#put(after, markOfContinuation(before, after, this.#markOf(before), now));

@@ -9,6 +9,7 @@ import { createAck, listAcks, withdrawAck } from './acks-api.ts';
 import { ackLinkRoutes } from './link-routes.ts';
 import type { Feature } from '../feature.ts';
 import { isEpisodeOver } from '@tocsin/alerting';
+import type { Alert } from '@tocsin/model';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
 import { ackFacts } from './ack-facts.ts';
 import { AckLinks, usesAckLinks } from './ack-links.ts';
@@ -34,14 +35,16 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
   start(tenant) {
     const { parts, records, requireMemory } = tenant;
     let hasLinks = false;
+    const isEndDelayed = (alert: Alert): boolean => tenant.running.isEndDelayed(alert);
     const episodes = new EpisodeMarks({
       clock: parts.clock,
       records,
       isAcknowledged: (alert): boolean => all.of(alert) !== undefined,
       hasLinks: () => hasLinks,
+      isEndDelayed,
       entriesOf: (alert) => tenant.running.entriesOfAlert(alert),
     });
-    const deps = { ...parts, records, episodes, requireMemory };
+    const deps = { ...parts, records, episodes, isEndDelayed, requireMemory };
     const links = new AckLinks(deps);
     const all = new Acks({ ...deps, alertOf: (fingerprint) => tenant.alerts.get(fingerprint) });
     const extraFlushes = new ExtraFlushes(tenant, all);
@@ -72,7 +75,9 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
           extraFlushes.onConfigured();
         },
         'alert-replaced': ({ after, before, now }) => episodes.onReplaced(before, after, now),
-        notified: ({ context, ended }) => {
+        notified: ({ context, ended: seen }) => {
+          // The episode goes on while another route of the alert delays its end.
+          const ended = seen.length === 0 ? seen : seen.filter((alert) => !isEndDelayed(alert));
           episodes.onEndsSeen(ended);
           if (all.isEmpty) return;
           keepHeldEntries(tenant, { acks: all, deadLetters: deadLettersOf(tenant) }, context);

@@ -73,6 +73,8 @@ function updateCountdowns(
   const { escalations } = deps;
   const now = deps.clock.wall();
   const hasEndedSince = (alert: Alert, at: WallMs): boolean => deps.episodes.hasEndedSince(alert, at);
+  const isAcknowledged = acknowledgedIn(deps);
+  const isDamped = group.route.resolveDelayMs !== undefined;
   let hasEnded = false;
   for (const step of escalations.stepsOf(group)) {
     const entries = [
@@ -80,7 +82,7 @@ function updateCountdowns(
       ...currentEntries(escalations, group).filter(({ receiver }) => receiver.groupName === step.from.name),
     ];
     const countdown = escalations.countdownOf(group, step);
-    const question = { batch, countdown, entries, hasEndedSince, isAcknowledged: acknowledgedIn(deps), now };
+    const question = { batch, countdown, entries, hasEndedSince, isAcknowledged, isDamped, now };
     const changed: Countdown | undefined = hasEnded ? undefined : next(question);
     escalations.save(group, step, changed, now);
     // The later steps belong to the same episode.

@@ -170,11 +170,16 @@ function answerResolved(about: Case): Answer {
   if (!integration.sendResolved) return notWanted(notified, ended);
   const held =
     suppression === undefined ? '' : ` It is ${suppressionWords(tenant, group.route, suppression, now)}.`;
+  const until = tenant.hooks.delayedEnds(group, now)?.get(alert.labels.fingerprint);
+  const next =
+    until === undefined
+      ? `the next check is at ${iso(group.nextFlushAt)}`
+      : `that message waits until ${iso(until)}, in case the alert fires again (resolve_delay ${duration(group.route.resolveDelayMs ?? 0)})`;
   const failure = answerAttempted(about);
   const failed = failure === undefined ? '' : ` ${failure.text}`;
   return {
     verdict: failure?.verdict ?? 'waiting',
-    text: `${notified}; not notified yet that it resolved at ${ended}: the next check is at ${iso(group.nextFlushAt)}.${held}${failed}`,
+    text: `${notified}; not notified yet that it resolved at ${ended}: ${next}.${held}${failed}`,
   };
 }
 

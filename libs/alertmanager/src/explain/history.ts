@@ -15,6 +15,7 @@ import {
 import {
   ackWords,
   deliveredWords,
+  duration,
   failureWords,
   groupWords,
   iso,
@@ -151,6 +152,7 @@ const isRepeating = (type: string): boolean =>
     'flush-due',
     'deduplicated',
     'repeat-held',
+    'resolve-delayed',
     'silenced',
     'inhibited',
     'muted',
@@ -217,6 +219,8 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
       return `${named(decision.receiver)}: ${deadLetterWords(decision)}`;
     case 'resolved-not-sent':
       return `${named(decision.receiver)}: the end of the alert is not sent because send_resolved is false`;
+    case 'resolve-delayed':
+      return `the message "resolved" is held back, in case the alert fires again within ${duration(decision.delayMs)} (resolve_delay)`;
     case 'flush-ended-early':
       return `the check of ${groupWords(decision.groupKey)} ended early: ${decision.error}`;
     case 'notified-elsewhere':

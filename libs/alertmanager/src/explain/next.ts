@@ -65,6 +65,10 @@ export function nextOf(
     const why = suppressionWords(tenant, group.route, held.by, nextFlushAt, at);
     return facts(`${head}: would not send to ${receiver}: ${why}${then}.`);
   }
+  if (isResolved && message !== undefined)
+    return facts(
+      `${head}: would not send to ${receiver} because of resolve_delay; the check at ${iso(message.at)} would send (${message.reason}).`,
+    );
   if (isResolved) {
     const why = sendResolved ? 'nobody was notified that it was firing' : 'send_resolved is false';
     return facts(`${head}: would not send to ${receiver}: ${why}.`);

@@ -9,7 +9,12 @@ import {
   type RouteNode,
   type Timeline,
 } from '@tocsin/alerting';
-import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import {
+  isHeartbeat,
+  type AlertmanagerSettings,
+  type Group,
+  type TenantAlertmanager,
+} from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { instantOf, isResolvedAt, type Alert, type AlertHash, type LabelSet } from '@tocsin/model';
 import { suppressionAt, type Suppression, type Suppressors } from './suppression.ts';
@@ -64,7 +69,11 @@ export function outlook(
   const remindSince = isWatched ? suppressionEnd(tenant, route, labels, now, nextFlushAt) : undefined;
   return timeline({
     route,
-    alert: { hash: labels.hash, resolvesAt: question.resolvesAt },
+    alert: {
+      hash: labels.hash,
+      resolvesAt: question.resolvesAt,
+      delayedUntil: delayedUntil(tenant, question),
+    },
     others: question.others ?? othersOf(tenant, group, labels, now),
     integrations,
     firstFlushAt: remindSince ?? nextFlushAt,
@@ -96,6 +105,17 @@ function suppressionEnd(
   let check = nextSuppressionCheck(route, at);
   while (check < before && isSilenced(check)) check = nextSuppressionCheck(route, check);
   return Math.min(check, before);
+}
+
+function delayedUntil(
+  { configuration, hooks }: TenantAlertmanager,
+  { group, labels, now, resolvesAt, route }: OutlookQuestion,
+): WallMs | undefined {
+  if (route.resolveDelayMs === undefined || resolvesAt === undefined) return undefined;
+  if (isHeartbeat(labels, configuration.watchdogs)) return undefined;
+  return (
+    (group && hooks.delayedEnds(group, now)?.get(labels.fingerprint)) ?? resolvesAt + route.resolveDelayMs
+  );
 }
 
 function acknowledgedUntil(
@@ -139,7 +159,7 @@ export function outlookOfNewGroup(
 export const newGroupFlushAt = (tenant: TenantAlertmanager, route: RouteNode, now: WallMs): WallMs =>
   Math.max(now + firstFlushDelay({ startsAt: instantOf(now) }, route, now), tenant.startAt);
 
-/** Returns the other alerts of the group. Inhibited and silenced ones are neither in `firing` nor in `resolved`. */
+/** Returns the other alerts of the group. Inhibited and silenced ones, and delayed ends, are neither in `firing` nor in `resolved`. */
 export function othersOf(
   tenant: TenantAlertmanager,
   group: Group | undefined,
@@ -149,12 +169,13 @@ export function othersOf(
   const firing: AlertHash[] = [];
   const resolved: AlertHash[] = [];
   const suppressed: AlertHash[] = [];
+  const delayed = group && tenant.hooks.delayedEnds(group, now);
   let checked = 0;
   for (const alert of group?.alerts.values() ?? []) {
     if (alert.labels.fingerprint === labels.fingerprint) continue;
     const isLeftOut = checked++ < OTHERS_CHECKED_MAX && isSuppressed(tenant, alert, now);
     if (!isResolvedAt(alert, now)) (isLeftOut ? suppressed : firing).push(alert.labels.hash);
-    else if (!isLeftOut) resolved.push(alert.labels.hash);
+    else if (!isLeftOut && delayed?.has(alert.labels.fingerprint) !== true) resolved.push(alert.labels.hash);
   }
   return { firing, resolved, suppressed };
 }

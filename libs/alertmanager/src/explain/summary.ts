@@ -13,7 +13,7 @@ import type {
 import { deadLetterWords, isEvent, latest } from './history.ts';
 import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
-import { groupWords, iso, list, named, silenceWords } from './words.ts';
+import { duration, groupWords, iso, list, named, silenceWords } from './words.ts';
 
 export type IntegrationAnswer = Pick<IntegrationFacts, 'receiver' | 'verdict' | 'answer'>;
 
@@ -29,6 +29,7 @@ export function summaryOf(context: ExplainContext, facts: Facts): Pick<Explanati
   const answer = directAnswer(context, facts);
   const notes = [
     ...outageWords(context),
+    ...dampingWords(context),
     facts.acknowledgement?.text ?? '',
     ...(facts.escalations ?? []).map(({ text }) => text),
     ...earlierWords(context, facts),
@@ -195,6 +196,28 @@ function earlierWords(
 function outageWords({ target: { alert }, isPast, now }: ExplainContext): readonly string[] {
   if (isPast || alert === undefined || isResolvedAt(alert, now) || !isHeldInOutage(alert)) return [];
   return ['The alert is held because its data source has an outage, so the problem itself may be over.'];
+}
+
+/** Says what has become of the last end that `resolve_delay` has held back. */
+function dampingWords({ history: { events }, isPast, target }: ExplainContext): readonly string[] {
+  const delayed = latest(events, ['resolve-delayed']);
+  if (delayed === undefined) return [];
+  const { groupKey, delayMs } = delayed.decision;
+  const later = events.slice(events.indexOf(delayed) + 1);
+  const refired = later.findIndex(
+    (event) => isEvent(event, 'alert-received') && event.decision.change === 'refired',
+  );
+  const sent = latest(
+    refired < 0 ? later : later.slice(0, refired),
+    ['delivered', 'notified-elsewhere', 'resolved-not-sent'],
+    ({ decision }) =>
+      decision.groupKey === groupKey && decision.resolved?.includes(target.labels.hash) === true,
+  );
+  const head = `At the check of ${iso(delayed.at)} it had ended, but resolve_delay ${duration(delayMs)} held back the message "resolved"`;
+  const again = sent === undefined ? later[refired] : undefined;
+  if (again !== undefined) return [`${head}, and it fired again at ${iso(again.at)}.`];
+  // The answer itself explains an end that still waits.
+  return isPast || sent !== undefined ? [`${head}.`] : [];
 }
 
 /** Says for each integration what has become of its last dead letter. */

@@ -179,3 +179,14 @@ describe('the preview of a part', () => {
     expect([errors[0]?.message, errors[0]?.line, part]).toEqual([expect.stringMatching(message), line, null]);
   });
 });
+
+it('keeps resolve_delay in the policy API, the export and the editor', async () => {
+  const { alertmanager, read, write } = await started();
+  const policy = { receiver: 'file', resolve_delay: '10m', routes: [{ resolve_delay: '0s' }] };
+  expect(await write('PUT /policies', policy, (await read()).parts[0]?.version)).toBe(202);
+  const [part] = (await read()).parts;
+  expect(await write('PUT /policies', part?.text ?? '', part?.version)).toBe(202);
+  const get = async (path: string): Promise<unknown> => (await alertmanager.request('GET', API + path)).body;
+  expect(await get('/policies')).toMatchObject(policy);
+  expect(await get('/policies/export?format=json')).toMatchObject({ policies: [policy] });
+});

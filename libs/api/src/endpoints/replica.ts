@@ -64,6 +64,7 @@ const eventType = v.picklist([
   'gave-up',
   'dead-letter',
   'resolved-not-sent',
+  'resolve-delayed',
   'flush-ended-early',
   'notified-elsewhere',
   'silence-changed',
