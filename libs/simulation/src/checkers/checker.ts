@@ -21,7 +21,8 @@ export type Claim =
   | 'C16'
   | 'C17'
   | 'C18'
-  | 'C19';
+  | 'C19'
+  | 'C20';
 
 export interface Violation {
   readonly claim: Claim;

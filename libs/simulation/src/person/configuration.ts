@@ -23,7 +23,8 @@ export function configurationOf(timers: Timers, timings: readonly Mute[], wallSt
     ({ of, from, until }) =>
       `{name: ${of}, time_intervals: [{times: [{start_time: '${timeOfDay(from)}', end_time: '${timeOfDay(until)}'}]}]}`,
   );
-  const { escalateAfterMs } = timers;
+  const { escalateAfterMs, resolveDelayMs } = timers;
+  const damping = resolveDelayMs === undefined ? '' : `\n  resolve_delay: ${seconds(resolveDelayMs)}`;
   const escalation =
     escalateAfterMs === undefined
       ? ''
@@ -35,7 +36,7 @@ route:
   group_wait: ${seconds(timers.groupWaitMs)}
   group_interval: ${seconds(timers.groupIntervalMs)}
   repeat_interval: ${seconds(timers.repeatIntervalMs)}
-  notify_after_mute: ${timers.notifiesAfterMute}
+  notify_after_mute: ${timers.notifiesAfterMute}${damping}
   routes:
     - {matchers: ['alertname="${HEARTBEAT}"'], receiver: heartbeat, group_interval: 30s, repeat_interval: 50s}${routes.join('')}
 time_intervals: [${intervals.join(', ')}]

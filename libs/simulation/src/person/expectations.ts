@@ -101,15 +101,24 @@ export const flushedAt = (
   waitMs: number,
 ): number => afterCalm(at, waitMs + turnsMs(story), [...blind, ...story.receiverOutages]);
 
+/** An end waits at most this long for `resolve_delay` and for the other ends of its group (ADR 174). */
+export const longestDelayMs = ({ timers: { groupIntervalMs, resolveDelayMs } }: Story): number =>
+  resolveDelayMs === undefined ? 0 : resolveDelayMs + Math.max(resolveDelayMs, groupIntervalMs);
+
 /**
  * Returns the first time since which the subjects have fired up to `at`, apart from gaps that are so short that
- * they may lie between two flushes.
+ * they may lie between two flushes, or within `delayMs`.
  */
-export function firingSince(story: Story, subjects: readonly Subject[], at: number): number {
+export function firingSince(
+  story: Story,
+  subjects: readonly Subject[],
+  at: number,
+  delayMs: number = longestDelayMs(story),
+): number {
   const blind = subjects.flatMap((subject) => subject.blind);
   const gaps = without({ from: 0, until: at }, subjects.flatMap(possibleSpans));
   const seen = gaps.findLast(
-    ({ from, until }) => flushedAt(story, { blind }, from, story.timers.groupIntervalMs) <= until,
+    ({ from, until }) => flushedAt(story, { blind }, from + delayMs, story.timers.groupIntervalMs) <= until,
   );
   return seen?.until ?? 0;
 }

@@ -77,6 +77,11 @@ const NEW_EPISODE = {
   mutes: [silence('a', 200, 500)],
 };
 const ACKNOWLEDGED = [{ of: A, ...span(120, 900) }];
+const damped = (...problems: Problem[]): Partial<Story> => ({
+  problems,
+  timers: { ...STORY.timers, resolveDelayMs: 120_000 },
+});
+const ENDS = problem('a', [100, 200]);
 const pushed = (...seconds: number[]): Partial<Story> => ({
   problems: [{ ...problem('a', [110, 900]), sender: 'prometheus' }],
   reports: new Map([[A, seconds.map((second) => second * 1000)]]),
@@ -175,6 +180,28 @@ it.each<[string, string, Partial<Story>, readonly Message[]]>([
     [...both(200, { firing: ['DataSourceOutage/'] }), chat(400, { to: 'heartbeat' })],
   ],
   ['C16', 'silence about a wrong clock', { ...pushed(110, 200), senderSkewMs: -600_000 }, []],
+  ['accepts', 'a delayed end', damped(ENDS), [...FIRST, ...both(355, { resolved: [A] })]],
+  ['accepts', 'a damped flap', damped(problem('a', [100, 200], [310, 1000])), FIRST],
+  ['C20', 'an end that is not delayed', damped(ENDS), [...FIRST, ...both(235, { resolved: [A] })]],
+  ['C20', 'a delayed end that is lost', damped(ENDS), FIRST],
+  [
+    'C20',
+    'a repeat of an alert whose end is delayed',
+    damped(ENDS),
+    [...FIRST, chat(295, { firing: [A] }), ...both(355, { resolved: [A] })],
+  ],
+  [
+    'C16',
+    'a swallowed episode after a delayed end',
+    damped(problem('a', [100, 200], [360, 1000])),
+    [...FIRST, ...both(355, { resolved: [A] })],
+  ],
+  [
+    'C16',
+    'a first notification that waits for the group of a delayed end',
+    damped(ENDS, problem('b', [300, 1000])),
+    [...FIRST, ...both(355, { firing: [B], resolved: [A] })],
+  ],
   ['C17', 'an early escalation', {}, [...FIRST, escalation(200)]],
   [
     'C17',

@@ -10,6 +10,8 @@
  *   C16  Every unmuted episode that lasts long enough is notified.
  *   C17  No escalation says something false.
  *   C18  Resent dead letters bring neither old news as if it were new, nor the same message twice.
+ *   C20  With `resolve_delay`, "resolved" waits for that time and then comes. No message calls the alert firing
+ *        meanwhile.
  *
  * It must not import code of the product, because it would then share the product's errors.
  *
@@ -20,6 +22,7 @@ import {
   firingSince,
   flushedAt,
   knownAt,
+  longestDelayMs,
   mutedSpans,
   possibleSpans,
   QUERIES_MS,
@@ -52,8 +55,11 @@ export function judge(story: Story, messages: readonly Message[]): readonly Viol
     ...falseEscalations(view),
     ...oldNews(view),
     ...resentTwice(story, messages),
+    ...(story.timers.resolveDelayMs === undefined ? [] : [...lostEnds(view), ...undampedEnds(view)]),
   ].toSorted((left, right) => left.at - right.at);
 }
+
+const TEAM_CHANNELS = ["team's chat", "team's pager"];
 
 const channelOf = ({ to, incident }: Message): string =>
   `${to}'s ${incident === undefined ? 'chat' : 'pager'}`;
@@ -105,7 +111,7 @@ function* missedEpisodes(view: View): Iterable<Violation> {
         const at = notifiedBy(view, subject, episode, unmuted.from);
         if (at >= Math.min(unmuted.until, story.lengthMs)) continue;
         const since = firingSince(story, [subject], episode.from);
-        for (const channel of ["team's chat", "team's pager"]) {
+        for (const channel of TEAM_CHANNELS) {
           const last = messages.findLast(
             (each) => each.at <= at && channelOf(each) === channel && mentions(each, name),
           );
@@ -122,7 +128,8 @@ function* missedEpisodes(view: View): Iterable<Violation> {
 function notifiedBy({ story, subjects }: View, subject: Subject, episode: Span, unmutedAt: number): number {
   const { groupIntervalMs, groupWaitMs, notifiesAfterMute } = story.timers;
   const group = subjects.filter((each) => each.group === subject.group);
-  const isNewGroup = firingSince(story, group, episode.from) === episode.from;
+  // A delayed end must not make any first notification later.
+  const isNewGroup = firingSince(story, group, episode.from, 0) === episode.from;
   const waitMs = subject.detectionMs + (isNewGroup ? groupWaitMs : groupIntervalMs);
   const isCalm = flushedAt(story, subject, episode.from, waitMs) === episode.from + waitMs + turnsMs(story);
   // After a fault, nobody can tell when the timer of the group is due.
@@ -260,5 +267,75 @@ function* resentTwice(story: Story, messages: readonly Message[]): Iterable<Viol
         what: `team's chat got the same message about ${group} twice after a resend`,
       };
     seen.add(content);
+  }
+}
+
+// ---- C20 --------------------------------------------------------------------------------------------
+
+const lastMention = (messages: readonly Message[], channel: string, name: string): Message | undefined =>
+  messages.findLast((each) => channelOf(each) === channel && mentions(each, name));
+
+const isMutedIn = ({ story, subjects }: View, subject: Subject, { from, until }: Span): boolean =>
+  mutedSpans(story, subject, subjects).some((muted) => muted.from < until && from < muted.until);
+
+function* lostEnds(view: View): Iterable<Violation> {
+  const { story, subjects, messages } = view;
+  for (const subject of subjects) {
+    const { group, name } = subject;
+    for (const gap of without({ from: 0, until: story.lengthMs }, possibleSpans(subject))) {
+      const at = flushedAt(story, subject, gap.from + longestDelayMs(story), story.timers.groupIntervalMs);
+      if (at >= gap.until) continue;
+      const arrived = messages.filter((each) => each.at <= at);
+      for (const channel of TEAM_CHANNELS) {
+        const last = lastMention(arrived, channel, name);
+        if (last?.firing.includes(name) !== true) continue;
+        // A muted end is not sent, and a muted alert keeps the incident of its group open (ADR 117).
+        const muting =
+          last.incident === undefined ? [subject] : subjects.filter((each) => each.group === group);
+        if (muting.some((each) => isMutedIn(view, each, { from: last.at, until: at }))) continue;
+        yield {
+          claim: 'C20',
+          at,
+          what: `${channel} got no "resolved" for ${name}, which ended before ${gap.from} ms`,
+        };
+      }
+    }
+  }
+}
+
+function* undampedEnds(view: View): Iterable<Violation> {
+  const { story, subjects, messages } = view;
+  const overMs = (subject: Subject, at: number): number =>
+    at - (reportedSpans(subject).findLast(({ from }) => knownAt(subject, from) < at)?.until ?? 0);
+  const isOverdueIn = ({ at, resolved }: Message): boolean =>
+    subjects.some((each) => resolved.includes(each.name) && overMs(each, at) >= longestDelayMs(story));
+  for (const [index, message] of messages.entries()) {
+    const { at, firing, group, resolved, to } = message;
+    const channel = channelOf(message);
+    for (const subject of subjects) {
+      const { name } = subject;
+      if (
+        firing.includes(name) &&
+        !widened(possibleSpans(subject), 0, turnsMs(story)).some((span) => contains(span, at))
+      )
+        yield { claim: 'C20', at, what: `${channel} got "firing" for ${name}, which is over` };
+      const waitedMs = overMs(subject, at);
+      if (
+        to !== 'team' ||
+        !resolved.includes(name) ||
+        waitedMs >= (story.timers.resolveDelayMs ?? 0) - TRAVEL_MS
+      )
+        continue;
+      const last = lastMention(messages.slice(0, index), channel, name);
+      if (last?.firing.includes(name) !== true || isMutedIn(view, subject, { from: last.at, until: at }))
+        continue;
+      // A replica that is cut off may not know that people were notified (ADR 128).
+      if (splitSpans(story.partitions).some(({ from, until }) => from < at && last.at < until)) continue;
+      const together = messages.filter(
+        (each) => each.group === group && Math.abs(each.at - at) <= turnsMs(story),
+      );
+      if (!together.some(isOverdueIn))
+        yield { claim: 'C20', at, what: `${channel} got "resolved" for ${name} after only ${waitedMs} ms` };
+    }
   }
 }

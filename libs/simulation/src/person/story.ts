@@ -36,6 +36,8 @@ export interface Timers {
   /** If this is undefined, nothing escalates. */
   readonly escalateAfterMs: number | undefined;
   readonly notifiesAfterMute: boolean;
+  /** If this is absent, flaps are not damped. */
+  readonly resolveDelayMs?: number;
 }
 
 /** A silence names an instance, and a mute timing names a group. */

@@ -236,6 +236,33 @@ function withResend(random: Random): Script {
   };
 }
 
+/** The gaps between episodes are shorter and longer than `resolve_delay`, and log entries may expire within it. */
+function withDamping(random: Random): Script {
+  const usual = everyday(random, 25 * MINUTE_MS);
+  const resolveDelayMs = pick(random, [0.5, 2, 5]) * MINUTE_MS;
+  const script: Script = {
+    ...usual,
+    timers: { ...usual.timers, resolveDelayMs },
+    problems: usual.problems.map((problem) => ({
+      ...problem,
+      episodes: spans(random, usual.lengthMs, [20_000, 200_000], [resolveDelayMs, resolveDelayMs, 1_200_000]),
+    })),
+    // Mutes excuse a missing end, so most worlds have none.
+    mutes: isOneIn(random, 3) ? usual.mutes : [],
+  };
+  const acknowledgements = script.problems.flatMap(({ group, episodes }) =>
+    episodes
+      .filter(() => isOneIn(random, 4))
+      .map(({ from, until }) => ({
+        group,
+        from: between(random, from, until),
+        until: until + 60 * MINUTE_MS,
+      })),
+  );
+  const trouble = script.topology.alertmanagers > 1 && isOneIn(random, 2) ? partitions : restarts;
+  return { ...script, acknowledgements, faults: isOneIn(random, 5) ? [] : trouble(random, script) };
+}
+
 const scenario = (name: string, about: string, script: (random: Random) => Script): PersonScenario => ({
   name,
   about,
@@ -253,4 +280,5 @@ export const personScenarios: readonly PersonScenario[] = [
   scenario('person-partition', 'replicas are cut off from each other and from the sender', withPartitions),
   scenario('person-sender', 'the clock of the sender is wrong', withWrongSenderClock),
   scenario('person-resend', 'people resend all dead letters after a receiver was repaired', withResend),
+  scenario('person-damping', 'ends are delayed while replicas restart or are cut off', withDamping),
 ];

@@ -16,7 +16,7 @@ describe.each(quick.map((scenario) => [scenario.name, scenario] as const))('%s',
   }, 60_000);
 });
 
-// These worlds are long, so only seeds are played that have found a bug.
+// These worlds are long, so only seeds are played that have found a bug, or one that was planted.
 it.each([
   ['person', 14, 'an alert that had ended during a silence was not notified when it fired again'],
   [
@@ -31,6 +31,7 @@ it.each([
   ['person-jump', 65, 'the end of an escalated episode said that nobody had acknowledged'],
   ['person-jump-alone', 22, 'a single replica resolved its alerts when its clock jumped ahead'],
   ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
+  ['person-damping', 2, 'a message about another alert ended the delay of an end'],
   ['person-resend', 1, 'a dead letter that two people resent arrived twice'],
   ['person-resend', 3, 'a resend opened an incident for an alert that was over'],
 ] as const)(
