@@ -19,6 +19,7 @@ const outputs = [
   'deploy/mixin',
   'docs/reference',
   'docs/reference/integrations',
+  'examples/shop',
 ];
 
 const hashes = () =>
@@ -42,6 +43,7 @@ const before = hashes();
 if (existsSync(join(root, 'tools/gen-contracts.mjs'))) run('tools/gen-contracts.mjs');
 run('tools/gen-integrations.mjs');
 run('tools/run.mjs', 'tools/gen/mixin.ts');
+run('tools/run.mjs', 'tools/gen/shop-week.ts');
 // This needs Helm, so the system tests check it.
 if (!isCheck) run('tools/gen-kubernetes.mjs');
 run('tools/run.mjs', 'tools/gen/reference.ts');
