@@ -65,3 +65,5 @@ export * from './replay/destination.ts';
 export * from './replay/episodes-file.ts';
 export * from './replay/missing-variables.ts';
 export * from './replay/recording.ts';
+export * from './replay/alert-samples.ts';
+export * from './replay/rule-episodes.ts';

@@ -1,0 +1,140 @@
+/** A real Prometheus answers the queries. It reads the series of each test from this process. */
+import { afterAll, expect, it } from 'vitest';
+import type { RecordedEpisode, Recording } from '@tocsin/alerting';
+import { seededRandom } from '@tocsin/kernel';
+import { LabelSet } from '@tocsin/model';
+import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
+import { decodeDataSources, openDataSource, TestSource } from '@tocsin/scheduler-service';
+import { outboundHttp } from '@tocsin/transport';
+import { startOwnPrometheus } from '../rules/own-prometheus.ts';
+import { prometheusApi } from './prometheus-api.ts';
+import { prometheusRecording } from './prometheus-recording.ts';
+
+type Series = Parameters<TestSource['reset']>[0][number];
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const START = Date.UTC(2026, 10, 21);
+const END = START + 6 * HOUR;
+
+const http = outboundHttp();
+const stored = new TestSource(undefined);
+const prometheus = await startOwnPrometheus('prometheus', http, (request) => stored.answerRead(request));
+if (prometheus === undefined) throw new Error('there is no prometheus on the PATH');
+const { url } = prometheus;
+afterAll(async () => {
+  await prometheus.stop();
+  await http.close();
+});
+
+/** Each character is an evaluation: `#` fires, `.` does not, and `?` has failed or did not happen. */
+function alerts(labels: Record<string, string>, first: number, intervalMs: number, states: string): Series {
+  let isFiring = false;
+  const points = states.split('').flatMap((state, index): Series['points'] => {
+    if (state === '?' || (state === '.' && !isFiring)) return [];
+    isFiring = state === '#';
+    return [{ at: first + index * intervalMs, value: isFiring ? 1 : 'stale' }];
+  });
+  return { labels: LabelSet.fromObject({ __name__: 'ALERTS', alertstate: 'firing', ...labels }), points };
+}
+
+const up = (first: number, states: string): Series => ({
+  ...alerts({}, first, MINUTE, states),
+  labels: LabelSet.fromObject({ __name__: 'up' }),
+});
+
+function recordingOf(series: readonly Series[], answerBytesMax = 10_000_000): Promise<Recording> {
+  stored.reset(series);
+  const variables = { env: () => undefined, file: () => '' };
+  const text = `datasources: [{name: p, type: prometheus, url: "${url}", max_answer_bytes: ${answerBytesMax}}]`;
+  const [config] = decodeDataSources(readYaml(text), variables).dataSources;
+  if (config === undefined) throw new Error('expected a data source');
+  const sql = { read: () => Promise.reject(new Error('not expected')) };
+  const query = openDataSource(config, { http, sql, variables, clock: nodeClock(), timers: nodeTimers() });
+  return prometheusRecording(
+    prometheusApi({ config, query }, MINUTE, () => Promise.resolve()),
+    {
+      source: 'Prometheus',
+      from: START,
+      to: END,
+      leadMs: HOUR,
+      labels: { external: LabelSet.fromObject({ site: 'eu' }), dropped: ['replica'] },
+    },
+  );
+}
+
+const minutesOf = ({ endsAt, labels, startsAt }: RecordedEpisode): string =>
+  `${labels.values.join()} ${(startsAt - START) / MINUTE}-${endsAt === undefined ? '' : (endsAt - START) / MINUTE}`;
+
+it('finds every start and end in groups with different intervals, also if answers must be split', async () => {
+  const random = seededRandom('alerts');
+  const expected: string[] = [];
+  const series = [15_000, MINUTE, 2 * MINUTE, 10 * MINUTE].flatMap((intervalMs, rule) =>
+    [0.02, 0.5, 0.9].map((changes, instance) => {
+      const first = START + Math.floor(random.float() * intervalMs);
+      let isFiring = false;
+      const states = Array.from({ length: (5 * HOUR) / intervalMs }, (_, index) => {
+        if (random.float() < changes) isFiring = !isFiring;
+        // Only neighbouring samples show an interval that is longer than the lookback.
+        return isFiring || (intervalMs > 5 * MINUTE && index % 10 < 4) ? '#' : '.';
+      }).join('');
+      const labels = { alertname: `Rule${rule}`, instance: `${instance}` };
+      for (const { 0: run, index } of states.matchAll(/#+/g)) {
+        const startsAt = first + index * intervalMs;
+        const sent = LabelSet.fromObject({ site: 'eu', ...labels });
+        expected.push(minutesOf({ labels: sent, startsAt, endsAt: startsAt + run.length * intervalMs }));
+      }
+      return alerts(labels, first, intervalMs, `${states}.`);
+    }),
+  );
+  for (const answerBytesMax of [10_000_000, 10_000]) {
+    const { episodes, warnings } = await recordingOf(series, answerBytesMax);
+    expect(episodes.map(minutesOf).toSorted()).toEqual(expected.toSorted());
+    expect(warnings).toEqual([]);
+  }
+  await expect(recordingOf(series, 50)).rejects.toThrow(/^cannot read ALERTS from 2026-11-20T23:00:00Z to /);
+});
+
+it('tells flaps from failed evaluations and from an outage, and joins replicas', async () => {
+  const { episodes } = await recordingOf([
+    alerts({ alertname: 'Always', site: 'us' }, START - 2 * HOUR, MINUTE, '#'.repeat(8 * 60 + 1)),
+    alerts({ alertname: 'EverySecondTime' }, START + MINUTE, MINUTE, '#.#.#.'),
+    alerts({ alertname: 'Failed' }, START + 10 * MINUTE, MINUTE, '###??#?##.'),
+    alerts({ alertname: 'Outage' }, START + 115 * MINUTE, MINUTE, '###??????????###.'),
+    alerts({ alertname: 'Pair', replica: 'a' }, START + 200 * MINUTE, MINUTE, '###.'),
+    alerts({ alertname: 'Pair', replica: 'b' }, START + 200.5 * MINUTE, MINUTE, '###.'),
+  ]);
+  expect(episodes.map(minutesOf)).toEqual([
+    'Always,us -60-',
+    'EverySecondTime,eu 1-2',
+    'EverySecondTime,eu 3-4',
+    'EverySecondTime,eu 5-6',
+    'Failed,eu 10-19',
+    'Outage,eu 115-121',
+    'Outage,eu 128-131',
+    'Pair,eu 200-203.5',
+  ]);
+});
+
+it('reports a short retention, hours without data, and a server without stale markers', async () => {
+  const { episodes, from, warnings } = await recordingOf([
+    up(START + 61 * MINUTE, `${'#'.repeat(60)}${'?'.repeat(130)}${'#'.repeat(110)}`),
+    alerts({ alertname: 'A' }, START + 70 * MINUTE, MINUTE, '###?##'),
+  ]);
+  expect(episodes.map(minutesOf)).toEqual(['A,eu 70-73', 'A,eu 74-76']);
+  expect([from, ...warnings]).toEqual([
+    START,
+    'Prometheus has no data from 2026-11-21T02:00:00Z to 2026-11-21T04:00:00Z. Alerts of that time are missing.',
+    expect.stringContaining('has no stale markers'),
+  ]);
+  const late = await recordingOf([
+    up(START + 121 * MINUTE, '#'.repeat(240)),
+    alerts({ alertname: 'A' }, START + 3 * HOUR, MINUTE, '##.'),
+  ]);
+  expect([late.from, ...late.warnings]).toEqual([
+    START + 2 * HOUR,
+    expect.stringContaining('no data before 2026-11-21T02:00:00Z'),
+  ]);
+  const quiet = await recordingOf([up(START - HOUR, '#'.repeat(420))]);
+  expect(quiet.warnings).toEqual([expect.stringContaining('has no samples of ALERTS')]);
+});
