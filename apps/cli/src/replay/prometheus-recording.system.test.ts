@@ -116,6 +116,13 @@ it('tells flaps from failed evaluations and from an outage, and joins replicas',
   ]);
 });
 
+it('takes NaN as a stale marker, as VictoriaMetrics returns it', async () => {
+  const { labels, points } = alerts({ alertname: 'A' }, START + MINUTE, MINUTE, '#.##?#.');
+  const withNaN = points.map(({ at, value }) => ({ at, value: value === 'stale' ? Number.NaN : value }));
+  const { episodes } = await recordingOf([{ labels, points: withNaN }]);
+  expect(episodes.map(minutesOf)).toEqual(['A,eu 1-2', 'A,eu 3-7']);
+});
+
 it('reports a short retention, hours without data, and a server without stale markers', async () => {
   const { episodes, from, warnings } = await recordingOf([
     up(START + 61 * MINUTE, `${'#'.repeat(60)}${'?'.repeat(130)}${'#'.repeat(110)}`),

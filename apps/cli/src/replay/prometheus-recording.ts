@@ -85,6 +85,7 @@ class Reader {
   /** The times without alerts and without targets. */
   readonly holes: Span[] = [];
   hasTargets = false;
+  #returnsMarkers = false;
   readonly #api: PrometheusApi;
 
   constructor(api: PrometheusApi) {
@@ -118,7 +119,12 @@ class Reader {
 
   async #slice({ from, to }: Span): Promise<AlertSlice> {
     const query = `${FIRING}[${Math.ceil((to - from) / 1000)}s]`;
-    const samples = this.#series(await this.#api.query('query', { query, time: seconds(to) }));
+    const raw = await this.#api.query('query', { query, time: seconds(to) });
+    const samples = this.#series(raw);
+    // VictoriaMetrics returns stale markers as NaN. Its series also disappear without one, so that says nothing there.
+    const markers = this.#series(raw, Number.isNaN);
+    this.#returnsMarkers ||= markers.length > 0;
+    if (this.#returnsMarkers) return { samples, stepMs: 0, disappearances: markers };
     const stepMs = disappearanceStepMs(samples);
     // The second operand finds alerts that began and ended within one step.
     const gone = `(${FIRING} offset ${stepMs}ms or count_over_time(${FIRING}[${stepMs}ms])) unless ${FIRING}`;
@@ -131,16 +137,17 @@ class Reader {
     return { samples, stepMs, disappearances: answers.flatMap((answer) => this.#series(answer)) };
   }
 
-  #series(answer: SeriesAnswer): readonly SampledSeries[] {
+  #series(
+    answer: SeriesAnswer,
+    isWanted: (value: unknown) => boolean = Number.isFinite,
+  ): readonly SampledSeries[] {
     for (const warning of answer.warnings) if (this.warnings.size < WARNINGS_MAX) this.warnings.add(warning);
-    return answer.values().flatMap((value) =>
-      value.kind === 'series'
-        ? {
-            labels: value.labels.filter((name) => name !== '__name__' && name !== 'alertstate'),
-            times: value.points.map(({ at }) => at),
-          }
-        : [],
-    );
+    return answer.values().flatMap((series) => {
+      if (series.kind !== 'series') return [];
+      const labels = series.labels.filter((name) => name !== '__name__' && name !== 'alertstate');
+      const times = series.points.filter(({ value }) => isWanted(value)).map(({ at }) => at);
+      return times.length === 0 ? [] : { labels, times };
+    });
   }
 }
 

@@ -5,7 +5,7 @@
  *
  * The samples alone are not enough. A gap may be a flap, or an evaluation that failed, or a restart of Prometheus. An
  * alert that fires at every second evaluation looks like a rule with twice the interval. Prometheus does write a stale
- * marker when it resolves an alert, but no query returns markers. They only make a series disappear from the result
+ * marker when it resolves an alert, but its queries return none. They only make a series disappear from the result
  * of an expression, so the caller also reports when that happened.
  *
  * An episode therefore ends where the Alertmanager saw it end:
