@@ -28,16 +28,20 @@ export interface Capture {
   readonly url: string;
   /** In order of arrival. */
   readonly bodies: readonly Captured[];
+  /** When each body arrived. */
+  readonly times: readonly number[];
 }
 
 /** Stopped at the end of the test. */
 export async function startCapture(stage: Stage): Promise<Capture> {
   const bodies: Captured[] = [];
+  const times: number[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => {
       bodies.push(JSON.parse(Buffer.concat(chunks).toString()) as Captured);
+      times.push(Date.now());
       response.end();
     });
   });
@@ -46,5 +50,5 @@ export async function startCapture(stage: Stage): Promise<Capture> {
     server.closeAllConnections();
     server.close();
   });
-  return { url: `http://${HOST}:${(server.address() as AddressInfo).port}`, bodies };
+  return { url: `http://${HOST}:${(server.address() as AddressInfo).port}`, bodies, times };
 }
