@@ -15,6 +15,7 @@ import {
 import { matcherWords } from '../matchers.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';
 import { withProgress } from '../replay/progress.ts';
+import { rulesFlags } from '../replay/prometheus-source.ts';
 import { reportMarkdown, reportText } from '../replay/report-text.ts';
 import { readRecordings, sourceFlags } from '../replay/source.ts';
 
@@ -28,6 +29,7 @@ export const replay: Command = {
   flags: {
     against: { type: 'string', default: '', doc: 'the configuration to compare with' },
     ...sourceFlags,
+    ...rulesFlags,
     save: { type: 'string', default: '', doc: 'write the alerts to this new file, for --episodes' },
     filter: {
       type: 'string',

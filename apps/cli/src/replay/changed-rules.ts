@@ -16,7 +16,7 @@ import type { PrometheusApi } from './prometheus-api.ts';
 
 const NAMES_SHOWN = 10;
 
-export interface RuleChange {
+interface RuleChange {
   /** Paths or globs. */
   readonly files: readonly string[];
   readonly source: LoadedSource;

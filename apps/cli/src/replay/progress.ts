@@ -8,6 +8,7 @@ const QUIET_MS = 1_000;
 export async function withProgress<T>(
   { showStatus, wall }: CommandDeps,
   run: (onProgress: (share: number) => void) => Promise<T>,
+  title = 'Replaying',
 ): Promise<T> {
   const showAt = wall() + QUIET_MS;
   let shown: number | undefined;
@@ -16,7 +17,7 @@ export async function withProgress<T>(
       const percent = Math.floor(share * 100);
       if (percent === shown || wall() < showAt) return;
       shown = percent;
-      showStatus?.(`Replaying [${'#'.repeat(Math.floor(share * WIDTH)).padEnd(WIDTH)}] ${percent}%`);
+      showStatus?.(`${title} [${'#'.repeat(Math.floor(share * WIDTH)).padEnd(WIDTH)}] ${percent}%`);
     });
   } finally {
     if (shown !== undefined) showStatus?.('');

@@ -1,12 +1,14 @@
 /** A real Prometheus answers the queries. It reads the series of each test from this process. */
 import { afterAll, expect, it } from 'vitest';
 import type { RecordedEpisode, Recording } from '@tocsin/alerting';
+import type { ReplayReport } from '@tocsin/alertmanager';
 import { seededRandom } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { decodeDataSources, openDataSource, TestSource } from '@tocsin/scheduler-service';
 import { outboundHttp } from '@tocsin/transport';
 import { startOwnPrometheus } from '../rules/own-prometheus.ts';
+import { ran } from '../testing/run-command.ts';
 import { prometheusApi } from './prometheus-api.ts';
 import { prometheusRecording } from './prometheus-recording.ts';
 
@@ -144,4 +146,45 @@ it('reports a short retention, hours without data, and a server without stale ma
   ]);
   const quiet = await recordingOf([up(START - HOUR, '#'.repeat(420))]);
   expect(quiet.warnings).toEqual([expect.stringContaining('has no samples of ALERTS')]);
+});
+
+it('replay --rules reports what a changed rule changes, and not that the backtest evaluates at other times', async () => {
+  const down = { alertname: 'Down', prometheus_replica: 'a' };
+  stored.reset([
+    up(START, '#'.repeat(360)),
+    {
+      ...alerts({}, START + HOUR, MINUTE, `${'#'.repeat(10)}.`),
+      labels: LabelSet.fromObject({ __name__: 'down' }),
+    },
+    alerts(down, START + HOUR + 20_000, MINUTE, `${'#'.repeat(10)}.`),
+    alerts({ alertname: 'Other' }, START + 2 * HOUR, MINUTE, '###.'),
+  ]);
+  const run = (rule: string, ...flags: string[]): ReturnType<typeof ran> =>
+    ran(['replay', 'a.yml', '--against=a.yml', '--since=6h', '--rules=r.yml', '-ojson', ...flags], {
+      now: END,
+      files: {
+        'a.yml': `{route: {receiver: a, group_by: [alertname]}, receivers: [{name: a, webhook_configs: [{url: "http://a"}]}]}`,
+        'd.yml': `datasources: [{name: main, type: prometheus, url: "${url}"}]`,
+        'r.yml': `groups: [{name: g, rules: [{alert: Down, ${rule}}]}]`,
+      },
+    });
+  const reportOf = async (rule: string): Promise<ReplayReport> =>
+    JSON.parse((await run(rule, '--datasource.file=d.yml')).printed[0] ?? '') as ReplayReport;
+  expect((await reportOf('expr: down')).differences).toEqual([]);
+  expect((await reportOf('expr: down, for: 5m')).differences).toContain('later');
+  const typo = await reportOf('expr: dwon');
+  expect(typo.differences).toContain('lost');
+  expect(typo.warnings).toContainEqual(expect.stringContaining('there is no metric dwon'));
+
+  const withoutServer = await run('expr: down');
+  expect([withoutServer.code, withoutServer.errors[0]]).toEqual([
+    2,
+    expect.stringContaining('--rules needs'),
+  ]);
+  const unreachable = await run('expr: down', '--prometheus.url=http://me:secret@127.0.0.1:9');
+  expect([unreachable.code, ...unreachable.errors]).toEqual([
+    1,
+    expect.stringContaining('cannot read ALERTS'),
+  ]);
+  expect(unreachable.errors.join()).not.toContain('secret');
 });

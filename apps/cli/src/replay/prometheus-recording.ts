@@ -30,7 +30,7 @@ interface Span {
   readonly to: WallMs;
 }
 
-export interface PrometheusPeriod extends Span {
+interface PrometheusPeriod extends Span {
   /** Names the server in reports. */
   readonly source: string;
   /** How long before `from` the episodes are read, so that they do not look new. */

@@ -4,8 +4,10 @@ import { AppError } from '@tocsin/kernel';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
 import type { CommandDeps } from '../command.ts';
 import { periodOf } from './period.ts';
+import { prometheusFlags, readFromPrometheus } from './prometheus-source.ts';
 
 export const sourceFlags: FlagSpecs = {
+  ...prometheusFlags,
   episodes: {
     type: 'string',
     default: '',
@@ -33,8 +35,10 @@ export interface Recordings {
 export async function readRecordings(
   args: Arguments,
   deps: CommandDeps,
-  _warmUpMs: number,
+  warmUpMs: number,
 ): Promise<Recordings> {
+  const fromPrometheus = await readFromPrometheus(args, deps, warmUpMs);
+  if (fromPrometheus !== undefined) return fromPrometheus;
   const file = args.text('episodes');
   if (file !== '') {
     const recording = parseEpisodes(await deps.files.readText(file), file);
@@ -44,5 +48,5 @@ export async function readRecordings(
       recording: { ...recording, from: Math.max(from, recording.from), to: Math.min(to, recording.to) },
     };
   }
-  throw AppError.invalid('name a source of alerts: --episodes');
+  throw AppError.invalid('name a source of alerts: --episodes or --prometheus.url');
 }
