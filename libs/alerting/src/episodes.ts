@@ -127,6 +127,11 @@ export interface Episode {
   readonly startsAt: WallMs;
   /** `Infinity` while the alert fires. */
   readonly endsAt: WallMs;
+  /** Absent if they were not recorded, or not asked for. */
+  readonly annotations?: LabelSet | undefined;
+  /** Absent if the alert arrived at its start, or if that time is unknown. */
+  readonly receivedAt?: WallMs | undefined;
+  readonly acknowledgedAt?: WallMs | undefined;
 }
 
 export const episodeOf = ({ endsAt, labels, startsAt, updatedAt }: Alert, now: WallMs): Episode => ({
@@ -146,7 +151,20 @@ export function joinedEpisodes(episodes: readonly Episode[]): readonly Episode[]
   for (const episode of episodes.toSorted((left, right) => left.startsAt - right.startsAt)) {
     const last = joined.at(-1);
     if (last === undefined || last.endsAt <= episode.startsAt) joined.push(episode);
-    else if (last.endsAt < episode.endsAt) joined[joined.length - 1] = { ...last, endsAt: episode.endsAt };
+    else joined[joined.length - 1] = joinedPair(last, episode);
   }
   return joined;
+}
+
+/** People are notified by the replica that gets an alert first. */
+function joinedPair(first: Episode, second: Episode): Episode {
+  const receivedAt = Math.min(first.receivedAt ?? first.startsAt, second.receivedAt ?? second.startsAt);
+  const acknowledgedAt = Math.min(first.acknowledgedAt ?? Infinity, second.acknowledgedAt ?? Infinity);
+  return {
+    ...first,
+    endsAt: Math.max(first.endsAt, second.endsAt),
+    annotations: first.annotations ?? second.annotations,
+    receivedAt: receivedAt > first.startsAt ? receivedAt : undefined,
+    acknowledgedAt: acknowledgedAt === Infinity ? undefined : acknowledgedAt,
+  };
 }

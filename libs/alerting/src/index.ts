@@ -59,6 +59,7 @@ export * from './grafana/edited-routing.ts';
 export { EXPORTED, exportProvisioning, type ExportedSection } from './grafana/export.ts';
 export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
+export { ROUTE_ANNOTATION } from '@tocsin/evaluation';
 export * from './episodes.ts';
 export * from './alert-tally.ts';
 export * from './replay/destination.ts';

@@ -102,6 +102,14 @@ export interface AppendOnlyStore<Kept extends EntryKind = EntryKind> {
   close?(): Promise<void>;
 }
 
+export const EPISODES_CUT = 'cut';
+
+/**
+ * A store adds this line to the episodes of a tenant when the size limit has deleted those that were stored before
+ * `before`. Readers could otherwise not tell that time from a quiet one.
+ */
+export const episodesCutLine = (before: WallMs): string => `["${EPISODES_CUT}",${before},-1,{}]`;
+
 /** Collects the results of `search`. */
 export async function findEntries<K extends EntryKind>(
   store: AppendOnlyStore<NoInfer<K>>,

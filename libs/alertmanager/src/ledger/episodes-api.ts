@@ -7,33 +7,27 @@
  * Others can only send each other one page. These pages are merged, and of each count the highest is shown.
  */
 import {
-  episodeOf,
   formerKeyOf,
   groupLabels,
   hasProblemKey,
   isHeartbeatAlert,
-  joinedEpisodes,
-  matchesAll,
   matchRoutes,
   type RouteNode,
   type Episode,
 } from '@tocsin/alerting';
 import { ANSWER_CHARS_MAX, type AlertmanagerParts, type PeerRequests } from '@tocsin/alertmanager-core';
-import { getEpisodes, type EpisodePage, type EpisodesOfName, type ShownEpisode } from '@tocsin/api';
-import { isInScope, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
-import { LabelSet, type Fingerprint } from '@tocsin/model';
+import { getEpisodes, type EpisodePage, type EpisodesOfName } from '@tocsin/api';
+import { isInScope, unexpected, type WallMs } from '@tocsin/kernel';
+import type { Fingerprint, LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { iso, plain } from '../explain/words.ts';
+import { iso } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer } from '../http/peers.ts';
-import { parseFilter, timeOf } from '../http/query.ts';
-import { inSlices } from '../http/slices.ts';
+import { parseFilter } from '../http/query.ts';
 import { histories } from './ledger.ts';
+import { episodeOfShown, joinedByAlert, ownEpisodes, periodOf, shownEpisode } from './own-episodes.ts';
 
-const DAY_MS = 24 * 3_600_000;
 const NAMES_MAX = 50;
-/** One request reads at most this many stored episodes. */
-const READ_MAX = 200_000;
 
 interface Deps {
   readonly parts: Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings' | 'isStoreShared'>;
@@ -42,73 +36,100 @@ interface Deps {
 
 type ByAlert = ReadonlyMap<Fingerprint, readonly Episode[]>;
 
+/** The place of an episode in the newest first order. It ignores milliseconds, in which replicas may differ. */
+type Position = readonly [second: number, fingerprint: Fingerprint];
+
+const positionOf = ({ fingerprint, startsAt }: Episode): Position => [
+  Math.floor(startsAt / 1000),
+  fingerprint,
+];
+
+const compare = (left: Position, right: Position): number =>
+  right[0] - left[0] || compareUtf8(left[1], right[1]);
+
+function readCursor(cursor: string): Position {
+  const [, second, fingerprint] = /^(-?\d{1,13})_([0-9a-f]{16})$/.exec(cursor) ?? [];
+  if (fingerprint === undefined) throw unexpected('cursor', '`next` of the previous page', cursor);
+  return [Number(second), fingerprint];
+}
+
 export async function episodePage(
   { parts, peerRequests }: Deps,
-  call: Call<typeof getEpisodes>,
+  { input, request, tenant }: Call<typeof getEpisodes>,
 ): Promise<EpisodePage> {
-  const { input, request, tenant } = call;
-  const { fold, limit, sort, state } = input;
+  const { cursor = '', details, fingerprint, fold, heartbeats, limit, problem, sort, state } = input;
+  if (cursor !== '' && sort !== 'newest') throw unexpected('sort', 'newest, because there is a cursor', sort);
+  const after = cursor === '' ? undefined : readCursor(cursor);
   const now = parts.clock.wall();
-  const [own, others] = await Promise.all([
-    ownEpisodes(parts, call, now),
+  const period = periodOf(input, now);
+  const history = histories.of(tenant)?.episodes;
+  const matchers = parseFilter(input.filter, parts.settings.matcherMode);
+  const isWanted = (labels: LabelSet): boolean =>
+    isInScope(request.scope, labels) &&
+    (heartbeats || !isHeartbeatAlert(labels)) &&
+    (problem === undefined || isInProblem(problem, tenant.configuration.route, labels));
+  const [own, cutAt, others] = await Promise.all([
+    ownEpisodes(tenant, { ...period, fingerprint, matchers, isWanted, withAnnotations: details }),
+    details ? history?.cutAfter(period.from) : undefined,
     parts.isStoreShared === true
       ? { answers: [], missing: [] }
       : askOthers(peerRequests, tenant.tenant, getEpisodes, input),
   ]);
-  const theirs = others.answers.flatMap(({ episodes }) => episodes);
-  const byAlert = await joinedByAlert(parts, [...own.episodes, ...theirs.map(episodeOfShown)], request);
-  const rank = (episode: Episode): number => (sort === 'longest' ? lengthOf(episode, now) : episode.startsAt);
+  const theirs = others.answers
+    .flatMap(({ episodes }) => episodes)
+    .filter(({ labels }) => isInScope(request.scope, labels));
+  const byAlert = await joinedByAlert(parts.timers, [...own.episodes, ...theirs.map(episodeOfShown)]);
   const wanted = [...byAlert.values()]
     .flat()
     .filter(({ endsAt }) => state === undefined || (state === 'firing') === (endsAt === Infinity))
-    .sort((left, right) => rank(right) - rank(left));
-  const flapsOf = ({ fingerprint }: Episode): number =>
-    Math.max(
-      (byAlert.get(fingerprint)?.length ?? 1) - 1,
-      ...theirs.filter((each) => each.fingerprint === fingerprint).map(({ flaps }) => flaps),
+    .sort((left, right) =>
+      sort === 'longest'
+        ? lengthOf(right, now) - lengthOf(left, now)
+        : compare(positionOf(left), positionOf(right)) || right.startsAt - left.startsAt,
     );
-  // The counts of other replicas include alerts that a caller with a scope must not see.
+  const flapsOf = (episode: Episode): number =>
+    Math.max(
+      (byAlert.get(episode.fingerprint)?.length ?? 1) - 1,
+      ...theirs.filter((each) => each.fingerprint === episode.fingerprint).map(({ flaps }) => flaps),
+    );
+  // The counts and cursors of other replicas include alerts that a caller with a scope must not see.
   const counted = request.scope === undefined ? others.answers : [];
+  const listed = firstOfEachName(wanted, fold);
+  const { next, shown } =
+    sort === 'newest'
+      ? pageAfter(listed, after, limit, counted)
+      : { shown: listed.slice(0, limit), next: undefined };
   const page: EpisodePage = {
-    episodes: firstOfEachName(wanted, fold)
-      .slice(0, limit)
-      .map((episode) => shown(episode, flapsOf(episode))),
+    episodes: ((details ? await history?.withAcknowledgements(shown) : undefined) ?? shown).map((episode) =>
+      shownEpisode(episode, flapsOf(episode)),
+    ),
+    ...(next && { next: next.join('_') }),
     total: Math.max(wanted.length, ...counted.map(({ total }) => total)),
     names: noisiest([...countedByName(byAlert, now), ...counted.flatMap(({ names }) => names)]),
-    isCut: own.isCut || others.answers.some(({ isCut }) => isCut),
+    isCut: own.unreadBefore !== undefined || others.answers.some(({ isCut }) => isCut),
+    ...(cutAt !== undefined && { deletedBefore: iso(cutAt) }),
     missingReplicas: others.missing,
   };
-  return isFromPeer(input) ? shortEnoughForPeers(page) : page;
+  return isFromPeer(input) ? shortEnoughForPeers(page, sort === 'newest') : page;
 }
 
-async function ownEpisodes(
-  { settings, timers }: Deps['parts'],
-  { input, request, tenant }: Call<typeof getEpisodes>,
-  now: WallMs,
-): Promise<{ readonly episodes: readonly Episode[]; readonly isCut: boolean }> {
-  const { alerts, configuration } = tenant;
-  const history = histories.of(tenant);
-  const to = timeOf('to', input.to) ?? now;
-  const from = timeOf('from', input.from) ?? to - DAY_MS;
-  if (from > to) throw unexpected('from', `a time before ${iso(to)}`, iso(from));
-  const matchers = parseFilter(input.filter, settings.matcherMode);
-  const { fingerprint, heartbeats, problem } = input;
-  const isWanted = (labels: LabelSet): boolean =>
-    isInScope(request.scope, labels) &&
-    (heartbeats || !isHeartbeatAlert(labels)) &&
-    (problem === undefined || isInProblem(problem, configuration.route, labels));
-  // Memory comes first, so that an alert that is deleted meanwhile is found in the store.
-  const held: Episode[] = [];
-  const candidates =
-    fingerprint === undefined ? alerts.candidates(matchers) : [{ alert: alerts.get(fingerprint) }];
-  await inSlices(candidates, timers, ({ alert }) => {
-    if (alert === undefined || !matchesAll(matchers, alert.labels)) return;
-    const episode = episodeOf(alert, now);
-    if (episode.endsAt >= from && episode.startsAt <= to && isWanted(alert.labels)) held.push(episode);
-  });
-  const stored =
-    (await history?.episodes.search({ from, to, fingerprint, matchers, isWanted, limit: READ_MAX })) ?? [];
-  return { episodes: [...held, ...stored], isCut: stored.length === READ_MAX };
+/** Another replica may have episodes after the end of its page that this one lacks, so the page ends there, too. */
+function pageAfter(
+  episodes: readonly Episode[],
+  after: Position | undefined,
+  limit: number,
+  others: readonly EpisodePage[],
+): { readonly shown: readonly Episode[]; readonly next: Position | undefined } {
+  const rest = episodes.filter((each) => after === undefined || compare(positionOf(each), after) > 0);
+  if (limit === 0) return { shown: [], next: undefined };
+  const last = rest[limit - 1];
+  const ends = others.flatMap(({ next }) => (next === undefined ? [] : [readCursor(next)]));
+  // Replicas may disagree about the start of all episodes, which must not make the page empty.
+  const [end] = [...ends, ...(last === undefined ? [] : [positionOf(last)])]
+    .filter((each) => rest[0] === undefined || compare(positionOf(rest[0]), each) <= 0)
+    .sort(compare);
+  const shown = rest.filter((each) => end === undefined || compare(positionOf(each), end) <= 0);
+  return { shown, next: shown.length < rest.length || ends.length > 0 ? end : undefined };
 }
 
 /** An alert that has ended is in no group any more, so the routes are asked. */
@@ -117,24 +138,6 @@ function isInProblem(key: string, root: RouteNode, labels: LabelSet): boolean {
     group: { labels: groupLabels(route, labels) },
   }));
   return hasProblemKey(key, labels, groups) || (formerKeyOf(groups) === key && !isHeartbeatAlert(labels));
-}
-
-async function joinedByAlert(
-  { timers }: Deps['parts'],
-  episodes: readonly Episode[],
-  { scope }: HttpRequest,
-): Promise<ByAlert> {
-  const byAlert = new Map<Fingerprint, Episode[]>();
-  await inSlices(episodes, timers, (episode) => {
-    // An end that is posted without a start looks like an episode without length.
-    if (episode.endsAt <= episode.startsAt || !isInScope(scope, episode.labels)) return;
-    const known = byAlert.get(episode.fingerprint);
-    if (known === undefined) byAlert.set(episode.fingerprint, [episode]);
-    else known.push(episode);
-  });
-  for (const [fingerprint, found] of byAlert)
-    if (found.length > 1) byAlert.set(fingerprint, [...joinedEpisodes(found)]);
-  return byAlert;
 }
 
 /** Keeps all episodes if `max` is 0. */
@@ -178,26 +181,13 @@ function noisiest(counts: readonly EpisodesOfName[]): readonly EpisodesOfName[] 
   return [...names.values()].slice(0, NAMES_MAX);
 }
 
-function shortEnoughForPeers(page: EpisodePage): EpisodePage {
-  const { episodes } = page;
-  if (episodes.length === 0 || JSON.stringify(page).length < ANSWER_CHARS_MAX) return page;
-  return shortEnoughForPeers({ ...page, episodes: episodes.slice(0, episodes.length >> 1) });
+function shortEnoughForPeers(page: EpisodePage, hasCursor: boolean): EpisodePage {
+  if (page.episodes.length === 0 || JSON.stringify(page).length < ANSWER_CHARS_MAX) return page;
+  const episodes = page.episodes.slice(0, page.episodes.length >> 1);
+  const last = hasCursor ? episodes.at(-1) : undefined;
+  const next = last && { next: positionOf(episodeOfShown(last)).join('_') };
+  return shortEnoughForPeers({ ...page, episodes, ...next }, hasCursor);
 }
 
 const lengthOf = ({ endsAt, startsAt }: Episode, now: WallMs): number =>
   Math.max(0, Math.round(Math.min(endsAt, now) - startsAt));
-
-const shown = ({ endsAt, fingerprint, labels, startsAt }: Episode, flaps: number): ShownEpisode => ({
-  fingerprint,
-  labels: plain(labels),
-  startsAt: iso(startsAt),
-  endsAt: endsAt === Infinity ? null : iso(endsAt),
-  flaps,
-});
-
-const episodeOfShown = ({ endsAt, fingerprint, labels, startsAt }: ShownEpisode): Episode => ({
-  fingerprint,
-  labels: LabelSet.fromObject(labels),
-  startsAt: Date.parse(startsAt),
-  endsAt: endsAt === null ? Infinity : Date.parse(endsAt),
-});

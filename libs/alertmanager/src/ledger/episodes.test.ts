@@ -1,4 +1,5 @@
-import type { EpisodePage } from '@tocsin/api';
+import type { EpisodePage, MessagesByHour, ShownRecording } from '@tocsin/api';
+import { episodesCutLine, type LedgerAttempt } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { configurationOf, HOUR, MINUTE, TestAlertmanager, reasonOf } from '../testing/index.ts';
@@ -32,6 +33,51 @@ const lengthsOf = ({ episodes }: EpisodePage): readonly string[] =>
     ({ endsAt, labels, startsAt }) =>
       `${labels['alertname']} ${endsAt === null ? 'fires' : Math.round((Date.parse(endsAt) - Date.parse(startsAt)) / MINUTE)}`,
   );
+
+const read = async <T>(alertmanager: TestAlertmanager, path: string): Promise<T> =>
+  (await alertmanager.request('GET', `/api/v2/tocsin/${path}`)).body as T;
+const namesOf = ({ episodes, labelSets }: ShownRecording): readonly unknown[] =>
+  episodes.map(({ labels }) => labelSets[labels]?.['alertname']);
+
+/** Returns the lengths of the answers of `other`. */
+function connect(
+  asked: TestAlertmanager,
+  other: TestAlertmanager,
+  missing: string[] = [],
+): readonly number[] {
+  const lengths: number[] = [];
+  asked.service.peerRequests.ask = async (tenant, request) => {
+    const answer = await other.settled(other.service.peerRequests.answer(tenant, request));
+    lengths.push(answer.length);
+    return { answers: new Map([['other', JSON.parse(answer)]]), missing };
+  };
+  return lengths;
+}
+
+async function inScope(alertmanager: TestAlertmanager, path: string, matcher: string): Promise<unknown> {
+  const scope = [[parseMatcher(matcher, 'fallback').matcher]];
+  const request = { method: 'GET', query: [], headers: {}, body: new Uint8Array(), scope };
+  return (
+    await alertmanager.settled(alertmanager.service.http({ ...request, path: `/api/v2/tocsin/${path}` }))
+  ).body;
+}
+
+async function silence(alertmanager: TestAlertmanager, alertname: string, forMs: number): Promise<void> {
+  const { status } = await alertmanager.request('POST', '/api/v2/silences', {
+    matchers: [{ name: 'alertname', value: alertname, isRegex: false }],
+    startsAt: alertmanager.time(),
+    endsAt: alertmanager.time(forMs),
+    createdBy: 'ada',
+    comment: `for ${alertname}`,
+  });
+  expect(status).toBe(200);
+}
+
+async function acknowledge(alertmanager: TestAlertmanager, alertname: string): Promise<void> {
+  const ack = { filter: [`alertname="${alertname}"`], createdBy: 'ada' };
+  const { body, status } = await alertmanager.request('POST', '/api/v2/tocsin/acks', ack);
+  expect([status, body]).toEqual([200, expect.anything()]);
+}
 
 describe('episodes', () => {
   it('say when alerts fired and how often they flapped', async () => {
@@ -85,37 +131,196 @@ describe('episodes', () => {
     for (const each of [asked, other]) await fire(each, 'Both', 2);
     await fire(other, 'Missed', 4);
     await asked.run(5 * MINUTE);
-    asked.service.peerRequests.ask = async (tenant, request) => ({
-      answers: new Map([['other', JSON.parse(await other.service.peerRequests.answer(tenant, request))]]),
-      missing: ['dead'],
-    });
+    connect(asked, other, ['dead']);
     const page = await pageOf(asked);
     expect([lengthsOf(page), page.total, page.missingReplicas]).toEqual([
       ['Missed 4', 'Both 2'],
       2,
       ['dead'],
     ]);
-    const scope = [[parseMatcher('alertname="Both"', 'fallback').matcher]];
-    const { body } = await asked.service.http({
-      method: 'GET',
-      path: PATH,
-      query: [],
-      headers: {},
-      body: new Uint8Array(),
-      scope,
-    });
+    const body = await inScope(asked, 'episodes', 'alertname="Both"');
     expect(body).toContain('"total":1');
     expect(body).not.toContain('Missed');
   });
 
-  it.each(['state=open', 'sort=x', 'limit=501', 'from=yesterday', 'from=2999-01-01T00:00:00Z'])(
-    'refuse %s',
-    async (query) => {
-      const { body, status } = await (await started()).request('GET', `${PATH}?${query}`);
-      expect([status, reasonOf(body)]).toEqual([
-        400,
-        expect.stringContaining(`${query.split('=')[0]}: expected`),
-      ]);
-    },
-  );
+  it('keep annotations, the time of arrival and the first acknowledgement', async () => {
+    const alertmanager = await started();
+    const [receivedAt, startsAt] = [alertmanager.time(), alertmanager.time(-3 * MINUTE)];
+    const route = 'r'.repeat(600);
+    const annotations = {
+      summary: 'Disk is full',
+      log: '🔥'.repeat(5_000),
+      __notification_settings__: route,
+    };
+    await alertmanager.post({ labels: { alertname: 'Late' }, annotations, startsAt });
+    await alertmanager.run(MINUTE);
+    const acknowledgedAt = alertmanager.time();
+    for (let count = 0; count < 2; count++) {
+      await acknowledge(alertmanager, 'Late');
+      await alertmanager.run(MINUTE);
+    }
+    const [held] = (await pageOf(alertmanager, 'details=true')).episodes;
+    expect(held).toMatchObject({ receivedAt, acknowledgedAt, endsAt: null });
+    expect(held?.annotations).toEqual({ ...annotations, log: expect.stringMatching(/^(?:🔥){100,200}…$/u) });
+    await alertmanager.run(HOUR);
+    await alertmanager.crash(MINUTE);
+    await fire(alertmanager, 'Late', 1);
+    const [next, stored] = (await pageOf(alertmanager, 'details=true')).episodes;
+    expect(stored).toEqual({ ...held, endsAt: expect.any(String), flaps: 1 });
+    expect([next?.receivedAt, next?.acknowledgedAt]).toEqual([undefined, undefined]);
+  });
+
+  it('are listed once on the pages of a cursor, whichever replica knows them', async () => {
+    const [asked, other] = [await started(), await started()];
+    other.skewMs = 40;
+    const alerts = Array.from({ length: 30 }, (_, index) => ({ labels: { alertname: `A${index}` } }));
+    await asked.post(...alerts.slice(0, 20));
+    await other.post(...alerts.slice(10));
+    connect(asked, other);
+    const names: unknown[] = [];
+    for (let cursor: string | undefined = ''; cursor !== undefined;) {
+      const page: EpisodePage = await pageOf(asked, `limit=4&cursor=${cursor}`);
+      expect(page.episodes.length).toBeLessThanOrEqual(4);
+      names.push(...page.episodes.map(({ labels }) => labels['alertname']));
+      cursor = page.next;
+    }
+    expect(names.toSorted()).toEqual(alerts.map(({ labels }) => labels.alertname).toSorted());
+  });
+
+  it.each([
+    'state=open',
+    'sort=x',
+    'limit=501',
+    'cursor=x',
+    'sort=longest&cursor=1_0123456789abcdef',
+    'from=yesterday',
+    'from=2999-01-01T00:00:00Z',
+  ])('refuse %s', async (query) => {
+    const { body, status } = await (await started()).request('GET', `${PATH}?${query}`);
+    expect([status, reasonOf(body)]).toEqual([
+      400,
+      expect.stringContaining(`${query.split('=')[0]}: expected`),
+    ]);
+  });
+});
+
+describe('the recording for a replay', () => {
+  it('has silences for as long as episodes, in lines that the last release can read', async () => {
+    const alertmanager = await started();
+    const from = alertmanager.time();
+    await silence(alertmanager, 'Quiet', HOUR);
+    await alertmanager.post({ labels: { alertname: 'Down' }, annotations: { summary: 'It is down' } });
+    await acknowledge(alertmanager, 'Down');
+    await alertmanager.run(HOUR);
+    for (const downMs of [4.5 * 24 * HOUR, 20 * 24 * HOUR]) {
+      await alertmanager.crash(downMs);
+      await alertmanager.run(HOUR + MINUTE);
+    }
+    expect((await alertmanager.request('GET', '/api/v2/silences')).body).toEqual([]);
+    const recording = await read<ShownRecording>(alertmanager, `recording?from=${from}`);
+    expect(recording).toMatchObject({
+      labelSets: [{ alertname: 'Down' }, { summary: 'It is down' }],
+      episodes: [{ labels: 0, annotations: 1, startsAt: from, acknowledgedAt: from }],
+      silences: [{ startsAt: from, matcherSets: [[{ name: 'alertname', type: '=', value: 'Quiet' }]] }],
+      warnings: [],
+    });
+    const lines = alertmanager.ledger.batches.flatMap((each) => (each.kind === 'episodes' ? each.lines : []));
+    const readBefore = lines.map((line) => JSON.parse(line) as readonly [string, number, number, object]);
+    expect(readBefore.filter(([, , endsAt]) => endsAt >= 0).map(([, , , labels]) => labels)).toEqual([
+      { alertname: 'Down' },
+    ]);
+  });
+
+  it('says what is missing: annotations of the last release, and what limits have deleted', async () => {
+    const alertmanager = await started();
+    const at = Date.parse(alertmanager.time());
+    const lines = [
+      `["00000000000000aa",${at - MINUTE},${at},{"alertname":"Old"}]`,
+      episodesCutLine(at - HOUR),
+    ];
+    await alertmanager.ledger.append('episodes', [{ tenant: '', at, lines }]);
+    const [cutAt, from] = [alertmanager.time(-HOUR), alertmanager.time(-31 * 24 * HOUR)];
+    const recording = await read<ShownRecording>(alertmanager, `recording?from=${from}`);
+    expect(namesOf(recording)).toEqual(['Old']);
+    expect(recording.warnings).toEqual([
+      expect.stringContaining(`size limit, so alerts and silences before ${cutAt} are missing`),
+      expect.stringContaining('kept for 30 days'),
+      expect.stringContaining('1 of 1 episodes lack their annotations'),
+    ]);
+    expect((await pageOf(alertmanager, 'details=true')).deletedBefore).toBe(cutAt);
+    expect((await pageOf(alertmanager, `details=true&from=${cutAt}`)).deletedBefore).toBeUndefined();
+  });
+
+  it('gets from other replicas only what differs, in answers that a message bus accepts', async () => {
+    const [asked, other] = [await started(), await started()];
+    const startsAt = asked.time();
+    await asked.post({ labels: { alertname: 'Both' }, startsAt });
+    await other.run(MINUTE);
+    await other.post({ labels: { alertname: 'Both' }, startsAt });
+    await acknowledge(other, 'Both');
+    await other.run(2 * HOUR);
+    await asked.run(2 * HOUR + MINUTE);
+    for (const each of [asked, other]) await each.post({ labels: { alertname: 'Same' } });
+    const short = connect(asked, other);
+    expect((await read<ShownRecording>(asked, 'recording')).episodes[0]).toEqual({
+      labels: 0,
+      annotations: 1,
+      startsAt,
+      endsAt: expect.any(String),
+      acknowledgedAt: expect.any(String),
+    });
+    expect(short).toEqual([expect.toSatisfy((length: number) => length < 400)]);
+    const padding = 'x'.repeat(5_000);
+    await other.post(
+      ...Array.from({ length: 120 }, (_, id) => ({ labels: { alertname: 'Missed', padding, id: `${id}` } })),
+    );
+    await silence(other, 'Missed', HOUR);
+    await asked.run(MINUTE);
+    const long = connect(asked, other, ['dead']);
+    const { episodes, silences, warnings } = await read<ShownRecording>(asked, 'recording');
+    expect([episodes.length, silences.length, long.length]).toEqual([122, 1, 3]);
+    expect(Math.max(...long)).toBeLessThan(250_000);
+    expect(warnings).toEqual([expect.stringContaining('Replica dead did not answer')]);
+    const visible = await inScope(asked, 'recording', 'alertname="Same"');
+    expect(visible).toContain('You may see only some alerts');
+    expect(visible).toContain('Same');
+    expect(visible).not.toMatch(/Missed|Both/);
+  });
+});
+
+describe('the counts of messages', () => {
+  it('add up the hours of all replicas, within the filter and the scope of the caller', async () => {
+    const [asked, other] = [await started(), await started()];
+    const from = asked.time();
+    await fire(asked, 'Mine', 2);
+    await other.run(HOUR);
+    await fire(other, 'Theirs', 2);
+    await asked.run(HOUR + MINUTE);
+    connect(asked, other);
+    const hoursOf = async (query: string): Promise<unknown> =>
+      (await read<MessagesByHour>(asked, `notifications/counts?from=${from}&${query}`)).hours;
+    await other.run(MINUTE);
+    expect(await hoursOf('')).toEqual([2, 2]);
+    expect(await hoursOf('filter=alertname="Theirs"')).toEqual([0, 2]);
+    const visible = JSON.parse(
+      String(await inScope(asked, 'notifications/counts', 'alertname="Mine"')),
+    ) as MessagesByHour;
+    expect(visible.hours.filter((count) => count > 0)).toEqual([2]);
+  });
+
+  it('count each of thousands of messages once, a digest as one, and no failure', async () => {
+    const alertmanager = await started();
+    const at = Date.parse(alertmanager.time());
+    await fire(alertmanager, 'Down', 2);
+    const sent = alertmanager.ledger.entries.find((each) => each.kind === 'attempts') as LedgerAttempt;
+    alertmanager.ledger.entries = [];
+    await alertmanager.ledger.append('attempts', [
+      ...Array.from({ length: 4_500 }, (_, index) => ({ ...sent, at: at + Math.floor(index / 7) })),
+      ...Array.from({ length: 7 }, () => ({ ...sent, at: at + 1_000, digestOf: 7 })),
+      { ...sent, at: at + 1_000, status: 'failed' },
+      { ...sent, at: at + 1_000, isRepeat: true },
+    ]);
+    const path = `notifications/counts?from=${alertmanager.time(-30 * MINUTE)}`;
+    expect(await read(alertmanager, path)).toEqual({ hours: [4_501], missingReplicas: [] });
+  });
 });

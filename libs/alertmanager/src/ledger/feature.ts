@@ -1,11 +1,19 @@
 /** Records every attempt to notify, and the history of alerts and decisions. */
-import { getEpisodes, getNotifications, getReceiversHealth } from '@tocsin/api';
+import {
+  getEpisodes,
+  getMessagesByHour,
+  getNotifications,
+  getReceiversHealth,
+  getRecording,
+} from '@tocsin/api';
 import type { Feature } from '../feature.ts';
 import { handle } from '../http/handle.ts';
 import { bound, methodOf } from '../http/peers.ts';
 import { episodePage } from './episodes-api.ts';
 import { histories, type Ledger } from './ledger.ts';
+import { messagesByHour, ownMessagesByHour } from './messages-by-hour.ts';
 import { notificationPage } from './notifications-api.ts';
+import { recordingPart, shownRecording } from './read-recording.ts';
 import { receiversHealth } from './receivers-health.ts';
 
 export const ledger = (attempts: Ledger): Feature => ({
@@ -22,9 +30,18 @@ export const ledger = (attempts: Ledger): Feature => ({
     const extras = { wantsMessage: tenant.parts.settings.isStoringMessages !== false };
     return {
       extendRequest: () => extras,
+      collectGarbage() {
+        const { clock, settings } = tenant.parts;
+        const now = clock.wall();
+        episodes.keepSilences(tenant.log.silences.entries(), now - settings.retentionMs, now);
+        return Promise.resolve();
+      },
       on: {
         attempted: (attempt) => attempts.record(tenant.tenant, attempt),
-        'alert-received': ({ alert, change }) => decisions.received(alert, change),
+        'alert-received': ({ alert, change }) => {
+          decisions.received(alert, change);
+          if (change === 'new') episodes.received(alert);
+        },
         'alert-routed': ({ alert, groups, routes }) => decisions.routed(alert, groups, routes),
         'alert-replaced': ({ after, before, now }) => episodes.replaced(before, after, now),
         'alerts-deleted': ({ alerts, now }) => episodes.deleted(alerts, now),
@@ -35,7 +52,12 @@ export const ledger = (attempts: Ledger): Feature => ({
     handle(getEpisodes, (call) => episodePage(deps, call)),
     handle(getReceiversHealth, (call) => receiversHealth(deps, call)),
     handle(getNotifications, (call) => notificationPage({ ...deps, ledger: attempts }, call)),
+    handle(getMessagesByHour, (call) => messagesByHour(deps.peerRequests, attempts, call)),
+    handle(getRecording, (call) => shownRecording(deps.peerRequests, call)),
   ],
-  peerMethods: (_, http) =>
-    [getEpisodes, getReceiversHealth, getNotifications].map((each) => bound(methodOf(each), http)),
+  peerMethods: (_, http) => [
+    ...[getEpisodes, getReceiversHealth, getNotifications].map((each) => bound(methodOf(each), http)),
+    bound(ownMessagesByHour, attempts),
+    bound(recordingPart, undefined),
+  ],
 });

@@ -30,11 +30,12 @@ import { ReceiverHistory } from './receiver-history.ts';
 import type { TopicLines } from './topic.ts';
 
 const DAY_MS = 24 * 3_600_000;
+export const EPISODES_KEPT_MS: number = 30 * DAY_MS;
 const RETENTIONS = [
   ['attempts', 30 * DAY_MS],
   ['messages', 7 * DAY_MS],
   ['decisions', 7 * DAY_MS],
-  ['episodes', 30 * DAY_MS],
+  ['episodes', EPISODES_KEPT_MS],
   ['receivers', 30 * DAY_MS],
 ] as const;
 const FINGERPRINTS_MAX = 1_000;
@@ -139,7 +140,12 @@ export class Ledger {
 
   /** Lazy events are too costly to read. `DecisionHistory` gets their facts from the reports of the tenant. */
   decided(event: DecisionEvent): void {
-    if (!(event instanceof LazyEvent)) this.historyOf(event.tenant)?.decisions.decided(event);
+    if (event instanceof LazyEvent) return;
+    const { at, decision, tenant } = event;
+    const history = this.historyOf(tenant);
+    history?.decisions.decided(event);
+    if (decision.type === 'acknowledgement-changed' && decision.change === 'created')
+      history?.episodes.acknowledged(decision.alerts, at);
   }
 
   record(tenant: Tenant, facts: Attempt): void {

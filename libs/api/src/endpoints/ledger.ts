@@ -144,11 +144,20 @@ export const getReceiversHealth = {
 } satisfies Endpoint;
 export type ReceiversHealth = TypeOf<typeof getReceiversHealth.output>;
 
+const episodeTimes = {
+  startsAt: time,
+  endsAt: described(v.nullable(time), 'Null while the alert fires.'),
+  receivedAt: v.exactOptional(
+    described(time, 'When the first replica got it. Absent if that was within a second of its start.'),
+  ),
+  acknowledgedAt: v.exactOptional(described(time, 'When somebody first acknowledged it.')),
+};
+
 const episode = v.object({
   fingerprint: text,
   labels,
-  startsAt: time,
-  endsAt: described(v.nullable(time), 'Null while the alert fires.'),
+  annotations: v.exactOptional(described(labels, 'The last ones, cut to 1,000 characters in all.')),
+  ...episodeTimes,
   flaps: described(count, 'How often this alert fired again in the period.'),
 });
 export type ShownEpisode = TypeOf<typeof episode>;
@@ -172,18 +181,79 @@ export const getEpisodes = {
     sort: v.optional(described(v.picklist(['newest', 'longest']), 'Which come first.'), 'newest'),
     fold: wholeNumber(0, 500, 0, 'List only this many episodes of each alert name; 0 lists all.'),
     limit: wholeNumber(0, 500, 100, 'Maximum number of episodes.'),
+    cursor: optionalText('`next` of the previous page. Give the same other parameters with it.'),
+    details: flagOr(false, 'Add `annotations`, `acknowledgedAt` and `deletedBefore`.'),
     replicas,
   }),
   output: v.object({
     episodes: v.array(episode),
+    next: v.exactOptional(described(text, 'The cursor of the next page, unless `sort` is `longest`.')),
     total: described(count, 'The number of episodes, including those beyond the limit.'),
     names: described(
       v.array(ofName),
       'The names that flap most, then those with most episodes. `state` does not apply to them.',
     ),
     isCut: described(flag, 'The period has too many episodes, so the oldest ones are not counted.'),
+    deletedBefore: v.exactOptional(
+      described(time, 'The size limit has deleted episodes of the period that ended before this time.'),
+    ),
     missingReplicas,
   }),
   errors,
 } satisfies Endpoint;
 export type EpisodePage = TypeOf<typeof getEpisodes.output>;
+
+const period = {
+  from: optionalTime('The start of the period. The default is a day before `to`.'),
+  to: optionalTime('The end of the period. The default is now.'),
+};
+
+export const getRecording = {
+  ...reading,
+  id: 'getRecording',
+  path: 'recording',
+  summary: 'All episodes and silences of a period, as `tocsin replay` needs them',
+  parameters: v.object(period),
+  output: v.object({
+    labelSets: described(v.array(labels), 'Episodes name their labels and annotations by an index here.'),
+    episodes: described(
+      v.array(v.object({ labels: count, annotations: v.exactOptional(count), ...episodeTimes })),
+      'Oldest first.',
+    ),
+    silences: v.array(
+      v.object({
+        id: text,
+        matcherSets: v.array(
+          v.array(v.object({ name: text, type: word(['=', '!=', '=~', '!~']), value: text })),
+        ),
+        startsAt: time,
+        endsAt: time,
+        createdBy: text,
+        comment: text,
+      }),
+    ),
+    warnings: described(texts, 'Sentences about what is missing or was cut.'),
+  }),
+  errors,
+} satisfies Endpoint;
+export type ShownRecording = TypeOf<typeof getRecording.output>;
+
+export const getMessagesByHour = {
+  ...reading,
+  id: 'getMessagesByHour',
+  path: 'notifications/counts',
+  summary: 'How many messages were delivered in each hour of up to 32 days',
+  parameters: v.object({
+    ...period,
+    filter: repeated('One matcher. Only messages with an alert that matches all of them.'),
+  }),
+  output: v.object({
+    hours: described(v.array(count), 'The first hour begins at `from`. A digest counts as one message.'),
+    incompleteBefore: v.exactOptional(
+      described(time, 'There were too many messages or episodes, so earlier counts are too low.'),
+    ),
+    missingReplicas,
+  }),
+  errors,
+} satisfies Endpoint;
+export type MessagesByHour = TypeOf<typeof getMessagesByHour.output>;

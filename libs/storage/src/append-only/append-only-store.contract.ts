@@ -1,7 +1,13 @@
 /** The contract of `AppendOnlyStore`, checked for each kind of entry in each implementation that keeps it. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { findEntries, type AnyEntryQuery, type AppendOnlyStore, type EntryKind } from '@tocsin/kernel';
+import {
+  EPISODES_CUT,
+  findEntries,
+  type AnyEntryQuery,
+  type AppendOnlyStore,
+  type EntryKind,
+} from '@tocsin/kernel';
 import type { HistoryEntry, LedgerKind, LedgerMessage, StateRow, StoredEntry } from '@tocsin/kernel';
 
 export const MINUTE = 60_000;
@@ -220,7 +226,13 @@ export function appendOnlyStoreContract<K extends EntryKind>(
         for (const each of kinds) await store.trim(each, 0);
         expect(await minutesOf(store, kind, { tenant: 'quiet' })).toEqual([0]);
         for (const other of kinds) if (other !== kind) expect(await minutesOf(store, other)).toEqual([0]);
-        const kept = await minutesOf(store, kind);
+        const kept = await minutesOf(store, kind, isTopic(kind) ? { texts: ['<'] } : {});
+        if (kind === 'episodes') {
+          const cuts = (await found(store, kind, { texts: [EPISODES_CUT] })) as readonly string[];
+          const before = Math.max(...cuts.map((line) => (JSON.parse(line) as readonly number[])[1] ?? 0));
+          expect(Math.ceil(before / MINUTE)).toBe(kept.at(-1));
+          expect(await found(store, kind, { tenant: 'quiet', texts: [EPISODES_CUT] })).toEqual([]);
+        }
         expect(kept).toEqual(kept.map((_, index) => 60 - index));
         expect(kept.length).toBeGreaterThan(kind === 'audit' ? 59 : 5);
         expect(kept.length).toBeLessThan(kind === 'audit' ? 61 : 25);

@@ -65,7 +65,8 @@ describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', ()
     await sql(server.url, `INSERT INTO tocsin_ledger_lines (topic, tenant, at_ms, lines) ${rows}`);
     await store.trim('episodes', 0);
     expect(await sql(server.url, 'SELECT count(*), min(at_ms) FROM tocsin_ledger_lines')).toEqual([
-      { count: '52000', min: '6001' },
+      // One more row says where the episodes were cut.
+      { count: '52001', min: '6001' },
     ]);
   });
 

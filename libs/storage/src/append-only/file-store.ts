@@ -9,7 +9,13 @@
  * tenth of the disk is free, because the notification log needs that space.
  */
 import { join } from 'node:path';
-import { AppError, isWantedEntry, type AnyEntryQuery, type AppendOnlyStore } from '@tocsin/kernel';
+import {
+  AppError,
+  episodesCutLine,
+  isWantedEntry,
+  type AnyEntryQuery,
+  type AppendOnlyStore,
+} from '@tocsin/kernel';
 import type { EntryQuery, FoundEntry, LedgerAttempt, LedgerKind, StoredEntry, WallMs } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import { diskError, nodeDisk, type Disk, type DiskFile } from '../disk.ts';
@@ -63,6 +69,8 @@ class FileStore implements AppendOnlyStore<LedgerKind> {
   #files: LedgerFile[] = [];
   #opening: Promise<void> | undefined;
   readonly #written = new Map<LedgerKind, { readonly file: LedgerFile; readonly handle: DiskFile }>();
+  /** The lines that say whose episodes the size limit has deleted, by tenant, until they are written. */
+  readonly #cutLines = new Map<string, string>();
 
   constructor(folder: string, limits: Limits, disk: Disk) {
     this.#folder = folder;
@@ -75,11 +83,13 @@ class FileStore implements AppendOnlyStore<LedgerKind> {
     await this.#ready();
     if ((await this.#try('checking the free space', this.#disk.freeShare(this.#folder))) < FREE_SHARE_MIN)
       throw new AppError('limit', `less than ${FREE_SHARE_MIN * 100} % of the disk is free`);
-    const bytes = bytesOfLines(entries.flatMap((entry) => linesOf(kind, entry)));
     const { file, handle } = await this.#fileFor(kind, entries[0].at);
+    const cutLines = kind === 'episodes' ? this.#cutLines : new Map<string, string>();
+    const bytes = bytesOfLines([...cutLines.values(), ...entries.flatMap((entry) => linesOf(kind, entry))]);
     try {
       await handle.append(bytes);
       file.bytes += bytes.length;
+      cutLines.clear();
     } catch (cause) {
       // Nobody knows how much was written. Readers skip a torn line, and the next write starts a new file.
       file.bytes = Math.max(file.bytes, this.#limits.fileBytesMax);
@@ -158,7 +168,7 @@ class FileStore implements AppendOnlyStore<LedgerKind> {
       bytes < this.#limits.fileBytesMax && at < startsAt + DAY_MS;
     if (current !== undefined && hasCapacity(current.file)) return current;
     await this.#close(kind);
-    await this.#shrink(kind);
+    await this.#shrink(kind, at);
     const last = this.#files.findLast((file) => file.kind === kind);
     const isContinued = current === undefined && last !== undefined && hasCapacity(last);
     // Names must increase, even if the clock was set back.
@@ -184,16 +194,19 @@ class FileStore implements AppendOnlyStore<LedgerKind> {
   }
 
   /** Deletes the oldest lines of each tenant that is above its limit. */
-  async #shrink(kind: LedgerKind): Promise<void> {
+  async #shrink(kind: LedgerKind, now: WallMs): Promise<void> {
     const bytesMax = this.#limits.bytesMax[kind];
     const files = this.#files.filter((file) => file.kind === kind);
     if (files.reduce((sum, { bytes }) => sum + bytes, 0) <= bytesMax) return;
     const sums = new Map<string, number>();
-    for (const file of files.toReversed())
+    for (const [index, file] of [...files.entries()].toReversed())
       for (const [tenant, bytes] of await this.#sharesOf(file)) {
         const sum = (sums.get(tenant) ?? 0) + bytes;
         sums.set(tenant, sum);
-        if (sum > bytesMax) await this.#removeTenant(file, tenant);
+        if (sum <= bytesMax) continue;
+        if (kind === 'episodes' && sum - bytes <= bytesMax)
+          this.#cutLines.set(tenant, tenant + episodesCutLine(files[index + 1]?.startsAt ?? Math.floor(now)));
+        await this.#removeTenant(file, tenant);
       }
   }
 

@@ -1,5 +1,11 @@
 /** The append-only store in PostgreSQL. All replicas of all services write to the same tables. */
-import { filtersOf, type AnyEntryQuery, type AppendOnlyStore, type EntryFilters } from '@tocsin/kernel';
+import {
+  episodesCutLine,
+  filtersOf,
+  type AnyEntryQuery,
+  type AppendOnlyStore,
+  type EntryFilters,
+} from '@tocsin/kernel';
 import type { EntryKind, EntryQuery, FoundEntry, StoredEntry, WallMs } from '@tocsin/kernel';
 import { storable, type PostgresDatabase, type SqlValue } from '../postgres-database.ts';
 import { labelHash, tables } from './postgres-tables.ts';
@@ -85,7 +91,10 @@ class PostgresStore implements AppendOnlyStore {
     await this.#delete(kind, { tenant, to: Math.ceil(before) - 1 });
     for (const each of tenant === undefined ? this.#tenants : [tenant]) {
       const to = await this.#newestAboveLimit(kind, each);
-      if (to !== undefined) await this.#delete(kind, { tenant: each, to });
+      if (to === undefined) continue;
+      if (kind === 'episodes')
+        await this.append(kind, [{ tenant: each, at: to + 1, lines: [episodesCutLine(to + 1)] }]);
+      await this.#delete(kind, { tenant: each, to });
     }
   }
 

@@ -257,7 +257,9 @@ describe('the OpenAPI document', () => {
       'tocsin/notifications':
         'from=&to=&receiver=x&outcome=failed&replica=x&filter=a%3Db&fingerprint=0123456789abcdef&replicas=own&limit=1',
       'tocsin/episodes':
-        'filter=a%3D1&fingerprint=0123456789abcdef&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&replicas=own',
+        'filter=a%3D1&fingerprint=0123456789abcdef&problem=x&from=&to=&state=ended&sort=longest&fold=1&limit=1&cursor=&details=true&replicas=own',
+      'tocsin/recording': 'from=&to=',
+      'tocsin/notifications/counts': 'from=&to=&filter=a%3Db',
       'tocsin/integrations': '',
       'tocsin/status': '',
       'tocsin/configuration': '',
@@ -267,6 +269,7 @@ describe('the OpenAPI document', () => {
       'tocsin/cluster': 'fresh=x',
       'tocsin/receivers/health': 'replicas=x',
       'tocsin/events': 'limit=x',
+      'tocsin/recording': 'from=x',
       'tocsin/notifications': 'limit=x',
     };
     const cannotBeWrong = [
@@ -355,7 +358,8 @@ describe('the OpenAPI document', () => {
     await ask('GET', 'tocsin/episodes?heartbeats=false');
     alertmanager.ledger.isUnreachable = true;
     await ask('GET', 'tocsin/episodes?heartbeats=false');
-    await ask('GET', 'tocsin/notifications');
+    for (const path of ['notifications', 'notifications/counts', 'recording'])
+      await ask('GET', `tocsin/${path}`);
     alertmanager.ledger.isUnreachable = false;
     const watching = await Promise.all(
       Array.from({ length: watchersMax }, async () => {
