@@ -97,6 +97,16 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     expect(await screenProblems(page, 'handover')).toEqual([]);
     await page.click('a:has-text("QueueBacklog")');
     await page.waitForSelector('text=This alert fired 4 times');
+
+    await page.click('nav >> text=History');
+    await page.waitForSelector('tr:has-text("ReplicationLag"):has-text("1h 3")');
+    await page.waitForSelector('text=/Messages per day [1-9]/');
+    expect(await screenProblems(page, 'history')).toEqual([]);
+    await page.fill('.history-search input', 'backlog');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector('text=4 episodes in 7 days');
+    await page.click('.history-open');
+    await page.waitForSelector('text=This alert fired 4 times');
     expect(pageErrors).toEqual([]);
 
     await first.process.kill();

@@ -197,6 +197,7 @@ it('shows nothing of another team on any route or in any document of the console
     'silences',
     'delivery',
     'cluster',
+    'history',
     'handover',
     'wall',
     ...ids.flatMap((id) => [`alerts/${id}`, `problems/${id}`]),

@@ -46,7 +46,8 @@ export const PAGES: readonly ConsolePage[] = [
   // Its request depends on the filters, and is refused for most people.
   { path: /^\/cluster\/audit$/ },
   { path: /^\/lab$/, answers: () => [pathOf(getAlertPage, { limit: 30 })] },
-  // Its requests depend on the time zone of the browser.
+  // Their requests depend on the time zone of the browser.
+  { path: /^\/history$/ },
   { path: /^\/handover$/ },
   { path: /^\/wall$/, answers: (request) => [wallPath(request)] },
 ];

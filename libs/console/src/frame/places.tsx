@@ -67,6 +67,13 @@ export const PLACES: readonly Place[] = [
     Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab),
   },
   {
+    path: '/history',
+    name: 'History',
+    key: 'y',
+    needsTocsin: true,
+    Page: lazyPage(async () => (await import('../history/history.tsx')).History),
+  },
+  {
     path: '/handover',
     name: 'Handover',
     key: 'h',
