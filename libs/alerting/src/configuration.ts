@@ -27,6 +27,8 @@ export interface Configuration {
   readonly eventRecorder?: JsonValue;
   /** The effective configuration as loadable YAML with masked secrets: `config.original` of the status API. */
   readonly rendered: string;
+  /** The texts with `${NAME}`, by what they have become. Absent if there are none. The keys may be secrets. */
+  readonly writtenWithVariables?: ReadonlyMap<string, string>;
   /** First 48 bits of the MD5 of the raw text, little-endian: `alertmanager_config_hash`. */
   readonly hash: number;
   /** Settings that are accepted but questionable: deprecated forms, ambiguous matchers, timings that cannot work. */

@@ -60,6 +60,7 @@ export { EXPORTED, exportProvisioning, type ExportedSection } from './grafana/ex
 export { lintConfiguration, lintRules } from './lint/lint.ts';
 export type { LintFinding } from './lint/lint-rule.ts';
 export { ROUTE_ANNOTATION } from '@tocsin/evaluation';
+export * from './replay/masked-secrets.ts';
 export * from './episodes.ts';
 export * from './alert-tally.ts';
 export * from './replay/destination.ts';

@@ -87,7 +87,8 @@ const WITHOUT_PATTERN =
 function readConfiguration(document: DocNode, rawText: string, options: LoadOptions): Configuration {
   const errors = new DocumentErrors();
   const environment = options.environment ?? ((): string => SECRET_TOKEN);
-  const root = Field.root(withVariables(document, environment, errors), errors);
+  const writtenWithVariables = new Map<string, string>();
+  const root = Field.root(withVariables(document, environment, errors, writtenWithVariables), errors);
   if (root.isNull) root.fail('no route provided in config');
   const fields = setField(root)?.object(KEYS) ?? {};
   const context: ReadingContext = { mode: options.mode, folder: options.folder ?? '', warnings: [] };
@@ -144,6 +145,7 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
         ['watchdogs', section(watchdogs)],
       ]),
     ),
+    ...(writtenWithVariables.size === 0 ? {} : { writtenWithVariables }),
     hash: configurationHash(rawText),
     warnings: [
       ...context.warnings,

@@ -20,8 +20,13 @@ import { SECRET_TOKEN } from './setting.ts';
 
 export type Environment = (name: string) => string | undefined;
 
-/** A variable that is not set is reported as an error at its position. */
-export function withVariables(document: DocNode, environment: Environment, errors: DocumentErrors): DocNode {
+/** A variable that is not set is reported as an error at its position. `written` gets each text by its result. */
+export function withVariables(
+  document: DocNode,
+  environment: Environment,
+  errors: DocumentErrors,
+  written?: Map<string, string>,
+): DocNode {
   const expanded = (node: DocNode): DocNode => {
     if (node.kind !== 'scalar') return mapChildren(node, ({ value }) => expanded(value), expanded);
     if (!node.text.includes('${')) return node;
@@ -36,6 +41,7 @@ export function withVariables(document: DocNode, environment: Environment, error
         );
       return value ?? SECRET_TOKEN;
     });
+    written?.set(text, node.text);
     // A variable with the value `null` is still a text.
     return { ...node, text, isPlain: node.isPlain && !isNull({ ...node, text }) };
   };

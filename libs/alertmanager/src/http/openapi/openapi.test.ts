@@ -339,6 +339,8 @@ describe('the OpenAPI document', () => {
     for (const body of [{ labels: { a: '1' }, config }, { config: 'route: 5' }, {}])
       await ask('POST', 'tocsin/whatif', { body: JSON.stringify(body) });
     await ask('POST', 'tocsin/whatif', { body: 'x', headers: { 'content-type': 'text/plain' } });
+    for (const body of [{ places: [{ receiver: 'team', position: 0, path: 'url' }], hashes: ['a'] }, {}])
+      await ask('POST', 'tocsin/configuration/secrets', { body: JSON.stringify(body) });
     await ask('GET', 'tocsin/routing');
     for (const body of [{ kind: 'template', name: 'a', text: 'b' }, { kind: 'template' }])
       await ask('POST', 'tocsin/routing/preview', { body: JSON.stringify(body) });
