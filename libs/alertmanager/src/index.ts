@@ -20,5 +20,6 @@ export { loadForReplay, type ReplayConfiguration, type ReplayInput } from './rep
 export { replay, type ReplayOptions } from './replay/replay.ts';
 export type { Replay, ReplayedMessage } from './replay/result.ts';
 export { DIFFERENCES, type Difference, type ReplayReport } from './replay/report.ts';
+export type { SentMessages } from './replay/trust.ts';
 export type { FeatureParts } from './features.ts';
 export { outputSettings } from './recorder/recorder-settings.ts';

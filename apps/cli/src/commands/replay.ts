@@ -17,17 +17,23 @@ import { configurationFlags, readForReplay } from '../replay/configuration.ts';
 import { withProgress } from '../replay/progress.ts';
 import { rulesFlags } from '../replay/prometheus-source.ts';
 import { reportMarkdown, reportText } from '../replay/report-text.ts';
+import { readRunningConfiguration } from '../replay/running-configuration.ts';
 import { readRecordings, sourceFlags } from '../replay/source.ts';
 
 export const replay: Command = {
   words: 'FILE',
   summary: 'shows who would have been notified of past alerts with a changed configuration',
   details: [
+    'Without another source, the alerts come from the history at --url.',
     'Nothing is sent. docs/reference/replay.md explains the report.',
     'The exit code is 0 without differences, 3 with differences, and 1 if there are no alerts to replay.',
   ],
   flags: {
-    against: { type: 'string', default: '', doc: 'the configuration to compare with' },
+    against: {
+      type: 'string',
+      default: '',
+      doc: 'the configuration to compare with; default: the one that runs at --url',
+    },
     ...sourceFlags,
     ...rulesFlags,
     save: { type: 'string', default: '', doc: 'write the alerts to this new file, for --episodes' },
@@ -52,15 +58,16 @@ export const replay: Command = {
   run: async (args, deps) => {
     const [file, ...others] = args.words;
     if (file === undefined || others.length > 0) throw AppError.invalid('name one configuration file');
-    if (args.text('against') === '')
-      throw AppError.invalid('name the configuration to compare with: --against');
     const isJson = outputOf(args) === 'json';
     if (isJson && args.is('markdown')) throw AppError.invalid('--markdown and -o json exclude each other');
     const failing = failOnOf(args);
     const timeZone = timeZoneOf(args);
     const filter = args.all('filter').flatMap((word) => matcherWords([word], matcherModeOf(args)));
     const after = await readForReplay(file, args, deps);
-    const before = await readForReplay(args.text('against'), args, deps);
+    const against = args.text('against');
+    const before = await (against === ''
+      ? readRunningConfiguration(args, deps, after)
+      : readForReplay(against, args, deps));
     const recordings = await readRecordings(args, deps, Math.max(before.warmUpMs, after.warmUpMs));
     const save = args.text('save');
     const isSaving = save !== '' && recordings.recording.episodes.length > 0;

@@ -97,6 +97,14 @@ function sectionsOf(report: ReplayReport): readonly Section[] {
       head: ['Route', 'Receiver'],
       rows: report.unreachedRoutes.map(({ receiver, route }) => [route, receiver]),
     },
+    {
+      title: 'Where the replay of the running configuration differs from what was sent',
+      head: ['Receiver', 'Sent', 'Replayed', 'In both'],
+      rows: (report.trust?.receivers ?? []).map((row) => [
+        row.receiver,
+        ...[row.sent, row.replayed, row.matched].map(String),
+      ]),
+    },
   ];
   return sections.filter(({ rows }) => rows.length > 0);
 }
@@ -107,10 +115,35 @@ const introOf = ({ after, before, episodes, from, source, to }: ReplayReport): s
 const verdictOf = ({ differences }: ReplayReport): string =>
   differences.length === 0 ? 'No differences.' : `Differences: ${differences.join(', ')}.`;
 
-function notesOf({ unknown, warnings }: ReplayReport): readonly string[] {
+function trustNotesOf({ from, trust }: ReplayReport): readonly string[] {
+  if (trust === undefined) return [];
+  const { matched, missingReplicas, replayed, sent } = trust;
+  const since = trust.from === from ? '' : ` since ${minuteOf(trust.from)} UTC`;
+  const share = Math.floor((100 * matched) / (sent + replayed - matched));
+  const others = replayed === matched ? 'no others' : counted(replayed - matched, 'other');
+  return [
+    sent + replayed === 0
+      ? `Trust: unknown, because the running configuration sent no message${since}, and neither did its replay.`
+      : `Trust: ${share}%. The replay of the running configuration has ${matched} of ${counted(sent, 'message')} sent${since}, and ${others}.`,
+    ...(share < 100
+      ? [
+          'They differ if the configuration has changed in the period, if a receiver has failed, or if the history has gaps.',
+        ]
+      : []),
+    ...missingReplicas.map((name) => `Replica ${name} did not answer, so its messages do not count as sent.`),
+  ];
+}
+
+function notesOf(report: ReplayReport): readonly string[] {
+  const { unknown, warnings } = report;
   const lacking = unknown.filter((fact) => fact !== 'annotations');
   const note = `The source has no ${lacking.join(' or ')}, so the real numbers of messages may be lower.`;
-  return [...(lacking.length === 0 ? [] : [note]), ...warnings.slice(0, ROWS_MAX), ...moreOf(warnings)];
+  return [
+    ...trustNotesOf(report),
+    ...(lacking.length === 0 ? [] : [note]),
+    ...warnings.slice(0, ROWS_MAX),
+    ...moreOf(warnings),
+  ];
 }
 
 const moreOf = ({ length }: readonly unknown[]): readonly string[] =>

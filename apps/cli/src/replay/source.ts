@@ -1,8 +1,9 @@
 /** Chooses where `tocsin replay` gets its alerts from. */
 import { parseEpisodes, type Recording } from '@tocsin/alerting';
-import { AppError } from '@tocsin/kernel';
+import type { SentMessages } from '@tocsin/alertmanager';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
 import type { CommandDeps } from '../command.ts';
+import { readOwnHistory, readSentMessages } from './own-history.ts';
 import { periodOf } from './period.ts';
 import { prometheusFlags, readFromPrometheus } from './prometheus-source.ts';
 
@@ -29,6 +30,8 @@ export interface Recordings {
   readonly recording: Recording;
   /** The alerts for the new configuration, if the rules change too. */
   readonly changedRecording?: Recording;
+  /** What the running configuration has sent, if that is the one to compare with. */
+  readonly sent?: SentMessages;
 }
 
 /** A source should begin `warmUpMs` before the period. */
@@ -48,5 +51,7 @@ export async function readRecordings(
       recording: { ...recording, from: Math.max(from, recording.from), to: Math.min(to, recording.to) },
     };
   }
-  throw AppError.invalid('name a source of alerts: --episodes or --prometheus.url');
+  const recording = await readOwnHistory(args, deps, warmUpMs);
+  if (args.text('against') !== '') return { recording };
+  return { recording, sent: await readSentMessages(deps.client(args.text('url')), recording) };
 }

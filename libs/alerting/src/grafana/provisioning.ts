@@ -48,7 +48,7 @@ export interface ComposedConfiguration {
   readonly provisioned?: Provisioned;
   /** Whether it contains the edited contact points already. */
   readonly isComplete?: true;
-  /** Sets `restriction` in the integrations that a tenant has written. */
+  /** Sets `restriction` in the integrations that a tenant has written. A replay fills in masked secrets with it. */
   readonly restrict?: (loaded: Configuration) => Configuration;
 }
 

@@ -32,6 +32,7 @@ import {
   type Unchecked,
 } from './report.ts';
 import type { Arrival, Replay, ReplayedEpisode, Suppression } from './result.ts';
+import { trustOf, type SentMessages } from './trust.ts';
 import { uncheckedInhibitions, uncheckedRoutes } from './unchecked.ts';
 
 const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
@@ -43,6 +44,8 @@ export interface ComparisonOptions extends ReplayOptions {
   readonly recording: Recording;
   /** The alerts for `after`, if the rules change too. */
   readonly changedRecording?: Recording | undefined;
+  /** What `before` has really sent. With it, the report says how far the replay can be trusted. */
+  readonly sent?: SentMessages | undefined;
   /** For night-time pages. The default is UTC. */
   readonly timeZone?: string;
   /** Limits the report to some alerts. All are replayed. */
@@ -85,7 +88,7 @@ export async function replayChange(options: ComparisonOptions): Promise<ReplayRe
 function compareReplays(
   before: Replay,
   after: Replay,
-  { isShown, timeZone = 'UTC' }: Pick<ComparisonOptions, 'isShown' | 'timeZone'>,
+  { isShown, sent, timeZone = 'UTC' }: Pick<ComparisonOptions, 'isShown' | 'sent' | 'timeZone'>,
 ): ReplayReport {
   const { from, knows, source, to } = before.recording;
   const changes = new Changes(after);
@@ -125,6 +128,7 @@ function compareReplays(
     differences: DIFFERENCES.filter((kind) => (kind === 'messages' ? isDifferent : lists[kind].length > 0)),
     ...lists,
     receivers,
+    ...(sent && { trust: trustOf(before, sent) }),
     unreachedRoutes: routes.unreached,
     warnings: [
       ...new Set([...before.recording.warnings, ...after.recording.warnings, ...otherChanges(before, after)]),

@@ -27,6 +27,8 @@ export interface ReplayInput
   readonly name: string;
   readonly written: WrittenConfiguration;
   readonly matcherMode?: MatcherMode;
+  /** The substitutes of another configuration, some of whose settings this one has got. */
+  readonly substitutes?: KnownSecrets['substitutes'];
   /** `--notifications.once` */
   readonly isNotifyingOnce?: boolean;
 }
@@ -49,7 +51,7 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
   const given = input.environment ?? ((): undefined => undefined);
   const document =
     typeof written === 'string' ? readDocument(written, { areMergesInOrder: true }) : written.document;
-  const substitutes = missingVariables(document, given);
+  const substitutes = new Map([...missingVariables(document, given), ...(input.substitutes ?? [])]);
   const environment = (name: string): string | undefined => given(name) ?? substitutes.get(name);
   const configuration = await checkedConfiguration(
     written,

@@ -62,6 +62,24 @@ export interface Unchecked {
   readonly reason: string;
 }
 
+export interface TrustCounts {
+  /** The messages that were delivered according to the ledger. */
+  readonly sent: number;
+  readonly replayed: number;
+  /** Those that are in both. */
+  readonly matched: number;
+}
+
+/** How well the replay of the running configuration matches the ledger. It covers all alerts, whatever the filter. */
+export interface Trust extends TrustCounts {
+  /** This is later than the start of the period if that has too many messages. */
+  readonly from: string;
+  /** Only those with a message that does not match, the worst first. */
+  readonly receivers: readonly (TrustCounts & { readonly receiver: string })[];
+  /** Their messages are not in `sent`. */
+  readonly missingReplicas: readonly string[];
+}
+
 export interface ReplayReport {
   /** The names of the configurations. */
   readonly before: string;
@@ -81,6 +99,8 @@ export interface ReplayReport {
   readonly later: readonly ShiftedAlerts[];
   readonly earlier: readonly ShiftedAlerts[];
   readonly receivers: readonly ReceiverMessages[];
+  /** Only for the running configuration on its own history. */
+  readonly trust?: Trust;
   readonly unreachedRoutes: readonly UnreachedRoute[];
   readonly unchecked: readonly Unchecked[];
   readonly warnings: readonly string[];

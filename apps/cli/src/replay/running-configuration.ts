@@ -1,0 +1,61 @@
+/** Gets the configuration that runs at `--url`. Its secrets stay on the server, which only says which are unchanged. */
+import { secretsQuestion, withVariableNames } from '@tocsin/alerting';
+import { loadForReplay, type ReplayConfiguration } from '@tocsin/alertmanager';
+import { compareSecrets, getRouting } from '@tocsin/api';
+import { AppError } from '@tocsin/kernel';
+import { withoutPassword } from '../alertmanager-client.ts';
+import type { Arguments } from '../arguments.ts';
+import { call } from '../call-endpoint.ts';
+import { CommandFailure, type CommandDeps } from '../command.ts';
+
+/** Rejects with AppError or CommandFailure. */
+export async function readRunningConfiguration(
+  args: Arguments,
+  deps: CommandDeps,
+  changed: ReplayConfiguration,
+): Promise<ReplayConfiguration> {
+  const url = args.text('url');
+  const client = deps.client(url);
+  const [status, { parts }] = await Promise.all([client.get('status'), call(client, getRouting, {})]);
+  const text = (status as { readonly config?: { readonly original?: unknown } }).config?.original;
+  if (typeof text !== 'string') throw new AppError('unavailable', 'the server returned no configuration');
+  const { files, substitutes } = changed.secrets;
+  // The text comes from another machine, so it gets neither the files nor the variables of this one.
+  const input = {
+    ...changed.input,
+    name: 'the running configuration',
+    written: text,
+    environment: () => undefined,
+    readSecret: (path: string) => Promise.reject(new AppError('not-found', `${path}: no such file`)),
+    readTemplates: () => Promise.resolve([]),
+    substitutes,
+  };
+  const masked = await loadForReplay(input).catch((cause: unknown) => {
+    if (!(cause instanceof AppError)) throw cause;
+    const what = `cannot load the configuration of ${withoutPassword(url)}; name its file with --against`;
+    throw new CommandFailure(`${what}\n${cause.message}`, { cause });
+  });
+  const { unmasking, ...body } = secretsQuestion(masked.configuration, changed.configuration, files, (each) =>
+    withVariableNames(each, substitutes),
+  );
+  const answer =
+    body.places.length === 0
+      ? undefined
+      : await call(client, compareSecrets, { body }).catch((error: unknown) => {
+          if (!(error instanceof AppError)) throw error;
+          deps.printError(
+            `Warning: cannot compare the secrets, so destinations that have one are unchecked: ${error.message}`,
+          );
+        });
+  return loadForReplay({
+    ...input,
+    written: {
+      text,
+      document: input.readDocument(text, { areMergesInOrder: true }),
+      templates: parts.filter(({ kind }) => kind === 'template'),
+      warnings: [],
+      problems: [],
+      ...(answer && { restrict: unmasking(answer.matches) }),
+    },
+  });
+}
