@@ -81,6 +81,7 @@ export class EpisodeHistory {
   received({ labels, startsAt, updatedAt }: Alert): void {
     const at = msOf(updatedAt);
     if (at - msOf(startsAt) > PROMPT_MS) this.#receivedAt.set(labels.fingerprint, Math.floor(at));
+    else if (this.#receivedAt.size > 0) this.#receivedAt.delete(labels.fingerprint);
   }
 
   /** To be called whenever an alert is received again. */
