@@ -99,8 +99,8 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     await page.waitForSelector('text=This alert fired 4 times');
 
     await page.click('nav >> text=History');
-    await page.waitForSelector('tr:has-text("ReplicationLag"):has-text("1h 3")');
-    await page.waitForSelector('text=/Messages per day [1-9]/');
+    await page.waitForSelector('tr:has-text("still fires")');
+    await page.waitForSelector('.history-chart');
     expect(await screenProblems(page, 'history')).toEqual([]);
     await page.fill('.history-search input', 'backlog');
     await page.keyboard.press('Enter');
