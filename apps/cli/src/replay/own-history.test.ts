@@ -141,8 +141,12 @@ describe('tocsin replay --url', () => {
     expect(unchecked).toMatchObject([{ kind: 'destination', subject: expect.stringContaining('chat') }]);
   });
 
-  it('does not compare secrets for a viewer', async () => {
-    const { differences, errors } = await reportOf(alertmanager, RUNNING, annWith(grantOf('viewer')));
+  it('does not compare secrets for a viewer, and reports no other difference because of that', async () => {
+    const twoKeys = RUNNING.replace('pager }]', 'pager }, { routing_key: a-long-key-of-the-backup }]');
+    const paged = await started(twoKeys);
+    await paged.post({ labels: { alertname: 'Down', severity: 'critical' } });
+    await paged.run(MINUTE);
+    const { differences, errors } = await reportOf(paged, twoKeys, annWith(grantOf('viewer')));
     expect([differences, errors]).toEqual([
       ['unchecked'],
       [expect.stringMatching(/cannot compare the secrets.*403/)],

@@ -86,7 +86,9 @@ export function compareMessages(
     })),
   );
   const isDifferent = signed.some(({ destination }) => {
-    const same = signed.filter((each) => mayBeSame(each.destination, destination));
+    // A masked destination may be any of several, so all of these are counted together.
+    const near = signed.filter((each) => mayBeSame(each.destination, destination));
+    const same = signed.filter((each) => near.some((via) => mayBeSame(each.destination, via.destination)));
     return (['messages', 'nightPages'] as const).some(
       (figure) => same.reduce((sum, each) => sum + each.sign * each[figure], 0) !== 0,
     );
