@@ -2,6 +2,7 @@
 import { tenantNameError } from '@tocsin/kernel';
 import { parseReceiversName, type MetricFeature } from '@tocsin/alertmanager-core';
 import type { SettingSource, SettingValues } from '@tocsin/settings';
+import { cellErrors } from './cell.ts';
 import { busErrors } from './bus.ts';
 import type { settings } from './settings.ts';
 
@@ -41,7 +42,7 @@ export function checkSettings(values: Values): readonly string[] {
     errors.push(
       `--tenants.limits-file=${values.tenantsLimitsFile}: limits tenants of --tenants.path, which is empty`,
     );
-  errors.push(...ownerErrors(values));
+  errors.push(...ownerErrors(values), ...cellErrors(values));
   if (values.webExternalUrl !== '' && !/^https?:\/\/[^/\s]+/.test(values.webExternalUrl)) {
     errors.push(
       `--web.external-url=${values.webExternalUrl}: expected a URL like http://host:9093/path (http or https)`,

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { splitNflog, splitSilences, type ReplicatedEntry } from '@tocsin/alerting';
-import { startAlertmanager, type FeatureParts } from '@tocsin/alertmanager';
+import { startAlertmanager, type CellParts, type CellRows, type FeatureParts } from '@tocsin/alertmanager';
 import {
   AlertCollector,
   AlertMemory,
@@ -78,6 +78,7 @@ import {
   type GossipTransport,
 } from '@tocsin/transport';
 import { busOf, busWarnings } from './bus.ts';
+import { cellOf } from './cell.ts';
 import {
   apiOwnedOf,
   checkSettings,
@@ -139,7 +140,8 @@ async function main(): Promise<void> {
     logger,
   });
   const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
-  const store = openStore(values, database?.state, alertMemory, seams);
+  const cell = cellOf(values, database?.rules);
+  const store = openStore(values, { database: database?.state, rows: cell?.rows }, alertMemory, seams);
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
     logger,
@@ -173,6 +175,7 @@ async function main(): Promise<void> {
       ledger: database?.past ?? fileAppendOnlyStore(join(values.storagePath, 'ledger')),
       isStoreShared: database !== undefined,
       ...editStorage(values, database?.rules),
+      ...(cell && { cell: { ...cell, trail, dial: await cellDialler(security) } }),
       cluster,
       ...links,
       serviceLinks: security,
@@ -305,7 +308,7 @@ function editStorage(
 
 function openStore(
   values: Values,
-  database: StateStore | undefined,
+  { database, rows }: { readonly database: StateStore | undefined; readonly rows: CellRows | undefined },
   alertMemory: AlertMemory,
   seams: Seams,
 ): StateStore {
@@ -321,7 +324,14 @@ function openStore(
     onSnapshot: (report) => countSnapshot(seams.meter, report),
     ...seams,
   });
-  return database === undefined ? files : databaseWithFiles({ database, files, collectors, ...seams });
+  if (database === undefined) return files;
+  const stores = { database, files };
+  return databaseWithFiles({ ...(rows?.beneath(stores) ?? stores), collectors, ...seams });
+}
+
+async function cellDialler(security: GrpcSecurity): Promise<CellParts['dial']> {
+  const { dialGrpc } = await loadGrpc();
+  return (address) => dialGrpc(address, { service: { security, serviceName: 'alertmanager' } });
 }
 
 /** Rows expire in milliseconds, so we round up: an entry must not be deleted too early. */

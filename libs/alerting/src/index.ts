@@ -69,3 +69,6 @@ export * from './replay/missing-variables.ts';
 export * from './replay/recording.ts';
 export * from './replay/alert-samples.ts';
 export * from './replay/rule-episodes.ts';
+export * from './cells/placement.ts';
+export * from './cells/stand-in.ts';
+export * from './cells/table-file.ts';

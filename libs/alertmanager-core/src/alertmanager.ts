@@ -37,6 +37,7 @@ import { ReceiversDiscovery } from './notification/receivers-discovery.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import type { PeerRequests } from './replication/peer-requests.ts';
 import { ReplicaNames } from './replication/replica-names.ts';
+import { ReplicatedRecords } from './replication/replicated-records.ts';
 import { TIMEOUTS_TICK_MS } from './alerts/postponed-timeouts.ts';
 import { ReadinessGate } from './readiness-gate.ts';
 import { reloads } from './configuration/reloads.ts';
@@ -49,7 +50,7 @@ import { StoredByTenant } from './tenants/stored-by-tenant.ts';
 import { TenantFigures } from './tenants/tenant-figures.ts';
 import { limitsOfFlags, type TenantLimits } from './tenants/tenant-limits.ts';
 import { TenantMeters } from './tenants/tenant-meters.ts';
-import { Tenants } from './tenants/tenants.ts';
+import { isTenantName, roleOf, Tenants } from './tenants/tenants.ts';
 
 /**
  * A tenant that is added later waits this long before it decides anything, so that the cluster can send its
@@ -92,6 +93,8 @@ export interface AlertmanagerCore {
   /** Requests to the other replicas. */
   readonly peerRequests: PeerRequests;
   readonly replicaNames: ReplicaNames;
+  /** Records that describe this cluster and no tenant. */
+  readonly records: ReplicatedRecords;
   /** Steps that are added later run earlier. */
   readonly life: Pick<Lifecycle, 'isStopping' | 'onStop'>;
   readonly confirmedChanges: ConfirmedChanges;
@@ -109,7 +112,7 @@ export async function startCore<Feature extends CoreFeature>(
   featureErrors: FeatureErrors,
   featuresOf: (parts: AlertmanagerParts, life: AlertmanagerCore['life']) => readonly Feature[],
 ): Promise<{ readonly core: AlertmanagerCore; readonly features: readonly Feature[] }> {
-  const { timers, random, logger, meter, settings, store, cluster } = given;
+  const { timers, random, logger, meter, settings, cluster } = given;
   const clock = new ClusterClock(given);
   const life = new Lifecycle({ clock, timers, logger });
   const bounded = { ...given, clock, readSecret: boundedReads(given) };
@@ -118,6 +121,7 @@ export async function startCore<Feature extends CoreFeature>(
     ...bounded,
     featureSettings: features.flatMap((each) => each.settings ?? []),
   });
+  const { hosting, store } = parts;
   const subscribers = new Subscribers<ProcessReports>(featureErrors.add);
   for (const { name, on } of features) {
     subscribers.add(name, on);
@@ -166,6 +170,7 @@ export async function startCore<Feature extends CoreFeature>(
     const startAt = clock.mono() + (gate.isOpen ? LATE_TENANT_MS : settings.dispatchStartDelayMs);
     return new TenantAlertmanager({
       tenant: name,
+      role: roleOf(parts, name),
       parts: {
         ...parts,
         meter: meters.of(name),
@@ -188,16 +193,23 @@ export async function startCore<Feature extends CoreFeature>(
       relabel: relabelling.apply,
     });
   };
+  await hosting?.place(
+    ['', ...((await parts.tenants?.list()) ?? []).map((file) => file.tenant)].filter(isTenantName),
+  );
   const tenant = create('', limitsOfFlags(settings));
   // The store is read once, so that all tenants get their share of the memory from the same choice of alerts.
   const stored = new StoredByTenant(store);
   await tenant.restore(stored.of(''), configuration);
-  const replicaNames: ReplicaNames = new ReplicaNames(tenant.records, parts);
+  // With several clusters, the default tenant may be replaced, and the records of this cluster must outlive it.
+  const records =
+    hosting === undefined ? tenant.records : new ReplicatedRecords({ ...parts, tenant: '', committer });
+  if (hosting !== undefined) records.restore(await stored.of('').load('record', clock.wall()));
+  const replicaNames: ReplicaNames = new ReplicaNames(records, parts);
   const onGone = (gone: TenantAlertmanager): void => {
     meters.forget(gone.tenant);
     report('tenant-removed', gone);
   };
-  const tenants = new Tenants(tenant, { parts, emit, create, onGone });
+  const tenants = new Tenants(tenant, configuration, { parts, emit, create, onGone });
   await tenants.load(stored);
   stored.clear();
 
@@ -216,6 +228,7 @@ export async function startCore<Feature extends CoreFeature>(
     systemClock: given.clock,
     rpc: ingestHandlers({
       tenantOf,
+      configurationOf: (name) => tenants.configurationOf(name),
       hasTenants: tenants.areMany,
       timers,
       tracer: parts.tracer,
@@ -240,6 +253,7 @@ export async function startCore<Feature extends CoreFeature>(
     awaitedPeers: () => exchange.awaitedPeers,
     peerRequests: exchange.requests,
     replicaNames,
+    records,
     confirmedChanges,
     featureErrors,
     life,
@@ -270,7 +284,10 @@ export async function startCore<Feature extends CoreFeature>(
       });
   };
   await cluster.start({
-    onEntries: tenants.onEntries,
+    onEntries: (channel, entries, from) => {
+      if (hosting !== undefined) records.onEntries(channel, entries);
+      tenants.onEntries(channel, entries, from);
+    },
     onView,
     onAcknowledged: (peer, entries) => {
       tenants.onAcknowledged(entries);
@@ -290,7 +307,7 @@ export async function startCore<Feature extends CoreFeature>(
   life.onStop('finish notifications in flight', 15_000, () => tenants.stopDispatch());
 
   collectMetrics(parts, tenants, figures);
-  life.onStop('stop maintenance', 1_000, maintenance(parts, tenants));
+  life.onStop('stop maintenance', 1_000, maintenance(parts, tenants, records));
   if (parts.isReplay !== true) {
     // The tick waits in line with the alerts that were received, so it is late whenever they are.
     const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
@@ -332,14 +349,18 @@ function collectMetrics(parts: AlertmanagerParts, tenants: Tenants, figures: Fea
     );
     meter.set(
       stateMetrics.alertsUnwritten,
-      Math.max(...all.map(({ alerts }) => alerts.writer.unwrittenForMs)) / 1000,
+      Math.max(0, ...all.map(({ alerts }) => alerts.writer.unwrittenForMs)) / 1000,
       {},
     );
   });
 }
 
 /** Starts the regular clean-up. Returns a function that stops it. */
-function maintenance(parts: AlertmanagerParts, tenants: Tenants): () => Promise<void> {
+function maintenance(
+  parts: AlertmanagerParts,
+  tenants: Tenants,
+  records: ReplicatedRecords,
+): () => Promise<void> {
   const { timers, store, clock, logger, meter, settings } = parts;
   const count = (of: 'Maintenance' | 'MaintenanceErrors'): void => {
     meter.add(stateMetrics[`nflog${of}`], 1, {});
@@ -348,6 +369,7 @@ function maintenance(parts: AlertmanagerParts, tenants: Tenants): () => Promise<
   const run = async (): Promise<void> => {
     count('Maintenance');
     try {
+      records.collectGarbage();
       await tenants.collectGarbage();
       for (const kind of ['nflog', 'silence', 'alert', 'group', 'replica', 'dead-letter', 'record'] as const)
         await store.collectGarbage(kind, clock.wall());

@@ -7,6 +7,7 @@ import type { FeatureSetting } from './configuration/feature-settings.ts';
 import type { AlertMemory } from './memory/alert-memory.ts';
 import type { ReceiversDns } from './notification/receivers-discovery.ts';
 import type { AlertmanagerSettings } from './settings.ts';
+import type { Hosting } from './tenants/hosting.ts';
 import type { TenantFile, TenantSource } from './tenants/tenant-source.ts';
 import type { TemplateFile, WrittenConfiguration } from './configuration/written-configuration.ts';
 
@@ -63,6 +64,8 @@ export interface AlertmanagerParts extends Seams {
   };
   /** The folder `--tenants.path`. If absent, there is only the default tenant, which gets every request. */
   readonly tenants?: TenantSource;
+  /** If absent, this cluster runs all tenants. */
+  readonly hosting?: Hosting;
   readonly readDocument: ReadDocument;
   /** Environment variables that configurations refer to as `${NAME}`. */
   readonly environment?: (name: string) => string | undefined;

@@ -4,7 +4,7 @@
  * Everything that belongs to one tenant: its configuration, alerts, groups, silences and notification log. An
  * invalid configuration or a reached limit of one tenant never affects another one.
  */
-import { Inhibitor, Nflog, compileMatcher, type NflogEntry } from '@tocsin/alerting';
+import { Inhibitor, Nflog, compileMatcher, standInConfiguration, type NflogEntry } from '@tocsin/alerting';
 import type { ChannelEntry } from '@tocsin/cluster';
 import { AppError, delay, type GroupCommitter, type StateStore, type WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
@@ -40,6 +40,7 @@ import { RunningConfiguration, type LastingState, type SharedDeps } from './runn
 import { SettingsReader } from './configuration/secret-files.ts';
 import { groupsMax } from './settings.ts';
 import type { FeatureErrors } from './feature-errors.ts';
+import type { TenantRole } from './tenants/hosting.ts';
 import type { TenantLimits } from './tenants/tenant-limits.ts';
 import { tenantMetrics } from './tenants/tenant-metrics.ts';
 
@@ -52,6 +53,7 @@ export interface TenantFeature {
 }
 
 interface Deps extends SharedDeps {
+  readonly role: TenantRole | undefined;
   readonly features: readonly TenantFeature[];
   readonly featureErrors: FeatureErrors;
   readonly committer: GroupCommitter;
@@ -66,6 +68,8 @@ interface Deps extends SharedDeps {
 
 export class TenantAlertmanager {
   readonly tenant: Tenant;
+  /** The default tenant exists even where it does not run. It then has no role and no alerts. */
+  readonly role: TenantRole | undefined;
   /** Logger and meter add the name of the tenant. */
   readonly parts: AlertmanagerParts &
     Pick<Deps, 'committer' | 'emit' | 'featureErrors' | 'onBroadcast' | 'tenant'>;
@@ -94,6 +98,7 @@ export class TenantAlertmanager {
     const schedules = new GroupSchedules(deps);
     this.#deps = deps;
     this.tenant = tenant;
+    this.role = deps.role;
     this.parts = parts;
     this.limits = deps.limits;
     this.hooks = hooks;
@@ -251,7 +256,8 @@ export class TenantAlertmanager {
     if (this.isGateOpen) this.hooks.report('regrouped', { groups: this.dispatcher.groups });
   }
 
-  #run(configuration: CheckedConfiguration, inhibitor: Inhibitor): void {
+  #run(given: CheckedConfiguration, inhibitor: Inhibitor): void {
+    const configuration = this.role === 'owner' ? given : standInConfiguration(given);
     this.#running = new RunningConfiguration(this.#state, configuration, inhibitor);
     this.hooks.report('configured', { configuration });
   }

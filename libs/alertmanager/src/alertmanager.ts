@@ -67,6 +67,7 @@ export async function startAlertmanager(
   peerRequests.answer = peerAnswers(core.tenantOf, methods);
   return {
     ...core,
+    rpc: features.reduce((handlers, each) => each.rpc?.(handlers, deps) ?? handlers, core.rpc),
     get isReady(): boolean {
       return core.isReady;
     },

@@ -1,5 +1,5 @@
 import type { AlertmanagerCore, CoreFeature } from '@tocsin/alertmanager-core';
-import type { HttpHandler, SharedEdits } from '@tocsin/kernel';
+import type { HttpHandler, RpcHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf } from './explain/context.ts';
 import type { BoundMethod } from './http/peers.ts';
 import type { HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
@@ -12,6 +12,8 @@ export interface Feature extends CoreFeature {
   readonly otherRoutes?: (deps: RouteDeps) => readonly OtherRoute[];
   /** What other replicas may call. `http` answers the requests of this replica. */
   readonly peerMethods?: (deps: RouteDeps, http: HttpHandler) => readonly BoundMethod[];
+  /** Returns the gRPC methods of the replica, given those of the core and of earlier features. */
+  readonly rpc?: (handlers: readonly RpcHandler[], deps: RouteDeps) => readonly RpcHandler[];
   /** Texts that people edit. Answers report which version of them this replica has. */
   readonly edits?: readonly (SharedEdits | undefined)[];
   /** Returns the keys of the edits that this replica cannot load. Answers report these, too. */

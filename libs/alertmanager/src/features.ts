@@ -9,6 +9,8 @@ import { acks } from './acks/feature.ts';
 import { acksOf, ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
 import type { WatchHub } from './api-v2/watch.ts';
+import { cellsFeature } from './cells/feature.ts';
+import type { CellParts } from './cells/parts.ts';
 import { clusterCheck } from './cluster-check/feature.ts';
 import { deadLetters } from './dead-letters/feature.ts';
 import { deadLettersOf } from './dead-letters/dead-letters.ts';
@@ -36,6 +38,8 @@ export interface FeatureParts extends RoutingParts {
   readonly ledger?: AppendOnlyStore<LedgerKind>;
   /** How the event recorder writes. Absent without `--enable-feature=event-recorder`. */
   readonly recorder?: RecorderPorts;
+  /** Absent without `--cell.name`. */
+  readonly cell?: CellParts;
 }
 
 interface Deps {
@@ -51,6 +55,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
   const partsOf = (name: string): AlertmanagerParts => ({ ...parts, timers: errors.timersOf(name) });
   const attempts = new Ledger(partsOf('ledger'), given.ledger);
   const views = new LiveViews(partsOf('problems'));
+  const cell = given.cell && cellsFeature(partsOf('cells'), given.cell, life);
   const factsOf: ProblemFactsOf = (tenant, context) =>
     features.reduce((all, { problemFacts }) => ({ ...all, ...problemFacts?.(tenant, context) }), {});
   const features: readonly Feature[] = [
@@ -69,6 +74,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     explain({ historyOf: histories.of, managedSilencesOf }),
     problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
+    ...(cell === undefined ? [] : [cell]),
   ];
   return features;
 }

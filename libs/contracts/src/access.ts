@@ -1,5 +1,6 @@
 /** Lists which service may call which methods. All other calls are rejected. */
 import { AlertmanagerMethods } from './alertmanager.ts';
+import { CellMethods } from './cells.ts';
 import { ReceiversMethods } from './receivers.ts';
 import { SchedulerMethods } from './scheduler.ts';
 
@@ -11,6 +12,7 @@ const granted: Readonly<Record<ServiceName, readonly { readonly path: string }[]
     AlertmanagerMethods.streamAlerts,
     AlertmanagerMethods.postAlerts,
     AlertmanagerMethods.listRouting,
+    CellMethods.getCellTable,
     SchedulerMethods.follow,
     SchedulerMethods.followTenants,
   ],
@@ -22,6 +24,7 @@ const granted: Readonly<Record<ServiceName, readonly { readonly path: string }[]
     ReceiversMethods.configure,
     ReceiversMethods.test,
     ReceiversMethods.describe,
+    CellMethods.callCell,
   ],
   receivers: [],
 };

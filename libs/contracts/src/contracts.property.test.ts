@@ -10,6 +10,7 @@ import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
 import {
   AlertmanagerMethods,
+  CellMethods,
   ReceiversMethods,
   SchedulerMethods,
   emptyNotifyRequest,
@@ -411,6 +412,7 @@ const ours = (methods: object): string[] =>
 describe('service definitions', () => {
   it('contain every method of the .proto files, with its path and kind', () => {
     expect(ours(AlertmanagerMethods)).toEqual(paths('tocsin.alertmanager.v1.AlertmanagerService'));
+    expect(ours(CellMethods)).toEqual(paths('tocsin.alertmanager.v1.CellService'));
     expect(ours(ReceiversMethods)).toEqual(paths('tocsin.receivers.v1.ReceiversService'));
     expect(ours(SchedulerMethods)).toEqual(paths('tocsin.scheduler.v1.SchedulerService'));
   });

@@ -1,5 +1,6 @@
 export * from './common.ts';
 export * from './alertmanager.ts';
+export * from './cells.ts';
 export * from './receivers.ts';
 export * from './scheduler.ts';
 export * from './access.ts';

@@ -1,5 +1,5 @@
 /** Receives alerts from schedulers over gRPC, and says where rules can send them. */
-import { namedPolicies } from '@tocsin/alerting';
+import { namedPolicies, type Configuration } from '@tocsin/alerting';
 import {
   AlertmanagerMethods,
   type AlertBatch,
@@ -25,6 +25,7 @@ import type { TenantAlertmanager } from '../tenant.ts';
 
 interface Deps {
   readonly tenantOf: (tenant: string) => TenantAlertmanager;
+  readonly configurationOf: (tenant: string) => Promise<Configuration>;
   readonly hasTenants: boolean;
   readonly timers: Timers;
   readonly tracer: Tracer;
@@ -58,8 +59,8 @@ export function ingestHandlers(deps: Deps): readonly RpcHandler[] {
       onEnd: () => runInOrder(deps.timers, 'intake', 0, () => reply.end()),
     })),
     unary(AlertmanagerMethods.postAlerts, (batch) => takeBatch(deps, batch)),
-    unary(AlertmanagerMethods.listRouting, ({ tenant }) => {
-      const { receivers, route, timeIntervals } = deps.tenantOf(tenant).configuration;
+    unary(AlertmanagerMethods.listRouting, async ({ tenant }) => {
+      const { receivers, route, timeIntervals } = await deps.configurationOf(tenant);
       return {
         receivers: receivers.map(({ name }) => name),
         policies: namedPolicies(route),

@@ -19,7 +19,7 @@ export function reloads({ loader, onReloaded, parts, relabelling, tenants }: Dep
 } {
   const reloadDefault = async (): Promise<readonly string[]> => {
     const next = await loader.load();
-    tenants.of('').reload(next);
+    await tenants.reloadDefault(next);
     parts.logger.info('Completed loading of configuration file');
     return next.problems;
   };

@@ -7,6 +7,7 @@
  * Invariants
  *  - An invalid configuration changes nothing. The tenant keeps its current one, and others are not affected.
  *  - If the folder or the file with limits cannot be read, nothing changes.
+ *  - Of a tenant that runs in another cluster, only the text of its last valid configuration is kept.
  *  - A tenant gets the entries of its channels before it decides anything.
  */
 import type { ChannelEntry, ClusterHandlers, EntryStamp } from '@tocsin/cluster';
@@ -24,6 +25,7 @@ import type { AlertmanagerParts } from '../parts.ts';
 import { tenantOfChannel } from '../replication/replicated-log.ts';
 import type { TenantAlertmanager } from '../tenant.ts';
 import { writtenText, type WrittenConfiguration } from '../configuration/written-configuration.ts';
+import type { TenantRole } from './hosting.ts';
 import { StoredByTenant } from './stored-by-tenant.ts';
 import { limitsOfFlags, readTenantLimits, type TenantLimits } from './tenant-limits.ts';
 import { tenantMetrics as metrics } from './tenant-metrics.ts';
@@ -32,11 +34,21 @@ import type { TenantFile, TenantSource } from './tenant-source.ts';
 /** Limit for tenants in addition to the default one. */
 const tenantsMax = 10_000;
 
+export const isTenantName = (name: string): boolean => name === '' || tenantNameError(name) === undefined;
+
+export const roleOf = ({ hosting }: AlertmanagerParts, name: Tenant): TenantRole | undefined =>
+  hosting === undefined ? 'owner' : hosting.roleOf(name);
+
 interface Known {
-  /** Absent if the tenant has not had a valid configuration yet. */
+  /** Absent if the tenant has not had a valid configuration yet, or runs in another cluster. */
   running?: TenantAlertmanager;
   /** The text of the running configuration. */
   text?: string;
+  /** The last valid configuration. It is only kept if there are several clusters. */
+  written?: WrittenConfiguration;
+  hasTemplates?: boolean;
+  /** The parts of it that cannot be used. */
+  problems?: readonly string[];
   status: ConfigurationStatus;
   /** Where the configuration comes from. */
   path: string;
@@ -53,7 +65,10 @@ interface Deps {
 
 export class Tenants {
   readonly #deps: Deps;
-  readonly #default: TenantAlertmanager;
+  #default: TenantAlertmanager;
+  #defaultConfiguration: CheckedConfiguration;
+  /** The last change of each tenant that is being loaded, started or stopped. */
+  readonly #changing = new Map<Tenant, Promise<unknown>>();
   readonly #known = new Map<Tenant, Known>();
   /** Tenants that were removed and are still finishing their work. */
   readonly #leaving = new Map<Tenant, Promise<void>>();
@@ -62,7 +77,8 @@ export class Tenants {
   #isStopping = false;
   #isReleased = false;
 
-  constructor(byDefault: TenantAlertmanager, deps: Deps) {
+  constructor(byDefault: TenantAlertmanager, configuration: CheckedConfiguration, deps: Deps) {
+    this.#defaultConfiguration = configuration;
     this.#default = byDefault;
     this.#deps = deps;
     this.#limitsOf = () => limitsOfFlags(deps.parts.settings);
@@ -80,6 +96,11 @@ export class Tenants {
     return ['', ...this.#known.keys()];
   }
 
+  /** Whether the tenant is configured, even if it does not run here. */
+  has(name: Tenant): boolean {
+    return name === '' || this.#known.has(name);
+  }
+
   /**
    * Throws AppError: `not-found` for a tenant that is not configured, `unavailable` for one that cannot run.
    */
@@ -88,6 +109,7 @@ export class Tenants {
     const known = this.#known.get(name);
     if (known?.running !== undefined) return known.running;
     const shown = `tenant ${JSON.stringify(name)}`;
+    if (known?.written !== undefined) throw new AppError('unavailable', `${shown} does not run in this cell`);
     if (known !== undefined)
       throw new AppError(
         'unavailable',
@@ -108,8 +130,66 @@ export class Tenants {
   }
 
   *all(): IterableIterator<TenantAlertmanager> {
-    yield this.#default;
+    if (this.#default.isStarted) yield this.#default;
     for (const { running } of this.#known.values()) if (running?.isStarted === true) yield running;
+  }
+
+  /** This also works for a tenant that runs in another cluster. Rejects like `of`. */
+  async configurationOf(name: Tenant): Promise<CheckedConfiguration> {
+    const { running, written } = this.#known.get(name) ?? {};
+    return running === undefined && written !== undefined
+      ? this.#check(written)
+      : this.of(name).configuration;
+  }
+
+  reloadDefault(configuration: CheckedConfiguration): Promise<void> {
+    this.#defaultConfiguration = configuration;
+    return this.#inTurn('', () => Promise.resolve(this.#default.reload(configuration)));
+  }
+
+  /** Starts, stops or replaces a tenant if its role has changed. Resolves when that is done. Never rejects. */
+  async settle(name: Tenant): Promise<void> {
+    if (!this.#changing.has(name) && this.#isSettled(name)) return;
+    await this.#inTurn(name, () => this.#settle(name)).catch((error: unknown) =>
+      this.#deps.parts.logger.error('Cannot start a tenant in this cell; trying again', {
+        tenant: name,
+        err: messageOf(error),
+      }),
+    );
+  }
+
+  #isSettled(name: Tenant): boolean {
+    const role = roleOf(this.#deps.parts, name);
+    if (name === '') return this.#default.isStarted && this.#default.role === role;
+    const known = this.#known.get(name);
+    return known?.written === undefined || known.running?.role === role;
+  }
+
+  async #settle(name: Tenant): Promise<void> {
+    if (this.#isStopping || this.#isSettled(name)) return;
+    const { create, parts } = this.#deps;
+    const stored = new StoredByTenant(parts.store);
+    if (name === '') {
+      this.#stop(name, this.#default);
+      // Other code relies on a default tenant, so the new one does not wait until the old one has finished.
+      this.#default = create(name, this.#default.limits);
+      return this.#restore(this.#default, this.#defaultConfiguration, stored);
+    }
+    const known = this.#known.get(name);
+    if (known?.written === undefined) return;
+    this.#stop(name, known.running);
+    delete known.running;
+    if (roleOf(parts, name) !== undefined)
+      await this.#run(name, known, await this.#check(known.written), this.#limitsOf(name), stored);
+  }
+
+  #inTurn<T>(name: Tenant, change: () => Promise<T>): Promise<T> {
+    const result = this.#changing.get(name)?.then(change) ?? change();
+    const done: Promise<unknown> = result
+      .catch(() => undefined)
+      .then(() => this.#changing.get(name) === done && this.#changing.delete(name));
+    this.#changing.set(name, done);
+    return result;
   }
 
   /** Returns undefined for a tenant without its own configuration. */
@@ -130,6 +210,7 @@ export class Tenants {
     const limitsOf = await this.#limits(source);
     const files = await source.list();
     this.#limitsOf = limitsOf;
+    await parts.hosting?.place(files.map(({ tenant }) => tenant).filter(isTenantName));
     const errors: string[] = [];
     const kept = new Set<Tenant>();
     for (const file of files) {
@@ -137,9 +218,9 @@ export class Tenants {
       const refusal = this.#refusalOf(file, kept);
       if (refusal === undefined) {
         kept.add(file.tenant);
-        const found = await this.#take(file, limitsOf(file.tenant), stored).catch((error: unknown) => [
-          messageOf(error),
-        ]);
+        const found = await this.#inTurn(file.tenant, () =>
+          this.#take(file, limitsOf(file.tenant), stored),
+        ).catch((error: unknown) => [messageOf(error)]);
         errors.push(...found.map((each) => `tenant ${file.tenant}: ${each}`));
       } else {
         parts.logger.error('Ignoring the configuration of a tenant', { file: file.path, err: refusal });
@@ -155,11 +236,12 @@ export class Tenants {
   /** Adds, changes or removes one tenant, without reading anything else. An error is logged and in its status. */
   async update(name: Tenant, file: TenantFile | undefined): Promise<void> {
     if (this.#isStopping || !this.areMany) return;
-    if (file !== undefined)
-      await this.#take(file, this.#limitsOf(name), new StoredByTenant(this.#deps.parts.store)).catch(
-        () => undefined,
-      );
-    else if (this.#known.has(name)) this.#remove(name);
+    if (file === undefined) return this.#known.has(name) ? this.#remove(name) : undefined;
+    const { hosting, store } = this.#deps.parts;
+    await hosting?.place([name]);
+    await this.#inTurn(name, () => this.#take(file, this.#limitsOf(name), new StoredByTenant(store))).catch(
+      () => undefined,
+    );
   }
 
   /** Throws AppError `limit` if a configuration with this text would be refused. */
@@ -254,16 +336,20 @@ export class Tenants {
       const text = writtenText(written);
       checkSize(text, limits);
       if (!isSame(known, text)) {
-        const configuration = await this.#check(withRunning(written, known.running?.configuration));
+        const usable = withRunning(written, known.running?.configuration);
+        const configuration = await this.#check(usable);
         await this.#run(tenant, known, configuration, limits, stored);
         known.text = text;
+        known.problems = configuration.problems;
+        known.hasTemplates = configuration.templates.length > 0;
+        if (this.#deps.parts.hosting !== undefined) known.written = usable;
         const { hash } = configuration;
         known.status = { ...known.status, hash, loadedAt: at };
         emit(tenant, { type: 'configuration-loaded', hash: hash.toString(16) });
         for (const warning of configuration.warnings) logger.warn(warning, { tenant });
         for (const problem of configuration.problems) logger.error(BROKEN_PART, { tenant, err: problem });
       }
-      const problems = known.running?.configuration.problems ?? [];
+      const problems = known.problems ?? [];
       const isSuccessful = problems.length === 0;
       known.status = { ...known.status, lastReload: { at, isSuccessful, error: problems.join('\n') } };
       meter.set(metrics.reloadSuccessful, isSuccessful ? 1 : 0, { tenant });
@@ -273,7 +359,7 @@ export class Tenants {
       known.status = { ...known.status, lastReload: { at, isSuccessful: false, error: why } };
       meter.set(metrics.reloadSuccessful, 0, { tenant });
       logger.error(
-        known.running === undefined
+        known.text === undefined
           ? 'Tenant has no valid configuration; refusing its alerts'
           : 'Invalid tenant configuration; keeping the current one',
         { tenant, file: file.path, err: why },
@@ -319,19 +405,30 @@ export class Tenants {
     if (known.running !== undefined) return known.running.reload(configuration);
     const leaving = this.#leaving.get(tenant);
     await leaving;
+    if (roleOf(this.#deps.parts, tenant) === undefined || this.#known.get(tenant) !== known) return;
     // The state was read before the previous instance of this tenant had written everything.
     const state = leaving === undefined ? stored : new StoredByTenant(this.#deps.parts.store);
     const created = this.#deps.create(tenant, limits);
     // Set before the state is restored, so that entries from the cluster find the tenant.
     known.running = created;
     try {
-      await created.restore(state.of(tenant), configuration);
-      if (this.#isReleased) this.#releaseLate(created);
+      await this.#restore(created, configuration, state);
     } catch (error) {
       delete known.running;
       this.#deps.onGone(created);
       throw error;
     }
+  }
+
+  async #restore(
+    created: TenantAlertmanager,
+    configuration: CheckedConfiguration,
+    stored: StoredByTenant,
+  ): Promise<void> {
+    const { role, tenant } = created;
+    const rows = role === 'owner' ? undefined : this.#deps.parts.hosting?.ownersRows(tenant);
+    await created.restore(rows ?? stored.of(tenant), configuration);
+    if (this.#isReleased) this.#releaseLate(created);
   }
 
   /** Waits a moment first, so that peers can send what they know about the tenant. */
@@ -341,18 +438,24 @@ export class Tenants {
   }
 
   #remove(name: Tenant): void {
-    const { logger, meter, parts } = { ...this.#deps, ...this.#deps.parts };
+    const { logger, meter } = this.#deps.parts;
     const running = this.#known.get(name)?.running;
     this.#known.delete(name);
-    for (const gauge of [metrics.reloadSuccessful, metrics.alerts, metrics.groups, metrics.silences])
-      meter.remove(gauge, { tenant: name });
+    meter.remove(metrics.reloadSuccessful, { tenant: name });
     logger.warn(
       'Removed a tenant, because its configuration no longer exists. Its state is kept until it expires',
       {
         tenant: name,
       },
     );
+    this.#stop(name, running);
+  }
+
+  #stop(name: Tenant, running: TenantAlertmanager | undefined): void {
+    const { parts } = this.#deps;
     if (running === undefined) return;
+    for (const gauge of [metrics.alerts, metrics.groups, metrics.silences])
+      parts.meter.remove(gauge, { tenant: name });
     this.#deps.onGone(running);
     const left = Promise.all([running.stopDispatch(), running.alerts.close()])
       .catch((error: unknown) => parts.logger.warn('Removing a tenant failed', { err: messageOf(error) }))
@@ -381,5 +484,4 @@ function checkSize(text: string, { configurationBytes: limit }: TenantLimits): v
 }
 
 /** Templates are in other files, which may have changed. */
-const isSame = (known: Known, text: string): boolean =>
-  known.running !== undefined && known.text === text && known.running.configuration.templates.length === 0;
+const isSame = (known: Known, text: string): boolean => known.text === text && known.hasTemplates !== true;

@@ -14,7 +14,7 @@ export function clusterCheck(ledger: Ledger): Feature {
   return {
     name: 'cluster-check',
     beforeJoin(core) {
-      missingMembers = new MissingMembers(core.tenantOf('').records, core.parts.clock);
+      missingMembers = new MissingMembers(core.records, core.parts.clock);
       check = new ClusterCheck(core, missingMembers);
       return check.findDatabasePeers();
     },

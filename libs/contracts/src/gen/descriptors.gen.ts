@@ -144,6 +144,133 @@ export const tocsinDescriptor: object = {
                       "id": 4
                     }
                   }
+                },
+                "CellService": {
+                  "methods": {
+                    "GetCellTable": {
+                      "requestType": "GetCellTableRequest",
+                      "responseType": "GetCellTableResponse"
+                    },
+                    "CallCell": {
+                      "requestType": "CellCall",
+                      "responseType": "CellAnswer"
+                    }
+                  }
+                },
+                "GetCellTableRequest": {
+                  "fields": {
+                    "knownRevision": {
+                      "type": "int64",
+                      "id": 1
+                    }
+                  }
+                },
+                "GetCellTableResponse": {
+                  "fields": {
+                    "cell": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "firstCell": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "revision": {
+                      "type": "int64",
+                      "id": 3
+                    },
+                    "isUnchanged": {
+                      "type": "bool",
+                      "id": 4
+                    },
+                    "cells": {
+                      "rule": "repeated",
+                      "type": "Cell",
+                      "id": 5
+                    },
+                    "tenants": {
+                      "rule": "repeated",
+                      "type": "TenantPlacement",
+                      "id": 6
+                    }
+                  }
+                },
+                "Cell": {
+                  "fields": {
+                    "name": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "addresses": {
+                      "rule": "repeated",
+                      "type": "string",
+                      "id": 2
+                    }
+                  }
+                },
+                "TenantPlacement": {
+                  "fields": {
+                    "tenant": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "cell": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "version": {
+                      "type": "int64",
+                      "id": 3
+                    },
+                    "move": {
+                      "type": "TenantMove",
+                      "id": 4
+                    }
+                  }
+                },
+                "TenantMove": {
+                  "fields": {
+                    "from": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "to": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "step": {
+                      "type": "string",
+                      "id": 3
+                    }
+                  }
+                },
+                "CellCall": {
+                  "fields": {
+                    "method": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "input": {
+                      "type": "string",
+                      "id": 2
+                    },
+                    "body": {
+                      "type": "bytes",
+                      "id": 3
+                    }
+                  }
+                },
+                "CellAnswer": {
+                  "fields": {
+                    "output": {
+                      "type": "string",
+                      "id": 1
+                    },
+                    "body": {
+                      "type": "bytes",
+                      "id": 2
+                    }
+                  }
                 }
               }
             }

@@ -161,6 +161,146 @@ function readAlertmanagerAlertBatchReceipt(reader: ProtoReader): any {
   return message;
 }
 
+function writeAlertmanagerCell(writer: ProtoWriter, message: any): void {
+  if (message.name) writer.text(1, message.name);
+  if (message.addresses !== undefined) for (const each of message.addresses) writer.text(2, each);
+}
+function readAlertmanagerCell(reader: ProtoReader): any {
+  const message = {
+    name: '',
+    addresses: [],
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.name = reader.text();
+        break;
+      case 2:
+        message.addresses.push(reader.text());
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerCellAnswer(writer: ProtoWriter, message: any): void {
+  if (message.output) writer.text(1, message.output);
+  if (message.body?.length) writer.bytes(2, message.body);
+}
+function readAlertmanagerCellAnswer(reader: ProtoReader): any {
+  const message = {
+    output: '',
+    body: new Uint8Array(0),
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.output = reader.text();
+        break;
+      case 2:
+        message.body = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerCellCall(writer: ProtoWriter, message: any): void {
+  if (message.method) writer.text(1, message.method);
+  if (message.input) writer.text(2, message.input);
+  if (message.body?.length) writer.bytes(3, message.body);
+}
+function readAlertmanagerCellCall(reader: ProtoReader): any {
+  const message = {
+    method: '',
+    input: '',
+    body: new Uint8Array(0),
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.method = reader.text();
+        break;
+      case 2:
+        message.input = reader.text();
+        break;
+      case 3:
+        message.body = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerGetCellTableRequest(writer: ProtoWriter, message: any): void {
+  if (message.knownRevision) writer.int(1, message.knownRevision);
+}
+function readAlertmanagerGetCellTableRequest(reader: ProtoReader): any {
+  const message = {
+    knownRevision: 0,
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.knownRevision = reader.int();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerGetCellTableResponse(writer: ProtoWriter, message: any): void {
+  if (message.cell) writer.text(1, message.cell);
+  if (message.firstCell) writer.text(2, message.firstCell);
+  if (message.revision) writer.int(3, message.revision);
+  if (message.isUnchanged) writer.bool(4, message.isUnchanged);
+  if (message.cells !== undefined) for (const each of message.cells) { const start = writer.open(5); writeAlertmanagerCell(writer, each); writer.close(start); }
+  if (message.tenants !== undefined) for (const each of message.tenants) { const start = writer.open(6); writeAlertmanagerTenantPlacement(writer, each); writer.close(start); }
+}
+function readAlertmanagerGetCellTableResponse(reader: ProtoReader): any {
+  const message = {
+    cell: '',
+    firstCell: '',
+    revision: 0,
+    isUnchanged: false,
+    cells: [],
+    tenants: [],
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.cell = reader.text();
+        break;
+      case 2:
+        message.firstCell = reader.text();
+        break;
+      case 3:
+        message.revision = reader.int();
+        break;
+      case 4:
+        message.isUnchanged = reader.bool();
+        break;
+      case 5:
+        message.cells.push(reader.message(readAlertmanagerCell));
+        break;
+      case 6:
+        message.tenants.push(reader.message(readAlertmanagerTenantPlacement));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 function writeAlertmanagerListRoutingRequest(writer: ProtoWriter, message: any): void {
   if (message.tenant) writer.text(1, message.tenant);
 }
@@ -230,6 +370,69 @@ function readAlertmanagerRejection(reader: ProtoReader): any {
         break;
       case 2:
         message.reason = reader.text();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerTenantMove(writer: ProtoWriter, message: any): void {
+  if (message.from) writer.text(1, message.from);
+  if (message.to) writer.text(2, message.to);
+  if (message.step) writer.text(3, message.step);
+}
+function readAlertmanagerTenantMove(reader: ProtoReader): any {
+  const message = {
+    from: '',
+    to: '',
+    step: '',
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.from = reader.text();
+        break;
+      case 2:
+        message.to = reader.text();
+        break;
+      case 3:
+        message.step = reader.text();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+function writeAlertmanagerTenantPlacement(writer: ProtoWriter, message: any): void {
+  if (message.tenant) writer.text(1, message.tenant);
+  if (message.cell) writer.text(2, message.cell);
+  if (message.version) writer.int(3, message.version);
+  if (message.move !== undefined) { const start = writer.open(4); writeAlertmanagerTenantMove(writer, message.move); writer.close(start); }
+}
+function readAlertmanagerTenantPlacement(reader: ProtoReader): any {
+  const message = {
+    tenant: '',
+    cell: '',
+    version: 0,
+    move: undefined,
+  };
+  while (reader.next()) {
+    switch (reader.field) {
+      case 1:
+        message.tenant = reader.text();
+        break;
+      case 2:
+        message.cell = reader.text();
+        break;
+      case 3:
+        message.version = reader.int();
+        break;
+      case 4:
+        message.move = reader.message(readAlertmanagerTenantMove);
         break;
       default:
         reader.skip();
@@ -1036,9 +1239,16 @@ export const messageTypes: ReadonlyMap<string, MessageType> = new Map<string, Me
   ['tocsin.alertmanager.v1.Alert', { write: writeAlertmanagerAlert, read: readAlertmanagerAlert }],
   ['tocsin.alertmanager.v1.AlertBatch', { write: writeAlertmanagerAlertBatch, read: readAlertmanagerAlertBatch }],
   ['tocsin.alertmanager.v1.AlertBatchReceipt', { write: writeAlertmanagerAlertBatchReceipt, read: readAlertmanagerAlertBatchReceipt }],
+  ['tocsin.alertmanager.v1.Cell', { write: writeAlertmanagerCell, read: readAlertmanagerCell }],
+  ['tocsin.alertmanager.v1.CellAnswer', { write: writeAlertmanagerCellAnswer, read: readAlertmanagerCellAnswer }],
+  ['tocsin.alertmanager.v1.CellCall', { write: writeAlertmanagerCellCall, read: readAlertmanagerCellCall }],
+  ['tocsin.alertmanager.v1.GetCellTableRequest', { write: writeAlertmanagerGetCellTableRequest, read: readAlertmanagerGetCellTableRequest }],
+  ['tocsin.alertmanager.v1.GetCellTableResponse', { write: writeAlertmanagerGetCellTableResponse, read: readAlertmanagerGetCellTableResponse }],
   ['tocsin.alertmanager.v1.ListRoutingRequest', { write: writeAlertmanagerListRoutingRequest, read: readAlertmanagerListRoutingRequest }],
   ['tocsin.alertmanager.v1.ListRoutingResponse', { write: writeAlertmanagerListRoutingResponse, read: readAlertmanagerListRoutingResponse }],
   ['tocsin.alertmanager.v1.Rejection', { write: writeAlertmanagerRejection, read: readAlertmanagerRejection }],
+  ['tocsin.alertmanager.v1.TenantMove', { write: writeAlertmanagerTenantMove, read: readAlertmanagerTenantMove }],
+  ['tocsin.alertmanager.v1.TenantPlacement', { write: writeAlertmanagerTenantPlacement, read: readAlertmanagerTenantPlacement }],
   ['tocsin.model.v1.Label', { write: writeModelLabel, read: readModelLabel }],
   ['tocsin.receivers.v1.Alert', { write: writeReceiversAlert, read: readReceiversAlert }],
   ['tocsin.receivers.v1.ConfigureRequest', { write: writeReceiversConfigureRequest, read: readReceiversConfigureRequest }],

@@ -3,7 +3,13 @@
  * worker.
  */
 import { splitNflog, splitRecords, splitSilences } from '@tocsin/alerting';
-import { startAlertmanager, type Alertmanager } from '@tocsin/alertmanager';
+import {
+  CellRows,
+  startAlertmanager,
+  type Alertmanager,
+  type CellParts,
+  type Cells,
+} from '@tocsin/alertmanager';
 import {
   alertmanagerMetrics,
   type AlertmanagerParts,
@@ -56,7 +62,11 @@ const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
   ['nfl', { split: splitNflog }],
   ['records', { split: splitRecords }],
   ['sil', { split: splitSilences }],
+  ['notificationlog', { split: splitNflog }],
+  ['silences', { split: splitSilences }],
 ]);
+/** The channels of other tenants than the default one end with a colon and the name. */
+const codecFor = (channel: string): ChannelCodec | undefined => codecs.get(channel.split(':')[0] ?? '');
 
 /** Contains the URL of the pager. */
 export const PAGER_URL_FILE = '/run/secrets/pager-url';
@@ -66,6 +76,7 @@ interface AlertmanagerProcessOptions {
   /** Uses the shared database in addition to its own disk. */
   readonly hasDatabase: boolean;
   readonly isForeign: boolean;
+  readonly cell?: string | undefined;
 }
 
 /** Settings that differ from those of the other replicas. */
@@ -79,12 +90,17 @@ export interface SetUp {
   readonly retentionMs?: number;
   readonly settings?: Partial<AlertmanagerSettings>;
   readonly tenants?: TenantSource;
+  /** These replace the settings of its cell. */
+  readonly cell?: Partial<CellParts>;
   /** Without a ledger, attempts and decisions are not stored. */
   readonly ledger?: AppendOnlyStore<LedgerKind>;
 }
 
 export class AlertmanagerProcess extends Process<Universe> {
   setUp: SetUp = {};
+  /** `--cell.name`. A change takes effect at the next start. */
+  cell: string | undefined;
+  #cells: Cells | undefined;
   readonly #hasDatabase: boolean;
   #worker: VirtualThread | undefined;
   #ports: ConnectedPorts | undefined;
@@ -98,6 +114,7 @@ export class AlertmanagerProcess extends Process<Universe> {
     super(universe, name, address);
     this.#hasDatabase = options.hasDatabase;
     this.isForeign = options.isForeign;
+    this.cell = options.cell;
   }
 
   protected override get threads(): readonly VirtualThread[] {
@@ -110,8 +127,19 @@ export class AlertmanagerProcess extends Process<Universe> {
 
   /** Throws while the process is down. */
   get tenant(): TenantAlertmanager {
+    return this.running.tenantOf('');
+  }
+
+  /** Throws while the process is down. */
+  get running(): Alertmanager {
     if (this.#running === undefined) throw new Error(`${this.name} is not running`);
-    return this.#running.tenantOf('');
+    return this.#running;
+  }
+
+  /** What it knows of the cells. Throws if it has never run in one. */
+  get cells(): Cells {
+    if (this.#cells === undefined) throw new Error(`${this.name} is in no cell`);
+    return this.#cells;
   }
 
   /** Pauses a single thread, like a busy main loop or a worker without CPU time. */
@@ -128,7 +156,8 @@ export class AlertmanagerProcess extends Process<Universe> {
 
   protected override async run(): Promise<void> {
     const { universe } = this;
-    const running = await startAlertmanager({
+    const cell = this.#cellParts();
+    const parts: Parameters<typeof startAlertmanager>[0] = {
       clock: this.clock,
       timers: this.timers,
       random: this.random,
@@ -136,7 +165,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       meter: this.meter,
       tracer: noTracer,
       settings: this.#settings(),
-      store: this.#store(),
+      store: this.#store(cell?.rows),
       isStoreShared: this.#hasDatabase,
       cluster: sabotagedCluster(this.#cluster(), universe.sabotage),
       ...this.#receivers(),
@@ -148,6 +177,11 @@ export class AlertmanagerProcess extends Process<Universe> {
       readDocument: readYaml,
       ...(this.setUp.ledger && { ledger: this.setUp.ledger }),
       ...(this.setUp.tenants && { tenants: this.setUp.tenants }),
+      ...(cell && { cell }),
+    };
+    const running = await startAlertmanager(parts, undefined, (features) => {
+      for (const each of features) if ('cells' in each) this.#cells = each.cells as Cells;
+      return features;
     });
     this.#running = running;
     if (universe.sabotage === 'overflow') this.meter.add(alertmanagerMetrics.groupLimit, 1, {});
@@ -160,13 +194,36 @@ export class AlertmanagerProcess extends Process<Universe> {
     throw new AppError('not-found', `${path}: no such file`);
   }
 
-  #store(): StateStore {
+  #cellParts(): CellParts | undefined {
+    const { address, cell: name, disk, main, universe } = this;
+    if (name === undefined) return undefined;
+    const [first = name, ...others] = new Set(universe.alertmanagers.flatMap(({ cell }) => cell ?? []));
+    const initial = this.setUp.cell?.initial ?? [first, ...others];
+    return {
+      name,
+      initial,
+      addresses: universe.alertmanagers.filter(({ cell }) => cell === name).map((each) => each.address),
+      table: {
+        store: universe.database.textsFor(main),
+        copy: {
+          read: () => Promise.resolve(disk.copies.get('cells')),
+          write: (content) => Promise.resolve(void disk.copies.set('cells', content)),
+        },
+      },
+      rows: new CellRows(name, initial[0]),
+      dial: (target) => universe.rpc.link({ address, thread: main }, target),
+      resolve: (host) => noNames.resolve(host),
+      ...this.setUp.cell,
+    };
+  }
+
+  #store(rows: CellRows | undefined): StateStore {
     const { universe, main, clock, timers, logger, meter } = this;
     if (universe.sabotage === 'amnesia') return amnesia;
     const files = universe.sabotage === 'no-files' ? amnesia : this.disk.mountedBy(main);
     if (!this.#hasDatabase) return files;
-    const database = universe.database.mountedBy(main);
-    return databaseWithFiles({ database, files, clock, timers, logger, meter });
+    const stores = { database: universe.database.mountedBy(main), files };
+    return databaseWithFiles({ ...(rows?.beneath(stores) ?? stores), clock, timers, logger, meter });
   }
 
   /** Like in the app, the receivers run in this process if there is no address of a receivers service. */
@@ -210,8 +267,8 @@ export class AlertmanagerProcess extends Process<Universe> {
     return this.#request('GET', path, query, undefined, tenant);
   }
 
-  delete(path: string): Promise<HttpResponse | undefined> {
-    return this.#request('DELETE', path, [], undefined);
+  delete(path: string, tenant = ''): Promise<HttpResponse | undefined> {
+    return this.#request('DELETE', path, [], undefined, tenant);
   }
 
   async #request(
@@ -239,7 +296,9 @@ export class AlertmanagerProcess extends Process<Universe> {
     const name = setUp.cluster?.name ?? this.name;
     const worker = new VirtualThread(world, `${this.name}/worker #${this.incarnation}`, this.monoStart);
     this.#worker = worker;
-    const peers = alertmanagers.filter((each) => each !== this).map((each) => each.address);
+    const peers = alertmanagers
+      .filter((each) => each !== this && each.cell === this.cell)
+      .map((each) => each.address);
     if (this.isForeign) return this.#foreignCluster(worker, peers);
     const ports = connectedPorts(
       { arrival: world.timers, main: main.arrivals, worker: worker.arrivals },
@@ -255,7 +314,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       resolver: setUp.resolver ?? noNames,
       ...(setUp.sealing && { sealing: setUp.sealing }),
       stall: { mainStamp: () => stamps.main, stampWorker: (now) => void (stamps.worker = now) },
-      codecFor: (channel) => codecs.get(channel),
+      codecFor,
       onMainDead: () => {
         if (this.main !== main || this.state === 'down') return;
         this.crash();
@@ -308,7 +367,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       thread,
       peers,
       config: { pushPullIntervalMs: timings.pushPullMs },
-      codecFor: (channel) => codecs.get(channel),
+      codecFor,
     });
   }
 

@@ -28,6 +28,8 @@ export interface Topology {
   readonly foreign?: readonly number[];
   /** Whether the alertmanagers communicate only through a bus instead of gossip. */
   readonly onBus?: boolean;
+  /** The names of cells, which get equal shares of the alertmanagers in this order. If missing, cells are off. */
+  readonly cells?: readonly string[];
   readonly receivers: number;
   readonly schedulers: number;
   /**
@@ -126,6 +128,7 @@ export class Universe {
       return new AlertmanagerProcess(this, nameAt(index), `10.0.0.${index + 1}:9094`, {
         hasDatabase,
         isForeign,
+        cell: topology.cells?.[Math.floor((index * topology.cells.length) / topology.alertmanagers)],
       });
     });
     this.schedulers = several(

@@ -1,0 +1,243 @@
+/**
+ * @module alertmanager/cells/cell-links
+ *
+ * Calls between the replicas of different cells. A call has a name, JSON, and optionally bytes.
+ *
+ * A cell that hangs or is flooded must cost the others neither time nor memory. So each replica has a limit for calls
+ * in progress, and after a call that it has not answered, further calls fail at once, except for one at a time that
+ * finds out whether it is back.
+ */
+import { parseReceiversName } from '@tocsin/alertmanager-core';
+import { formatHostPort } from '@tocsin/cluster';
+import { CellMethods } from '@tocsin/contracts';
+import {
+  AppError,
+  messageOf,
+  unary,
+  type MonoMs,
+  type RpcHandler,
+  type RpcLink,
+  type Seams,
+} from '@tocsin/kernel';
+import type { CellTable } from '@tocsin/model';
+import type { CellParts } from './parts.ts';
+
+const DEADLINE_MS = 5_000;
+const PROBE_EVERY_MS = 1_000;
+const PROBE_DEADLINE_MS = 2_000;
+/** The limit for the calls in progress to one replica. */
+const BYTES_MAX = 32 * 1024 * 1024;
+const BYTES_OF_CALL = 16 * 1024;
+const NO_BODY = new Uint8Array();
+
+export interface CellMessage<T> {
+  readonly value: T;
+  readonly body?: Uint8Array;
+}
+
+/** Declare each method once, as `{ name: 'load' }`. Cells may run different releases, so only add optional fields. */
+export interface CellMethod<Input, Output> {
+  readonly name: string;
+  /** This only carries the types. */
+  readonly types?: (input: Input) => Output;
+}
+
+const ping: CellMethod<null, null> = { name: 'ping' };
+
+type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
+
+/** One replica of a cell. */
+export class CellReplica {
+  readonly address: string;
+  readonly #deps: Deps;
+  #link: RpcLink | undefined;
+  #bytes = 0;
+  /** Why the replica has not answered. This is undefined once it does. */
+  #failure: string | undefined;
+  #probeAt: MonoMs = -Infinity;
+
+  constructor(address: string, deps: Deps) {
+    this.address = address;
+    this.#deps = deps;
+  }
+
+  /**
+   * Rejects with the AppError of the replica, with `deadline`, or with `unavailable` if the call has most likely not
+   * arrived.
+   */
+  async call<Input, Output>(
+    { name }: CellMethod<Input, Output>,
+    { value, body = NO_BODY }: CellMessage<Input>,
+    deadlineMs: number = DEADLINE_MS,
+  ): Promise<Required<CellMessage<Output>>> {
+    if (this.#failure !== undefined) {
+      this.probe();
+      throw new AppError('unavailable', this.#failure);
+    }
+    const input = JSON.stringify(value);
+    const bytes = BYTES_OF_CALL + input.length + body.length;
+    if (this.#bytes + bytes > BYTES_MAX)
+      throw new AppError('unavailable', `${this.address} has too many requests that it has not answered yet`);
+    this.#bytes += bytes;
+    try {
+      const answer = await this.#send(name, input, body, deadlineMs);
+      return { value: JSON.parse(answer.output) as Output, body: answer.body };
+    } catch (error) {
+      // The request itself may have been slow or refused, so a ping decides whether the replica is to blame.
+      if (error instanceof AppError && error.isRetryable) this.#ping();
+      throw error;
+    } finally {
+      this.#bytes -= bytes;
+    }
+  }
+
+  /** Finds out in the background whether a replica that has failed is back. */
+  probe(): void {
+    if (this.#failure !== undefined) this.#ping();
+  }
+
+  close(): void {
+    this.#link?.close();
+  }
+
+  #ping(): void {
+    const { clock } = this.#deps;
+    if (clock.mono() < this.#probeAt) return;
+    this.#probeAt = Infinity;
+    const onEnd = (failure: string | undefined): void => {
+      this.#failure = failure;
+      this.#probeAt = clock.mono() + PROBE_EVERY_MS;
+    };
+    this.#send(ping.name, 'null', NO_BODY, PROBE_DEADLINE_MS).then(
+      () => onEnd(undefined),
+      (error: unknown) => onEnd(messageOf(error)),
+    );
+  }
+
+  async #send(
+    method: string,
+    input: string,
+    body: Uint8Array,
+    deadlineMs: number,
+  ): Promise<{ output: string; body: Uint8Array }> {
+    this.#link ??= this.#deps.dial(this.address);
+    return this.#link.call(CellMethods.callCell, { method, input, body }, { deadlineMs });
+  }
+}
+
+export class CellLinks {
+  readonly #deps: Deps;
+  readonly #table: () => CellTable;
+  readonly #replicas = new Map<string, CellReplica>();
+  /** The last successful lookup of each DNS name, because an outage of DNS must not stop forwarding. */
+  readonly #found = new Map<string, readonly string[]>();
+  readonly #lookups = new Map<string, Promise<void>>();
+  readonly #handlers = new Map<string, (input: never, body: Uint8Array) => Promise<CellMessage<unknown>>>();
+
+  constructor(deps: Deps, table: () => CellTable) {
+    this.#deps = deps;
+    this.#table = table;
+    this.answer(ping, () => Promise.resolve({ value: null }));
+  }
+
+  /** Returns no replicas for a cell that is unknown, or whose name has not been found in DNS yet. */
+  replicasOf(cell: string): readonly CellReplica[] {
+    return this.#addressesOf(cell).map((address) => {
+      let replica = this.#replicas.get(address);
+      if (replica === undefined)
+        this.#replicas.set(address, (replica = new CellReplica(address, this.#deps)));
+      return replica;
+    });
+  }
+
+  /**
+   * Calls one replica after the other, until one answers. `isRepeatable` allows the next one to be called after a
+   * deadline, when the call may have had its effect. Rejects with the error of the last one.
+   */
+  async callAny<Input, Output>(
+    cell: string,
+    method: CellMethod<Input, Output>,
+    message: CellMessage<Input>,
+    {
+      deadlineMs,
+      isRepeatable = true,
+    }: { readonly deadlineMs?: number; readonly isRepeatable?: boolean } = {},
+  ): Promise<Required<CellMessage<Output>> & { readonly replica: CellReplica }> {
+    let failure: unknown = new AppError('unavailable', `no replica of cell ${cell} is known`);
+    for (const replica of this.replicasOf(cell)) {
+      try {
+        return { replica, ...(await replica.call(method, message, deadlineMs)) };
+      } catch (error) {
+        failure = error;
+        if (
+          !(error instanceof AppError) ||
+          !(isRepeatable ? error.isRetryable : error.code === 'unavailable')
+        )
+          break;
+      }
+    }
+    throw failure;
+  }
+
+  /** Sets what this replica answers. The handler refuses a call by throwing AppError. */
+  answer<Input, Output>(
+    { name }: CellMethod<Input, Output>,
+    handler: (input: Input, body: Uint8Array) => Promise<CellMessage<Output>>,
+  ): void {
+    this.#handlers.set(name, handler);
+  }
+
+  get rpc(): RpcHandler {
+    return unary(CellMethods.callCell, async ({ method, input, body }) => {
+      const handler = this.#handlers.get(method);
+      if (handler === undefined) throw AppError.invalid(`cells do not answer ${JSON.stringify(method)}`);
+      const answer = await handler(JSON.parse(input) as never, body);
+      return { output: JSON.stringify(answer.value), body: answer.body ?? NO_BODY };
+    });
+  }
+
+  /** Looks up DNS names, closes links that are no longer needed, and probes failed replicas. Never rejects. */
+  async refresh(): Promise<void> {
+    const cells = [...this.#table().cells.values()];
+    const used = new Set(cells.flatMap(({ name }) => this.#addressesOf(name)));
+    for (const [address, replica] of this.#replicas) {
+      if (used.has(address)) replica.probe();
+      else {
+        replica.close();
+        this.#replicas.delete(address);
+      }
+    }
+    await Promise.all(cells.flatMap(({ addresses }) => addresses.map((address) => this.#lookUp(address))));
+  }
+
+  close(): void {
+    for (const replica of this.#replicas.values()) replica.close();
+  }
+
+  #addressesOf(cell: string): readonly string[] {
+    const addresses = this.#table().cells.get(cell)?.addresses ?? [];
+    return addresses.flatMap((each) =>
+      parseReceiversName(each) === undefined ? each : (this.#found.get(each) ?? []),
+    );
+  }
+
+  async #lookUp(address: string): Promise<void> {
+    const name = parseReceiversName(address);
+    if (name === undefined || this.#lookups.has(address)) return this.#lookups.get(address);
+    const lookup = this.#deps.resolve(name.host).then(
+      (ips) =>
+        void (
+          ips.length > 0 &&
+          this.#found.set(
+            address,
+            ips.map((ip) => formatHostPort(ip, name.port)),
+          )
+        ),
+      (error: unknown) =>
+        this.#deps.logger.debug('Cannot look up a cell', { address, err: messageOf(error) }),
+    );
+    this.#lookups.set(address, lookup);
+    await lookup;
+    this.#lookups.delete(address);
+  }
+}

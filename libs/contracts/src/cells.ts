@@ -1,0 +1,40 @@
+/** Messages and methods of tocsin.alertmanager.v1.CellService. Its .proto file explains the fields. */
+import type { RpcMethod } from '@tocsin/kernel';
+import { codecOf } from './codec.ts';
+
+interface TenantPlacement {
+  readonly tenant: string;
+  readonly cell: string;
+  readonly version: number;
+  readonly move?: { readonly from: string; readonly to: string; readonly step: 'copying' | 'leading' };
+}
+
+export interface GetCellTableResponse {
+  readonly cell: string;
+  readonly firstCell: string;
+  readonly revision: number;
+  readonly isUnchanged: boolean;
+  readonly cells: readonly { readonly name: string; readonly addresses: readonly string[] }[];
+  readonly tenants: readonly TenantPlacement[];
+}
+
+export const CellMethods: {
+  readonly getCellTable: RpcMethod<{ readonly knownRevision: number }, GetCellTableResponse>;
+  readonly callCell: RpcMethod<
+    { readonly method: string; readonly input: string; readonly body: Uint8Array },
+    { readonly output: string; readonly body: Uint8Array }
+  >;
+} = {
+  getCellTable: {
+    path: '/tocsin.alertmanager.v1.CellService/GetCellTable',
+    kind: 'unary',
+    request: codecOf('alertmanager.v1.GetCellTableRequest'),
+    response: codecOf('alertmanager.v1.GetCellTableResponse'),
+  },
+  callCell: {
+    path: '/tocsin.alertmanager.v1.CellService/CallCell',
+    kind: 'unary',
+    request: codecOf('alertmanager.v1.CellCall'),
+    response: codecOf('alertmanager.v1.CellAnswer'),
+  },
+};

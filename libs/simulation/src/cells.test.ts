@@ -1,0 +1,162 @@
+/** Several cells on one database: the table, and what each replica loads. */
+import { CellMethods } from '@tocsin/contracts';
+import { loopback, type StateKind } from '@tocsin/kernel';
+import { describe, expect, it } from 'vitest';
+import type { AlertmanagerProcess } from './world/alertmanager-process.ts';
+import { withoutRealWorld } from './world/real-world.ts';
+import { TestCells, withCells } from './world/test-cells.ts';
+
+const TENANTS = ['t1', 't2', 't3'];
+
+const heldBy = ({ running }: AlertmanagerProcess): readonly string[] =>
+  [...running.tenants.all()].filter(({ role }) => role === 'owner').map(({ tenant }) => tenant);
+const held = (world: TestCells): readonly string[] =>
+  world.universe.alertmanagers.map((each) => heldBy(each).join());
+const sizesOf = (world: TestCells): readonly number[] =>
+  world.universe.alertmanagers.map(({ running }) => running.parts.cluster.view().members.length);
+
+async function fire(world: TestCells, to: readonly AlertmanagerProcess[], tenant: string): Promise<void> {
+  const alert = {
+    labels: { alertname: `Of_${tenant}` },
+    endsAt: new Date(world.now + 3_600_000).toISOString(),
+  };
+  for (const replica of to) void replica.post('/api/v2/alerts', [alert], tenant);
+  await world.run(30_000);
+}
+
+const tenantsIn = async (
+  world: TestCells,
+  disk: AlertmanagerProcess['disk'],
+  kind: StateKind,
+): Promise<readonly string[]> =>
+  [...new Set((await disk.rows.load(kind, world.now)).map(({ tenant }) => tenant))].toSorted();
+
+const withoutPeers = (world: TestCells): void => {
+  for (const replica of world.universe.alertmanagers)
+    replica.setUp = { ...replica.setUp, cluster: { peers: [] } };
+};
+
+describe('the table', () => {
+  it('spreads the tenants of a new installation, even if one cell starts long before the other', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(TENANTS);
+      withoutPeers(world);
+      for (const replica of world.replicasOf('b')) replica.start();
+      await world.run(20_000);
+      for (const replica of world.replicasOf('a')) replica.start();
+      await world.run(30_000);
+      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
+      expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
+    }));
+
+  it('gives a new tenant the cell with the fewest tenants, and tells senders', () =>
+    withCells(['t1', 't2'], async (world) => {
+      const link = loopback(world.at(0).running.rpc);
+      const ask = (knownRevision: number) =>
+        link.call(CellMethods.getCellTable, { knownRevision }, { deadlineMs: 1 });
+      const { revision } = await ask(0);
+      expect(await ask(revision)).toMatchObject({ cell: 'a', isUnchanged: true, tenants: [] });
+      world.files.set('t3', world.universe.configuration);
+      await world.settled(Promise.all(world.universe.alertmanagers.map(({ running }) => running.reload())));
+      expect(held(world)).toEqual([',t2', ',t2', 't1,t3', 't1,t3']);
+      expect((await ask(revision)).tenants).toContainEqual({ tenant: 't3', cell: 'b', version: 1 });
+    }));
+
+  it.each(['while the old replicas run', 'long after they have stopped'])(
+    'keeps the tenants of an installation without cells in the first cell if another starts %s',
+    (when) =>
+      withoutRealWorld(async () => {
+        const world = new TestCells(['t1']);
+        withoutPeers(world);
+        const old = world.replicasOf('a');
+        for (const replica of world.universe.alertmanagers)
+          replica.setUp = { ...replica.setUp, cell: { initial: ['a', 'b'] } };
+        for (const replica of old) {
+          replica.cell = undefined;
+          replica.start();
+        }
+        await world.run(20_000);
+        if (when.startsWith('long')) {
+          for (const tenant of ['', 't1']) await fire(world, old, tenant);
+          for (const replica of old) replica.crash();
+          await world.run(660_000);
+        }
+        for (const replica of world.replicasOf('b')) replica.start();
+        await world.run(30_000);
+        for (const replica of old) {
+          if (replica.state === 'up') replica.crash();
+          replica.cell = 'a';
+          replica.start();
+          await world.run(30_000);
+        }
+        expect(held(world)).toEqual([',t1', ',t1', '', '']);
+        expect(sizesOf(world)).toEqual([2, 2, 2, 2]);
+      }),
+  );
+
+  it('starts from the local copy without the database, and leaves a new tenant in the first cell', () =>
+    withCells(['t1', 't2'], async (world) => {
+      world.universe.database.mode = 'refuses';
+      world.files.set('t3', world.universe.configuration);
+      for (const replica of world.universe.alertmanagers) replica.crash();
+      world.universe.start();
+      await world.run(60_000);
+      const expected = [',t2,t3', ',t2,t3', 't1', 't1'];
+      expect(held(world)).toEqual(expected);
+      world.universe.database.mode = 'works';
+      await world.run(20_000);
+      expect(world.at(2).cells.table.tenants.get('t3')).toEqual({ cell: 'a', version: 1 });
+      expect(held(world)).toEqual(expected);
+    }));
+});
+
+describe('a replica', () => {
+  it('copies only the rows of its own tenants', () =>
+    withCells(TENANTS, async (world) => {
+      await fire(world, world.replicasOf('a'), 't2');
+      await fire(world, world.replicasOf('b'), 't1');
+      world.at(0).crash();
+      world.at(0).start();
+      await world.run(20_000);
+      for (const kind of ['alert', 'nflog', 'group'] as const) {
+        expect(await tenantsIn(world, world.universe.database, kind)).toEqual(['t1', 't2']);
+        expect(await tenantsIn(world, world.at(0).disk, kind)).toEqual(['t2']);
+      }
+    }));
+
+  it.each(['', 't2'])(
+    'lets go of tenant "%s" without deleting its rows, and the new cell continues',
+    (tenant) =>
+      withCells(TENANTS, async (world) => {
+        await fire(world, world.replicasOf('a'), tenant);
+        await world.settled(world.at(0).cells.changePlacement(tenant, 'test', () => ({ cell: 'b' })));
+        await world.run(150_000);
+        const alertsOf = ({ running }: AlertmanagerProcess): number =>
+          running.tenants.find(tenant)?.alerts.size ?? 0;
+        expect(world.universe.alertmanagers.map(alertsOf)).toEqual([0, 0, 1, 1]);
+        expect(await tenantsIn(world, world.universe.database, 'alert')).toEqual([tenant]);
+        expect(await tenantsIn(world, world.at(0).disk, 'alert')).toEqual([]);
+        expect(world.universe.sink.arrivals).toHaveLength(1);
+      }),
+  );
+
+  it('does not report the missing members of another cell', () =>
+    withCells(TENANTS, async (world) => {
+      world.at(1).crash();
+      world.at(3).crash();
+      await world.run(60_000);
+      for (const index of [0, 2]) {
+        world.at(index).crash();
+        world.at(index).start();
+      }
+      await world.run(20_000);
+      const missingOf = (index: number): readonly string[] =>
+        [
+          ...world
+            .at(index)
+            .running.records.table('missing-member', (_): _ is unknown => true)
+            .entries(),
+        ].map(([name]) => name);
+      expect([missingOf(0), missingOf(2)]).toEqual([['am-1'], ['am-3']]);
+    }));
+});
