@@ -162,7 +162,10 @@ export async function startCore<Feature extends CoreFeature>(
     ...parts,
     systemClock: given.clock,
     mode: settings.matcherMode,
-    alertsOf: (name) => tenants.find(name)?.alerts,
+    alertsOf: (name) => {
+      const found = tenants.find(name);
+      return found?.role === undefined ? undefined : found.alerts;
+    },
     tenants: () => tenants.all(),
     nameOf: (member) => replicaNames.replacer()(member),
   });

@@ -36,6 +36,7 @@ export { parseReceiversName } from './notification/receivers-discovery.ts';
 export type { SingleMessage } from './notification/send-once.ts';
 export { labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
+export { decodeCopy, encodeCopy } from './replication/alert-copy.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
 export type { ReplicatedLog } from './replication/replicated-log.ts';
 export {

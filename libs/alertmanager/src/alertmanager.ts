@@ -65,19 +65,20 @@ export async function startAlertmanager(
   const { http, routeOf } = httpApi(deps, features, consoleFiles);
   const methods = features.flatMap((each) => each.peerMethods?.(deps, http) ?? []);
   peerRequests.answer = peerAnswers(core.tenantOf, methods);
+  const reporting = withReplicaReport(tracedHttp(http, parts.tracer), {
+    name: parts.cluster.name || parts.settings.replica,
+    version: parts.settings.version.version,
+    edits: combinedEdits(features.flatMap((each) => each.edits ?? [])),
+    notLoaded: () => features.flatMap((each) => each.notLoaded?.(core) ?? []),
+    confirmed: (change) => core.confirmedChanges.run(change),
+  });
   return {
     ...core,
-    rpc: features.reduce((handlers, each) => each.rpc?.(handlers, deps) ?? handlers, core.rpc),
+    rpc: features.reduce((handlers, each) => each.rpc?.(handlers, deps, reporting) ?? handlers, core.rpc),
     get isReady(): boolean {
       return core.isReady;
     },
-    http: withReplicaReport(tracedHttp(http, parts.tracer), {
-      name: parts.cluster.name || parts.settings.replica,
-      version: parts.settings.version.version,
-      edits: combinedEdits(features.flatMap((each) => each.edits ?? [])),
-      notLoaded: () => features.flatMap((each) => each.notLoaded?.(core) ?? []),
-      confirmed: (change) => core.confirmedChanges.run(change),
-    }),
+    http: reporting,
     routeOf,
     endWatches: () => watches.close(),
     stop: async () => {

@@ -1,8 +1,8 @@
 import type { AlertmanagerCore, CoreFeature } from '@tocsin/alertmanager-core';
-import type { HttpHandler, RpcHandler, SharedEdits } from '@tocsin/kernel';
+import type { HttpHandler, HttpRequest, Route, RpcHandler, SharedEdits } from '@tocsin/kernel';
 import type { FactsOf } from './explain/context.ts';
 import type { BoundMethod } from './http/peers.ts';
-import type { HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
+import type { Answer, HttpApiDeps, OtherRoute, V2Route } from './http/route.ts';
 import type { ProblemFactsOf } from './problems/sources.ts';
 
 /** A feature with what it adds to the HTTP API. The functions are called once, after the start of the core. */
@@ -13,7 +13,13 @@ export interface Feature extends CoreFeature {
   /** What other replicas may call. `http` answers the requests of this replica. */
   readonly peerMethods?: (deps: RouteDeps, http: HttpHandler) => readonly BoundMethod[];
   /** Returns the gRPC methods of the replica, given those of the core and of earlier features. */
-  readonly rpc?: (handlers: readonly RpcHandler[], deps: RouteDeps) => readonly RpcHandler[];
+  readonly rpc?: (
+    handlers: readonly RpcHandler[],
+    deps: RouteDeps,
+    http: HttpHandler,
+  ) => readonly RpcHandler[];
+  /** Gets every request first, and calls `locally` unless it answers in another way. Only one feature may have this. */
+  readonly intercept?: (request: HttpRequest, route: Route | undefined, locally: HttpHandler) => Answer;
   /** Texts that people edit. Answers report which version of them this replica has. */
   readonly edits?: readonly (SharedEdits | undefined)[];
   /** Returns the keys of the edits that this replica cannot load. Answers report these, too. */

@@ -9,7 +9,7 @@ import { acks } from './acks/feature.ts';
 import { acksOf, ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
 import type { WatchHub } from './api-v2/watch.ts';
-import { cellsFeature } from './cells/feature.ts';
+import { cellsFeature, withoutCells } from './cells/feature.ts';
 import type { CellParts } from './cells/parts.ts';
 import { clusterCheck } from './cluster-check/feature.ts';
 import { deadLetters } from './dead-letters/feature.ts';
@@ -74,7 +74,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     explain({ historyOf: histories.of, managedSilencesOf }),
     problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
-    ...(cell === undefined ? [] : [cell]),
+    cell ?? withoutCells,
   ];
   return features;
 }

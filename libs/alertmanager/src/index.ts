@@ -23,6 +23,7 @@ export { DIFFERENCES, type Difference, type ReplayReport } from './replay/report
 export type { SentMessages } from './replay/trust.ts';
 export type { FeatureParts } from './features.ts';
 export { outputSettings } from './recorder/recorder-settings.ts';
+export { cellMetrics } from './cells/cell-metrics.ts';
 export { CellRows } from './cells/cell-rows.ts';
 export type { Cells } from './cells/cells.ts';
 export type { CellParts } from './cells/parts.ts';

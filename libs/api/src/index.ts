@@ -7,6 +7,7 @@ export * from './endpoints/access.ts';
 export * from './endpoints/acks.ts';
 export * from './endpoints/alerts.ts';
 export * from './endpoints/backends.ts';
+export * from './endpoints/cells.ts';
 export * from './endpoints/cluster.ts';
 export * from './endpoints/dead-letters.ts';
 export * from './endpoints/explain.ts';

@@ -16,20 +16,20 @@ import { cookieOf, readForm } from './form.ts';
 import { linkPage, refusalPage } from './link-page.ts';
 import { acksOf, ackStates } from './tenant-acks.ts';
 
-const PATH = '/ack/{token}';
+export const ACK_LINK_PATH = '/ack/{token}';
 const NAME_COOKIE = 'tocsin_ack_name';
 const A_YEAR_SECONDS = 365 * 24 * 3_600;
 
 export const ackLinkRoutes = (deps: HttpApiDeps): readonly OtherRoute[] => [
   {
     method: ['GET', 'HEAD'],
-    path: PATH,
+    path: ACK_LINK_PATH,
     right: 'public',
     answer: (request, { token = '' }) => show(deps, request, token),
   },
   {
     method: 'POST',
-    path: PATH,
+    path: ACK_LINK_PATH,
     right: 'public',
     action: 'ack.create',
     answer: (request, { token = '' }) => acknowledge(deps, request, token),

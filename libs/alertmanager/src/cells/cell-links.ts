@@ -4,8 +4,7 @@
  * Calls between the replicas of different cells. A call has a name, JSON, and optionally bytes.
  *
  * A cell that hangs or is flooded must cost the others neither time nor memory. So each replica has a limit for calls
- * in progress, and after a call that it has not answered, further calls fail at once, except for one at a time that
- * finds out whether it is back.
+ * in progress, and is pinged regularly. While it does not answer the pings, calls to it fail at once.
  */
 import { parseReceiversName } from '@tocsin/alertmanager-core';
 import { formatHostPort } from '@tocsin/cluster';
@@ -24,7 +23,6 @@ import type { CellParts } from './parts.ts';
 
 const DEADLINE_MS = 5_000;
 const PROBE_EVERY_MS = 1_000;
-const PROBE_DEADLINE_MS = 2_000;
 /** The limit for the calls in progress to one replica. */
 const BYTES_MAX = 32 * 1024 * 1024;
 const BYTES_OF_CALL = 16 * 1024;
@@ -84,23 +82,19 @@ export class CellReplica {
       return { value: JSON.parse(answer.output) as Output, body: answer.body };
     } catch (error) {
       // The request itself may have been slow or refused, so a ping decides whether the replica is to blame.
-      if (error instanceof AppError && error.isRetryable) this.#ping();
+      if (error instanceof AppError && error.isRetryable) this.probe();
       throw error;
     } finally {
       this.#bytes -= bytes;
     }
   }
 
-  /** Finds out in the background whether a replica that has failed is back. */
-  probe(): void {
-    if (this.#failure !== undefined) this.#ping();
-  }
-
   close(): void {
     this.#link?.close();
   }
 
-  #ping(): void {
+  /** Finds out in the background whether the replica answers. */
+  probe(): void {
     const { clock } = this.#deps;
     if (clock.mono() < this.#probeAt) return;
     this.#probeAt = Infinity;
@@ -108,9 +102,11 @@ export class CellReplica {
       this.#failure = failure;
       this.#probeAt = clock.mono() + PROBE_EVERY_MS;
     };
-    this.#send(ping.name, 'null', NO_BODY, PROBE_DEADLINE_MS).then(
+    this.#send(ping.name, 'null', NO_BODY, DEADLINE_MS).then(
       () => onEnd(undefined),
-      (error: unknown) => onEnd(messageOf(error)),
+      // A refused connection costs no time, so calls may try it, and succeed as soon as the replica is back.
+      (error: unknown) =>
+        onEnd(error instanceof AppError && error.code === 'deadline' ? messageOf(error) : undefined),
     );
   }
 
@@ -196,7 +192,7 @@ export class CellLinks {
     });
   }
 
-  /** Looks up DNS names, closes links that are no longer needed, and probes failed replicas. Never rejects. */
+  /** Looks up DNS names, closes links that are no longer needed, and pings the others. Never rejects. */
   async refresh(): Promise<void> {
     const cells = [...this.#table().cells.values()];
     const used = new Set(cells.flatMap(({ name }) => this.#addressesOf(name)));

@@ -1,10 +1,17 @@
-/** Makes this replica a part of one of several cells. Without `--cell.name`, there is no such feature. */
+/** Makes this replica a part of one of several cells. */
 import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { CellMethods, type GetCellTableResponse } from '@tocsin/contracts';
 import { unary } from '@tocsin/kernel';
 import type { Feature } from '../feature.ts';
+import { answerOtherCells, cellRoutes } from './cells-api.ts';
 import { Cells } from './cells.ts';
+import { Forwarding } from './forwarding.ts';
+import { Owners } from './owners.ts';
 import type { CellParts } from './parts.ts';
+import { StandIns } from './stand-ins.ts';
+
+/** Without `--cell.name`, the endpoints only say that there are no cells. */
+export const withoutCells: Feature = { name: 'cells', routes: ({ core }) => cellRoutes(core, undefined) };
 
 export function cellsFeature(
   parts: AlertmanagerParts,
@@ -12,6 +19,8 @@ export function cellsFeature(
   life: AlertmanagerCore['life'],
 ): Feature & { readonly cells: Cells } {
   const cells = new Cells(parts, given);
+  const standIns = new StandIns(parts, given.rows);
+  let forwarding: Forwarding | undefined;
   life.onStop('stop following the table of cells', 1_000, () => cells.stop());
   return {
     name: 'cells',
@@ -20,18 +29,29 @@ export function cellsFeature(
       store: given.rows.above(parts.store),
       hosting: {
         place: (tenants) => cells.place(tenants),
-        roleOf: (tenant) => (cells.holds(tenant) ? 'owner' : undefined),
-        ownersRows: () => ({ load: () => Promise.resolve([]) }),
+        roleOf: (tenant) => (cells.holds(tenant) ? 'owner' : standIns.has(tenant) ? 'stand-in' : undefined),
+        ownersRows: (tenant) => standIns.ownersRows(tenant),
       },
     },
     beforeLoad: () => cells.start(),
     afterStart: (core) => cells.follow(core),
     on: { reloaded: ({ isFull }) => void (isFull && cells.source.catchUp()) },
-    rpc: (handlers) => [
-      ...handlers,
-      cells.links.rpc,
-      unary(CellMethods.getCellTable, ({ knownRevision }) => wireTable(cells, knownRevision)),
-    ],
+    start: (tenant) => standIns.hooksOf(tenant),
+    routes: ({ core }) => cellRoutes(core, cells),
+    intercept: (request, route, locally) => forwarding?.http(request, route, locally) ?? locally(request),
+    rpc(handlers, deps, http) {
+      const { core } = deps;
+      const owners = new Owners(cells, core);
+      forwarding = new Forwarding({ ...deps, cells, owners, standIns, trail: given.trail });
+      const stopHandingBack = standIns.start(core, owners);
+      life.onStop('stop handing alerts back', 1_000, () => Promise.resolve(stopHandingBack()));
+      answerOtherCells(core, cells, () => forwarding?.lastAlertAt ?? -Infinity);
+      return [
+        ...forwarding.serve(handlers, http),
+        cells.links.rpc,
+        unary(CellMethods.getCellTable, ({ knownRevision }) => wireTable(cells, knownRevision)),
+      ];
+    },
   };
 }
 

@@ -12,6 +12,7 @@ import {
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
+  type Route,
   type RouteFinder,
 } from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
@@ -78,9 +79,24 @@ export function httpApi(
   };
   const api = (request: HttpRequest, path: string): Answer =>
     isOwnApi(path) ? ownApi(request, path) : safely(request, () => v2(request, path));
+  const findRoute = (method: string, path: string): Route | undefined => {
+    const target = { method, path: cleanPath(path) };
+    return (routers.v2.find(target) ?? routers.other.find(target))?.route;
+  };
+  const intercept = features.find((each) => each.intercept !== undefined)?.intercept;
+  const intercepted = (locally: HttpHandler): HttpHandler => {
+    if (intercept === undefined) return locally;
+    return async (request) => {
+      try {
+        return await intercept(request, findRoute(request.method, request.path), locally);
+      } catch (error) {
+        return (isOwnApi(cleanPath(request.path)) ? failedOwn : failed)(request, error);
+      }
+    };
+  };
   const page = consoleHandler({
     files: consoleFiles,
-    api: (request) => api(request, request.path),
+    api: intercepted((request) => api(request, request.path)),
     timers: deps.parts.timers,
     random: deps.parts.random,
   });
@@ -96,11 +112,9 @@ export function httpApi(
     }
     return safely(request, () => other(request, path) ?? page(request) ?? notFound);
   };
-  const routeOf: RouteFinder = (request) => {
-    const target = { method: request.method, path: cleanPath(pathBeforeBody(request)) };
-    return (routers.v2.find(target) ?? routers.other.find(target))?.route;
-  };
-  return { http: (request) => sharePatternBudget(() => respond(fromMimirLayout(request))), routeOf };
+  const routeOf: RouteFinder = (request) => findRoute(request.method, pathBeforeBody(request));
+  const http = intercepted((request) => sharePatternBudget(() => respond(request)));
+  return { http: (request) => http(fromMimirLayout(request)), routeOf };
 }
 
 const notFound = text(404, '404 page not found\n', { 'X-Content-Type-Options': 'nosniff' });

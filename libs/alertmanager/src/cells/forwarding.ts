@@ -1,0 +1,239 @@
+/**
+ * @module alertmanager/cells/forwarding
+ *
+ * Decides where a request or a batch of alerts is handled. Prometheus knows nothing of cells, and the tables of other
+ * senders may be outdated, so every cell accepts everything, and forwards what belongs to another one.
+ *
+ * Invariants
+ *  - Success is reported only after an owner has succeeded, or after a stand-in has taken the alerts.
+ *  - What was forwarded is never forwarded again.
+ *  - Unknown tenants, and callers without a role in the tenant, are refused here, and cost the other cell nothing.
+ *
+ * Why: docs/adr/0181-cells-forward-or-stand-in.md
+ */
+import {
+  alertBatchCodec,
+  AlertmanagerMethods,
+  type AlertBatch,
+  type AlertBatchReceipt,
+} from '@tocsin/contracts';
+import {
+  AppError,
+  bidi,
+  grantsWith,
+  loopback,
+  messageOf,
+  OWN_API_ROOT,
+  runInOrder,
+  unary,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  type MonoMs,
+  type Route,
+  type RpcHandler,
+  type RpcStream,
+  type StreamHandlers,
+} from '@tocsin/kernel';
+import type { Tenant } from '@tocsin/model';
+import { ACK_LINK_PATH } from '../acks/link-routes.ts';
+import { last } from '../http/query.ts';
+import type { Answer, HttpApiDeps } from '../http/route.ts';
+import type { CellMessage } from './cell-links.ts';
+import type { Cells } from './cells.ts';
+import {
+  receivedRequest,
+  receivedResponse,
+  sentRequest,
+  SentResponses,
+  type SentRequest,
+  type SentResponse,
+} from './forwarded-http.ts';
+import type { OwnerMethod, Owners } from './owners.ts';
+import type { CellParts } from './parts.ts';
+import type { StandIns } from './stand-ins.ts';
+
+const READ = { deadlineMs: 15_000, isRepeatable: true };
+/** A change that may have been made is not sent again: one silence would become two. */
+const CHANGE = { deadlineMs: 60_000, isRepeatable: false };
+
+const forwardRequest: OwnerMethod<SentRequest, SentResponse> = { name: 'request' };
+const forwardPostedAlerts: OwnerMethod<SentRequest, SentResponse> = { name: 'posted-alerts' };
+const forwardBatch: OwnerMethod<null, AlertBatchReceipt> = { name: 'batch' };
+
+/** Marks a request that another cell has forwarded. Unlike a header, clients cannot set it. */
+const FORWARDED = Symbol('forwarded');
+
+/** These concern the installation, which every replica knows. */
+const isAboutAllCells = (path: string): boolean =>
+  path === '/-/reload' || path.startsWith(`${OWN_API_ROOT}cells`);
+/** Without a tenant, these are how people and programs ask about the replica that they have reached. */
+const isAboutReplica = (path: string): boolean =>
+  path === '/api/v2/status' || path === `${OWN_API_ROOT}status` || path.startsWith(`${OWN_API_ROOT}cluster`);
+
+interface Deps extends HttpApiDeps {
+  readonly cells: Cells;
+  readonly owners: Owners;
+  readonly standIns: StandIns;
+  readonly trail: CellParts['trail'];
+}
+
+export class Forwarding {
+  /** When a sender last gave alerts to this replica. */
+  lastAlertAt: MonoMs = -Infinity;
+  readonly #deps: Deps;
+  readonly #responses: SentResponses;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#responses = new SentResponses(deps.parts, deps.cells.links);
+  }
+
+  /** Answers a request, with `locally` if it belongs here. */
+  http(request: HttpRequest, route: Route | undefined, locally: HttpHandler): Answer {
+    const tenant = route === undefined || FORWARDED in request ? undefined : this.#tenantOf(request, route);
+    if (route === undefined || tenant === undefined) return locally(request);
+    const isAlerts = request.method === 'POST' && route.path === '/api/v2/alerts';
+    if (isAlerts) this.lastAlertAt = this.#deps.parts.clock.mono();
+    if (this.#isOnlyHere(tenant)) return locally(request);
+    return isAlerts ? this.#postAlerts(tenant, request, locally) : this.#request(tenant, request, locally);
+  }
+
+  /** Answers what other cells forward. Returns the gRPC methods of the core, with forwarding in front of them. */
+  serve(handlers: readonly RpcHandler[], http: HttpHandler): readonly RpcHandler[] {
+    const { core, owners, parts, trail } = this.#deps;
+    const { postAlerts, streamAlerts } = AlertmanagerMethods;
+    const link = loopback(handlers);
+    const take = async (batch: AlertBatch): Promise<CellMessage<AlertBatchReceipt>> => {
+      await new Promise<void>((resume) => runInOrder(parts.timers, 'intake', batch.alerts.length, resume));
+      const value = await link.call(postAlerts, batch, { deadlineMs: Infinity });
+      await core.tenants.find(batch.tenant)?.alerts.writer.capacity();
+      return { value };
+    };
+    const answer = async (sent: SentRequest, body: Uint8Array): Promise<HttpResponse> => {
+      const request = { ...receivedRequest(sent, body), trail, [FORWARDED]: true };
+      return http(request);
+    };
+    owners.answer(forwardBatch, (_tenant, _input, body) => take(alertBatchCodec.decode(body)));
+    owners.answer(forwardRequest, async (tenant, sent, body) => {
+      // Another replica may be able to answer while this one stops.
+      if (core.life.isStopping) core.tenantOf(tenant);
+      return this.#responses.of(await answer(sent, body));
+    });
+    owners.answer(forwardPostedAlerts, async (tenant, sent, body) => {
+      // If the tenant cannot run here, this throws, and the sender stands in.
+      core.tenantOf(tenant);
+      const response = await answer(sent, body);
+      if (response.status >= 500)
+        throw new AppError('unavailable', `it has answered with status ${response.status}`);
+      return this.#responses.of(response);
+    });
+    return handlers.map((handler) => {
+      if (handler.kind === 'unary' && handler.method.path === postAlerts.path)
+        return unary(
+          postAlerts,
+          (batch, context) =>
+            this.#batch(batch, take) ?? (handler.handle(batch, context) as AlertBatchReceipt),
+        );
+      if (handler.kind === 'bidi' && handler.method.path === streamAlerts.path)
+        return bidi(streamAlerts, (reply, context) =>
+          this.#stream(handler.handle(reply, context), reply, take),
+        );
+      return handler;
+    });
+  }
+
+  #isOnlyHere(tenant: Tenant): boolean {
+    const { cells, core } = this.#deps;
+    const { cell, move } = cells.placementOf(tenant);
+    return cell === cells.name && move === undefined && core.tenants.find(tenant)?.role === 'owner';
+  }
+
+  /** Returns undefined if the request needs no owner, or will be refused. */
+  #tenantOf(request: HttpRequest, { path, right }: Route): Tenant | undefined {
+    const { tenants } = this.#deps.core;
+    const ifKnown = (name: Tenant): Tenant | undefined => (tenants.has(name) ? name : undefined);
+    if (path === ACK_LINK_PATH) return ifKnown((tenants.areMany ? last(request, 'tenant') : '') ?? '');
+    if (right === 'public' || right === 'any' || isAboutAllCells(path)) return undefined;
+    try {
+      const name = this.#deps.tenantNameOf(request);
+      const grants = request.identity?.grants;
+      if (grants !== undefined && grantsWith(grants, right, name).length === 0) return undefined;
+      return name === '' && isAboutReplica(path) ? undefined : ifKnown(name);
+    } catch (error) {
+      if (error instanceof AppError) return undefined;
+      throw error;
+    }
+  }
+
+  async #request(tenant: Tenant, request: HttpRequest, locally: HttpHandler): Promise<HttpResponse> {
+    const { core, owners } = this.#deps;
+    const options = request.method === 'GET' || request.method === 'HEAD' ? READ : CHANGE;
+    const answer = await owners.toOne(tenant, forwardRequest, sentRequest(request), options);
+    if (answer !== undefined) return receivedResponse(answer, answer.replica);
+    await core.tenants.settle(tenant);
+    return locally(request);
+  }
+
+  async #postAlerts(tenant: Tenant, request: HttpRequest, locally: HttpHandler): Promise<HttpResponse> {
+    const take = async (): Promise<CellMessage<SentResponse>> => this.#responses.of(await locally(request));
+    return receivedResponse(await this.#alerts(tenant, forwardPostedAlerts, sentRequest(request), take));
+  }
+
+  /** Returns undefined if the core is to handle the batch. */
+  #batch(
+    batch: AlertBatch,
+    take: (batch: AlertBatch) => Promise<CellMessage<AlertBatchReceipt>>,
+  ): Promise<AlertBatchReceipt> | undefined {
+    const { core, parts } = this.#deps;
+    if (batch.alerts.length > 0) this.lastAlertAt = parts.clock.mono();
+    if (this.#isOnlyHere(batch.tenant) || !core.tenants.has(batch.tenant)) return undefined;
+    const message = { value: null, body: alertBatchCodec.encode(batch) };
+    return this.#alerts(batch.tenant, forwardBatch, message, () => take(batch)).then(({ value }) => value);
+  }
+
+  /** Batches of this cell do not wait for those of another one, so receipts may overtake each other. */
+  #stream(
+    own: StreamHandlers<AlertBatch>,
+    reply: RpcStream<AlertBatchReceipt>,
+    take: (batch: AlertBatch) => Promise<CellMessage<AlertBatchReceipt>>,
+  ): StreamHandlers<AlertBatch> {
+    const pending = new Set<Promise<unknown>>();
+    return {
+      onMessage: (batch) => {
+        const forwarded = this.#batch(batch, take);
+        if (forwarded === undefined) return own.onMessage(batch);
+        const done: Promise<unknown> = forwarded
+          .then(
+            (receipt) => reply.send(receipt),
+            (error: unknown) => {
+              const facts = { sender: batch.sender, err: messageOf(error) };
+              this.#deps.parts.logger.warn(
+                'Cannot accept a batch of alerts; its sender will try again',
+                facts,
+              );
+              reply.cancel();
+            },
+          )
+          .finally(() => pending.delete(done));
+        pending.add(done);
+      },
+      onEnd: (error) => void Promise.all(pending).then(() => own.onEnd(error)),
+    };
+  }
+
+  async #alerts<Input, Output>(
+    tenant: Tenant,
+    method: OwnerMethod<Input, Output>,
+    message: CellMessage<Input>,
+    take: () => Promise<CellMessage<Output>>,
+  ): Promise<CellMessage<Output>> {
+    const { cells, core, owners, standIns } = this.#deps;
+    try {
+      return await owners.toAll(tenant, method, message, take);
+    } catch (error) {
+      if (cells.holds(tenant)) throw error;
+      return standIns.take(core, tenant, error, take);
+    }
+  }
+}

@@ -1,0 +1,303 @@
+/**
+ * @module alertmanager/cells/stand-ins
+ *
+ * If alerts cannot be handed to the cell of their tenant, this cell runs the tenant for a while and notifies them
+ * itself. Such a stand-in has only the alerts that reach it, so it never sends "resolved", and it writes no state.
+ *
+ * It reads the owner's silences, acknowledgements and notification log from the database, if there is one. Without them
+ * it sends duplicates, but misses nothing.
+ *
+ * Every few seconds it tries to hand its alerts back, together with what it has notified, and stops once the owner has
+ * them all. So an alert that still waits for its first notification is not lost, and the owner sends the "resolved".
+ *
+ * Why: docs/adr/0181-cells-forward-or-stand-in.md
+ */
+import { isEndedBySender, withStandInAlerts, type StandInMessage } from '@tocsin/alerting';
+import {
+  decodeCopy,
+  encodeCopy,
+  entriesOf,
+  every,
+  refsOf,
+  type AlertmanagerCore,
+  type AlertmanagerParts,
+  type Group,
+  type Hooks,
+  type TenantAlertmanager,
+} from '@tocsin/alertmanager-core';
+import {
+  AppError,
+  append,
+  inBackground,
+  messageOf,
+  nextSlice,
+  withTimeout,
+  type Cancel,
+  type StateKind,
+  type StateRow,
+  type StateStore,
+} from '@tocsin/kernel';
+import { isResolvedAt, msOf, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
+import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { cellMetrics } from './cell-metrics.ts';
+import type { CellRows } from './cell-rows.ts';
+import type { OwnerMethod, Owners } from './owners.ts';
+
+const HAND_BACK_MS = 5_000;
+/** The flood that has stopped one cell must not fill the next one. */
+const ALERTS_MAX = 10_000;
+const ALERTS_IN_CALL = 500;
+const CHARS_IN_CALL = 2_000_000;
+/** The rows of the owners are read once for all stand-ins, and then used for this long. */
+const ROWS_KEPT_MS = 15_000;
+const ROWS_WAIT_MS = 2_000;
+const OWNERS_KINDS: readonly StateKind[] = ['nflog', 'silence', 'record'];
+
+interface HandedAlert {
+  /** The alert, in the format in which replicas exchange it. */
+  readonly copy: string;
+  readonly messages: readonly StandInMessage[];
+}
+
+const handBack: OwnerMethod<readonly HandedAlert[], true> = { name: 'hand-back' };
+
+interface Notified {
+  /** The last version, for the time after the tenant has deleted it. */
+  alert: Alert;
+  readonly messages: Map<string, StandInMessage>;
+}
+
+interface StandIn {
+  /** This is still read after it has stopped, if the tenant has come to this cell. */
+  tenant?: TenantAlertmanager;
+  readonly notified: Map<Fingerprint, Notified>;
+  /** Counts the requests that have begun and those that have ended. */
+  begun: number;
+  ended: number;
+  isHandingBack: boolean;
+}
+
+export class StandIns {
+  readonly #parts: AlertmanagerParts;
+  readonly #rows: CellRows;
+  readonly #active = new Map<Tenant, StandIn>();
+  readonly #read = new Map<StateKind, Promise<ReadonlyMap<Tenant, readonly StateRow[]>>>();
+
+  constructor(parts: AlertmanagerParts, rows: CellRows) {
+    this.#parts = parts;
+    this.#rows = rows;
+    parts.meter.declare(cellMetrics);
+    parts.meter.onCollect(() => parts.meter.set(cellMetrics.standingIn, this.#active.size, {}));
+  }
+
+  has(tenant: Tenant): boolean {
+    return this.#active.has(tenant);
+  }
+
+  /** Starts a stand-in if there is none, and then lets `receive` give it alerts. */
+  async take<T>(
+    { tenants }: AlertmanagerCore,
+    name: Tenant,
+    why: unknown,
+    receive: () => Promise<T>,
+  ): Promise<T> {
+    let standIn = this.#active.get(name);
+    if (standIn === undefined) {
+      this.#active.set(name, (standIn = { notified: new Map(), begun: 0, ended: 0, isHandingBack: false }));
+      this.#parts.logger.warn(
+        'Cannot hand alerts to their cell; notifying them from here, without "resolved". Check that cell',
+        { tenant: name, err: messageOf(why) },
+      );
+      for (const kind of OWNERS_KINDS) void this.#rowsOf(kind);
+    }
+    standIn.begun++;
+    try {
+      await tenants.settle(name);
+      const tenant = tenants.of(name);
+      if (tenant.role === 'stand-in')
+        tenant.limits = { ...tenant.limits, alerts: Math.min(tenant.limits.alerts || Infinity, ALERTS_MAX) };
+      return await receive();
+    } finally {
+      standIn.ended++;
+    }
+  }
+
+  ownersRows(tenant: Tenant): Pick<StateStore, 'load'> {
+    return {
+      load: async (kind) =>
+        (this.has(tenant) && OWNERS_KINDS.includes(kind)
+          ? (await this.#rowsOf(kind)).get(tenant)
+          : undefined) ?? [],
+    };
+  }
+
+  hooksOf(tenant: TenantAlertmanager): Hooks {
+    const standIn = this.#active.get(tenant.tenant);
+    if (tenant.role !== 'stand-in' || standIn === undefined) return {};
+    standIn.tenant = tenant;
+    return {
+      // The log may be older than the owner's last "resolved".
+      hasNewEpisode: (alerts, since) =>
+        alerts.some(({ alert, isResolved }) => {
+          const startedAt = msOf(alert.startsAt);
+          return !isResolved && startedAt > since && startedAt <= this.#parts.clock.wall();
+        }),
+      on: {
+        flushed: ({ group }) => noteMessages(standIn, group),
+        'alerts-deleted': ({ alerts }) => {
+          for (const alert of alerts) {
+            const notified = standIn.notified.get(alert.labels.fingerprint);
+            if (notified !== undefined) notified.alert = alert;
+          }
+        },
+      },
+    };
+  }
+
+  /** Hands alerts back regularly, and takes those that other cells hand back. */
+  start(core: AlertmanagerCore, owners: Owners): Cancel {
+    const { timers } = this.#parts;
+    owners.answer(handBack, (tenant, alerts) => takeBack(core, tenant, alerts));
+    return every(timers, HAND_BACK_MS, () => {
+      for (const [name, standIn] of this.#active)
+        if (!standIn.isHandingBack) inBackground(timers, () => this.#handBack(core, owners, name, standIn));
+    });
+  }
+
+  async #handBack(core: AlertmanagerCore, owners: Owners, name: Tenant, standIn: StandIn): Promise<void> {
+    standIn.isHandingBack = true;
+    try {
+      const { ended } = standIn;
+      for (const value of core.tenants.has(name) ? this.#pagesOf(standIn) : [])
+        await owners.toAll(name, handBack, { value }, () => takeBack(core, name, value));
+      if (standIn.begun !== ended) return;
+      this.#active.delete(name);
+      this.#parts.logger.info('The cell of a tenant has taken its alerts again', { tenant: name });
+      await core.tenants.settle(name);
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      await this.#readChanges(core.tenants.find(name));
+    } finally {
+      standIn.isHandingBack = false;
+    }
+  }
+
+  /** The first page is empty, so that trying costs nothing while the owner is unreachable. */
+  *#pagesOf(standIn: StandIn): Generator<readonly HandedAlert[]> {
+    yield [];
+    const { notified, tenant } = standIn;
+    if (tenant?.isStarted === true)
+      for (const group of tenant.dispatcher.groups) noteMessages(standIn, group);
+    const peers = tenant?.alerts.peers;
+    const held = [...(peers?.copies() ?? [])];
+    const deleted = [...notified].flatMap(([fingerprint, { alert }]) =>
+      peers?.copyOf(fingerprint) === undefined ? [{ alert, changedAt: 0, resendMs: 0 }] : [],
+    );
+    let page: HandedAlert[] = [];
+    let chars = 0;
+    for (const each of [...held, ...deleted]) {
+      const copy = decodeUtf8(encodeCopy(each, this.#parts.clock.wall()));
+      page.push({
+        copy,
+        messages: [...(notified.get(each.alert.labels.fingerprint)?.messages.values() ?? [])],
+      });
+      chars += copy.length;
+      if (page.length < ALERTS_IN_CALL && chars < CHARS_IN_CALL) continue;
+      yield page;
+      [page, chars] = [[], 0];
+    }
+    if (page.length > 0) yield page;
+  }
+
+  /** The owner may be running, and people may expire a silence there. */
+  async #readChanges(tenant: TenantAlertmanager | undefined): Promise<void> {
+    if (tenant?.role !== 'stand-in') return;
+    const [silences, records] = await Promise.all([this.#rowsOf('silence'), this.#rowsOf('record')]);
+    if (tenant.running.stop.reason !== undefined) return;
+    tenant.log.restoreLate([], silences.get(tenant.tenant) ?? []);
+    tenant.records.restore(records.get(tenant.tenant) ?? []);
+  }
+
+  /** Resolves with no rows if the database does not answer soon. */
+  #rowsOf(kind: StateKind): Promise<ReadonlyMap<Tenant, readonly StateRow[]>> {
+    const { clock, timers } = this.#parts;
+    let read = this.#read.get(kind);
+    if (read === undefined) {
+      read = this.#rows.ofAllCells(kind, clock.wall()).then(byTenant, () => new Map());
+      this.#read.set(kind, read);
+      timers.after(ROWS_KEPT_MS, () => this.#read.delete(kind));
+    }
+    return withTimeout(timers, ROWS_WAIT_MS, 'the database', read).catch(() => new Map());
+  }
+}
+
+/** Every replica of this cell reads the same log, so it does not matter which of them hands an alert back first. */
+function noteMessages({ notified, tenant }: StandIn, { alerts, key, route }: Group): void {
+  if (tenant === undefined) return;
+  const refs = tenant.running.fallbackChainOf(route.receiver).flatMap(refsOf);
+  for (const entry of entriesOf(tenant.log.nflog, key, refs)) {
+    // The owner has written this one.
+    if (tenant.log.originOf(entry)?.isRestored === true) continue;
+    const message = {
+      groupKey: key,
+      receiver: entry.receiver,
+      at: msOf(entry.at),
+      expiresAt: msOf(entry.expiresAt),
+    };
+    const [entryKey, firing] = [entryKeyOf(message), new Set(entry.firing)];
+    for (const [fingerprint, alert] of alerts) {
+      if (!firing.has(alert.labels.hash) || (notified.size >= ALERTS_MAX && !notified.has(fingerprint)))
+        continue;
+      const messages = notified.get(fingerprint)?.messages ?? new Map<string, StandInMessage>();
+      notified.set(fingerprint, { alert, messages: messages.set(entryKey, message) });
+    }
+  }
+}
+
+function byTenant(rows: readonly StateRow[]): ReadonlyMap<Tenant, readonly StateRow[]> {
+  const found = new Map<Tenant, StateRow[]>();
+  for (const row of rows) append(found, row.tenant, row);
+  return found;
+}
+
+const entryKeyOf = ({ groupKey, receiver }: StandInMessage): string =>
+  JSON.stringify([groupKey, receiver.groupName, receiver.integration, receiver.index]);
+
+/** Runs in the owner. Rejects with AppError `unavailable` until it can notify. */
+async function takeBack(
+  core: AlertmanagerCore,
+  name: Tenant,
+  handed: readonly HandedAlert[],
+): Promise<{ readonly value: true }> {
+  const { clock, settings, timers } = core.parts;
+  await nextSlice(timers, 'intake', handed.length);
+  if (!core.isReady) throw new AppError('unavailable', 'the alertmanager is starting');
+  const { alerts, dispatcher, log } = core.tenantOf(name);
+  const now = clock.wall();
+  const byEntry = new Map<string, { alert: Alert; message: StandInMessage }[]>();
+  for (const { copy: text, messages } of handed) {
+    try {
+      const copy = decodeCopy(encodeUtf8(text), now, settings.matcherMode);
+      const { fingerprint } = copy.alert.labels;
+      // An alert may have timed out in the stand-in only because its sender has returned to the owner.
+      const hasTimedOut = isResolvedAt(copy.alert, now) && !isEndedBySender(copy.alert);
+      if (!hasTimedOut || (messages.length > 0 && alerts.get(fingerprint) === undefined))
+        alerts.peers.takeCopy(copy);
+      const alert = alerts.get(fingerprint);
+      if (alert !== undefined)
+        for (const message of messages) append(byEntry, entryKeyOf(message), { alert, message });
+    } catch (error) {
+      // The store has counted and logged an alert that exceeds a limit.
+      if (!(error instanceof AppError)) throw error;
+    }
+  }
+  for (const notified of byEntry.values()) {
+    const { groupKey, receiver } = (notified[0] as (typeof notified)[number]).message;
+    const entry = withStandInAlerts(log.nflog.get(groupKey, receiver), notified, now);
+    if (entry === undefined) continue;
+    log.renew(entry);
+    // An ended alert only gets a group if the log lists it.
+    for (const { alert } of notified) if (isResolvedAt(alert, now)) dispatcher.insert(alert);
+  }
+  return { value: true };
+}
