@@ -1,5 +1,4 @@
 /** Cells forward what belongs to another one, or stand in for it. Tenant t1 lives in cell b, the default one in a. */
-import { compileMatcher } from '@tocsin/alerting';
 import type { CellList } from '@tocsin/api';
 import { AlertmanagerMethods, type AlertBatchReceipt } from '@tocsin/contracts';
 import {
@@ -11,7 +10,7 @@ import {
   type HttpResponse,
   type Identity,
 } from '@tocsin/kernel';
-import { LabelSet } from '@tocsin/model';
+import { createMatcher, LabelSet } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { judge } from './person/person.ts';
@@ -142,7 +141,7 @@ describe('forwarding', () => {
       world.universe.start();
       await world.run(20_000);
       for (const name of ['Old', 'New']) await post(world, 'a', 't1', name);
-      const matchers = [compileMatcher({ name: 'alertname', type: '=', value: 'Old' })];
+      const matchers = [createMatcher('alertname', '=', 'Old')];
       const grant: Grant = { role: 'responder', tenants: ['t1'], matchers };
       const identity: Identity = { name: 'ann', method: 'oidc', groups: [], grants: [grant] };
       const silence = async (name: string): Promise<number> =>
@@ -386,9 +385,12 @@ it('follows a table in a file, and keeps the last one if the file becomes invali
     const world = new TestCells(['t1', 't2'], { ...PAIR, isStoreShared: false });
     let tenants = '{t1: b}';
     const read = (): Promise<string> =>
-      Promise.resolve(`cells: {a: ['10.0.0.1:9094'], b: ['10.0.0.2:9094']}\ntenants: ${tenants}`);
+      Promise.resolve(`cells: {a: ['10.0.0.1:9094'], b: ['dns:///b:9094']}\ntenants: ${tenants}`);
     for (const replica of world.universe.alertmanagers)
-      replica.setUp = { ...replica.setUp, cell: { table: { path: 'cells.yml', read } } };
+      replica.setUp = {
+        ...replica.setUp,
+        cell: { table: { path: 'cells.yml', read }, resolve: () => Promise.resolve(['10.0.0.2']) },
+      };
     world.universe.start();
     await world.run(20_000);
     await post(world, 'a', 't1', 'Old');

@@ -7,7 +7,6 @@
  *
  * Long lists and event streams are fetched piece by piece, so a slow client fills the memory of neither cell.
  */
-import { compileMatcher } from '@tocsin/alerting';
 import {
   AppError,
   REPORT,
@@ -21,6 +20,7 @@ import {
   type Random,
   type Timers,
 } from '@tocsin/kernel';
+import { createMatcher } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { CellLinks, CellMessage, CellMethod, CellReplica } from './cell-links.ts';
 
@@ -81,7 +81,7 @@ export function sentRequest({
 export function receivedRequest({ identity, ...request }: SentRequest, body: Uint8Array): HttpRequest {
   const grants = identity?.grants?.map((grant) => ({
     ...grant,
-    matchers: grant.matchers.map(compileMatcher),
+    matchers: grant.matchers.map(({ name, type, value }) => createMatcher(name, type, value)),
   }));
   return { ...request, body, ...(identity && { identity: { ...identity, grants } }) };
 }

@@ -38,7 +38,7 @@ import {
 import type { Tenant } from '@tocsin/model';
 import { ACK_LINK_PATH } from '../acks/link-routes.ts';
 import { last } from '../http/query.ts';
-import type { Answer, HttpApiDeps } from '../http/route.ts';
+import { isAboutCells, type Answer, type HttpApiDeps } from '../http/route.ts';
 import type { CellMessage } from './cell-links.ts';
 import type { Cells } from './cells.ts';
 import {
@@ -64,9 +64,6 @@ const forwardBatch: OwnerMethod<null, AlertBatchReceipt> = { name: 'batch' };
 /** Marks a request that another cell has forwarded. Unlike a header, clients cannot set it. */
 const FORWARDED = Symbol('forwarded');
 
-/** These concern the installation, which every replica knows. */
-const isAboutAllCells = (path: string): boolean =>
-  path === '/-/reload' || path.startsWith(`${OWN_API_ROOT}cells`);
 /** Without a tenant, these are how people and programs ask about the replica that they have reached. */
 const isAboutReplica = (path: string): boolean =>
   path === '/api/v2/status' || path === `${OWN_API_ROOT}status` || path.startsWith(`${OWN_API_ROOT}cluster`);
@@ -154,7 +151,7 @@ export class Forwarding {
     const { tenants } = this.#deps.core;
     const ifKnown = (name: Tenant): Tenant | undefined => (tenants.has(name) ? name : undefined);
     if (path === ACK_LINK_PATH) return ifKnown((tenants.areMany ? last(request, 'tenant') : '') ?? '');
-    if (right === 'public' || right === 'any' || isAboutAllCells(path)) return undefined;
+    if (right === 'public' || right === 'any' || path === '/-/reload' || isAboutCells(path)) return undefined;
     try {
       const name = this.#deps.tenantNameOf(request);
       const grants = request.identity?.grants;

@@ -9,6 +9,7 @@ import {
 import type { Endpoint } from '@tocsin/api';
 import {
   adminApiRefusal,
+  OWN_API_ROOT,
   type HttpRequest,
   type HttpResponse,
   type Route,
@@ -36,6 +37,9 @@ export interface HttpApiDeps {
   /** Requests that run a configuration or a template of the caller take turns. */
   readonly turns: ValidationTurns;
 }
+
+/** These routes concern all tenants, so every replica answers them, whichever tenant the request names. */
+export const isAboutCells = (path: string): boolean => path.startsWith(`${OWN_API_ROOT}cells`);
 
 export type Answer = HttpResponse | Promise<HttpResponse>;
 

@@ -9,7 +9,7 @@ import { compareUtf8 } from '@tocsin/wire';
 import { malformed, okJson, text } from './answer.ts';
 import { accepts, hasBody, mediaTypeOf } from './negotiation.ts';
 import { openApiDocument } from './openapi/document.ts';
-import { refusedCaller, type Answer, type HttpApiDeps, type V2Route } from './route.ts';
+import { isAboutCells, refusedCaller, type Answer, type HttpApiDeps, type V2Route } from './route.ts';
 
 const ROOT = '/api/v2/';
 const JSON_TYPE = 'application/json';
@@ -86,7 +86,7 @@ function answered(
   request: HttpRequest,
 ): Answer {
   // These routes are open to people of other tenants, who must not learn whether this one exists.
-  if (route.right === 'public' || route.right === 'any')
+  if (route.right === 'public' || route.right === 'any' || isAboutCells(route.path))
     return route.answer(request, deps.core.tenantOf(''), parameters);
   return route.answer(request, deps.tenantOf(request), parameters);
 }

@@ -65,6 +65,8 @@ export interface TestAlertmanagerOptions {
   readonly contactPoints?: FeatureParts['contactPoints'];
   /** If given, the API owns the routing of some tenants. */
   readonly routing?: FeatureParts['routing'];
+  /** If given, it is a replica of this cell. */
+  readonly cell?: FeatureParts['cell'];
   readonly environment?: AlertmanagerParts['environment'];
   readonly isBlockedForTenants?: AlertmanagerParts['isBlockedForTenants'];
   /** Default: there are no files. */
@@ -182,7 +184,10 @@ export class TestAlertmanager {
 
   async start(): Promise<void> {
     const { consoleFiles, features } = this.#options;
-    this.#service = await this.settled(startAlertmanager(this.#parts(), consoleFiles, features));
+    const { cell } = this.#options;
+    this.#service = await this.settled(
+      startAlertmanager({ ...this.#parts(), ...(cell && { cell }) }, consoleFiles, features),
+    );
   }
 
   /** Stops gracefully and starts a new process with the same store `downMs` later. */

@@ -2,7 +2,7 @@
  * Compares the OpenAPI document with the running service: every documented operation, parameter and status
  * occurs, and every response matches its schema. The document cannot be made if a route has no description.
  */
-import type { HttpRequest } from '@tocsin/kernel';
+import { loopback, RuleTable, type HttpRequest } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -10,6 +10,8 @@ import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alert
 import { FakeCluster } from '../../testing/fake-cluster.ts';
 import { schemaErrors } from '../../testing/json-schema.ts';
 import { watchersMax } from '../../api-v2/watch.ts';
+import { CellRows } from '../../cells/cell-rows.ts';
+import { cellChange } from '../../cells/table-source.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 interface ParameterDoc {
@@ -187,6 +189,26 @@ beforeAll(async () => {
 });
 afterAll(() => alertmanager.service.endWatches());
 
+/** Sends the requests to a replica of cell `a`. The cells `b` and `c` are in the table, but do not answer. */
+async function inCell(requests: () => Promise<void>): Promise<void> {
+  const store = new RuleTable();
+  const changes = ['b', 'c'].map((name) => cellChange(name, [`${name}:9095`]));
+  await store.write({ tenant: 'cells/', basedOn: 0, at: 0, by: '', changes });
+  const cell = {
+    name: 'a',
+    addresses: ['a:9095'],
+    initial: ['a'] as const,
+    table: { store },
+    rows: new CellRows('a', 'a'),
+    dial: () => loopback([]),
+    resolve: () => Promise.resolve([]),
+  };
+  const usual = alertmanager;
+  alertmanager = new TestAlertmanager({ turn, configuration: config, readDocument: readYaml, cell });
+  await alertmanager.start();
+  await requests().finally(() => (alertmanager = usual));
+}
+
 describe('the OpenAPI document', () => {
   it('is version 3.1, with a relative server address and valid references', () => {
     expect(document.openapi).toBe('3.1.0');
@@ -351,6 +373,11 @@ describe('the OpenAPI document', () => {
     cluster.change({ members });
     for (const name of ['lost', 'x']) await ask('DELETE', `tocsin/cluster/missing?name=${name}`);
     await ask('DELETE', 'tocsin/cluster/missing');
+    await ask('GET', 'tocsin/cells');
+    await inCell(async () => {
+      await ask('GET', 'tocsin/cells');
+      for (const name of ['a', 'c', 'x']) await ask('DELETE', `tocsin/cells/${name}`);
+    });
     const { text: sent } = await ask('GET', 'tocsin/notifications');
     const [notification] = (JSON.parse(sent) as { notifications: readonly { id: string }[] }).notifications;
     await ask('GET', `tocsin/notifications?id=${notification?.id ?? ''}`);
