@@ -154,7 +154,7 @@ describe('a replica', () => {
         [
           ...world
             .at(index)
-            .running.records.table('missing-member', (_): _ is unknown => true)
+            .running.records.table('missing-member', (value): value is object => value !== null)
             .entries(),
         ].map(([name]) => name);
       expect([missingOf(0), missingOf(2)]).toEqual([['am-1'], ['am-3']]);

@@ -7,7 +7,7 @@ import { addMs, instantOf, isResolvedAt, laterOf, msOf, type Alert, type Receive
 import { encodeNflogEntry } from '../nflog-codec.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 
-/** The last message in which a stand-in has told an integration that an alert fires. */
+/** The last message in which a stand-in has notified an integration that an alert fires. */
 export interface StandInMessage {
   readonly groupKey: string;
   readonly receiver: ReceiverRef;

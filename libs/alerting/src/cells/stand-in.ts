@@ -15,7 +15,7 @@ export const standInConfiguration = <C extends Configuration>(configuration: C):
   receivers: configuration.receivers.map(
     ({ canaryMs: _canary, escalateAfterMs: _escalation, silenceReminderMs: _reminder, ...receiver }) => ({
       ...receiver,
-      integrations: receiver.integrations.map(({ sendResolvedWhenSuppressed: _, ...integration }) => ({
+      integrations: receiver.integrations.map(({ sendResolvedWhenSuppressed: _ends, ...integration }) => ({
         ...integration,
         sendResolved: false,
       })),

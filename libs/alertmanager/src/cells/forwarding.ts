@@ -215,7 +215,7 @@ export class Forwarding {
           .finally(() => pending.delete(done));
         pending.add(done);
       },
-      onEnd: (error) => void Promise.all(pending).then(() => own.onEnd(error)),
+      onEnd: (reason) => void Promise.all(pending).then(() => own.onEnd(reason)),
     };
   }
 
