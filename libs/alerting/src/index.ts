@@ -67,6 +67,8 @@ export * from './replay/destination.ts';
 export * from './replay/episodes-file.ts';
 export * from './replay/missing-variables.ts';
 export * from './replay/recording.ts';
+export * from './replay/alert-samples.ts';
+export * from './replay/rule-episodes.ts';
 export * from './cells/handed-back.ts';
 export * from './cells/placement.ts';
 export * from './cells/stand-in.ts';
