@@ -32,6 +32,11 @@ export function cellErrors(values: Values): readonly string[] {
     need('--cell.initial, such as cell-1,cell-2, with the same first name in all cells');
   if (values.grpcListenAddress === '')
     need('--grpc.listen-address, because cells forward requests over gRPC');
+  const isOpen = values.grpcInsecure || (values.clusterSecretFile === '' && values.grpcTlsConfig === '');
+  if (values.securityFile !== '' && isOpen)
+    need(
+      '--cluster.secret-file or --grpc.tls-config, and no --grpc.insecure; otherwise anybody could bypass --security.file as another cell',
+    );
   if ((databaseUrl === '') === (cellTableFile === ''))
     need('either --database.url or --cell.table-file for the table of cells');
   else if (cellTableFile === '' && cellAddress.length === 0)
