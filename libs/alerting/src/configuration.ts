@@ -91,6 +91,8 @@ export interface ReceiverConfig {
   readonly rateLimit?: RateLimit;
   /** Tocsin only: after an outage every waiting notification is sent on its own, not as one digest. */
   readonly isWithoutDigests?: true;
+  /** Tocsin only: during a storm, the integrations that people read get digests. Absent: they do not. */
+  readonly stormDigest?: StormDigest;
   readonly integrations: readonly IntegrationConfig[];
   /** Tocsin only: the receiver that is notified when this one cannot be reached. */
   readonly fallback?: string;
@@ -98,6 +100,13 @@ export interface ReceiverConfig {
   readonly escalateAfterMs?: number;
   /** Tocsin only: how often a test message shows that this receiver can be reached. Absent: never. */
   readonly canaryMs?: number;
+}
+
+export interface StormDigest {
+  /** If more messages than this are due in a minute, the others wait for a digest. */
+  readonly perMinute: number;
+  /** Alerts that match all of these never wait. */
+  readonly critical: readonly Matcher[];
 }
 
 /** Allows a burst of `count` notifications, and over time `count` in each `perMs`. */

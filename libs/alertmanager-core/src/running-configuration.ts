@@ -243,6 +243,7 @@ export class RunningConfiguration {
       mustNotifyOfEnd: (route, key, alert) => this.#mustNotifyOfEnd(route, key, alert),
       muteEnd: (route, now, before) => muteEnd(route, this.intervals, now, before),
       save: (group) => schedules.save(group),
+      onDueAgain: (group) => this.#state.destinations.onDueAgain(group),
       onFlushed: (group) => {
         hooks.report('flushed', { group });
         requestedFlushes.onFlushed(group);
@@ -312,7 +313,7 @@ export class RunningConfiguration {
     const used = usedReceivers(route);
     const inUse = receivers.filter(({ name }) => used.has(name));
     figures.receivers(inUse);
-    destinations.configure(receivers);
+    destinations.configure(this.configuration);
     parts.meter.set(metrics.receivers, used.size, {});
     parts.meter.set(metrics.integrations, inUse.flatMap(({ integrations }) => integrations).length, {});
     parts.meter.set(metrics.inhibitionRules, inhibitRules.length, {});

@@ -157,7 +157,7 @@ export type Decision =
   | ({
       readonly type: 'waits-for-destination';
       readonly receiver: ReceiverRef;
-      readonly reason: 'unreachable' | 'paused' | 'rate-limit' | 'busy';
+      readonly reason: 'unreachable' | 'paused' | 'rate-limit' | 'busy' | 'storm';
     } & AboutGroup)
   | ({
       readonly type: 'deduplicated';

@@ -487,6 +487,38 @@ describe('loadConfiguration', () => {
       ]);
   });
 
+  describe('storm_digest', () => {
+    const withStorm = (
+      storm_digest: Value,
+      more: object = { slack_configs: [{ api_url: 'http://slack.test' }] },
+    ): Value => withRoute({}, { receivers: [{ name: 'r', storm_digest, ...more }] });
+
+    it('is read and rendered', () => {
+      const usual = load(withStorm({ messages_per_minute: 10 }));
+      expect(usual.receivers[0]?.stormDigest?.critical.map(String)).toEqual(['severity="critical"']);
+      expect(usual.warnings).toEqual([]);
+      expect(load(withStorm({ messages_per_minute: 5, critical_matchers: ['tier=1'] })).rendered).toMatch(
+        /storm_digest:\s+messages_per_minute: 5\s+critical_matchers:\s+- .?tier=/,
+      );
+    });
+
+    it.each<[Value, string]>([
+      [withStorm({}), 'storm_digest: needs messages_per_minute'],
+      [withStorm({ messages_per_minute: 0 }), 'expected a whole number from 1 to 10000, found 0'],
+      [withStorm({ messages_per_minute: 1, critical_matchers: [] }), 'expected at least one matcher'],
+      [withStorm({ messages_per_minute: 1 }, { digest: false }), 'cannot be combined with digest: false'],
+    ])('is refused in %j', (value, error) => {
+      expect(errorsOf(value)).toEqual([expect.stringContaining(error)]);
+    });
+
+    it('is reported if no integration gets digests', () => {
+      const { warnings } = load(
+        withStorm({ messages_per_minute: 10 }, { pagerduty_configs: [{ routing_key: 'k' }] }),
+      );
+      expect(warnings).toEqual([expect.stringContaining('receivers[0].storm_digest: has no effect')]);
+    });
+  });
+
   it('warns about settings that are valid but probably wrong', () => {
     const { warnings } = load(
       withRoute(

@@ -1,13 +1,15 @@
 /** Reads `receivers`: names, labels and lists of integrations (docs/spec/alertmanager.md 1.8). */
 import { AppError, assert } from '@tocsin/kernel';
-import { goQuote, LabelSet } from '@tocsin/model';
+import { createMatcher, goQuote, LabelSet } from '@tocsin/model';
 import { formatDuration, parseDuration } from '@tocsin/settings';
 import type { Field } from '@tocsin/settings';
-import type { IntegrationConfig, RateLimit, ReceiverConfig } from '../configuration.ts';
+import type { IntegrationConfig, RateLimit, ReceiverConfig, StormDigest } from '../configuration.ts';
 import { CONTACT_POINT_KEY, readContactPoint } from './contact-point.ts';
 import type { GlobalConfig } from './global.ts';
+import { readMatchers } from './matchers.ts';
 import {
   readBoolean,
+  readCount,
   readDuration,
   readStringMap,
   readText,
@@ -45,6 +47,7 @@ const listKey = (integration: string): `${string}_configs` => `${integration}_co
 
 /** More frequent test messages would annoy people and load the service behind the receiver. */
 const CANARY_MIN_MS = 60_000;
+const STORM_MESSAGES_MAX = 10_000;
 
 export interface ReadReceiver {
   readonly field: Field;
@@ -63,6 +66,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       'silence_reminder',
       'rate_limit',
       'digest',
+      'storm_digest',
       'send_resolved_when_suppressed',
       ...INTEGRATIONS.map(listKey),
       CONTACT_POINT_KEY,
@@ -100,6 +104,9 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
     integrations.push(...contactPoint.integrations);
     lists.push([CONTACT_POINT_KEY, contactPoint.rendered]);
   }
+  const storm = readStormDigest(setField(fields.storm_digest), integrations, context);
+  if (storm !== undefined && takesDigests === false)
+    fields.storm_digest?.fail('cannot be combined with digest: false; remove one of them');
   const sendsSuppressedEnds = readBoolean(fields.send_resolved_when_suppressed);
   const fallback = readText(fields.fallback);
   const escalateAfterMs = readEscalateAfter(fields.escalate_after, fallback);
@@ -123,6 +130,7 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       ...(silenceReminderMs === undefined ? {} : { silenceReminderMs }),
       ...(rateLimit === undefined ? {} : { rateLimit }),
       ...(takesDigests === false ? { isWithoutDigests: true } : {}),
+      ...(storm === undefined ? {} : { stormDigest: storm.stormDigest }),
     },
     rendered: settingMap([
       ['name', name],
@@ -133,8 +141,44 @@ export function readReceiver(field: Field, global: GlobalConfig, context: Readin
       ['silence_reminder', silenceReminderMs === undefined ? undefined : formatDuration(silenceReminderMs)],
       ['rate_limit', rateLimit && `${rateLimit.count}/${formatDuration(rateLimit.perMs)}`],
       ['digest', takesDigests],
+      ['storm_digest', storm?.rendered],
       ['send_resolved_when_suppressed', sendsSuppressedEnds],
       ...lists,
+    ]),
+  };
+}
+
+function readStormDigest(
+  field: Field | undefined,
+  integrations: readonly IntegrationConfig[],
+  context: ReadingContext,
+): { readonly stormDigest: StormDigest; readonly rendered: SettingMap } | undefined {
+  const fields = field?.object(['messages_per_minute', 'critical_matchers']);
+  if (field === undefined || fields === undefined) return undefined;
+  if (setField(fields.messages_per_minute) === undefined)
+    return field.fail('needs messages_per_minute, the number of messages that are sent at once, such as 10');
+  const perMinute = readCount(fields.messages_per_minute, 1, STORM_MESSAGES_MAX);
+  const given = setField(fields.critical_matchers);
+  const { matchers, rendered } = readMatchers(
+    { matchers: given, match: undefined, matchRe: undefined },
+    context,
+  );
+  if (matchers.length === 0)
+    given?.fail(
+      'expected at least one matcher, such as severity="critical"; without any, every alert is critical',
+    );
+  // This is no error, because an API may replace the contact point of a receiver and keep its other settings.
+  if (!integrations.some(({ type }) => schemaOfType(type)?.takesDigests === true))
+    context.warnings.push(
+      `line ${field.node.line}, column ${field.node.column}: ${field.path}: has no effect, because only chat, mail and push messages get digests, and this receiver sends none`,
+    );
+  if (perMinute === undefined) return undefined;
+  const critical = given === undefined ? [createMatcher('severity', '=', 'critical')] : matchers;
+  return {
+    stormDigest: { perMinute, critical },
+    rendered: settingMap([
+      ['messages_per_minute', perMinute],
+      ['critical_matchers', rendered.matchers],
     ]),
   };
 }

@@ -120,6 +120,8 @@ interface Deps extends Seams {
   readonly muteEnd: (route: RouteNode, now: WallMs, before: WallMs) => WallMs | undefined;
   /** Called after a flush, also if it has deleted the group. */
   readonly onFlushed: (group: Group) => void;
+  /** Called when a group falls due while its flush is running. */
+  readonly onDueAgain: (group: Group) => void;
   /** Stores the timer of a group. */
   readonly save: (group: Group) => void;
 }
@@ -392,7 +394,12 @@ export class Dispatcher {
     const runner = this.#runners.get(id);
     if (runner === undefined || this.#isStopped) return;
     if (runner.currentFlush === undefined) this.#begin(runner);
-    else runner.tickAt = Infinity;
+    else this.#flushLater(runner, Infinity);
+  }
+
+  #flushLater(runner: ScheduledGroup, tickAt: MonoMs): void {
+    runner.tickAt = tickAt;
+    this.#deps.onDueAgain(runner.group);
   }
 
   /** Until the next flush, a firing alert starts a new schedule of the group, as if it had created the group. */
@@ -437,7 +444,7 @@ export class Dispatcher {
       group.route.notifyAfterMute === true ? this.#deps.muteEnd(group.route, now, next) : undefined;
     this.#arm(runner, muteEnd ?? next, now);
     if (runner.currentFlush === undefined) this.#begin(runner);
-    else runner.tickAt = this.#deps.clock.mono();
+    else this.#flushLater(runner, this.#deps.clock.mono());
   }
 
   /**

@@ -239,7 +239,13 @@ export const alertmanagerMetrics = {
   },
   digests: {
     name: 'tocsin_digests_total',
-    help: 'Digests: messages that replaced many notifications after their destination had been unreachable.',
+    help: 'Digests: messages that replaced many notifications after their destination had been unreachable, or during a storm.',
+    type: 'counter',
+    labels: ['integration'],
+  },
+  collected: {
+    name: 'tocsin_storm_notifications_total',
+    help: 'Notifications that waited for a digest, because more were due than storm_digest allows.',
     type: 'counter',
     labels: ['integration'],
   },

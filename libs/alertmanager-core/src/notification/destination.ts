@@ -28,14 +28,14 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { FlushContext } from './flush-context.ts';
-import { DIGEST_ABOVE } from './digest.ts';
+import { DIGEST_ABOVE, type DigestCause } from './digest.ts';
 import { sendDigest, type DigestMember, type DigestResult } from './send-digest.ts';
 
 /** Limit for the notifications in one digest. */
-const DIGEST_MEMBERS_MAX = 1_000;
+export const DIGEST_MEMBERS_MAX = 1_000;
 /** After this many failed digests, the remaining notifications are sent one by one. */
-const DIGEST_TRIES = 3;
-const DIGEST_RETRY_MS = 2_000;
+export const DIGEST_TRIES = 3;
+export const DIGEST_RETRY_MS = 2_000;
 /** This long before the deadline of a flush, it is decided whether to extend it. */
 const DEADLINE_MARGIN_MS = 1_000;
 /** Limit for the pause that the answer to a digest can ask for. */
@@ -119,6 +119,11 @@ export class Destination {
 
   get isUnreachable(): boolean {
     return this.#breaker.isOpen;
+  }
+
+  /** Whether the destination is unreachable or has asked for a pause. */
+  get isFailing(): boolean {
+    return this.#breaker.isOpen || this.pausedForMs > 0;
   }
 
   get waiting(): number {
@@ -233,6 +238,14 @@ export class Destination {
     this.#admit();
   }
 
+  /** Sends one digest past the queue, and ends the attempt. */
+  async sendDigest(slot: Slot, members: readonly DigestMember[], cause: DigestCause): Promise<DigestResult> {
+    const result = await this.#tryDigest(members, cause);
+    for (const member of members) if (!result.covered.has(member)) member.leftOut();
+    this.leave(slot, result.outcome, DIGEST_PAUSE_MAX_MS);
+    return result;
+  }
+
   /**
    * Continues at a random place in the queue, because another replica is working on its front. All replicas have
    * about the same queue, and would otherwise compete for every notification.
@@ -288,7 +301,7 @@ export class Destination {
       if (this.#outageSince !== undefined && !this.#breaker.isOpen) {
         if (this.#isFlood) {
           if (this.#digestNotBefore > now) this.#checkLater(this.#digestNotBefore, now);
-          else void this.#sendDigest(this.#breaker.enter(now), now - this.#outageSince);
+          else void this.#sendAfterOutage(this.#breaker.enter(now), now - this.#outageSince);
           return;
         }
         this.#endOutage();
@@ -313,26 +326,16 @@ export class Destination {
   }
 
   /** The flushes of its members must not end meanwhile, because the next ones would send the same again. */
-  async #sendDigest(slot: Slot, waitedMs: number): Promise<void> {
+  async #sendAfterOutage(slot: Slot, waitedMs: number): Promise<void> {
     this.#isSendingDigest = true;
     const asked = [...this.#waiting]
       .slice(0, DIGEST_MEMBERS_MAX)
       .map((waiting) => ({ waiting, member: waiting.applicant.joinDigest() }));
     for (const { waiting } of asked) waiting.leave();
-    let result: DigestResult = { outcome: undefined, covered: new Set() };
-    try {
-      result = await sendDigest(
-        asked.map(({ member }) => member),
-        waitedMs,
-      );
-    } catch (error) {
-      // Whatever went wrong, the members must still be notified.
-      this.#deps.logger.error('Digest failed; sending its notifications one by one', {
-        destination: this.#name,
-        err: messageOf(error),
-      });
-    }
-    const { outcome, covered } = result;
+    const { outcome, covered } = await this.#tryDigest(
+      asked.map(({ member }) => member),
+      { waitedMs },
+    );
     for (const { waiting, member } of asked) {
       if (covered.has(member)) waiting.admit('covered');
       else {
@@ -343,16 +346,34 @@ export class Destination {
     if (outcome === undefined) this.#endOutage();
     else if (outcome.status === 'delivered') this.#lostDigests = 0;
     else {
-      this.#deps.logger.warn('Digest was not delivered; its notifications wait or are sent one by one', {
-        destination: this.#name,
-        err: outcome.error,
-      });
       // If a digest was refused for good, the next one would be refused, too.
       this.#lostDigests += outcome.status === 'retry' ? 1 : DIGEST_TRIES;
       this.#digestNotBefore = this.#deps.clock.mono() + backOffMs(this.#lostDigests - 1, DIGEST_RETRY_MS);
     }
     this.#isSendingDigest = false;
     this.leave(slot, outcome, DIGEST_PAUSE_MAX_MS);
+  }
+
+  async #tryDigest(members: readonly DigestMember[], cause: DigestCause): Promise<DigestResult> {
+    const { logger } = this.#deps;
+    const destination = this.#name;
+    try {
+      const result = await sendDigest(members, cause);
+      const { outcome } = result;
+      if (outcome !== undefined && outcome.status !== 'delivered')
+        logger.warn('Digest was not delivered; its notifications wait or are sent one by one', {
+          destination,
+          err: outcome.error,
+        });
+      return result;
+    } catch (error) {
+      // Whatever went wrong, the members must still be notified.
+      logger.error('Digest failed; sending its notifications one by one', {
+        destination,
+        err: messageOf(error),
+      });
+      return { outcome: undefined, covered: new Set() };
+    }
   }
 
   #endOutage(): void {

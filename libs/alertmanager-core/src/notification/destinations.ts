@@ -1,10 +1,19 @@
 /** The destinations in the configuration of a tenant, and their metrics. */
-import { schemaOfType, type IntegrationConfig, type ReceiverConfig } from '@tocsin/alerting';
+import {
+  isHeartbeatAlert,
+  matchesAll,
+  schemaOfType,
+  type Configuration,
+  type IntegrationConfig,
+} from '@tocsin/alerting';
 import { assert, type Meter } from '@tocsin/kernel';
-import type { Tenant } from '@tocsin/model';
+import type { LabelSet, Tenant } from '@tocsin/model';
+import { isHeartbeat } from '../alerts/heartbeat.ts';
 import { settingsOf } from '../configuration/integration-settings.ts';
+import type { Group } from '../groups/group.ts';
 import { Destination, type DestinationDeps } from './destination.ts';
 import { destinationMetrics as metrics } from './destination-metrics.ts';
+import { Storm } from './storm.ts';
 
 /** Limit for integrations of a tenant that have their own series. */
 const SERIES_MAX = 1_000;
@@ -28,10 +37,19 @@ export interface IntegrationHealth extends Pick<
   readonly index: number;
 }
 
+/** The `storm_digest` of an integration. */
+export interface StormRule {
+  readonly storm: Storm;
+  /** Whether the group has a critical alert or a heartbeat. Such a group never waits for a digest. */
+  readonly isUrgent: (group: Group) => boolean;
+}
+
 export class Destinations {
   readonly #deps: Deps;
   readonly #byIntegration = new WeakMap<IntegrationConfig, Destination>();
   #bySettings: ReadonlyMap<string, Destination> = new Map();
+  readonly #stormRules = new WeakMap<IntegrationConfig, StormRule>();
+  #storms: ReadonlyMap<string, Storm> = new Map();
   #shown: readonly Shown[] = [];
 
   constructor(deps: Deps) {
@@ -40,10 +58,11 @@ export class Destinations {
   }
 
   /** Applies a new configuration. Destinations whose settings are the same keep their state. */
-  configure(receivers: readonly ReceiverConfig[]): void {
+  configure({ receivers, watchdogs }: Pick<Configuration, 'receivers' | 'watchdogs'>): void {
     const bySettings = new Map<string, Destination>();
+    const storms = new Map<string, Storm>();
     const shown: Shown[] = [];
-    for (const { name, integrations, rateLimit, isWithoutDigests } of receivers) {
+    for (const { name, integrations, rateLimit, isWithoutDigests, stormDigest } of receivers) {
       const rate = rateLimit === undefined ? '' : `${rateLimit.count}/${rateLimit.perMs}`;
       for (const each of integrations) {
         const { integration, type } = each;
@@ -58,11 +77,23 @@ export class Destinations {
         this.#byIntegration.set(each, destination);
         const labels = { tenant: this.#deps.tenant, receiver: name, integration, index };
         shown.push({ destination, labels });
+        if (stormDigest === undefined || !takesDigests) continue;
+        const { critical, perMinute } = stormDigest;
+        const stormKey = `${key} ${perMinute}`;
+        const storm =
+          storms.get(stormKey) ?? this.#storms.get(stormKey) ?? new Storm(destination, perMinute, this.#deps);
+        storms.set(stormKey, storm);
+        const mustNotWait = (alert: LabelSet): boolean =>
+          matchesAll(critical, alert) || isHeartbeatAlert(alert) || isHeartbeat(alert, watchdogs);
+        const isUrgent = ({ alerts }: Group): boolean =>
+          [...alerts.values()].some((alert) => mustNotWait(alert.labels));
+        this.#stormRules.set(each, { storm, isUrgent });
       }
     }
     for (const { labels } of this.#shown.slice(0, SERIES_MAX))
       for (const spec of Object.values(metrics)) this.#deps.meter.remove(spec, labels);
     this.#bySettings = bySettings;
+    this.#storms = storms;
     this.#shown = shown;
   }
 
@@ -71,6 +102,16 @@ export class Destinations {
     const destination = this.#byIntegration.get(integration);
     assert(destination !== undefined, 'every integration has a destination');
     return destination;
+  }
+
+  /** Returns undefined if the integration gets no digests during storms. */
+  stormRuleOf(integration: IntegrationConfig): StormRule | undefined {
+    return this.#stormRules.get(integration);
+  }
+
+  /** See `Storm.onDueAgain`. */
+  onDueAgain(group: Group): void {
+    for (const storm of this.#storms.values()) storm.onDueAgain(group);
   }
 
   /** The state of each integration, in the order of the configuration. */

@@ -2,7 +2,7 @@
 import { assert, AppError, type MonoMs, type Span } from '@tocsin/kernel';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import type { Coordination } from './coordination.ts';
-import { Draft, requestFor, type PendingNotification } from './draft.ts';
+import { requestFor, type Draft, type PendingNotification } from './draft.ts';
 import type { NotifyDeps } from './notify.ts';
 import { adoptDelivery, recordDelivery, recordReached, reportAttempt } from './outcome.ts';
 import type { IntegrationSettings } from './receivers-client.ts';
@@ -13,6 +13,8 @@ interface Membership {
   /** Number of attempts before the digest. */
   readonly attempts: number;
   readonly coordination: Coordination;
+  /** Returns what the digest would say for this notification now, or undefined for nothing. */
+  readonly draftNow: () => Draft | undefined;
   /** Resolves with an AppError that names the file if one cannot be read. */
   readonly readSettings: () => Promise<IntegrationSettings | AppError>;
   /** Returns the span of the notification. */
@@ -27,18 +29,13 @@ interface Membership {
 export function digestMember(
   deps: NotifyDeps,
   pending: PendingNotification,
-  { attempts, coordination, readSettings, spanOf, release, onCovered, onLeftOut }: Membership,
+  { attempts, coordination, draftNow, readSettings, spanOf, release, onCovered, onLeftOut }: Membership,
 ): DigestMember {
-  const { context, integration, receiver } = pending;
+  const { integration, receiver } = pending;
   const { clock, figures, meter, receivers } = deps;
   let draft: Draft | undefined;
   let draftedAt: MonoMs = 0;
   let settings: IntegrationSettings | undefined;
-  const draftNow = (): Draft | undefined => {
-    const next = new Draft(deps, pending, context.alertsNow());
-    const isDue = context.signal.reason === undefined && next.isDue && next.alertsToSend.length > 0;
-    return isDue ? next : undefined;
-  };
   return {
     claim: async () => {
       const read = await readSettings();

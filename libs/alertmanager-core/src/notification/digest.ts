@@ -3,7 +3,8 @@
  *
  * When a destination is reachable again after an outage, hundreds of notifications may be waiting for it. If
  * a phone rings three hundred times, people miss the one call that matters. So more than ten notifications of
- * the same severity are combined into one message. Fewer are sent one by one.
+ * the same severity are combined into one message. Fewer are sent one by one. The notifications that were
+ * collected during a storm (storm.ts) are combined in the same way, however few they are.
  *
  * - A digest covers either all alerts of a notification, and lists their names, or none of them.
  * - All notifications in a digest have the same severity, so that texts and priorities from templates are
@@ -27,9 +28,12 @@ export const DIGEST_ALERTS_MAX = 1_000;
  */
 const DIGEST_NAMES_CHARS_MAX = 700;
 /** Other notifications have to wait during this time. */
-const DIGEST_TIMEOUT_MS = 15_000;
+export const DIGEST_TIMEOUT_MS = 15_000;
 /** Space for each count, such as `: 999 firing`. */
 const COUNT_CHARS = 14;
+
+/** Nothing could be delivered for `waitedMs`, or more than `perMinute` notifications were due in a minute. */
+export type DigestCause = { readonly waitedMs: number } | { readonly perMinute: number };
 
 export interface Digest {
   readonly request: NotifyRequest;
@@ -47,11 +51,8 @@ interface Member {
   readonly request: NotifyRequest;
 }
 
-/**
- * Returns the next digest, or undefined if the rest is sent one by one. `waitedMs` is how long nothing could
- * be delivered.
- */
-export function digestOf(waiting: readonly NotifyRequest[], waitedMs: number): Digest | undefined {
+/** Returns the next digest, or undefined if the rest is sent one by one. */
+export function digestOf(waiting: readonly NotifyRequest[], cause: DigestCause): Digest | undefined {
   const alike = new Map<string, Member[]>();
   for (const [at, request] of waiting.entries()) {
     // Skips notifications that update or answer an existing message.
@@ -67,9 +68,9 @@ export function digestOf(waiting: readonly NotifyRequest[], waitedMs: number): D
   }
   const byUrgency = [...alike.values()].toSorted((left, right) => rankOf(left) - rankOf(right));
   for (const all of byUrgency) {
-    const members = all.length > DIGEST_ABOVE ? fitting(all) : [];
+    const members = all.length > DIGEST_ABOVE || 'perMinute' in cause ? fitting(all) : [];
     if (members.length > 1)
-      return { request: requestOf(members, waitedMs), members: members.map(({ at }) => at) };
+      return { request: requestOf(members, cause), members: members.map(({ at }) => at) };
   }
   return undefined;
 }
@@ -114,7 +115,7 @@ const nameOf = (alert: NotifiedAlert): string => valueOf(alert, 'alertname') || 
 const valueOf = ({ labels }: NotifiedAlert, wanted: string): string =>
   labels.find(({ name }) => name === wanted)?.value ?? '';
 
-function requestOf(members: readonly Member[], waitedMs: number): NotifyRequest {
+function requestOf(members: readonly Member[], cause: DigestCause): NotifyRequest {
   const requests = members.map(({ request }) => request);
   const [first] = requests as [NotifyRequest];
   const standsFor = requests.map(({ notificationId }) => notificationId);
@@ -130,8 +131,12 @@ function requestOf(members: readonly Member[], waitedMs: number): NotifyRequest 
     routeLabels: common(requests.map(({ routeLabels }) => routeLabels)),
     alerts,
     reason: reasons.size === 1 ? first.reason : 'unknown',
-    timeoutMs: DIGEST_TIMEOUT_MS,
-    notice: noticeOf(requests, alerts, waitedMs),
+    // After a storm's digest, there must be time for a fallback and for the next flush.
+    timeoutMs: Math.min(
+      DIGEST_TIMEOUT_MS,
+      ...('perMinute' in cause ? requests.map(({ timeoutMs }) => timeoutMs) : []),
+    ),
+    notice: noticeOf(requests, alerts, cause),
     // A link belongs to one group.
     ackUrl: undefined,
     standsFor,
@@ -152,7 +157,7 @@ function onlyOnce(alerts: readonly NotifiedAlert[]): readonly NotifiedAlert[] {
 function noticeOf(
   requests: readonly NotifyRequest[],
   alerts: readonly NotifiedAlert[],
-  waitedMs: number,
+  cause: DigestCause,
 ): string {
   const all: Counts = { firing: 0, resolved: 0 };
   const byName = new Map<string, Counts>();
@@ -169,9 +174,12 @@ function noticeOf(
   const { notice = '', externalUrl, receiver } = requests[0] as NotifyRequest;
   const isOneReceiver = requests.every((each) => each.receiver?.groupName === receiver?.groupName);
   const query = isOneReceiver ? `?receiver=${encodeURIComponent(receiver?.groupName ?? '')}` : '';
-  const waited = formatDuration(Math.ceil(waitedMs / 1000) * 1000);
+  const why =
+    'perMinute' in cause
+      ? `, because more than ${cause.perMinute} a minute were due`
+      : ` that could not be delivered for ${formatDuration(Math.ceil(cause.waitedMs / 1000) * 1000)}`;
   return [
-    `This is for ${requests.length} notifications that could not be delivered for ${waited}: ${countWords(all)}.`,
+    `This is for ${requests.length} notifications${why}: ${countWords(all)}.`,
     ...lines,
     ...(externalUrl === '' ? [] : [`${externalUrl}/#/alerts${query}`]),
     ...(notice === '' ? [] : [notice]),

@@ -11,6 +11,7 @@
  */
 import {
   escalationRef,
+  integrationDataOf,
   leaseKey,
   startNotification,
   step,
@@ -18,6 +19,7 @@ import {
   type Batch,
   type Effect,
   type EventOf,
+  type FlushAlert,
   type IntegrationConfig,
   type Notification,
   type ObstacleReason,
@@ -38,7 +40,7 @@ import {
 import { sleep } from '../cancel.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { Coordination } from './coordination.ts';
-import type { Destinations } from './destinations.ts';
+import type { Destinations, StormRule } from './destinations.ts';
 import { digestMember } from './digest-member.ts';
 import { aboutNotification, Draft, explainNotSent, requestFor, type PendingNotification } from './draft.ts';
 import { about, type CoveredUntil, type FlushContext } from './flush-context.ts';
@@ -58,6 +60,7 @@ import {
   type ReceiversClient,
 } from './receivers-client.ts';
 import type { DigestMember } from './send-digest.ts';
+import { collectMs } from './storm.ts';
 import { claimLease, isAnyoneAbsent, waitForTurn } from './turns.ts';
 
 const PAUSES_IN_ATTEMPT_MAX_MS = 60_000;
@@ -95,6 +98,10 @@ export async function notifyIntegration(
   const first = new NotificationRun(deps, pending);
   const coveredUntil = await first.run();
   if (!first.hasMissedAlerts || coveredUntil === undefined) return coveredUntil;
+  // After a digest, the end follows with the next flush, as if there had been no wait. That flush lacks the alerts
+  // that had ended before this one.
+  const endedBefore = ({ alert, isResolved }: FlushAlert): boolean => isResolved && context.wasDue(alert);
+  if (first.wasCollected && !context.snapshot.some(endedBefore)) return context.flushedAt;
   // People now believe that these alerts fire, so their end must not wait for the next flush.
   const ends = { ...context, alertsDue: context.alertsNow, wasDue: () => false };
   return new NotificationRun(deps, { ...pending, context: ends }).run();
@@ -117,6 +124,8 @@ class NotificationRun {
   readonly #coordination: Coordination;
   /** Whether the last draft showed alerts as firing that have ended during coordination. */
   hasMissedAlerts = false;
+  /** Whether the notification has waited for the digest of a storm. */
+  wasCollected = false;
   #notification: Notification;
   /** The slot at the destination for the next attempt. */
   #slot: Slot | undefined;
@@ -128,7 +137,9 @@ class NotificationRun {
   #draft: Draft | undefined;
   #answer: Promise<ClientOutcome> | undefined;
   #outcome: ClientOutcome | undefined;
-  #obstacle: ObstacleReason | undefined;
+  #obstacle: ObstacleReason | 'storm' | undefined;
+  /** This is undefined without `storm_digest`, and once the notification has been counted there. */
+  #stormRule: StormRule | undefined;
   #span: Span | undefined;
   #isCounted = false;
   #hasLostClaim = false;
@@ -137,6 +148,7 @@ class NotificationRun {
     this.#deps = deps;
     this.#pending = pending;
     this.#waitingSince = pending.context.flushedAt;
+    this.#stormRule = deps.destinations.stormRuleOf(pending.integration);
     this.#coordination = new Coordination(deps, pending.context, pending.lease);
     this.#notification = startNotification(pending.context.flushedAt);
   }
@@ -238,7 +250,8 @@ class NotificationRun {
   /** A queue of requests to a destination that works is our own delay. */
   get #hasWaitedForDestination(): boolean {
     if (this.#notification.attempts > 0) return true;
-    if (this.#obstacle === undefined) return false;
+    // The destination worked when the notification was due, so people would have got it.
+    if (this.#obstacle === undefined || this.wasCollected) return false;
     return this.#obstacle !== 'busy' || this.#pending.destination.failedAt >= this.#pending.context.flushedAt;
   }
 
@@ -257,6 +270,9 @@ class NotificationRun {
   async #awaitDestination(): Promise<void> {
     const { context, destination, lease } = this.#pending;
     const { leases } = this.#deps.cluster;
+    const rule = this.#stormRule;
+    this.#stormRule = undefined;
+    if (rule !== undefined && this.#countInStorm(rule)) return this.#awaitStormDigest(rule);
     const isFirstInTurn = this.#isFirstInTurn();
     const entered = destination.enter();
     if ('since' in entered) return this.#admitted(entered, isFirstInTurn ? 'first-in-turn' : 'must-claim');
@@ -272,7 +288,12 @@ class NotificationRun {
       const admission = await destination.wait({
         hasTried: this.#notification.attempts > 0,
         flush: context,
-        joinDigest: () => this.#joinDigest(isHeld, (at) => (coveredUntil = at)),
+        joinDigest: () =>
+          this.#joinDigest(
+            isHeld,
+            () => context.signal.reason !== undefined,
+            (at) => (coveredUntil = at),
+          ),
       });
       this.#waitingSince += this.#deps.clock.mono() - enteredAt;
       if (admission !== 'covered') return this.#admitted(admission, isHeld ? 'held' : 'must-claim');
@@ -281,6 +302,64 @@ class NotificationRun {
     }
     assert(coveredUntil !== undefined, 'a digest that covers a notification has read its alerts');
     this.#advance('in-digest', { type: 'covered', at: coveredUntil });
+  }
+
+  /** Counts the message, and returns whether it is to wait for a digest. */
+  #countInStorm({ isUrgent, storm }: StormRule): boolean {
+    const { context, destination } = this.#pending;
+    const draft = this.#draftForDigest(true);
+    if (draft === undefined || !storm.count() || destination.isFailing || isUrgent(context.group))
+      return false;
+    // Somebody is waiting for these messages.
+    if (context.escalation !== undefined || context.isTest === true) return false;
+    if (this.#deps.requestedFlushes.isAsked(context.group)) return false;
+    // No digest takes a message that some targets have, or that continues an earlier one.
+    const isFollowUp =
+      draft.answer.reason !== 'first notification' && integrationDataOf(draft.entry).size > 0;
+    return !isFollowUp && !draft.isAfterPartialDelivery;
+  }
+
+  /** Leaves the state as it is unless a digest covers the notification. */
+  async #awaitStormDigest({ isUrgent, storm }: StormRule): Promise<void> {
+    const { clock, cluster, meter, peerTimeoutMs } = this.#deps;
+    const { context, integration, lease } = this.#pending;
+    const enteredAt = clock.mono();
+    // The lease keeps later replicas from sending. If a peer has it, the claim for the digest will find that out.
+    if (this.#isFirstInTurn()) cluster.leases.take(lease);
+    else await this.#coordination.claim();
+    this.wasCollected = true;
+    this.#noteObstacle('storm');
+    meter.add(metrics.collected, 1, { integration: integration.integration });
+    let coveredUntil: CoveredUntil;
+    const hasTurnedUrgent = (): boolean => isUrgent(context.group);
+    const isCovered = await storm.collect(
+      {
+        flush: context,
+        isUrgent: hasTurnedUrgent,
+        joinDigest: () => this.#joinDigest(false, hasTurnedUrgent, (at) => (coveredUntil = at)),
+      },
+      collectMs({
+        sinceFlushMs: clock.mono() - context.flushedAt,
+        leftMs: context.deadline() - clock.wall(),
+        groupIntervalMs: context.group.route.groupIntervalMs,
+        peerTimeoutMs,
+        hasForeignPeer: cluster.view().members.some(({ isTocsin }) => !isTocsin),
+      }),
+    );
+    this.#waitingSince += clock.mono() - enteredAt;
+    if (!isCovered) return cluster.leases.release(lease);
+    assert(coveredUntil !== undefined, 'a digest that covers a notification has read its alerts');
+    this.#advance('in-digest', { type: 'covered', at: coveredUntil });
+  }
+
+  /** Returns undefined if no message is due. Unlike `#draftOf`, it records nothing. */
+  #draftForDigest(sendsMissed: boolean): Draft | undefined {
+    const batch = this.#pending.context.alertsNow();
+    const missed = sendsMissed ? this.#missedIn(batch) : undefined;
+    const draft =
+      missed?.isAfterPartialDelivery === false ? missed : new Draft(this.#deps, this.#pending, batch);
+    if (sendsMissed) this.hasMissedAlerts = draft === missed;
+    return draft.isDue && draft.alertsToSend.length > 0 ? draft : undefined;
   }
 
   #admitted(slot: Slot, permission: Permission): void {
@@ -295,6 +374,7 @@ class NotificationRun {
     const { context, lease } = this.#pending;
     return (
       this.#notification.attempts === 0 &&
+      !this.wasCollected &&
       cluster.view().position === 0 &&
       context.group.route.dedup !== 'claim' &&
       !cluster.leases.mustClaim &&
@@ -315,7 +395,7 @@ class NotificationRun {
     return cluster.leases.mustClaim || clock.mono() >= this.#pending.context.flushedAt + peerTimeoutMs / 2;
   }
 
-  #noteObstacle(reason: ObstacleReason): void {
+  #noteObstacle(reason: ObstacleReason | 'storm'): void {
     if (reason === this.#obstacle) return;
     this.#obstacle = reason;
     const { context, receiver } = this.#pending;
@@ -326,11 +406,15 @@ class NotificationRun {
     );
   }
 
-  #joinDigest(isHeld: boolean, onCovered: (at: MonoMs) => void): DigestMember {
+  #joinDigest(isHeld: boolean, isExcluded: () => boolean, onCovered: (at: MonoMs) => void): DigestMember {
     this.#advance('awaiting-destination', { type: 'digest-began' });
     return digestMember(this.#deps, this.#pending, {
       attempts: this.#notification.attempts,
       coordination: this.#coordination,
+      draftNow: () => {
+        const draft = this.#draftForDigest(this.wasCollected);
+        return isExcluded() ? undefined : draft;
+      },
       readSettings: () => this.#readSettings(),
       spanOf: (draft) => this.#spanOf(draft),
       release: () => {

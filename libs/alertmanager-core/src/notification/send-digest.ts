@@ -1,6 +1,6 @@
 /** Sends a digest for waiting notifications, and logs it for each notification that it covers. */
 import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
-import { digestOf } from './digest.ts';
+import { digestOf, type DigestCause } from './digest.ts';
 
 /** A waiting notification that may become part of a digest. */
 export interface DigestMember {
@@ -27,7 +27,10 @@ export interface DigestResult {
   readonly covered: ReadonlySet<DigestMember>;
 }
 
-export async function sendDigest(members: readonly DigestMember[], waitedMs: number): Promise<DigestResult> {
+export async function sendDigest(
+  members: readonly DigestMember[],
+  cause: DigestCause,
+): Promise<DigestResult> {
   const claimed = await claimAll(members);
   // As for a single notification, nothing is awaited between reading the log and sending.
   const due = claimed.flatMap((member) => {
@@ -36,7 +39,7 @@ export async function sendDigest(members: readonly DigestMember[], waitedMs: num
   });
   const digest = digestOf(
     due.map(({ request }) => request),
-    waitedMs,
+    cause,
   );
   const inDigest = digest?.members.flatMap((at) => due[at]?.member ?? []) ?? [];
   const links = digest?.members.slice(1).flatMap((at) => due[at]?.request.traceparent ?? []) ?? [];

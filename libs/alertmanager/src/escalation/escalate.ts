@@ -7,6 +7,8 @@ import {
   escalationRef,
   isEpisodeOver,
   isEscalated,
+  isListed,
+  knownStartOf,
   type Batch,
   type Countdown,
   type CountdownQuestion,
@@ -23,7 +25,7 @@ import {
   type ReplicatedLog,
 } from '@tocsin/alertmanager-core';
 import type { Clock, WallMs } from '@tocsin/kernel';
-import type { Alert } from '@tocsin/model';
+import { msOf, type Alert } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import type { TenantAcks } from '../acks/tenant-acks.ts';
 import type { Escalations, EscalationStep } from './escalations.ts';
@@ -52,7 +54,11 @@ export async function withEscalations(
   // The countdown must start even if only some integrations were notified.
   await Promise.allSettled(parts);
   const current = context.alertsNow();
-  updateCountdowns(deps, group, current, (question) => countdownAfterFlush(question, wasOver));
+  // While the end waits for a digest, pagers already have it. What fires meanwhile is a new episode for them.
+  const isEndFinal = wasOver && deps.escalations.stepsOf(group)[0]?.from.stormDigest !== undefined;
+  updateCountdowns(deps, group, isEndFinal ? batch : current, (question) =>
+    countdownAfterFlush(question, wasOver),
+  );
   keepEntries(deps, group);
   const coveredUntil = coveredByAll(await Promise.all(parts));
   // If the episode ended meanwhile, the second receiver still needs the next flush.
@@ -77,8 +83,10 @@ function updateCountdowns(
   const isDamped = group.route.resolveDelayMs !== undefined;
   let hasEnded = false;
   for (const step of escalations.stepsOf(group)) {
+    const notified = escalations.notificationsOf(group, step.from);
+    const isStarting = step.from.stormDigest !== undefined && !escalations.countdownOf(group, step);
     const entries = [
-      ...escalations.notificationsOf(group, step.from),
+      ...(isStarting ? withoutEarlierEpisodes(notified, batch) : notified),
       ...currentEntries(escalations, group).filter(({ receiver }) => receiver.groupName === step.from.name),
     ];
     const countdown = escalations.countdownOf(group, step);
@@ -88,6 +96,17 @@ function updateCountdowns(
     // The later steps belong to the same episode.
     hasEnded ||= countdown !== undefined && changed === undefined;
   }
+}
+
+/** If an alert fires again while its end waits for a digest, the chat keeps its old entry, and a pager gets a new one. */
+function withoutEarlierEpisodes(
+  entries: readonly NflogEntry[],
+  { unsuppressed }: Batch,
+): readonly NflogEntry[] {
+  const current = entries.filter(({ at, firing }) =>
+    unsuppressed.some(({ alert }) => isListed(firing, alert.labels.hash) && knownStartOf(alert) <= msOf(at)),
+  );
+  return current.length > 0 ? current : entries;
 }
 
 /** Returns the log entries of the escalations in this episode. */

@@ -127,11 +127,11 @@ function answerAttempted({ alert, events, group, now, receiver }: Case): Answer 
 
 function waitingWords({ group, events, now, turnWaitMs, tenant }: Case): string {
   const { flushingSince, lastFlushAt, nextFlushAt, route } = group;
-  if (flushingSince !== undefined && now < flushingSince + turnWaitMs) {
+  const wait = currentWait({ events, group });
+  if (flushingSince !== undefined && now < flushingSince + turnWaitMs && wait !== 'storm') {
     return `this replica waits until ${iso(flushingSince + turnWaitMs)}, in case another one sends first`;
   }
   if (flushingSince !== undefined) {
-    const wait = currentWait({ events, group });
     const why = wait === undefined ? 'is being sent' : `waits because ${destinationWords[wait]}`;
     return `the message of ${iso(flushingSince)} ${why}`;
   }
@@ -158,6 +158,11 @@ function answerResolved(about: Case): Answer {
   const ended = iso(msOf(alert.endsAt));
   if (entry?.resolved.includes(hash) === true) return answerEnd(about, entry);
   const isKnown = entry?.firing.includes(hash) === true;
+  if (!isKnown && currentWait(about) === 'storm')
+    return {
+      verdict: 'waiting',
+      text: `Not notified yet: it resolved at ${ended}, but ${waitingWords(about)}.`,
+    };
   if (!isKnown) {
     return (
       answerUnsentEnd(about) ?? {
@@ -171,9 +176,11 @@ function answerResolved(about: Case): Answer {
   const held =
     suppression === undefined ? '' : ` It is ${suppressionWords(tenant, group.route, suppression, now)}.`;
   const until = tenant.hooks.delayedEnds(group, now)?.get(alert.labels.fingerprint);
+  const undelayed =
+    currentWait(about) === 'storm' ? waitingWords(about) : `the next check is at ${iso(group.nextFlushAt)}`;
   const next =
     until === undefined
-      ? `the next check is at ${iso(group.nextFlushAt)}`
+      ? undelayed
       : `that message waits until ${iso(until)}, in case the alert fires again (resolve_delay ${duration(group.route.resolveDelayMs ?? 0)})`;
   const failure = answerAttempted(about);
   const failed = failure === undefined ? '' : ` ${failure.text}`;

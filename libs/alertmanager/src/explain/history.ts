@@ -254,6 +254,7 @@ export const destinationWords: Readonly<
   paused: 'the receiver asked for a pause',
   'rate-limit': 'the receiver has reached its rate_limit',
   busy: 'the receiver has too many requests in progress',
+  storm: 'more messages are due than storm_digest allows, and a digest follows within a minute',
 };
 
 function receivedWords(decision: Extract<Decision, { type: 'alert-received' }>): string {

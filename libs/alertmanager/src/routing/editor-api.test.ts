@@ -126,15 +126,22 @@ it("saves what Grafana's format cannot express, as the preview has shown it", as
   expect([part, (await read()).parts[0]]).toEqual([part, { ...part, text }]);
 });
 
-it('keeps the fallback of a receiver whose only contact point is renamed', async () => {
-  const receiver = { name: 'point', fallback: 'other', grafana_managed_receiver_configs: [POINT] };
+it('keeps the fallback and storm_digest of a receiver whose only contact point is renamed', async () => {
+  const receiver = {
+    name: 'point',
+    fallback: 'other',
+    storm_digest: { messages_per_minute: 7 },
+    grafana_managed_receiver_configs: [POINT],
+  };
   const configuration = JSON.stringify({
     route: { receiver: 'point' },
     receivers: [receiver, { name: 'other', webhook_configs: [{ url: 'http://hook.test/' }] }],
   });
   const { read, write } = await started({ configuration });
   expect(await write('PUT /contact-points/p', { ...POINT, name: 'new' }, '*')).toBe(202);
-  expect((await read()).receivers.find(({ name }) => name === 'new')?.yaml).toContain('fallback: other');
+  const yaml = (await read()).receivers.find(({ name }) => name === 'new')?.yaml;
+  expect(yaml).toContain('fallback: other');
+  expect(yaml).toContain('messages_per_minute: 7');
 });
 
 it('says why nothing can be saved, and still previews, if a file owns the routing and there is no database', async () => {

@@ -122,6 +122,14 @@ it('tells the story in order, once for all replicas, and ends with what happens 
   ]);
 });
 
+it('says that a message was a digest', () => {
+  const alert = { startsAt: null } as Explanation['alert'];
+  const items = timelineOf({ alert, groups: [], story: [] }, [
+    { ...sent('chat', 'delivered'), digestOf: 290 },
+  ]);
+  expect(items[0]?.text).toContain('3 firing, in a digest of 290 notifications');
+});
+
 describe('the story of an alert that has ended', () => {
   const ended = (minute: number): Explanation['alert'] =>
     ({ state: 'resolved', startsAt: at(minute), endsAt: at(29) }) as Explanation['alert'];

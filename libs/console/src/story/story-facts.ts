@@ -193,7 +193,8 @@ export function timelineOf(
         replicas: [replica],
       });
   }
-  for (const { attempts, firing, integration, reason, receiver, resolved } of notifications) {
+  for (const { attempts, digestOf, firing, integration, reason, receiver, resolved } of notifications) {
+    const how = digestOf === null ? '' : `, in a digest of ${digestOf} notifications`;
     for (const { at, error, failure, isRepeat, replica, status, statusCode } of attempts) {
       const isDelivered = status === 'delivered';
       const what = firing > 0 ? `${firing} firing` : `${resolved} resolved`;
@@ -203,7 +204,7 @@ export function timelineOf(
         continue;
       }
       const text = isDelivered
-        ? `${receiver} was notified by ${integration}: ${reason}, ${what}${isRepeat ? ' (a duplicate)' : ''}`
+        ? `${receiver} was notified by ${integration}: ${reason}, ${what}${how}${isRepeat ? ' (a duplicate)' : ''}`
         : `${receiver} could not be notified by ${integration}: ${shortError(error, statusCode)}`;
       items.push({ at, tone: isDelivered ? 'good' : 'bad', text, replicas: [replica] });
     }
