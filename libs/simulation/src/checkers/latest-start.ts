@@ -7,7 +7,7 @@
  */
 import { extensionMaxMs, turnDelayMs } from '@tocsin/alerting';
 import type { FaultKind } from '../faults.ts';
-import { timings } from '../timings.ts';
+import { STORM_WAIT_MS, timings } from '../timings.ts';
 import type { Trouble } from '../workload.ts';
 import type { Process } from '../world/process.ts';
 import type { Checker, Evidence, Violation } from './checker.ts';
@@ -48,7 +48,8 @@ function* lateFlushes(evidence: Evidence, replica: Process): Iterable<Violation>
       (each) => each.at >= at && (each.groupKey === groupKey || each.firing.includes(due.fingerprint)),
     );
     const until = first?.at ?? lengthMs;
-    const limitMs = limitOf(evidence, replica, at, until);
+    const digestMs = universe.hasStormDigest && due.severity !== 'page' ? STORM_WAIT_MS : 0;
+    const limitMs = limitOf(evidence, replica, at, until) + digestMs;
     if (until - at <= limitMs || isExcused(evidence, replica, at, at + limitMs)) continue;
     const arrived = first === undefined ? 'never' : `after ${until - at} ms`;
     const what = `${replica.name} flushed ${groupKey} at ${at} ms; the notification was due within ${limitMs} ms and arrived ${arrived}`;

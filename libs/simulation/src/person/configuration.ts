@@ -1,13 +1,21 @@
 /** The configuration and the rules of the installation in which a story is played. */
 import { seconds } from '../timings.ts';
-import { CAUSE, HEARTBEAT, type Mute, type Problem, type Timers } from './story.ts';
+import { CAUSE, CRITICAL, HEARTBEAT, type Mute, type Problem, type Timers } from './story.ts';
 
 const listed = (status: string): string =>
   `'{{ range .Alerts.${status} }}{{ .Labels.alertname }}/{{ .Labels.instance }} {{ end }}'`;
 
+/** A webhook gets no digests, so a chat with `storm_digest` is Slack. */
+const chat = (to: string, stormPerMinute: number | undefined): string =>
+  stormPerMinute === undefined
+    ? `webhook_configs: [{url: 'http://inbox/${to}'}]`
+    : `storm_digest: {messages_per_minute: ${stormPerMinute}, critical_matchers: ['instance="${CRITICAL}"']}
+    slack_configs:
+      - {api_url: 'http://inbox/${to}', send_resolved: true, text: ${listed('Firing')}, footer: ${listed('Resolved')}}`;
+
 /** Everybody has a chat and a pager. */
-const integrations = (to: string): string => `
-    webhook_configs: [{url: 'http://inbox/${to}'}]
+const integrations = (to: string, stormPerMinute?: number): string => `
+    ${chat(to, stormPerMinute)}
     pagerduty_configs:
       - url: 'http://inbox/${to}'
         routing_key: key
@@ -45,7 +53,7 @@ inhibit_rules:
     target_matchers: ['alertname!="${CAUSE}"']
     equal: [instance]
 receivers:
-  - name: team${escalation}${integrations('team')}
+  - name: team${escalation}${integrations('team', timers.stormPerMinute)}
   - name: lead${integrations('lead')}
   - name: heartbeat
     webhook_configs: [{url: 'http://inbox/heartbeat', send_resolved: false}]

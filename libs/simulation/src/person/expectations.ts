@@ -3,7 +3,7 @@
  * notifies, and when it stays quiet. Every number follows from the configured timers or from the manual.
  */
 import { afterCalm, widened, without } from './spans.ts';
-import { CAUSE, nameOf, type Problem, type Span, type Story } from './story.ts';
+import { CAUSE, CRITICAL, nameOf, type Problem, type Span, type Story } from './story.ts';
 
 /** Requests, gossip and storage take at most this long. */
 export const TRAVEL_MS = 2_000;
@@ -92,6 +92,10 @@ export const possibleSpans = (subject: Subject): readonly Span[] =>
 
 /** After a flush is due, each replica has had its turn within this time. */
 export const turnsMs = ({ replicas, timers }: Story): number => replicas * timers.peerTimeoutMs + TRAVEL_MS;
+
+/** A notification for a chat waits at most this long for the digest of a storm (ADR 175). */
+export const digestMs = ({ timers }: Story, { instance }: Subject): number =>
+  timers.stormPerMinute === undefined || instance === CRITICAL ? 0 : 2 * timers.peerTimeoutMs;
 
 /** Returns when a flush must have followed `at` and its message must have arrived. */
 export const flushedAt = (

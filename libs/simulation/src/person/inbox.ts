@@ -13,6 +13,10 @@ interface Webhook {
   }[];
 }
 
+interface SlackMessage {
+  readonly attachments: readonly [{ readonly text?: string; readonly footer?: string }];
+}
+
 interface PagerEvent {
   readonly dedup_key: string;
   readonly event_action: string;
@@ -32,16 +36,21 @@ export const inbox =
   ({ sink, trace, world }: Universe, messages: Message[]): WebServer =>
   ({ path, body }) => {
     if (sink.mode !== 'works') return { status: 404, body: 'no such channel' };
-    const payload = JSON.parse(body) as Webhook | PagerEvent;
-    const said = 'dedup_key' in payload ? readEvent(payload) : readWebhook(payload);
+    const payload = JSON.parse(body) as Webhook | PagerEvent | SlackMessage;
+    const all =
+      'attachments' in payload
+        ? readSlack(payload)
+        : ['dedup_key' in payload ? readEvent(payload) : readWebhook(payload)];
     const to = path.slice(1) as Message['to'];
-    messages.push({ at: world.now, to, ...said });
-    const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
-    trace.add(
-      'sink',
-      `<== ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
-    );
-    return { status: 200 };
+    for (const said of all) {
+      messages.push({ at: world.now, to, ...said });
+      const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
+      trace.add(
+        'sink',
+        `<== ${to} (${kind}): firing [${said.firing.join(' ')}] resolved [${said.resolved.join(' ')}]`,
+      );
+    }
+    return 'attachments' in payload ? { status: 200, body: 'ok' } : { status: 200 };
   };
 
 function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
@@ -58,6 +67,18 @@ function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
     isReplay: notice.includes('replay'),
     content: JSON.stringify(alerts.map(({ labels, startsAt, status }) => [labels, startsAt, status])),
   };
+}
+
+/** A digest says something about several groups. */
+function readSlack({ attachments: [{ footer = '', text = '' }] }: SlackMessage): readonly Said[] {
+  const names = (list: string): readonly string[] => list.match(/\b[A-Z]\w+\/\S*/g) ?? [];
+  const groupOf = (name: string): string => name.slice(0, name.indexOf('/'));
+  return [...new Set([...names(text), ...names(footer)].map(groupOf))].map((group) => {
+    const firing = names(text).filter((name) => groupOf(name) === group);
+    const resolved = names(footer).filter((name) => groupOf(name) === group);
+    const content = JSON.stringify([firing, resolved]);
+    return { incident: undefined, group, firing, resolved, isEscalation: false, isReplay: false, content };
+  });
 }
 
 function readEvent({ dedup_key, event_action, payload: { custom_details: details } }: PagerEvent): Said {

@@ -19,6 +19,7 @@
  */
 import type { Violation } from '../checkers/checker.ts';
 import {
+  digestMs,
   firingSince,
   flushedAt,
   knownAt,
@@ -108,10 +109,11 @@ function* missedEpisodes(view: View): Iterable<Violation> {
     const muted = mutedSpans(story, subject, subjects);
     for (const episode of reportedSpans(subject)) {
       for (const unmuted of without(episode, muted)) {
-        const at = notifiedBy(view, subject, episode, unmuted.from);
-        if (at >= Math.min(unmuted.until, story.lengthMs)) continue;
+        const pagedAt = notifiedBy(view, subject, episode, unmuted.from);
         const since = firingSince(story, [subject], episode.from);
         for (const channel of TEAM_CHANNELS) {
+          const at = pagedAt + (channel === "team's chat" ? digestMs(story, subject) : 0);
+          if (at >= Math.min(unmuted.until, story.lengthMs)) continue;
           const last = messages.findLast(
             (each) => each.at <= at && channelOf(each) === channel && mentions(each, name),
           );

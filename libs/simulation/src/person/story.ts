@@ -24,6 +24,9 @@ export const CAUSE = 'Cause';
 /** The name of a rule that always fires. A dead man's switch pages people when its messages stop. */
 export const HEARTBEAT = 'Watchdog';
 
+/** The problems of this instance never wait for a digest. */
+export const CRITICAL = 'host-0';
+
 export interface Timers {
   readonly evaluationMs: number;
   readonly resendMs: number;
@@ -38,6 +41,8 @@ export interface Timers {
   readonly notifiesAfterMute: boolean;
   /** If this is absent, flaps are not damped. */
   readonly resolveDelayMs?: number;
+  /** If this is set, the chat of the team gets digests during storms. */
+  readonly stormPerMinute?: number | undefined;
 }
 
 /** A silence names an instance, and a mute timing names a group. */

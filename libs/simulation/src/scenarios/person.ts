@@ -12,7 +12,7 @@ import {
   type Fault,
 } from '../faults.ts';
 import type { Script } from '../person/play.ts';
-import { CAUSE, type Problem, type Span } from '../person/story.ts';
+import { CAUSE, CRITICAL, type Problem, type Span } from '../person/story.ts';
 import type { PersonScenario } from '../run.ts';
 import { timings } from '../timings.ts';
 
@@ -263,6 +263,37 @@ function withDamping(random: Random): Script {
   return { ...script, acknowledgements, faults: isOneIn(random, 5) ? [] : trouble(random, script) };
 }
 
+/** Many groups change together, and the chat of the team gets digests. */
+export function withStorms(random: Random): Script {
+  const script = everyday(random);
+  const waves = spans(random, script.lengthMs, [20_000, 60_000, 300_000], [60_000, 200_000]);
+  const problems = names('Storm', 12).flatMap((name) =>
+    INSTANCES.filter((instance) => isOneIn(random, instance === CRITICAL ? 4 : 2)).map(
+      (instance): Problem => ({
+        group: name.replace('-', ''),
+        instance,
+        sender: 'prometheus',
+        // Critical alerts also join groups that are waiting, or whose end is.
+        episodes:
+          instance === CRITICAL
+            ? spans(random, script.lengthMs, [20_000, 120_000], [200_000])
+            : waves.map(({ from, until }) => ({ from: from + random.below(1_000), until })),
+      }),
+    ),
+  );
+  return {
+    ...script,
+    timers: { ...script.timers, stormPerMinute: 1 + random.below(4) },
+    problems: [...script.problems, ...problems],
+  };
+}
+
+function withStormsAndFaults(random: Random): Script {
+  const script = withStorms(random);
+  const canBeCut = script.topology.alertmanagers > 1 && isOneIn(random, 2);
+  return { ...script, faults: (canBeCut ? partitions : restarts)(random, script) };
+}
+
 const scenario = (name: string, about: string, script: (random: Random) => Script): PersonScenario => ({
   name,
   about,
@@ -279,6 +310,11 @@ export const personScenarios: readonly PersonScenario[] = [
   scenario('person-jump-alone', 'the clock of a single replica jumps ahead and back', withLoneClockJumps),
   scenario('person-partition', 'replicas are cut off from each other and from the sender', withPartitions),
   scenario('person-sender', 'the clock of the sender is wrong', withWrongSenderClock),
+  scenario(
+    'person-storm',
+    'the chat gets digests while replicas restart or are cut off',
+    withStormsAndFaults,
+  ),
   scenario('person-resend', 'people resend all dead letters after a receiver was repaired', withResend),
   scenario('person-damping', 'ends are delayed while replicas restart or are cut off', withDamping),
 ];

@@ -32,6 +32,7 @@ it.each([
   ['person-jump-alone', 22, 'a single replica resolved its alerts when its clock jumped ahead'],
   ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
   ['person-damping', 2, 'a message about another alert ended the delay of an end'],
+  ['person-storm', 1, 'an alert that fired again while its end waited for a digest escalated too early'],
   ['person-resend', 1, 'a dead letter that two people resent arrived twice'],
   ['person-resend', 3, 'a resend opened an incident for an alert that was over'],
 ] as const)(

@@ -26,7 +26,7 @@ import {
 } from '../faults.ts';
 import type { Random } from '@tocsin/kernel';
 import type { Nodes, PersonScenario, Plan, Scenario } from '../run.ts';
-import { timings } from '../timings.ts';
+import { STORM_WAIT_MS, timings } from '../timings.ts';
 import { DISCOVERED_AFTER_MS, type Targets } from '../world/prometheus.ts';
 import type { Topology } from '../world/universe.ts';
 import { personScenarios } from './person.ts';
@@ -308,6 +308,36 @@ const digests: Scenario = scenario(
   }),
 );
 
+const storm: Scenario = scenario(
+  'storm',
+  'a chat gets digests of dozens of groups, while replicas die, pause and are cut off, and the chat fails',
+  (random, { alertmanagers }) => {
+    const faults = oneByOne(random, [20_000, 90_000], (at) => {
+      const forMs = between(random, 500, 30_000);
+      const node = pick(random, alertmanagers);
+      const others = alertmanagers.filter((name) => name !== node);
+      return pick(random, [
+        crash(node, at, forMs),
+        restart(node, at, forMs / 10),
+        pause(node, at, forMs),
+        partition([node], others, at, forMs, random.below(3) === 0),
+        loss(random.float() / 3, random.float() / 3, at, forMs),
+        sinkFault(pick(random, ['fails', 'limits', 'hangs'] as const), at, forMs),
+      ]);
+    });
+    const isFailing = faults.some(({ kind }) => kind === 'unreachable');
+    return { faults, slackMs: STORM_WAIT_MS + (isFailing ? 60_000 : 0), portDelayMs: random.below(50) };
+  },
+  (random) => ({
+    ...eitherReceivers(random),
+    alertmanagers: 2 + random.below(2),
+    schedulers: 1,
+    toChat: true,
+    hasStormDigest: true,
+    instances: 25,
+  }),
+);
+
 const oneWay: Scenario = scenario(
   'one-way',
   'one alertmanager can only send or only receive messages for a while',
@@ -574,6 +604,7 @@ export const scenarios: readonly (Scenario | PersonScenario)[] = [
   failing,
   destinationUnreachable,
   digests,
+  storm,
   oneWay,
   withoutUdp,
   far,

@@ -43,6 +43,8 @@ export interface Topology {
   readonly withCodecs: boolean;
   /** Whether notifications go to a chat, with a group for each alert. */
   readonly toChat?: boolean;
+  /** Whether that chat gets digests during storms. Alerts with the severity `page` are critical. */
+  readonly hasStormDigest?: boolean;
   /** Number of machines that can have problems. Default: 3. */
   readonly instances?: number;
   /** Default: the value in `timings`. */
@@ -59,6 +61,7 @@ interface UniverseOptions {
 }
 
 export class Universe {
+  readonly hasStormDigest: boolean;
   readonly world: VirtualWorld;
   readonly network: VirtualNetwork;
   readonly bus: VirtualBus | undefined;
@@ -99,6 +102,8 @@ export class Universe {
     this.groupIntervalMs = topology.groupIntervalMs ?? timings.groupIntervalMs;
     this.configuration =
       topology.toChat === true ? CHAT_CONFIGURATION : configurationWith('', topology.groupIntervalMs);
+    this.hasStormDigest = topology.hasStormDigest === true;
+    if (this.hasStormDigest) this.configuration += STORM_DIGEST;
     if (topology.prometheus !== undefined) this.configuration += INHIBIT_RULES;
     this.world = new VirtualWorld({ seed, turn, repeat });
     this.trace = new Trace(() => this.world.now);
@@ -201,6 +206,8 @@ receivers:
   - name: pager
     webhook_configs: [{url_file: ${PAGER_URL_FILE}}]
 `;
+
+const STORM_DIGEST = `    storm_digest: {messages_per_minute: 3, critical_matchers: ['severity="page"']}\n`;
 
 const CHAT_CONFIGURATION = `
 route:
