@@ -17,6 +17,8 @@ export type { RecorderPorts } from './recorder/event-recorder.ts';
 export { recorderMetrics } from './recorder/recorder-metrics.ts';
 export { replayChange, type ComparisonOptions } from './replay/compare.ts';
 export { loadForReplay, type ReplayConfiguration, type ReplayInput } from './replay/configuration.ts';
+export { analyseNoise, noiseWarmUpMs, type NoiseOptions } from './replay/noise/analyse.ts';
+export type { NoiseFigures, NoiseReport, Remedy } from './replay/noise/report.ts';
 export { replay, type ReplayOptions } from './replay/replay.ts';
 export type { Replay, ReplayedMessage } from './replay/result.ts';
 export { DIFFERENCES, type Difference, type ReplayReport } from './replay/report.ts';

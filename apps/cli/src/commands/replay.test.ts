@@ -110,7 +110,7 @@ describe('tocsin replay finds', () => {
         Down   critical  2         pager (pagerduty)  no integration in the receiver pager  instance=db-1
 
       Messages, before and after
-        Receiver  Messages  Pages from 22:00 to 08:00 (UTC)
+        Receiver  Messages  Interruptions from 22:00 to 08:00 (UTC)
         pager     12 -> 0   3 -> 0
         chat      1         0
 
@@ -303,11 +303,11 @@ describe('tocsin replay', () => {
     });
   });
 
-  it('counts night-time pages in the time zone', async () => {
+  it('counts night-time interruptions in the time zone', async () => {
     const pages = async (zone: string): Promise<unknown> =>
       (await compared(OLD, { episodes: [episode(DOWN, 180, 200)], zone })).receivers[0]?.after;
-    expect(await pages('Europe/Berlin')).toMatchObject({ messages: 2, nightPages: 1 });
-    expect(await pages('Asia/Tokyo')).toMatchObject({ messages: 2, nightPages: 0 });
+    expect(await pages('Europe/Berlin')).toMatchObject({ messages: 2, nightInterruptions: 1 });
+    expect(await pages('Asia/Tokyo')).toMatchObject({ messages: 2, nightInterruptions: 0 });
   });
 
   it('escalates, applies recorded acknowledgements and invents none', async () => {

@@ -16,14 +16,14 @@ interface Section {
 type Alerts = Pick<ReplayReport['lost'][number], 'alertname' | 'severity' | 'episodes' | 'example'>;
 type Receiver = ReplayReport['receivers'][number];
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 const totalOf = (rows: readonly Alerts[]): string =>
   counted(
     rows.reduce((sum, { episodes }) => sum + episodes, 0),
     'episode',
   );
 const duration = (ms: number): string => formatDuration(ms < 1_000 ? ms : Math.round(ms / 1_000) * 1_000);
-const minuteOf = (time: string): string => `${time.slice(0, 10)} ${time.slice(11, 16)}`;
+export const minuteOf = (time: string): string => `${time.slice(0, 10)} ${time.slice(11, 16)}`;
 
 function alertSection<Row extends Alerts>(
   title: string,
@@ -49,7 +49,7 @@ function alertSection<Row extends Alerts>(
   };
 }
 
-function figureOf({ after, before }: Receiver, figure: 'messages' | 'nightPages'): string {
+function figureOf({ after, before }: Receiver, figure: 'messages' | 'nightInterruptions'): string {
   const [left, right] = [before, after].map((each) =>
     each.isUnknown ? `unknown (at most ${each[figure]})` : String(each[figure]),
   );
@@ -80,11 +80,11 @@ function sectionsOf(report: ReplayReport): readonly Section[] {
     shifted('Earlier', report.earlier),
     {
       title: 'Messages, before and after',
-      head: ['Receiver', 'Messages', `Pages from 22:00 to 08:00 (${report.timeZone})`],
+      head: ['Receiver', 'Messages', `Interruptions from 22:00 to 08:00 (${report.timeZone})`],
       rows: report.receivers.map((row) => [
         row.renamedFrom === undefined ? row.receiver : `${row.receiver} (was ${row.renamedFrom})`,
         figureOf(row, 'messages'),
-        figureOf(row, 'nightPages'),
+        figureOf(row, 'nightInterruptions'),
       ]),
     },
     {
@@ -115,7 +115,7 @@ const introOf = ({ after, before, episodes, from, source, to }: ReplayReport): s
 const verdictOf = ({ differences }: ReplayReport): string =>
   differences.length === 0 ? 'No differences.' : `Differences: ${differences.join(', ')}.`;
 
-function trustNotesOf({ from, trust }: ReplayReport): readonly string[] {
+export function trustNotesOf({ from, trust }: Pick<ReplayReport, 'from' | 'trust'>): readonly string[] {
   if (trust === undefined) return [];
   const { matched, missingReplicas, replayed, sent } = trust;
   const since = trust.from === from ? '' : ` since ${minuteOf(trust.from)} UTC`;

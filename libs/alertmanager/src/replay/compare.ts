@@ -35,7 +35,7 @@ import type { Arrival, Replay, ReplayedEpisode, Suppression } from './result.ts'
 import { trustOf, type SentMessages } from './trust.ts';
 import { uncheckedInhibitions, uncheckedRoutes } from './unchecked.ts';
 
-const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
+export const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
 const URGENCIES = ['severe', 'worth', ''];
 
 export interface ComparisonOptions extends ReplayOptions {
@@ -46,7 +46,7 @@ export interface ComparisonOptions extends ReplayOptions {
   readonly changedRecording?: Recording | undefined;
   /** What `before` has really sent. With it, the report says how far the replay can be trusted. */
   readonly sent?: SentMessages | undefined;
-  /** For night-time pages. The default is UTC. */
+  /** For night-time interruptions. The default is UTC. */
   readonly timeZone?: string;
   /** Limits the report to some alerts. All are replayed. */
   readonly isShown?: ((labels: LabelSet) => boolean) | undefined;
@@ -64,16 +64,7 @@ export async function replayChange(options: ComparisonOptions): Promise<ReplayRe
     recording,
     changedRecording = recording,
   } = options;
-  const { from, source, to } = recording;
-  const hasData = ({ episodes }: Recording): boolean =>
-    episodes.some(
-      ({ endsAt = to, labels, startsAt }) => startsAt <= to && endsAt >= from && (isShown?.(labels) ?? true),
-    );
-  if (!hasData(recording) && !hasData(changedRecording)) {
-    const what = isShown === undefined ? 'no alert' : 'no matching alert';
-    const message = `${source} has ${what} between ${iso(from)} and ${iso(to)}, so nothing can be compared`;
-    throw new AppError('precondition', [message, ...recording.warnings].join('\n'));
-  }
+  requireEpisodes([recording, changedRecording], isShown, 'compared');
   const deadline = clock.mono() + (budget?.timeMs ?? Infinity);
   const run = (loaded: ReplayConfiguration, alerts: Recording, done: number): Promise<Replay> =>
     replay(loaded, alerts, {
@@ -85,7 +76,24 @@ export async function replayChange(options: ComparisonOptions): Promise<ReplayRe
   return compareReplays(await run(before, recording, 0), await run(after, changedRecording, 1), options);
 }
 
-function compareReplays(
+/** Throws AppError `precondition` if no recording has an episode to show in its period. */
+export function requireEpisodes(
+  recordings: readonly [Recording, ...Recording[]],
+  isShown: ComparisonOptions['isShown'],
+  purpose: string,
+): void {
+  const [{ from, source, to, warnings }] = recordings;
+  const hasData = ({ episodes }: Recording): boolean =>
+    episodes.some(
+      ({ endsAt = to, labels, startsAt }) => startsAt <= to && endsAt >= from && (isShown?.(labels) ?? true),
+    );
+  if (recordings.some(hasData)) return;
+  const what = isShown === undefined ? 'no alert' : 'no matching alert';
+  const message = `${source} has ${what} between ${iso(from)} and ${iso(to)}, so nothing can be ${purpose}`;
+  throw new AppError('precondition', [message, ...warnings].join('\n'));
+}
+
+export function compareReplays(
   before: Replay,
   after: Replay,
   { isShown, sent, timeZone = 'UTC' }: Pick<ComparisonOptions, 'isShown' | 'sent' | 'timeZone'>,
@@ -286,7 +294,7 @@ const aboutOf = ({ episode: { labels, startsAt } }: ReplayedEpisode): ChangedAle
   example: { labels: plain(labels), startsAt: iso(startsAt) },
 });
 
-function count<Facts extends object>(
+export function count<Facts extends object>(
   rows: Map<string, ChangedAlerts & Facts>,
   shown: ReplayedEpisode,
   facts: Facts,
@@ -297,7 +305,7 @@ function count<Facts extends object>(
   rows.set(key, { ...row, episodes: row.episodes + 1 });
 }
 
-function worstFirst<Row extends ChangedAlerts>(
+export function worstFirst<Row extends ChangedAlerts>(
   rows: readonly Row[],
   sizeOf: (row: Row) => number,
 ): readonly Row[] {
@@ -315,7 +323,7 @@ const SUPPRESSED: Readonly<Record<Suppression['kind'], (name: string) => string>
 };
 
 /** Says why nobody was notified. Returns undefined if the episode still waits for its first message. */
-function reasonOf(
+export function reasonOf(
   { episode, routes, suppressions }: ReplayedEpisode,
   { loaded, recording }: Replay,
 ): string | undefined {

@@ -15,15 +15,21 @@ export interface Side {
   readonly messages: readonly ReplayedMessage[];
 }
 
-/** Returns whether a time is between 22:00 and 08:00 in the time zone. */
-function nightIn(timeZone: string): (at: WallMs) => boolean {
+/** Sleeping hours are 22:00 to 08:00. Working hours are 08:00 to 18:00 from Monday to Friday. */
+export type Hours = 'night' | 'working' | 'between';
+
+export function hoursIn(timeZone: string): (at: WallMs) => Hours {
   const offsets = new Map<number, number>();
   return (at) => {
     const step = Math.floor(at / OFFSET_STEP_MS);
     const offset = offsets.get(step) ?? zoneOffsetMs(timeZone, at);
     offsets.set(step, offset);
-    const hour = Math.floor((at + offset) / HOUR_MS) % 24;
-    return hour >= 22 || hour < 8;
+    const hours = Math.floor((at + offset) / HOUR_MS);
+    const hour = hours % 24;
+    if (hour >= 22 || hour < 8) return 'night';
+    // 1 January 1970 was a Thursday.
+    const daysAfterMonday = (Math.floor(hours / 24) + 3) % 7;
+    return hour < 18 && daysAfterMonday < 5 ? 'working' : 'between';
   };
 }
 
@@ -44,10 +50,11 @@ export function compareMessages(
   after: Side,
   timeZone: string,
 ): { readonly receivers: readonly ReceiverMessages[]; readonly isDifferent: boolean } {
-  const isNight = nightIn(timeZone);
+  const hoursOf = hoursIn(timeZone);
   const countsOf = ({ replay }: Side, messages: readonly ReplayedMessage[] = []): MessageCounts => ({
     messages: messages.length,
-    nightPages: messages.filter(({ at, firing }) => firing.length > 0 && isNight(at)).length,
+    nightInterruptions: messages.filter(({ at, firing }) => firing.length > 0 && hoursOf(at) === 'night')
+      .length,
     isUnknown:
       !replay.recording.knows.includes('acknowledgements') &&
       messages.some(({ reason }) => reason === 'escalation'),
@@ -89,7 +96,7 @@ export function compareMessages(
     // A masked destination may be any of several, so all of these are counted together.
     const near = signed.filter((each) => mayBeSame(each.destination, destination));
     const same = signed.filter((each) => near.some((via) => mayBeSame(each.destination, via.destination)));
-    return (['messages', 'nightPages'] as const).some(
+    return (['messages', 'nightInterruptions'] as const).some(
       (figure) => same.reduce((sum, each) => sum + each.sign * each[figure], 0) !== 0,
     );
   });

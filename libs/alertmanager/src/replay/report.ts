@@ -38,7 +38,7 @@ export interface ShiftedAlerts extends ChangedAlerts {
 export interface MessageCounts {
   readonly messages: number;
   /** Messages with a firing alert between 22:00 and 08:00. */
-  readonly nightPages: number;
+  readonly nightInterruptions: number;
   /** The counts include escalations, but the source does not say which alerts were acknowledged in time. */
   readonly isUnknown: boolean;
 }

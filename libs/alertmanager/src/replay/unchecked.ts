@@ -167,7 +167,7 @@ export function uncheckedRoutes(
   };
 }
 
-const ruleText = ({ equal, sourceMatchers, targetMatchers }: InhibitRule): string =>
+export const ruleText = ({ equal, sourceMatchers, targetMatchers }: InhibitRule): string =>
   `${formatMatchers(sourceMatchers)} inhibits ${formatMatchers(targetMatchers)}` +
   (equal.length === 0 ? '' : ` with equal ${equal.toSorted(compareUtf8).join(', ')}`);
 

@@ -1,0 +1,152 @@
+/** Guesses which settings could calm a rule, and describes what the replay of such a change has found. */
+import type { RouteNode } from '@tocsin/alerting';
+import { formatDuration } from '@tocsin/settings';
+import { compareUtf8 } from '@tocsin/wire';
+import { roughDuration } from '../../explain/words.ts';
+import type { ChangedAlerts, ReplayReport } from '../report.ts';
+import type { SettingValue } from './child-route.ts';
+import { isShort, percentile, weightOf, type Part } from './figures.ts';
+import type { Remedy } from './report.ts';
+
+const MINUTE_MS = 60_000;
+export const REPEAT_INTERVAL_MAX_MS: number = 24 * 60 * MINUTE_MS;
+/** A value is chosen so that it covers this share of the flaps or short episodes. */
+const COVERED = 0.8;
+
+export interface Candidate {
+  readonly setting: Remedy['setting'];
+  readonly value: SettingValue;
+  /** The subject of the summary. */
+  readonly action: string;
+  /** What it costs besides first messages. */
+  readonly drawback?: string;
+}
+
+/** Returns the first of these durations that is above `aboveMs`, or else the last if that is above `currentMs`. */
+function stepAbove(minutes: readonly number[], aboveMs: number, currentMs: number): readonly string[] {
+  const steps = minutes.map((each) => each * MINUTE_MS).filter((ms) => ms > currentMs);
+  const step = steps.find((ms) => ms > aboveMs) ?? steps.at(-1);
+  return step === undefined ? [] : [formatDuration(step)];
+}
+
+/** `part` has the messages and episodes of one rule in this route. */
+export function candidatesFor(part: Part, route: RouteNode): readonly Candidate[] {
+  const { groupWaitMs, repeatIntervalMs, resolveDelayMs = 0 } = route;
+  const gaps = part.episodes.flatMap(({ flapGapMs = 0 }) => (flapGapMs > resolveDelayMs ? flapGapMs : []));
+  const lengths = part.episodes
+    .filter(({ episode }) => isShort(episode))
+    .map(({ episode: { endsAt = Infinity, startsAt } }) => endsAt - startsAt)
+    .filter((ms) => ms > groupWaitMs);
+  const repeats = part.messages.filter(({ reason }) => reason === 'repeat interval elapsed');
+  const ifSeveral = ({ length }: readonly unknown[], values: readonly string[]): readonly string[] =>
+    length > 1 ? values : [];
+  return [
+    ...ifSeveral(gaps, stepAbove([5, 10, 15, 30, 60], percentile(gaps, COVERED), resolveDelayMs)).map(
+      (value): Candidate => ({
+        setting: 'resolve_delay',
+        value,
+        action: `Holding ends for ${value}`,
+        drawback: `People learn of an end about ${value} later, and not of flaps within that time.`,
+      }),
+    ),
+    ...ifSeveral(repeats, stepAbove([60, 240, 720, 1_440], 2 * repeatIntervalMs - 1, repeatIntervalMs)).map(
+      (value): Candidate => ({
+        setting: 'repeat_interval',
+        value,
+        action: `Repeating after ${value} instead of ${formatDuration(repeatIntervalMs)}`,
+        drawback: 'A missed message goes unnoticed for longer.',
+      }),
+    ),
+    ...coarserGroups(part, route).map((value): Candidate => ({
+      setting: 'group_by',
+      value,
+      action: `Grouping by ${value.join(', ')}`,
+      drawback: 'One message or incident then covers several alerts.',
+    })),
+    ...ifSeveral(lengths, stepAbove([1, 2, 3, 5], percentile(lengths, COVERED), groupWaitMs)).map(
+      (value): Candidate => ({
+        setting: 'group_wait',
+        value,
+        action: `Waiting ${value} before the first message`,
+      }),
+    ),
+  ];
+}
+
+/** Returns the labels of the groups without the one that has most values, and without all that vary. */
+function coarserGroups({ episodes }: Part, { groupBy }: RouteNode): readonly (readonly string[])[] {
+  const alerts = [
+    ...new Map(episodes.map(({ episode: { labels } }) => [labels.fingerprint, labels])).values(),
+  ];
+  const names =
+    groupBy === 'all'
+      ? [...new Set(alerts.flatMap(({ pairs }) => pairs.map(([name]) => name)))].sort(compareUtf8)
+      : [...new Set(['alertname', ...groupBy])];
+  const varying = names
+    .map((name) => ({ name, values: new Set(alerts.map((labels) => labels.get(name))).size }))
+    .filter(({ values }) => values > 1)
+    .sort((left, right) => right.values - left.values)
+    .map(({ name }) => name);
+  return [...new Set([1, varying.length])]
+    .filter(() => varying.length > 0)
+    .map((dropped) => names.filter((name) => !varying.slice(0, dropped).includes(name)));
+}
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+const episodesIn = (rows: readonly ChangedAlerts[]): number =>
+  rows.reduce((sum, { episodes }) => sum + episodes, 0);
+
+type Effect = Omit<Remedy, 'rule' | 'receiver' | 'instruction' | 'yaml'>;
+
+/** Returns undefined if the change sends an alert to another destination, or if the replay has failed. */
+export function effectOf({ action, drawback, setting }: Candidate, report: ReplayReport): Effect | undefined {
+  const { moved, receivers, unchecked } = report;
+  const isRedirected = moved.some(({ added, removed }) => added.length > 0 && removed.length > 0);
+  if (isRedirected || unchecked.some(({ kind }) => kind === 'error')) return undefined;
+  const saved = (figure: 'messages' | 'nightInterruptions'): number =>
+    receivers.reduce((sum, { after, before }) => sum + before[figure] - after[figure], 0);
+  const figures = {
+    savedMessages: saved('messages'),
+    savedNightInterruptions: saved('nightInterruptions'),
+    isUnknown: receivers.some(
+      ({ after, before }) => (before.isUnknown || after.isUnknown) && before.messages !== after.messages,
+    ),
+    lost: episodesIn(report.lost),
+    narrowed: episodesIn(moved.filter(({ removed }) => removed.length > 0)),
+    later: episodesIn(report.later),
+    laterMaxMs: Math.max(0, ...report.later.map(({ maxMs }) => maxMs)),
+  };
+  const { isUnknown, later, laterMaxMs, lost, narrowed, savedMessages, savedNightInterruptions } = figures;
+  const night =
+    savedNightInterruptions > 0 ? ` and ${counted(savedNightInterruptions, 'interruption')} at night` : '';
+  const delay = `${roughDuration(laterMaxMs)}${report.later.some((row) => row.isOpenEnded) ? ' or more' : ''}`;
+  const price = [
+    lost > 0 && `Nobody would be notified of ${counted(lost, 'episode')}.`,
+    narrowed > 0 && `${counted(narrowed, 'episode')} would reach fewer destinations.`,
+    lost + narrowed === 0 && 'It loses no alert.',
+    later === 0
+      ? 'It delays no first message.'
+      : `It delays the first message of ${counted(later, 'episode')} by up to ${delay}.`,
+    drawback,
+    isUnknown && 'The savings include escalations, which acknowledgements may have prevented.',
+  ];
+  return {
+    setting,
+    summary: `${action} saves ${counted(savedMessages, 'message')}${night}.`,
+    price: price.filter(Boolean).join(' '),
+    ...figures,
+  };
+}
+
+/**
+ * Returns the remedy that saves most without losing an alert, and the one that saves most if that is another. A remedy
+ * has to save a tenth of the messages, and must not wake people more often.
+ */
+export function bestOf(remedies: readonly Remedy[], messages: number): readonly Remedy[] {
+  const isSafe = ({ lost, narrowed }: Remedy): boolean => lost + narrowed === 0;
+  const weight = (each: Remedy): number => weightOf(each.savedMessages, each.savedNightInterruptions);
+  const sorted = remedies
+    .filter((each) => each.savedMessages >= messages / 10 && each.savedNightInterruptions >= 0)
+    .sort((left, right) => weight(right) - weight(left) || Number(isSafe(right)) - Number(isSafe(left)));
+  return [...new Set([sorted.find(isSafe), sorted[0]])].filter((each) => each !== undefined);
+}
