@@ -63,6 +63,7 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   why: async () => (await import('./commands/why.ts')).why,
   preview: async () => (await import('./commands/preview.ts')).preview,
   replay: async () => (await import('./commands/replay.ts')).replay,
+  noise: async () => (await import('./commands/noise.ts')).noise,
   events: async () => (await import('./commands/events.ts')).events,
   sink: async () => (await import('./commands/local.ts')).sink,
   demo: async () => (await import('./commands/local.ts')).demo,

@@ -1,21 +1,13 @@
 /** `tocsin replay`: who would have been notified of past alerts with a changed configuration? */
-import { formatEpisodes, matchesAll } from '@tocsin/alerting';
+import { formatEpisodes } from '@tocsin/alerting';
 import { DIFFERENCES, replayChange } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
-import { checkLocation } from '@tocsin/model';
 import type { Arguments } from '../arguments.ts';
-import {
-  CommandFailure,
-  DifferencesFound,
-  matcherModeOf,
-  outputOf,
-  printJson,
-  type Command,
-} from '../command.ts';
-import { matcherWords } from '../matchers.ts';
+import { CommandFailure, DifferencesFound, outputOf, printJson, type Command } from '../command.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';
 import { withProgress } from '../replay/progress.ts';
 import { rulesFlags } from '../replay/prometheus-source.ts';
+import { reportFlags, reportOptionsOf } from '../replay/report-flags.ts';
 import { reportMarkdown, reportText } from '../replay/report-text.ts';
 import { readRunningConfiguration } from '../replay/running-configuration.ts';
 import { readRecordings, sourceFlags } from '../replay/source.ts';
@@ -37,20 +29,11 @@ export const replay: Command = {
     ...sourceFlags,
     ...rulesFlags,
     save: { type: 'string', default: '', doc: 'write the alerts to this new file, for --episodes' },
-    filter: {
-      type: 'string',
-      isList: true,
-      doc: 'report only the alerts that match this matcher; all are replayed',
-    },
+    ...reportFlags,
     'fail-on': {
       type: 'string',
       default: DIFFERENCES.join(','),
       doc: 'comma-separated list of the differences that give exit code 3, or none',
-    },
-    'time-zone': {
-      type: 'string',
-      default: '',
-      doc: 'time zone for night-time pages; default: that of this machine',
     },
     ...configurationFlags,
     markdown: { type: 'boolean', doc: 'print the report as Markdown, for a pull request' },
@@ -61,14 +44,18 @@ export const replay: Command = {
     const isJson = outputOf(args) === 'json';
     if (isJson && args.is('markdown')) throw AppError.invalid('--markdown and -o json exclude each other');
     const failing = failOnOf(args);
-    const timeZone = timeZoneOf(args);
-    const filter = args.all('filter').flatMap((word) => matcherWords([word], matcherModeOf(args)));
+    const options = reportOptionsOf(args);
     const after = await readForReplay(file, args, deps);
     const against = args.text('against');
     const before = await (against === ''
       ? readRunningConfiguration(args, deps, after)
       : readForReplay(against, args, deps));
-    const recordings = await readRecordings(args, deps, Math.max(before.warmUpMs, after.warmUpMs));
+    const recordings = await readRecordings(
+      args,
+      deps,
+      Math.max(before.warmUpMs, after.warmUpMs),
+      against === '',
+    );
     const save = args.text('save');
     const isSaving = save !== '' && recordings.recording.episodes.length > 0;
     if (isSaving && !(await deps.files.createPrivate(save, formatEpisodes(recordings.recording))))
@@ -81,9 +68,8 @@ export const replay: Command = {
         ...recordings,
         clock,
         timers,
-        timeZone,
+        ...options,
         onProgress,
-        isShown: filter.length === 0 ? undefined : (labels) => matchesAll(filter, labels),
       }),
     );
     if (isJson) printJson(deps, report);
@@ -101,14 +87,4 @@ function failOnOf(args: Arguments): readonly string[] {
   const odd = kinds.find((kind) => !known.includes(kind));
   if (odd !== undefined) throw AppError.invalid(`--fail-on ${odd}: expected some of ${known.join(', ')}`);
   return kinds;
-}
-
-function timeZoneOf(args: Arguments): string {
-  const name = args.text('time-zone');
-  try {
-    checkLocation(name);
-  } catch (cause) {
-    throw new AppError('invalid', `--time-zone ${name}: expected a name such as Europe/Berlin`, { cause });
-  }
-  return name || new Intl.DateTimeFormat().resolvedOptions().timeZone || 'UTC';
 }

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute, join } from 'node:path';
-import { loadForReplay, type ReplayConfiguration } from '@tocsin/alertmanager';
+import { loadForReplay, type ReplayConfiguration, type ReplayInput } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
@@ -11,6 +11,14 @@ export const configurationFlags: FlagSpecs = {
   'notifications.once': { type: 'boolean', doc: 'replay as a server with this flag' },
 };
 
+export const loadingOf = (
+  args: Arguments,
+): Pick<ReplayInput, 'matcherMode' | 'isNotifyingOnce' | 'readDocument'> => ({
+  matcherMode: matcherModeOf(args),
+  isNotifyingOnce: args.is('notifications.once'),
+  readDocument: readYaml,
+});
+
 /** Loads a file, or else `text` under that name. Its secrets may be absent. An error in it gives exit code 1. */
 export async function readForReplay(
   file: string,
@@ -19,15 +27,13 @@ export async function readForReplay(
   text?: string,
 ): Promise<ReplayConfiguration> {
   const { readTemplates, readText } = deps.files;
-  const matcherMode = matcherModeOf(args);
+  const loading = loadingOf(args);
   const folder = dirname(file);
   try {
     return await loadForReplay({
       name: file,
       written: text ?? (await readText(file)),
-      matcherMode,
-      isNotifyingOnce: args.is('notifications.once'),
-      readDocument: readYaml,
+      ...loading,
       environment: deps.sources.variables.env,
       readTemplates: (globs) => readTemplates(globs, folder),
       readSecret: (path) =>

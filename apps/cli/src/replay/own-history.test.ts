@@ -1,6 +1,6 @@
 /** `tocsin replay` against a real alertmanager that has run for some hours in virtual time. */
 import { setImmediate } from 'node:timers/promises';
-import type { ReplayReport } from '@tocsin/alertmanager';
+import type { NoiseReport, ReplayReport } from '@tocsin/alertmanager';
 import { callersOf, HOUR, MINUTE, TestAlertmanager } from '@tocsin/alertmanager/testing';
 import { AppError, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
@@ -84,6 +84,7 @@ function replayed(
   alertmanager: TestAlertmanager,
   changed: string,
   caller: Identity = editor,
+  command: readonly string[] = ['replay', 'new.yml'],
 ): ReturnType<typeof ran> {
   const ask = callersOf(alertmanager);
   // Each request lets virtual time pass, so they take turns.
@@ -97,14 +98,11 @@ function replayed(
         if (status !== 200) throw AppError.invalid(`${status} ${text}`);
         return JSON.parse(text) as unknown;
       }));
-  return ran(
-    ['replay', 'new.yml', '--url=http://tocsin:3000', '--since=7h', '--time-zone=UTC', '-o', 'json'],
-    {
-      now: Date.parse(alertmanager.time()),
-      files: { 'new.yml': changed },
-      client: { get: (path) => send('GET', path), post: (path, body) => send('POST', path, body) },
-    },
-  );
+  return ran([...command, '--url=http://tocsin:3000', '--since=7h', '--time-zone=UTC', '-o', 'json'], {
+    now: Date.parse(alertmanager.time()),
+    files: { 'new.yml': changed },
+    client: { get: (path) => send('GET', path), post: (path, body) => send('POST', path, body) },
+  });
 }
 
 async function reportOf(
@@ -132,6 +130,16 @@ describe('tocsin replay --url', () => {
       trust: { sent, replayed: sent, matched: sent, receivers: [] },
       code: 0,
     });
+  });
+
+  it('gives noise its configuration, acknowledgements and silences', { timeout: 60_000 }, async () => {
+    const { errors, printed } = await replayed(alertmanager, '', annWith(grantOf('viewer')), ['noise']);
+    expect(errors).toEqual([]);
+    const { remedies, total, trust, unusedSilences } = JSON.parse(printed[0] ?? '{}') as NoiseReport;
+    const sent = alertmanager.notified.length;
+    expect(total).toMatchObject({ messages: sent, flaps: 1, acknowledgements: { episodes: 6, never: 5 } });
+    expect([trust?.matched, unusedSilences]).toEqual([sent, []]);
+    expect(remedies).toContainEqual(expect.objectContaining({ rule: 'Late', setting: 'repeat_interval' }));
   });
 
   it('finds a changed secret, and leaves a changed variable unchecked', async () => {

@@ -7,22 +7,26 @@ import { withoutPassword } from '../alertmanager-client.ts';
 import type { Arguments } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, type CommandDeps } from '../command.ts';
+import { loadingOf } from './configuration.ts';
 
-/** Rejects with AppError or CommandFailure. */
+/** Without `changed`, all secrets stay masked. Rejects with AppError or CommandFailure. */
 export async function readRunningConfiguration(
   args: Arguments,
   deps: CommandDeps,
-  changed: ReplayConfiguration,
+  changed?: ReplayConfiguration,
 ): Promise<ReplayConfiguration> {
   const url = args.text('url');
   const client = deps.client(url);
   const [status, { parts }] = await Promise.all([client.get('status'), call(client, getRouting, {})]);
   const text = (status as { readonly config?: { readonly original?: unknown } }).config?.original;
   if (typeof text !== 'string') throw new AppError('unavailable', 'the server returned no configuration');
-  const { files, substitutes } = changed.secrets;
+  const { files, substitutes } = changed?.secrets ?? {
+    files: new Map<string, string>(),
+    substitutes: new Map<string, string>(),
+  };
   // The text comes from another machine, so it gets neither the files nor the variables of this one.
   const input = {
-    ...changed.input,
+    ...loadingOf(args),
     name: 'the running configuration',
     written: text,
     environment: () => undefined,
@@ -32,14 +36,17 @@ export async function readRunningConfiguration(
   };
   const masked = await loadForReplay(input).catch((cause: unknown) => {
     if (!(cause instanceof AppError)) throw cause;
-    const what = `cannot load the configuration of ${withoutPassword(url)}; name its file with --against`;
+    const what = `cannot load the configuration of ${withoutPassword(url)}; name its file${changed ? ' with --against' : ''}`;
     throw new CommandFailure(`${what}\n${cause.message}`, { cause });
   });
-  const { unmasking, ...body } = secretsQuestion(masked.configuration, changed.configuration, files, (each) =>
-    withVariableNames(each, substitutes),
+  const { unmasking, ...body } = secretsQuestion(
+    masked.configuration,
+    (changed ?? masked).configuration,
+    files,
+    (each) => withVariableNames(each, substitutes),
   );
   const answer =
-    body.places.length === 0
+    changed === undefined || body.places.length === 0
       ? undefined
       : await call(client, compareSecrets, { body }).catch((error: unknown) => {
           if (!(error instanceof AppError)) throw error;

@@ -1,4 +1,4 @@
-/** Chooses where `tocsin replay` gets its alerts from. */
+/** Chooses where `tocsin replay` and `tocsin noise` get their alerts from. */
 import { parseEpisodes, type Recording } from '@tocsin/alerting';
 import type { SentMessages } from '@tocsin/alertmanager';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
@@ -39,6 +39,7 @@ export async function readRecordings(
   args: Arguments,
   deps: CommandDeps,
   warmUpMs: number,
+  isRunningConfiguration: boolean,
 ): Promise<Recordings> {
   const fromPrometheus = await readFromPrometheus(args, deps, warmUpMs);
   if (fromPrometheus !== undefined) return fromPrometheus;
@@ -52,6 +53,6 @@ export async function readRecordings(
     };
   }
   const recording = await readOwnHistory(args, deps, warmUpMs);
-  if (args.text('against') !== '') return { recording };
+  if (!isRunningConfiguration) return { recording };
   return { recording, sent: await readSentMessages(deps.client(args.text('url')), recording) };
 }

@@ -7,7 +7,7 @@
  * A secret is compared by its hash. If it is absent, it is compared by the name of its file or variable. If one side has
  * only the name and the other one only the value, or if a secret is masked, the answer is `unknown`.
  */
-import type { IntegrationConfig, JsonValue } from '../configuration.ts';
+import type { Configuration, IntegrationConfig, JsonValue } from '../configuration.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import { contentHash } from '../content-hash.ts';
 import { schemaOfType } from '../integrations/index.ts';
@@ -101,6 +101,22 @@ export function destinationOf(
   }
   const key = JSON.stringify([type, ...address]);
   return { type, text: [integration, ...shown].join(' ').trim(), key, address, otherSettings, isTemplate };
+}
+
+/** Gives each integration its own stand-in for masked secrets, so that no two of them look like one destination. */
+export function withDistinctSecrets(configuration: Configuration): Configuration {
+  let count = 0;
+  const receivers = configuration.receivers.map((receiver) => ({
+    ...receiver,
+    integrations: receiver.integrations.map((integration) => {
+      const standIn = `masked-${count++}`;
+      const text = JSON.stringify(integration.settings)
+        .replaceAll(SECRET_TOKEN, standIn)
+        .replaceAll(':xxxxx@', `:${standIn}@`);
+      return { ...integration, settings: JSON.parse(text) as JsonValue };
+    }),
+  }));
+  return { ...configuration, receivers };
 }
 
 export type Sameness = 'same' | 'different' | 'unknown';

@@ -25,9 +25,18 @@ import { loadForReplay, type ReplayConfiguration } from '../configuration.ts';
 import { replay, type ReplayOptions } from '../replay.ts';
 import type { Replay } from '../result.ts';
 import { trustOf } from '../trust.ts';
-import { childRoute } from './child-route.ts';
+import { childRoute, stormDigest, withDistinctDestinations, type Change } from './changes.ts';
 import { Tally, type Part } from './figures.ts';
-import { bestOf, candidatesFor, effectOf, REPEAT_INTERVAL_MAX_MS } from './remedies.ts';
+import {
+  bestOf,
+  candidatesFor,
+  effectOf,
+  REPEAT_INTERVAL_MAX_MS,
+  STORM_DIGEST,
+  STORM_PER_MINUTE,
+  stormMessagesOf,
+  type Candidate,
+} from './remedies.ts';
 import type { NoiseFigures, NoiseReport, Remedy, UnnotifiedAlerts } from './report.ts';
 import { unusedInhibitionRules, unusedSilences } from './unused.ts';
 
@@ -41,7 +50,7 @@ export interface NoiseOptions
   readonly recording: Recording;
   /** The default is `team`. */
   readonly teamLabel?: string;
-  /** For how many pairs of a rule and a route remedies are tried, each with up to six replays. The default is 5. */
+  /** For how many pairs of a rule and a route remedies are tried, and for how many receivers with storms. The default is 5. */
   readonly remediesFor?: number;
 }
 
@@ -54,8 +63,9 @@ export const noiseWarmUpMs = ({ warmUpMs }: ReplayConfiguration): number =>
  * with AppError: `precondition` if the period has no episode to show, `limit` if the first replay exceeds the budget.
  */
 export async function analyseNoise(options: NoiseOptions): Promise<NoiseReport> {
-  const { budget, clock, configuration: loaded, isShown, onProgress, recording, sent } = options;
+  const { budget, clock, isShown, onProgress, recording, sent } = options;
   const { remediesFor = 5, teamLabel = 'team', timeZone = 'UTC' } = options;
+  const loaded = await withDistinctDestinations(options.configuration);
   const { inhibitRules, watchdogs = [] } = loaded.configuration;
   requireEpisodes([recording], isShown, 'counted');
   const deadline = clock.mono() + (budget?.timeMs ?? Infinity);
@@ -93,7 +103,11 @@ export async function analyseNoise(options: NoiseOptions): Promise<NoiseReport> 
     const reason = each.arrivals.length === 0 ? reasonOf(each, replayed) : undefined;
     if (reason !== undefined) count(unnotified, each, { reason });
   }
-  const { remedies, warnings } = await findRemedies(replayed, tally, run, timeZone, remediesFor);
+  const trials = [
+    ...ruleTrials(loaded, tally, remediesFor),
+    ...stormTrials(loaded, receivers).slice(0, remediesFor),
+  ];
+  const { remedies, warnings } = await findRemedies(replayed, trials, run, timeZone);
   const isWhole = isShown === undefined;
   return {
     configuration: loaded.input.name,
@@ -136,35 +150,66 @@ function rulesInRoutes(
       const episodes = part.episodes.filter(({ routes }) => routes.some(({ id }) => id === routeId));
       return { ...part, episodes, routeId, rule };
     })
-    .filter(({ episodes, messages }) => episodes.length > 0 && messages.length > 1);
+    .filter(({ messages, rule }) => rule !== '' && messages.length > 1);
 }
 
-async function findRemedies(
-  replayed: Replay,
-  tally: Tally,
-  run: Run,
-  timeZone: string,
-  wanted: number,
-): Promise<Pick<NoiseReport, 'remedies' | 'warnings'>> {
-  const { loaded } = replayed;
-  const remedies: Remedy[] = [];
-  const warnings: string[] = [];
-  const trials = rulesInRoutes(tally)
+/** The remedies that are tried for one source of noise. */
+interface Trial extends Pick<Remedy, 'rule' | 'receiver'> {
+  /** The number of messages that could be saved. */
+  readonly messages: number;
+  /** It is empty if no change can be written. */
+  readonly candidates: readonly (Candidate & Change)[];
+}
+
+const ruleTrials = (loaded: ReplayConfiguration, tally: Tally, wanted: number): readonly Trial[] =>
+  rulesInRoutes(tally)
     .flatMap((part) => {
       const route = part.episodes[0]?.routes.find(({ id }) => id === part.routeId);
       const candidates = route === undefined ? [] : candidatesFor(part, route);
       return route === undefined || candidates.length === 0 ? [] : [{ ...part, route, candidates }];
     })
-    .slice(0, wanted);
+    .slice(0, wanted)
+    .map(({ candidates, episodes, messages, route, rule }) => {
+      const alerts = episodes.map(({ episode }) => episode.labels);
+      const change = childRoute(loaded, route.id, rule, alerts);
+      return {
+        rule,
+        receiver: route.receiver,
+        messages: messages.length,
+        candidates: change
+          ? candidates.map((each) => ({ ...each, ...change(each.setting, each.value) }))
+          : [],
+      };
+    });
+
+const stormTrials = (loaded: ReplayConfiguration, receivers: readonly Part[]): readonly Trial[] =>
+  receivers.flatMap((part) => {
+    const receiver = part.figures.name;
+    const messages = stormMessagesOf(
+      part,
+      loaded.configuration.receivers.find(({ name }) => name === receiver),
+    );
+    if (messages < STORM_PER_MINUTE) return [];
+    const candidates = [{ ...STORM_DIGEST, ...stormDigest(loaded, receiver, STORM_PER_MINUTE) }];
+    return [{ rule: '', receiver, messages, candidates }];
+  });
+
+async function findRemedies(
+  replayed: Replay,
+  trials: readonly Trial[],
+  run: Run,
+  timeZone: string,
+): Promise<Pick<NoiseReport, 'remedies' | 'warnings'>> {
+  const { loaded } = replayed;
+  const remedies: Remedy[] = [];
+  const warnings: string[] = [];
   const length = (1 - FIRST_SHARE) / trials.flatMap(({ candidates }) => candidates).length;
   let done = FIRST_SHARE;
   // Replays that are compared must begin at the same time.
   const unchanged = new Map([[loaded.warmUpMs, replayed]]);
-  for (const { candidates, episodes, messages, route, rule } of trials) {
-    const subject = `${rule} to ${route.receiver}`;
-    const alerts = episodes.map(({ episode }) => episode.labels);
-    const change = childRoute(loaded, route.id, rule, alerts);
-    if (change === undefined) {
+  for (const { candidates, messages, receiver, rule } of trials) {
+    const subject = `${rule || 'storms'} to ${receiver}`;
+    if (candidates.length === 0) {
       warnings.push(
         `No remedy was tried for ${subject}, because no route can be added for only these alerts.`,
       );
@@ -173,7 +218,7 @@ async function findRemedies(
     const found: Remedy[] = [];
     try {
       for (const candidate of candidates) {
-        const { written, ...text } = change(candidate.setting, candidate.value);
+        const { instruction, written, yaml } = candidate;
         const changed = await loadForReplay({ ...loaded.input, written });
         const { warmUpMs } = changed;
         const before = unchanged.get(warmUpMs) ?? (await run(loaded, warmUpMs, done, 0));
@@ -181,14 +226,14 @@ async function findRemedies(
         const after = await run(changed, warmUpMs, done, length);
         done += length;
         const effect = effectOf(candidate, compareReplays(before, after, { timeZone }));
-        if (effect !== undefined) found.push({ rule, receiver: route.receiver, ...effect, ...text });
+        if (effect !== undefined) found.push({ rule, receiver, ...effect, instruction, yaml });
       }
     } catch (error) {
       if (!(error instanceof AppError) || (error.code !== 'limit' && error.code !== 'invalid')) throw error;
       warnings.push(`The search for remedies stopped at ${subject}: ${error.message}`);
-      return { remedies: [...remedies, ...bestOf(found, messages.length)], warnings };
+      return { remedies: [...remedies, ...bestOf(found, messages)], warnings };
     }
-    const best = bestOf(found, messages.length);
+    const best = bestOf(found, messages);
     if (best.length === 0) warnings.push(`No remedy that was tried helps with ${subject}.`);
     remedies.push(...best);
   }

@@ -21,7 +21,7 @@ export const isShort = ({ acknowledgedAt, endsAt = Infinity, startsAt }: Recorde
 export const percentile = (values: readonly number[], share: number): number =>
   values.toSorted((left, right) => left - right)[Math.ceil(values.length * share) - 1] ?? Infinity;
 
-export interface CountedEpisode extends ReplayedEpisode {
+interface CountedEpisode extends ReplayedEpisode {
   /** If it is a flap, this is the time since the end of the episode before it. */
   readonly flapGapMs: number | undefined;
 }

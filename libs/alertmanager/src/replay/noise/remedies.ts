@@ -1,10 +1,10 @@
 /** Guesses which settings could calm a rule, and describes what the replay of such a change has found. */
-import type { RouteNode } from '@tocsin/alerting';
+import { schemaOfType, type ReceiverConfig, type RouteNode } from '@tocsin/alerting';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { roughDuration } from '../../explain/words.ts';
 import type { ChangedAlerts, ReplayReport } from '../report.ts';
-import type { SettingValue } from './child-route.ts';
+import type { SettingValue } from './changes.ts';
 import { isShort, percentile, weightOf, type Part } from './figures.ts';
 import type { Remedy } from './report.ts';
 
@@ -20,6 +20,26 @@ export interface Candidate {
   readonly action: string;
   /** What it costs besides first messages. */
   readonly drawback?: string;
+}
+
+export const STORM_PER_MINUTE = 10;
+export const STORM_DIGEST: Candidate = {
+  setting: 'storm_digest',
+  value: String(STORM_PER_MINUTE),
+  action: `Sending a digest above ${STORM_PER_MINUTE} messages a minute`,
+  drawback: 'Only alerts with severity="critical" never wait. A digest has no acknowledgement link.',
+};
+
+/** Counts the messages of a receiver that came after too many others, and that a digest could have taken. */
+export function stormMessagesOf({ messages }: Part, receiver: ReceiverConfig | undefined): number {
+  if (receiver === undefined || receiver.stormDigest !== undefined || receiver.isWithoutDigests) return 0;
+  return receiver.integrations
+    .filter(({ type }) => schemaOfType(type)?.takesDigests === true)
+    .flatMap(({ index, integration }) =>
+      messages
+        .filter((each) => each.integration === integration && each.index === index)
+        .filter(({ at }, count, all) => at - (all[count - STORM_PER_MINUTE]?.at ?? -Infinity) < MINUTE_MS),
+    ).length;
 }
 
 /** Returns the first of these durations that is above `aboveMs`, or else the last if that is above `currentMs`. */
@@ -61,13 +81,14 @@ export function candidatesFor(part: Part, route: RouteNode): readonly Candidate[
       setting: 'group_by',
       value,
       action: `Grouping by ${value.join(', ')}`,
-      drawback: 'One message or incident then covers several alerts.',
+      drawback: `Several alerts then share a message or incident, and wait up to ${formatDuration(route.groupIntervalMs)} to join it.`,
     })),
     ...ifSeveral(lengths, stepAbove([1, 2, 3, 5], percentile(lengths, COVERED), groupWaitMs)).map(
       (value): Candidate => ({
         setting: 'group_wait',
         value,
         action: `Waiting ${value} before the first message`,
+        drawback: 'Alerts that end sooner are not sent.',
       }),
     ),
   ];
@@ -120,10 +141,12 @@ export function effectOf({ action, drawback, setting }: Candidate, report: Repla
   const night =
     savedNightInterruptions > 0 ? ` and ${counted(savedNightInterruptions, 'interruption')} at night` : '';
   const delay = `${roughDuration(laterMaxMs)}${report.later.some((row) => row.isOpenEnded) ? ' or more' : ''}`;
+  const left = [...new Set(moved.flatMap(({ removed }) => removed))];
   const price = [
     lost > 0 && `Nobody would be notified of ${counted(lost, 'episode')}.`,
-    narrowed > 0 && `${counted(narrowed, 'episode')} would reach fewer destinations.`,
-    lost + narrowed === 0 && 'It loses no alert.',
+    narrowed > 0 &&
+      `${counted(narrowed, 'episode')} would no longer reach ${left.join(' or ')}, only others.`,
+    lost + narrowed === 0 && 'It loses no recorded alert.',
     later === 0
       ? 'It delays no first message.'
       : `It delays the first message of ${counted(later, 'episode')} by up to ${delay}.`,

@@ -46,9 +46,10 @@ export interface UnusedInhibitionRule {
 
 /** One change, measured against the unchanged configuration. Its figures cover all alerts, whatever the filter. */
 export interface Remedy {
+  /** It is empty if the remedy is for all alerts of the receiver. */
   readonly rule: string;
   readonly receiver: string;
-  readonly setting: 'resolve_delay' | 'group_wait' | 'group_by' | 'repeat_interval';
+  readonly setting: 'resolve_delay' | 'group_wait' | 'group_by' | 'repeat_interval' | 'storm_digest';
   /** These sentences say what it saves, what it costs, and where the YAML belongs. */
   readonly summary: string;
   readonly price: string;

@@ -1,26 +1,32 @@
 /**
- * Changes a setting for the alerts of one rule in one route, by adding a route below it.
+ * Writes a remedy as YAML for people, and into the configuration for its replay. A setting for the alerts of one rule in
+ * one route goes into a new route below that one.
  *
  * The new route is the last child, so it takes no alert from another child. It inherits everything but the time
  * intervals, which it therefore repeats. An alert that matches a child with `continue: true` would go on to the new
  * route, although it never stayed at the parent. So the new route excludes what such children match.
  */
-import type { RouteNode } from '@tocsin/alerting';
+import {
+  compareDestinations,
+  withDistinctSecrets,
+  type ComposedConfiguration,
+  type RouteNode,
+} from '@tocsin/alerting';
 import type { WrittenConfiguration } from '@tocsin/alertmanager-core';
 import { formatMatcher, formatMatchers, type LabelSet, type MatchType } from '@tocsin/model';
 import { documentOf, type DocMap, type DocNode } from '@tocsin/settings';
-import type { ReplayConfiguration } from '../configuration.ts';
+import { loadForReplay, type ReplayConfiguration, type ReplayInput } from '../configuration.ts';
 import type { Remedy } from './report.ts';
 
 export type SettingValue = string | readonly string[];
 
-interface RouteChange extends Pick<Remedy, 'instruction' | 'yaml'> {
+export interface Change extends Pick<Remedy, 'instruction' | 'yaml'> {
   /** The whole configuration with the change. */
   readonly written: WrittenConfiguration;
 }
 
 /** Returns the change that gives the rule this setting. */
-type ChangeRoute = (setting: Remedy['setting'], value: SettingValue) => RouteChange;
+type ChangeRoute = (setting: Remedy['setting'], value: SettingValue) => Change;
 
 const NEGATED: Readonly<Record<MatchType, MatchType>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
 /** Control characters cannot be copied from a terminal, and `${NAME}` would become a variable. */
@@ -57,27 +63,59 @@ function placedRoutes(
   ];
 }
 
+const composedOf = ({ readDocument, written }: ReplayInput): ComposedConfiguration =>
+  typeof written === 'string'
+    ? {
+        text: written,
+        document: readDocument(written, { areMergesInOrder: true }),
+        templates: [],
+        warnings: [],
+        problems: [],
+      }
+    : written;
+
+/** With masked secrets all pagers look alike, so a remedy could take an alert from one of them unnoticed. */
+export async function withDistinctDestinations(loaded: ReplayConfiguration): Promise<ReplayConfiguration> {
+  const destinations = loaded.configuration.receivers
+    .flatMap(({ integrations }) => integrations)
+    .map(loaded.destinationOf);
+  if (destinations.every((each) => compareDestinations(each, each) === 'same')) return loaded;
+  const composed = composedOf(loaded.input);
+  return loadForReplay({
+    ...loaded.input,
+    written: { ...composed, restrict: (each) => withDistinctSecrets(composed.restrict?.(each) ?? each) },
+  });
+}
+
+export function stormDigest({ input }: ReplayConfiguration, receiver: string, perMinute: number): Change {
+  const composed = composedOf(input);
+  const list = entryOf(composed.document, 'receivers');
+  const items = (list?.kind === 'list' ? list.items : []).map((each) => {
+    const name = entryOf(each, 'name');
+    return name?.kind === 'scalar' && name.text === receiver
+      ? withEntry(each, 'storm_digest', documentOf({ messages_per_minute: perMinute }))
+      : each;
+  });
+  const document = withEntry(composed.document, 'receivers', { kind: 'list', items, line: 1, column: 1 });
+  return {
+    instruction: `Add this to the receiver ${receiver}:`,
+    yaml: `storm_digest:\n  messages_per_minute: ${perMinute}`,
+    written: { ...composed, document },
+  };
+}
+
 /**
  * Returns undefined if no such route can be written, as for a rule of Grafana that names its own receiver.
  *
  * @param alerts The alerts of the rule that stay at the route.
  */
 export function childRoute(
-  { configuration, input: { readDocument, written } }: ReplayConfiguration,
+  { configuration, input }: ReplayConfiguration,
   routeId: string,
   rule: string,
   alerts: readonly LabelSet[],
 ): ChangeRoute | undefined {
-  const composed =
-    typeof written === 'string'
-      ? {
-          text: written,
-          document: readDocument(written, { areMergesInOrder: true }),
-          templates: [],
-          warnings: [],
-          problems: [],
-        }
-      : written;
+  const composed = composedOf(input);
   const root = entryOf(composed.document, 'route');
   const all = placedRoutes(configuration.route, root, []);
   const placed = all.find(({ route }) => route.id === routeId);
@@ -91,7 +129,7 @@ export function childRoute(
   };
   if (Object.values(own).some((texts) => texts.some((text) => UNWRITABLE.test(text)))) return undefined;
   const hasList = entryOf(placed.node, 'routes') !== undefined;
-  const instruction = instructionOf(placed, hasList, typeof written === 'string' ? all : undefined);
+  const instruction = instructionOf(placed, hasList, typeof input.written === 'string' ? all : undefined);
   return (setting, value) => {
     const child = { ...own, [setting]: value };
     const lines = Object.entries(child).map(

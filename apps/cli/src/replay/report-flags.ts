@@ -1,0 +1,36 @@
+/** The flags that choose what the reports of `tocsin replay` and `tocsin noise` show. */
+import { matchesAll } from '@tocsin/alerting';
+import type { ComparisonOptions } from '@tocsin/alertmanager';
+import { AppError } from '@tocsin/kernel';
+import { checkLocation } from '@tocsin/model';
+import type { Arguments, FlagSpecs } from '../arguments.ts';
+import { matcherModeOf } from '../command.ts';
+import { matcherWords } from '../matchers.ts';
+
+export const reportFlags: FlagSpecs = {
+  filter: {
+    type: 'string',
+    isList: true,
+    doc: 'report only the alerts that match this matcher; all are replayed',
+  },
+  'time-zone': {
+    type: 'string',
+    default: '',
+    doc: 'time zone for the hours of interruptions; default: that of this machine',
+  },
+};
+
+/** Throws AppError `invalid`. */
+export function reportOptionsOf(args: Arguments): Pick<ComparisonOptions, 'isShown' | 'timeZone'> {
+  const name = args.text('time-zone');
+  try {
+    checkLocation(name);
+  } catch (cause) {
+    throw new AppError('invalid', `--time-zone ${name}: expected a name such as Europe/Berlin`, { cause });
+  }
+  const filter = args.all('filter').flatMap((word) => matcherWords([word], matcherModeOf(args)));
+  return {
+    timeZone: name || new Intl.DateTimeFormat().resolvedOptions().timeZone || 'UTC',
+    isShown: filter.length === 0 ? undefined : (labels) => matchesAll(filter, labels),
+  };
+}
