@@ -1,4 +1,5 @@
 /** Cells forward what belongs to another one, or stand in for it. Tenant t1 lives in cell b, the default one in a. */
+import { captureLogger } from '@tocsin/kernel/testing';
 import type { CellList } from '@tocsin/api';
 import { AlertmanagerMethods, type AlertBatchReceipt } from '@tocsin/contracts';
 import {
@@ -135,7 +136,7 @@ describe('forwarding', () => {
     withoutRealWorld(async () => {
       const world = new TestCells(['t1'], PAIR);
       const { clock, random, timers } = world.universe.world;
-      const logger = { ...world.at(1).logger, info: () => undefined };
+      const logger = captureLogger();
       const trail = new AuditTrail({ replica: 'owner', clock, random, timers, logger });
       world.at(1).setUp = { ...world.at(1).setUp, cell: { trail } };
       world.universe.start();

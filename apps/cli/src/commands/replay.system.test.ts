@@ -87,7 +87,10 @@ function alertsOf(
 
 function recordingOf({ configuration }: ReplayConfiguration): Recording {
   const alerts = new Map(
-    alertsOf(configuration.route, { alertname: 'Example', origin: 'replay' }).map((each) => [each.fingerprint, each]),
+    alertsOf(configuration.route, { alertname: 'Example', origin: 'replay' }).map((each) => [
+      each.fingerprint,
+      each,
+    ]),
   );
   const episodes = [...alerts.values()].map((labels): RecordedEpisode => ({
     labels,
@@ -117,7 +120,7 @@ const compared = (before: ReplayConfiguration, after: ReplayConfiguration): Prom
 
 describe.skipIf(files.length === 0)('a replay of real configurations', () => {
   it(
-    'reports nothing if all receivers are renamed, and finds planted mistakes',
+    'reports nothing if all receivers are renamed, and finds planted errors',
     { timeout: 300_000 },
     async () => {
       const wrong: string[] = [];

@@ -58,7 +58,9 @@ async function inScope(alertmanager: TestAlertmanager, path: string, matcher: st
   const scope = [[parseMatcher(matcher, 'fallback').matcher]];
   const request = { method: 'GET', query: [], headers: {}, body: new Uint8Array(), scope };
   return (
-    await alertmanager.settled(alertmanager.service.http({ ...request, path: `/api/v2/tocsin/${path}` }))
+    await alertmanager.settled(
+      Promise.resolve(alertmanager.service.http({ ...request, path: `/api/v2/tocsin/${path}` })),
+    )
   ).body;
 }
 
