@@ -21,3 +21,4 @@ export * from './watched-files.ts';
 export * from './provisioning-folder.ts';
 export * from './secret-box.ts';
 export { readConsoleFiles } from './console-files.ts';
+export * from './thread-job.ts';
