@@ -76,9 +76,13 @@ const bundled = await build({
 
 // V8 keeps the source in memory, with two bytes for each character if one of them is not ASCII. esbuild escapes such
 // characters, except in comments, patterns and tagged templates.
-const main = join(outdir, 'main.js');
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-writeFileSync(main, readFileSync(main, 'utf8').replaceAll(/[\u0080-\uffff]/g, escaped));
+const [main, { imports }] = Object.entries(bundled.metafile.outputs).find(
+  ([, { entryPoint }]) => entryPoint === 'src/main.ts',
+);
+const chunks = imports.filter(({ external, kind }) => !external && kind === 'import-statement');
+for (const file of [main, ...chunks.map(({ path }) => path)])
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/[\u0080-\uffff]/g, escaped));
 
 const sources = Object.values(bundled.metafile.outputs).flatMap((output) => Object.keys(output.inputs));
 

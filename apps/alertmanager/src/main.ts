@@ -92,6 +92,7 @@ import { openFront } from './front.ts';
 import { keptId } from './kept-id.ts';
 import type * as grpc from './lazy/grpc.ts';
 import { recorderPorts } from './recorder.ts';
+import { replayThread } from './replay-thread.ts';
 import { settings } from './settings.ts';
 import { ticketLinks } from './ticket-links.ts';
 import { versionInfo, versionText } from './version.ts';
@@ -173,6 +174,7 @@ async function main(): Promise<void> {
       store,
       alertMemory,
       ledger: database?.past ?? fileAppendOnlyStore(join(values.storagePath, 'ledger')),
+      replayThread: replayThread(memory.processBytes),
       isStoreShared: database !== undefined,
       ...editStorage(values, database?.rules),
       ...(cell && { cell: { ...cell, trail, dial: await cellDialler(security) } }),

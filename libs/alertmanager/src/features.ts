@@ -28,6 +28,8 @@ import type { ProblemFactsOf } from './problems/sources.ts';
 import { receiverChecks } from './receiver-checks/feature.ts';
 import type { RecorderPorts } from './recorder/event-recorder.ts';
 import { recorder } from './recorder/feature.ts';
+import { replays } from './replay/feature.ts';
+import type { ReplayThread } from './replay/job.ts';
 import { routing, type RoutingParts } from './routing/feature.ts';
 import { access } from './access/feature.ts';
 import { whatif } from './whatif/feature.ts';
@@ -40,6 +42,8 @@ export interface FeatureParts extends RoutingParts {
   readonly recorder?: RecorderPorts;
   /** Absent without `--cell.name`. */
   readonly cell?: CellParts;
+  /** Runs the replays of the console. If absent, they are refused. */
+  readonly replayThread?: ReplayThread;
 }
 
 interface Deps {
@@ -74,6 +78,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     explain({ historyOf: histories.of, managedSilencesOf }),
     problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
+    replays(given.replayThread, attempts),
     cell ?? withoutCells,
   ];
   return features;

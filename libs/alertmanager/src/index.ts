@@ -22,7 +22,9 @@ export type { NoiseFigures, NoiseReport, Remedy } from './replay/noise/report.ts
 export { replay, type ReplayOptions } from './replay/replay.ts';
 export type { Replay, ReplayedMessage } from './replay/result.ts';
 export { DIFFERENCES, type Difference, type ReplayReport } from './replay/report.ts';
-export type { SentMessages } from './replay/trust.ts';
+export type { ReplayJob, ReplayThread } from './replay/job.ts';
+export { runReplayJob } from './replay/run-job.ts';
+export { latestSent, type SentMessages } from './replay/trust.ts';
 export type { FeatureParts } from './features.ts';
 export { outputSettings } from './recorder/recorder-settings.ts';
 export { cellMetrics } from './cells/cell-metrics.ts';

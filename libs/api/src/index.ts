@@ -14,6 +14,7 @@ export * from './endpoints/explain.ts';
 export * from './endpoints/ledger.ts';
 export * from './endpoints/problems.ts';
 export * from './endpoints/receiver-checks.ts';
+export * from './endpoints/replay.ts';
 export * from './endpoints/replica.ts';
 export * from './endpoints/routing.ts';
 export * from './endpoints/rule-edits.ts';

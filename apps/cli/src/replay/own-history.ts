@@ -1,13 +1,7 @@
 /** Reads the past of the cluster at `--url`, which may be an alertmanager or the console service. */
 import type { Recording } from '@tocsin/alerting';
-import type { SentMessages } from '@tocsin/alertmanager';
-import {
-  getNotifications,
-  getRecording,
-  NOTIFICATIONS_MAX,
-  type NotificationPage,
-  type SentNotification,
-} from '@tocsin/api';
+import { latestSent, type SentMessages } from '@tocsin/alertmanager';
+import { getNotifications, getRecording, NOTIFICATIONS_MAX } from '@tocsin/api';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { createMatcher, LabelSet } from '@tocsin/model';
 import { withoutPassword, type AlertmanagerClient } from '../alertmanager-client.ts';
@@ -67,26 +61,7 @@ export async function readOwnHistory(
 }
 
 /** Reads the latest notifications of the period from the ledger. Rejects with AppError. */
-export async function readSentMessages(
-  client: AlertmanagerClient,
-  { from, to }: Recording,
-): Promise<SentMessages> {
-  const found = new Map<string, SentNotification>();
-  const missing = new Set<string>();
-  let next: string | null = iso(to);
-  for (let pages = 0; next !== null && pages < PAGES_MAX; pages++) {
-    const page: NotificationPage = await call(client, getNotifications, {
-      from: iso(from),
-      to: next,
-      limit: NOTIFICATIONS_MAX,
-    });
-    for (const each of page.notifications) if (!found.has(each.id)) found.set(each.id, each);
-    for (const name of page.missingReplicas) missing.add(name);
-    next = page.next;
-  }
-  return {
-    from: next === null ? from : Date.parse(next) + 1,
-    notifications: [...found.values()],
-    missingReplicas: [...missing],
-  };
-}
+export const readSentMessages = (client: AlertmanagerClient, period: Recording): Promise<SentMessages> =>
+  latestSent(period, PAGES_MAX, (to) =>
+    call(client, getNotifications, { from: iso(period.from), to, limit: NOTIFICATIONS_MAX }),
+  );

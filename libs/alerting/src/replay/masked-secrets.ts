@@ -40,6 +40,8 @@ function textsOf({ settings }: IntegrationConfig): ReadonlyMap<string, string> {
   return texts;
 }
 
+const isMaskedText = (text: string): boolean => text.includes(SECRET_TOKEN) || text.includes(':xxxxx@');
+
 const keyOf = ({ path, position, receiver }: SettingPlace): string =>
   JSON.stringify([receiver, position, path]);
 
@@ -102,7 +104,7 @@ export function secretsQuestion(
     integrations.flatMap((integration, position) =>
       [...textsOf(integration)].flatMap(([path, text]) => {
         const guesses = guessesByKind.get(`${integration.type} ${path}`) ?? [];
-        const isMasked = text.includes(SECRET_TOKEN) || text.includes(':xxxxx@');
+        const isMasked = isMaskedText(text);
         const isWanted = isMasked || guesses.some(({ named, value }) => named !== value);
         return isWanted ? [{ place: { receiver, position, path }, guesses, isMasked }] : [];
       }),
@@ -123,19 +125,55 @@ export function secretsQuestion(
           return [keyOf(place), guessed[matches[index] ?? -1] ?? other];
         }),
       );
-      return (configuration) => ({
-        ...configuration,
-        receivers: configuration.receivers.map((each) => ({
-          ...each,
-          integrations: each.integrations.map((integration, position) => ({
-            ...integration,
-            settings: mapTexts(
-              integration.settings,
-              (text, path) => known.get(keyOf({ receiver: each.name, position, path })) ?? text,
-            ),
-          })),
-        })),
-      });
+      return withValues(known);
     },
   };
+}
+
+const withValues =
+  (values: ReadonlyMap<string, string | undefined>) =>
+  (configuration: Configuration): Configuration => ({
+    ...configuration,
+    receivers: configuration.receivers.map((each) => ({
+      ...each,
+      integrations: each.integrations.map((integration, position) => ({
+        ...integration,
+        settings: mapTexts(
+          integration.settings,
+          (text, path) => values.get(keyOf({ receiver: each.name, position, path })) ?? text,
+        ),
+      })),
+    })),
+  });
+
+const textsByPlace = ({ receivers }: Configuration): readonly (readonly [key: string, text: string])[] =>
+  receivers.flatMap(({ integrations, name: receiver }) =>
+    integrations.flatMap((integration, position) =>
+      [...textsOf(integration)].map(([path, text]) => [keyOf({ receiver, position, path }), text] as const),
+    ),
+  );
+
+/** A number for each setting of the receivers. It only says which settings are equal, and never that of short ones. */
+export type SettingNumbers = ReadonlyMap<string, number>;
+
+export function settingNumbersOf(configuration: Configuration): SettingNumbers {
+  const byText = new Map<string, number>();
+  return new Map(
+    textsByPlace(configuration).map(([key, text], index) => {
+      if (text.length >= CONFIRMED_CHARS_MIN && !byText.has(text)) byText.set(text, index);
+      return [key, byText.get(text) ?? index];
+    }),
+  );
+}
+
+/**
+ * Returns a function that puts a numbered value wherever `masked` has a secret. It also overwrites what a caller has
+ * written there, so that a right guess and a wrong one have the same result.
+ */
+export function withNumberedSecrets(
+  masked: Configuration,
+  numbers: SettingNumbers,
+): (configuration: Configuration) => Configuration {
+  const secrets = textsByPlace(masked).filter(([, text]) => isMaskedText(text));
+  return withValues(new Map(secrets.map(([key]) => [key, `https://secret-${numbers.get(key)}.invalid/`])));
 }

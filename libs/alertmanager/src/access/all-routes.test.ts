@@ -176,6 +176,7 @@ it('has only these exceptions: routes without a login, without a record, and clo
         "POST /api/v2/tocsin/templates/render",
         "POST /api/v2/tocsin/routing/preview",
         "POST /api/v2/tocsin/whatif",
+        "POST /api/v2/tocsin/replay",
       ],
     }
   `);

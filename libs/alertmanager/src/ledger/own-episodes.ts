@@ -41,6 +41,7 @@ interface OwnEpisodes {
 export async function ownEpisodes(
   tenant: TenantAlertmanager,
   search: Omit<EpisodeSearch, 'limit'>,
+  limit: number = READ_MAX,
 ): Promise<OwnEpisodes> {
   const { alerts, parts } = tenant;
   const { fingerprint, from, isWanted, matchers, to, withAnnotations } = search;
@@ -56,8 +57,8 @@ export async function ownEpisodes(
     if (episode.endsAt < from || episode.startsAt > to || isWanted?.(alert.labels) === false) return;
     held.push(withAnnotations ? { ...episode, annotations: shortAnnotations(alert.annotations) } : episode);
   });
-  const stored = (await history?.search({ ...search, limit: READ_MAX })) ?? [];
-  return { episodes: [...held, ...stored], unreadBefore: stored[READ_MAX - 1]?.endsAt };
+  const stored = (await history?.search({ ...search, limit })) ?? [];
+  return { episodes: [...held, ...stored], unreadBefore: stored[limit - 1]?.endsAt };
 }
 
 /** Joins the copies that several replicas have of each episode. */

@@ -32,12 +32,18 @@ interface Part {
   readonly warnings: readonly string[];
 }
 
-async function ownPart(tenant: TenantAlertmanager, { from, to }: Period): Promise<Part> {
+async function ownPart(
+  tenant: TenantAlertmanager,
+  { from, to }: Period,
+  episodesMax = Infinity,
+): Promise<Part> {
   const history = histories.of(tenant)?.episodes;
   if (history === undefined) throw new AppError('unavailable', 'this alertmanager records no history');
   const listed = Array.from(tenant.log.silences.entries(), pastSilenceOf);
   const search = { from, to, fingerprint: undefined, matchers: [], withAnnotations: true };
-  const { episodes, unreadBefore } = await ownEpisodes(tenant, search);
+  const { episodes, unreadBefore } = await ownEpisodes(tenant, search, Math.min(READ_MAX, episodesMax + 1));
+  if (episodes.length > episodesMax)
+    throw new AppError('limit', `the period has more than ${episodesMax} episodes`);
   const cutAt = await history.cutAfter(from);
   const joined = [...(await joinedByAlert(tenant.parts.timers, episodes)).values()].flat();
   return {
@@ -162,16 +168,18 @@ async function partsOfOthers(
 
 /**
  * Returns what all replicas know about the alerts and silences that overlap the period. With a `scope`, it lacks the
- * alerts that may have inhibited those in the scope. Rejects with AppError.
+ * alerts that may have inhibited those in the scope. Rejects with AppError, `limit` if this replica knows more than
+ * `episodesMax`.
  */
 export async function readRecording(
   peers: PeerRequests,
   tenant: TenantAlertmanager,
   period: Period,
   scope?: LabelScope,
+  episodesMax?: number,
 ): Promise<Recording> {
   const { clock, isStoreShared, timers } = tenant.parts;
-  const own = await ownPart(tenant, period);
+  const own = await ownPart(tenant, period, episodesMax);
   const parts = [own, ...(isStoreShared === true ? [] : await partsOfOthers(peers, tenant, period, own))];
   const visible = parts.flatMap((part) => part.episodes).filter(({ labels }) => isInScope(scope, labels));
   const episodes = [...(await joinedByAlert(timers, visible)).values()]

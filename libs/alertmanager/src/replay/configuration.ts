@@ -79,7 +79,7 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
     configuration,
     secrets,
     environment,
-    warmUpMs: Math.min(RETENTION_MS, warmUpOf(configuration.route)),
+    warmUpMs: warmUpOf(configuration.route),
     destinationOf(integration) {
       const destination = known.get(integration) ?? destinationOf(integration, secrets);
       known.set(integration, destination);
@@ -88,8 +88,8 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
   };
 }
 
-const warmUpOf = ({ groupIntervalMs, groupWaitMs, repeatIntervalMs, routes }: RouteNode): number =>
+export const warmUpOf = ({ groupIntervalMs, groupWaitMs, repeatIntervalMs, routes }: RouteNode): number =>
   routes.reduce(
     (most, route) => Math.max(most, warmUpOf(route)),
-    Math.max(repeatIntervalMs, groupWaitMs, groupIntervalMs),
+    Math.min(RETENTION_MS, Math.max(repeatIntervalMs, groupWaitMs, groupIntervalMs)),
   );

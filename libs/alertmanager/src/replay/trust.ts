@@ -6,7 +6,7 @@
  * causes them.
  */
 import type { RouteNode } from '@tocsin/alerting';
-import type { SentNotification } from '@tocsin/api';
+import type { NotificationPage, SentNotification } from '@tocsin/api';
 import { append, type WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { iso } from '../explain/words.ts';
@@ -21,6 +21,28 @@ export interface SentMessages {
   readonly from: WallMs;
   readonly notifications: readonly SentNotification[];
   readonly missingReplicas: readonly string[];
+}
+
+/** Reads the latest notifications of the period from the ledger. Rejects as `pageUntil` does. */
+export async function latestSent(
+  { from, to }: { readonly from: WallMs; readonly to: WallMs },
+  pagesMax: number,
+  pageUntil: (to: string) => Promise<NotificationPage>,
+): Promise<SentMessages> {
+  const found = new Map<string, SentNotification>();
+  const missing = new Set<string>();
+  let next: string | null = iso(to);
+  for (let pages = 0; next !== null && pages < pagesMax; pages++) {
+    const page: NotificationPage = await pageUntil(next);
+    for (const each of page.notifications) if (!found.has(each.id)) found.set(each.id, each);
+    for (const name of page.missingReplicas) missing.add(name);
+    next = page.next;
+  }
+  return {
+    from: next === null ? from : Date.parse(next) + 1,
+    notifications: [...found.values()],
+    missingReplicas: [...missing],
+  };
 }
 
 type Message = Pick<ReplayedMessage, 'receiver' | 'integration' | 'index' | 'groupKey' | 'reason'> & {

@@ -67,6 +67,8 @@ export interface TestAlertmanagerOptions {
   readonly routing?: FeatureParts['routing'];
   /** If given, it is a replica of this cell. */
   readonly cell?: FeatureParts['cell'];
+  /** Default: the console cannot replay. */
+  readonly replayThread?: FeatureParts['replayThread'];
   readonly environment?: AlertmanagerParts['environment'];
   readonly isBlockedForTenants?: AlertmanagerParts['isBlockedForTenants'];
   /** Default: there are no files. */
@@ -293,6 +295,7 @@ export class TestAlertmanager {
       ...(this.#options.recorder === undefined ? {} : { recorder: this.#options.recorder }),
       ...(this.#options.contactPoints === undefined ? {} : { contactPoints: this.#options.contactPoints }),
       ...(this.#options.routing && { routing: this.#options.routing }),
+      ...(this.#options.replayThread && { replayThread: this.#options.replayThread }),
       isBlockedForTenants: this.#options.isBlockedForTenants,
       ...(this.#options.environment && { environment: this.#options.environment }),
       ...(this.#options.tenants === undefined ? {} : { tenants: this.#options.tenants }),

@@ -7,6 +7,7 @@ import { readYaml } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestAlertmanager, HOUR, MINUTE, textOf } from '../../testing/test-alertmanager.ts';
+import { runReplayJob } from '../../replay/run-job.ts';
 import { FakeCluster } from '../../testing/fake-cluster.ts';
 import { schemaErrors } from '../../testing/json-schema.ts';
 import { watchersMax } from '../../api-v2/watch.ts';
@@ -183,6 +184,10 @@ beforeAll(async () => {
     configuration: config,
     readDocument: readYaml,
     cluster: () => cluster,
+    replayThread: {
+      episodesMax: () => 1_000,
+      run: (job) => runReplayJob(job, { ...alertmanager.service.parts, readDocument: readYaml }),
+    },
   });
   await alertmanager.start();
   document = (await alertmanager.request('GET', '/api/v2/openapi.json')).body as Document;
@@ -385,7 +390,13 @@ describe('the OpenAPI document', () => {
     await ask('GET', 'tocsin/alerts/counts?facets=a');
     await ask('GET', 'tocsin/alerts?q=x&problem=x&only=inhibited&inhibitedBy=a%3D1');
     await ask('GET', 'tocsin/episodes?heartbeats=false');
+    const replay = async (days: number): Promise<void> => {
+      const change = { kind: 'routes', text: 'route: {receiver: team}' };
+      await ask('POST', 'tocsin/replay', { body: JSON.stringify({ change, days }) });
+    };
+    for (const days of [0, 1]) await replay(days);
     alertmanager.ledger.isUnreachable = true;
+    await replay(1);
     await ask('GET', 'tocsin/episodes?heartbeats=false');
     for (const path of ['notifications', 'notifications/counts', 'recording'])
       await ask('GET', `tocsin/${path}`);

@@ -1,0 +1,124 @@
+/**
+ * @module alertmanager/replay/feature
+ *
+ * Replays the history of a tenant for the console. This replica must go on notifying, so its main thread only reads the
+ * history, in slices. Another thread parses the caller's text and replays, for one request at a time.
+ *
+ * Why: docs/adr/0177-the-console-replays-in-a-thread.md
+ */
+import { settingNumbersOf, type Recording } from '@tocsin/alerting';
+import { getNotifications, NOTIFICATIONS_MAX, postReplay, readInput, type ShownReplay } from '@tocsin/api';
+import { AppError, unexpected, type Timers } from '@tocsin/kernel';
+import { checkLocation } from '@tocsin/model';
+import { iso } from '../explain/words.ts';
+import type { Feature, RouteDeps } from '../feature.ts';
+import { handle, type Call } from '../http/handle.ts';
+import { inSlices } from '../http/slices.ts';
+import type { Ledger } from '../ledger/ledger.ts';
+import { notificationPage } from '../ledger/notifications-api.ts';
+import type { Period } from '../ledger/own-episodes.ts';
+import { readRecording } from '../ledger/read-recording.ts';
+import { warmUpOf } from './configuration.ts';
+import type { PlainMatchers, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
+import { latestSent, type SentMessages } from './trust.ts';
+
+const DAY_MS = 86_400_000;
+/** The console waits 40 seconds for an answer. */
+const TIME_MS = 30_000;
+/** The latest pages of the ledger are enough to judge a replay. */
+const PAGES_MAX = 3;
+
+type Caller = Pick<Call<typeof postReplay>, 'request' | 'tenant'>;
+
+export function replays(thread: ReplayThread | undefined, ledger: Ledger): Feature {
+  let isBusy = false;
+
+  async function run<Report>(
+    { parts: { clock, settings, timers }, peerRequests }: RouteDeps,
+    { tenant }: Caller,
+    { days, timeZone }: { readonly days: number; readonly timeZone: string },
+    taskOf: (period: Period) => Promise<ReplayJob['task']>,
+  ): Promise<Report> {
+    checkTimeZone(timeZone);
+    if (thread === undefined) throw new AppError('unavailable', 'this alertmanager cannot replay');
+    if (isBusy)
+      throw new AppError('unavailable', `another replay is running; try again in ${TIME_MS / 1000} seconds`);
+    isBusy = true;
+    try {
+      const deadline = clock.mono() + TIME_MS;
+      const { configuration } = tenant;
+      const to = clock.wall();
+      const wanted = to - days * DAY_MS;
+      const period = { from: wanted - warmUpOf(configuration.route), to };
+      const read = await readRecording(peerRequests, tenant, period, undefined, thread.episodesMax());
+      // A report must not claim a week if the history has only an hour.
+      const from = Math.min(to, Math.max(wanted, read.episodes[0]?.startsAt ?? wanted));
+      const job = {
+        rendered: configuration.rendered,
+        settingNumbers: settingNumbersOf(configuration),
+        templates: configuration.templateFiles,
+        matcherMode: settings.matcherMode,
+        isNotifyingOnce: settings.isNotifyingOnce === true,
+        recording: await plainRecording({ ...read, from }, timers),
+        timeZone,
+        task: await taskOf({ from, to }),
+      };
+      return (await thread.run(job, Math.max(0, deadline - clock.mono()))) as Report;
+    } catch (cause) {
+      if (!(cause instanceof AppError) || cause.code !== 'limit') throw cause;
+      const what = cause.message.replace('; choose a shorter period', '');
+      throw new AppError('limit', `${what}; choose a shorter period, or use the command line`, { cause });
+    } finally {
+      isBusy = false;
+    }
+  }
+
+  const sentIn = (deps: RouteDeps, caller: Caller, period: Period): Promise<SentMessages | undefined> =>
+    latestSent(period, PAGES_MAX, (to) => {
+      const query = Object.entries({ from: iso(period.from), to, limit: String(NOTIFICATIONS_MAX) });
+      const input = readInput(getNotifications, { query, inPath: {}, body: undefined });
+      return notificationPage({ ...deps, ledger }, { ...caller, input, headers: {} });
+    }).catch((error: unknown) => {
+      // The report then says that it is not known how far it can be trusted.
+      if (error instanceof AppError) return undefined;
+      throw error;
+    });
+
+  return {
+    name: 'replays',
+    routes: (deps) => [
+      handle(postReplay, (call) =>
+        run<ShownReplay>(deps, call, call.input.body, async (period) => ({
+          kind: 'change',
+          change: call.input.body.change,
+          sent: await sentIn(deps, call, period),
+        })),
+      ),
+    ],
+  };
+}
+
+function checkTimeZone(name: string): void {
+  try {
+    checkLocation(name);
+  } catch {
+    throw unexpected('timeZone', 'a name such as Europe/Berlin', name);
+  }
+}
+
+const plainMatchers = (sets: PlainMatchers): PlainMatchers =>
+  sets.map((set) => set.map(({ name, type, value }) => ({ name, type, value })));
+
+async function plainRecording(recording: Recording, timers: Timers): Promise<PlainRecording> {
+  const episodes: PlainRecording['episodes'][number][] = [];
+  await inSlices(recording.episodes, timers, (each) => {
+    const { acknowledgedAt, annotations, endsAt, labels, receivedAt, startsAt } = each;
+    const times = { startsAt, endsAt, receivedAt, acknowledgedAt };
+    episodes.push({ ...times, labels: labels.pairs, annotations: annotations?.pairs });
+  });
+  const silences = recording.silences.map((each) => ({
+    ...each,
+    matcherSets: plainMatchers(each.matcherSets),
+  }));
+  return { ...recording, episodes, silences };
+}

@@ -1,0 +1,44 @@
+/** What a replica hands to the thread that replays. It is plain data, and contains no secret. */
+import type { RecordedEpisode, RecordedSilence, Recording, SettingNumbers } from '@tocsin/alerting';
+import type { TemplateFile } from '@tocsin/alertmanager-core';
+import type { Input, postReplay } from '@tocsin/api';
+import type { LabelSet, Matcher, MatcherMode } from '@tocsin/model';
+import type { SentMessages } from './trust.ts';
+
+type Pairs = LabelSet['pairs'];
+export type PlainMatchers = readonly (readonly Pick<Matcher, 'name' | 'type' | 'value'>[])[];
+
+export interface PlainRecording extends Omit<Recording, 'episodes' | 'silences'> {
+  readonly episodes: readonly (Omit<RecordedEpisode, 'labels' | 'annotations'> & {
+    readonly labels: Pairs;
+    readonly annotations: Pairs | undefined;
+  })[];
+  readonly silences: readonly (Omit<RecordedSilence, 'matcherSets'> & {
+    readonly matcherSets: PlainMatchers;
+  })[];
+}
+
+export interface ChangeTask {
+  readonly kind: 'change';
+  readonly change: Input<typeof postReplay>['body']['change'];
+  readonly sent: SentMessages | undefined;
+}
+
+export interface ReplayJob {
+  /** The running configuration, with masked secrets. */
+  readonly rendered: string;
+  readonly settingNumbers: SettingNumbers;
+  readonly templates: readonly TemplateFile[];
+  readonly matcherMode: MatcherMode;
+  readonly isNotifyingOnce: boolean;
+  readonly recording: PlainRecording;
+  readonly timeZone: string;
+  readonly task: ChangeTask;
+}
+
+export interface ReplayThread {
+  /** How many episodes fit into the memory now. Throws AppError `unavailable` if no replay does. */
+  episodesMax(): number;
+  /** Calls `runReplayJob` in another thread. Rejects with AppError, `limit` if time or memory run out. */
+  run(job: ReplayJob, timeMs: number): Promise<unknown>;
+}

@@ -1,0 +1,86 @@
+/** Replays the history of a tenant. Nothing is stored or sent. `docs/reference/replay.md` explains the reports. */
+import { BODY_BYTES } from '@tocsin/kernel';
+import * as v from 'valibot';
+import type { Endpoint, TypeOf } from '../endpoint.ts';
+import { count, described, flag, labels, number, text, texts, time, word } from '../schemas.ts';
+
+const period = {
+  days: v.optional(described(v.pipe(count, v.minValue(1), v.maxValue(30)), 'The period ends now.'), 7),
+  timeZone: v.optional(described(text, 'It decides what counts as night.'), 'UTC'),
+};
+
+const errors = {
+  400: 'The request is invalid, the period has no alerts, or time or memory have run out.',
+  503: 'Another replay is running, there is too little memory, or the history cannot be read.',
+};
+
+const changedAlerts = {
+  alertname: text,
+  severity: text,
+  episodes: count,
+  example: v.object({ labels, startsAt: time }),
+};
+const shifted = v.array(v.object({ ...changedAlerts, medianMs: number, maxMs: number, isOpenEnded: flag }));
+const messageCounts = v.object({ messages: count, nightInterruptions: count, isUnknown: flag });
+const trustCounts = { sent: count, replayed: count, matched: count };
+
+export const postReplay = {
+  id: 'replay',
+  method: 'POST',
+  path: 'replay',
+  right: 'edit',
+  bodyBytesMax: BODY_BYTES.form,
+  summary: 'Who would have been notified of past alerts with a changed configuration',
+  body: v.strictObject({
+    change: v.strictObject({
+      kind: v.picklist(['routes', 'mute-timing', 'template', 'configuration']),
+      name: v.optional(text, ''),
+      text: v.optional(described(text, 'A part as for `routing/preview`, or a whole alertmanager.yml.')),
+    }),
+    ...period,
+  }),
+  output: v.object({
+    before: text,
+    after: text,
+    source: text,
+    from: time,
+    to: time,
+    timeZone: text,
+    episodes: count,
+    unknown: texts,
+    differences: v.array(word(['lost', 'moved', 'later', 'earlier', 'messages', 'unchecked'])),
+    lost: v.array(v.object({ ...changedAlerts, before: texts, reason: text })),
+    moved: v.array(
+      v.object({ ...changedAlerts, removed: texts, added: texts, kept: texts, settings: texts }),
+    ),
+    later: shifted,
+    earlier: shifted,
+    receivers: v.array(
+      v.object({
+        receiver: text,
+        renamedFrom: v.exactOptional(text),
+        before: messageCounts,
+        after: messageCounts,
+      }),
+    ),
+    trust: v.exactOptional(
+      v.object({
+        ...trustCounts,
+        from: time,
+        receivers: v.array(v.object({ ...trustCounts, receiver: text })),
+        missingReplicas: texts,
+      }),
+    ),
+    unreachedRoutes: v.array(v.object({ route: text, receiver: text })),
+    unchecked: v.array(
+      v.object({
+        kind: word(['destination', 'route', 'inhibition-rule', 'error']),
+        subject: text,
+        reason: text,
+      }),
+    ),
+    warnings: texts,
+  }),
+  errors,
+} satisfies Endpoint;
+export type ShownReplay = TypeOf<typeof postReplay.output>;
