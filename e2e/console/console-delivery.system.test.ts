@@ -91,6 +91,17 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
       /cannot be saved here: the routing is owned by .*Copy as YAML/s,
     );
     expect(await page.getByRole('button', { name: 'Save' }).count()).toBe(0);
+    await page
+      .getByLabel('Routes', { exact: true })
+      .fill('route: { receiver: oncall-pager, group_wait: 1s, routes: [{ matchers: [team=nobody] }] }');
+    await page.waitForSelector('.replay :text("the route is new, and no recorded alert reached it")', {
+      timeout: 90_000,
+    });
+    expect(await page.innerText('.lab-verdict')).toMatch(/^Replay: .*; see below/);
+    expect(await page.innerText('.replay')).toMatch(
+      /Trust: .*Other destinations.*search-chat.*oncall-pager/s,
+    );
+    expect(await screenProblems(page, 'replay')).toEqual([]);
     await page.click('text=Discard my changes');
     await page.getByLabel('What to change').selectOption('A whole configuration');
     await page.fill(

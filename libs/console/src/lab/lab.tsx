@@ -12,6 +12,7 @@ import { Candidate } from './candidate.tsx';
 import { draftOf, findPart, FIRST_TEXTS, isChanged, KIND_WORDS, triedPartOf, type Draft } from './draft.ts';
 import { Messages } from './messages.tsx';
 import { PartEditor } from './part-editor.tsx';
+import { Replay, ReplayVerdict, useReplay } from './replay.tsx';
 import { useWhatIf } from './use-whatif.ts';
 import './lab.css';
 
@@ -74,6 +75,14 @@ export function Lab(): ReactElement {
     part === undefined && config !== '' ? 0 : routing.dataUpdatedAt,
   );
   const { data, error, isOutdated } = prediction;
+  const isValid = mayEdit && error === null && data?.errors.length === 0;
+  const pasted = config.trim() === '' ? undefined : ({ kind: 'configuration', text: config } as const);
+  const replaying = useReplay(
+    isValid ? (part ?? pasted) : undefined,
+    routing.data?.parts.map(({ version }) => version).join() ?? '',
+    !isOutdated,
+  );
+  const verdict = replaying && <ReplayVerdict {...replaying} />;
   const hasUnsaved = Object.values(work.drafts).some(Boolean);
   useEffect(() => {
     const ask = (event: Event): void => event.preventDefault();
@@ -161,6 +170,7 @@ export function Lab(): ReactElement {
               text={config}
               onChange={(text) => keep({ ...work, config: text })}
               prediction={prediction}
+              below={verdict}
               pick={pick}
             >
               {config.trim() === '' && (
@@ -181,11 +191,13 @@ export function Lab(): ReactElement {
               draft={draft}
               setDraft={(next) => keep(withDraft({ ...kept, choice: work.choice }, next))}
               prediction={prediction}
+              verdict={verdict}
               pick={pick}
             />
           )}
         </section>
       )}
+      {replaying && <Replay {...replaying} pick={pick} />}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** Edits the routes, a mute timing or a template. A text can only be saved while Lab shows what it would change. */
 import { useMutation } from '@tanstack/react-query';
 import type { RoutingPart, ShownRouting } from '@tocsin/api';
-import type { ReactElement } from 'react';
+import type { ReactElement, ReactNode } from 'react';
 import { copyText } from '../shared/clipboard.ts';
 import { Blank } from '../shared/page.tsx';
 import { changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
@@ -28,10 +28,12 @@ interface Props {
   /** Undefined drops the draft. */
   readonly setDraft: (draft: Draft | undefined) => void;
   readonly prediction: Prediction;
+  /** The result of the replay. */
+  readonly verdict: ReactNode;
   readonly pick: (labels: Readonly<Record<string, string>>) => void;
 }
 
-export function PartEditor({ draft, pick, prediction, routing, setDraft }: Props): ReactElement {
+export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict }: Props): ReactElement {
   const { base, isDeleted = false, kind, name } = draft;
   const isTried = triedPartOf(draft) !== undefined;
   const answer = isTried ? prediction.data : undefined;
@@ -123,6 +125,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft }: Props
               )
             )}
           </p>
+          {verdict}
         </>
       }
     >
