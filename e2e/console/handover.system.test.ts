@@ -101,6 +101,11 @@ describe.skipIf(!has('chromium'))('a shift in the console', () => {
     await page.click('nav >> text=History');
     await page.waitForSelector('tr:has-text("still fires")');
     await page.waitForSelector('.history-chart');
+    await page.click('text=Analyse 7 days');
+    await page.waitForSelector('.replay-table tr:has-text("oncall-pager")', { timeout: 90_000 });
+    expect(await page.innerText('.replay')).toMatch(
+      /Trust: .*Rules.*Receivers.*Teams.*Alerts that reached nobody/s,
+    );
     expect(await screenProblems(page, 'history')).toEqual([]);
     await page.fill('.history-search input', 'backlog');
     await page.keyboard.press('Enter');

@@ -20,6 +20,6 @@ export function replayThread(processBytes: number): ReplayThread {
   const url = new URL('./replay-worker.js', import.meta.url);
   return {
     episodesMax: () => Math.floor(spareBytes() / EPISODE_BYTES),
-    run: (job, timeMs) => runInThread(url, job, { name: 'the replay', timeMs, bytes: spareBytes() }),
+    run: (job) => runInThread(url, job, { name: 'the replay', timeMs: job.timeMs, bytes: spareBytes() }),
   };
 }

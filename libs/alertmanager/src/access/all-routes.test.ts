@@ -169,6 +169,7 @@ it('has only these exceptions: routes without a login, without a record, and clo
       ],
       "sentByViewers": [
         "POST /api/v2/tocsin/whatif",
+        "POST /api/v2/tocsin/noise",
       ],
       "unrecorded": [
         "POST /api/v2/alerts",
@@ -177,6 +178,7 @@ it('has only these exceptions: routes without a login, without a record, and clo
         "POST /api/v2/tocsin/routing/preview",
         "POST /api/v2/tocsin/whatif",
         "POST /api/v2/tocsin/replay",
+        "POST /api/v2/tocsin/noise",
       ],
     }
   `);

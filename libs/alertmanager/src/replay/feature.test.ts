@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { ShownReplay } from '@tocsin/api';
+import type { ShownNoise, ShownReplay } from '@tocsin/api';
 import { AppError, unnamed, type Identity } from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { readYaml } from '@tocsin/runtime';
@@ -99,6 +99,15 @@ it('answers a right guess of a secret like a wrong one, and reads no variable', 
 it('refuses a change from viewers and from editors who are limited by labels', async () => {
   for (const grant of [grantOf('viewer'), grantOf('admin', { team: 'db' })])
     expect((await replayed(routeTo('chat'), annWith(grant))).status).toBe(403);
+});
+
+it('counts the noise of all alerts, and only their own for callers who are limited by labels', async () => {
+  const { report: all } = await ask<ShownNoise>('noise', {}, annWith(grantOf('viewer')));
+  expect(all).toMatchObject({ total: { episodes: 2, messages: 4 }, trust: { matched: 4 } });
+  const { report, text } = await ask<ShownNoise>('noise', {}, annWith(grantOf('viewer', { team: 'db' })));
+  expect(report).toMatchObject({ total: { episodes: 1, messages: 2 }, remedies: [], unusedSilences: null });
+  expect(text).not.toMatch(/Foreign|"web"|chat|trust/);
+  expect((await ask('noise', { timeZone: 'Mars' })).text).toContain('timeZone: expected a name such as');
 });
 
 it('runs one replay at a time, and reports a spent budget as an error', async () => {

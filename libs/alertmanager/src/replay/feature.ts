@@ -7,8 +7,17 @@
  * Why: docs/adr/0177-the-console-replays-in-a-thread.md
  */
 import { settingNumbersOf, type Recording } from '@tocsin/alerting';
-import { getNotifications, NOTIFICATIONS_MAX, postReplay, readInput, type ShownReplay } from '@tocsin/api';
-import { AppError, unexpected, type Timers } from '@tocsin/kernel';
+import {
+  getNotifications,
+  NOTIFICATIONS_MAX,
+  postNoise,
+  postReplay,
+  readInput,
+  type Input,
+  type ShownNoise,
+  type ShownReplay,
+} from '@tocsin/api';
+import { AppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
 import { checkLocation } from '@tocsin/model';
 import { iso } from '../explain/words.ts';
 import type { Feature, RouteDeps } from '../feature.ts';
@@ -19,7 +28,8 @@ import { notificationPage } from '../ledger/notifications-api.ts';
 import type { Period } from '../ledger/own-episodes.ts';
 import { readRecording } from '../ledger/read-recording.ts';
 import { warmUpOf } from './configuration.ts';
-import type { PlainMatchers, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
+import type { ChangeTask, PlainMatchers, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
+import { REPEAT_INTERVAL_MAX_MS } from './noise/remedies.ts';
 import { latestSent, type SentMessages } from './trust.ts';
 
 const DAY_MS = 86_400_000;
@@ -29,16 +39,22 @@ const TIME_MS = 30_000;
 const PAGES_MAX = 3;
 
 type Caller = Pick<Call<typeof postReplay>, 'request' | 'tenant'>;
+/** Without a change, the question is about noise. */
+type Question = Input<typeof postNoise>['body'] & Partial<Pick<ChangeTask, 'change'>>;
 
 export function replays(thread: ReplayThread | undefined, ledger: Ledger): Feature {
   let isBusy = false;
 
   async function run<Report>(
-    { parts: { clock, settings, timers }, peerRequests }: RouteDeps,
-    { tenant }: Caller,
-    { days, timeZone }: { readonly days: number; readonly timeZone: string },
-    taskOf: (period: Period) => Promise<ReplayJob['task']>,
+    deps: RouteDeps,
+    caller: Caller,
+    { change, days, timeZone }: Question,
   ): Promise<Report> {
+    const { clock, settings, timers } = deps.parts;
+    const {
+      request: { scope },
+      tenant,
+    } = caller;
     checkTimeZone(timeZone);
     if (thread === undefined) throw new AppError('unavailable', 'this alertmanager cannot replay');
     if (isBusy)
@@ -49,11 +65,17 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
       const { configuration } = tenant;
       const to = clock.wall();
       const wanted = to - days * DAY_MS;
-      const period = { from: wanted - warmUpOf(configuration.route), to };
-      const read = await readRecording(peerRequests, tenant, period, undefined, thread.episodesMax());
+      const period = { from: wanted - Math.max(warmUpOf(configuration.route), REPEAT_INTERVAL_MAX_MS), to };
+      const read = await readRecording(deps.peerRequests, tenant, period, undefined, thread.episodesMax());
+      const visible = scope && new Set<string>();
+      if (visible !== undefined)
+        await inSlices(read.episodes, timers, ({ labels }) => {
+          if (isInScope(scope, labels)) visible.add(labels.fingerprint);
+        });
+      const first = read.episodes.find(({ labels }) => visible?.has(labels.fingerprint) ?? true);
       // A report must not claim a week if the history has only an hour.
-      const from = Math.min(to, Math.max(wanted, read.episodes[0]?.startsAt ?? wanted));
-      const job = {
+      const from = Math.min(to, Math.max(wanted, first?.startsAt ?? wanted));
+      const job: ReplayJob = {
         rendered: configuration.rendered,
         settingNumbers: settingNumbersOf(configuration),
         templates: configuration.templateFiles,
@@ -61,9 +83,11 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
         isNotifyingOnce: settings.isNotifyingOnce === true,
         recording: await plainRecording({ ...read, from }, timers),
         timeZone,
-        task: await taskOf({ from, to }),
+        sent: scope === undefined ? await sentIn(deps, caller, { from, to }) : undefined,
+        timeMs: Math.max(0, deadline - clock.mono()),
+        task: change === undefined ? { kind: 'noise', visible } : { kind: 'change', change },
       };
-      return (await thread.run(job, Math.max(0, deadline - clock.mono()))) as Report;
+      return (await thread.run(job)) as Report;
     } catch (cause) {
       if (!(cause instanceof AppError) || cause.code !== 'limit') throw cause;
       const what = cause.message.replace('; choose a shorter period', '');
@@ -87,13 +111,8 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
   return {
     name: 'replays',
     routes: (deps) => [
-      handle(postReplay, (call) =>
-        run<ShownReplay>(deps, call, call.input.body, async (period) => ({
-          kind: 'change',
-          change: call.input.body.change,
-          sent: await sentIn(deps, call, period),
-        })),
-      ),
+      handle(postReplay, (call) => run<ShownReplay>(deps, call, call.input.body)),
+      handle(postNoise, (call) => run<ShownNoise>(deps, call, call.input.body)),
     ],
   };
 }

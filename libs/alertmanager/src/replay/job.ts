@@ -21,7 +21,12 @@ export interface PlainRecording extends Omit<Recording, 'episodes' | 'silences'>
 export interface ChangeTask {
   readonly kind: 'change';
   readonly change: Input<typeof postReplay>['body']['change'];
-  readonly sent: SentMessages | undefined;
+}
+
+export interface NoiseTask {
+  readonly kind: 'noise';
+  /** The fingerprints of the alerts that a caller who is limited by labels may see. */
+  readonly visible: ReadonlySet<string> | undefined;
 }
 
 export interface ReplayJob {
@@ -33,12 +38,15 @@ export interface ReplayJob {
   readonly isNotifyingOnce: boolean;
   readonly recording: PlainRecording;
   readonly timeZone: string;
-  readonly task: ChangeTask;
+  readonly sent: SentMessages | undefined;
+  /** The thread is ended after this time. */
+  readonly timeMs: number;
+  readonly task: ChangeTask | NoiseTask;
 }
 
 export interface ReplayThread {
   /** How many episodes fit into the memory now. Throws AppError `unavailable` if no replay does. */
   episodesMax(): number;
   /** Calls `runReplayJob` in another thread. Rejects with AppError, `limit` if time or memory run out. */
-  run(job: ReplayJob, timeMs: number): Promise<unknown>;
+  run(job: ReplayJob): Promise<unknown>;
 }

@@ -7,7 +7,7 @@ import {
   type Recording,
 } from '@tocsin/alerting';
 import { checkApiLimits } from '@tocsin/alertmanager-core';
-import type { ShownReplay } from '@tocsin/api';
+import type { ShownNoise, ShownReplay } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { createMatcher, LabelSet, type Matcher } from '@tocsin/model';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
@@ -15,6 +15,7 @@ import { withTemplate, withWrittenPart } from '../routing/parts.ts';
 import { replayChange } from './compare.ts';
 import { loadForReplay, type ReplayConfiguration } from './configuration.ts';
 import type { ChangeTask, PlainMatchers, PlainRecording, ReplayJob } from './job.ts';
+import { analyseNoise } from './noise/analyse.ts';
 import type { ReplayOptions } from './replay.ts';
 
 interface Seams extends Pick<ReplayOptions, 'clock' | 'timers'> {
@@ -27,6 +28,9 @@ interface Written {
   readonly templates: ReplayJob['templates'];
 }
 
+/** The search for remedies must end in time to report what it has found. */
+const NOISE_TIME_SHARE = 0.75;
+
 const SECRETS_UNCHECKED = {
   kind: 'destination',
   subject: 'secrets, such as URLs and keys',
@@ -34,9 +38,15 @@ const SECRETS_UNCHECKED = {
     'they are not compared: a secret counts as unchanged if its receiver and position are, and else as new',
 } as const;
 
+const INCOMPLETE = 'The replay had errors, so some figures may be wrong.';
+const LIMITED =
+  'The figures cover only the alerts that you may see. Remedies, unused silences and unused inhibition rules are left out, because they depend on all alerts.';
+
+const withoutCounts = (warning: string): string => warning.replace(/^\d+ of \d+ episodes/, 'Some episodes');
+
 /** Rejects with AppError. */
-export async function runReplayJob(job: ReplayJob, seams: Seams): Promise<ShownReplay> {
-  const { matcherMode, isNotifyingOnce, settingNumbers, task, templates, timeZone } = job;
+export async function runReplayJob(job: ReplayJob, seams: Seams): Promise<ShownReplay | ShownNoise> {
+  const { matcherMode, isNotifyingOnce, sent, settingNumbers, task, templates, timeZone } = job;
   const read = (text: string): DocNode => seams.readDocument(text, { areMergesInOrder: true });
   const load = (
     { name, ...written }: Written,
@@ -54,12 +64,29 @@ export async function runReplayJob(job: ReplayJob, seams: Seams): Promise<ShownR
   const numbered = withNumberedSecrets(masked, settingNumbers);
   const before = await load(running, numbered);
   const recording = recordingOf(job.recording);
+  if (task.kind === 'noise') {
+    const { visible } = task;
+    const budget = { timeMs: job.timeMs * NOISE_TIME_SHARE };
+    const options = { ...seams, configuration: before, recording, timeZone, sent, budget };
+    if (visible === undefined) return analyseNoise(options);
+    // The price of a remedy counts all alerts, and a warning may count or name those of others.
+    const own = await analyseNoise({
+      ...options,
+      recording: { ...recording, warnings: recording.warnings.map(withoutCounts) },
+      isShown: ({ fingerprint }) => visible.has(fingerprint),
+      remediesFor: 0,
+    });
+    const warnings = own.warnings.map((each, index) =>
+      index < recording.warnings.length ? each : INCOMPLETE,
+    );
+    return { ...own, warnings: [...new Set(warnings), LIMITED] };
+  }
 
   const changed = { ...running, name: 'the changed configuration', ...changedIn(running, task, read) };
   const after = await load(changed, numbered);
   const problems = after.configuration.problems.filter((each) => !masked.problems.includes(each));
   if (problems.length > 0) throw AppError.invalid(problems.join('\n'));
-  const report = await replayChange({ ...seams, before, after, recording, timeZone, sent: task.sent });
+  const report = await replayChange({ ...seams, before, after, recording, timeZone, sent });
   if (task.change.kind !== 'configuration' || !job.rendered.includes('<secret>')) return report;
   return {
     ...report,

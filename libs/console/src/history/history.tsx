@@ -6,6 +6,7 @@ import { isMatcher, matcher, matchersOf, receiverPattern } from '../shared/view.
 import { dayName, daysUntil } from './days.ts';
 import './history.css';
 import { MessageChart } from './message-chart.tsx';
+import { Noise } from './noise.tsx';
 import { PastAlerts } from './past-alerts.tsx';
 
 const PERIODS = [7, 14, 30];
@@ -66,6 +67,7 @@ export function History(): ReactElement {
         chosen={chosen}
         onChoose={(day) => change({ day: day === chosen ? '' : day.from.toISOString() })}
       />
+      <Noise days={count} />
       <PastAlerts
         key={JSON.stringify([filter, from, to])}
         search={{ filter, from, to }}

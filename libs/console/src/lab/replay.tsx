@@ -2,10 +2,10 @@
 import { useQuery } from '@tanstack/react-query';
 import { postReplay, type Arguments, type ShownReplay } from '@tocsin/api';
 import { useState, type ReactElement, type ReactNode } from 'react';
-import { inTurn, ReplayTable, timeZone } from '../shared/replay-table.tsx';
+import { inTurn, ReplayTable, timeZone, trustWords, Warnings } from '../shared/replay-table.tsx';
 import { call } from '../shared/server.ts';
 import { useSettled } from '../shared/use-settled.ts';
-import { counted, formatAge, formatCount, formatTime, listed, withLocalTimes } from '../shared/words.ts';
+import { counted, formatAge, formatCount, formatTime, withLocalTimes } from '../shared/words.ts';
 
 type Change = Arguments<typeof postReplay>['body']['change'];
 type Alerts = Pick<ShownReplay['lost'][number], 'alertname' | 'severity' | 'episodes' | 'example'>;
@@ -119,7 +119,7 @@ export function Replay({ days, error, pick, report, retry, setDays }: Replaying 
 }
 
 function Report({ pick, report }: Props & { readonly report: ShownReplay }): ReactElement {
-  const { episodes, from, receivers, to, trust, unchecked, unreachedRoutes, warnings } = report;
+  const { episodes, from, receivers, to, trust, unchecked, unreachedRoutes } = report;
   const alerts = <Row extends Alerts>(
     title: string,
     rows: readonly Row[],
@@ -199,28 +199,7 @@ function Report({ pick, report }: Props & { readonly report: ShownReplay }): Rea
           ...[sent, replayed, matched].map(formatCount),
         ]}
       />
-      {warnings.slice(0, 20).map((warning) => (
-        <p key={warning} className="notice">
-          {withLocalTimes(warning, to)}
-        </p>
-      ))}
+      <Warnings {...report} />
     </div>
   );
-}
-
-function trustWords({ from, to, trust }: ShownReplay): string {
-  if (trust === undefined) return 'Trust: unknown, because the sent messages cannot be read.';
-  const { matched, missingReplicas, replayed, sent } = trust;
-  if (sent + replayed === 0) return 'Trust: unknown, because no message was sent.';
-  const share = Math.floor((100 * matched) / (sent + replayed - matched));
-  return [
-    `Trust: ${share}%. The replay of the running configuration has ${formatCount(matched)} of ${counted(sent, 'message')} sent`,
-    trust.from !== from && ` since ${formatTime(trust.from, to)}`,
-    `, and ${replayed === matched ? 'no others' : counted(replayed - matched, 'other')}.`,
-    share < 100 &&
-      ' They differ if the configuration has changed, a receiver has failed, or the history has gaps.',
-    missingReplicas.length > 0 && ` ${listed(missingReplicas)} did not answer.`,
-  ]
-    .filter(Boolean)
-    .join('');
 }

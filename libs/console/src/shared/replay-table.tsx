@@ -1,6 +1,7 @@
 /** What the reports of replays in Lab and History share. */
+import type { ShownReplay } from '@tocsin/api';
 import { useState, type ReactElement, type ReactNode } from 'react';
-import { formatCount } from './words.ts';
+import { counted, formatCount, formatTime, listed, withLocalTimes } from './words.ts';
 import './replay-table.css';
 
 const ROWS_FIRST = 5;
@@ -73,3 +74,30 @@ export function ReplayTable<Row>({ cellsOf, head, rows, title }: Props<Row>): Re
     </div>
   );
 }
+
+export function trustWords({ from, to, trust }: Pick<ShownReplay, 'from' | 'to' | 'trust'>): string {
+  if (trust === undefined) return 'Trust: unknown, because the sent messages cannot be read.';
+  const { matched, missingReplicas, replayed, sent } = trust;
+  if (sent + replayed === 0) return 'Trust: unknown, because no message was sent.';
+  const share = Math.floor((100 * matched) / (sent + replayed - matched));
+  return [
+    `Trust: ${share}%. The replay of the running configuration has ${formatCount(matched)} of ${counted(sent, 'message')} sent`,
+    trust.from !== from && ` since ${formatTime(trust.from, to)}`,
+    `, and ${replayed === matched ? 'no others' : counted(replayed - matched, 'other')}.`,
+    share < 100 &&
+      ' They differ if the configuration has changed, a receiver has failed, or the history has gaps.',
+    missingReplicas.length > 0 && ` ${listed(missingReplicas)} did not answer.`,
+  ]
+    .filter(Boolean)
+    .join('');
+}
+
+export const Warnings = ({ to, warnings }: Pick<ShownReplay, 'to' | 'warnings'>): ReactElement => (
+  <>
+    {warnings.slice(0, 20).map((warning) => (
+      <p key={warning} className="notice">
+        {withLocalTimes(warning, to)}
+      </p>
+    ))}
+  </>
+);

@@ -393,6 +393,7 @@ describe('the OpenAPI document', () => {
     const replay = async (days: number): Promise<void> => {
       const change = { kind: 'routes', text: 'route: {receiver: team}' };
       await ask('POST', 'tocsin/replay', { body: JSON.stringify({ change, days }) });
+      await ask('POST', 'tocsin/noise', { body: JSON.stringify({ days }) });
     };
     for (const days of [0, 1]) await replay(days);
     alertmanager.ledger.isUnreachable = true;
