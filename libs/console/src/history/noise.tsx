@@ -112,7 +112,7 @@ function Report({ report }: { readonly report: ShownNoise }): ReactElement {
       {remedies.map(({ instruction, price, receiver, rule, summary, yaml }, index) => (
         <article key={index} className="card history-remedy">
           <div>
-            <h3>Remedy for {rule === '' ? receiver : `${rule} to ${receiver}`}</h3>
+            <h3>Remedy for {`${rule || 'storms'} to ${receiver}`}</h3>
             <p>{summary}</p>
             <p>
               <b>Price:</b> {price}
