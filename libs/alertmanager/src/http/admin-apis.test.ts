@@ -19,6 +19,7 @@ const UPSTREAM = [
   'DELETE /api/v2/tocsin/acks/{id}',
   // These affect no notification. With a configuration, whatif needs a login.
   'POST /api/v2/tocsin/whatif',
+  'POST /api/v2/tocsin/noise',
   'DELETE /api/v2/tocsin/cluster/missing',
 ];
 const describer = new TestAlertmanager({ turn, configuration: configurationOf() });
