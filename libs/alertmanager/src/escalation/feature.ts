@@ -1,5 +1,5 @@
 /** Notifies the fallback of a receiver with `escalate_after` if nobody acknowledges in time. */
-import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { TenantStates, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Feature } from '../feature.ts';
 import type { Configuration } from '@tocsin/alerting';
 import type { TenantAcks } from '../acks/tenant-acks.ts';
@@ -17,11 +17,13 @@ interface Deps {
 
 export function escalation({ acksOf, deadLettersOf }: Deps): Feature {
   // A flush that is in progress during a reload ends with the steps of its own configuration.
-  const known = new WeakMap<Configuration, Escalations>();
+  // A tenant that returns to this cell may get the configuration that it had before.
+  const states = new TenantStates<WeakMap<Configuration, Escalations>>();
   const escalationsOf = (
     tenant: TenantAlertmanager,
     configuration: Configuration = tenant.configuration,
   ): Escalations => {
+    const known = states.of(tenant);
     let escalations = known.get(configuration);
     if (escalations === undefined)
       known.set(
@@ -41,6 +43,7 @@ export function escalation({ acksOf, deadLettersOf }: Deps): Feature {
       }),
     problemFacts: (tenant, context) => escalationsOfProblem(tenant, escalationsOf(tenant), context),
     start(tenant) {
+      states.set(tenant, new WeakMap());
       const { acks, episodes, extraFlushes } = acksOf(tenant);
       const { clock, meter } = tenant.parts;
       extraFlushes.dueTimes.push((group) =>
