@@ -28,6 +28,10 @@ export class EndedSilences {
     return held === undefined ? undefined : decodeSilence(held.bytes);
   }
 
+  *entries(): Generator<Silence> {
+    for (const { bytes } of this.#byId.values()) yield decodeSilence(bytes);
+  }
+
   set({ id, endsAt, expiresAt, bytes }: Silence, now: Instant): void {
     this.delete(id);
     // Silences that expire soon need no memory here: the store and the gossip worker hold them until then.

@@ -196,6 +196,12 @@ export class Silences {
     for (const { silence } of this.#byId.values()) yield silence;
   }
 
+  /** Unlike `entries`, this includes ended silences that are no longer listed. */
+  *versions(): Generator<Silence> {
+    yield* this.entries();
+    yield* this.#ended.entries();
+  }
+
   /**
    * Adds versions from peers, from the store or from `setSilence`, and returns those that changed something. A
    * returned version that is not in `silences` was created here, so peers do not have it yet.

@@ -36,9 +36,12 @@ export { parseReceiversName } from './notification/receivers-discovery.ts';
 export type { SingleMessage } from './notification/send-once.ts';
 export { labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
-export { decodeCopy, encodeCopy } from './replication/alert-copy.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
-export type { ReplicatedLog } from './replication/replicated-log.ts';
+export { decodeCopy, encodeCopy, type HeldCopy } from './replication/alert-copy.ts';
+export { Checksums, differingRanges, factorOf, rangeOf } from './replication/checksums.ts';
+export type { OtherCell } from './replication/other-cell.ts';
+export { isPostponed, statedOf } from './alerts/postponed-timeouts.ts';
+export { nflogChannel, silencesChannel, type ReplicatedLog } from './replication/replicated-log.ts';
 export {
   bytesOfRecords,
   type RecordTable,

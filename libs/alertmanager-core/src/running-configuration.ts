@@ -47,6 +47,7 @@ import { SuppressionWatch } from './notification/suppression-watch.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { runPipeline, type PipelineDeps } from './groups/pipeline.ts';
 import type { ReadinessGate } from './readiness-gate.ts';
+import { sendingCluster, type OtherCell } from './replication/other-cell.ts';
 import type { ReplicatedLog } from './replication/replicated-log.ts';
 import type { ReplicatedRecords } from './replication/replicated-records.ts';
 import { RouteLabels } from './groups/route-labels.ts';
@@ -59,7 +60,10 @@ export interface SharedDeps {
   readonly parts: AlertmanagerParts;
   readonly emit: Emit;
   readonly figures: FeatureMeter;
-  readonly exchange: Pick<AlertExchange, 'changeTime' | 'announce' | 'whenCurrent' | 'isIncomplete'>;
+  readonly exchange: Pick<
+    AlertExchange,
+    'changeTime' | 'followTime' | 'announce' | 'whenCurrent' | 'isIncomplete'
+  >;
   readonly receivers: ReceiversClient;
   readonly gate: ReadinessGate;
   /** No group flushes before this time. It is a function because the clock may step meanwhile. */
@@ -78,6 +82,7 @@ export interface LastingState extends SharedDeps {
   readonly requestedFlushes: RequestedFlushes;
   /** Log entries that this replica wrote. */
   readonly ownEntries: WeakSet<NflogEntry>;
+  readonly otherCell: () => OtherCell | undefined;
   readonly groupsMax: () => number;
   readonly onGroupsFull: () => void;
 }
@@ -143,7 +148,8 @@ export class RunningConfiguration {
 
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   get mayLackAlerts(): boolean {
-    return this.#state.exchange.isIncomplete || this.#state.alerts.isPartial;
+    const { alerts, exchange, otherCell } = this.#state;
+    return exchange.isIncomplete || alerts.isPartial || otherCell()?.mayHaveMore === true;
   }
 
   /** Returns the log entries of all groups of an alert, in the order of its routes. */
@@ -257,9 +263,11 @@ export class RunningConfiguration {
     const { clock, cluster, logger, meter, random, settings, timers, tracer } = parts;
     const { externalUrl, peerTimeoutMs, replica, retentionMs } = settings;
     let drafts = 0;
+    const otherCell = this.#state.otherCell();
     return {
       clock,
-      cluster,
+      cluster: sendingCluster(cluster, otherCell),
+      otherCell,
       logger,
       meter,
       random,

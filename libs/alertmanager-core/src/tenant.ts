@@ -33,6 +33,7 @@ import { forgottenRecords } from './notification/forgotten-alerts.ts';
 import { RequestedFlushes } from './notification/requested-flushes.ts';
 import type { AlertmanagerParts } from './parts.ts';
 import { RefusedAlerts } from './alerts/refused-alerts.ts';
+import type { OtherCell } from './replication/other-cell.ts';
 import { ReplicatedLog } from './replication/replicated-log.ts';
 import { ReplicatedRecords } from './replication/replicated-records.ts';
 import { RESTORED_IN_TURN, restoreTenant } from './restore-tenant.ts';
@@ -83,6 +84,10 @@ export class TenantAlertmanager {
   readonly receivedSets: Set<Set<Fingerprint>> = new Set();
   /** May change at runtime. Alerts already held are kept, even above a new limit. */
   limits: TenantLimits;
+  /** A feature sets this when it starts, if the installation has cells. */
+  otherCell: OtherCell | undefined;
+  /** The clock by which replicas order the changes of alerts. */
+  readonly changeClock: Pick<Deps['exchange'], 'changeTime' | 'followTime'>;
   readonly #deps: Deps;
   readonly #state: LastingState;
   readonly #memory: MemoryAccount;
@@ -102,6 +107,7 @@ export class TenantAlertmanager {
     this.parts = parts;
     this.limits = deps.limits;
     this.hooks = hooks;
+    this.changeClock = deps.exchange;
     const silences = new MeasuredSilences(compileMatcher, { ...parts, ...settings });
     this.log = new ReplicatedLog(new Nflog(), silences, { ...parts, ...settings, report: hooks.report });
     this.records = new ReplicatedRecords(parts);
@@ -122,6 +128,7 @@ export class TenantAlertmanager {
       mode: settings.matcherMode,
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
+      mustConfirmTimeouts: () => this.otherCell?.confirmsTimeouts === true,
       refused: this.refusedAlerts,
       relabel: deps.relabel,
       clockDispute: deps.clockDispute,
@@ -142,6 +149,7 @@ export class TenantAlertmanager {
       settingsReader: new SettingsReader(parts),
       requestedFlushes: new RequestedFlushes(parts.timers),
       ownEntries: new WeakSet(),
+      otherCell: () => this.otherCell,
       groupsMax: () => this.limits.groups || groupsMax,
       onGroupsFull: () => this.countLimit('groups'),
     };

@@ -97,6 +97,7 @@ interface Deps extends Seams {
   readonly resolveTimeoutMs: () => number;
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
+  readonly mustConfirmTimeouts?: () => boolean;
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;

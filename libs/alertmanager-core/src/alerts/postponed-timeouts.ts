@@ -13,6 +13,9 @@
  * API does not say when it was sent. If in doubt, it counts as a firing alert that times out at that end (`asSent`), so
  * the same postponement applies, and people are notified of it even if it is new.
  *
+ * While a tenant moves, a repeat may have reached only the other cell. Then every timeout is postponed, without a limit,
+ * until that cell has confirmed it.
+ *
  * Invariants
  *  - Ends that a sender has stated, and the timeouts of heartbeats, are never postponed.
  *  - A postponed end is neither stored nor passed to other replicas; they get `statedOf(alert)`. A replica that lacks
@@ -60,6 +63,8 @@ interface Deps<Held> extends Seams {
   readonly all: () => Iterable<Held>;
   /** Whether the end of the alert must stay as it is, for example because it is a heartbeat. */
   readonly isExempt: (labels: LabelSet) => boolean;
+  /** Whether every timeout waits for `confirmEnd`. */
+  readonly mustConfirmTimeouts?: () => boolean;
   readonly replace: (held: Held, alert: Alert) => void;
 }
 
@@ -102,6 +107,10 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     return first && this.#deps.clock.wall() - (this.#deps.clock.mono() - first.startedAt);
   }
 
+  get #mustConfirm(): boolean {
+    return this.#deps.mustConfirmTimeouts?.() === true;
+  }
+
   tick(): void {
     this.check();
     this.#tickedAt = this.#deps.clock.mono();
@@ -128,7 +137,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
     }
     if (this.#pauses.length > 0) this.#forgetPauses(now);
-    if (this.lateForMs > 0) {
+    if (this.lateForMs > 0 || this.#mustConfirm) {
       this.#since ??= clock.wall() - sinceTickMs;
       if (now - this.#searchedAt >= TIMEOUTS_TICK_MS) this.#search();
     } else if (this.#since !== undefined) {
@@ -154,17 +163,23 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   #postpone(alert: Alert, now: WallMs, since: WallMs): Alert {
     const end = msOf(alert.endsAt);
-    if (end > now + LOOK_AHEAD_MS || end <= Math.max(since, now - POSTPONED_MAX_MS)) return alert;
+    if (end > now + LOOK_AHEAD_MS || end <= since) return alert;
+    const overdueMs = this.#mustConfirm ? Math.max(0, now - end) : 0;
+    if (end + overdueMs <= now - POSTPONED_MAX_MS) return alert;
     if (isEndedBySender(alert) || this.#confirmedEnds.has(alert) || this.#deps.isExempt(alert.labels))
       return alert;
     // It is marked as a timeout, so that anything that its sender says next takes precedence.
-    const postponed = { ...alert, endsAt: addMs(alert.endsAt, POSTPONED_MAX_MS), isTimeout: true };
+    const postponed = {
+      ...alert,
+      endsAt: addMs(alert.endsAt, overdueMs + POSTPONED_MAX_MS),
+      isTimeout: true,
+    };
     postponements.set(postponed, { stated: alert, at: now });
-    this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
+    if (this.lateForMs > 0 || !this.#mustConfirm) this.#deps.meter.add(metrics.timeoutsPostponed, 1, {});
     return postponed;
   }
 
-  /** Keeps this version of an alert from being postponed, because people were notified of its end. */
+  /** Keeps this version of an alert from being postponed, because people were notified of its end, or another cell has confirmed it. */
   confirmEnd(alert: Alert): void {
     this.#confirmedEnds.add(alert);
   }
@@ -229,11 +244,14 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       const stated = statedOf(held.alert);
       let next = held.alert;
       if (stated === next) next = this.apply(stated, now);
-      else if (this.#since === undefined || msOf(next.endsAt) <= now) next = stated;
+      else if (this.#since === undefined || this.#confirmedEnds.has(stated)) next = stated;
+      else if (this.#mustConfirm && msOf(next.endsAt) <= now + LOOK_AHEAD_MS)
+        next = this.#postpone(stated, now, -Infinity);
+      else if (msOf(next.endsAt) <= now) next = stated;
       if (next !== stated && msOf(stated.endsAt) <= now) overdue++;
       if (next !== held.alert) replace(held, next);
     }
-    if (overdue > 0 && !this.#isLogged) this.#log(overdue);
+    if (overdue > 0 && !this.#isLogged && this.lateForMs > 0) this.#log(overdue);
   }
 
   #log(alerts: number): void {

@@ -409,12 +409,17 @@ export class Dispatcher {
   }
 
   /** Brings the next tick of a group forward to now. Its schedule continues from there. */
-  tickNow({ id }: Group): void {
+  tickNow(group: Group): void {
+    this.tickIn(group, 0);
+  }
+
+  /** Moves the next tick of a group. Its schedule continues from there. */
+  tickIn({ id }: Group, ms: number): void {
     const runner = this.#runners.get(id);
     if (runner === undefined || this.#isStopped) return;
     runner.scheduleAt = undefined;
     const now = this.#deps.clock.wall();
-    this.#arm(runner, now, now);
+    this.#arm(runner, now + ms, now);
   }
 
   /**

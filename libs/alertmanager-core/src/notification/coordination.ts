@@ -13,16 +13,17 @@ import {
   nextWaitMs,
   type Allowance,
 } from '@tocsin/alerting';
-import type { ClusterPort, LeaseKey } from '@tocsin/cluster';
+import type { LeaseKey } from '@tocsin/cluster';
 import type { Cancel, Clock, Meter, Timers } from '@tocsin/kernel';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import type { SendingCluster } from '../replication/other-cell.ts';
 import type { FlushContext } from './flush-context.ts';
 
 interface Deps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly meter: Meter;
-  readonly cluster: ClusterPort;
+  readonly cluster: SendingCluster;
 }
 
 export class Coordination {

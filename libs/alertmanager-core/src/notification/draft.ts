@@ -29,6 +29,7 @@ import { msOf, type AlertHash, type ReceiverRef, type Tenant } from '@tocsin/mod
 import { leadOf } from '../clocks/future-entries.ts';
 import type { Emit } from '../emit.ts';
 import type { Hold, MessageContent, TenantHooks } from '../hooks.ts';
+import type { OtherCell } from '../replication/other-cell.ts';
 import type { ReplicatedLog } from '../replication/replicated-log.ts';
 import type { RouteLabels } from '../groups/route-labels.ts';
 import type { Destination } from './destination.ts';
@@ -66,6 +67,7 @@ export interface DraftDeps extends LateAlertDeps {
   readonly isOutdated: (hash: AlertHash) => boolean;
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   readonly mayLackAlerts: () => boolean;
+  readonly otherCell: OtherCell | undefined;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
   /** Replaces the hash in a replay, where no receivers replica has to recognise a duplicate. */
   readonly nextId?: (() => string) | undefined;
@@ -160,6 +162,8 @@ export class Draft {
     if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
       this.answer =
         leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
+    if (isGroupEnd && this.answer.send && deps.otherCell?.endsGroups === true)
+      this.answer = { send: false, reason: 'none', isEndHeld: true };
     if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? hold : undefined;
   }

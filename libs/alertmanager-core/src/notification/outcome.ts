@@ -5,13 +5,13 @@
  * metrics and the process log, and reports it to the features.
  */
 import { markedUnconfirmed, nflogEntryFor, nflogKey, type NflogEntry } from '@tocsin/alerting';
-import type { ClusterPort } from '@tocsin/cluster';
 import type { NotifyOutcome } from '@tocsin/contracts';
 import type { Logger, Meter, Span } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import type { Attempt } from '../hooks.ts';
 import type { FeatureMeter } from '../metrics/feature-meter.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import type { SendingCluster } from '../replication/other-cell.ts';
 import { nflogChannel } from '../replication/replicated-log.ts';
 import { type Draft, type DraftDeps, aboutNotification, contentOf, explainNotSent } from './draft.ts';
 import { notSent, type ClientOutcome } from './receivers-client.ts';
@@ -23,7 +23,7 @@ export interface OutcomeDeps extends DraftDeps {
   readonly logger: Logger;
   readonly meter: Meter;
   readonly figures: FeatureMeter;
-  readonly cluster: ClusterPort;
+  readonly cluster: SendingCluster;
   readonly requestedFlushes: RequestedFlushes;
   readonly retentionMs: number;
   /** See `Held.validMs`. */

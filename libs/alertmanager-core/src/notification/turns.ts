@@ -5,11 +5,12 @@
  * and members, so it is applied again whenever one of them changes.
  */
 import { extensionMaxMs, flushDeadlineMs, turnOf, type Turn } from '@tocsin/alerting';
-import type { ClusterPort, LeaseKey, Member } from '@tocsin/cluster';
+import type { LeaseKey, Member } from '@tocsin/cluster';
 import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { RequestedFlushes } from './requested-flushes.ts';
 import type { Emit } from '../emit.ts';
+import type { OtherCell, SendingCluster } from '../replication/other-cell.ts';
 import type { Coordination } from './coordination.ts';
 import { about, type FlushContext } from './flush-context.ts';
 
@@ -18,7 +19,8 @@ interface TurnDeps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly emit: Emit;
-  readonly cluster: ClusterPort;
+  readonly cluster: SendingCluster;
+  readonly otherCell: OtherCell | undefined;
   readonly peerTimeoutMs: number;
   readonly requestedFlushes: Pick<RequestedFlushes, 'isAsked' | 'watch'>;
 }
@@ -106,7 +108,7 @@ const pausedByOthers = ({ cluster }: TurnDeps, key: LeaseKey): MonoMs =>
     );
 
 function turnNow(
-  { clock, cluster, peerTimeoutMs, requestedFlushes }: TurnDeps,
+  { clock, cluster, otherCell, peerTimeoutMs, requestedFlushes }: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
   waitingSince: MonoMs,
@@ -116,7 +118,7 @@ function turnNow(
   const isRequested = requestedFlushes.isAsked(context.group);
   return turnOf({
     now: clock.mono(),
-    flushedAt: context.flushedAt,
+    flushedAt: context.flushedAt + (isRequested ? 0 : (otherCell?.behindMs ?? 0)),
     earlier: members.slice(0, isRequested ? 0 : position).map(({ name, isTocsin, isAbsent }: Member) => ({
       isAbsent: isTocsin && isAbsent,
       gaveUp: leases.failureOf(name, key),

@@ -37,7 +37,7 @@ import { stateMetrics } from '../metrics/state-metrics.ts';
 
 /** The default tenant uses the channels of Alertmanager, other tenants those of Grafana. */
 export const nflogChannel = (tenant: Tenant): string => (tenant === '' ? 'nfl' : `notificationlog:${tenant}`);
-const silencesChannel = (tenant: Tenant): string => (tenant === '' ? 'sil' : `silences:${tenant}`);
+export const silencesChannel = (tenant: Tenant): string => (tenant === '' ? 'sil' : `silences:${tenant}`);
 /** Returns the tenant of a channel, or undefined for an unknown one. */
 export function tenantOfChannel(channel: string): Tenant | undefined {
   if (channel === 'nfl' || channel === 'sil' || channel === 'records') return '';
