@@ -20,6 +20,7 @@ export * from './acks/ack.ts';
 export * from './acks/ack-token.ts';
 export * from './acks/escalation.ts';
 export * from './acks/kept-entry.ts';
+export * from './cells/move-steps.ts';
 export * from './channel-entry.ts';
 export * from './record-codec.ts';
 export * from './nflog-entry.ts';

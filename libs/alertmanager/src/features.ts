@@ -10,6 +10,7 @@ import { acksOf, ackStates } from './acks/tenant-acks.ts';
 import { apiV2 } from './api-v2/feature.ts';
 import type { WatchHub } from './api-v2/watch.ts';
 import { cellsFeature, withoutCells } from './cells/feature.ts';
+import { moves } from './cells/move/feature.ts';
 import type { CellParts } from './cells/parts.ts';
 import { clusterCheck } from './cluster-check/feature.ts';
 import { deadLetters } from './dead-letters/feature.ts';
@@ -79,7 +80,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
     replays(given.replayThread, attempts),
-    cell ?? withoutCells,
+    ...(cell === undefined ? [withoutCells] : [cell, moves(partsOf('moves'), cell.cells)]),
   ];
   return features;
 }

@@ -14,6 +14,7 @@ import { exactlyOnce, excuse, duplicatesIn } from './checkers/exactly-once.ts';
 import { informed } from './checkers/informed.ts';
 import { inhibited } from './checkers/inhibited.ts';
 import { latestStart } from './checkers/latest-start.ts';
+import { moved } from './checkers/moved.ts';
 import { watchTraffic } from './checkers/quiet-again.ts';
 import { watchProblems } from './checkers/shown.ts';
 import { silenceObeyed } from './checkers/silence-obeyed.ts';
@@ -106,16 +107,19 @@ export function run(
   options: RunOptions = {},
 ): Promise<RunReport> {
   return withoutRealWorld(() =>
-    'script' in scenario ? runForPerson(scenario, seed) : runInside(scenario, seed, options),
+    'script' in scenario ? runForPerson(scenario, seed, options) : runInside(scenario, seed, options),
   );
 }
 
-async function runForPerson(scenario: PersonScenario, seed: number): Promise<RunReport> {
-  const { universe, story, messages } = await play(
-    scenario.script(seededRandom(`${scenario.name} ${seed}`)),
-    seed,
-  );
-  const violations = [...judge(story, messages), ...failedFeatures(universe)];
+async function runForPerson(
+  scenario: PersonScenario,
+  seed: number,
+  { sabotage }: RunOptions,
+): Promise<RunReport> {
+  const script = scenario.script(seededRandom(`${scenario.name} ${seed}`));
+  const played = await play(script, seed, sabotage);
+  const { universe, story, messages } = played;
+  const violations = [...judge(story, messages), ...moved(script, played), ...failedFeatures(universe)];
   return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused: [] };
 }
 

@@ -25,11 +25,27 @@ export function readCellTable(document: DocNode): Omit<CellTable, 'revision'> {
   for (const [tenant, field] of fields?.tenants?.entries() ?? []) {
     const error = tenant === '' ? undefined : tenantNameError(tenant);
     if (error !== undefined) field.fail(error);
-    const cell = field.string();
-    if (cell !== undefined && !cells.has(cell))
-      field.fail(`cell ${JSON.stringify(cell)} is unknown: expected one of ${[...cells.keys()].join(', ')}`);
-    tenants.set(tenant, { cell: cell ?? '', version });
+    tenants.set(tenant, { ...placementOf(field, cells), version });
   }
   errors.throwIfAny();
   return { cells, tenants };
+}
+
+/** A placement is the name of a cell, or a move such as `{from: cell-1, to: cell-2, step: copying}`. */
+function placementOf(field: Field, cells: CellTable['cells']): Omit<Placement, 'version'> {
+  const cellIn = (named: Field | undefined): string => {
+    const cell = named?.string();
+    if (cell !== undefined && !cells.has(cell))
+      named?.fail(`cell ${JSON.stringify(cell)} is unknown: expected one of ${[...cells.keys()].join(', ')}`);
+    return cell ?? '';
+  };
+  if (field.node.kind === 'scalar') return { cell: cellIn(field) };
+  const fields = field.object(['from', 'to', 'step']);
+  const [from, to, step] = [cellIn(fields?.from), cellIn(fields?.to), fields?.step?.string()];
+  if (from !== '' && to !== '' && from !== to && (step === 'copying' || step === 'leading'))
+    return { cell: step === 'copying' ? from : to, move: { from, to, step } };
+  field.fail(
+    'expected a cell, or a move with two different cells in from and to, and the step copying or leading',
+  );
+  return { cell: '' };
 }

@@ -1,7 +1,7 @@
 /** Shows the table of cells with the load of each tenant, and removes cells from it. */
 import { requireCell, requireNoTenants, tenantsOfCell } from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
-import { deleteCell, getCells, type CellList } from '@tocsin/api';
+import { deleteCell, getCells, postTenantMove, type CellList } from '@tocsin/api';
 import { AppError, hasEverywhere, messageOf, type HttpRequest, type MonoMs } from '@tocsin/kernel';
 import type { CellTable, Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
@@ -9,6 +9,7 @@ import { handle } from '../http/handle.ts';
 import type { V2Route } from '../http/route.ts';
 import type { CellMethod } from './cell-links.ts';
 import type { Cells } from './cells.ts';
+import { takeStep } from './move/steps.ts';
 import { cellChange, placementChange } from './table-source.ts';
 
 /** Prometheus repeats a firing alert every minute. */
@@ -51,6 +52,14 @@ export function cellRoutes(core: AlertmanagerCore, given: Cells | undefined): re
     handle(deleteCell, async ({ input: { name }, request }) => {
       await removeCell(core, cellsFor(request, 'administer'), name, request.identity?.name ?? '');
       request.audit?.({ object: name });
+    }),
+    handle(postTenantMove, async ({ input: { body }, request }) => {
+      const cells = cellsFor(request, 'administer');
+      const { tenant } = body;
+      const before = cells.placementOf(tenant);
+      const progress = await takeStep(core, cells, body, request.identity?.name ?? '');
+      request.audit?.({ tenant, object: `cell ${progress.to}`, before, after: cells.placementOf(tenant) });
+      return progress;
     }),
   ];
 }

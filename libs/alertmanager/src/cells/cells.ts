@@ -31,6 +31,8 @@ export class Cells {
   readonly first: string;
   readonly links: CellLinks;
   readonly source: TableSource;
+  /** Whether this replica runs the tenant, and no other cell has confirmed yet that it has everything. */
+  mustKeep: (tenant: Tenant) => boolean = () => false;
   readonly #parts: AlertmanagerParts;
   readonly #given: CellParts;
   /** Placements from other cells that are newer than the table here. */
@@ -53,7 +55,7 @@ export class Cells {
     this.#given = given;
     this.source = tableSource(parts, given.table);
     this.links = new CellLinks({ ...parts, dial: given.dial, resolve: given.resolve }, () => this.table);
-    given.rows.holds = (tenant) => this.holds(tenant);
+    given.rows.holds = (tenant) => this.owns(tenant);
   }
 
   /** Use `placementOf` for decisions: it also knows what other cells have reported. */
@@ -69,6 +71,17 @@ export class Cells {
   holds(tenant: Tenant): boolean {
     const { cell, move } = this.placementOf(tenant);
     return cell === this.name || move?.from === this.name || move?.to === this.name;
+  }
+
+  /** Like `holds`, but it stays true until the tenant was handed over. */
+  owns(tenant: Tenant): boolean {
+    return this.holds(tenant) || this.mustKeep(tenant);
+  }
+
+  /** To be called when `mustKeep` has become false. */
+  letGo(tenant: Tenant): void {
+    const core = this.#core;
+    if (core !== undefined) inBackground(this.#parts.timers, () => this.#startOrStop(core, tenant));
   }
 
   /** The listener is called when `placementOf` has changed. The tenant may still be starting or stopping. */
@@ -194,26 +207,26 @@ export class Cells {
     const after = new Map([...tenants, ...this.#learned]);
     const changed = [...new Set([...before.keys(), ...after.keys()])]
       .filter((tenant) => JSON.stringify(before.get(tenant)) !== JSON.stringify(after.get(tenant)))
-      .map((tenant) => ({ tenant, wasHeld: this.holds(tenant) }));
+      .map((tenant) => ({ tenant, wasHeld: this.owns(tenant) }));
     this.#applied = after;
     const core = this.#core;
     if (core === undefined) return;
     void this.links.refresh();
     for (const { tenant, wasHeld } of changed) {
       for (const listener of this.#listeners) inBackground(this.#parts.timers, () => listener(tenant));
-      if (wasHeld !== this.holds(tenant) && core.tenants.has(tenant))
+      if (wasHeld !== this.owns(tenant) && core.tenants.has(tenant))
         inBackground(this.#parts.timers, () => this.#startOrStop(core, tenant));
     }
   }
 
   async #startOrStop({ tenants }: AlertmanagerCore, tenant: Tenant): Promise<void> {
     const { clock, logger, store } = this.#parts;
-    logger.info(this.holds(tenant) ? 'Tenant has come to this cell' : 'Tenant has left this cell', {
+    logger.info(this.owns(tenant) ? 'Tenant has come to this cell' : 'Tenant has left this cell', {
       tenant,
     });
     await tenants.settle(tenant);
     // During an outage, the files may have rows that the database lacks.
-    if (!this.holds(tenant) && store.unreachable === undefined)
+    if (!this.owns(tenant) && store.unreachable === undefined)
       await this.#given.rows.forgetCopies(tenant, clock.wall());
   }
 }

@@ -29,7 +29,7 @@ export function cellsFeature(
       store: given.rows.above(parts.store),
       hosting: {
         place: (tenants) => cells.place(tenants),
-        roleOf: (tenant) => (cells.holds(tenant) ? 'owner' : standIns.has(tenant) ? 'stand-in' : undefined),
+        roleOf: (tenant) => (cells.owns(tenant) ? 'owner' : standIns.has(tenant) ? 'stand-in' : undefined),
         ownersRows: (tenant) => standIns.ownersRows(tenant),
       },
     },

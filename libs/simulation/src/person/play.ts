@@ -6,6 +6,8 @@
  */
 import { pick, schedule, type Fault, type FaultKind } from '../faults.ts';
 import type { AlertmanagerProcess } from '../world/alertmanager-process.ts';
+import { Operator, type Wish } from '../world/operator.ts';
+import type { Sabotage } from '../world/sabotage.ts';
 import { Universe, type Topology } from '../world/universe.ts';
 import { configurationOf, rulesOf } from './configuration.ts';
 import { inbox } from './inbox.ts';
@@ -34,9 +36,17 @@ export interface Script extends Pick<
   readonly skewsMs: readonly number[];
   /** Somebody acknowledges all that the group has at `from`. */
   readonly acknowledgements: readonly (Span & { readonly group: string })[];
+  /** Somebody moves the tenant between two cells. See `Operator` for `fileDelayMs`. */
+  readonly moves?: {
+    readonly wishes: readonly (Wish & { readonly at: number })[];
+    readonly fileDelayMs: number | undefined;
+  };
 }
 
-interface Played {
+export interface Played {
+  readonly operator: Operator | undefined;
+  /** The silences that a replica has confirmed, until their planned end. */
+  readonly silenced: readonly Mute[];
   readonly universe: Universe;
   readonly story: Story;
   readonly messages: readonly Message[];
@@ -44,9 +54,9 @@ interface Played {
 
 const MINUTE_MS = 60_000;
 
-export async function play(script: Script, seed: number): Promise<Played> {
+export async function play(script: Script, seed: number, sabotage?: Sabotage): Promise<Played> {
   const { faults, problems, topology } = script;
-  const universe = new Universe({ seed, topology, troubles: [], rules: rulesOf(problems) });
+  const universe = new Universe({ seed, topology, troubles: [], sabotage, rules: rulesOf(problems) });
   const { alertmanagers, web, world } = universe;
   const wallStart = world.clock.wall();
   const wholeMinute = (at: number): number => at - ((wallStart + at) % MINUTE_MS);
@@ -60,6 +70,8 @@ export async function play(script: Script, seed: number): Promise<Played> {
   const messages: Message[] = [];
   web.serve('inbox', inbox(universe, messages));
   web.serve('prometheus', dataSource(universe, script));
+  const operator = script.moves && new Operator(universe, script.moves.fileDelayMs);
+  for (const { at, ...wish } of script.moves?.wishes ?? []) world.at(at, () => operator?.move(wish));
   const reports = startPrometheus(universe, script, script);
   const people = new People(universe, script);
   schedule(universe, faults);
@@ -78,7 +90,7 @@ export async function play(script: Script, seed: number): Promise<Played> {
     reports,
   };
   const all = [...messages, ...clockWarnings(universe)].toSorted((left, right) => left.at - right.at);
-  return { universe, story, messages: all };
+  return { operator, silenced: people.confirmed, universe, story, messages: all };
 }
 
 const spansOf = (faults: readonly Fault[], ...kinds: readonly FaultKind[]): readonly Span[] =>
@@ -120,6 +132,7 @@ function narrate({ trace, world }: Universe, script: Script, timings: readonly M
 /** Silences, acknowledges and resends as the script says, and remembers what has worked. */
 class People {
   readonly silences: Mute[] = [];
+  readonly confirmed: Mute[] = [];
   readonly acknowledgements: Acknowledgement[] = [];
   readonly #universe: Universe;
   readonly #script: Script;
@@ -151,6 +164,7 @@ class People {
       createdBy: 'nina',
       comment: 'planned',
     });
+    if (answer?.status === 200) this.confirmed.push({ ...silence, from: world.now, until });
     if (!isExpired || answer?.status !== 200 || typeof answer.body !== 'string') return;
     const { silenceID } = JSON.parse(answer.body) as { silenceID: string };
     const expire = async (): Promise<void> => {

@@ -55,7 +55,7 @@ import { costs } from './cpu.ts';
 import { foreignCluster } from './foreign-cluster.ts';
 import { Process } from './process.ts';
 import { receiversParts } from './receivers-process.ts';
-import { sabotagedCluster, sabotagedReceivers } from './sabotage.ts';
+import { sabotagedCellLink, sabotagedCluster, sabotagedReceivers } from './sabotage.ts';
 import type { Universe } from './universe.ts';
 
 const codecs: ReadonlyMap<string, ChannelCodec> = new Map([
@@ -211,7 +211,8 @@ export class AlertmanagerProcess extends Process<Universe> {
         },
       },
       rows: new CellRows(name, initial[0]),
-      dial: (target) => universe.rpc.link({ address, thread: main }, target),
+      dial: (target) =>
+        sabotagedCellLink(universe.rpc.link({ address, thread: main }, target), universe.sabotage),
       resolve: (host) => noNames.resolve(host),
       ...this.setUp.cell,
     };

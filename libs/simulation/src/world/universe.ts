@@ -73,7 +73,7 @@ export class Universe {
   readonly receivers: readonly ReceiversProcess[];
   readonly schedulers: readonly SchedulerProcess[];
   readonly #prometheus: readonly Prometheus[];
-  readonly sabotage: Sabotage | undefined;
+  sabotage: Sabotage | undefined;
   /** The database that replicas share if `isStoreShared` is set. */
   readonly database: Disk;
   readonly configuration: string;

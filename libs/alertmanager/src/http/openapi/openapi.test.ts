@@ -381,6 +381,8 @@ describe('the OpenAPI document', () => {
     await ask('GET', 'tocsin/cells');
     await inCell(async () => {
       await ask('GET', 'tocsin/cells');
+      for (const wish of [{ to: 'b' }, { to: 'x' }, { undo: true }, {}])
+        await ask('POST', 'tocsin/cells/tenants/move', { body: JSON.stringify({ tenant: '', ...wish }) });
       for (const name of ['a', 'c', 'x']) await ask('DELETE', `tocsin/cells/${name}`);
     });
     const { text: sent } = await ask('GET', 'tocsin/notifications');

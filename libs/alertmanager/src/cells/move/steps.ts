@@ -1,0 +1,95 @@
+/** Takes one step of a move. Any replica of any cell can do that, because it asks the two cells for the evidence. */
+import { judgeMove, nextPlacement, requireCell, type CellReports, type MoveReport } from '@tocsin/alerting';
+import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
+import type { Input, MoveProgress, postTenantMove } from '@tocsin/api';
+import { AppError, withTimeout, type Timers } from '@tocsin/kernel';
+import { cellsOf, type Placement, type Tenant } from '@tocsin/model';
+import type { Cells } from '../cells.ts';
+import { asking, isAnswer } from './link.ts';
+
+const REPORT_MS = 5_000;
+const TABLE_WAIT_MS = 2_000;
+
+type Wish = Input<typeof postTenantMove>['body'];
+
+/** Never rejects, and does not wait long for the database. */
+export const readTable = ({ source }: Cells, timers: Timers): Promise<void> =>
+  withTimeout(timers, TABLE_WAIT_MS, 'the table', source.catchUp()).catch(() => undefined);
+
+/** Rejects with AppError: `invalid`, `not-found`, `conflict`, or `unavailable` if the table cannot be written. */
+export async function takeStep(
+  { parts, tenants }: AlertmanagerCore,
+  cells: Cells,
+  wish: Wish,
+  by: string,
+): Promise<MoveProgress> {
+  const { force: isForced, tenant } = wish;
+  if (!tenants.has(tenant))
+    throw new AppError(
+      'not-found',
+      `tenant ${JSON.stringify(tenant)} is unknown; "tocsin tenant list" shows all`,
+    );
+  await readTable(cells, parts.timers);
+  const placement = cells.placementOf(tenant);
+  const to = targetOf(wish, placement);
+  requireCell(cells.table, to);
+  const next = nextPlacement(placement, to);
+  const from = cellsOf(placement).find((cell) => cell !== to);
+  const [keeping, leaving] = await Promise.all([
+    reportsOf(cells, tenant, to),
+    from === undefined ? undefined : reportsOf(cells, tenant, from),
+  ]);
+  const verdict = judgeMove({ placement, keeping, leaving, isForced });
+  const isSafe = verdict.waitingFor.length === 0 && cells.placementOf(tenant).version === placement.version;
+  const progress = { to, isDone: isSafe && next === undefined, ...rolesIn(placement), ...verdict };
+  if (!cells.source.isEditable)
+    return isSafe && next ? { ...progress, edit: editOf(tenant, next) } : progress;
+  // A database that was restored from a backup has an older placement than the cells, and gets theirs back.
+  const isBehind = (cells.table.tenants.get(tenant)?.version ?? 0) < placement.version;
+  if (!isBehind && !(isSafe && next)) return progress;
+  const written = await cells.changePlacement(tenant, by, ({ version }) => {
+    if (version < placement.version) return placement;
+    return isSafe && version === placement.version ? next : undefined;
+  });
+  return { to, isDone: false, waitingFor: [], confirmed: 0, replicas: verdict.replicas, ...rolesIn(written) };
+}
+
+function targetOf({ to, undo }: Wish, { cell, move }: Placement): string {
+  if (undo === (to !== undefined)) throw AppError.invalid('expected either the cell in "to", or "undo"');
+  const target = to ?? move?.from;
+  if (target !== undefined) return target;
+  throw new AppError(
+    'conflict',
+    `there is no move to undo: the tenant lives in cell ${cell}. Move it to another cell`,
+  );
+}
+
+function rolesIn(placement: Placement): Pick<MoveProgress, 'leader' | 'follower'> {
+  const [, follower] = cellsOf(placement);
+  return { leader: placement.cell, ...(follower !== undefined && { follower }) };
+}
+
+function editOf(tenant: Tenant, { cell, move, version }: Placement): string {
+  const value = move === undefined ? cell : `{from: ${move.from}, to: ${move.to}, step: ${move.step}}`;
+  return `set "version: ${version}", and below "tenants:" set ${JSON.stringify(tenant)}: ${value}`;
+}
+
+async function reportsOf(cells: Cells, tenant: Tenant, cell: string): Promise<CellReports> {
+  const ask = asking(
+    () => ({ tenant, cell: cells.name, placement: cells.placementOf(tenant), time: undefined }),
+    ({ placement }) => cells.learn(tenant, placement),
+  );
+  const replicas = cells.links.replicasOf(cell);
+  const answers = await Promise.all(
+    replicas.map((each) => ask(each, 'report', { isReadingTable: true }, REPORT_MS)),
+  );
+  const reports = answers
+    .filter(isAnswer)
+    .flatMap(({ members, output, replica }): MoveReport[] =>
+      output ? [{ members, replica, ...output }] : [],
+    );
+  const silent = answers.flatMap((answer, at) =>
+    isAnswer(answer) ? [] : `${replicas[at]?.address} (${answer})`,
+  );
+  return { cell, reports, silent };
+}
