@@ -56,6 +56,7 @@ const table: Readonly<Record<string, () => Promise<Command>>> = {
   'deadletter show': async () => (await import('./commands/deadletter.ts')).deadLetterShow,
   'deadletter replay': async () => (await import('./commands/deadletter.ts')).deadLetterReplay,
   'deadletter drop': async () => (await import('./commands/deadletter.ts')).deadLetterDrop,
+  'tenant move': async () => (await import('./commands/tenant-move.ts')).tenantMove,
   'secret create': async () => (await import('./commands/secret.ts')).secretCreate,
   'token create': async () => (await import('./commands/token.ts')).tokenCreate,
   audit: async () => (await import('./commands/audit.ts')).audit,
