@@ -29,6 +29,7 @@ import {
   withMetrics,
 } from '@tocsin/runtime';
 import {
+  CellDirectory,
   rowHistoryStore,
   schedulerRouteOf,
   startScheduler,
@@ -124,7 +125,7 @@ async function main(): Promise<void> {
   });
   const security = await GrpcSecurity.open({ serviceName: 'scheduler', settings: values, clock, logger });
   const files = new WatchedFiles();
-  const alertmanagers = await alertmanagerDirectory({
+  const discovery = await alertmanagerDirectory({
     addresses: values.alertmanagerAddress,
     configFile: values.alertmanagerConfigFile,
     files,
@@ -133,7 +134,11 @@ async function main(): Promise<void> {
     timers,
     logger,
   });
-  life.onStop('close the links to the alertmanagers', 1_000, () => Promise.resolve(alertmanagers.close()));
+  const alertmanagers = new CellDirectory(discovery, seams);
+  life.onStop('close the links to the alertmanagers', 1_000, () => {
+    alertmanagers.close();
+    return Promise.resolve(discovery.close());
+  });
   if (values.alertmanagerAddress.length === 0 && values.alertmanagerConfigFile === '')
     logger.warn(
       'No alertmanager is configured; alerts are not sent. Set --alertmanager.address or --alertmanager.config-file',

@@ -61,7 +61,7 @@ const own = {
     of: 'string',
     flag: 'alertmanager.address',
     default: [],
-    doc: 'gRPC address of an alertmanager, host:port, or dns:///name:port for all addresses of a name. Repeatable. Every alert is sent to all of them. Do not use a load balancer.',
+    doc: 'gRPC address of an alertmanager, host:port, or dns:///name:port for all addresses of a name. Repeatable. Every alert is sent to all of them; with cells, list the replicas of all cells, and it is sent to those of its tenant. Do not use a load balancer.',
   },
   alertmanagerConfigFile: {
     type: 'path',

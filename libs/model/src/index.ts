@@ -24,4 +24,5 @@ export * from './relabel-document.ts';
 export * from './time-interval.ts';
 export * from './time-interval-text.ts';
 export * from './time-interval-document.ts';
+export * from './cell-choice.ts';
 export * from './cells.ts';

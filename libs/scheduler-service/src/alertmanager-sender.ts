@@ -198,13 +198,13 @@ export class AlertmanagerSender {
     this.close();
   }
 
-  /** Closes the stream at once. Waiting alerts are not sent any more. */
-  close(): void {
+  /** Closes the stream at once. Waiting alerts are not sent any more, and count as dropped unless another cell has them. */
+  close({ isHandedOver = false }: { readonly isHandedOver?: boolean } = {}): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#dropped(this.#queue.putBack(this.#abandonStream('the sender was stopped')));
     const left = this.queueLength;
-    if (left > 0) {
+    if (left > 0 && !isHandedOver) {
       this.#deps.meter.add(notifierMetrics.dropped, left, this.#labels);
       this.#deps.logger.warn(
         'Some alerts were not delivered before the stop; other schedulers will send them, or this one after a restart',

@@ -1,15 +1,15 @@
 /**
  * @module scheduler-service/delivery
  *
- * Sends every alert to every alertmanager. The list of alertmanagers may change at any time. A new one gets
- * all current alerts at once instead of waiting for the next resend.
+ * Sends every alert to every alertmanager of the tenant's cell. The list of alertmanagers may change at any time. A new
+ * one gets all current alerts at once instead of waiting for the next resend.
  */
 import type { Cancel } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { AlertmanagerSender } from './alertmanager-sender.ts';
 import type { AlertmanagerState, SenderDeps } from './alertmanager-sender.ts';
 import { chosenLinks } from './alertmanagers/alertmanager-link.ts';
-import type { AlertmanagerDirectory } from './alertmanagers/alertmanager-link.ts';
+import type { AlertmanagerDirectory, AlertmanagerLink } from './alertmanagers/alertmanager-link.ts';
 import type { ShownAlertmanagers } from './alertmanagers/alertmanagers-json.ts';
 import { notifierMetrics } from './metrics.ts';
 import { relabelAlerts } from './outgoing-alert.ts';
@@ -24,6 +24,8 @@ export class Delivery {
   readonly #senders = new Map<string, AlertmanagerSender>();
   readonly #held = new Map<Fingerprint, OutgoingAlert>();
   readonly #cancel: Cancel;
+  /** The alertmanagers of all cells at the last change. */
+  #known: ReadonlySet<string> = new Set();
   #cancelReport: Cancel = () => undefined;
 
   constructor(
@@ -48,12 +50,17 @@ export class Delivery {
   }
 
   get alertmanagers(): ShownAlertmanagers {
-    const choice = this.#deps.settings.alertmanagersChoice;
+    const { alertmanagersChoice: choice, tenant } = this.#deps.settings;
+    const links = this.#ofAllCells;
     return {
-      active: chosenLinks(this.#directory.links(), choice),
+      active: this.#directory.cells?.linksOf(tenant, links) ?? links,
       dropped: this.#directory.dropped(),
       choice,
     };
+  }
+
+  get #ofAllCells(): readonly AlertmanagerLink[] {
+    return chosenLinks(this.#directory.links(), this.#deps.settings.alertmanagersChoice);
   }
 
   /** From now on until the stop, alertmanagers are informed while evaluations are behind. */
@@ -71,8 +78,14 @@ export class Delivery {
     return senders.length > 0 && senders.every(({ stuckBy }) => stuckBy !== undefined);
   }
 
+  /** Includes the alertmanagers of other cells, because other tenants need them, and this one if its cell fails. */
   probe(): Promise<readonly AlertmanagerState[]> {
-    return Promise.all([...this.#senders.values()].map((sender) => sender.probe()));
+    return Promise.all(
+      this.#ofAllCells.map(async ({ target: address }) => {
+        const error = this.#directory.cells?.errorOf(address);
+        return this.#senders.get(address)?.probe() ?? { address, ...(error !== undefined && { error }) };
+      }),
+    );
   }
 
   push(alerts: readonly OutgoingAlert[]): void {
@@ -97,7 +110,11 @@ export class Delivery {
 
   /** Resolved alerts that at least one alertmanager has not acknowledged yet. */
   waitingResolves(): ReadonlyMap<Fingerprint, OutgoingAlert> {
-    const waiting = new Map(this.#held);
+    return new Map([...this.#held, ...this.#queuedResolves()]);
+  }
+
+  #queuedResolves(): ReadonlyMap<Fingerprint, OutgoingAlert> {
+    const waiting = new Map<Fingerprint, OutgoingAlert>();
     for (const sender of this.#senders.values()) {
       for (const alert of sender.waiting()) if (alert.expiresAt === undefined) waiting.set(alert.key, alert);
     }
@@ -116,12 +133,19 @@ export class Delivery {
 
   #sync(): void {
     const links = new Map(this.alertmanagers.active.map((link) => [link.target, link]));
+    const all = new Set(this.#ofAllCells.map(({ target }) => target));
+    const isCellAdded = [...links.keys()].some((each) => this.#known.has(each) && !this.#senders.has(each));
+    this.#known = all;
+    // The rules may have forgotten these, and the cell that they wait for may never get them.
+    const resolves = isCellAdded ? [...this.#queuedResolves().values()] : [];
     for (const [target, sender] of this.#senders) {
       if (links.has(target)) continue;
       this.#senders.delete(target);
-      sender.close();
+      const isHandedOver = all.has(target);
+      sender.close({ isHandedOver });
       this.#deps.meter.set(notifierMetrics.queueLength, 0, { alertmanager: target });
-      this.#deps.logger.info('Removed an alertmanager; it gets no more alerts', { alertmanager: target });
+      if (!isHandedOver)
+        this.#deps.logger.info('Removed an alertmanager; it gets no more alerts', { alertmanager: target });
     }
     for (const [target, link] of links) {
       const known = this.#senders.get(target);
@@ -129,7 +153,7 @@ export class Delivery {
       if (known !== undefined) continue;
       const sender = new AlertmanagerSender(link, this.#currentAlerts, this.#deps);
       this.#senders.set(target, sender);
-      sender.push(this.#currentAlerts());
+      sender.push([...resolves, ...this.#currentAlerts()]);
       this.#deps.logger.info('Added an alertmanager; sending alerts to it', { alertmanager: target });
     }
   }

@@ -48,3 +48,4 @@ export type { Message, TestDeps, TestResult } from './replay/run-test.ts';
 export { decodeTestFile } from './replay/test-file.ts';
 export type { RuleTest, TestFile } from './replay/test-file.ts';
 export type { ReplayDeps } from './replay/replay.ts';
+export { CellDirectory } from './alertmanagers/cell-directory.ts';

@@ -4,10 +4,10 @@
  * The connection to one alertmanager, independent of the protocol. A link only transports batches and their
  * answers. The sender (alertmanager-sender.ts) is responsible for the queue, retries and metrics.
  */
-import { AlertmanagerMethods } from '@tocsin/contracts';
+import { AlertmanagerMethods, CellMethods } from '@tocsin/contracts';
 import type { AlertBatch, AlertBatchReceipt, ListRoutingResponse } from '@tocsin/contracts';
-import type { Cancel, RpcLink, RpcStream, StreamHandlers } from '@tocsin/kernel';
-import type { RelabelRule } from '@tocsin/model';
+import { AppError, type Cancel, type RpcLink, type RpcStream, type StreamHandlers } from '@tocsin/kernel';
+import { senderTableOf, type RelabelRule, type SenderTable, type Tenant } from '@tocsin/model';
 
 export interface AlertmanagerLink {
   /** Address of the alertmanager in logs, metrics and the API. */
@@ -20,9 +20,24 @@ export interface AlertmanagerLink {
   open(handlers: StreamHandlers<AlertBatchReceipt>): RpcStream<AlertBatch>;
   /** What the rules of a tenant can choose for their notifications. Missing if the protocol has no such request. */
   readonly listRouting?: (tenant: string) => Promise<ListRoutingResponse>;
+  /**
+   * Returns the cell of the alertmanager and its table, which is `known` if that has not changed. Returns undefined if it
+   * has no cell.
+   */
+  readonly describeCell?: (
+    known: SenderTable | undefined,
+  ) => Promise<{ readonly cell: string; readonly table: SenderTable | undefined } | undefined>;
+}
+
+export interface CellChoice {
+  /** Returns those of the links that must get the alerts of the tenant. */
+  linksOf(tenant: Tenant, links: readonly AlertmanagerLink[]): readonly AlertmanagerLink[];
+  /** Returns why an alertmanager did not answer the last question about its cell. */
+  errorOf(target: string): string | undefined;
 }
 
 const LIST_ROUTING_MS = 2_000;
+const DESCRIBE_CELL_MS = 5_000;
 
 /**
  * The known alertmanagers, with one link for each address. As long as the settings of an alertmanager do not
@@ -34,7 +49,9 @@ export interface AlertmanagerDirectory {
   dropped(): readonly string[];
   /** The `alert_relabel_configs` for all alertmanagers. */
   alertRelabelRules(): readonly RelabelRule[];
-  /** Calls `changed` whenever the result of `links` has changed. */
+  /** Without this, every alertmanager gets the alerts of every tenant. */
+  readonly cells?: CellChoice | undefined;
+  /** Calls `changed` whenever the result of `links` or of `cells` has changed. */
   onChange(changed: () => void): Cancel;
   /**
    * Reads the configuration again. Call the returned function to apply it. Rejects with AppError, which lists
@@ -64,6 +81,17 @@ export const grpcAlertmanager = (link: RpcLink): AlertmanagerLink => ({
   open: (handlers) => link.openStream(AlertmanagerMethods.streamAlerts, handlers),
   listRouting: (tenant) =>
     link.call(AlertmanagerMethods.listRouting, { tenant }, { deadlineMs: LIST_ROUTING_MS }),
+  async describeCell(known) {
+    try {
+      const request = { knownRevision: known?.revision ?? 0 };
+      const answer = await link.call(CellMethods.getCellTable, request, { deadlineMs: DESCRIBE_CELL_MS });
+      return { cell: answer.cell, table: answer.isUnchanged ? known : senderTableOf(answer) };
+    } catch (cause) {
+      // Only alertmanagers with a cell have this method.
+      if (cause instanceof AppError && cause.code === 'not-found') return undefined;
+      throw cause;
+    }
+  },
 });
 
 /** A fixed list of Tocsin alertmanagers. */

@@ -21,6 +21,7 @@ export function alertmanagersOfTenants(directory: AlertmanagerDirectory): Alertm
   return {
     links: () => directory.links().flatMap((link) => (link.kind === 'internal' ? [wrap(link)] : [])),
     dropped: () => [],
+    cells: directory.cells,
     alertRelabelRules: () => directory.alertRelabelRules(),
     onChange: (changed) => directory.onChange(changed),
     // The default tenant reloads the directory.
