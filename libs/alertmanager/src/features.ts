@@ -73,7 +73,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     flapDamping({ deadLettersOf }),
     deadLetters,
     receiverChecks,
-    clusterCheck(attempts),
+    clusterCheck(attempts, cell?.cells),
     routing({ ...given, timers: errors.timersOf('routing') }, life),
     recorder(partsOf('recorder'), given.recorder, life),
     explain({ historyOf: histories.of, managedSilencesOf }),

@@ -8,6 +8,7 @@ export * from './endpoints/acks.ts';
 export * from './endpoints/alerts.ts';
 export * from './endpoints/backends.ts';
 export * from './endpoints/cells.ts';
+export * from './endpoints/cell-table.ts';
 export * from './endpoints/cluster.ts';
 export * from './endpoints/dead-letters.ts';
 export * from './endpoints/explain.ts';

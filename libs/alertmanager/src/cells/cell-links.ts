@@ -40,7 +40,7 @@ export interface CellMethod<Input, Output> {
   readonly types?: (input: Input) => Output;
 }
 
-const ping: CellMethod<null, null> = { name: 'ping' };
+export const ping: CellMethod<null, null> = { name: 'ping' };
 
 type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
 

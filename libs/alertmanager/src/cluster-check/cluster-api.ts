@@ -128,7 +128,8 @@ function limited(
   report: ClusterReport & { readonly findings?: unknown },
   tenant: string | undefined,
 ): ClusterReport {
-  const { findings: _, unappliedSilences: _silences, health, ...rest } = report;
+  const { findings: _, unappliedSilences: _silences, cell, health, ...others } = report;
+  const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [] } }) };
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);
   return { ...rest, health: { ...health, tenants, tenantCount: tenants.length, omitted: 'rights' } };

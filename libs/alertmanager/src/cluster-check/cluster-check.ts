@@ -34,6 +34,7 @@ import {
 } from '@tocsin/kernel';
 import { isResolvedAt, msOf, type Tenant } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
+import type { CellReporter } from '../cells/cell-report.ts';
 import { AlertComparison } from './alert-comparison.ts';
 import { AlertDigest } from './alert-digest.ts';
 import type { MissingMembers } from './missing-members.ts';
@@ -74,6 +75,7 @@ interface Dated<T> {
 
 export class ClusterCheck {
   readonly #core: AlertmanagerCore;
+  readonly #cells: CellReporter | undefined;
   readonly #missingMembers: MissingMembers;
   readonly #signs: SignsOfLife | undefined;
   readonly #propagation = new PropagationHistory();
@@ -92,8 +94,9 @@ export class ClusterCheck {
   #last: readonly Finding[] = [];
   #reported: ReadonlySet<CheckName> = new Set();
 
-  constructor(core: AlertmanagerCore, missingMembers: MissingMembers) {
+  constructor(core: AlertmanagerCore, missingMembers: MissingMembers, cells: CellReporter | undefined) {
     this.#core = core;
+    this.#cells = cells;
     this.#missingMembers = missingMembers;
     const { cluster, store, settings, isStoreShared } = core.parts;
     this.#signs = isStoreShared === true ? new SignsOfLife(store, settings.replica, cluster) : undefined;
@@ -138,6 +141,7 @@ export class ClusterCheck {
       this.#readFiles(maxAgeMs),
       this.#count(maxAgeMs).then(() => (isFresh ? this.#checkHealth(0) : undefined)),
       isFresh && this.#examine(FRESH_MS),
+      isFresh && this.#cells?.examine(),
     ]);
     return { ...this.#report(), isFresh };
   }
@@ -194,6 +198,7 @@ export class ClusterCheck {
     await Promise.all([
       this.#examine(this.#isSlow ? FRESH_WHEN_SLOW_MS : FRESH_MS),
       this.#exchangeSigns(),
+      this.#cells?.examine(),
       this.#count(COUNT_INTERVAL_MS).then(() => this.#checkHealth(COUNT_INTERVAL_MS)),
       this.#readFiles(COUNT_INTERVAL_MS),
     ]);
@@ -353,6 +358,7 @@ export class ClusterCheck {
       ...(unappliedSilences.length > 0 && { unappliedSilences }),
       ...(this.#unreadable && { unreadableFiles: this.#unreadable.value }),
       ...(store.unreachable !== undefined && { databaseTrouble: store.unreachable }),
+      ...(this.#cells && { cell: this.#cells.report() }),
       ...(serviceLinks && {
         serviceLinks: { isInsecure: serviceLinks.isInsecure, problems: serviceLinks.problems },
       }),

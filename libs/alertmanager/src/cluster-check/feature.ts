@@ -1,5 +1,7 @@
 /** Runs the checks of `tocsin doctor` in the replica, and answers for the whole cluster. */
 import { deleteMissingMember, getCluster } from '@tocsin/api';
+import { CellReporter, cellTableRoute } from '../cells/cell-report.ts';
+import type { Cells } from '../cells/cells.ts';
 import type { Feature } from '../feature.ts';
 import { handle } from '../http/handle.ts';
 import { bound } from '../http/peers.ts';
@@ -8,14 +10,14 @@ import { describeReplica, shownCluster } from './cluster-api.ts';
 import { ClusterCheck } from './cluster-check.ts';
 import { MissingMembers } from './missing-members.ts';
 
-export function clusterCheck(ledger: Ledger): Feature {
+export function clusterCheck(ledger: Ledger, cells: Cells | undefined): Feature {
   let check: ClusterCheck;
   let missingMembers: MissingMembers;
   return {
     name: 'cluster-check',
     beforeJoin(core) {
       missingMembers = new MissingMembers(core.records, core.parts.clock);
-      check = new ClusterCheck(core, missingMembers);
+      check = new ClusterCheck(core, missingMembers, cells && new CellReporter(cells, core));
       return check.findDatabasePeers();
     },
     afterStart({ life }) {
@@ -31,6 +33,7 @@ export function clusterCheck(ledger: Ledger): Feature {
       const deps = { ...given, clusterCheck: check, ledger };
       return [
         handle(getCluster, (call) => shownCluster(deps, call)),
+        cellTableRoute(cells),
         handle(deleteMissingMember, async ({ input: { name }, request }) => {
           await check.dismiss(name);
           request.audit?.({ object: name });

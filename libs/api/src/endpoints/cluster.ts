@@ -118,6 +118,15 @@ const report = v.object({
     unreadableFiles: texts,
     databaseTrouble: text,
     serviceLinks: v.object({ isInsecure: flag, problems: texts }),
+    cell: v.object({
+      name: text,
+      first: text,
+      revision: count,
+      tenants: count,
+      others: v.array(v.object({ name: text, tenants: count, error })),
+      moves: texts,
+      standIns: texts,
+    }),
   }),
 });
 

@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { findingsOf } from './checks.ts';
+import type { CellReport, ObservedReplica } from './report.ts';
 
 it('warns once of a data source that several schedulers may write to', () => {
   const schedulers = ['a', 'b'].map((name) => ({
@@ -14,4 +15,74 @@ it('warns once of a data source that several schedulers may write to', () => {
   expect(findingsOf({ replicas: [], unanswered: [], schedulers })).toMatchObject([
     { check: 'data-source-rights', severity: 'warning', seen: [expect.stringContaining('shop')] },
   ]);
+});
+
+describe('cells', () => {
+  /** The first letter of a replica's name is its cell. Each cell has other alerts and its own label. */
+  function replica(name: string, more: Partial<CellReport> = {}, peers?: readonly string[]): ObservedReplica {
+    const own = name.charAt(0);
+    const others = [{ name: own === 'a' ? 'b' : 'a', tenants: 3 }];
+    return {
+      name,
+      status: 'ready',
+      position: 0,
+      members: (peers ?? [`${own}1`, `${own}2`]).map((each) => ({
+        name: each,
+        address: `${each}:9094`,
+        isSelf: each === name,
+        isTocsin: true,
+        isAbsent: false,
+      })),
+      version: '1',
+      configurationHash: 'cafe',
+      alerts: { count: 1, hash: own },
+      isFresh: true,
+      examination: { at: 0, address: `${name}:9094`, label: own, isEncrypted: true, lookups: [], probes: [] },
+      cell: { name: own, first: 'a', revision: 7, tenants: 3, others, moves: [], standIns: [], ...more },
+    };
+  }
+  const cellA = [replica('a1'), replica('a2')];
+  const cellB = [replica('b1'), replica('b2')];
+  const found = (...replicas: readonly ObservedReplica[]): object =>
+    Object.fromEntries(findingsOf({ replicas, unanswered: [] }).map(({ check, seen }) => [check, seen]));
+  const cutOff = { others: [{ name: 'b', tenants: 3, error: 'connection refused' }] };
+
+  it('are not mistaken for a split cluster, even while a replica has no cell yet', () => {
+    expect(found(...cellA, ...cellB)).toEqual({});
+    const { cell: _, ...old } = replica('a2');
+    expect(found(replica('a1'), old, ...cellB)).toEqual({});
+  });
+
+  it('are still checked one by one', () => {
+    expect(found(...cellA, replica('b1', {}, ['b1']), replica('b2', {}, ['b2']))).toEqual({
+      split: ['separate cluster: b1', 'separate cluster: b2'],
+    });
+  });
+
+  it('must not be members of one cluster, and must have the same configuration', () => {
+    expect(found(replica('a1', {}, ['a1', 'b1']), replica('b1', {}, ['a1', 'b1']))).toEqual({
+      'cells-merged': ['replicas of a and b are members of one cluster'],
+    });
+    expect(found(...cellA, ...cellB.map((each) => ({ ...each, configurationHash: 'beef' })))).toEqual({
+      configuration: ['a1, a2: configuration cafe', 'b1, b2: configuration beef'],
+    });
+  });
+
+  it('are reported as down if nobody reaches them, and otherwise as unreachable', () => {
+    expect(found(replica('a1', cutOff), replica('a2', cutOff))).toEqual({
+      'cell-down': ['cell b has 3 tenants, but no replica that answers'],
+    });
+    expect(found(replica('a1', cutOff), replica('a2', cutOff), ...cellB)).toEqual({
+      'cell-unreachable': ['a1, a2 cannot reach cell b: connection refused'],
+    });
+  });
+
+  it('report outdated tables, moves and standing in', () => {
+    const more = { revision: 8, moves: ['shop moves'], standIns: ['stands in for search'] };
+    expect(found(...cellA, replica('b1', more), replica('b2', more))).toEqual({
+      'cell-stands-in': ['b1, b2: stands in for search'],
+      'cell-table': ['a1, a2: revision 7, first cell a', 'b1, b2: revision 8, first cell a'],
+      'tenant-moving': ['shop moves'],
+    });
+  });
 });

@@ -9,6 +9,13 @@
  * cause was found.
  */
 import { compareUtf8 } from '@tocsin/wire';
+import {
+  cellsWithoutReplicas,
+  differingTables,
+  mergedCells,
+  observationsByCell,
+  unreachableCells,
+} from './cells.ts';
 import type { CheckName } from './check-name.ts';
 import {
   differing,
@@ -28,7 +35,7 @@ import type {
   TenantReport,
   Unanswered,
 } from './report.ts';
-import { list, Scene, unique, type ObservedAddress } from './scene.ts';
+import { counted, list, Scene, unique, type ObservedAddress } from './scene.ts';
 
 interface Check {
   readonly severity: Severity;
@@ -47,6 +54,8 @@ interface Check {
    * `by-address`, it must last for the same address.
    */
   readonly isTransient?: true | 'by-address';
+  /** The check compares the replicas of all cells. The others look at one cell at a time. */
+  readonly isAcrossCells?: true;
   detect(scene: Scene): readonly string[];
 }
 
@@ -409,6 +418,50 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'Repair the data source, or correct the query. Until then, these rules cannot detect anything.',
     detect: ({ schedulers }) => merged(schedulers, ({ failingRules }) => failingRules),
   },
+  'cells-merged': {
+    severity: 'error',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'Give each cell its own --cluster.label, or its own prefix on Redis or NATS, and list only its own replicas in --cluster.peer. Until then, notifications are late, because replicas wait for members that do not have the tenant.',
+    detect: ({ replicas }) => mergedCells(replicas),
+  },
+  'cell-down': {
+    severity: 'error',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'Start the replicas of that cell, or correct their --cell.address. Until then, other cells notify of firing alerts of these tenants, but send no "resolved", and silences cannot be changed.',
+    detect: ({ replicas }) =>
+      [...cellsWithoutReplicas(replicas)].map(
+        ([cell, tenants]) => `cell ${cell} has ${counted(tenants, 'tenant')}, but no replica that answers`,
+      ),
+  },
+  'cell-unreachable': {
+    severity: 'error',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'Open the gRPC port between the cells, and check --cell.address and --cluster.secret-file. Until then, people may be notified twice. If the cell was shut down on purpose, run tocsin cell remove.',
+    detect: ({ replicas }) => unreachableCells(replicas),
+  },
+  'cell-stands-in': {
+    severity: 'warning',
+    isAcrossCells: true,
+    fix: 'The cell of these tenants did not accept their alerts. Repair it; the finding then disappears by itself. Until then, people may be notified twice.',
+    detect: ({ replicas }) => merged(replicas, ({ cell }) => cell?.standIns ?? []),
+  },
+  'cell-table': {
+    severity: 'warning',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'A replica has an outdated table of cells, so alerts take detours. Check its database, or use the same --cell.table-file everywhere. All cells need the same first name in --cell.initial.',
+    detect: ({ replicas }) => differingTables(replicas),
+  },
+  'tenant-moving': {
+    severity: 'warning',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'If tocsin tenant move is not running, the move was interrupted. Run the same command again to continue it, or with --undo. Until then, both cells have the tenant.',
+    detect: ({ replicas }) => unique(replicas.flatMap(({ cell }) => cell?.moves ?? [])),
+  },
   'two-clusters': {
     severity: 'error',
     isTransient: true,
@@ -423,6 +476,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   configuration: {
     severity: 'warning',
+    isAcrossCells: true,
     isTransient: true,
     unless: ['two-clusters'],
     fix: 'Use the same configuration on all replicas, and reload each. If they are not meant to be one cluster, give each cluster its own --cluster.label, or its own prefix on Redis or NATS. With --config.owner=api, all need this flag, and the same database and key.',
@@ -432,6 +486,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   tenants: {
     severity: 'warning',
     isTransient: true,
+    isAcrossCells: true,
     unless: ['two-clusters'],
     fix: 'Put the same files into --tenants.path of all replicas, and reload each.',
     detect: ({ replicas }) => differingTenants(replicas),
@@ -556,6 +611,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   version: {
     severity: 'notice',
+    isAcrossCells: true,
     fix: 'Finish the upgrade, so that all replicas have the same version.',
     detect: ({ replicas }) => {
       const ours = replicas.filter(({ members }) => members.every((each) => !each.isSelf || each.isTocsin));
@@ -578,19 +634,30 @@ export const checkNames: readonly CheckName[] = Object.keys(checks) as CheckName
 
 /** Returns the most serious causes first, and nothing for a healthy cluster. */
 export function findingsOf(observations: Observations): readonly Finding[] {
-  const scene = new Scene(observations);
-  const findings: Finding[] = [];
+  const whole = new Scene(observations);
+  const ofCells = observationsByCell(observations).map((cell) =>
+    detectAll(cell === observations ? whole : new Scene(cell), whole),
+  );
+  return checkNames.flatMap((check) => {
+    const { severity, fix } = checks[check];
+    const seen = unique(ofCells.flatMap((lines) => lines.get(check) ?? []));
+    return seen.length === 0 ? [] : [{ check, severity, seen: shortened(seen), fix }];
+  });
+}
+
+function detectAll(cell: Scene, whole: Scene): ReadonlyMap<CheckName, readonly string[]> {
+  const found = new Map<CheckName, readonly string[]>();
   let isExplained = false;
   for (const check of checkNames) {
-    const { severity, fix, isSplitting, isSymptom, unless, detect } = checks[check];
-    if (findings.some((found) => unless?.includes(found.check))) continue;
+    const { isAcrossCells, isSplitting, isSymptom, unless, detect } = checks[check];
+    if (unless?.some((cause) => found.has(cause))) continue;
     if (isSymptom === true && isExplained) continue;
-    const seen = detect(scene);
+    const seen = detect(isAcrossCells ? whole : cell);
     if (seen.length === 0) continue;
-    findings.push({ check, severity, seen: shortened(seen), fix });
+    found.set(check, seen);
     if (isSplitting === true || isSymptom === true) isExplained = true;
   }
-  return findings;
+  return found;
 }
 
 const LINES_MAX = 20;

@@ -5,12 +5,14 @@
  * "healthy" only if the second list is empty.
  */
 import { compareUtf8 } from '@tocsin/wire';
+import { observationsByCell, replicasByCell, unaskedCells } from './cells.ts';
 import type { Finding, ObservedReplica, Observations } from './report.ts';
 import { counted, list, Scene, unique } from './scene.ts';
 
 /** The names are public: they are part of the JSON output. */
 type Area =
   | 'alertmanagers'
+  | 'cells'
   | 'cluster ports'
   | 'Redis'
   | 'NATS'
@@ -36,7 +38,12 @@ export function coverageOf(
   const gaps = [
     ...replicaGaps(scene),
     ...memberGaps(scene),
-    ...alertGaps(scene),
+    ...observationsByCell(observations).flatMap(alertGaps),
+    ...unaskedCells(scene.replicas).map((name): Gap => [
+      'cell',
+      name,
+      'None of its replicas was asked. Add one with another --url, or use the console service as --url.',
+    ]),
     ...schedulerGaps(scene, expectsSchedulers),
     ...scene.unanswered.map(({ kind, url, reason }): Gap => [kind, url, UNANSWERED[reason]]),
     ...changing.map(({ check, seen }): Gap => [
@@ -68,10 +75,13 @@ function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
   const receivers = unique(
     healths.flatMap((health) => (health.receivers ?? []).map(({ address }) => address)),
   );
-  const alerts = Math.max(0, ...replicas.map((replica) => replica.alerts.count));
+  const cells = replicasByCell(replicas);
+  let alerts = 0;
+  for (const members of cells.values()) alerts += Math.max(...members.map((replica) => replica.alerts.count));
   const rules = Math.max(0, ...schedulers.map((scheduler) => scheduler.rules));
   const areas: readonly (readonly [Area, string | false])[] = [
     ['alertmanagers', namesOf(replicas)],
+    ['cells', list([...cells.keys()].filter((name) => name !== ''))],
     ['cluster ports', list(unique(all.map(({ probe }) => probe.address)).toSorted(compareUtf8))],
     ['Redis', onBus('redis')],
     ['NATS', onBus('nats')],
@@ -158,7 +168,7 @@ function memberGaps({ replicas }: Scene): readonly Gap[] {
   ]);
 }
 
-function alertGaps({ replicas }: Scene): readonly Gap[] {
+function alertGaps({ replicas }: Observations): readonly Gap[] {
   if (unique(replicas.map(({ alerts }) => alerts.hash)).length < 2) return [];
   return replicas.flatMap(({ alerts, isFresh, name }) => [
     ...gapIf(

@@ -11,6 +11,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { HostPort, WallMs } from '@tocsin/kernel';
+import { replicasByCell } from './cells.ts';
 import { checks, findingsOf, lastingLines } from './checks.ts';
 import { coverageOf, type Coverage } from './coverage.ts';
 import type {
@@ -146,6 +147,14 @@ async function observe(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Observ
     ...asked.map((report) => ({ ...report, peerReports: undefined })),
     ...asked.flatMap(({ peerReports = [] }) => peerReports),
   ]);
+  const cells = [...replicasByCell(replicas)];
+  if (cells.length > 1) {
+    const ownByCell: Record<string, Examination | undefined> = {};
+    // The flags for peers and the label describe one cluster, so each cell is examined with what it reports.
+    for (const [name, members] of cells)
+      ownByCell[name] = await examineFromHere(deps, { ...input, peers: [], label: undefined }, members);
+    return { replicas, schedulers, unanswered, ownByCell };
+  }
   const own = await examineFromHere(deps, input, replicas);
   return { replicas, schedulers, unanswered, ...(own && { own }) };
 }

@@ -200,6 +200,20 @@ export interface SchedulerReport {
   readonly isLimited?: true;
 }
 
+/** What a replica with `--cell.name` knows of the cells. The lists have one line for each tenant. */
+export interface CellReport {
+  readonly name: string;
+  readonly first: string;
+  /** The revision of its table of cells. */
+  readonly revision: number;
+  readonly tenants: number;
+  /** `error` says why no replica of a cell has answered. */
+  readonly others: readonly { readonly name: string; readonly tenants: number; readonly error?: string }[];
+  readonly moves: readonly string[];
+  /** The tenants of other cells whose alerts it notifies. */
+  readonly standIns: readonly string[];
+}
+
 /** The report of one replica about its cluster. */
 export interface ClusterReport extends ClusterView {
   readonly members: readonly MemberReport[];
@@ -240,6 +254,7 @@ export interface ClusterReport extends ClusterView {
   /** Why the database accepts no writes. Absent if it does, or if there is none. */
   readonly databaseTrouble?: string;
   readonly serviceLinks?: ServiceLinks;
+  readonly cell?: CellReport;
 }
 
 /** A server that gave no report. */
@@ -258,6 +273,8 @@ export interface Observations {
   readonly unanswered: readonly Unanswered[];
   /** The examination by the machine that runs `tocsin doctor`, if there was one. */
   readonly own?: Examination;
+  /** With several cells, this takes the place of `own`, because each cell has its own label. */
+  readonly ownByCell?: Readonly<Record<string, Examination | undefined>>;
 }
 
 export interface ObservedReplica extends ClusterReport {
