@@ -77,6 +77,7 @@ async function main(): Promise<void> {
     tracer,
     forward: client.forward,
     resolve: (host) => resolver.resolve(host),
+    canSign: values.clusterSecretFile !== '',
     identityHeaders: (request, processIds) => ({
       [IDENTITY_HEADER]:
         processIds === undefined ? 'anonymous' : access.sign(request, { processIds, ...request }),

@@ -71,6 +71,7 @@ export async function startAlertmanager(
     edits: combinedEdits(features.flatMap((each) => each.edits ?? [])),
     notLoaded: () => features.flatMap((each) => each.notLoaded?.(core) ?? []),
     confirmed: (change) => core.confirmedChanges.run(change),
+    cell: features.find((each) => each.cell !== undefined)?.cell,
   });
   return {
     ...core,

@@ -24,6 +24,8 @@ export interface Feature extends CoreFeature {
   readonly edits?: readonly (SharedEdits | undefined)[];
   /** Returns the keys of the edits that this replica cannot load. Answers report these, too. */
   readonly notLoaded?: (core: AlertmanagerCore) => readonly string[];
+  /** Returns the cell of this replica and the revision of its table, which answers also report. */
+  readonly cell?: () => { readonly name: string; readonly revision: number };
   /** What the feature adds to the explanation of an alert. */
   readonly facts?: FactsOf;
   /** What it adds to a row of the list of problems. */

@@ -26,6 +26,9 @@ export const REPORT = {
   notLoaded: 'Tocsin-Not-Loaded',
   /** The key of the routing that the request has changed, or of its write of rules. */
   edited: 'Tocsin-Edited',
+  /** The cell of an alertmanager, and the revision of its table of cells. Both are missing without `--cell.name`. */
+  cell: 'Tocsin-Cell',
+  cellTable: 'Tocsin-Cell-Table',
 } as const;
 
 /** The identity was signed for another process, so nothing was done. The answer has `REPORT.process`. */
@@ -61,6 +64,7 @@ interface ReportingReplica {
   readonly edits: SharedEdits | undefined;
   /** Returns the keys for `REPORT.notLoaded`. The revision counts these edits, too, so that they hold up no others. */
   readonly notLoaded?: () => readonly string[];
+  readonly cell?: (() => { readonly name: string; readonly revision: number }) | undefined;
   /** Runs a change and waits for the cluster. `peers` have applied it; it is undefined if nothing was replicated. */
   readonly confirmed?: (
     change: () => ReturnType<HttpHandler>,
@@ -76,10 +80,12 @@ export function withReplicaReport(handler: HttpHandler, replica: ReportingReplic
         ? { result: await handler(request), peers: undefined }
         : await confirmed(() => handler(request));
     const keys = replica.notLoaded?.() ?? [];
+    const cell = replica.cell?.();
     const headers = {
       [REPORT.replica]: encodeURIComponent(name),
       [REPORT.version]: version,
       [REPORT.revision]: String(edits?.appliedRevision ?? 0),
+      ...(cell && { [REPORT.cell]: cell.name, [REPORT.cellTable]: String(cell.revision) }),
       ...(peers && { [REPORT.applied]: [name, ...peers].map(encodeURIComponent).join(',') }),
       ...(keys.length > 0 && { [REPORT.notLoaded]: keys.length > NOT_LOADED_MAX ? '*' : keys.join(',') }),
       ...result.headers,

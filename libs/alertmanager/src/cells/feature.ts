@@ -33,6 +33,7 @@ export function cellsFeature(
         ownersRows: (tenant) => standIns.ownersRows(tenant),
       },
     },
+    cell: () => ({ name: cells.name, revision: cells.table.revision }),
     beforeLoad: () => cells.start(),
     afterStart: (core) => cells.follow(core),
     on: { reloaded: ({ isFull }) => void (isFull && cells.source.catchUp()) },

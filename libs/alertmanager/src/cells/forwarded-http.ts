@@ -142,7 +142,8 @@ export class SentResponses {
   /** Throws AppError `unavailable` if too many bodies are open. */
   of({ body, headers: all, status }: HttpResponse): CellMessage<SentResponse> {
     // These describe the replica that the client has reached.
-    const { [REPORT.replica]: _replica, [REPORT.version]: _version, ...headers } = all;
+    const { [REPORT.replica]: _replica, [REPORT.version]: _version, ...others } = all;
+    const { [REPORT.cell]: _cell, [REPORT.cellTable]: _table, ...headers } = others;
     if (typeof body === 'string') return { value: { status, headers, isText: true }, body: encodeUtf8(body) };
     if (body instanceof Uint8Array) return { value: { status, headers }, body };
     const bodyId = uuidV4(this.#deps.random);

@@ -24,6 +24,7 @@ export const getBackends = {
         error: v.nullable(text),
         version: v.nullable(text),
         isTocsin: flag,
+        cell: v.exactOptional(text),
       }),
     ),
   }),

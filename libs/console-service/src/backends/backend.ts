@@ -2,6 +2,7 @@
 import { endHttpSpan } from '@tocsin/alertmanager';
 import {
   AppError,
+  backOffMs,
   messageOf,
   MISDIRECTED_STATUS,
   noSpan,
@@ -18,15 +19,21 @@ import {
   type MonoMs,
   type WallMs,
 } from '@tocsin/kernel';
+import type { SenderTable } from '@tocsin/model';
 import { failure, isSuccess, summaryOf } from '../answers.ts';
 import { consoleMetrics } from '../metrics.ts';
 import type { ConsoleParts } from '../parts.ts';
 import { guardedForPlain } from '../plain/plain-guard.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
+import { tableIn, tableRequest } from './cell-table.ts';
 import { forwardedHeaders, targetOf } from './forwarded-request.ts';
 
 const CHECK_EVERY_MS = 1_000;
 const CHECK_TIMEOUT_MS = 2_000;
+/** A backend that is busy with many alerts misses some health checks, but not all of this time. */
+const GONE_AFTER_MS = 12_000;
+const TABLE_TIMEOUT_MS = 2_000;
+const TABLE_RETRY_MAX_MS = 60_000;
 /** One address leads to several processes if it is that of a load balancer. */
 const PROCESSES_MAX = 16;
 
@@ -48,6 +55,13 @@ export class Backend {
   version: string | undefined;
   /** The revision of the edited rules or contact points that it uses. */
   revision = 0;
+  /** It is '' for a backend without a cell, and undefined until the backend has answered. */
+  cell: string | undefined;
+  table: SenderTable | undefined;
+  #tableRevision = 0;
+  #tableFailures = 0;
+  #readTableAt: MonoMs = -Infinity;
+  #isRefusing = false;
   /** The keys of the routings and writes of rules that it cannot load. */
   #notLoaded: readonly string[] = [];
   /** The processes that have answered at this address. The latest comes first. */
@@ -72,9 +86,16 @@ export class Backend {
     return this.health !== 'unreachable';
   }
 
+  /** Whether another cell has to take its place. Being slow is not enough for that. */
+  get isGone(): boolean {
+    return (
+      !this.isReachable && (this.#isRefusing || this.#parts.clock.mono() - this.answeredAt > GONE_AFTER_MS)
+    );
+  }
+
   /** Checks the health regularly. Resolves after the first check. */
   async start(): Promise<void> {
-    await this.check();
+    if (await this.check()) await this.#followTable();
     if (!this.#isStopped)
       this.#cancelCheck = this.#parts.timers.after(CHECK_EVERY_MS, () => void this.start());
   }
@@ -114,6 +135,7 @@ export class Backend {
     } catch (error) {
       // The backend may only be waiting for its store.
       if (revision > 0) return false;
+      this.#isRefusing = error instanceof NotSentError;
       this.#setHealth('unreachable', messageOf(error));
       for (const listener of this.#listeners) listener();
       return false;
@@ -125,6 +147,8 @@ export class Backend {
     this.name = name === undefined ? this.address : decodeURIComponent(name);
     this.version = headers[REPORT.version];
     this.revision = Number(headers[REPORT.revision] ?? 0);
+    this.cell = headers[REPORT.cell] ?? '';
+    this.#tableRevision = Number(headers[REPORT.cellTable] ?? 0);
     this.#notLoaded = headers[REPORT.notLoaded]?.split(',') ?? [];
   }
 
@@ -162,6 +186,25 @@ export class Backend {
       sent?.cancel();
     };
     return { response, cancel };
+  }
+
+  /** Never rejects. */
+  async #followTable(): Promise<void> {
+    const { canSign = false, clock, logger } = this.#parts;
+    if (this.#tableRevision === 0) this.table = undefined;
+    if (this.#tableRevision === (this.table?.revision ?? 0) || clock.mono() < this.#readTableAt) return;
+    try {
+      this.table = tableIn(await this.send(tableRequest(canSign), 'repeatable', TABLE_TIMEOUT_MS).response);
+      this.#tableFailures = 0;
+    } catch (error) {
+      // Each refusal is written to the audit trail of the backend.
+      this.#readTableAt = clock.mono() + backOffMs(this.#tableFailures, CHECK_EVERY_MS, TABLE_RETRY_MAX_MS);
+      if (this.#tableFailures++ === 0)
+        logger.warn(
+          'Cannot read the table of cells, so requests may take a detour through another cell; check --cluster.secret-file',
+          { ...this.#labels, err: messageOf(error) },
+        );
+    }
   }
 
   /** Returns whether the answer names a process. */

@@ -52,5 +52,6 @@ export const backendList = (cluster: Cluster, all: readonly Cluster[], version: 
     error: backend.error ?? null,
     version: backend.version ?? null,
     isTocsin: backend.isTocsin,
+    ...(backend.cell && { cell: backend.cell }),
   })),
 });

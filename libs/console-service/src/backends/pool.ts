@@ -1,5 +1,6 @@
 /** The alertmanagers or the schedulers of one cluster, and the order in which requests try them. */
-import { messageOf, withTimeout, type Cancel } from '@tocsin/kernel';
+import { messageOf, tenantOfRequest, withTimeout, type Cancel, type HttpRequest } from '@tocsin/kernel';
+import { newestTable, replicasOfTenant, type SenderTable } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { ConsoleParts } from '../parts.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
@@ -15,13 +16,24 @@ const byFitness = (left: Backend, right: Backend): number =>
   Number(right.isTocsin) - Number(left.isTocsin) ||
   right.revision - left.revision;
 
+/** Any alertmanager can refuse a malformed name. */
+function tenantIn(request: HttpRequest): string {
+  try {
+    return tenantOfRequest(request);
+  } catch {
+    return '';
+  }
+}
+
 export class Pool {
   backends: readonly Backend[] = [];
   readonly #parts: ConsoleParts;
   /** The hosts behind each URL. A name stands for itself until it is resolved, so that it is listed with its error. */
   readonly #hosts: Map<BackendUrl, readonly string[]>;
   readonly #unresolved = new Set<BackendUrl>();
-  #turn = 0;
+  /** Each cell has a turn of its own, or requests that alternate between cells would always reach the same replicas. */
+  readonly #turns = new Map<string | undefined, number>();
+  #table: SenderTable | undefined;
   #cancel: Cancel | undefined;
   #isStopped = false;
 
@@ -45,16 +57,25 @@ export class Pool {
     for (const backend of this.backends) backend.stop();
   }
 
+  /** Returns the backends in the cell of the request's tenant. Without cells, these are all. */
+  serving(request: HttpRequest, purpose: 'alerts' | 'requests'): readonly Backend[] {
+    this.#table = newestTable(this.backends) ?? this.#table;
+    if (this.#table === undefined) return this.backends;
+    return replicasOfTenant(this.backends, this.#table, tenantIn(request), purpose);
+  }
+
   /** Returns the best backend first. Unreachable ones come last, because the last check may be outdated. */
-  ranked(): readonly Backend[] {
-    return this.backends.toSorted(byFitness);
+  ranked(request: HttpRequest): readonly Backend[] {
+    return this.serving(request, 'requests').toSorted(byFitness);
   }
 
   /** Works like `ranked`, but equally good backends take turns. */
-  balanced(): readonly Backend[] {
-    const ranked = this.ranked();
+  balanced(request: HttpRequest): readonly Backend[] {
+    const ranked = this.ranked(request);
     const best = ranked.filter((each) => byFitness(each, ranked[0] ?? each) === 0);
-    const first = this.#turn++ % best.length;
+    const turn = this.#turns.get(best[0]?.cell) ?? 0;
+    this.#turns.set(best[0]?.cell, turn + 1);
+    const first = turn % best.length;
     return [...best.slice(first), ...best.slice(0, first), ...ranked.slice(best.length)];
   }
 

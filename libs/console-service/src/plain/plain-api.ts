@@ -62,8 +62,9 @@ const ANSWERS = new Map([
 ]);
 
 /** Tells whether this is a request for Tocsin's API, and no Tocsin alertmanager can answer it. */
-export function needsPlainApi({ identity, path }: HttpRequest, proxy: ClusterProxy): boolean {
-  const best = path.startsWith(OWN_API_ROOT) ? proxy.cluster.alertmanager.ranked()[0] : undefined;
+export function needsPlainApi(request: HttpRequest, proxy: ClusterProxy): boolean {
+  const { identity, path } = request;
+  const best = path.startsWith(OWN_API_ROOT) ? proxy.cluster.alertmanager.ranked(request)[0] : undefined;
   // People must be able to sign in to find out that all alertmanagers are unreachable.
   if (best?.isReachable !== true) return path === `${OWN_API_ROOT}me` && identity?.grants?.length === 0;
   return !best.isTocsin;

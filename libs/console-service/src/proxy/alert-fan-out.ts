@@ -1,7 +1,7 @@
 /**
  * @module console-service/proxy/alert-fan-out
  *
- * Posts alerts to every alertmanager, whatever its health, and answers as soon as one has accepted them.
+ * Posts alerts to every alertmanager of the tenant's cell, whatever its health, and answers when one has accepted them.
  *
  * The sender then posts again while a slow replica is still busy with the last post. If the second post overtook the
  * first, a resolved alert would fire again on that replica. So a post waits, for each replica separately, for those
@@ -39,7 +39,7 @@ export class AlertFanOut {
   }
 
   async post(request: HttpRequest): Promise<HttpResponse> {
-    const { backends } = this.#cluster.alertmanager;
+    const backends = this.#cluster.alertmanager.serving(request, 'alerts');
     const posts = new Map(backends.map((backend) => [backend, this.#postTo(backend, request)]));
     const answer = await this.#firstAcceptance(posts);
     const bytes = request.body.length + BYTES_PER_POST;

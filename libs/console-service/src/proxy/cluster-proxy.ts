@@ -1,4 +1,7 @@
-/** The reverse proxy for one cluster. It decides whether a request goes to any, to one or to all replicas. */
+/**
+ * The reverse proxy for one cluster. It decides whether a request goes to any, to one or to all replicas. With cells,
+ * these are the replicas of the tenant's cell. Only a reload goes to all cells, because each has every routing.
+ */
 import { cleanPath } from '@tocsin/alertmanager';
 import { AppError, guarded, type HttpRequest, type HttpResponse, type Seams } from '@tocsin/kernel';
 import { failure } from '../answers.ts';
@@ -35,7 +38,10 @@ export class ClusterProxy {
       return writeToAll(backendsOf(this.cluster), request);
     const pool = this.cluster[kindOf(path)];
     if (pool.backends.length === 0) return NO_SCHEDULERS;
-    const backends = stickyFirst(isAboutReplica(path) ? pool.ranked() : pool.balanced(), request);
+    const backends = stickyFirst(
+      isAboutReplica(path) ? pool.ranked(request) : pool.balanced(request),
+      request,
+    );
     return isReading(request) || isQuery(path)
       ? readFromAny(backends, request, this.#seams.meter)
       : writeToOne(backends, request, this.#seams);

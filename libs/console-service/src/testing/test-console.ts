@@ -24,6 +24,7 @@ export class TestServer {
   isTocsin = true;
   edits: SharedEdits | undefined;
   notLoaded: readonly string[] = [];
+  cell: (() => { readonly name: string; readonly revision: number }) | undefined;
   /** All requests except health checks. */
   readonly received: ForwardedRequest[] = [];
   cancelled = 0;
@@ -53,6 +54,7 @@ export class TestServer {
             name: this.name,
             version: '1.0',
             edits: this.edits,
+            cell: this.cell,
             notLoaded: () => this.notLoaded,
           })
         : plain;
