@@ -9,7 +9,7 @@ export const iso = (at: number): string => new Date(at).toISOString();
 
 /** `isInDoubt` says that a service around the alertmanagers fails, or that its state is unknown. */
 export function summaryOf(
-  { findings, members, missingMembers = [], missingReplicas = [], status }: ShownCluster,
+  { cell, findings, members, missingMembers = [], missingReplicas = [], status }: ShownCluster,
   isInDoubt = false,
 ): string {
   if (status === 'settling') return 'This replica waits for its peers, and sends nothing yet';
@@ -20,7 +20,7 @@ export function summaryOf(
   const expected = members.length + missingMembers.length;
   const isSilent = members.some(({ isTocsin, name }) => isTocsin && missingReplicas.includes(name));
   const isHealthy = isFine && !isSilent && present.length === expected;
-  return `${isHealthy ? 'Healthy' : 'Needs attention'}: ${present.length} of ${counted(expected, 'replica')}, ${present[0]?.name} sends first`;
+  return `${isHealthy ? 'Healthy' : 'Needs attention'}: ${present.length} of ${counted(expected, 'replica')}${cell ? ` in ${cell.name}` : ''}, ${present[0]?.name} sends first`;
 }
 
 interface Notice {

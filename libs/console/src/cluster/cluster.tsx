@@ -8,6 +8,7 @@ import { isBehindConsoleService } from '../shared/server.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useAssurance } from '../shared/use-assurance.ts';
 import { Audit } from './audit.tsx';
+import { Cells } from './cells.tsx';
 import { Charts } from './charts.tsx';
 import { noticesOf, summaryOf } from './cluster-facts.ts';
 import { Configuration } from './configuration.tsx';
@@ -60,6 +61,12 @@ function Health(): ReactElement {
             <b>{text}.</b> <span className="dim">{fix}</span>
           </p>
         ))}
+      {cluster?.cell && (
+        <Cells
+          own={cluster.cell}
+          seesAll={cluster.health !== undefined && cluster.health.omitted !== 'rights'}
+        />
+      )}
       {cluster ? <Members cluster={cluster} now={now} /> : <Pending what="the cluster" error={error} />}
       {(cluster ?? error) !== null && <Services groups={groups} />}
       {replicas.length > 0 && <Charts replicas={replicas} now={now} />}

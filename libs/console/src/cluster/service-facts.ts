@@ -54,8 +54,8 @@ const storesOf = (replicas: Replicas): readonly Service[] =>
 const checkedOf = (backends: BackendList['backends'], wanted: string, now: number): readonly Service[] =>
   backends
     .filter(({ kind }) => kind === wanted)
-    .map(({ error, isHealthy, name, since, version }) => ({
-      name,
+    .map(({ cell, error, isHealthy, name, since, version }) => ({
+      name: cell === undefined ? name : `${cell}: ${name}`,
       state: isHealthy
         ? `reachable, version ${version ?? 'unknown'}`
         : `unreachable since ${formatTime(since, iso(now))}: ${error ?? 'no answer'}`,
