@@ -106,5 +106,7 @@ it.concurrent(
     expect(await heard('Disk')).toEqual(['a', 'b', 'default', 'late']);
     expect(await heard('Quiet')).toEqual(['b', 'default']);
     expect(await heard('Tape')).toEqual(['a']);
+    const listed = await stage.tocsin('tenant', 'list', `--url=${replicaAt(replicas, 0).url}`);
+    expect(listed.out).toMatch(/^a +3 +3 +1\nb +2 +2 +0$/m);
   },
 );
