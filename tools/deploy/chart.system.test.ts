@@ -8,13 +8,19 @@ import { parse, parseAllDocuments } from 'yaml';
 import { condaProgram, hasCondaPrograms } from '../conda-programs.mjs';
 import { rootDir } from '../tidy/house.ts';
 import { samplesOf, valuesOf, type Sample, type Schema } from './chart-samples.ts';
+import { commandErrors } from './command-lines.contract.ts';
 
 interface Manifest {
   readonly kind: string;
   readonly metadata: { readonly name: string; readonly labels: object };
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
-    readonly template: { readonly spec: { readonly terminationGracePeriodSeconds: number } };
+    readonly template: {
+      readonly spec: {
+        readonly terminationGracePeriodSeconds: number;
+        readonly containers: readonly { readonly args: readonly string[] }[];
+      };
+    };
   };
 }
 
@@ -28,6 +34,12 @@ const onlySchedulers = {
   externalAlertmanager: { url: 'http://alertmanager-operated:9093' },
   dataSources: [{ name: 'main', type: 'prometheus' }],
 };
+
+const withCells = (cells: number, more: object = {}): object => ({
+  database: { existingSecret: 'database' },
+  alertmanager: { cells, ...more },
+});
+const dataSources = [{ name: 'main', type: 'prometheus' }];
 
 const helm = (values: object, ...args: readonly string[]): string =>
   execFileSync(condaProgram('helm'), [...args, 'deploy/helm/tocsin', '--values=-'], {
@@ -43,6 +55,9 @@ function render(values: object, release = 'tocsin'): Readonly<Record<string, Man
   const manifests = documents.flatMap((each) => (each.toJS() as Manifest | null) ?? []);
   return Object.fromEntries(manifests.map((each) => [`${each.kind} ${each.metadata.name}`, each]));
 }
+
+const argsOf = (workload: Manifest | undefined): readonly string[] =>
+  workload?.spec.template.spec.containers[0]?.args ?? [];
 
 /** The values that change nothing, each with the reason. So do keys of `global` that the schema does not name. */
 const WITHOUT_EFFECT = { enabled: 'A parent chart uses it as the condition of its dependency.' };
@@ -106,13 +121,18 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     [{ security: { files: { a: 'b' } } }, /security.file is empty/],
     [{ prometheusRule: on }, /serviceMonitor/],
     [{ prometheusRule: { runbookUrl: 'example.org' } }, /runbookUrl.*does not match/],
+    [{ alertmanager: { cells: 2 } }, /cells is 2, but database.existingSecret is empty/],
+    [withCells(2, { extraArgs: ['--cluster.nats-url=nats://a'] }), /all cells would merge/],
+    [{ ...onlySchedulers, ...withCells(2) }, /alertmanager.cells is set, but mode "scheduler"/],
+    [{ tenants: { shop: { dataSources } } }, /tenants.shop.config is empty, so nobody would be notified/],
+    [{ tenants: { shop: { config, rules: { a: 'groups: []' } } } }, /tenants.shop.rules is set, but its/],
   ])('refuses %j', (values, message) => {
     expect(() => render(values)).toThrow(message);
   });
 
   it('accepts every type of data source that the scheduler has', () => {
-    const dataSources = Object.keys(sourceTypes).map((type) => ({ name: type, type }));
-    expect(render({ dataSources })).toHaveProperty(['Secret tocsin-datasources']);
+    const all = Object.keys(sourceTypes).map((type) => ({ name: type, type }));
+    expect(render({ dataSources: all })).toHaveProperty(['Secret tocsin-datasources']);
   });
 
   it('runs only alertmanagers in mode alertmanager, behind the same address', () => {
@@ -133,9 +153,73 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     expect(rules).not.toContain('"alert":"AlertmanagerClusterDown"');
   });
 
+  it('adds a cell without changing the name, volumes, selector or gossip label of the first', () => {
+    const more = { extraArgs: ['--cluster.label=ours'] };
+    const [one, two] = [render(withCells(1, more)), render(withCells(2, more))];
+    const first = 'StatefulSet tocsin-alertmanager';
+    expect(JSON.stringify(two[first]).replaceAll(/"--cell\.[^"]*",/g, '')).toBe(JSON.stringify(one[first]));
+    expect(Object.keys(two).filter((name) => !(name in one))).toEqual(
+      ['NetworkPolicy', 'PodDisruptionBudget', 'Service', 'StatefulSet'].map(
+        (kind) => `${kind} tocsin-cell-2`,
+      ),
+    );
+    const flags = (name: string, pattern: RegExp): unknown =>
+      argsOf(two[name]).filter((flag) => pattern.test(flag));
+    expect(flags('StatefulSet tocsin-cell-2', /^--(cell|cluster\.(label|peer))/)).toEqual([
+      '--cluster.peer=tocsin-cell-2:9094',
+      '--cell.name=cell-2',
+      '--cell.initial=cell-1,cell-2',
+      '--cell.address=dns:///tocsin-cell-2:9095',
+      '--cluster.label=tocsin-cell-2',
+    ]);
+    for (const name of ['scheduler', 'console'])
+      expect(flags(`Deployment tocsin-${name}`, /^--alertmanager\./)).toEqual([
+        expect.stringContaining('/tocsin-alertmanager:'),
+        expect.stringContaining('/tocsin-cell-2:'),
+      ]);
+    const words = argsOf(two['StatefulSet tocsin-cell-2']).map((word) => word.replace('$(POD_IP)', '::1'));
+    expect(commandErrors({ where: 'cell-2', words, variables: [] })).toEqual([]);
+  });
+
+  it('lets cells reach each other and the receivers, but not gossip, and monitors each', () => {
+    const objects = render({ ...withCells(2), serviceMonitor: on, prometheusRule: on });
+    const admitted = (component: string, port: number): string | undefined =>
+      new RegExp(`"port":${port},.*?"values":(\\[.*?\\])`).exec(
+        JSON.stringify(objects[`NetworkPolicy tocsin-${component}`]),
+      )?.[1];
+    for (const cell of ['alertmanager', 'cell-2']) {
+      expect(admitted(cell, 9094)).toBe(`["${cell}","test"]`);
+      expect(admitted(cell, 9095)).toBe('["scheduler","alertmanager","cell-2"]');
+    }
+    expect(admitted('receivers', 9098)).toBe('["alertmanager","cell-2"]');
+    expect(JSON.stringify(objects['ServiceMonitor tocsin'])).toContain('"cell-2"');
+    const jobs = JSON.stringify(objects['PrometheusRule tocsin']).match(/job=~?\\"[^"]*alertmanager[^"]*/g);
+    expect(new Set(jobs?.map((job) => job.startsWith('job=~\\"tocsin-(cell-[0-9]+|')))).toEqual(
+      new Set([true]),
+    );
+  });
+
+  it('gives each tenant its configuration, data sources and folder of rules', () => {
+    const rules = { node: 'groups: [] # {{ $value }}\n' };
+    const objects = render({ tenants: { shop: { config, dataSources, rules }, search: { config } } });
+    expect(Object.keys(objects['Secret tocsin-tenant-config']?.data ?? {})).toEqual([
+      'search.yml',
+      'shop.yml',
+    ]);
+    expect(Object.keys(objects['Secret tocsin-tenant-sources']?.data ?? {})).toEqual(['shop.yml']);
+    const [[key, text] = []] = Object.entries(objects['ConfigMap tocsin-tenant-rules']?.data ?? {});
+    expect(text).toBe(rules.node);
+    expect(JSON.stringify(objects['Deployment tocsin-scheduler'])).toContain(
+      JSON.stringify({ key, path: 'shop/node.yml' }),
+    );
+    for (const name of ['Deployment tocsin-scheduler', 'StatefulSet tocsin-alertmanager'])
+      expect(argsOf(objects[name])).toContain('--tenants.path=/etc/tocsin/tenants');
+  });
+
   it('accepts no value that it ignores', () => {
     const samples = samplesOf(JSON.parse(read('deploy/helm/tocsin/values.schema.json')) as Schema).filter(
-      ({ path }) => path !== 'mode',
+      // These decide which objects exist, and have tests of their own.
+      ({ path }) => !['mode', 'tenants', 'alertmanager.cells'].includes(path),
     );
     const output = (given: readonly Sample[], mode = 'full'): string =>
       helm({ ...valuesOf(given), mode }, 'template', 'tocsin');
@@ -268,7 +352,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
 
   it('links notifications to the gateway, and has valid names with the longest name of a release', () => {
     const gatewayRoute = { ...on, host: 'alerts.example.org', parentRefs: [{ name: 'public' }] };
-    const objects = render({ gatewayRoute, demo: on }, 'a'.repeat(53));
+    const objects = render({ gatewayRoute, demo: on, ...withCells(10) }, 'a'.repeat(53));
     expect(JSON.stringify(objects)).toContain('"value":"https://alerts.example.org"');
     for (const { metadata } of Object.values(objects)) expect(metadata.name.length).toBeLessThanOrEqual(52);
   });

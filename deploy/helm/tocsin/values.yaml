@@ -75,6 +75,10 @@ dataSources: []
 # Your own Secret with the key datasources.yml, instead of dataSources.
 existingDataSources: ''
 
+# Further tenants by name, each with config, and optionally with dataSources and rules, which are written as above. The
+# values above are those of the default tenant. A new rule file of a tenant restarts the schedulers, one at a time.
+tenants: {}
+
 database:
   # A Secret with the URL of a PostgreSQL database. Without it, the state is kept in files.
   existingSecret: ''
@@ -167,7 +171,7 @@ tracing:
 test:
   # Further labels of the alert, which select its receiver.
   labels: {}
-  # With a security file: a Secret whose key token has the role admin.
+  # With a security file: a Secret whose key token has the role admin. Lowering alertmanager.cells needs it, too.
   tokenSecret: ''
 
 # For OpenShift, set runAsUser, runAsGroup and fsGroup to null.
@@ -187,6 +191,9 @@ podSecurityContext:
 # With autoscaling, replicas is the minimum. targetCpuPercent is relative to the requested CPU. If you enable it later,
 # Kubernetes goes down to one replica for a moment.
 alertmanager:
+  # How many clusters share the tenants. Each has its own replicas, and the values below. More than 1 needs a database.
+  # See docs/operations/cells.md.
+  cells: 1
   # A single replica looks for no peers, so add more here and not with kubectl scale.
   replicas: 3
   autoscaling: { enabled: false, maxReplicas: 5, targetCpuPercent: 80 }

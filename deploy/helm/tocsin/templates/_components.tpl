@@ -1,6 +1,7 @@
 {{/*
 This table says how the components differ. Workloads, services and network policies are made from it.
 
+  program           The program, which also names its values. The default is the name of the component.
   ports             "from" names the components that may connect. Every component has the port "http".
   files             Volumes that are mounted at /etc/tocsin/NAME. The programs notice changes by themselves.
   stopSeconds       The longest time that the program needs to finish its work after SIGTERM.
@@ -12,35 +13,56 @@ This table says how the components differ. Workloads, services and network polic
 {{- $isFull := eq .Values.mode "full" -}}
 {{- $security := .Values.security.existingSecret | default (.Values.security.file | empty | ternary "" (print $name "-security")) -}}
 {{- $isOpen := or .Values.security.openAdminApi (and .Values.demo.enabled (not $security)) -}}
-{{- if ne .Values.mode "scheduler" }}
-alertmanager:
+{{- $cells := include "tocsin.cells" . | fromYamlArray -}}
+{{- $hasCells := gt (len $cells) 1 -}}
+{{- $senders := concat (ternary (list "scheduler") list $isFull) (ternary $cells list $hasCells) -}}
+{{- range $index, $cell := $cells }}
+{{ $cell }}:
+  program: alertmanager
   kind: StatefulSet
   hasState: true
-  hasCertificate: {{ .Values.tls.certManager.enabled }}
+  hasCertificate: {{ $.Values.tls.certManager.enabled }}
   securitySecret: {{ quote $security }}
   stopSeconds: 90
   readyPath: /-/ready?state=1
   ports:
     http: { port: 9093, from: [console, test, prometheus] }
-    cluster-tcp: { port: 9094, from: [alertmanager, test] }
-    cluster-udp: { port: 9094, protocol: UDP, from: [alertmanager, test] }
-    {{- if $isFull }}
-    grpc: { port: 9095, from: [scheduler] }
+    cluster-tcp: { port: 9094, from: [{{ $cell }}, test] }
+    cluster-udp: { port: 9094, protocol: UDP, from: [{{ $cell }}, test] }
+    {{- if $senders }}
+    grpc: { port: 9095, from: {{ toJson $senders }} }
     {{- end }}
   files:
-    config: { secret: { secretName: {{ .Values.existingSecret | default (print $name "-config") }} } }
+    config: { secret: { secretName: {{ $.Values.existingSecret | default (print $name "-config") }} } }
+    {{- if $.Values.tenants }}
+    tenants: { secret: { secretName: {{ $name }}-tenant-config } }
+    {{- end }}
   args:
     - --config.file=/etc/tocsin/config/alertmanager.yml
     - --config.auto-reload-interval=5s
     - --cluster.listen-address=[$(POD_IP)]:9094
     - --cluster.reconnect-timeout=5m
-    {{- if or (gt (int .Values.alertmanager.replicas) 1) .Values.alertmanager.autoscaling.enabled }}
-    - --cluster.peer={{ $name }}-alertmanager:9094
+    {{- if or (gt (int $.Values.alertmanager.replicas) 1) $.Values.alertmanager.autoscaling.enabled }}
+    - --cluster.peer={{ $name }}-{{ $cell }}:9094
+    {{- end }}
+    {{- if $.Values.tenants }}
+    - --tenants.path=/etc/tocsin/tenants
+    {{- end }}
+    {{- if $hasCells }}
+    - --cell.name=cell-{{ add1 $index }}
+    - --cell.initial=cell-1,{{ rest $cells | join "," }}
+    - --cell.address=dns:///{{ $name }}-{{ $cell }}:9095
+    {{- end }}
+    {{- if $index }}
+    # A pod can get the IP address that a pod of another cell had. The first cell keeps its label, or it would split.
+    - --cluster.label={{ $name }}-{{ $cell }}
+    {{- end }}
+    {{- if $senders }}
+    - --grpc.listen-address=:9095
     {{- end }}
     {{- if $isFull }}
-    - --grpc.listen-address=:9095
     - --receivers.address=dns:///{{ $name }}-receivers:9098
-    {{- if include "tocsin.path" . }}
+    {{- if include "tocsin.path" $ }}
     # Only the console is below the path of the external URL, so Prometheus keeps its addresses.
     - --web.route-prefix=/
     {{- end }}
@@ -57,7 +79,7 @@ receivers:
   readyPath: /-/ready
   ports:
     http: { port: 9099, from: [prometheus] }
-    grpc: { port: 9098, from: [alertmanager] }
+    grpc: { port: 9098, from: {{ toJson $cells }} }
   files: {}
   args: []
 {{- end }}
@@ -90,6 +112,17 @@ scheduler:
     alerting: { secret: { secretName: {{ $name }}-alerting } }
     {{- end }}
     datasources: { secret: { secretName: {{ .Values.existingDataSources | default (print $name "-datasources") }} } }
+    {{- with (include "tocsin.tenantFiles" . | fromYaml) }}
+    {{- if .sources }}
+    tenants:
+      projected:
+        sources:
+          - secret: { name: {{ $name }}-tenant-sources }
+          {{- with .paths }}
+          - configMap: { name: {{ $name }}-tenant-rules, items: {{ toJson . }} }
+          {{- end }}
+    {{- end }}
+    {{- end }}
   args:
     - --datasource.file=/etc/tocsin/datasources/datasources.yml
     - --rules=/etc/tocsin/rules/*.y*ml
@@ -97,8 +130,13 @@ scheduler:
     {{- if .Values.rulesOfPrometheus }}
     - --rules.alerting-only
     {{- end }}
+    {{- if (include "tocsin.tenantFiles" . | fromYaml).sources }}
+    - --tenants.path=/etc/tocsin/tenants
+    {{- end }}
     {{- if $isFull }}
-    - --alertmanager.address=dns:///{{ $name }}-alertmanager:9095
+    {{- range $cells }}
+    - --alertmanager.address=dns:///{{ $name }}-{{ . }}:9095
+    {{- end }}
     {{- else }}
     - --alertmanager.config-file=/etc/tocsin/alerting/alerting.yml
     {{- end }}
@@ -120,6 +158,9 @@ console:
     # With the port of the alertmanagers, the one address is the same in all modes.
     - --web.listen-address=:9093
     - --alertmanager.url=dns+{{ (include "tocsin.alertmanagers" . | fromYaml).url }}
+    {{- range without $cells "alertmanager" }}
+    - --alertmanager.url=dns+http://{{ $name }}-{{ . }}:9093
+    {{- end }}
     - --scheduler.url=dns+http://{{ $name }}-scheduler:9096
 {{- end }}
 {{- end }}

@@ -29,6 +29,19 @@ labels: {{- include "tocsin.objectLabels" (list (first .) (include "tocsin.label
 {{ toYaml $labels }}
 {{- end }}
 
+{{/*
+Lists the components that are alertmanagers, one for each cell. The first is the same with any number of cells. The
+others are components of their own, because the selector of the first cannot change and must not match their pods.
+After `helm upgrade --reuse-values` from an older chart, the number is missing.
+*/}}
+{{- define "tocsin.cells" -}}
+{{- $cells := list -}}
+{{- range until (eq .Values.mode "scheduler" | ternary 0 (.Values.alertmanager.cells | default 1 | int)) }}
+  {{- $cells = append $cells (eq . 0 | ternary "alertmanager" (print "cell-" (add1 .))) -}}
+{{- end -}}
+{{ toJson $cells }}
+{{- end }}
+
 {{/* This component answers at the one address. */}}
 {{- define "tocsin.front" -}}
 {{ ternary "alertmanager" "console" (eq .Values.mode "alertmanager") }}
@@ -95,6 +108,30 @@ alertmanager.yml: {{ include "tocsin.text" $config | b64enc }}
 {{- end }}
 {{- end }}
 
+{{- define "tocsin.ruleFileName" -}}
+{{ ternary . (print . ".yml") (regexMatch "\\.ya?ml$" .) }}
+{{- end }}
+
+{{/* Returns the files of the tenants. A key cannot contain a slash, so "paths" puts each rule file into its folder. */}}
+{{- define "tocsin.tenantFiles" -}}
+{{- $files := dict "config" dict "sources" dict "rules" dict "paths" list -}}
+{{- range $tenant, $own := .Values.tenants }}
+  {{- with $own.config }}{{ $_ := set $files.config (print $tenant ".yml") (include "tocsin.text" . | b64enc) }}{{ end -}}
+  {{- with $own.dataSources }}
+    {{- $_ := set $files.sources (print $tenant ".yml") (include "tocsin.text" (dict "datasources" .) | b64enc) -}}
+  {{- end -}}
+  {{- range $file, $content := $own.rules }}
+    {{- if $content }}
+      {{- $path := print $tenant "/" (include "tocsin.ruleFileName" $file) -}}
+      {{- $key := print (replace "/" "." $path) "." (sha256sum $path | trunc 8) -}}
+      {{- $_ := set $files.rules $key (include "tocsin.text" $content) -}}
+      {{- $_ := set $files "paths" (append $files.paths (dict "key" $key "path" $path)) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{ toJson $files }}
+{{- end }}
+
 {{- define "tocsin.podDefaults" -}}
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
@@ -127,5 +164,11 @@ resources: {{- toYaml $values.resources | nindent 2 }}
 {{- define "tocsin.mixinFile" -}}
 {{- $root := first . -}}
 {{- $matchers := printf "namespace=${2}%s${2}, job=${1}${2}%s-" $root.Release.Namespace (include "tocsin.name" $root) -}}
-{{ regexReplaceAll `job=(~?)(\\?")tocsin-` ($root.Files.Get (last .)) $matchers }}
+{{- $text := $root.Files.Get (last .) -}}
+{{- if gt (int $root.Values.alertmanager.cells) 1 -}}
+  {{- /* Each cell is a job, and the queries treat each job as a cluster. */ -}}
+  {{- $text = regexReplaceAll `job=(\\?")tocsin-alertmanager` $text "job=~${1}tocsin-(alertmanager)" -}}
+  {{- $text = replace "tocsin-(alertmanager" "tocsin-(cell-[0-9]+|alertmanager" $text -}}
+{{- end -}}
+{{ regexReplaceAll `job=(~?)(\\?")tocsin-` $text $matchers }}
 {{- end }}

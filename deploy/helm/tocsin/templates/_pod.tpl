@@ -4,14 +4,20 @@
 {{- $component := last . -}}
 {{- $name := include "tocsin.name" $root -}}
 {{- $row := get (include "tocsin.components" $root | fromYaml) $component -}}
-{{- $values := get $root.Values $component -}}
+{{- $program := $row.program | default $component -}}
+{{- $values := get $root.Values $program -}}
+{{- $extraArgs := list -}}
+{{- range $values.extraArgs -}}
+  {{- /* A further cell has a label of its own. */ -}}
+  {{- if or (eq $program $component) (not (hasPrefix "--cluster.label=" .)) }}{{ $extraArgs = append $extraArgs . }}{{ end -}}
+{{- end -}}
 {{- $database := and $row.hasState $root.Values.database.existingSecret -}}
 
 {{- $secrets := dict
   "cluster" ($root.Values.clusterSecret.existingSecret | default (print $name "-cluster"))
   "database" $database
   "security" $row.securitySecret
-  "certificate" (and $row.hasCertificate (print $name "-" $component "-tls")) -}}
+  "certificate" (and $row.hasCertificate (print $name "-" $program "-tls")) -}}
 {{- $files := $row.files -}}
 {{- range $volume, $secret := $secrets -}}
   {{- if $secret }}{{ $_ := set $files $volume (dict "secret" (dict "secretName" $secret)) }}{{ end -}}
@@ -52,10 +58,10 @@ spec:
   initContainers: {{- toYaml . | nindent 4 }}
   {{- end }}
   containers:
-    - name: {{ $component }}
-      {{- include "tocsin.containerDefaults" . | nindent 6 }}
+    - name: {{ $program }}
+      {{- include "tocsin.containerDefaults" (list $root $program) | nindent 6 }}
       args:
-        - {{ $component }}
+        - {{ $program }}
         - --cluster.secret-file=/etc/tocsin/cluster/secret
         {{- if $row.securitySecret }}
         - --security.file=/etc/tocsin/security/security.yml
@@ -63,7 +69,7 @@ spec:
         {{- if $row.hasCertificate }}
         - --grpc.tls-config=/etc/tocsin/grpc/tls.yml
         {{- end }}
-        {{- with concat $row.args ($values.extraArgs | default list) }}
+        {{- with concat $row.args $extraArgs }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       env:

@@ -13,7 +13,8 @@ data:
     ca_file: /etc/tocsin/certificate/ca.crt
     uri_prefix: {{ $prefix }}
 {{- range $component, $row := include "tocsin.components" . | fromYaml }}
-{{- if $row.hasCertificate }}
+{{- /* All cells share a certificate. */}}
+{{- if and $row.hasCertificate (not (hasPrefix "cell-" $component)) }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate

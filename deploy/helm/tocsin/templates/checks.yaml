@@ -5,7 +5,8 @@
   "alertmanager" (dict "externalAlertmanager.url" .externalAlertmanager.url "externalAlertmanager.config" .externalAlertmanager.config
     "rules" .rules "existingRules" .existingRules "rulesOfPrometheus" .rulesOfPrometheus
     "dataSources" .dataSources "existingDataSources" .existingDataSources "tls.certManager.enabled" .tls.certManager.enabled)
-  "scheduler" (dict "config" .config "configFiles" .configFiles "existingSecret" .existingSecret "demo.enabled" .demo.enabled) }}
+  "scheduler" (dict "config" .config "configFiles" .configFiles "existingSecret" .existingSecret "demo.enabled" .demo.enabled
+    "tenants" .tenants "alertmanager.cells" (gt (int .alertmanager.cells) 1)) }}
 {{- range $value, $given := get $unused .mode }}
   {{- if $given }}
     {{- fail (printf "%s is set, but mode %q has no component that uses it; expected another mode, or no such value" $value $.Values.mode) }}
@@ -33,6 +34,26 @@
 {{- end }}
 {{- if and (or .rules .existingRules .rulesOfPrometheus) (not (or .dataSources .existingDataSources .demo.enabled)) }}
   {{- fail "rules are set, but dataSources is empty; expected at least one data source" }}
+{{- end }}
+{{- $flags := print (toJson .alertmanager.extraArgs) (toJson .alertmanager.extraEnv) }}
+{{- range $tenant, $own := .tenants }}
+  {{- if not (or $own.config (regexMatch "(?i)tenants.api.owned" $flags)) }}
+    {{- fail (printf "tenants.%s.config is empty, so nobody would be notified; expected a configuration, or --tenants.api-owned in alertmanager.extraArgs" $tenant) }}
+  {{- end }}
+  {{- if and $own.rules (not $own.dataSources) }}
+    {{- fail (printf "tenants.%s.rules is set, but its dataSources is empty; expected at least one data source" $tenant) }}
+  {{- end }}
+  {{- if and $own.dataSources (eq $.Values.mode "alertmanager") }}
+    {{- fail (printf "tenants.%s.dataSources is set, but mode \"alertmanager\" has no component that uses it; expected another mode, or no such value" $tenant) }}
+  {{- end }}
+{{- end }}
+{{- if gt (int .alertmanager.cells) 1 }}
+  {{- if not .database.existingSecret }}
+    {{- fail (printf "alertmanager.cells is %v, but database.existingSecret is empty; expected a database for the table of cells" .alertmanager.cells) }}
+  {{- end }}
+  {{- with regexFind "(?i)cluster.(nats|redis)" $flags }}
+    {{- fail (printf "alertmanager.cells is %v, but the alertmanagers have the setting %s, so all cells would merge; expected gossip" $.Values.alertmanager.cells .) }}
+  {{- end }}
 {{- end }}
 {{- if and .ingress.enabled (ne (trimSuffix "/" .ingress.path) (include "tocsin.path" $)) }}
   {{- fail (printf "ingress.path is %q, but externalUrl is %q; expected the same path in both" .ingress.path .externalUrl) }}

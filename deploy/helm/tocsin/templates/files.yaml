@@ -46,7 +46,7 @@ data:
 {{- if .Values.demo.enabled }}{{ $_ := set $rules "demo.yml" (.Files.Get "files/demo/rules.yml") }}{{ end }}
 {{- range $file, $content := .Values.rules }}
   {{- if $content }}
-    {{- $_ := set $rules (ternary $file (print $file ".yml") (regexMatch "\\.ya?ml$" $file)) (include "tocsin.text" $content) }}
+    {{- $_ := set $rules (include "tocsin.ruleFileName" $file) (include "tocsin.text" $content) }}
   {{- end }}
 {{- end }}
 ---
@@ -54,4 +54,27 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "tocsin.metadata" (list . "rules") | nindent 2 }}
 data: {{- toYaml $rules | nindent 2 }}
+{{- end }}
+
+{{- if .Values.tenants }}
+{{- $files := include "tocsin.tenantFiles" . | fromYaml }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "tocsin.metadata" (list . "tenant-config") | nindent 2 }}
+data: {{- toYaml $files.config | nindent 2 }}
+{{- with $files.sources }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "tocsin.metadata" (list $ "tenant-sources") | nindent 2 }}
+data: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with $files.rules }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "tocsin.metadata" (list $ "tenant-rules") | nindent 2 }}
+data: {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- range $component, $row := include "tocsin.components" . | fromYaml }}
 {{- $it := list $ $component }}
 {{- $name := print (include "tocsin.name" $) "-" $component }}
-{{- $values := get $.Values $component }}
+{{- $values := get $.Values ($row.program | default $component) }}
 ---
 apiVersion: apps/v1
 kind: {{ $row.kind }}
