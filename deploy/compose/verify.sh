@@ -3,7 +3,7 @@
 # schedulers, kills an alertmanager, and triggers more. Exits with 0 if each alert was notified exactly once.
 #   deploy/compose/verify.sh memberlist
 set -eu
-setup=${1:?"usage: $0 memberlist|redis-standalone|redis-cluster|redis-sentinel|mixed-peers"}
+setup=${1:?"usage: $0 memberlist|redis-standalone|redis-cluster|redis-sentinel|mixed-peers|cells"}
 sink=${SINK:-http://localhost:9080}
 console=${CONSOLE:-http://localhost:3000}
 prometheus=${PROMETHEUS:-http://localhost:9090}

@@ -1,6 +1,6 @@
 /** Reads a set-up of deploy/compose with the real Docker Compose, which needs no container engine for that. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { condaProgram } from '@tocsin/tools/conda-programs';
@@ -87,7 +87,8 @@ function mountsOf(
     if (source === undefined) continue;
     mounts.set(target, type === 'bind' ? '' : source);
     if (type === 'bind')
-      for (const name of readdirSync(source)) files.set(name, readFileSync(join(source, name), 'utf8'));
+      for (const name of readdirSync(source, { recursive: true, encoding: 'utf8' }))
+        if (statSync(join(source, name)).isFile()) files.set(name, readFileSync(join(source, name), 'utf8'));
   }
   for (const { source } of secrets) {
     mounts.set('/run/secrets', '');

@@ -6,7 +6,7 @@
  * all its replicas, a port listened on a free one, a folder one of this machine.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startDatabase } from '../support/database.ts';
 import {
@@ -194,6 +194,7 @@ function writeFiles(stage: Stage, service: Service, network: Network): void {
       )
       .split('\n')
       .map((line) => mounted(stage, service, line));
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), lines.flatMap((line) => network.each(line)).join('\n'));
   }
   for (const volume of service.mounts.values())
@@ -235,7 +236,10 @@ function start(stage: Stage, instance: Instance, network: Network): Promise<Runn
   const env = Object.fromEntries(
     Object.entries(service.environment).map(([key, value]) => [
       key,
-      network.each(mounted(stage, service, value)).join(','),
+      mounted(stage, service, value)
+        .split(',')
+        .flatMap((part) => network.each(part))
+        .join(','),
     ]),
   );
   const app =
