@@ -19,6 +19,7 @@
  */
 import { Stage } from '../support/processes.ts';
 import { closeConnections, type Row, type RowOf } from './bench-stage.ts';
+import { benchCells } from './cells.ts';
 import { benchConsole } from './console.ts';
 import { benchInhibition } from './inhibition.ts';
 import { benchIntake } from './intake.ts';
@@ -51,6 +52,7 @@ const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<voi
   rest: benchRest,
   console: benchConsole,
   tenants: benchTenants,
+  cells: benchCells,
 };
 
 async function main(): Promise<void> {

@@ -1,0 +1,173 @@
+/**
+ * 200 tenants in one cell of three alertmanagers, and then in two cells of three. A replica is idle before the tenants
+ * are added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
+ * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself.
+ */
+import { setPriority } from 'node:os';
+import { cellsOfTenants, startCells, startConsoleOf } from '../support/cells.ts';
+import type { Replica } from '../support/cluster.ts';
+import { pace, Stage, until } from '../support/processes.ts';
+import { configuration, cpuSeconds, memoryMiB, untilIdle, type RowOf } from './bench-stage.ts';
+import { serve, textOf } from './rules/world.ts';
+
+const SCALE = Number(process.env['CELLS_SCALE'] ?? 1);
+const TENANTS = Array.from({ length: 200 * SCALE }, (_, index) => `t${index}`);
+const ALERTS = 100;
+const GROUPS = 5;
+const RESEND_MS = 10_000 * SCALE;
+const PROBES = 30 * SCALE;
+const GOAL = 0.6;
+
+interface Usage {
+  readonly millicores: number;
+  readonly mebibytes: number;
+}
+
+const mean = (values: readonly number[]): number =>
+  values.reduce((sum, each) => sum + each, 0) / values.length;
+
+/** Returns the average of the replicas while `run` runs. */
+async function usageOf(replicas: readonly Replica[], run: () => Promise<void>): Promise<Usage> {
+  const each = (read: (pid: number) => number): number =>
+    mean(replicas.map(({ process }) => read(process.pid)));
+  const [startedAt, before, samples] = [performance.now(), each(cpuSeconds), [each(memoryMiB)]];
+  const sampling = setInterval(() => samples.push(each(memoryMiB)), 500);
+  await run().finally(() => clearInterval(sampling));
+  const millicores = ((each(cpuSeconds) - before) * 1e6) / (performance.now() - startedAt);
+  return { millicores, mebibytes: mean(samples) };
+}
+
+/** Returns the status. */
+async function post(url: string, tenant: string, labels: readonly object[]): Promise<number> {
+  const endsAt = new Date(Date.now() + 3_600_000).toISOString();
+  const annotations = { summary: 'Latency is high', description: 'p99 over 2s for 5m' };
+  const answer = await fetch(`${url}/api/v2/alerts`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', 'X-Scope-OrgID': tenant },
+    body: JSON.stringify(labels.map((each) => ({ labels: each, annotations, endsAt }))),
+  });
+  await answer.arrayBuffer();
+  return answer.status;
+}
+
+/** Sends the alerts of each tenant `count` times, spread evenly. Each time, one alert of each tenant is new. */
+async function resend(url: string, first: number, count: number): Promise<void> {
+  for (let round = first; round < first + count; round++) {
+    const labels = Array.from({ length: ALERTS }, (_, index) => ({
+      alertname: `Rule${index % GROUPS}`,
+      instance: `web-${index === 0 ? `new-${round}` : index}:9100`,
+      job: 'node',
+      severity: 'critical',
+    }));
+    const startedAt = performance.now();
+    for (const [index, tenant] of TENANTS.entries()) {
+      const status = await post(url, tenant, labels);
+      if (status !== 200) throw new Error(`the alerts of ${tenant} were answered with ${status}`);
+      await pace(startedAt + ((index + 1) * RESEND_MS) / TENANTS.length - performance.now());
+    }
+  }
+}
+
+export async function benchCells(_: Stage, row: RowOf): Promise<void> {
+  const show: Show = (what, unit, value, goal) =>
+    void row(what, unit, false, goal).values.set('tocsin', value);
+  const used: Usage[] = [];
+  for (const sizes of [[3], [3, 3]]) {
+    const stage = new Stage();
+    try {
+      used.push(await measure(stage, sizes, show));
+    } catch (error) {
+      console.error(stage.lastLines(5));
+      throw error;
+    } finally {
+      await stage.end();
+    }
+  }
+  const [one, two] = used as [Usage, Usage];
+  show('CPU above idle, two cells against one', 'times', two.millicores / one.millicores, GOAL);
+  show('memory above idle, two cells against one', 'times', two.mebibytes / one.mebibytes, GOAL);
+}
+
+type Show = (what: string, unit: string, value: number, goal?: number) => void;
+
+/** Returns what a replica uses above an idle one. */
+async function measure(stage: Stage, sizes: readonly number[], show: Show): Promise<Usage> {
+  const arrivals = new Map<string, number>();
+  const hook = await serve(stage, (request, response) => {
+    void textOf(request).then((text) => {
+      const probe = /Probe\d+/.exec(text)?.[0];
+      if (probe !== undefined && !arrivals.has(probe)) arrivals.set(probe, performance.now());
+      response.end();
+    });
+  });
+  const config = configuration(`http://${hook}`, 'alertname', '0s', '30s');
+  // This holds the regular load with ease, and lets the flood fill a cell in seconds.
+  const args = [`--alerts.memory-limit-bytes=${Math.round(128 * 2 ** 20 * SCALE)}`];
+  const { cells, tenantsFolder } = await startCells(stage, sizes, { config, args });
+  const { url } = await startConsoleOf(stage, cells.flat());
+  // A process that has just started is not idle yet.
+  await pace(RESEND_MS);
+  const idle = await usageOf(cells.flat(), () => pace(RESEND_MS));
+  for (const tenant of TENANTS) stage.file(`${tenantsFolder}/${tenant}.yml`, config);
+  const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
+  if (!reloaded.ok) throw new Error(await reloaded.text());
+  await pace(2_000);
+  await resend(url, 0, 3);
+  const busy = await usageOf(cells.flat(), () => resend(url, 3, 3));
+  const above = { millicores: busy.millicores - idle.millicores, mebibytes: busy.mebibytes - idle.mebibytes };
+  const name = sizes.length === 1 ? 'one cell' : 'two cells';
+  show(`${name}: CPU of an idle replica`, 'millicores', idle.millicores);
+  show(`${name}: CPU above idle`, 'millicores', above.millicores);
+  show(`${name}: memory of an idle replica`, 'MiB', idle.mebibytes);
+  show(`${name}: memory above idle`, 'MiB', above.mebibytes);
+  if (cells[1] === undefined) return above;
+  await Promise.all(cells.flat().map(untilIdle));
+  await flood(url, cells[1], arrivals, show);
+  return above;
+}
+
+async function flood(
+  url: string,
+  flooded: readonly Replica[],
+  arrivals: ReadonlyMap<string, number>,
+  show: Show,
+): Promise<void> {
+  const table = await cellsOfTenants(url);
+  const tenantIn = (cell: string): string => TENANTS.find((tenant) => table.get(tenant) === cell) ?? '';
+  let probes = 0;
+  const probe = async (when: string): Promise<void> => {
+    const delays: number[] = [];
+    for (let count = 0; count < PROBES; count++) {
+      const [alertname, sentAt] = [`Probe${probes++}`, performance.now()];
+      await post(url, tenantIn('cell-1'), [{ alertname }]);
+      delays.push((await until(`${alertname} is notified`, () => arrivals.get(alertname))) - sentAt);
+      await pace(100);
+    }
+    delays.sort((left, right) => left - right);
+    show(`delay in the other cell ${when}, median`, 'ms', delays[delays.length >> 1] ?? 0);
+    show(`delay in the other cell ${when}, longest`, 'ms', delays.at(-1) ?? 0);
+  };
+  await probe('before a flood');
+  // Cells have machines of their own. Here, the flooded one only gets the CPU time that the other does not want.
+  for (const { process } of flooded) setPriority(process.pid, 19);
+  const state = { sent: 0, refused: 0, isOver: false };
+  const sender = async (): Promise<void> => {
+    while (!state.isOver) {
+      const labels = Array.from({ length: 500 }, () => ({
+        alertname: 'Flood',
+        instance: `i${state.sent++}`,
+      }));
+      if ((await post(url, tenantIn('cell-2'), labels)) === 400) state.refused++;
+    }
+  };
+  const senders = [sender(), sender()];
+  try {
+    await probe('while the flood fills a cell');
+    await until('the flooded cell refuses alerts', () => state.refused || undefined);
+    await probe('while the flooded cell is full');
+  } finally {
+    state.isOver = true;
+    await Promise.all(senders);
+  }
+  show('the flood', 'alerts', state.sent);
+}
