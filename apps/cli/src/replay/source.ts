@@ -26,7 +26,7 @@ export const sourceFlags: FlagSpecs = {
   },
 };
 
-export interface Recordings {
+interface Recordings {
   readonly recording: Recording;
   /** The alerts for the new configuration, if the rules change too. */
   readonly changedRecording?: Recording;

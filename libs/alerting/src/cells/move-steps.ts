@@ -54,7 +54,7 @@ export interface CellReports {
 }
 
 /** Returns the present members that are not among the answers. */
-export function unheardMembers(answers: readonly Membership[]): readonly string[] {
+function unheardMembers(answers: readonly Membership[]): readonly string[] {
   const heard = new Set(answers.map(({ replica }) => replica));
   return [...new Set(answers.flatMap(({ members }) => members))].filter((name) => !heard.has(name));
 }
@@ -80,7 +80,7 @@ export function nextPlacement({ cell, move, version: last }: Placement, to: stri
   return { cell: to, move: { ...move, step: to === move.to ? 'leading' : 'copying' }, version };
 }
 
-export interface Evidence {
+interface Evidence {
   readonly placement: Placement;
   /** The cell that is to keep the tenant. */
   readonly keeping: CellReports;
@@ -90,7 +90,7 @@ export interface Evidence {
   readonly isForced: boolean;
 }
 
-export interface Verdict {
+interface Verdict {
   /** What must happen before the next step, or before the move is over. */
   readonly waitingFor: readonly string[];
   /** The number of replicas that are ready for it. */

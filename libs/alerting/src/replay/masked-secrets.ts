@@ -15,7 +15,7 @@ import { contentHash } from '../content-hash.ts';
 
 const CONFIRMED_CHARS_MIN = 16;
 
-export interface SettingPlace {
+interface SettingPlace {
   readonly receiver: string;
   /** Counts all integrations of the receiver, from 0. */
   readonly position: number;
@@ -76,7 +76,7 @@ interface Guess {
   readonly named: string;
 }
 
-export interface SecretsQuestion {
+interface SecretsQuestion {
   readonly places: readonly SettingPlace[];
   readonly hashes: readonly string[];
   /**

@@ -23,7 +23,7 @@ export interface ChangeTask {
   readonly change: Input<typeof postReplay>['body']['change'];
 }
 
-export interface NoiseTask {
+interface NoiseTask {
   readonly kind: 'noise';
   /** The fingerprints of the alerts that a caller who is limited by labels may see. */
   readonly visible: ReadonlySet<string> | undefined;

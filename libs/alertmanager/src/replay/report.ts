@@ -3,7 +3,7 @@ import type { RecordedFact } from '@tocsin/alerting';
 
 /** The kinds of differences, the worst first. */
 export const DIFFERENCES = ['lost', 'moved', 'later', 'earlier', 'messages', 'unchecked'] as const;
-export type Difference = (typeof DIFFERENCES)[number];
+type Difference = (typeof DIFFERENCES)[number];
 
 /** The episodes of one rule that have changed in the same way. */
 export interface ChangedAlerts {

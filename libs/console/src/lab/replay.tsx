@@ -14,7 +14,7 @@ const PERIODS = [1, 7, 30];
 /** A replay costs the replica seconds, so it waits longer than the check of the text. */
 const PAUSE_MS = 1_000;
 
-export interface Replaying {
+interface Replaying {
   readonly report: ShownReplay | undefined;
   readonly error: Error | null;
   readonly days: number;

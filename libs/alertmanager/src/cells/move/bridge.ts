@@ -43,7 +43,7 @@ const PAUSE_MAX_MS = 5_000;
 const SILENT_PARTNER_MS = 5 * 60_000;
 const SLOW_HANDOVER_MS = 60_000;
 
-export interface BridgeDeps {
+interface BridgeDeps {
   /** The name of this cell. */
   readonly cell: string;
   /** These contain the errors of the feature. */

@@ -68,6 +68,10 @@ export class SharedLeases implements Leases {
     return this.#own.holderOf(key) ?? this.#holders.get(key);
   }
 
+  keysOfPeers(): readonly LeaseKey[] {
+    return [...this.#own.keysOfPeers(), ...this.#holders.keys()];
+  }
+
   failureOf(peer: string, key: LeaseKey): ReturnType<Leases['failureOf']> {
     return this.#own.failureOf(peer, key);
   }

@@ -43,7 +43,7 @@ import { unusedInhibitionRules, unusedSilences } from './unused.ts';
 /** The first replay has this share of the progress if remedies follow. */
 const FIRST_SHARE = 0.1;
 
-export interface NoiseOptions
+interface NoiseOptions
   extends Omit<ReplayOptions, 'warmUpMs'>, Pick<ComparisonOptions, 'isShown' | 'sent' | 'timeZone'> {
   readonly configuration: ReplayConfiguration;
   /** It should begin `noiseWarmUpMs` before its period. */
