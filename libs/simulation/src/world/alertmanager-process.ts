@@ -212,7 +212,7 @@ export class AlertmanagerProcess extends Process<Universe> {
       },
       rows: new CellRows(name, initial[0]),
       dial: (target) =>
-        sabotagedCellLink(universe.rpc.link({ address, thread: main }, target), universe.sabotage),
+        sabotagedCellLink(universe.rpc.link({ address, thread: main }, target), () => universe.sabotage),
       resolve: (host) => noNames.resolve(host),
       ...this.setUp.cell,
     };

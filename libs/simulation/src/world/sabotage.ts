@@ -88,9 +88,10 @@ export function sabotagedReceivers(link: RpcLink, sabotage: Sabotage | undefined
   };
 }
 
-export function sabotagedCellLink(link: RpcLink, sabotage: Sabotage | undefined): RpcLink {
-  if (sabotage?.startsWith('bridge') !== true) return link;
+/** The sabotage is read for each call, because a link may be opened before a test sets it. */
+export function sabotagedCellLink(link: RpcLink, sabotageNow: () => Sabotage | undefined): RpcLink {
   const outputOf = (call: string, part: string | undefined): object | undefined => {
+    const sabotage = sabotageNow();
     if (sabotage === 'bridge-without-entries' && part === 'entries')
       return { listed: [], ageMs: 0, isRunning: true };
     if (sabotage === 'bridge-without-patience' && call === 'ends') return [];
@@ -99,6 +100,7 @@ export function sabotagedCellLink(link: RpcLink, sabotage: Sabotage | undefined)
   return {
     target: link.target,
     call: <Req, Res>(method: RpcMethod<Req, Res>, request: Req, options: CallOptions): Promise<Res> => {
+      if (sabotageNow()?.startsWith('bridge') !== true) return link.call(method, request, options);
       const { input: text, method: name } = request as { readonly input: string; readonly method: string };
       // A replica that fails a ping is not called at all.
       if (name === 'ping') return Promise.resolve({ output: 'null', body: new Uint8Array() } as Res);
