@@ -41,8 +41,8 @@ const configuration = JSON.stringify({
   receivers: [{ name: 'team', webhook_configs: [{ url: 'http://sink.test/' }] }, { name: 'other' }],
   inhibit_rules: [{ source_matchers: ['severity="critical"'], target_matchers: ['team="a"'] }],
 });
-/** Limits that answer so when they are reached. */
-const EXPECTED_503 = /try again later|is stopping/;
+/** Limits answer so when they are reached. The alertmanager under test has no thread for replays. */
+const EXPECTED_503 = /try again later|is stopping|cannot replay/;
 
 export class HttpTarget implements FuzzTarget {
   readonly name = 'http';
