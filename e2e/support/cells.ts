@@ -56,7 +56,7 @@ export async function startConsoleOf(
 
 /** Returns the cell that leads each tenant, as a replica or the console service reports it. */
 export async function cellsOfTenants(url: string): Promise<ReadonlyMap<string, string>> {
-  const answer = await fetch(`${url}/api/v2/tocsin/cells/table`);
+  const answer = await fetch(`${url}/api/v2/tocsin/cells/tenants/table`);
   const { tenants } = (await answer.json()) as { tenants: { tenant: string; cell: string }[] };
   return new Map(tenants.map(({ cell, tenant }) => [tenant, cell]));
 }

@@ -20,7 +20,7 @@ beforeEach(() => {
     const server = front.server(name);
     server.cell = () => ({ name: name.charAt(0), revision });
     server.answer = ({ path }) => {
-      if (!path.endsWith('/cells/table'))
+      if (!path.endsWith('/cells/tenants/table'))
         return { ...json(name), headers: { [REPORT.applied]: `${name.charAt(0)}1,${name.charAt(0)}2` } };
       const tenants = [{ tenant: 'shop', version: revision, ...shop }];
       return isTableRefused ? json('no', 403) : json({ firstCell: 'a', revision, tenants });

@@ -6,7 +6,7 @@ import { count, described, text, word } from '../schemas.ts';
 export const getCellTable = {
   id: 'getCellTable',
   method: 'GET',
-  path: 'cells/table',
+  path: 'cells/tenants/table',
   right: 'view',
   scope: 'unrelated',
   summary: 'The cell of each tenant, as this replica knows it. The role must apply to all tenants',

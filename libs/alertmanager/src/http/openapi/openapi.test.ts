@@ -379,7 +379,9 @@ describe('the OpenAPI document', () => {
     for (const name of ['lost', 'x']) await ask('DELETE', `tocsin/cluster/missing?name=${name}`);
     await ask('DELETE', 'tocsin/cluster/missing');
     await ask('GET', 'tocsin/cells');
+    await ask('GET', 'tocsin/cells/tenants/table');
     await inCell(async () => {
+      await ask('GET', 'tocsin/cells/tenants/table');
       await ask('GET', 'tocsin/cells');
       for (const wish of [{ to: 'b' }, { to: 'x' }, { undo: true }, {}])
         await ask('POST', 'tocsin/cells/tenants/move', { body: JSON.stringify({ tenant: '', ...wish }) });
