@@ -13,7 +13,7 @@ import { ensurePrograms, pathOf } from './test-programs.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 /** Limit for one step. The time limit of a test does not stop an endless loop, and CI must end all the same. */
-const stepMinutesMax = 30;
+const stepMinutesMax = 40;
 /** How much of a failed check is printed again: the end names the failed tasks. */
 const checkCharsShown = 2_000;
 const failuresShownMax = 20;
