@@ -78,8 +78,11 @@ const COPY_BYTES_MAX = 900 * 1024;
 const LISTING_MS = 5_000;
 /** Notifications do not wait any longer for the alerts of other replicas. */
 const CATCH_UP_MS = 30_000;
-/** If UDP is blocked, replicas need a second to recognise each other. */
-const HELLO_WAIT_MS = 1_500;
+/**
+ * A member that has not said Hello is a foreign peer, or a replica that pauses and may be sending in the place of this
+ * one. After this time it would count as absent.
+ */
+const HELLO_WAIT_MS = 2_500;
 /**
  * Several replicas are asked for all alerts at the start, since some may have just started. Checksums reveal
  * the rest.
@@ -160,9 +163,9 @@ export class AlertExchange {
   #hasFetched = false;
   /** The other members that exchange alerts, including absent ones. */
   #sources: readonly string[] = [];
-  /** Whether there are members that may be Tocsin replicas whose Hello was lost. */
-  #hasForeignPeers = false;
-  #onPeer: () => void = () => undefined;
+  /** Whether there are members that may be Tocsin replicas whose Hello is still to come. */
+  #hasUnknownPeers = false;
+  #onAllKnown: () => void = () => undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -235,7 +238,7 @@ export class AlertExchange {
     }
     this.#dropNeedlessFetches();
     if (this.#isStopped) return;
-    this.#hasForeignPeers = members.some(({ isTocsin }) => !isTocsin);
+    this.#hasUnknownPeers = members.some(({ isTocsin, isAbsent }) => !isTocsin && !isAbsent);
     for (const name of there) {
       if (this.#peers.has(name)) continue;
       const known = this.#fetching.get(name);
@@ -243,8 +246,8 @@ export class AlertExchange {
       this.#peers.set(name, peer);
       // A replica that was disconnected may have alerts that no other one has.
       if (this.#isCaughtUp && known === undefined) peer.questions.compare(allRanges);
-      this.#onPeer();
     }
+    if (!this.#hasUnknownPeers) this.#onAllKnown();
     this.#fetchFromAnother();
   }
 
@@ -260,18 +263,20 @@ export class AlertExchange {
   /**
    * Fetches the alerts of the other replicas once, before notifications start. It asks one after the other,
    * since the first one usually has nearly everything. Resolves after half a minute in any case; the fetch
-   * then goes on.
+   * then goes on. The answer of a replica also shows that it knows of this one, and has announced its leases.
    */
   async catchUp(): Promise<void> {
     const { clock, timers } = this.#deps;
-    if (this.#peers.size === 0 && this.#hasForeignPeers)
+    if (this.#hasUnknownPeers)
       await new Promise<void>((resolve) => {
-        this.#onPeer = resolve;
+        this.#onAllKnown = resolve;
         timers.after(HELLO_WAIT_MS, resolve);
       });
     const until = clock.mono() + CATCH_UP_MS;
     let asked = 0;
-    for (const peer of this.#peers.values()) {
+    for (const name of this.#sources) {
+      const peer = this.#peers.get(name);
+      if (peer === undefined) continue;
       if (asked++ === CATCH_UP_PEERS) break;
       this.#fetchAll(peer);
       await peer.questions.whenDone(until - clock.mono());

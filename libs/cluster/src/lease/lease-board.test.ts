@@ -68,6 +68,19 @@ describe('leases', () => {
     expect(at.b.cluster.leases.holderOf(KEY)).toBeUndefined();
   });
 
+  it('are visible at once to a replica that joins, although their list is long', async () => {
+    const { world, network, b } = await cluster('joined');
+    for (let index = 0; index < 2_000; index++) b.cluster.leases.take(index.toString(16).padStart(16, '0'));
+    await world.run(1_000);
+    const joined = startVirtualReplica(world, network, {
+      name: '0',
+      address: '10.0.0.4:9094',
+      peers: ['10.0.0.2:9094'],
+    });
+    await world.run(1_000);
+    expect(joined.cluster.leases.holderOf(KEY)?.peer).toBe('b');
+  });
+
   it('belong to the replica that started last after a takeover', async () => {
     const at = await cluster('taken over');
     at.a.cluster.leases.take(KEY);

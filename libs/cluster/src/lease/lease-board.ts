@@ -202,6 +202,7 @@ export class LeaseBoard implements Leases {
       if (isSelf) this.#name = name;
       if (isTocsin && !isAbsent && !isSelf) present.add(name);
     }
+    const hasJoined = [...present].some((name) => !this.#present.has(name) && !this.#absent.includes(name));
     this.#first = members[0]?.name ?? '';
     this.#absent = members.flatMap(({ name, isTocsin, isAbsent }) => (isTocsin && isAbsent ? [name] : []));
     this.#noteAbsence(present);
@@ -214,6 +215,11 @@ export class LeaseBoard implements Leases {
       if (lease.state === 'awaiting-receipts') this.#countReceipts(key, lease.receipts);
     }
     for (const key of [...this.#watchers.keys()]) this.#changed(key);
+    // The new replica may be first in turn and send without a claim, so it must know what is being sent.
+    if (hasJoined && this.#own.size > 0) {
+      this.#nextListAt = -Infinity;
+      this.#deps.post({ type: 'heartbeat', activity: this.activity() });
+    }
   }
 
   onActivity(peer: string, seq: number, activity: Activity): void {

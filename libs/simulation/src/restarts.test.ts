@@ -18,3 +18,21 @@ it('repeats nothing if all replicas stop during a delivery and its sender starts
     await cluster.run(timings.groupIntervalMs);
     expect(sink.arrivals.map(({ by }) => by)).toEqual(['am-0']);
   }));
+
+it.each(['main', 'worker'] as const)(
+  'repeats nothing if the first replica returns while the %s thread of the one that sends in its place pauses',
+  (thread) =>
+    withCluster({ receivers: 0 }, async (cluster) => {
+      const { alertmanagers, sink } = cluster.universe;
+      sink.answerMs = 3_000;
+      cluster.at(0).stop();
+      await cluster.run(10_000);
+      for (const replica of alertmanagers)
+        void replica.post('/api/v2/alerts', [{ labels: { alertname: 'A' } }]);
+      await cluster.universe.world.runUntil(() => sink.arrivals.length > 0, 2 * timings.groupWaitMs);
+      cluster.at(1).stall(thread, 1_400);
+      cluster.at(0).start();
+      await cluster.run(timings.groupIntervalMs);
+      expect(sink.arrivals.map(({ by }) => by)).toEqual(['am-1']);
+    }),
+);
