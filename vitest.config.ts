@@ -72,6 +72,8 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['@tocsin/source', 'node', 'default'] } },
   test: {
     setupFiles: [join(import.meta.dirname, 'tools/same-examples.ts')],
+    // The summary of tools/test.mjs has only the message of an assertion, without its diff.
+    chaiConfig: { truncateThreshold: 600 },
     testTimeout: 300_000,
     hookTimeout: 180_000,
     // Node.js loads the code under test itself, which takes a fraction of the time that Vite needs.

@@ -5,7 +5,6 @@ import {
   firing,
   postAlertsToReachable,
   resolved,
-  sameCounts,
   silence,
   untilFiring,
   untilResolved,
@@ -38,11 +37,15 @@ const INHIBITION = `inhibit_rules:
   target_matchers: [alertname="Inhibited"]
 `;
 const stopped = 0;
+/** A replica that takes over from an absent one sends within this time. */
+const TAKE_OVER_MS = 10_000;
 
 interface World {
   readonly sink: SinkProcess;
   /** Changed in place by `restart`. */
   readonly replicas: Replica[];
+  /** When a running replica counted as absent, because the machine gave it no CPU time for seconds. */
+  absences(): readonly number[];
   stop(index: number): Promise<void>;
   start(index: number): Promise<void>;
 }
@@ -54,16 +57,25 @@ async function startWorld(stage: Stage, storage: Storage): Promise<World> {
     ...(await storage(stage)),
   ]);
   const config = stage.file('alertmanager.yml', webhookConfig(sink.url) + INHIBITION);
-  const launch = (index: number): Promise<Replica> => {
+  const started: Replica[] = [];
+  const launch = async (index: number): Promise<Replica> => {
     const plan = plans[index];
     if (plan === undefined) throw new Error(`no replica ${index}`);
-    return startReplica(stage, plan, plans, config);
+    const replica = await startReplica(stage, plan, plans, config);
+    started.push(replica);
+    return replica;
   };
   const replicas = await Promise.all(plans.map((_, index) => launch(index)));
   await untilReady(replicas);
   return {
     sink,
     replicas,
+    absences: () =>
+      started
+        .flatMap(({ process }) => [
+          ...process.log().matchAll(/^ts=(\S+) .*"Replica is absent".* refused=false/gm),
+        ])
+        .map(([, time = '']) => Date.parse(time)),
     stop: async (index) => expect(await replicas[index]?.process.stop()).toBe(stopped),
     start: async (index) => void (replicas[index] = await launch(index)),
   };
@@ -111,10 +123,15 @@ async function rollingRestart(stage: Stage, storage: Storage): Promise<void> {
   await load.stop();
   await untilFiring(world.sink, load.names);
   await untilAllDecided(world.replicas);
-  expect(countsOf(await world.sink.seen(), [...load.names, ...MUTED])).toEqual({
-    ...sameCounts(load.names, '1 firing, 0 resolved'),
-    ...sameCounts(MUTED, '0 firing, 0 resolved'),
-  });
+  // If the machine stops a replica while it sends, another one sends again (docs/reference/high-availability.md).
+  const absences = world.absences();
+  const seen = (await world.sink.seen()).filter(
+    ({ isDuplicate, atMs }) => !isDuplicate || !absences.some((at) => at <= atMs && atMs < at + TAKE_OVER_MS),
+  );
+  const wrong = Object.entries(countsOf(seen, [...load.names, ...MUTED])).filter(
+    ([name, counts]) => counts !== `${MUTED.includes(name) ? 0 : 1} firing, 0 resolved`,
+  );
+  expect(wrong).toEqual([]);
 }
 
 async function restartOfAll(stage: Stage, storage: Storage): Promise<void> {
