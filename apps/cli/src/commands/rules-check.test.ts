@@ -46,7 +46,8 @@ describe('rules check', () => {
       0,
       '  warning: r.yml: line 1: group "g": alert Down: has the same name and labels as r.yml: line 1: group "g": alert Down; their alerts may be indistinguishable',
     ]);
-    expect((await ran(['rules', 'check', '--lint-fatal', 'r.yml'], { files })).code).toBe(1);
+    const fatal = await ran(['rules', 'check', '--lint-fatal', 'r.yml'], { files });
+    expect([fatal.code, fatal.printed[0]]).toEqual([1, "Checking 'r.yml'  FAILED"]);
   });
 
   it('warns about recording rules only if they certainly record the same series', async () => {

@@ -83,7 +83,7 @@ export const rulesCheck: Command = {
     if (outputOf(args) === 'json') printJson(deps, results);
     else {
       for (const result of results) {
-        deps.print(printable(`Checking '${result.file}'  ${verdictOf(result)}`));
+        deps.print(printable(`Checking '${result.file}'  ${verdictOf(result, args.is('lint-fatal'))}`));
         for (const problem of result.problems) deps.print(printable(`  ${problem}`));
         for (const query of result.notParsed) deps.print(printable(`  not parsed: ${query}`));
         for (const warning of result.warnings) deps.print(printable(`  warning: ${warning}`));
@@ -112,9 +112,12 @@ interface FileResult {
   readonly warnings: readonly string[];
 }
 
-function verdictOf({ dataSources, notParsed, problems, rules }: FileResult): string {
+function verdictOf(
+  { dataSources, notParsed, problems, rules, warnings }: FileResult,
+  isLintFatal: boolean,
+): string {
   if (dataSources !== undefined) return `TYPES READ: ${dataSources} data sources`;
-  if (problems.length > 0) return 'FAILED';
+  if (problems.length > 0 || (isLintFatal && warnings.length > 0)) return 'FAILED';
   if (rules === 0) return 'NO RULES';
   return `${notParsed.length > 0 ? 'PARTLY CHECKED' : 'SUCCESS'}: ${rules} rules`;
 }
