@@ -4,7 +4,7 @@
  * Alertmanager runs in real time, in rounds of 3 seconds. Alerts and silences change at the beginning of a round, and
  * all groups flush in its middle, so only a delay of 1.5 seconds could change a message. The test watches for delays
  * of less than half of that, and compares only the rounds before the first one. A machine that stalls therefore makes
- * the test shorter, and says so, but cannot make it fail.
+ * the test shorter, and says so, but cannot make it fail. With less than half of the rounds, it counts as skipped.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -168,6 +168,8 @@ describe('the real programs as judges of a replay', () => {
       expect(warnings).toEqual([]);
       expect(messages.length).toBeGreaterThan(100);
       expect(predicted.toSorted()).toEqual(sent.toSorted());
+      context.skip(rounds < ROUNDS / 2, `the machine stalled after ${rounds} of ${ROUNDS} rounds`);
+      expect(sent.length).toBeGreaterThan(50);
     },
   );
 
