@@ -15,7 +15,7 @@ import {
   setField,
   type ReadingContext,
 } from './reading.ts';
-import { settingMap, type Setting, type SettingMap } from './setting.ts';
+import { SECRET_TOKEN, settingMap, type Setting, type SettingMap } from './setting.ts';
 import { checkHostPort } from './url.ts';
 
 export interface GlobalConfig {
@@ -162,8 +162,9 @@ function checkPairs(field: Field, fields: GlobalFields): void {
       field.fail(`at most one of ${name} & ${name}_file must be configured`);
   }
   const apiUrl = textOf(fields.slack_api_url);
+  // A configuration with masked secrets must load, too.
   const isSameUrl =
-    apiUrl !== undefined && apiUrl === (textOf(fields.slack_app_url) ?? SETTINGS.slack_app_url.preset);
+    apiUrl === SECRET_TOKEN || apiUrl === (textOf(fields.slack_app_url) ?? SETTINGS.slack_app_url.preset);
   if (isEither('slack_app_token') && isEither('slack_api_url') && !isSameUrl) {
     field.fail('at most one of slack_app_token & slack_api_url must be configured');
   }

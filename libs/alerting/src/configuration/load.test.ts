@@ -557,6 +557,7 @@ describe('loadConfiguration', () => {
     const global = (apiUrl: string): Value =>
       withRoute({}, { global: { slack_app_token: 't', slack_api_url: apiUrl } });
     expect(errorsOf(global('https://slack.com/api/chat.postMessage'))).toEqual([]);
+    expect(errorsOf(global('<secret>'))).toEqual([]);
     expect(errorsOf(global('https://hooks.slack.com/x'))).toEqual([
       'global: at most one of slack_app_token & slack_api_url must be configured',
     ]);
