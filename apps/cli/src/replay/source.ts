@@ -45,7 +45,7 @@ export async function readRecordings(
   if (fromPrometheus !== undefined) return fromPrometheus;
   const file = args.text('episodes');
   if (file !== '') {
-    const recording = parseEpisodes(await deps.files.readText(file), file);
+    const recording = parseEpisodes(await deps.files.readText(file), file, deps.wall());
     const { from, to } = periodOf(args, recording.to, Infinity);
     // The file says nothing about other times.
     return {

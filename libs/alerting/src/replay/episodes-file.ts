@@ -11,6 +11,15 @@ type Fields = Readonly<Record<string, unknown>>;
 const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
 const OPERATORS = ['=', '!=', '=~', '!~'] as const;
 
+const FIELDS = ['labels', 'annotations', 'startsAt', 'endsAt', 'receivedAt', 'acknowledgedAt', 'recording'];
+/** The alerts in the APIs and webhooks of Alertmanager, Grafana and Tocsin also have these. */
+const IGNORED_FIELDS: ReadonlySet<string> = new Set([
+  ...['status', 'fingerprint', 'generatorURL', 'receivers', 'updatedAt', 'flaps'],
+  ...['silenceURL', 'dashboardURL', 'panelURL', 'imageURL', 'values', 'valueString', 'ruleUID', 'orgId'],
+]);
+/** People may try a configuration on future dates, but not on such distant ones. */
+const YEARS_AHEAD_MAX = 10;
+
 const timeText = (at: WallMs | undefined): string | undefined =>
   at === undefined ? undefined : new Date(at).toISOString();
 
@@ -43,10 +52,10 @@ export function formatEpisodes({ episodes, from, knows, silences, to, warnings }
 }
 
 /**
- * Unless the file names its period, it lasts from the first start until `restMs` after the last time in it, so that the
+ * Unless the file names its period, it lasts from the first start until an hour after the last time in it, so that the
  * last alerts can be notified. Throws AppError `precondition` with the line of an error, or if there is no episode.
  */
-export function parseEpisodes(text: string, source: string, restMs = 3_600_000): Recording {
+export function parseEpisodes(text: string, source: string, now: WallMs = Infinity): Recording {
   const read: RecordedEpisode[] = [];
   let whole: Omit<Recording, 'source' | 'episodes'> | undefined;
   for (const [index, line] of text
@@ -56,7 +65,7 @@ export function parseEpisodes(text: string, source: string, restMs = 3_600_000):
     if (line.trim() === '') continue;
     try {
       const fields = objectOf('the line', JSON.parse(line));
-      read.push(episodeOf(fields));
+      read.push(episodeOf(fields, now));
       if (fields['recording'] === undefined) continue;
       if (whole !== undefined)
         throw AppError.invalid('recording: expected it once, found it again; replay each saved file alone');
@@ -71,7 +80,7 @@ export function parseEpisodes(text: string, source: string, restMs = 3_600_000):
   const last = read.reduce((latest, { endsAt, startsAt }) => Math.max(latest, endsAt ?? startsAt), -Infinity);
   const { warnings, ...rest } = whole ?? {
     from: first.startsAt,
-    to: last + restMs,
+    to: last + 3_600_000,
     silences: [],
     knows: [
       ...(read.some(({ annotations }) => annotations !== undefined) ? (['annotations'] as const) : []),
@@ -99,24 +108,37 @@ function withoutOverlaps(read: readonly RecordedEpisode[]): readonly RecordedEpi
   return [...byLabels.values()].flat().sort(byStart);
 }
 
-function episodeOf(fields: Fields): RecordedEpisode {
+function checkNames(fields: Fields, known: readonly string[], ignored?: ReadonlySet<string>): void {
+  const odd = Object.keys(fields).find((name) => !known.includes(name) && ignored?.has(name) !== true);
+  if (odd !== undefined) throw unexpected('unknown field', `one of ${known.join(', ')}`, odd);
+}
+
+function episodeOf(fields: Fields, now: WallMs): RecordedEpisode {
+  checkNames(fields, FIELDS, IGNORED_FIELDS);
   const labels = labelsOf('labels', fields['labels']).filter((_, value) => value !== '');
   if (labels.size === 0) throw unexpected('labels', 'at least one label', fields['labels']);
   const [startsAt, endsAt] = [timeOf(fields, 'startsAt'), optionalTimeOf(fields, 'endsAt')];
   if (endsAt !== undefined && endsAt < startsAt)
     throw unexpected('endsAt', 'a time after startsAt', fields['endsAt']);
   const annotations = fields['annotations'] ?? undefined;
-  return {
-    labels,
-    annotations: annotations === undefined ? undefined : labelsOf('annotations', annotations),
+  const times = {
     startsAt,
     endsAt,
     receivedAt: optionalTimeOf(fields, 'receivedAt'),
     acknowledgedAt: optionalTimeOf(fields, 'acknowledgedAt'),
   };
+  for (const [field, at = 0] of Object.entries(times))
+    if (at < 0 || at > now + YEARS_AHEAD_MAX * 365 * 86_400_000)
+      throw unexpected(field, `a time between 1970 and ${YEARS_AHEAD_MAX} years from now`, fields[field]);
+  return {
+    labels,
+    annotations: annotations === undefined ? undefined : labelsOf('annotations', annotations),
+    ...times,
+  };
 }
 
 function wholeOf(fields: Fields): Omit<Recording, 'source' | 'episodes'> {
+  checkNames(fields, ['from', 'to', 'knows', 'warnings', 'silences']);
   const known = listOf(fields, 'knows');
   return {
     from: timeOf(fields, 'from'),
@@ -179,6 +201,12 @@ function optionalTimeOf(fields: Fields, field: string): WallMs | undefined {
   if (value === undefined) return undefined;
   const instant = typeof value === 'string' ? parseInstant(value) : undefined;
   if (instant === undefined) throw unexpected(field, TIME, value);
+  if (!/:\d\d.*(Z|[+-]\d\d:?\d\d)$/.test(value as string))
+    throw unexpected(
+      field,
+      'a time with its zone, like 2026-01-31T15:04:05Z or 2026-01-31T16:04:05+01:00',
+      value,
+    );
   return isZeroInstant(instant) ? undefined : msOf(instant);
 }
 
