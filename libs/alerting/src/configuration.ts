@@ -27,6 +27,8 @@ export interface Configuration {
   readonly eventRecorder?: JsonValue;
   /** The effective configuration as loadable YAML with masked secrets: `config.original` of the status API. */
   readonly rendered: string;
+  /** The same with `dedup` and `notify_after_mute`, which the tools of Alertmanager refuse. Absent if no route has them. */
+  readonly renderedInFull?: string;
   /** The texts with `${NAME}`, by what they have become. Absent if there are none. The keys may be secrets. */
   readonly writtenWithVariables?: ReadonlyMap<string, string>;
   /** First 48 bits of the MD5 of the raw text, little-endian: `alertmanager_config_hash`. */

@@ -161,6 +161,19 @@ describe('tocsin replay --url', () => {
     ]);
   });
 
+  it('knows the settings that the status API omits, and loads a masked Slack app token', async () => {
+    const running = `global: { slack_app_token: a-long-token-of-the-app, slack_api_url: 'https://slack.com/api/chat.postMessage' }
+route: { receiver: chat, notify_after_mute: true }
+receivers: [{ name: chat, slack_configs: [{ channel: '#alerts' }] }]`;
+    const own = await started(running);
+    await own.post({ labels: { alertname: 'Down' } });
+    await own.run(MINUTE);
+    expect(await reportOf(own, running)).toMatchObject({ code: 0, errors: [] });
+    expect((await reportOf(own, running.replace(', notify_after_mute: true', ''))).unchecked).toMatchObject([
+      { reason: expect.stringContaining('notify_after_mute changes from true to false') },
+    ]);
+  });
+
   it('confirms no short secret, and takes few guesses', async () => {
     const short = RUNNING.replace('a-long-key-of-the-pager', 'hunter2');
     const weak = await started(short);

@@ -1,5 +1,5 @@
 /** Gets the configuration that runs at `--url`. Its secrets stay on the server, which only says which are unchanged. */
-import { secretsQuestion, withVariableNames } from '@tocsin/alerting';
+import { secretsQuestion, withRoute, withVariableNames } from '@tocsin/alerting';
 import { loadForReplay, type ReplayConfiguration } from '@tocsin/alertmanager';
 import { compareSecrets, getRouting } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
@@ -54,11 +54,17 @@ export async function readRunningConfiguration(
             `Warning: cannot compare the secrets, so destinations that have one are unchecked: ${error.message}`,
           );
         });
+  const document = input.readDocument(text, { areMergesInOrder: true });
+  // The status API omits these two settings.
+  const routes = parts.find(
+    (part) => part.kind === 'routes' && /\b(dedup|notify_after_mute)\b/.test(part.text),
+  );
+  const part = routes && input.readDocument(routes.text, { areMergesInOrder: true });
   return loadForReplay({
     ...input,
     written: {
       text,
-      document: input.readDocument(text, { areMergesInOrder: true }),
+      document: part?.kind === 'map' ? withRoute(document, part.entries[0]?.value) : document,
       templates: parts.filter(({ kind }) => kind === 'template'),
       warnings: [],
       problems: [],

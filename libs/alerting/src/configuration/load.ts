@@ -22,6 +22,7 @@ import { checkFallbacks, readReceiver, type ReadReceiver } from './receivers.ts'
 import {
   checkReferences,
   checkRoot,
+  hasOwnSettings,
   readRoute,
   renderRoute,
   resolveRoutes,
@@ -117,6 +118,21 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
   const isDeprecated = usesDeprecatedMatch(route) || rules.some((rule) => rule.isDeprecatedForm);
   const section = (read: readonly { readonly rendered: SettingMap }[]): readonly SettingMap[] | undefined =>
     read.length === 0 ? undefined : read.map(({ rendered }) => rendered);
+  const render = (isInFull: boolean): string =>
+    toYaml(
+      settingMap([
+        ['global', global.rendered],
+        ['route', renderRoute(route, isInFull)],
+        ['inhibit_rules', section(rules)],
+        ['receivers', section(receivers)],
+        ['templates', templates],
+        ['mute_time_intervals', section(muteIntervals)],
+        ['time_intervals', section(intervals)],
+        ['tracing', tracing],
+        ['event_recorder', eventRecorder],
+        ['watchdogs', section(watchdogs)],
+      ]),
+    );
   return {
     resolveTimeoutMs: global.resolveTimeoutMs,
     route: {
@@ -131,20 +147,8 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
     ...(watchdogs.length === 0 ? {} : { watchdogs: watchdogs.map(({ watchdog }) => watchdog) }),
     ...(tracing === undefined ? {} : { tracing: toJson(tracing) }),
     ...(eventRecorder === undefined ? {} : { eventRecorder: toJson(eventRecorder) }),
-    rendered: toYaml(
-      settingMap([
-        ['global', global.rendered],
-        ['route', renderRoute(route)],
-        ['inhibit_rules', section(rules)],
-        ['receivers', section(receivers)],
-        ['templates', templates],
-        ['mute_time_intervals', section(muteIntervals)],
-        ['time_intervals', section(intervals)],
-        ['tracing', tracing],
-        ['event_recorder', eventRecorder],
-        ['watchdogs', section(watchdogs)],
-      ]),
-    ),
+    rendered: render(false),
+    ...(hasOwnSettings(route) ? { renderedInFull: render(true) } : {}),
     ...(writtenWithVariables.size === 0 ? {} : { writtenWithVariables }),
     hash: configurationHash(rawText),
     warnings: [

@@ -36,7 +36,7 @@ const KEYS = [
   'group_interval',
   'repeat_interval',
   'resolve_delay',
-  // Only Tocsin has these settings. They are not rendered, because the tools of Alertmanager read the result.
+  // Only Tocsin has these settings. The status API omits them, because the tools of Alertmanager read it.
   'dedup',
   'notify_after_mute',
 ] as const;
@@ -227,7 +227,10 @@ function effectiveGroupBy(route: WrittenRoute, inherited: Inherited): RouteNode[
   return route.groupBy.includes('...') ? 'all' : new Set(route.groupBy);
 }
 
-export function renderRoute(route: WrittenRoute): SettingMap {
+export const hasOwnSettings = ({ dedup, notifyAfterMute, routes }: WrittenRoute): boolean =>
+  (dedup ?? notifyAfterMute) !== undefined || routes.some(hasOwnSettings);
+
+export function renderRoute(route: WrittenRoute, isInFull: boolean): SettingMap {
   const duration = (ms: number | undefined): string | undefined =>
     ms === undefined ? undefined : formatDuration(ms);
   const names = (list: readonly string[]): readonly string[] | undefined =>
@@ -243,11 +246,16 @@ export function renderRoute(route: WrittenRoute): SettingMap {
     ['mute_time_intervals', names(route.muteTimeIntervals)],
     ['active_time_intervals', names(route.activeTimeIntervals)],
     ['continue', route.continue],
-    ['routes', route.routes.length === 0 ? undefined : route.routes.map(renderRoute)],
+    [
+      'routes',
+      route.routes.length === 0 ? undefined : route.routes.map((child) => renderRoute(child, isInFull)),
+    ],
     ['group_wait', duration(route.groupWaitMs)],
     ['group_interval', duration(route.groupIntervalMs)],
     ['repeat_interval', duration(route.repeatIntervalMs)],
     ['resolve_delay', duration(route.resolveDelayMs)],
+    ['dedup', isInFull ? route.dedup : undefined],
+    ['notify_after_mute', isInFull ? route.notifyAfterMute : undefined],
   ]);
 }
 

@@ -76,7 +76,7 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
       // A report must not claim a week if the history has only an hour.
       const from = Math.min(to, Math.max(wanted, first?.startsAt ?? wanted));
       const job: ReplayJob = {
-        rendered: configuration.rendered,
+        rendered: configuration.renderedInFull ?? configuration.rendered,
         settingNumbers: settingNumbersOf(configuration),
         templates: configuration.templateFiles,
         matcherMode: settings.matcherMode,

@@ -54,7 +54,7 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
   }: Pick<Call<typeof getRouting>, 'request' | 'tenant'>) => {
     const routing = await routingOf(deps, request);
     const isStored = apiOwned(deps, request) !== undefined;
-    const rendered = parsed(configuration, configuration.rendered);
+    const rendered = parsed(configuration, configuration.renderedInFull ?? configuration.rendered);
     return { routing, isStored, rendered, document: isStored ? parsed(routing, routing.config) : rendered };
   };
 
