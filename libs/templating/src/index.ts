@@ -6,6 +6,7 @@ export {
   type RuleTemplateData,
 } from './rule-template.ts';
 export { PROMETHEUS_FUNCTIONS, type TemplateSample } from './prometheus-functions.ts';
+export { nodeText } from './ast.ts';
 export { watchTemplateWork } from './limits.ts';
 export {
   BUDGET_SPENT,

@@ -149,7 +149,6 @@ describe('tocsin replay finds', () => {
       lost: [{ episodes: 1 }],
       later: [{ maxMs: 12 * 3_600_000 }],
     });
-    expect(await compared(muted('friday'))).toMatchObject({ code: 0 });
   });
 
   it('group_wait: 30h', async () => {
@@ -207,25 +206,122 @@ describe('tocsin replay finds', () => {
     });
     expect(report).toMatchObject({ code: 3, unchecked: [{ subject: '{severity="critical"}' }] });
   });
+});
 
-  it('changes that no recorded alert has met', async () => {
-    const subjects = async (changed: string): Promise<readonly string[]> =>
-      (await compared(changed, { episodes: [episode(SLOW, 0, 60)] })).unchecked.map(
-        ({ reason, subject }) => `${subject}: ${reason.split(',')[0]}`,
-      );
-    expect(await subjects(OLD.replace('team=legal', 'team=law'))).toEqual([
-      '{team="law"}: the route is new',
-      '{team="legal"}: the route was removed',
+describe('tocsin replay reports as unchecked', () => {
+  const old = `global: { smtp_smarthost: 'mail:25' }
+${OLD.replace('receiver: chat\nreceivers', 'receiver: chat\n      mute_time_intervals: [holiday]\nreceivers')}
+        description: '{{ template "page" . }}'
+time_intervals: [{ name: holiday, time_intervals: [{ months: ['5:6'] }] }, { name: weekend, time_intervals: [{ weekdays: [saturday, sunday] }] }]
+inhibit_rules: [{ source_matchers: [alertname=Down], target_matchers: [alertname=Slow], equal: [instance] }]
+templates: [old/a.tmpl]
+`;
+  const template = '{{ define "page" }}{{ template "line" . }}{{ end }}{{ define "line" }}Wake up{{ end }}';
+  const episodes = [episode(DOWN, 600, 630), episode({ ...SLOW, instance: 'db-1' }, 610, 620)];
+  async function rowsOf(changed: string, newTemplate = template): Promise<readonly string[]> {
+    const files = { 'old/a.tmpl': template, 'new/a.tmpl': newTemplate };
+    const flags = ['--fail-on=lost,moved,unchecked'];
+    const { code, unchecked } = await compared(changed.replace('old/', 'new/'), {
+      episodes,
+      files,
+      flags,
+      old,
+    });
+    expect(code).toBe(unchecked.length === 0 ? 0 : 3);
+    return unchecked.map(({ reason, subject }) => `${subject}: ${reason}`);
+  }
+  const PAGER = '{severity="critical"}';
+  const [UNSEEN, UNREACHED, NEVER] = [
+    'and the recorded alerts do not show its effect',
+    'and no recorded alert reached it',
+    'and a replay cannot show its effect',
+  ];
+
+  it.each(
+    [
+      [
+        withPagerRoute('mute_time_intervals: [weekend]', old),
+        `${PAGER}: mute_time_intervals changes from [] to [weekend], ${UNSEEN}`,
+      ],
+      [
+        old.replace('5:6', '5:7'),
+        `{team="legal"}: the times of mute_time_intervals [holiday] change, ${UNREACHED}`,
+      ],
+      [
+        old.replace('[severity=critical', '$&, instance=db-1'),
+        `{instance="db-1",severity="critical"}: its matchers were ${PAGER}, ${UNSEEN}`,
+      ],
+      [
+        withPagerRoute('repeat_interval: 100h', old),
+        `${PAGER}: repeat_interval changes from 4h to 4d4h, ${UNSEEN}`,
+      ],
+      [withPagerRoute('continue: true', old), `${PAGER}: continue changes to true, ${UNSEEN}`],
+      [
+        old.replace(/( {4}- matchers: \[severity.*\n.*\n)(.*\n.*\n.*\n)/, '$2$1'),
+        `{team="legal"}: it now comes before ${PAGER}, ${UNREACHED}`,
+      ],
+      [old.replace('  routes:\n', '$&    - matchers: [a=b]\n'), `{a="b"}: the route is new, ${UNREACHED}`],
+      [
+        old.replace(/ {4}- matchers: \[alertname=W.*\n.*\n/, ''),
+        `{alertname="Watchdog"}: the route was removed, ${UNREACHED}`,
+      ],
+      [
+        old.replace(', equal: [instance]', ''),
+        `{alertname="Down"} inhibits {alertname="Slow"}: the rule was {alertname="Down"} inhibits {alertname="Slow"} with equal instance, ${UNSEEN}`,
+      ],
+      [old.replace(KEY, '$&\n        severity: info'), `pager (pagerduty): severity changes, ${NEVER}`],
+      [
+        old.replace(KEY, "$&\n        http_config: { proxy_url: 'http://dead:1' }"),
+        `pager (pagerduty): http_config.proxy_url changes, ${NEVER}`,
+      ],
+      [old.replace('"page"', '"missing"'), `pager (pagerduty): description changes, ${NEVER}`],
+      [
+        old.replace('name: pager', '$&\n    fallback: chat'),
+        `${PAGER}: a fallback changes from nobody to chat (slack #alerts), ${UNSEEN}`,
+      ],
+      [
+        old.replace('global: {', '$& resolve_timeout: 1h,'),
+        `the configuration: resolve_timeout changes from 5m to 1h, ${NEVER}`,
+      ],
+    ].map(([changed = '', row]) => ({ changed, row })),
+  )('$row', async ({ changed, row }) => {
+    expect(await rowsOf(changed)).toEqual([row]);
+  });
+
+  it('a template that is used, or whose files are absent', async () => {
+    expect(await rowsOf(old, template.replace('Wake up', 'Sleep'))).toEqual([
+      `line: its text changes, ${NEVER}`,
     ]);
-    expect(await subjects(withPagerRoute('group_wait: 30h'))).toEqual([
-      '{severity="critical"}: its options have changed',
+    expect(await rowsOf(old, `${template}{{ define "__subject" }}a{{ end }}`)).toEqual([
+      `__subject: its text changes, ${NEVER}`,
     ]);
+    expect(await rowsOf(old.replace('a.tmpl', '$&, gone.tmpl'))).toEqual([
+      expect.stringMatching(/^gone.tmpl: .*cannot be compared/),
+    ]);
+  });
+
+  it('a change that hides behind one that it shows, and an inherited one in a single row', async () => {
+    expect(await rowsOf(withPagerRoute('group_wait: 1m\n      repeat_interval: 9h', old))).toEqual([
+      `${PAGER}: repeat_interval changes from 4h to 9h, ${UNSEEN}`,
+    ]);
+    expect(await rowsOf(old.replace('  routes:', '  repeat_interval: 9h\n$&'))).toEqual([
+      `the default route, ${PAGER}: repeat_interval changes from 4h to 9h, ${UNSEEN}`,
+      `{team="legal"}: repeat_interval changes from 4h to 9h, ${UNREACHED}`,
+    ]);
+  });
+
+  it('nothing that behaves as before', async () => {
+    const changed = old
+      .replaceAll('holiday', 'summer')
+      .replace("['5:6']", '[june, may], location: UTC')
+      .replace('saturday', 'friday')
+      .replace('global: {', "$& slack_api_url: 'https://hooks.example.com/chat-secret',")
+      .replace(/api_url: https.*\n +/, '')
+      .replace('- matchers: [team=legal]', '- match: { team: legal } # The old form.')
+      .replace('mail:25', 'unused:25');
     expect(
-      await subjects(OLD.replace(/( {4}- matchers: \[severity.*\n.*\n)(.*\n.*\n)/, '$2$1')),
-    ).toHaveLength(2);
-    expect(
-      await subjects(`${OLD}inhibit_rules: [{ source_matchers: [a=b], target_matchers: [c=d] }]`),
-    ).toEqual(['{a="b"} inhibits {c="d"}: the rule is new']);
+      await rowsOf(changed, `{{/* a */}}${template.replaceAll(' }}', '}}')}{{ define "unused" }}a{{ end }}`),
+    ).toEqual([]);
   });
 });
 
@@ -276,13 +372,6 @@ describe('tocsin replay compares destinations', () => {
     expect((await compared(OLD.replace('#alerts', '#shop'), { old })).moved).toEqual([]);
     expect((await compared(OLD, { old })).moved).toMatchObject([{ removed: ['chat (slack #shop)'] }]);
   });
-
-  it('but only names changed texts', async () => {
-    expect(await compared(`${OLD}        description: Wake up`)).toMatchObject({
-      code: 0,
-      warnings: ['The replay does not check these changed settings of pager (pagerduty): description.'],
-    });
-  });
 });
 
 describe('tocsin replay', () => {
@@ -321,7 +410,8 @@ describe('tocsin replay', () => {
     expect(
       (await compared(withPagerRoute('group_wait: 6m', changed), { episodes: acknowledged })).moved,
     ).toHaveLength(1);
-    const { receivers } = await compared(changed, { episodes: [episode(DOWN, 0, 60)] });
+    const { receivers, unchecked } = await compared(changed, { episodes: [episode(DOWN, 0, 60)] });
+    expect(unchecked).toEqual([]);
     expect(receivers[0]).toMatchObject({ receiver: 'chat', after: { isUnknown: true } });
   });
 
@@ -365,6 +455,27 @@ describe('tocsin replay', () => {
     );
     expect(await failure({ episodes: [episode(DOWN, -1e6, 0)] })).toMatch(/^1 .*at most 400d/);
     expect(await failure({}, 'route: {}')).toMatch(/^1 tocsin replay: new.yml:1/);
+  });
+
+  it('refuses misspelt fields and doubtful times, and accepts the alerts of APIs and webhooks', () => {
+    const parsed = (more: object): unknown =>
+      parseEpisodes(`\n${JSON.stringify(episode(DOWN, 0, 1, more))}`, 'week.jsonl', Date.parse(time(0)));
+    expect(() => parsed({ endAt: time(1) })).toThrow(
+      /^week.jsonl:2: unknown field: expected one of .*endsAt.*, found "endAt"/,
+    );
+    for (const startsAt of ['2026-11-01T10:00:00', '2026-11-01'])
+      expect(() => parsed({ startsAt })).toThrow(
+        /:2: startsAt: expected a time with its zone, .* found "2026-11-01/,
+      );
+    expect(() => parsed({ endsAt: '2999-01-01T00:00:00Z' })).toThrow(
+      /:2: endsAt: expected a time between .* found "2999/,
+    );
+    const sent = { status: 'firing', generatorURL: '', fingerprint: 'a', receivers: [], updatedAt: time(0) };
+    expect(
+      parsed({ ...sent, startsAt: '2026-11-02T01:00:00.000+01:00', endsAt: '0001-01-01T00:00:00Z' }),
+    ).toMatchObject({
+      episodes: [{ startsAt: Date.parse(time(0)), endsAt: undefined }],
+    });
   });
 
   it('writes Markdown in which labels cannot become links or mentions', async () => {

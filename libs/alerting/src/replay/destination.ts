@@ -68,6 +68,10 @@ function leavesOf(value: JsonValue, path: string): readonly (readonly [path: str
   );
 }
 
+/** Loading fills in most defaults, but not these. */
+const DEFAULTS =
+  /^(.*\.insecure_skip_verify=false|threading\.enabled=false|timeout=0s|headers\.subject=\{\{ template "email\.default\.subject" \. \}\})$/;
+
 /** `render` returns undefined for a template whose result is not known. */
 export function destinationOf(
   { files, integration, settings, type }: IntegrationConfig,
@@ -80,7 +84,10 @@ export function destinationOf(
   let isTemplate = false;
   for (const [written, text] of leavesOf(settings, '')) {
     const isFile = files.some(({ file, path }) => file === text && written.startsWith(path.join('.')));
-    const path = isFile ? written.replace(/_file$/, '') : written;
+    const own = isFile ? written.replace(/_file$/, '') : written;
+    const path = type === 'email' ? own.toLowerCase() : own;
+    // Each integration carries all template files, whether it uses them or not.
+    if (path.startsWith('templates.') || DEFAULTS.test(`${path}=${text}`)) continue;
     const isWanted = isAddress(type, path);
     if (!isWanted && !wantsOtherSettings) continue;
     const named = withVariableNames(text, secrets.substitutes);

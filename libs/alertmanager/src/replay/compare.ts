@@ -19,6 +19,7 @@ import type { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { iso, plain } from '../explain/words.ts';
+import { incomparable } from './changed-settings.ts';
 import type { ReplayConfiguration } from './configuration.ts';
 import { compareMessages, type Side } from './message-counts.ts';
 import { replay, type ReplayOptions } from './replay.ts';
@@ -33,7 +34,7 @@ import {
 } from './report.ts';
 import type { Arrival, Replay, ReplayedEpisode, Suppression } from './result.ts';
 import { trustOf, type SentMessages } from './trust.ts';
-import { uncheckedInhibitions, uncheckedRoutes } from './unchecked.ts';
+import { uncheckedChanges, type ChangedEpisode } from './unchecked.ts';
 
 export const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
 const URGENCIES = ['severe', 'worth', ''];
@@ -110,8 +111,12 @@ export function compareReplays(
       .filter(({ firing, resolved }) => firing.length > 0 || resolved.some((index) => shown[index]));
     return { replay: side, messages };
   };
-  const { isDifferent, receivers } = compareMessages(sideOf(before), sideOf(after), timeZone);
-  const routes = uncheckedRoutes(before, after);
+  const sides = [sideOf(before), sideOf(after)] as const;
+  const { isDifferent, receivers } = compareMessages(...sides, timeZone);
+  const { unchecked, unreached } = uncheckedChanges(before, after, {
+    episodes: changes.episodes,
+    messages: isDifferent ? sides.map(({ messages }) => messages) : [],
+  });
   const errors = [before, after].flatMap(({ loaded, warnings }) =>
     warnings.map((reason): Unchecked => ({ kind: 'error', subject: loaded.input.name, reason })),
   );
@@ -119,9 +124,11 @@ export function compareReplays(
     ...changes.rows,
     unchecked: [
       ...errors,
-      ...changes.unchecked.values(),
-      ...routes.unchecked,
-      ...uncheckedInhibitions(before, after),
+      ...unchecked,
+      ...[...changes.unchecked.values()].filter(
+        ({ reason, subject }) =>
+          !unchecked.some((each) => each.subject === subject && each.reason === reason),
+      ),
     ],
   };
   return {
@@ -137,9 +144,15 @@ export function compareReplays(
     ...lists,
     receivers,
     ...(sent && { trust: trustOf(before, sent) }),
-    unreachedRoutes: routes.unreached,
+    unreachedRoutes: unreached,
     warnings: [
-      ...new Set([...before.recording.warnings, ...after.recording.warnings, ...otherChanges(before, after)]),
+      ...new Set([
+        ...before.recording.warnings,
+        ...after.recording.warnings,
+        ...(after.loaded.absentTemplates ?? []).map(
+          (glob) => `No file matches ${glob}, so a change in these templates cannot be noticed.`,
+        ),
+      ]),
     ],
   };
 }
@@ -192,6 +205,7 @@ interface Shift {
 
 class Changes {
   readonly unchecked = new Map<string, Unchecked>();
+  readonly episodes: ChangedEpisode[] = [];
   readonly #after: Replay;
   readonly #lost = new Map<string, LostAlerts>();
   readonly #moved = new Map<string, MovedAlerts>();
@@ -205,11 +219,14 @@ class Changes {
   add({ after: episodes, before, shown }: Pair): void {
     const after = episodes.flatMap(({ arrivals }) => arrivals);
     const [first] = before;
+    const onChange = (isShifted: boolean): unknown =>
+      this.episodes.push({ before: [shown], after: episodes, isShifted });
     if (first !== undefined && after.length === 0) {
       const [only] = episodes;
       const reason = only === undefined ? 'the changed rules do not fire' : reasonOf(only, this.#after);
-      if (reason === undefined) this.#shift(shown, this.#after.recording.to - first.at, true);
-      else count(this.#lost, shown, { before: textsOf(before), reason });
+      if (reason !== undefined) count(this.#lost, shown, { before: textsOf(before), reason });
+      if (reason !== undefined || this.#shift(shown, this.#after.recording.to - first.at, true))
+        onChange(reason === undefined);
       return;
     }
     const matches = before.map((former) => ({ former, match: this.#find(former, after) }));
@@ -223,6 +240,7 @@ class Changes {
           left.type === right.type ? settingsThatAre('different', left.address, right.address) : [],
         ),
       );
+      onChange(false);
       const kept = textsOf(after.filter((each) => !added.includes(each)));
       count<Omit<MovedAlerts, keyof ChangedAlerts>>(this.#moved, shown, {
         removed: textsOf(removed),
@@ -235,7 +253,7 @@ class Changes {
     const shifts = matches.flatMap(({ former, match }) => (match === undefined ? [] : match.at - former.at));
     shifts.push(Math.min(...after.map(({ at }) => at)) - first.at);
     const latest = Math.max(...shifts);
-    this.#shift(shown, latest > 0 ? latest : Math.min(...shifts), false);
+    if (this.#shift(shown, latest > 0 ? latest : Math.min(...shifts), false)) onChange(true);
   }
 
   /** Returns the arrival at the same destination, or else at one that may be the same. */
@@ -246,7 +264,7 @@ class Changes {
     const match = possible.find(({ at }) => at === former.at) ?? possible[0];
     if (match === undefined) return undefined;
     const settings = settingsThatAre('unknown', former.destination.address, match.destination.address);
-    const reason = `${settings.join(', ')} cannot be compared, because the value is masked or not known on both sides`;
+    const reason = incomparable(settings);
     this.unchecked.set(textOf(match), { kind: 'destination', subject: textOf(match), reason });
     return match;
   }
@@ -258,10 +276,12 @@ class Changes {
     return result;
   }
 
-  #shift(shown: ReplayedEpisode, ms: number, isOpenEnded: boolean): void {
+  /** Returns whether there is a shift. */
+  #shift(shown: ReplayedEpisode, ms: number, isOpenEnded: boolean): boolean {
     const { alertname, severity } = aboutOf(shown);
     if (ms !== 0)
       append(this.#shifts, JSON.stringify([alertname, severity, ms > 0]), { shown, ms, isOpenEnded });
+    return ms !== 0;
   }
 
   get rows(): Pick<ReplayReport, 'lost' | 'moved' | 'later' | 'earlier'> {
@@ -344,25 +364,4 @@ export function reasonOf(
       `group_wait: ${formatDuration(groupWaitMs)}, group_interval: ${formatDuration(groupIntervalMs)}`,
   );
   return `ended before the next message of its group (${[...new Set(timings)].join('; ')})`;
-}
-
-/** The replay builds no messages, so it can only name the other settings that have changed. */
-function otherChanges(before: Replay, after: Replay): readonly string[] {
-  const destinationsOf = ({ loaded }: Replay): readonly Pick<Arrival, 'destination' | 'receiver'>[] =>
-    loaded.configuration.receivers.flatMap(({ integrations, name }) =>
-      integrations.map((each) => ({ receiver: name, destination: loaded.destinationOf(each) })),
-    );
-  const former = destinationsOf(before);
-  return destinationsOf(after).flatMap((own) => {
-    const [fewest = []] = former
-      .filter(({ destination }) => compareDestinations(destination, own.destination) !== 'different')
-      .map(({ destination }) =>
-        settingsThatAre('different', destination.otherSettings, own.destination.otherSettings),
-      )
-      .sort((left, right) => left.length - right.length);
-    const names = [...new Set(fewest.map((path) => path.split('.')[0]))];
-    return names.length === 0
-      ? []
-      : `The replay does not check these changed settings of ${textOf(own)}: ${names.join(', ')}.`;
-  });
 }

@@ -37,6 +37,8 @@ export interface ReplayConfiguration {
   readonly input: ReplayInput;
   readonly configuration: CheckedConfiguration;
   readonly secrets: KnownSecrets;
+  /** The patterns in `templates` that match no file here. Undefined if a server has handed over its templates. */
+  readonly absentTemplates: readonly string[] | undefined;
   /** Has a value for every variable of the configuration. */
   readonly environment: (name: string) => string | undefined;
   /** A recording should begin this long before its period. Otherwise alerts that were firing already look new. */
@@ -72,12 +74,16 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
     });
     if (typeof content === 'string') files.set(file, content);
   }
+  const absentTemplates: string[] = [];
+  for (const glob of configuration.templates)
+    if (((await input.readTemplates?.([glob])) ?? []).length === 0) absentTemplates.push(glob);
   const secrets = { files, substitutes };
   const known = new WeakMap<IntegrationConfig, ReplayDestination>();
   return {
     input,
     configuration,
     secrets,
+    absentTemplates: typeof written === 'string' ? absentTemplates : undefined,
     environment,
     warmUpMs: warmUpOf(configuration.route),
     destinationOf(integration) {

@@ -78,7 +78,10 @@ it('finds that a mute timing loses alerts that no longer fire, and says how far 
 });
 
 it('compares destinations without handing a secret to the thread', async () => {
-  expect((await replayed(routeTo('twin'))).report.differences).toEqual([]);
+  expect((await replayed(routeTo('twin'))).report).toMatchObject({
+    differences: ['unchecked'],
+    unchecked: [{ reason: expect.stringContaining('mute_time_intervals changes from [never] to []') }],
+  });
   expect((await replayed(routeTo('chat'))).report.moved).toMatchObject([{ removed: ['pager (webhook)'] }]);
   expect((await replayed({ kind: 'template', name: 'a', text: 'b' })).report.differences).toEqual([]);
   const withMaps = (_: string, value: unknown): unknown => (value instanceof Map ? [...value] : value);

@@ -61,7 +61,11 @@ export function compareMessages(
   });
 
   const [left, right] = [grouped(before, (each) => each.receiver), grouped(after, (each) => each.receiver)];
-  const formerNames = renamed(before.replay, after.replay);
+  const formerNames = renamed(
+    before.replay,
+    after.replay,
+    (former, name) => left.get(former)?.length === right.get(name)?.length,
+  );
   const oldNames = new Set(formerNames.values());
   const names = new Set([
     ...right.keys(),
@@ -106,7 +110,11 @@ export function compareMessages(
 const changeOf = ({ after, before }: ReceiverMessages): number => Math.abs(after.messages - before.messages);
 
 /** Returns the former names of the receivers that have a new name and the same destinations. */
-function renamed(before: Replay, after: Replay): ReadonlyMap<string, string> {
+function renamed(
+  before: Replay,
+  after: Replay,
+  haveSameCount: (former: string, name: string) => boolean,
+): ReadonlyMap<string, string> {
   const onlyIn = (
     own: Replay,
     other: Replay,
@@ -117,12 +125,16 @@ function renamed(before: Replay, after: Replay): ReadonlyMap<string, string> {
   const gone = onlyIn(before, after);
   const names = new Map<string, string>();
   for (const { destinations, name } of onlyIn(after, before)) {
-    const at = gone.findIndex(
+    const alike = gone.filter(
       (each) =>
         each.destinations.length === destinations.length &&
         each.destinations.every((former) => destinations.some((own) => mayBeSame(former, own))),
     );
-    for (const former of at < 0 ? [] : gone.splice(at, 1)) names.set(name, former.name);
+    // Several receivers can have the same destinations.
+    const former = alike.find((each) => haveSameCount(each.name, name)) ?? alike[0];
+    if (former === undefined) continue;
+    gone.splice(gone.indexOf(former), 1);
+    names.set(name, former.name);
   }
   return names;
 }

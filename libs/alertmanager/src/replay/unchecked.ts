@@ -1,168 +1,247 @@
-/** Finds the changes about which a replay says nothing, because no recorded alert has met them. */
-import { compareDestinations, type InhibitRule, type ReceiverConfig, type RouteNode } from '@tocsin/alerting';
+/**
+ * @module alertmanager/replay/unchecked
+ *
+ * A replay without differences only says that the recorded alerts did not meet a change. A pager that is muted on
+ * weekends looks fine on a Monday. So the effective configurations are compared, too, and each change is unchecked
+ * unless the report shows an effect of the kind that this change has, at the route where it applies.
+ *
+ * Why: docs/adr/0187-every-change-is-shown-or-unchecked.md
+ */
+import type { InhibitRule, RouteNode } from '@tocsin/alerting';
 import { append } from '@tocsin/kernel';
-import { formatMatchers } from '@tocsin/model';
+import { formatMatchers, type Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import type { ReplayConfiguration } from './configuration.ts';
+import { canonical, ChangedSettings, matcherKey, type Change, type Effect } from './changed-settings.ts';
 import type { Unchecked, UnreachedRoute } from './report.ts';
-import type { Replay } from './result.ts';
+import type { Replay, ReplayedEpisode, ReplayedMessage } from './result.ts';
 
-interface PlacedRoute {
-  readonly route: RouteNode;
-  /** Unlike the ID of the route, this stays the same if routes are added before it. */
-  readonly place: string;
-  readonly parent: PlacedRoute | undefined;
-  readonly earlierSiblings: readonly string[];
+/** What the report shows. */
+export interface Shown {
+  /** The episodes that are lost, moved, later or earlier. */
+  readonly episodes: readonly ChangedEpisode[];
+  /** Those of both replays, if their numbers differ. */
+  readonly messages: readonly (readonly ReplayedMessage[])[];
 }
 
-function placedRoutes(placed: PlacedRoute): readonly PlacedRoute[] {
-  const places: string[] = [];
-  const counts = new Map<string, number>();
+export interface ChangedEpisode {
+  readonly before: readonly ReplayedEpisode[];
+  readonly after: readonly ReplayedEpisode[];
+  readonly isShifted: boolean;
+}
+
+/** One route in both configurations. It is new or removed if one side is missing. */
+interface RoutePair {
+  readonly before: RouteNode | undefined;
+  readonly after: RouteNode | undefined;
+  readonly name: string;
+  readonly parent: RoutePair | undefined;
+  /** The siblings that came before it, now come after it, and may want the same alerts. */
+  readonly overtaken: RoutePair[];
+  readonly effects: Set<Effect>;
+}
+
+const SIDES = ['before', 'after'] as const;
+const NAMES_MAX = 3;
+
+type Paired<T> = readonly [before: T | undefined, after: T | undefined];
+
+/** Pairs the items that have the same key, and then those of the rest that are alike. Removed ones come last. */
+function paired<T>(
+  before: readonly T[],
+  after: readonly T[],
+  keyOf: (item: T) => string,
+  areAlike: (before: T, after: T) => boolean,
+): readonly Paired<T>[] {
+  const byKey = new Map<string, T[]>();
+  for (const item of before) append(byKey, keyOf(item), item);
+  const same = after.map((item) => byKey.get(keyOf(item))?.shift());
+  const left = [...byKey.values()].flat();
+  const pairs = after.map((item, index): Paired<T> => {
+    const at = same[index] === undefined ? left.findIndex((each) => areAlike(each, item)) : -1;
+    return [at < 0 ? same[index] : left.splice(at, 1)[0], item];
+  });
+  return [...pairs, ...left.map((item): Paired<T> => [item, undefined])];
+}
+
+const excludes = (own: readonly Matcher[], other: readonly Matcher[]): boolean =>
+  own.some(
+    ({ name, type, value }) =>
+      type === '=' && other.some((each) => each.name === name && !each.matches(value)),
+  );
+
+const isOrderImportant = (left: RouteNode, right: RouteNode): boolean =>
+  !(left.continue && right.continue) &&
+  !excludes(left.matchers, right.matchers) &&
+  !excludes(right.matchers, left.matchers);
+
+function pairOf([before, after]: Paired<RouteNode>, parent?: RoutePair): RoutePair {
+  const own = formatMatchers((after ?? before)?.matchers ?? []);
+  const above = parent?.parent === undefined ? '' : `${parent.name} > `;
+  const name = parent === undefined ? 'the default route' : above + own;
+  return { before, after, name, parent, overtaken: [], effects: new Set() };
+}
+
+function withDescendants(parent: RoutePair): readonly RoutePair[] {
   // Nobody writes the routes for reminders of silences. Their IDs have no index.
-  const children = placed.route.routes.filter(({ id, key }) => id !== key);
-  return [
-    placed,
-    ...children.flatMap((route) => {
-      counts.set(route.key, (counts.get(route.key) ?? 0) + 1);
-      const place = `${placed.place}/${formatMatchers(route.matchers)}${counts.get(route.key)}`;
-      const earlierSiblings = [...places];
-      places.push(place);
-      return placedRoutes({ route, place, parent: placed, earlierSiblings });
-    }),
-  ];
-}
-
-class Routes {
-  readonly loaded: ReplayConfiguration;
-  readonly byPlace: ReadonlyMap<string, PlacedRoute>;
-  readonly unreached: readonly PlacedRoute[];
-  /** The places of the routes that have sent a message. */
-  readonly sending: ReadonlySet<string>;
-  /** Routes with integrations whose alerts were all suppressed, or ended too soon. */
-  readonly quiet: readonly PlacedRoute[];
-
-  constructor({ episodes, loaded, messages }: Replay) {
-    const all = placedRoutes({
-      route: loaded.configuration.route,
-      place: '',
-      parent: undefined,
-      earlierSiblings: [],
-    });
-    const lists = new Set(episodes.filter(({ isInPeriod }) => isInPeriod).map(({ routes }) => routes));
-    const reached = new Set([...lists].flat().map(({ id }) => id));
-    this.loaded = loaded;
-    this.byPlace = new Map(all.map((each) => [each.place, each]));
-    const senders = new Set(messages.map(({ routeId }) => routeId));
-    this.sending = new Set(all.filter(({ route }) => senders.has(route.id)).map(({ place }) => place));
-    this.quiet = all.filter(
-      ({ route: { id, receiver } }) =>
-        reached.has(id) &&
-        !senders.has(id) &&
-        this.chainOf(receiver).some(({ integrations }) => integrations.length > 0),
-    );
-    // No alert can stay at a route that has a child without matchers.
-    this.unreached = all.filter(
-      ({ route }) => !reached.has(route.id) && route.routes.every(({ matchers }) => matchers.length > 0),
-    );
-  }
-
-  /** The receiver of the route, followed by its fallbacks. */
-  chainOf(name: string | undefined): readonly ReceiverConfig[] {
-    const receiver = this.loaded.configuration.receivers.find((each) => each.name === name);
-    return receiver === undefined ? [] : [receiver, ...this.chainOf(receiver.fallback)];
-  }
-
-  /** Everything but names, so that new settings count without a change here. */
-  optionsOf({ route }: PlacedRoute): string {
-    const specsOf = (names: readonly string[]): unknown =>
-      names.map((name) => this.loaded.configuration.timeIntervals.find((each) => each.name === name)?.specs);
-    return canonical([
-      {
-        ...route,
-        ...NO_NAMES,
-        muteTimeIntervals: specsOf(route.muteTimeIntervals),
-        activeTimeIntervals: specsOf(route.activeTimeIntervals),
-      },
-      this.chainOf(route.receiver).map((receiver) => ({
-        ...receiver,
-        name: '',
-        labels: '',
-        fallback: '',
-        integrations: '',
-      })),
-    ]);
-  }
-}
-
-const NO_NAMES = { id: '', receiver: '', routes: '', ruleRoutes: '', timingSetBy: '' };
-
-const canonical = (value: unknown): string =>
-  JSON.stringify(value, (_, each: unknown) =>
-    each instanceof Set || each instanceof Map ? [...each].map(canonical).sort(compareUtf8) : each,
+  const childrenOf = (route?: RouteNode): RouteNode[] =>
+    route?.routes.filter(({ id, key }) => id !== key) ?? [];
+  const former = childrenOf(parent.before);
+  const children = paired(
+    former,
+    childrenOf(parent.after),
+    ({ matchers }) => matcherKey(matchers),
+    (left, right) =>
+      left.receiver === right.receiver &&
+      left.matchers.some(({ name }) => right.matchers.some((each) => each.name === name)),
+  ).map((each) => pairOf(each, parent));
+  const kept = children.flatMap((pair) =>
+    pair.before && pair.after ? { pair, route: pair.after, was: former.indexOf(pair.before) } : [],
   );
+  for (const [index, { pair, route, was }] of kept.entries())
+    for (const later of kept.slice(index + 1))
+      if (later.was < was && isOrderImportant(route, later.route)) pair.overtaken.push(later.pair);
+  return [parent, ...children.flatMap(withDescendants)];
+}
 
-/** Returns undefined if the route does the same as before. */
-function changeOf(placed: PlacedRoute, before: Routes, after: Routes): string | undefined {
-  const former = before.byPlace.get(placed.place);
-  if (former === undefined) return 'the route is new';
-  if (before.optionsOf(former) !== after.optionsOf(placed)) return 'its options have changed';
-  const [left, right] = [before.chainOf(former.route.receiver), after.chainOf(placed.route.receiver)];
-  const isCovered = (own: Routes, other: Routes, mine?: ReceiverConfig, theirs?: ReceiverConfig): boolean =>
-    (mine?.integrations ?? []).every((each) =>
-      theirs?.integrations.some(
-        (that) =>
-          that.sendResolved === each.sendResolved &&
-          compareDestinations(own.loaded.destinationOf(each), other.loaded.destinationOf(that)) === 'same',
-      ),
+const reachedIn = ({ episodes }: Replay): ReadonlyMap<string, RouteNode> => {
+  const lists = new Set(episodes.filter(({ isInPeriod }) => isInPeriod).map(({ routes }) => routes));
+  return new Map([...lists].flat().map((route) => [route.id, route]));
+};
+
+/** No alert can stay at a route that has a child without matchers. */
+const keepsAlerts = (route: RouteNode | undefined): boolean =>
+  route?.routes.every(({ matchers }) => matchers.length > 0) ?? false;
+
+const wayTo = (pair: RoutePair | undefined): readonly RoutePair[] =>
+  pair === undefined ? [] : [pair, ...wayTo(pair.parent)];
+
+function addEffects(pairs: readonly RoutePair[], { episodes, messages }: Shown): void {
+  const byId = SIDES.map((side) => new Map(pairs.map((pair) => [pair[side]?.id, pair])));
+  for (const changed of episodes) {
+    const [left = [], right = []] = SIDES.map((side, index) =>
+      changed[side].flatMap(({ routes }) => routes.flatMap(({ id }) => byId[index]?.get(id) ?? [])),
     );
-  if (
-    !left.every(
-      (each, at) => isCovered(before, after, each, right[at]) && isCovered(after, before, right[at], each),
-    )
-  )
-    return 'its destinations have changed, or cannot be compared';
-  return hasMoved(placed, before, after) ? 'the order of the routes has changed' : undefined;
+    const ways = [left, right].map((list) => new Set(list.flatMap(wayTo)));
+    const passed = ways.flatMap((way) => [...way]);
+    const oneSided = passed.filter((pair) => !ways.every((way) => way.has(pair)));
+    for (const pair of oneSided) pair.effects.add('matching');
+    if (oneSided.length > 0) for (const pair of passed) pair.effects.add('rerouting');
+    const isMuted = [...changed.before, ...changed.after].some(({ suppressions }) =>
+      suppressions.some(({ kind }) => kind.endsWith('time_interval')),
+    );
+    const isEscalated = [...changed.before, ...changed.after].some(({ arrivals, routes }) =>
+      arrivals.some(({ receiver }) => routes.every((route) => route.receiver !== receiver)),
+    );
+    for (const { effects } of left.filter((pair) => right.includes(pair))) {
+      effects.add(changed.isShifted ? 'timing' : 'destinations');
+      if (isMuted) effects.add('muting');
+      if (isEscalated) effects.add('escalations');
+    }
+  }
+  const counts = new Map<RoutePair | undefined, Map<Effect, number>>();
+  for (const [index, list] of messages.entries())
+    for (const { reason, resolved, routeId } of list) {
+      const pair = byId[index]?.get(routeId);
+      const own = counts.get(pair) ?? new Map<Effect, number>();
+      const add = (effect: Effect): unknown =>
+        own.set(effect, (own.get(effect) ?? 0) + (index === 0 ? -1 : 1));
+      counts.set(pair, own);
+      add('messages');
+      if (reason === 'repeat interval elapsed') add('repeats');
+      if (reason === 'escalation') add('escalations');
+      if (resolved.length > 0) add('ends');
+    }
+  for (const [pair, own] of counts) for (const [effect, sum] of own) if (sum !== 0) pair?.effects.add(effect);
 }
 
-function hasMoved(placed: PlacedRoute | undefined, before: Routes, after: Routes): boolean {
-  const former = placed && before.byPlace.get(placed.place);
-  if (placed === undefined || former === undefined) return false;
-  const earlier = ({ earlierSiblings }: PlacedRoute, other: Routes): string =>
-    canonical(new Set(earlierSiblings.filter((place) => other.byPlace.has(place))));
-  return (
-    former.route.continue !== placed.route.continue ||
-    earlier(former, after) !== earlier(placed, before) ||
-    hasMoved(placed.parent, before, after)
-  );
+function changesOf(pair: RoutePair, settings: ChangedSettings): readonly Change[] {
+  const { after, before, overtaken } = pair;
+  if (before === undefined || after === undefined) {
+    const text = before === undefined ? 'the route is new' : 'the route was removed';
+    return keepsAlerts(before ?? after) ? [{ text, effects: ['matching'] }] : [];
+  }
+  const changes: Change[] = [];
+  if (matcherKey(before.matchers) !== matcherKey(after.matchers))
+    changes.push({ text: `its matchers were ${formatMatchers(before.matchers)}`, effects: ['matching'] });
+  if (before.continue !== after.continue)
+    changes.push({ text: `continue changes to ${after.continue}`, effects: ['rerouting'] });
+  const unseen = overtaken.filter(({ effects }) => !effects.has('matching')).map(({ name }) => name);
+  if (unseen.length > 0)
+    changes.push({ text: `it now comes before ${listed(unseen)}`, effects: ['matching'] });
+  return keepsAlerts(before) && keepsAlerts(after)
+    ? [...changes, ...settings.ofRoute(before, after)]
+    : changes;
 }
 
-const nameOf = ({ parent, route }: PlacedRoute): string =>
-  parent === undefined
-    ? 'the default route'
-    : `${parent.parent === undefined ? '' : `${nameOf(parent)} > `}${formatMatchers(route.matchers)}`;
+const listed = (names: readonly string[]): string =>
+  names.slice(0, NAMES_MAX).join(', ') +
+  (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '');
 
-export function uncheckedRoutes(
-  first: Replay,
-  second: Replay,
+const UNSEEN = 'the recorded alerts do not show its effect';
+
+export function uncheckedChanges(
+  before: Replay,
+  after: Replay,
+  shown: Shown,
 ): { readonly unreached: readonly UnreachedRoute[]; readonly unchecked: readonly Unchecked[] } {
-  const [before, after] = [new Routes(first), new Routes(second)];
-  const entry = (
-    placed: PlacedRoute,
-    change: string | undefined,
-    why = 'no recorded alert reached it',
-  ): readonly Unchecked[] =>
-    change === undefined ? [] : [{ kind: 'route', subject: nameOf(placed), reason: `${change}, and ${why}` }];
-  const removed = before.unreached.filter(({ place }) => !after.byPlace.has(place));
+  const root = pairOf([before.loaded.configuration.route, after.loaded.configuration.route]);
+  const written = withDescendants(root);
+  const [formerly, reached] = [reachedIn(before), reachedIn(after)];
+  // Grafana rules that name their receiver have routes of their own, which only their alerts reveal.
+  const known = new Set(written.flatMap((pair) => [pair.before, pair.after]));
+  const ofRules = (routes: ReadonlyMap<string, RouteNode>): RouteNode[] =>
+    [...routes.values()].filter((route) => !known.has(route));
+  const ruled = paired(
+    ofRules(formerly),
+    ofRules(reached),
+    ({ id }) => id,
+    () => false,
+  );
+  const pairs = [...written, ...ruled.map((each) => pairOf(each, root))];
+  addEffects(pairs, shown);
+  const passed = new Set(
+    pairs
+      .filter((pair) => formerly.has(pair.before?.id ?? '') || reached.has(pair.after?.id ?? ''))
+      .flatMap(wayTo),
+  );
+
+  const settings = new ChangedSettings(before.loaded, after.loaded);
+  const rows = new Map<string, Unchecked>();
+  const routeNames = new Map<string, string[]>();
+  const add = (row: Unchecked): unknown => rows.set(JSON.stringify(row), row);
+  const found = pairs.flatMap((pair) =>
+    changesOf(pair, settings).map((change) => ({
+      pair,
+      change,
+      isShown: change.effects.some((effect) => pair.effects.has(effect)),
+    })),
+  );
+  // One route is enough to show what a change of a receiver does.
+  const seen = new Set(found.filter(({ isShown }) => isShown).map(({ change }) => change));
+  const whyOf = ({ effects }: Change): string =>
+    effects.length === 0 ? 'a replay cannot show its effect' : UNSEEN;
+  const addOther = (change: Change): unknown =>
+    change.about &&
+    add({ ...change.about, reason: change.isUnknown ? change.text : `${change.text}, and ${whyOf(change)}` });
+  for (const { change, isShown, pair } of found) {
+    if (change.about !== undefined && !seen.has(change)) addOther(change);
+    if (change.about !== undefined || isShown) continue;
+    const why = passed.has(pair) ? whyOf(change) : 'no recorded alert reached it';
+    append(routeNames, `${change.text}, and ${why}`, pair.name);
+  }
+  for (const change of settings.others()) addOther(change);
   return {
-    unreached: after.unreached.map((placed) => ({ route: nameOf(placed), receiver: placed.route.receiver })),
+    unreached: written.flatMap(({ after: route, name }) =>
+      route && keepsAlerts(route) && !reached.has(route.id) ? { route: name, receiver: route.receiver } : [],
+    ),
     unchecked: [
-      ...after.unreached.flatMap((placed) => entry(placed, changeOf(placed, before, after))),
-      ...after.quiet
-        .filter(({ place }) => !before.sending.has(place))
-        .flatMap((placed) =>
-          entry(placed, changeOf(placed, before, after), 'none of its alerts led to a message'),
-        ),
-      ...removed.flatMap((placed) => entry(placed, 'the route was removed')),
+      ...[...routeNames].map(([reason, names]): Unchecked => ({
+        kind: 'route',
+        subject: listed(names),
+        reason,
+      })),
+      ...uncheckedInhibitions(before, after, shown),
+      ...rows.values(),
     ],
   };
 }
@@ -171,25 +250,39 @@ export const ruleText = ({ equal, sourceMatchers, targetMatchers }: InhibitRule)
   `${formatMatchers(sourceMatchers)} inhibits ${formatMatchers(targetMatchers)}` +
   (equal.length === 0 ? '' : ` with equal ${equal.toSorted(compareUtf8).join(', ')}`);
 
-/** Returns the inhibition rules that only one side has and that inhibited nothing there. */
-export function uncheckedInhibitions(before: Replay, after: Replay): readonly Unchecked[] {
-  const onlyIn = (own: Replay, other: Replay, change: string): readonly Unchecked[] => {
-    const others = new Set(other.loaded.configuration.inhibitRules.map(ruleText));
-    const used = new Set(
-      own.episodes.flatMap(({ suppressions }) =>
-        suppressions.filter(({ kind }) => kind === 'inhibition').map(({ name }) => name),
-      ),
-    );
-    const names = new Map<string, string[]>();
-    for (const [index, rule] of own.loaded.configuration.inhibitRules.entries())
-      append(names, ruleText(rule), rule.name || `inhibit_rules[${index}]`);
-    return [...names]
-      .filter(([text, list]) => !others.has(text) && !list.some((name) => used.has(name)))
-      .map(([subject]) => ({
-        kind: 'inhibition-rule',
-        subject,
-        reason: `${change}, and it inhibited no recorded alert`,
-      }));
+interface ComparedRule {
+  readonly text: string;
+  readonly parts: readonly string[];
+  readonly isShown: boolean;
+}
+
+function uncheckedInhibitions(before: Replay, after: Replay, { episodes }: Shown): readonly Unchecked[] {
+  const rulesOf = ({ loaded }: Replay, side: (typeof SIDES)[number]): readonly ComparedRule[] => {
+    const suppressions = episodes.flatMap((each) => each[side].flatMap((episode) => episode.suppressions));
+    const used = new Set(suppressions.filter(({ kind }) => kind === 'inhibition').map(({ name }) => name));
+    const rules = new Map<string, ComparedRule>();
+    for (const [index, rule] of loaded.configuration.inhibitRules.entries()) {
+      const { equal, name, sourceMatchers, targetMatchers } = rule;
+      const parts = [matcherKey(sourceMatchers), matcherKey(targetMatchers), canonical(new Set(equal))];
+      const isShown = used.has(name || `inhibit_rules[${index}]`);
+      if (isShown || !rules.has(canonical(parts)))
+        rules.set(canonical(parts), { text: ruleText(rule), parts, isShown });
+    }
+    return [...rules.values()];
   };
-  return [...onlyIn(after, before, 'the rule is new'), ...onlyIn(before, after, 'the rule was removed')];
+  const differences = (left: ComparedRule, right: ComparedRule): number =>
+    left.parts.filter((part, index) => part !== right.parts[index]).length;
+  return paired(
+    rulesOf(before, 'before'),
+    rulesOf(after, 'after'),
+    ({ parts }) => canonical(parts),
+    (left, right) => differences(left, right) === 1,
+  ).flatMap(([left, right]): readonly Unchecked[] => {
+    if (left?.isShown === true || right?.isShown === true) return [];
+    if (left && right && differences(left, right) === 0) return [];
+    const change = left ? (right ? `the rule was ${left.text}` : 'the rule was removed') : 'the rule is new';
+    return [
+      { kind: 'inhibition-rule', subject: (right ?? left)?.text ?? '', reason: `${change}, and ${UNSEEN}` },
+    ];
+  });
 }
