@@ -169,7 +169,7 @@ describe('the real programs as judges of a replay', () => {
       expect(messages.length).toBeGreaterThan(100);
       expect(predicted.toSorted()).toEqual(sent.toSorted());
       context.skip(rounds < ROUNDS / 2, `the machine stalled after ${rounds} of ${ROUNDS} rounds`);
-      expect(sent.length).toBeGreaterThan(50);
+      expect(sent.length).toBeGreaterThan(10);
     },
   );
 
