@@ -131,7 +131,7 @@ const optionsOf = ({ isWithoutDigests, labels, stormDigest, ...others }: Receive
 });
 
 export const incomparable = (paths: readonly string[]): string =>
-  `${paths.join(', ')} cannot be compared, because the value is masked or not known on both sides`;
+  `${paths.join(', ')} cannot be compared, because the value is masked, depends on the alerts, or is not known on both sides`;
 
 /** `http_config.tls_config.ca` is precise enough, and so is `actions` for each setting in that list. */
 const settingNames = (paths: readonly string[]): readonly string[] => [

@@ -206,9 +206,16 @@ export function uncheckedChanges(
   );
 
   const settings = new ChangedSettings(before.loaded, after.loaded);
-  const rows = new Map<string, Unchecked>();
-  const routeNames = new Map<string, string[]>();
-  const add = (row: Unchecked): unknown => rows.set(JSON.stringify(row), row);
+  // A change in `global` or in a parent route applies in many places, and gets one row.
+  const rows = new Map<string, Omit<Unchecked, 'subject'> & { readonly subjects: Set<string> }>();
+  const add = ({ about, effects, isUnknown, text }: Change, pair?: RoutePair): void => {
+    const { kind, subject } = about ?? { kind: 'route', subject: pair?.name ?? '' };
+    const isReached = about !== undefined || (pair !== undefined && passed.has(pair));
+    const why = effects.length === 0 ? 'a replay cannot show its effect' : UNSEEN;
+    const reason = isUnknown ? text : `${text}, and ${isReached ? why : 'no recorded alert reached it'}`;
+    const key = JSON.stringify([kind, reason, isUnknown && subject]);
+    rows.set(key, { kind, reason, subjects: (rows.get(key)?.subjects ?? new Set<string>()).add(subject) });
+  };
   const found = pairs.flatMap((pair) =>
     changesOf(pair, settings).map((change) => ({
       pair,
@@ -218,30 +225,20 @@ export function uncheckedChanges(
   );
   // One route is enough to show what a change of a receiver does.
   const seen = new Set(found.filter(({ isShown }) => isShown).map(({ change }) => change));
-  const whyOf = ({ effects }: Change): string =>
-    effects.length === 0 ? 'a replay cannot show its effect' : UNSEEN;
-  const addOther = (change: Change): unknown =>
-    change.about &&
-    add({ ...change.about, reason: change.isUnknown ? change.text : `${change.text}, and ${whyOf(change)}` });
-  for (const { change, isShown, pair } of found) {
-    if (change.about !== undefined && !seen.has(change)) addOther(change);
-    if (change.about !== undefined || isShown) continue;
-    const why = passed.has(pair) ? whyOf(change) : 'no recorded alert reached it';
-    append(routeNames, `${change.text}, and ${why}`, pair.name);
-  }
-  for (const change of settings.others()) addOther(change);
+  for (const { change, isShown, pair } of found)
+    if (change.about === undefined ? !isShown : !seen.has(change)) add(change, pair);
+  for (const change of settings.others()) add(change);
   return {
     unreached: written.flatMap(({ after: route, name }) =>
       route && keepsAlerts(route) && !reached.has(route.id) ? { route: name, receiver: route.receiver } : [],
     ),
     unchecked: [
-      ...[...routeNames].map(([reason, names]): Unchecked => ({
-        kind: 'route',
-        subject: listed(names),
+      ...uncheckedInhibitions(before, after, shown),
+      ...[...rows.values()].map(({ kind, reason, subjects }) => ({
+        kind,
+        subject: listed([...subjects]),
         reason,
       })),
-      ...uncheckedInhibitions(before, after, shown),
-      ...rows.values(),
     ],
   };
 }
