@@ -7,7 +7,7 @@ const SYSTEM = '**/*.system.test.ts';
 const systemTests = (...names: readonly string[]): string[] => names.map((name) => `${name}.system.test.ts`);
 
 /** These run alone, because they need all cores or expect that no replica stalls. */
-const alone = systemTests('drop-in', 'install', 'manual', 'partition', 'scale', 'why').map(
+const alone = systemTests('drop-in', 'install', 'manual', 'partition', 'replay', 'scale', 'why').map(
   (name) => `e2e/**/${name}`,
 );
 /** These take longest, so they begin first. Otherwise one of them would run at the end beside idle cores. */

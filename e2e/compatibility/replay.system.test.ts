@@ -4,7 +4,8 @@
  * Alertmanager runs in real time, in rounds of 3 seconds. Alerts and silences change at the beginning of a round, and
  * all groups flush in its middle, so only a delay of 1.5 seconds could change a message. The test watches for delays
  * of less than half of that, and compares only the rounds before the first one. A machine that stalls therefore makes
- * the test shorter, and says so, but cannot make it fail. With less than half of the rounds, it counts as skipped.
+ * the test shorter, and says so. With less than half of the rounds it counts as skipped, which CI does not allow, so
+ * the file runs alone.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
