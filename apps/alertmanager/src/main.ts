@@ -40,6 +40,7 @@ import {
   configuredTracing,
   eventLog,
   fitIntoMemory,
+  limitYoungGeneration,
   loadSettings,
   memoryWarnings,
   openProcess,
@@ -107,6 +108,7 @@ const program = {
 async function main(): Promise<void> {
   guardPeerCertificates();
   const memory = fitIntoMemory();
+  limitYoungGeneration(memory);
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
   const allWarnings = [...warnings, ...featureWarnings(values), ...memoryWarnings(memory)];
   const { life, ...seams } = openProcess('alertmanager', values, allWarnings, versionInfo.version);

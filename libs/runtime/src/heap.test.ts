@@ -1,3 +1,6 @@
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { alertBytesFor, bodyValuesFor, memoryWarnings, v8FlagsFor } from './heap.ts';
 
@@ -16,6 +19,41 @@ it('never overrides a V8 flag of the operator', () => {
   expect(flags).not.toMatch(/semi-space|heap-growing|turbofan/);
   expect(flags).toContain('--no-maglev');
 });
+
+it('lets the young generation grow with the objects that live long, and not with garbage', async () => {
+  const script = `
+    import { once } from 'node:events';
+    import { setImmediate as turn } from 'node:timers/promises';
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { Worker } from 'node:worker_threads';
+    import { limitYoungGeneration, startWithYoungGeneration } from './heap.ts';
+    limitYoungGeneration({ processBytes: 2 ** 34, heapBytes: 2 ** 32 });
+    async function youngMibAfterLoad() {
+      const recent = [];
+      for (let count = 0; count < 20_000; count++) {
+        recent[count % 1_000] = new Array(1_000).fill(count);
+        if (count % 20 === 0) await turn();
+      }
+      return youngMib(getHeapSpaceStatistics());
+    }
+    function youngMib(spaces) {
+      const young = spaces.find((each) => each.space_name === 'new_space');
+      return 2 ** Math.round(Math.log2((young.space_used_size + young.space_available_size) / 2 ** 19));
+    }
+    const small = await youngMibAfterLoad();
+    globalThis.held = new Array(10_000_000).fill(0);
+    gc();
+    const large = await youngMibAfterLoad();
+    const code = "require('worker_threads').parentPort.postMessage(require('v8').getHeapSpaceStatistics())";
+    const thread = startWithYoungGeneration(16, () => new Worker(code, { eval: true, execArgv: [] }));
+    const [spaces] = await once(thread, 'message');
+    console.log(JSON.stringify({ small, large, ofThread: youngMib(spaces) }));`;
+  // Without `--predictable`, V8 would shrink the young generation on a slow machine.
+  const args = ['--expose-gc', '--predictable', '--import', 'tsx', '--input-type=module', '-e', script];
+  const cwd = fileURLToPath(new URL('.', import.meta.url));
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd, env: {} });
+  expect(JSON.parse(stdout)).toEqual({ small: 16, large: 32, ofThread: 16 });
+}, 120_000);
 
 it('derives the memory for alerts from the container or the heap, whichever allows less', () => {
   const mibFor = (processMib: number, heapMib: number): number =>

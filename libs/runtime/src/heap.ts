@@ -3,7 +3,9 @@
  * 256 MiB, and prefers speed to size. Why: ADR 15 and ADR 108.
  */
 import { totalmem } from 'node:os';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import type { Worker } from 'node:worker_threads';
 
 const MIB = 1024 * 1024;
 /** Up to this limit, V8 is set up to save memory, at the cost of CPU time. */
@@ -22,6 +24,12 @@ const ALERT_BYTES_MIN = 2 * MIB;
 /** What a parsed value of JSON or YAML needs in the heap, with the copy that a handler makes of it. */
 const BODY_VALUE_BYTES = 128;
 const BODY_VALUES_MIN = 50_000;
+/** The young generation may grow to this share of the objects that live long, or to this size if that is more. */
+const YOUNG_SHARE = 0.5;
+const YOUNG_BYTES_MIN = 16 * MIB;
+const SEMI_SPACE = /semi.space/;
+
+const givenFlags = (): string => [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
 
 interface Memory {
   /** The limit of the container, or else the memory of the machine. */
@@ -35,7 +43,7 @@ interface Memory {
  * on the command line of Node.js or in `NODE_OPTIONS` are never overridden.
  */
 export function fitIntoMemory(): Memory {
-  const given = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+  const given = givenFlags();
   // Without a limit, Node.js reports 0 or a huge number, depending on its version.
   const processBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
   for (const flag of v8FlagsFor(processBytes, given)) setFlagsFromString(flag);
@@ -43,6 +51,40 @@ export function fitIntoMemory(): Memory {
   const oldSpaceMib = Number([...given.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
   const heapBytes = Math.min(getHeapStatistics().heap_size_limit, oldSpaceMib * MIB || Infinity);
   return { processBytes, heapBytes };
+}
+
+let isYoungLimited = false;
+
+/**
+ * Lets the young generation grow only with the objects that live long. Otherwise any steady load doubles it until it has
+ * 128 MiB on Node.js 24, however little the process holds. Its limit cannot be changed after the start, but its growth
+ * can be turned off and on. That also applies to worker threads. Why: ADR 194.
+ */
+export function limitYoungGeneration({ processBytes }: Memory): void {
+  if (processBytes <= SMALL_BYTES || SEMI_SPACE.test(givenFlags())) return;
+  isYoungLimited = true;
+  let liveBytes = 0;
+  new PerformanceObserver((list) => {
+    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
+    if (young === undefined) return;
+    if (list.getEntries().some(isFullCollection))
+      liveBytes = getHeapStatistics().used_heap_size - young.space_used_size;
+    // The young generation has two halves, and V8 reports the capacity of one.
+    const youngBytes = 2 * (young.space_used_size + young.space_available_size);
+    const mayDouble = 2 * youngBytes <= Math.max(YOUNG_BYTES_MIN, liveBytes * YOUNG_SHARE);
+    // The flag is set every time, because Node.js 20 resets it when a thread starts.
+    setFlagsFromString(`--semi-space-growth-factor=${mayDouble ? 2 : 1}`);
+  }).observe({ entryTypes: ['gc'] });
+}
+
+const isFullCollection = (entry: object): boolean =>
+  (entry as { readonly detail: NodeGCPerformanceDetail }).detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
+
+/** Starts a busy thread with a young generation of this size, since `limitYoungGeneration` may keep it from growing. */
+export function startWithYoungGeneration(mebibytes: number, start: () => Worker): Worker {
+  if (!isYoungLimited) return start();
+  setFlagsFromString(`--min-semi-space-size=${mebibytes / 2}`);
+  return start().once('online', () => setFlagsFromString('--min-semi-space-size=0'));
 }
 
 /** The first row that applies to a setting wins. `setting` also matches the flags by which operators control it. */
@@ -53,7 +95,7 @@ const V8_FLAGS: readonly { readonly flag: string; readonly upTo: number; readonl
   { flag: '--no-wasm-tier-up', upTo: Infinity, setting: /liftoff|wasm.tier/ },
   { flag: '--no-wasm-dynamic-tiering', upTo: Infinity, setting: /liftoff|wasm.dynamic/ },
   // The size of the young generation can only be set from outside, but it can be kept from growing.
-  { flag: '--semi-space-growth-factor=1', upTo: SMALL_BYTES, setting: /semi.space/ },
+  { flag: '--semi-space-growth-factor=1', upTo: SMALL_BYTES, setting: SEMI_SPACE },
   { flag: '--optimize-for-size', upTo: SMALL_BYTES, setting: /optimize.for.size/ },
   // By default, the heap grows to two to four times its content before garbage is collected.
   { flag: '--heap-growing-percent=20', upTo: SMALL_BYTES, setting: /heap.growing/ },

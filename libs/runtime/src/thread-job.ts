@@ -7,11 +7,13 @@
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { AppError, messageOf, type ErrorCode } from '@tocsin/kernel';
+import { startWithYoungGeneration } from './heap.ts';
 
 const MIB = 1024 * 1024;
 const WATCH_EVERY_MS = 20;
 /** The rest is for code, young objects and the garbage collector. */
 const HEAP_SHARE = 0.6;
+const YOUNG_MIB = 16;
 
 interface ThreadLimits {
   /** Names the job in errors, like `the replay`. */
@@ -32,9 +34,12 @@ export function runInThread<T>(url: URL, job: unknown, { bytes, name, timeMs }: 
     const sizeMax = process.memoryUsage.rss() + bytes;
     const resourceLimits = {
       maxOldGenerationSizeMb: (bytes * HEAP_SHARE) / MIB,
-      maxYoungGenerationSizeMb: 16,
+      maxYoungGenerationSizeMb: YOUNG_MIB,
     };
-    const worker = new Worker(url, { workerData: job, resourceLimits, name });
+    const worker = startWithYoungGeneration(
+      YOUNG_MIB,
+      () => new Worker(url, { workerData: job, resourceLimits, name }),
+    );
     let outcome: Outcome<T> | undefined;
     const end = (first: Outcome<T>): void => {
       outcome ??= first;
