@@ -1,7 +1,8 @@
 /**
  * 200 tenants in one cell of three alertmanagers, and then in two cells of three. A replica is idle before the tenants
  * are added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
- * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself.
+ * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=300` gives each
+ * tenant 300 alerts instead of 100, sends as many in a second as before, and takes twice as long.
  */
 import { setPriority } from 'node:os';
 import { cellsOfTenants, startCells, startConsoleOf } from '../support/cells.ts';
@@ -12,9 +13,10 @@ import { serve, textOf } from './rules/world.ts';
 
 const SCALE = Number(process.env['CELLS_SCALE'] ?? 1);
 const TENANTS = Array.from({ length: 200 * SCALE }, (_, index) => `t${index}`);
-const ALERTS = 100;
+const ALERTS = Number(process.env['CELLS_ALERTS'] ?? 100);
 const GROUPS = 5;
 const RESEND_MS = 10_000 * SCALE;
+const ROUND_MS = (RESEND_MS * ALERTS) / 100;
 const PROBES = 30 * SCALE;
 const GOAL = 0.6;
 
@@ -35,6 +37,12 @@ async function usageOf(replicas: readonly Replica[], run: () => Promise<void>): 
   await run().finally(() => clearInterval(sampling));
   const millicores = ((each(cpuSeconds) - before) * 1e6) / (performance.now() - startedAt);
   return { millicores, mebibytes: mean(samples) };
+}
+
+/** It doubles in steps, so it can explain a jump in memory. */
+async function youngMiB({ url }: Replica): Promise<number> {
+  const metrics = await (await fetch(`${url}/metrics`)).text();
+  return Number(/^nodejs_heap_space_size_total_bytes\{space="new"\} (\d+)/m.exec(metrics)?.[1]) / 2 ** 20;
 }
 
 /** Returns the status. */
@@ -63,7 +71,8 @@ async function resend(url: string, first: number, count: number): Promise<void> 
     for (const [index, tenant] of TENANTS.entries()) {
       const status = await post(url, tenant, labels);
       if (status !== 200) throw new Error(`the alerts of ${tenant} were answered with ${status}`);
-      await pace(startedAt + ((index + 1) * RESEND_MS) / TENANTS.length - performance.now());
+      const nextAt = startedAt + ((index + 1) * ROUND_MS) / TENANTS.length;
+      await pace(Math.max(0, nextAt - performance.now()));
     }
   }
 }
@@ -120,6 +129,11 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   show(`${name}: CPU above idle`, 'millicores', above.millicores);
   show(`${name}: memory of an idle replica`, 'MiB', idle.mebibytes);
   show(`${name}: memory above idle`, 'MiB', above.mebibytes);
+  show(
+    `${name}: young generation of V8 at the end`,
+    'MiB',
+    mean(await Promise.all(cells.flat().map(youngMiB))),
+  );
   if (cells[1] === undefined) return above;
   await Promise.all(cells.flat().map(untilIdle));
   await flood(url, cells[1], arrivals, show);
