@@ -88,6 +88,15 @@ describe('the index of alerts', () => {
     expect(sorted).toEqual([...sorted].sort());
   });
 
+  it('keeps no trace of a removed item, even if nobody lists the items', () => {
+    const index = new AlertIndex<Indexed>();
+    const item = heldOf({ instance: 'a' });
+    index.add(item);
+    index.remove([item]);
+    index.add(item);
+    expect(index.all()).toEqual([item]);
+  });
+
   it('never changes a list that it has returned', () => {
     const index = new AlertIndex<Indexed>();
     const items = ['a', 'b', 'c'].map((text) => heldOf({ instance: text }));

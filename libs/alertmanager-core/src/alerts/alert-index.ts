@@ -27,8 +27,6 @@ export class AlertIndex<T extends Indexed> {
   #ordered: readonly T[] = [];
   /** Items that are not in `#ordered` yet. */
   #added: T[] = [];
-  /** Items that are still in `#ordered`. */
-  #removed = new Set<T>();
   /** Indexes by label name; the most recently used one is last. */
   readonly #names = new Map<string, Map<string, Posting<T>>>();
 
@@ -40,18 +38,15 @@ export class AlertIndex<T extends Indexed> {
   /** Removes the items. The indexes by label are rebuilt when they are next needed. */
   remove(items: readonly T[]): void {
     if (items.length === 0) return;
-    for (const item of items) this.#removed.add(item);
+    const removed = new Set(items);
+    const isHeld = (item: T): boolean => !removed.has(item);
+    this.#ordered = this.#ordered.filter(isHeld);
+    this.#added = this.#added.filter(isHeld);
     this.#names.clear();
   }
 
   /** Returns all items sorted by fingerprint. */
   all(): readonly T[] {
-    if (this.#removed.size > 0) {
-      const isHeld = (item: T): boolean => !this.#removed.has(item);
-      this.#ordered = this.#ordered.filter(isHeld);
-      this.#added = this.#added.filter(isHeld);
-      this.#removed = new Set();
-    }
     if (this.#added.length > 0) {
       this.#ordered = merged(this.#ordered, sortedByFingerprint(this.#added));
       this.#added = [];
