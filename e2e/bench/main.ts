@@ -28,6 +28,7 @@ import { benchListing } from './listing.ts';
 import { benchNewAlerts } from './new-alerts.ts';
 import { benchNotifications } from './notifications.ts';
 import { benchOverload } from './overload/overload.ts';
+import { benchReplay } from './replay.ts';
 import { benchRest } from './rest.ts';
 import { benchSilences } from './silences.ts';
 import { benchSingle } from './single.ts';
@@ -53,6 +54,7 @@ const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<voi
   console: benchConsole,
   tenants: benchTenants,
   cells: benchCells,
+  replay: benchReplay,
 };
 
 async function main(): Promise<void> {
