@@ -25,6 +25,8 @@ import type { NflogEntry, ReceiverData } from './nflog-entry.ts';
 /** Beyond this number, new keys from peers are rejected and counted. */
 const NFLOG_MAX_ENTRIES = 1_000_000;
 
+const NO_BYTES: Uint8Array = new Uint8Array();
+
 export interface Notified {
   readonly groupKey: string;
   readonly receiver: ReceiverRef;
@@ -38,6 +40,7 @@ export interface Notified {
   readonly retentionMs: number;
   /** The entry that the log currently holds for this key. */
   readonly replaces: Pick<NflogEntry, 'at' | 'expiresAt'> | undefined;
+  readonly encode?: typeof encodeNflogEntry;
 }
 
 /**
@@ -58,10 +61,11 @@ export const nflogLifetimeMs = (repeatIntervalMs: number, retentionMs: number): 
  * bring the old entry back, and alerts that fire again would count as notified.
  */
 export function nflogEntryFor(notified: Notified): NflogEntry {
-  const { groupKey, receiver, firing, resolved, receiverData, now } = notified;
+  const { groupKey, receiver, firing, resolved, receiverData, now, encode = encodeNflogEntry } = notified;
   const at = stampAfter(notified.replaces, now);
   const ownEnd = addMs(instantOf(now), nflogLifetimeMs(notified.repeatIntervalMs, notified.retentionMs));
   const entry = {
+    bytes: NO_BYTES,
     groupKey,
     receiver,
     at,
@@ -70,7 +74,8 @@ export function nflogEntryFor(notified: Notified): NflogEntry {
     receiverData,
     expiresAt: laterOf(ownEnd, notified.replaces?.expiresAt),
   };
-  return { bytes: encodeNflogEntry(entry), ...entry };
+  entry.bytes = encode(entry);
+  return entry;
 }
 
 /**
@@ -169,7 +174,8 @@ export class Nflog {
 
   #replace(groupKey: string, before: NflogEntry | undefined, after: NflogEntry | undefined): void {
     const held = this.#byGroup.get(groupKey) ?? [];
-    const entries = held.filter((entry) => entry !== before).concat(after ?? []);
+    const others = held.filter((entry) => entry !== before);
+    const entries = after === undefined ? others : others.length === 0 ? [after] : others.concat(after);
     if (entries.length === 0) this.#byGroup.delete(groupKey);
     else this.#byGroup.set(groupKey, entries);
     this.#size += entries.length - held.length;

@@ -285,7 +285,7 @@ export class RunningConfiguration {
       receivers,
       tenant,
       stop: this.stop,
-      nextId: parts.isReplay === true ? (): string => String(++drafts) : undefined,
+      replay: parts.isReplay === true ? { nextId: (): string => String(++drafts) } : undefined,
       recordedGroupsMax: settings.recordedGroupsMax,
       intervals: this.intervals,
       routeLabels: this.routeLabels,

@@ -41,17 +41,21 @@ interface UnsentQuestion {
   readonly ended: ReadonlySet<AlertHash>;
   /** The integration belongs to a fallback, and nothing is left to send. */
   readonly isIdleFallback: boolean;
+  readonly encode?: typeof encodeNflogEntry;
 }
 
 /** Returns the entry without the ended alerts whose end is not owed, or undefined if it lists none. */
 export function withoutUnsentEnds(question: UnsentQuestion): NflogEntry | undefined {
-  const { entry, ended } = question;
-  const removable = new Set(removableOf(question).map(({ alert }) => alert.labels.hash));
-  const firing = entry.firing.filter((hash) => !(ended.has(hash) && removable.has(hash)));
+  const { encode = encodeNflogEntry, entry, ended } = question;
+  const removable = new Set<AlertHash>();
+  for (const { alert } of removableOf(question))
+    if (ended.has(alert.labels.hash)) removable.add(alert.labels.hash);
+  const firing = entry.firing.filter((hash) => !removable.has(hash));
   const removed = entry.firing.length - firing.length;
   if (removed === 0) return undefined;
   const changed = { ...entry, firing, at: addMs(entry.at, removed * NANOS_FOR_EACH_REMOVED * 1e-6) };
-  return { ...changed, bytes: encodeNflogEntry(changed) };
+  changed.bytes = encode(changed);
+  return changed;
 }
 
 function removableOf({ batch, entry, integration, isIdleFallback }: UnsentQuestion): readonly FlushAlert[] {

@@ -100,9 +100,14 @@ function withoutOverlaps(read: readonly RecordedEpisode[]): readonly RecordedEpi
   for (const episode of read.toSorted(byStart)) {
     const list = byLabels.get(episode.labels.fingerprint) ?? [];
     const last = list.at(-1);
-    if (last === undefined || (last.endsAt ?? Infinity) <= episode.startsAt)
-      append(byLabels, episode.labels.fingerprint, { ...episode, labels: last?.labels ?? episode.labels });
-    else if ((episode.endsAt ?? Infinity) > (last.endsAt ?? Infinity))
+    if (last === undefined || (last.endsAt ?? Infinity) <= episode.startsAt) {
+      // Equal sets become one object, so that a replay hashes and checks them once.
+      const labels = last?.labels ?? episode.labels;
+      const isSame =
+        episode.annotations !== undefined && last?.annotations?.equals(episode.annotations) === true;
+      const annotations = isSame ? last.annotations : episode.annotations;
+      append(byLabels, labels.fingerprint, { ...episode, labels, annotations });
+    } else if ((episode.endsAt ?? Infinity) > (last.endsAt ?? Infinity))
       list[list.length - 1] = { ...last, endsAt: episode.endsAt };
   }
   return [...byLabels.values()].flat().sort(byStart);

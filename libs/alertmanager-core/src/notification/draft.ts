@@ -69,8 +69,8 @@ export interface DraftDeps extends LateAlertDeps {
   readonly mayLackAlerts: () => boolean;
   readonly otherCell: OtherCell | undefined;
   readonly receivers: Pick<ReceiversClient, 'isInProcess'>;
-  /** Replaces the hash in a replay, where no receivers replica has to recognise a duplicate. */
-  readonly nextId?: (() => string) | undefined;
+  /** Only set in a replay. Its receivers read no alerts and recognise no duplicates, so a counter replaces the hash. */
+  readonly replay?: { readonly nextId: () => string } | undefined;
 }
 
 /** The part of a flush that concerns one integration. */
@@ -121,7 +121,7 @@ export class Draft {
     const resolved: AlertHash[] = [];
     for (const { alert, isResolved } of alerts) (isResolved ? resolved : firing).push(alert.labels.hash);
     this.#tenant = deps.tenant;
-    this.#id = deps.nextId?.();
+    this.#id = deps.replay?.nextId();
     this.pending = pending;
     this.alerts = alerts;
     this.firing = firing;
@@ -289,7 +289,7 @@ export function requestFor(
   const now = deps.clock.wall();
   const { alerts, omitted, truncatedAlerts } = contentFor(
     integration,
-    draft.alertsToSend,
+    deps.replay === undefined ? draft.alertsToSend : [],
     draft.entry,
     deps.receivers.isInProcess,
   );

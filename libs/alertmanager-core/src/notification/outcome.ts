@@ -51,7 +51,11 @@ export function writeLogEntry(
   const own = { firing: draft.firing.concat(draft.lacking, draft.open), resolved: draft.resolved };
   const isExtended = replaces !== undefined && replaces !== draft.entry && isExtendedBy(own, now, replaces);
   const firing = isExtended ? replaces.firing : own.firing;
-  const data = withEnds(receiverData, { alerts: draft.alerts, firing, now, replaces }, deps.validMsOf);
+  // Only a replica that has paused reads the ends.
+  const data =
+    deps.replay === undefined
+      ? withEnds(receiverData, { alerts: draft.alerts, firing, now, replaces }, deps.validMsOf)
+      : receiverData;
   const entry = nflogEntryFor({
     groupKey: group.key,
     receiver,
@@ -62,6 +66,7 @@ export function writeLogEntry(
     retentionMs: deps.retentionMs,
     repeatIntervalMs: group.route.repeatIntervalMs,
     replaces,
+    encode: deps.log.encode,
   });
   deps.log.record(entry);
   deps.onRecorded(entry);
@@ -92,14 +97,18 @@ export function recordDelivery(
   deps.cluster.leases.delivered(lease, outcome.isRepeat === true ? '' : draft.id, {
     channel: nflogChannel(deps.tenant),
     key: nflogKey(group.key, loggedAs),
-    ...at,
+    seconds: at.seconds,
+    nanos: at.nanos,
   });
   deps.requestedFlushes.onOutcome(lease, outcome);
   deps.emit(
     deps.tenant,
     {
       type: 'delivered',
-      ...aboutNotification(draft),
+      receiver,
+      notificationId: draft.id,
+      groupKey: group.key,
+      routeId: group.route.id,
       firing: draft.firing,
       resolved: draft.resolved,
       reason,
@@ -133,7 +142,13 @@ export function recordReached(deps: OutcomeDeps, draft: Draft, outcome: ClientOu
 export function reportAttempt(
   deps: OutcomeDeps,
   draft: Draft,
-  result: Pick<Attempt, 'attempt' | 'digestOf' | 'latencyMs' | 'outcome' | 'span'>,
+  {
+    attempt,
+    digestOf,
+    latencyMs,
+    outcome,
+    span,
+  }: Pick<Attempt, 'attempt' | 'digestOf' | 'latencyMs' | 'outcome' | 'span'>,
 ): void {
   const { alertsToSend, answer, id, pending } = draft;
   deps.hooks.report('attempted', {
@@ -146,7 +161,11 @@ export function reportAttempt(
     alerts: alertsToSend.map(({ alert }) => alert.labels),
     firing: draft.firing.length,
     notification: draft,
-    ...result,
+    outcome,
+    attempt,
+    latencyMs,
+    span,
+    digestOf,
   });
 }
 
@@ -176,7 +195,10 @@ export function recordAttempt(
     deps.tenant,
     {
       type: 'attempted',
-      ...aboutNotification(draft),
+      receiver,
+      notificationId: draft.id,
+      groupKey: context.group.key,
+      routeId: context.group.route.id,
       firing: draft.firing,
       resolved: draft.resolved,
       reason: draft.answer.reason,

@@ -26,15 +26,19 @@ export interface SuppressedDeps {
 }
 
 /** Lists the integrations of the group's receiver and of its fallbacks. */
-const integrationsOf = (
+function integrationsOf(
   { fallbackChainOf }: SuppressedDeps,
   { route }: Group,
-): readonly (readonly [IntegrationConfig, ReceiverRef])[] =>
-  fallbackChainOf(route.receiver).flatMap(({ name, integrations }) =>
-    integrations.map(
-      (each) => [each, { groupName: name, integration: each.integration, index: each.index }] as const,
-    ),
-  );
+): readonly { readonly integration: IntegrationConfig; readonly ref: ReceiverRef }[] {
+  const all = [];
+  for (const { name, integrations } of fallbackChainOf(route.receiver))
+    for (const each of integrations)
+      all.push({
+        integration: each,
+        ref: { groupName: name, integration: each.integration, index: each.index },
+      });
+  return all;
+}
 
 /**
  * Whether a receiver or its fallbacks must be notified of the end of suppressed alerts. Log entries that are needed
@@ -45,8 +49,8 @@ export function isSuppressedEndDue(deps: SuppressedDeps, { group }: FlushContext
   const { clock, log, retentionMs } = deps;
   const lifetimeMs = nflogLifetimeMs(group.route.repeatIntervalMs, retentionMs);
   let isDue = false;
-  for (const [{ sendResolvedWhenSuppressed }, ref] of integrationsOf(deps, group)) {
-    if (sendResolvedWhenSuppressed !== true) continue;
+  for (const { integration, ref } of integrationsOf(deps, group)) {
+    if (integration.sendResolvedWhenSuppressed !== true) continue;
     const entry = log.entryOf(group.key, ref);
     isDue ||= withSuppressedEnds(batch, entry).length > batch.unsuppressed.length;
     for (const each of [entry, log.nflog.get(group.key, escalationRef(ref))]) {
@@ -71,12 +75,19 @@ export function removeUnsentEnds(
   if (alerts.length === 0) return;
   const ended = new Set(alerts.map(({ labels }) => labels.hash));
   let batch: Batch | undefined;
-  for (const [integration, ref] of integrationsOf(deps, group)) {
+  for (const { integration, ref } of integrationsOf(deps, group)) {
     const entry = deps.log.nflog.get(group.key, ref);
     if (entry?.firing.some((hash) => ended.has(hash)) !== true) continue;
     batch ??= alertsDue();
     const isIdleFallback = isDone && ref.groupName !== group.route.receiver;
-    const changed = withoutUnsentEnds({ entry, integration, batch, ended, isIdleFallback });
+    const changed = withoutUnsentEnds({
+      entry,
+      integration,
+      batch,
+      ended,
+      isIdleFallback,
+      encode: deps.log.encode,
+    });
     if (changed !== undefined) deps.log.renew(changed);
   }
 }

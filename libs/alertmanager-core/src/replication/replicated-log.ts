@@ -8,6 +8,7 @@
 import {
   decodeNflogEntry,
   decodeSilence,
+  encodeNflogEntry,
   isRenewalOf,
   formatMatcherSets,
   replicatedNflogEntry,
@@ -75,10 +76,13 @@ interface Awaited {
 
 /** If more entries arrive at once, they are the full state of a peer, and no events are recorded. */
 const NEWS_MAX = 64;
+const NO_BYTES = new Uint8Array();
 
 export class ReplicatedLog {
   readonly nflog: Nflog;
   readonly silences: Silences;
+  /** A replay neither stores its entries nor passes them on, so they need no bytes. */
+  readonly encode: typeof encodeNflogEntry;
   /** Must be set, and restored, before the log is restored. */
   forgotten: ForgottenRecords | undefined;
   readonly #deps: Deps;
@@ -92,6 +96,7 @@ export class ReplicatedLog {
   constructor(nflog: Nflog, silences: Silences, deps: Deps) {
     this.nflog = nflog;
     this.silences = silences;
+    this.encode = deps.isReplay === true ? (): Uint8Array => NO_BYTES : encodeNflogEntry;
     this.#deps = deps;
   }
 

@@ -103,10 +103,9 @@ export class Observer {
 
   #onAttempt(
     tenant: TenantAlertmanager,
-    { digestOf, notification, outcome, reason, ...attempt }: Attempt,
+    { digestOf, notification, outcome, reason, groupKey, receiver: ref }: Attempt,
   ): void {
     if (notification === undefined || notification.pending.context.isTest === true) return;
-    const { groupKey, receiver: ref } = attempt;
     const { groupName: receiver, index, integration } = ref;
     const at = this.#clock.wall();
     const destination = this.#destinationOf(tenant, notification);

@@ -107,13 +107,23 @@ export async function replay(
     void script.push({ at: Math.max(world.now, time - begin), run });
   for (const silence of recording.silences)
     if (silence.endsAt > begin) at(silence.startsAt, () => addSilence(tenant, silence));
+  /** The annotations with which each alert was last accepted. */
+  const checked = new Map<LabelSet, LabelSet>();
   const put = (episode: RecordedEpisode, endsAt: WallMs): void => {
     const { annotations = LabelSet.empty, labels, startsAt } = episode;
-    const times = { startsAt: instantOf(startsAt), endsAt: instantOf(endsAt) };
-    const [rejection] = tenant.alerts.put([
-      { labels, annotations, generatorUrl: '', traceparent: '', ...times },
-    ]);
-    if (rejection !== undefined) warn(`An alert was refused: ${rejection.reason}`);
+    const rejection = tenant.alerts.put([
+      {
+        labels,
+        annotations,
+        isPrepared: checked.get(labels) === annotations,
+        startsAt: instantOf(startsAt),
+        endsAt: instantOf(endsAt),
+        generatorUrl: '',
+        traceparent: '',
+      },
+    ])[0];
+    if (rejection === undefined) checked.set(labels, annotations);
+    else warn(`An alert was refused: ${rejection.reason}`);
   };
   const acknowledge = ({ labels }: RecordedEpisode): void => {
     const alert = tenant.alerts.get(labels.fingerprint);
