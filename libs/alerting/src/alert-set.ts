@@ -120,7 +120,8 @@ function checkPairs(what: 'label set' | 'annotations', set: LabelSet, mode: Matc
   if (names.length > PAIRS_MAX) throw tooManyPairs(what, names.length);
   let length = 0;
   for (let index = 0; index < names.length; index++) {
-    const [name = '', value = ''] = [names[index], values[index]];
+    const name = names[index] ?? '';
+    const value = values[index] ?? '';
     if (!isValidLabelName(name, mode))
       throw AppError.invalid(`invalid ${what}: invalid name ${goQuote(name)}`, { label: name });
     if (!isWellFormed(value))
@@ -145,7 +146,8 @@ function checkPairs(what: 'label set' | 'annotations', set: LabelSet, mode: Matc
 export function mergeAlert(stored: Alert, incoming: Alert, now: WallMs): Alert {
   const isOne = overlaps(stored, incoming);
   const isIncomingYounger = !isOne || compareInstants(incoming.updatedAt, stored.updatedAt) >= 0;
-  const [younger, older] = isIncomingYounger ? [incoming, stored] : [stored, incoming];
+  const younger = isIncomingYounger ? incoming : stored;
+  const older = isIncomingYounger ? stored : incoming;
   const startsAt = isOne && isAfter(younger.startsAt, older.startsAt) ? older.startsAt : younger.startsAt;
   const endsAt = isOne ? mergedEnd(younger, older, now) : incoming.endsAt;
   return {

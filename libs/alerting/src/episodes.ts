@@ -48,7 +48,7 @@ export const endsSeenBy = (
   snapshot: readonly FlushAlert[],
   groupAlerts: ReadonlyMap<Fingerprint, Alert>,
 ): readonly Alert[] =>
-  alertsToDrop(groupAlerts, snapshot).flatMap((fingerprint) => groupAlerts.get(fingerprint) ?? []);
+  alertsToDrop(groupAlerts, snapshot).map((fingerprint) => groupAlerts.get(fingerprint) as Alert);
 
 /** The episode of a group is over when nothing fires, or when all alerts that are not suppressed have ended. */
 export const isEpisodeOver = ({ unsuppressed, suppressed }: Batch): boolean =>

@@ -7,7 +7,7 @@ import type { Alert, Fingerprint, LabelSet } from '@tocsin/model';
 import { compareForFlush, flushAlertOf, type FlushAlert } from './group.ts';
 
 /** Smaller groups are sorted whenever they are read, which saves memory. */
-export const ORDERED_FROM_SIZE = 64 as const;
+export const ORDERED_FROM_SIZE = 4 as const;
 
 interface OrderedGroup {
   readonly alerts: ReadonlyMap<Fingerprint, Alert>;

@@ -87,11 +87,12 @@ function compareLabel(name: string, left: LabelSet, right: LabelSet): number {
  */
 export function compareLabelSets(left: LabelSet, right: LabelSet): number {
   if (left.size !== right.size) return left.size - right.size;
-  const [names, values, otherNames, otherValues] = [left.names, left.values, right.names, right.values];
+  const { names, values } = left;
+  const { names: otherNames, values: otherValues } = right;
   for (let index = 0; index < names.length; index++) {
-    const [name = '', otherName = ''] = [names[index], otherNames[index]];
-    const [value = '', otherValue = ''] = [values[index], otherValues[index]];
-    const order = compareUtf8(otherName, name) || compareUtf8(value, otherValue);
+    const order =
+      compareUtf8(otherNames[index] ?? '', names[index] ?? '') ||
+      compareUtf8(values[index] ?? '', otherValues[index] ?? '');
     if (order !== 0) return order;
   }
   return 0;

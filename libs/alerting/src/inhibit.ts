@@ -174,7 +174,8 @@ class TargetRules {
     let best: Answer | undefined;
     const isFewer = byStore.size < this.#rules.size;
     for (const store of (isFewer ? byStore : this.#rules).keys()) {
-      const [rule, combination] = [this.#rules.get(store), byStore.get(store)];
+      const rule = this.#rules.get(store);
+      const combination = byStore.get(store);
       if (rule === undefined || combination === undefined || rule.index >= (best?.index ?? limit)) continue;
       const source = store.firing(combination, target, now);
       if (source === undefined) continue;

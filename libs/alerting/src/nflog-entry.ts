@@ -32,7 +32,10 @@ export const markedUnconfirmed = (data: ReceiverData): ReceiverData => new Map(d
 
 /** Returns the data of an entry as the integration gave it. */
 export const integrationDataOf = (entry: NflogEntry | undefined): ReceiverData =>
-  new Map([...(entry?.receiverData ?? [])].filter(([key]) => key !== UNCONFIRMED_KEY && key !== ENDS_KEY));
+  entry === undefined || entry.receiverData.size === 0
+    ? NO_DATA
+    : new Map([...entry.receiverData].filter(([key]) => key !== UNCONFIRMED_KEY && key !== ENDS_KEY));
+const NO_DATA: ReceiverData = new Map();
 
 /** Shorter lists are searched. */
 const INDEXED_FROM_LENGTH = 64;

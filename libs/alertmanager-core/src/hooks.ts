@@ -189,7 +189,10 @@ export interface Hooks {
 const isFromCore = (error: unknown): boolean =>
   error instanceof AppError && (error.code === 'cancelled' || error.isRetryable);
 
-type Named<Hook> = readonly [feature: string, hook: Hook];
+interface Named<Hook> {
+  readonly feature: string;
+  readonly hook: Hook;
+}
 type Question = Exclude<keyof Hooks, 'on'>;
 
 /** The hooks of all features of one tenant. */
@@ -212,7 +215,7 @@ export class TenantHooks {
         hooks.mayAct ??= () => true;
       this.#subscribers.add(feature, on);
       for (const [name, hook] of Object.entries(hooks) as [Question, never][])
-        this.#hooks[name] = [...(this.#hooks[name] ?? []), [feature, hook]] as never;
+        this.#hooks[name] = [...(this.#hooks[name] ?? []), { feature, hook }] as never;
     } catch (error) {
       this.#onError(feature, error);
     }
@@ -263,7 +266,7 @@ export class TenantHooks {
   runFlush(flush: Flush, notify: () => Promise<CoveredUntil>, index = 0): Promise<CoveredUntil> {
     const named = this.#hooks.onFlush?.[index];
     if (named === undefined) return notify();
-    const [feature, hook] = named;
+    const { feature, hook } = named;
     let notified: Promise<CoveredUntil> | undefined;
     const rest = (): Promise<CoveredUntil> => (notified ??= this.runFlush(flush, notify, index + 1));
     try {
@@ -293,7 +296,7 @@ export class TenantHooks {
     ask: (hook: Hook) => Answer | undefined,
   ): readonly Answer[] {
     const answers: Answer[] = [];
-    for (const [feature, hook] of hooks) {
+    for (const { feature, hook } of hooks) {
       try {
         const answer = ask(hook);
         if (answer !== undefined) answers.push(answer);
@@ -305,7 +308,7 @@ export class TenantHooks {
   }
 
   async #inTurn<Hook>(hooks: readonly Named<Hook>[] = [], run: (hook: Hook) => Promise<void>): Promise<void> {
-    for (const [feature, hook] of hooks) {
+    for (const { feature, hook } of hooks) {
       try {
         await run(hook);
       } catch (error) {

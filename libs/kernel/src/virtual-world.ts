@@ -124,10 +124,10 @@ class EventHeap {
     let at = 0;
     for (;;) {
       let child = 2 * at + 1;
-      const [left, right] = [events[child], events[child + 1]];
-      if (left === undefined) break;
-      let smaller = left;
-      if (right !== undefined && isBefore(right, left)) {
+      if (child >= events.length) break;
+      let smaller = events[child] as WorldEvent;
+      const right = child + 1 < events.length ? events[child + 1] : undefined;
+      if (right !== undefined && isBefore(right, smaller)) {
         smaller = right;
         child++;
       }

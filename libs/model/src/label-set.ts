@@ -82,8 +82,19 @@ export class LabelSet {
   }
 
   filter(keep: (name: string, value: string) => boolean): LabelSet {
-    const kept = this.pairs.filter(([name, value]) => keep(name, value));
-    return kept.length === this.size ? this : LabelSet.of(kept);
+    const { names, values } = this;
+    const keptNames: string[] = [];
+    const keptValues: string[] = [];
+    for (let index = 0; index < names.length; index++) {
+      const name = names[index] ?? '';
+      const value = values[index] ?? '';
+      if (!keep(name, value)) continue;
+      keptNames.push(name);
+      keptValues.push(value);
+    }
+    if (keptNames.length === names.length) return this;
+    // The copy drops the spare capacity of an array that has grown.
+    return keptNames.length === 0 ? LabelSet.empty : new LabelSet(sharedNames(keptNames), keptValues.slice());
   }
 
   /** Returns these labels with those of `over`, which take precedence. */
@@ -156,7 +167,8 @@ export class LabelSet {
    * (docs/spec/gossip.md 4.4).
    */
   toString(): string {
-    return `{${this.pairs.map(([name, value]) => `${name}=${goQuote(value)}`).join(', ')}}`;
+    const { names, values } = this;
+    return `{${names.map((name, index) => `${name}=${goQuote(values[index] ?? '')}`).join(', ')}}`;
   }
 
   #hashed(hash: (bytes: Uint8Array, length: number) => string): string {
@@ -187,8 +199,8 @@ export class LabelSet {
 const PLAIN = /^[ !#-[\]-\ud7ff\ue000-\uffff]*$/;
 const jsonText = (text: string): string => (PLAIN.test(text) ? `"${text}"` : JSON.stringify(text));
 
-const nameOf = ([name]: LabelPair): string => name;
-const valueOf = ([, value]: LabelPair): string => value;
+const nameOf = (pair: LabelPair): string => pair[0];
+const valueOf = (pair: LabelPair): string => pair[1];
 
 // A single buffer is enough, because it is written and read within one synchronous call.
 let scratch = new Uint8Array(1024);

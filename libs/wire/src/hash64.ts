@@ -67,7 +67,8 @@ export function xxh64Hex(bytes: Uint8Array, length: number = bytes.length): stri
   add(0, length);
   let at = lanesEnd;
   for (; at + 8 <= length; at += 8) {
-    const [accHigh, accLow] = [high, low];
+    const accHigh = high;
+    const accLow = low;
     set(0, 0);
     round(bytes, at);
     xor(accHigh, accLow);
@@ -76,7 +77,8 @@ export function xxh64Hex(bytes: Uint8Array, length: number = bytes.length): stri
     add(0x85ebca77, 0xc2b2ae63); // P4
   }
   if (at + 4 <= length) {
-    const [accHigh, accLow] = [high, low];
+    const accHigh = high;
+    const accLow = low;
     set(0, word32(bytes, at));
     multiplyByP1();
     xor(accHigh, accLow);
@@ -86,7 +88,8 @@ export function xxh64Hex(bytes: Uint8Array, length: number = bytes.length): stri
     at += 4;
   }
   for (; at < length; at++) {
-    const [accHigh, accLow] = [high, low];
+    const accHigh = high;
+    const accLow = low;
     set(0, bytes[at] ?? 0);
     multiply(0x27d4eb2f, 0x165667c5); // P5
     xor(accHigh, accLow);
@@ -110,12 +113,14 @@ function mixLanes(bytes: Uint8Array, end: number): void {
     lanes[2 * lane] = high;
     lanes[2 * lane + 1] = low;
   }
-  let [sumHigh, sumLow] = [0, 0];
+  let sumHigh = 0;
+  let sumLow = 0;
   for (let lane = 0; lane < 4; lane++) {
     set(lanes[2 * lane] ?? 0, lanes[2 * lane + 1] ?? 0);
     rotate(LANE_TURNS[lane] ?? 0);
     add(sumHigh, sumLow);
-    [sumHigh, sumLow] = [high, low];
+    sumHigh = high;
+    sumLow = low;
   }
   for (let lane = 0; lane < 4; lane++) {
     set(lanes[2 * lane] ?? 0, lanes[2 * lane + 1] ?? 0);
@@ -125,7 +130,8 @@ function mixLanes(bytes: Uint8Array, end: number): void {
     xor(sumHigh, sumLow);
     multiplyByP1();
     add(0x85ebca77, 0xc2b2ae63); // P4
-    [sumHigh, sumLow] = [high, low];
+    sumHigh = high;
+    sumLow = low;
   }
 }
 const LANES = new Uint32Array(8);
@@ -136,7 +142,8 @@ const LANE_SEEDS = new Uint32Array([
 const LANE_TURNS = [1, 7, 12, 18];
 
 function round(bytes: Uint8Array, at: number): void {
-  const [accHigh, accLow] = [high, low];
+  const accHigh = high;
+  const accLow = low;
   set(word32(bytes, at + 4), word32(bytes, at));
   multiplyByP2();
   add(accHigh, accLow);

@@ -180,7 +180,8 @@ export class ProtoWriter {
   /** Writes a 64-bit number, given as two unsigned halves. */
   #halves(low: number, high: number): this {
     this.#reserve(10);
-    let [rest, top] = [low, high];
+    let rest = low;
+    let top = high;
     while (top > 0) {
       this.#bytes[this.#at++] = (rest & 0x7f) | 0x80;
       rest = ((rest >>> 7) | (top << 25)) >>> 0;

@@ -43,10 +43,11 @@ export function notificationId(parts: NotificationIdParts): string {
  */
 export function leaseKey(tenant: Tenant, groupKey: string, receiver: ReceiverRef): string {
   const text = `${tenant}\0${nflogKey(groupKey, receiver)}`;
-  const bytes = new Uint8Array(utf8Length(text));
-  writeUtf8(text, bytes, 0);
-  return xxh64Hex(bytes);
+  // UTF-8 needs at most three bytes for each UTF-16 unit.
+  const bytes = 3 * text.length <= scratch.length ? scratch : new Uint8Array(utf8Length(text));
+  return xxh64Hex(bytes, writeUtf8(text, bytes, 0));
 }
+const scratch = new Uint8Array(4096);
 
 /** The group key of the message that replays a dead letter whose alerts have ended. */
 export const replayKey = (letterId: string): string => `replay:${letterId}`;

@@ -563,7 +563,8 @@ export class AlertStore {
   collectGarbage(isNeeded: (fingerprint: Fingerprint) => boolean): readonly Alert[] {
     const now = this.#deps.clock.wall();
     const gone: Held[] = [];
-    for (const [fingerprint, held] of this.#held) {
+    for (const held of this.#held.values()) {
+      const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
       if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
       this.#held.delete(fingerprint);

@@ -103,7 +103,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
   get unreadSince(): WallMs | undefined {
-    const [first] = this.#pauses;
+    const first = this.#pauses[0];
     return first && this.#deps.clock.wall() - (this.#deps.clock.mono() - first.startedAt);
   }
 

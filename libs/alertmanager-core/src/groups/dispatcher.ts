@@ -215,10 +215,11 @@ export class Dispatcher {
       return;
     }
     const routes = matchRoutes(this.#root, alert.labels, alert.annotations);
-    const runners = routes.flatMap((route) => this.#join(route, alert) ?? []);
+    const joined = routes.map((route) => this.#join(route, alert));
+    const runners = joined.every(isDefined) ? joined : joined.filter(isDefined);
     // Senders repeat the end of an alert for minutes. If nobody waits for it, nothing needs to be recorded.
     if (runners.length === 0 && isResolvedAt(alert, this.#deps.clock.wall())) return;
-    const [first] = runners;
+    const first = runners[0];
     const membership = first && sharedMembership(first, runners, runners.length === routes.length);
     if (membership !== undefined) this.#memberships.set(fingerprint, membership);
     if (!this.#isAsBefore(fingerprint, runners)) this.#explain(alert, membership?.runners ?? NO_GROUPS);
@@ -568,7 +569,7 @@ export class Dispatcher {
     // The groups of the next alert with these labels are determined again.
     const left =
       this.#memberships.get(fingerprint)?.runners.filter((runner) => holds(runner, fingerprint)) ?? [];
-    const [first] = left;
+    const first = left[0];
     if (first === undefined) this.#memberships.delete(fingerprint);
     else this.#memberships.set(fingerprint, sharedMembership(first, left, false));
   }
@@ -637,6 +638,8 @@ function sharedMembership(
 /** Whether the flush did not cover a tick that fell due while it ran. */
 const isTickUncovered = ({ tickAt }: ScheduledGroup, coveredUntil: CoveredUntil): boolean =>
   tickAt !== undefined && (coveredUntil === undefined || coveredUntil <= tickAt);
+
+const isDefined = (runner: ScheduledGroup | undefined): runner is ScheduledGroup => runner !== undefined;
 
 const holds = ({ group }: ScheduledGroup, fingerprint: Fingerprint): boolean =>
   !group.isGone && group.alerts.has(fingerprint);

@@ -64,7 +64,8 @@ export async function runPipeline(
   try {
     deps.emit(deps.tenant, {
       type: 'flush-due',
-      ...about(group),
+      groupKey: group.key,
+      routeId: group.route.id,
       flush: group.flushes,
       alerts: alerts.map(fingerprintOf),
     });

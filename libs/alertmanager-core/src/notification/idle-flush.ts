@@ -59,16 +59,19 @@ export function finishIdleFlush(
   if (timeMute(group.route, deps.intervals, now) !== undefined) return undefined;
   const firing = new Set<AlertHash>();
   for (const alert of group.alerts.values()) {
-    const { labels } = alert;
-    if (isResolvedAt(alert, now) || inhibitor.mutes(labels, now) !== undefined) return undefined;
-    if (deps.log.silences.mutedBy(labels, labels.fingerprint, now).length > 0) return undefined;
-    firing.add(labels.hash);
+    if (isResolvedAt(alert, now)) return undefined;
+    firing.add(alert.labels.hash);
   }
   const covering: NflogEntry[] = [];
   for (const integration of receiver.integrations) {
     const entry = coveringEntry(deps, group, integration, firing, now);
     if (entry === undefined) return undefined;
     covering.push(entry);
+  }
+  // This costs most, so it comes last.
+  for (const { labels } of group.alerts.values()) {
+    if (inhibitor.mutes(labels, now) !== undefined) return undefined;
+    if (deps.log.silences.mutedBy(labels, labels.fingerprint, now).length > 0) return undefined;
   }
   if (group.mutedBy.length > 0) group.mutedBy = [];
   for (const fingerprint of group.alerts.keys()) deps.onSuppressed(fingerprint, false);

@@ -166,7 +166,8 @@ export function labelsOf({ names, values }: LabelSet): readonly Label[] {
 
 function notifiedAlertOf({ alert, isResolved }: FlushAlert): NotifiedAlert {
   const { startsAt, endsAt, generatorUrl } = alert;
-  const [labels, annotations] = [labelsOf(alert.labels), labelsOf(alert.annotations)];
+  const labels = labelsOf(alert.labels);
+  const annotations = labelsOf(alert.annotations);
   return isResolved
     ? { labels, annotations, startsAt, endsAt, generatorUrl }
     : { labels, annotations, startsAt, generatorUrl };
