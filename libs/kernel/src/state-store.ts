@@ -27,6 +27,8 @@ export interface StateRow {
   readonly expiresAtMs: number;
   /** The unmodified bytes from the network, so that unknown fields of newer releases survive. */
   readonly bytes: Uint8Array;
+  /** A row that encodes its bytes on demand may offer the text, whose UTF-8 they are. That saves a copy. */
+  readonly text?: string;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { compareUtf8, fnv1a64Hex, utf8Length, writeUtf8, xxh64Hex } from '@tocsin/wire';
+import { compareUtf8, fnv1a64Hex, writeUtf8, xxh64Hex } from '@tocsin/wire';
 import { goQuote } from './go-quote.ts';
 import { sharedNames, sharedText } from './shared-text.ts';
 
@@ -180,10 +180,11 @@ export class LabelSet {
   // Writes the bytes for both hashes: name 0xFF value 0xFF for each label.
   #write(): number {
     const { values } = this;
+    // UTF-8 needs at most three bytes for each UTF-16 unit.
     let needed = 0;
-    for (const name of this.#names) needed += utf8Length(name) + 2;
-    for (const value of values) needed += utf8Length(value);
-    if (needed > scratch.length) scratch = new Uint8Array(needed * 2);
+    for (const name of this.#names) needed += 3 * name.length + 2;
+    for (const value of values) needed += 3 * value.length;
+    if (needed > scratch.length) scratch = new Uint8Array(needed);
     let at = 0;
     for (let index = 0; index < this.#names.length; index++) {
       at = writeUtf8(this.#names[index] ?? '', scratch, at);

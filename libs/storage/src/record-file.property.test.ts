@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { StateKind } from '@tocsin/kernel';
+import type { StateKind, StateRow } from '@tocsin/kernel';
 import { decodeKeyText, encodeKeyText } from './key-text.ts';
 import { encodeRecord, isRecordFile, readRecordFile, recordFileHeader } from './record-file.ts';
 import type { Operation } from './record-file.ts';
@@ -60,6 +60,17 @@ describe('record file', () => {
         const content = readRecordFile(file);
         expect(texts(content.operations)).toEqual(texts(written));
         expect(content).toMatchObject({ isTorn: false, unreadable: 0, validBytes: file.length });
+      }),
+    );
+  });
+
+  it('writes the same record from the text of a row as from its bytes', () => {
+    fc.assert(
+      fc.property(fc.record(version), anyText, (named, text) => {
+        const row = { ...named, expiresAtMs: 0, bytes: new TextEncoder().encode(text) };
+        const recordOf = (each: StateRow): Buffer =>
+          encodeRecord({ does: 'merge', kind: 'alert', rows: [each] });
+        expect(recordOf({ ...row, text, bytes: new Uint8Array() })).toEqual(recordOf(row));
       }),
     );
   });

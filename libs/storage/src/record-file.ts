@@ -17,8 +17,9 @@
 import { crc32 } from 'node:zlib';
 import { AppError } from '@tocsin/kernel';
 import type { StateKind, StateRow } from '@tocsin/kernel';
+import { isWellFormed } from '@tocsin/wire';
 import { decodeKeyText, encodeKeyText } from './key-text.ts';
-import { bytesOf } from './rows.ts';
+import { contentOf } from './rows.ts';
 import type { RowId, RowVersion, StoredKind } from './rows.ts';
 
 export type Operation =
@@ -73,13 +74,14 @@ export function encodeRecord(operation: Operation): Buffer {
   const isMerge = operation.does === 'merge';
   const parts = operation.rows.map((row) => ({
     row,
-    tenant: encodeKeyText(row.tenant),
-    key: encodeKeyText(row.key),
-    bytes: isMerge && isWhole(row) ? bytesOf(row) : undefined,
+    tenant: keyField(row.tenant),
+    key: keyField(row.key),
+    bytes: isMerge && isWhole(row) ? contentOf(row) : undefined,
   }));
   const fixed = isMerge ? wholeRowBytesMin : rowBytesMin;
   const length = parts.reduce(
-    (sum, { tenant, key, bytes }) => sum + fixed + tenant.length + key.length + (bytes?.length ?? 0),
+    (sum, { tenant, key, bytes }) =>
+      sum + fixed + Buffer.byteLength(tenant) + Buffer.byteLength(key) + Buffer.byteLength(bytes ?? ''),
     payloadBytesMin,
   );
   if (length > recordBytesMax) {
@@ -92,9 +94,10 @@ export function encodeRecord(operation: Operation): Buffer {
   let at = record.writeUInt8(operationCodes[operation.does], frameBytes);
   at = record.writeUInt8(codeOf(operation.kind), at);
   at = record.writeUInt32LE(operation.rows.length, at);
-  const put = (bytes: Uint8Array): void => {
-    record.set(bytes, record.writeUInt32LE(bytes.length, at));
-    at += 4 + bytes.length;
+  const put = (field: Uint8Array | string): void => {
+    if (typeof field !== 'string') record.set(field, at + 4);
+    const size = typeof field === 'string' ? record.write(field, at + 4) : field.length;
+    at = record.writeUInt32LE(size, at) + size;
   };
   for (const { row, tenant, key, bytes } of parts) {
     put(tenant);
@@ -109,6 +112,9 @@ export function encodeRecord(operation: Operation): Buffer {
   record.writeUInt32LE(crc32(record.subarray(frameBytes)), 4);
   return record;
 }
+
+/** Texts are written straight into the record, because a buffer for each costs more than all the rest. */
+const keyField = (text: string): Uint8Array | string => (isWellFormed(text) ? text : encodeKeyText(text));
 
 /** Writes a safe integer without BigInt, which would allocate memory for every row. */
 function writeInt64(into: Buffer, value: number, at: number): number {

@@ -90,6 +90,12 @@ export function bytesOf({ bytes }: Pick<StateRow, 'bytes'>): Uint8Array {
   throw outOfRange('bytes', `${bytes.length} bytes`, `at most ${rowBytesMax} bytes`);
 }
 
+/** Like `bytesOf`, but returns the text of the row if it has one that is certain to fit. */
+export function contentOf(row: StateRow): Uint8Array | string {
+  const { text } = row;
+  return text !== undefined && text.length * 3 <= stateRowLimits.rowBytesMax ? text : bytesOf(row);
+}
+
 // A UTF-16 unit takes at most three bytes, so most texts need not be encoded to know that they fit.
 const isLongerThan = (text: string, bytesMax: number): boolean =>
   text.length * 3 > bytesMax && encodeKeyText(text).length > bytesMax;

@@ -79,14 +79,18 @@ export class AlertRow implements StateRow, RestoredAlert {
   }
 
   get bytes(): Uint8Array {
+    return encodeUtf8(this.text);
+  }
+
+  get text(): string {
     const alert = this.alert;
-    return encodeUtf8(
+    return (
       `{"labels":${alert.labels.toJsonText()},"annotations":${alert.annotations.toJsonText()},` +
-        `"startsAt":${instantJson(alert.startsAt)},"endsAt":${instantJson(alert.endsAt)},` +
-        `"isTimeout":${alert.isTimeout},"updatedAt":${instantJson(alert.updatedAt)},` +
-        `"generatorUrl":${JSON.stringify(alert.generatorUrl)},` +
-        `"traceparent":${JSON.stringify(alert.traceparent)},"resendMs":${this.resendMs},"isOver":${this.isOver},` +
-        `"changedAt":${this.changedAt}}`,
+      `"startsAt":${instantJson(alert.startsAt)},"endsAt":${instantJson(alert.endsAt)},` +
+      `"isTimeout":${alert.isTimeout},"updatedAt":${instantJson(alert.updatedAt)},` +
+      `"generatorUrl":${JSON.stringify(alert.generatorUrl)},` +
+      `"traceparent":${JSON.stringify(alert.traceparent)},"resendMs":${this.resendMs},"isOver":${this.isOver},` +
+      `"changedAt":${this.changedAt}}`
     );
   }
 }
