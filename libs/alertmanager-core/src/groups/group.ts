@@ -10,7 +10,7 @@ export interface Group {
   readonly labels: LabelSet;
   readonly key: string;
   readonly alerts: Map<Fingerprint, Alert>;
-  /** Only large groups have this. `alertsInOrder` uses it. */
+  /** The smallest groups lack this. `alertsInOrder` uses it. */
   order: FlushOrder | undefined;
   /** Names of the time intervals that muted the last flush. */
   mutedBy: readonly string[];
