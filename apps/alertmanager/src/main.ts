@@ -228,6 +228,7 @@ async function main(): Promise<void> {
         isStoringMessages: values.ledgerMessages === 'all',
         alertsPerAlertname: values.alertsPerAlertname,
         trustedTenants: values.tenantsTrusted,
+        isSmtpForTenants: values.tenantsAllowSmtp,
         isTestingGivenReceivers: values.testGivenReceivers,
         isAdminApiEnabled: values.enableAdminApi,
         allowedHosts: values.allowedHosts,

@@ -39,7 +39,13 @@ const own = {
     type: 'list',
     flag: 'tenants.trusted',
     default: [],
-    doc: 'Tenants whose receivers may reach private addresses and use the AWS credentials and the proxy of this machine, even if they were written through the API. `*` stands for all. The default tenant is always trusted.',
+    doc: 'Tenants whose receivers may reach private addresses and use the AWS credentials, the mail server and the proxy of this machine, even if they were written through the API. `*` stands for all. The default tenant is always trusted.',
+  },
+  tenantsAllowSmtp: {
+    type: 'bool',
+    flag: 'tenants.allow-smtp',
+    default: false,
+    doc: 'Let all tenants create contact points that send mail through --receivers.smtp.host, with its login and sender. Their editors can then send any text to anybody in your name.',
   },
   tenantsLimitsFile: {
     type: 'path',

@@ -47,6 +47,10 @@ export interface AlertmanagerSettings {
   readonly version: VersionInfo;
   /** `--tenants.trusted`. `*` stands for all. */
   readonly trustedTenants?: readonly string[];
+  /** `--tenants.allow-smtp`. */
+  readonly isSmtpForTenants?: boolean;
+  /** For tests. By default, the notification log of a tenant takes a million entries from its peers. */
+  readonly nflogEntriesMax?: number;
   /** `--web.test-given-receivers`. If absent, only receivers of the configuration can be tested. */
   readonly isTestingGivenReceivers?: boolean;
   /** `--web.enable-admin-api`: allows clients without a login to use these APIs over the network. */

@@ -117,6 +117,15 @@ grants: [{users: [root], role: admin}, {groups: [sre], role: admin}]`;
   });
 });
 
+it('leaves the login of an address out of errors, which viewers read', async () => {
+  const notify = started();
+  for (const address of ['ann:hunter2@127.0.0.1:1/', 'hunter2@127.0.0.1:1/']) {
+    const outcome = await notify('telegram', { bot_token: 'key', chat_id: 1, api_url: `http://${address}` });
+    expect(outcome.error).not.toBe('');
+    expect(JSON.stringify(outcome)).not.toContain('hunter2');
+  }
+});
+
 describe('a restricted notification', () => {
   const blocked = { error: expect.stringContaining('blocked for receivers that tenants write') as string };
 

@@ -64,8 +64,14 @@ function mask(setting: Setting): YamlValue {
   if (setting instanceof Secret) return setting.masked;
   if (isList(setting)) return setting.map(mask);
   if (setting === null || typeof setting !== 'object') return setting;
-  return new Map([...setting].map(([key, value]) => [key, mask(value)] as const));
+  return new Map([...setting].map(([key, value]) => [key, withoutLogin(key, mask(value))] as const));
 }
+
+/** An address that is no secret by itself may still contain a password, or a token in place of the user. */
+const withoutLogin = (key: string, value: YamlValue): YamlValue =>
+  typeof value === 'string' && /url$/i.test(key)
+    ? value.replace(/^(\w+:\/\/)([^/?#@:]*:)?[^/?#]*@/, '$1$2xxxxx@')
+    : value;
 
 export function filesIn(setting: Setting, path: readonly string[] = []): readonly FileSetting[] {
   if (setting instanceof FileName) return [{ path, file: setting.clear }];

@@ -12,6 +12,7 @@ const hooks = (...settings: readonly string[]): string =>
   `webhook_configs: [${settings.map((each) => `{${each}}`).join(', ')}]`;
 const [PUBLIC, PRIVATE] = ['url: "http://hook.test/"', 'url: "http://vault.internal:8200/"'];
 const OF_FILE = `${PRIVATE}, http_config: {basic_auth: {username: '\${USER}', password_file: /password}}`;
+const MAIL = 'grafana_managed_receiver_configs: [{type: email, settings: {addresses: a@b.test}}]';
 
 let store: RuleTable;
 beforeEach(() => {
@@ -111,6 +112,7 @@ describe('what a tenant writes through the API', () => {
       [configOf(hooks(OF_FILE.replace(PRIVATE, PUBLIC))), 'password_file: files of this machine'],
       [configOf(hooks('url: "http://hook.test/${USER}"')), 'environment variables of this machine'],
       [configOf(hooks(`${PUBLIC}, timeout: "\${USER}"`)), 'not a valid duration'],
+      [configOf(MAIL), 'the mail server of this machine cannot be used'],
       [`global: {smtp_hello: "\${USER}"}\n${configOf(hooks(PUBLIC))}`, 'global: smtp_hello: "${USER}"'],
     ] as const) {
       const { body, status } = await upload(alertmanager, 'shop', config);
@@ -123,6 +125,39 @@ describe('what a tenant writes through the API', () => {
       400,
       expect.stringContaining('--tenants.trusted'),
     ]);
+  });
+
+  it.each(['tracing', 'templates', 'event_recorder'])(
+    'is also checked if the section %s, which is not read, is invalid',
+    async (section) => {
+      const stealing = hooks(`${PUBLIC}, http_config: {authorization: {credentials_file: /password}}`);
+      const { body, status } = await upload(await started(), 'shop', `${section}: 1\n${configOf(stealing)}`);
+      expect([status, body]).toEqual([400, expect.stringContaining('files of this machine')]);
+    },
+  );
+
+  it("may send mail through its own server, or through the operator's if that is allowed", async () => {
+    const own = `global: {smtp_smarthost: "mx.test:25", smtp_from: a@b.test}\n${configOf(MAIL)}`;
+    expect((await upload(await started(), 'web', own)).status).toBe(201);
+    expect((await upload(await started({ isSmtpForTenants: true }), 'web', configOf(MAIL))).status).toBe(201);
+  });
+
+  it('hides the logins in its addresses from viewers', async () => {
+    const alertmanager = await started();
+    const config = `global: {pagerduty_url: "https://ann:hunter2@pd.test/"}\n${configOf(
+      'pagerduty_configs: [{routing_key: a}]',
+      'opsgenie_configs: [{api_key: a, api_url: "https://hunter2@og.test/"}]',
+      hooks(
+        `${PUBLIC}, http_config: {oauth2: {client_id: a, client_secret: b, token_url: "https://a:hunter2@id.test/"}}`,
+      ),
+      'webex_configs: [{room_id: a, http_config: {bearer_token: a, proxy_url: "http://hunter2@proxy.test"}}]',
+    )}`;
+    expect((await upload(alertmanager, 'web', config)).status).toBe(201);
+    const status = JSON.stringify(
+      (await alertmanager.request('GET', '/api/v2/status', undefined, 'web')).body,
+    );
+    expect(status).not.toContain('hunter2');
+    expect(status).toContain('https://ann:xxxxx@pd.test/');
   });
 
   it('is restricted in a test, too', async () => {

@@ -116,13 +116,13 @@ const placed = (configuration: Configuration | undefined): readonly Placed[] =>
   );
 
 /**
- * Equal settings have equal keys. An invalid document has no integrations, and `checkRouting` reports its errors.
- * These could quote the value of a variable, so `onHiddenError` then gets an error without it.
+ * Equal settings have equal keys. An invalid document has no integrations, so none of them could be checked. `onError`
+ * then gets its error, which never quotes the value of a variable.
  */
 function integrationsIn(
   document: DocNode | undefined,
   { environment, settings }: AlertmanagerParts,
-  onHiddenError?: (error: AppError) => void,
+  onError?: (error: AppError) => void,
 ): readonly (Placed & { readonly key: string })[] {
   if (document === undefined) return [];
   const load = (options: Partial<LoadOptions>): readonly Placed[] | AppError => {
@@ -143,7 +143,7 @@ function integrationsIn(
   // Without an environment, each variable becomes a mask.
   const masked = variables.length === 0 ? expanded : load({});
   if (expanded instanceof AppError) {
-    if (variables.length > 0) onHiddenError?.(masked instanceof AppError ? masked : refusal([NO_VARIABLES]));
+    onError?.(masked instanceof AppError ? masked : refusal([NO_VARIABLES]));
     return [];
   }
   const textOf = (each: Placed | undefined): string =>
@@ -176,7 +176,9 @@ const LOOKUPS_MAX = 50;
 const LOOKUPS_MS = 2_000;
 
 async function requireRestricted(added: readonly Placed[], parts: AlertmanagerParts): Promise<void> {
-  const errors = added.flatMap((each) => needsOfMachine(each).map((need) => `${each.place}: ${need}`));
+  const errors = added.flatMap((each) =>
+    needsOfMachine(each, parts.settings).map((need) => `${each.place}: ${need}`),
+  );
   if (errors.length > 0) throw refusal(errors);
   const { isBlockedForTenants, timers } = parts;
   const hosts = new Map(
@@ -194,7 +196,10 @@ async function requireRestricted(added: readonly Placed[], parts: AlertmanagerPa
   if (errors.length > 0) throw refusal(errors);
 }
 
-function needsOfMachine({ integration, usesVariables }: Placed): readonly string[] {
+function needsOfMachine(
+  { integration, usesVariables }: Placed,
+  { isSmtpForTenants = false }: AlertmanagerSettings,
+): readonly string[] {
   const values = new Map(textsIn(integration.settings));
   const lacksKeys = integration.integration === 'sns' && !values.get('sigv4.access_key');
   return [
@@ -207,6 +212,11 @@ function needsOfMachine({ integration, usesVariables }: Placed): readonly string
       .map(([path]) => `${path}: the proxy of this machine cannot be used`),
     ...(lacksKeys
       ? ['sigv4: the AWS credentials of this machine cannot be used; expected access_key and secret_key']
+      : []),
+    ...(integration.type === 'grafana/email' && !values.get('smarthost') && !isSmtpForTenants
+      ? [
+          'the mail server of this machine cannot be used without --tenants.allow-smtp; expected smarthost, or smtp_smarthost in the global section',
+        ]
       : []),
     ...(integration.type === 'grpc' ? ['gRPC cannot be used, because it would bypass the firewall'] : []),
   ];

@@ -14,7 +14,13 @@
  *
  * Why: docs/adr/0093-routing-has-one-owner.md
  */
-import { muteTimingsIn, receiversIn, templateGlobsIn, withContactPoints } from '@tocsin/alerting';
+import {
+  muteTimingsIn,
+  receiversIn,
+  templateGlobsIn,
+  withContactPoints,
+  withoutLocalParts,
+} from '@tocsin/alerting';
 import {
   checkApiLimits,
   writtenText,
@@ -292,7 +298,8 @@ export class StoredRouting {
   async #withExemptions(tenant: Tenant, next: Routing, stored: Routing | undefined): Promise<Routing> {
     if (tenant === '') return next;
     if (next.config === stored?.config) return { ...next, exemptions: stored.exemptions };
-    const documentOf = (routing: Routing): DocNode => routingDocument(routing, this.#parts.readDocument);
+    const documentOf = (routing: Routing): DocNode =>
+      withoutLocalParts(routingDocument(routing, this.#parts.readDocument), undefined);
     this.checkLimits(tenant, routingText(next));
     const document = documentOf(next);
     checkApiLimits(document, next.templates);
