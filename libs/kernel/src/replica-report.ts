@@ -31,7 +31,7 @@ export const REPORT = {
   cellTable: 'Tocsin-Cell-Table',
 } as const;
 
-/** The identity was signed for another process, so nothing was done. The answer has `REPORT.process`. */
+/** The identity was signed for another process or was used before, so nothing was done. The answer has `REPORT.process`. */
 export const MISDIRECTED_STATUS = 421;
 
 /** The status of a change that is stored but not in effect. Terraform would repeat it after a status from 500 on. */

@@ -190,13 +190,13 @@ describe('the identity that the console passes on', () => {
     const [server, other] = [await start({ secret }), await start({ secret })];
     const tenant = { 'x-scope-orgid': 'shop' };
     const call = { method: 'POST', query: [['a', 'b c']], headers: tenant, body: Buffer.from('{}') } as const;
-    const header = signed(server, ann, call);
+    const header = (): Record<string, string> => signed(server, ann, call);
     const statusOf = async (
       target: string,
       headers: object,
       body: string,
       backend = server,
-    ): Promise<number> => (await backend.send(target, { ...header, ...headers }, body)).statusCode;
+    ): Promise<number> => (await backend.send(target, { ...header(), ...headers }, body)).statusCode;
     expect(await statusOf('/?a=b%20c', tenant, '{}')).toBe(200);
     for (const body of ['[]', '']) expect(await statusOf('/?a=b%20c', tenant, body)).toBe(401);
     for (const target of ['/', '/?a=b%20c&tenant=bank'])
@@ -206,10 +206,18 @@ describe('the identity that the console passes on', () => {
     expect(server.audited()[0]).toMatchObject({ action: 'authenticate', result: 'refused', caller: '' });
     expect(await statusOf('/?a=b%20c', tenant, '{}', other)).toBe(421);
     for (const { headers } of [
-      await other.send('/?a=b%20c', { ...header, ...tenant }, '{}'),
+      await other.send('/?a=b%20c', { ...header(), ...tenant }, '{}'),
       await other.send('/-/ready', { 'tocsin-report': '0' }),
     ])
       expect(headers['tocsin-process']).toBe(other.access.processId);
+  });
+
+  it('is accepted only once, and the console is asked to sign the request again', async () => {
+    const server = await start({ secret });
+    const header = signed(server, ann);
+    const answers = await Promise.all([server.ask(header), server.ask(header)]);
+    expect(answers.map((answer) => answer.slice(0, 3)).toSorted()).toEqual(['200', '421']);
+    expect(await server.ask(signed(server, ann))).toMatch(/^200/);
   });
 
   it('works between an older and a newer service, in both directions', async () => {

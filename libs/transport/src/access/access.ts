@@ -37,6 +37,7 @@ import {
   IDENTITY_HEADER,
   plainIdentity,
   signCaller,
+  UsedSignatures,
   verifyCaller,
   type Call,
   type Caller,
@@ -98,6 +99,7 @@ export class Access {
   readonly #policy: FreshFiles<Policy> | undefined;
   readonly #signer: FreshFiles<Signer> | undefined;
   readonly #ended: EndedSessions;
+  readonly #used = new UsedSignatures();
   #lastSignIn: SignIn | undefined;
 
   constructor(options: AccessOptions, policy?: FreshFiles<Policy>, signer?: FreshFiles<Signer>) {
@@ -123,6 +125,8 @@ export class Access {
         refusal: decision.refusal,
         isSlowed: this.#recordRefusal({ ...arrival, address }, decision.refusal),
       };
+    // The console itself repeats a read if its connection was closed. After this answer, it signs the request again.
+    if (!this.#used.use(decision)) return { refusal: 'misdirected', isSlowed: false };
     const { binding, identity } = decision;
     const isStillValid = async (): Promise<boolean> => {
       const now = await this.#decide(arrival, arrivedAt);

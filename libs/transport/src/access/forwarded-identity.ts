@@ -13,7 +13,7 @@
  *
  * Why: docs/adr/0165-a-signed-identity-is-valid-for-one-request.md
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { AppError, isSignedIn, unnamed, type HttpRequest, type Identity, type WallMs } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import type { Signer } from './signed-value.ts';
@@ -40,6 +40,8 @@ export interface Call extends Head, Pick<HttpRequest, 'body'> {
 interface Binding extends Pick<Call, 'processIds'> {
   readonly head: string;
   readonly body: string;
+  /** A process accepts each value only once. An older proxy sends none. */
+  readonly nonce?: string;
 }
 
 export interface ForwardedCaller extends Caller {
@@ -65,6 +67,24 @@ const hashOfHead = ({ headers, query }: Head): string =>
 export const isSignedBody = ({ binding }: ForwardedCaller, body: Uint8Array): boolean =>
   binding === undefined || binding.body === hashOf(body);
 
+/** This needs at most 3 MiB. */
+const NONCES_MAX = 20_000;
+
+/** Remembers the latest signatures, so that nobody can repeat a request that they have seen on the network. */
+export class UsedSignatures {
+  #newer = new Set<string>();
+  #older = new Set<string>();
+
+  /** Returns false if the signature was used before. */
+  use({ binding }: ForwardedCaller): boolean {
+    const nonce = binding?.nonce;
+    if (nonce === undefined) return true;
+    if (this.#newer.has(nonce) || this.#older.has(nonce)) return false;
+    if (this.#newer.add(nonce).size === NONCES_MAX / 2) [this.#older, this.#newer] = [this.#newer, new Set()];
+    return true;
+  }
+}
+
 export const OTHER_REQUEST =
   'the identity that the console passed on was signed for another query, tenant or body';
 
@@ -85,7 +105,12 @@ export function signCaller(
 ): string {
   const isLimited = identity.grants !== undefined;
   if (signer === undefined) return isLimited ? 'signed' : 'anonymous';
-  const binding: Binding = { processIds: call.processIds, head: hashOfHead(call), body: hashOf(call.body) };
+  const binding: Binding = {
+    processIds: call.processIds,
+    head: hashOfHead(call),
+    body: hashOf(call.body),
+    nonce: randomUUID(),
+  };
   const signed = signer.sign(
     purposeOf(call),
     { address, identity: plainIdentity(identity), binding },
