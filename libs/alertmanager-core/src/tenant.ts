@@ -109,7 +109,11 @@ export class TenantAlertmanager {
     this.hooks = hooks;
     this.changeClock = deps.exchange;
     const silences = new MeasuredSilences(compileMatcher, { ...parts, ...settings });
-    this.log = new ReplicatedLog(new Nflog(), silences, { ...parts, ...settings, report: hooks.report });
+    this.log = new ReplicatedLog(new Nflog(parts.settings.nflogEntriesMax), silences, {
+      ...parts,
+      ...settings,
+      report: hooks.report,
+    });
     this.records = new ReplicatedRecords(parts);
     this.log.forgotten = forgottenRecords(this.records);
     this.#intake = new IntakeFigures(parts);

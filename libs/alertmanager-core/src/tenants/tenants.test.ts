@@ -275,6 +275,25 @@ describe('a limit', () => {
     expect(alertmanager.meter.has(reached, { tenant: 'b', limit: 'alerts' })).toBe(true);
   });
 
+  it('is counted when the notification log is too full for the entries of peers', async () => {
+    const folder = new Folder({ a: configurationOf({ route: { group_by: ['instance'] } }) });
+    const [ofPeer, cluster] = [new FakeCluster(), new FakeCluster()];
+    const peer = await started(folder, { cluster: () => ofPeer });
+    await post(peer, 'a', 'x', 'y', 'z');
+    await peer.run(15 * SECOND);
+    const { meter } = await started(folder, { cluster: () => cluster, settings: { nflogEntriesMax: 1 } });
+    cluster.arrived.push(...ofPeer.sent);
+    await cluster.barrier();
+    const refused = (tenant: string): unknown => {
+      meter.collect();
+      return meter.value(
+        { name: 'tocsin_tenant_limit_reached_total' },
+        { tenant, limit: 'notification_log' },
+      );
+    };
+    expect([refused('a'), refused('a'), refused('')]).toEqual([2, 2, 0]);
+  });
+
   it('changes with a reload, even if the configuration is invalid', async () => {
     const folder = new Folder({ a: configurationOf({ route: { group_by: ['instance'] } }) });
     folder.limits = { overrides: { a: { alertmanager_max_dispatcher_aggregation_groups: 1 } } };
