@@ -4,17 +4,29 @@
  * Method: Chromium, a real OpenID provider, the console service, a scheduler and two alertmanagers with one security file.
  */
 import { mkdirSync } from 'node:fs';
+import { captureLogger } from '@tocsin/kernel/testing';
+import { nodeTimers, systemRandom } from '@tocsin/runtime';
+import { postgresAppendOnlyStoreOn, PostgresDatabase } from '@tocsin/storage';
 import type { Page } from 'playwright-core';
 import { expect, it } from 'vitest';
+import {
+  EXTERNAL_URL,
+  startSecuredServer,
+  type SecuredServer,
+} from '../../libs/transport/src/testing/secured-server.ts';
+import { hasPostgres, startDatabase } from '../support/database.ts';
 import { CLIENT_SECRET, startOpenIdServer } from '../support/openid-server.ts';
 import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
 import { planCluster, replicaAt, startReplica, type Replica } from '../support/cluster.ts';
 import { incidentAlerts } from '../support/incident.ts';
 import { HOST, freePort, has, stageOfTest, type Stage } from '../support/processes.ts';
+import { sessionOf } from './sessions.ts';
 
 const CONFIG = `route: {receiver: chat, group_by: [alertname, service]}
 receivers: [{name: chat}]
 inhibit_rules: [{source_matchers: [alertname=PostgresPrimaryDown], target_matchers: [depends_on=orders-db]}]`;
+
+const WITH_SECRET = '{name: chat, webhook_configs: [{url: "http://hook.test/hunter2"}]}';
 
 const securityOf = (
   issuer: string,
@@ -80,11 +92,16 @@ async function signIn(page: Page, login: string): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-/** An alertmanager on a network without a login works, but says so. */
-async function seeTheBanner(stage: Stage, page: Page): Promise<void> {
+/** An alertmanager on a network without a login works, but says so. Returns its port. */
+async function seeTheBanner(stage: Stage, page: Page): Promise<number> {
   const port = await freePort();
   await stage.app('open', 'alertmanager', [
-    `--config.file=${stage.file('open.yml', CONFIG)}`,
+    `--config.file=${stage.file('open.yml', CONFIG.replace('{name: chat}', WITH_SECRET))}`,
+    '--config.owner=api',
+    `--database.url=${(await startDatabase(stage)).url}`,
+    '--security.secret-key=phrase',
+    '--web.enable-admin-api',
+    '--web.allowed-host=alerts.test',
     `--storage.path=${stage.dir}/open`,
     `--web.listen-address=:${port}`,
     '--cluster.listen-address=',
@@ -92,15 +109,22 @@ async function seeTheBanner(stage: Stage, page: Page): Promise<void> {
   await page.goto(`http://${HOST}:${port}`);
   expect(await page.innerText('.access-banner')).toContain('Anyone on the network');
   expect(await screenProblems(page, 'open')).toEqual([]);
+  return port;
 }
 
-it.skipIf(!has('chromium'))(
+/** With DNS rebinding, a script of the attacker runs under a name that leads to the alertmanager. */
+async function readRoutingFrom(origin: string, page: Page): Promise<string> {
+  await page.goto(`${origin}/-/healthy`);
+  return page.evaluate(async () => (await fetch('/mimir/api/v1/alerts')).text());
+}
+
+it.skipIf(!has('chromium') || !hasPostgres())(
   'a responder signs in, and works only with the alerts of the own team',
   async (context) => {
     const stage = stageOfTest(context);
     const [{ replicas, schedulerUrl, security, token, url }, browser] = await Promise.all([
       startCompany(stage),
-      startBrowser(stage),
+      startBrowser(stage, [`--host-resolver-rules=MAP *.test ${HOST}`]),
     ]);
     const post = { method: 'POST', body: JSON.stringify(incidentAlerts()) };
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
@@ -172,7 +196,11 @@ it.skipIf(!has('chromium'))(
     await page.waitForSelector('text=Sign in to see alerts');
     await expect.poll(withCopy, { timeout: 60_000, interval: 500 }).toEqual([401, 401, 401]);
 
-    await seeTheBanner(stage, page);
+    const port = await seeTheBanner(stage, page);
+    expect(await readRoutingFrom(`http://alerts.test:${port}`, page)).toContain('hunter2');
+    expect(await readRoutingFrom(`http://attacker.test:${port}`, page)).toMatch(
+      /^Host: "attacker.test" is unknown/,
+    );
 
     const audit = async (): Promise<string> =>
       (await stage.tocsin('audit', `--url=${url}`, `--token-file=${stage.file('token', token)}`)).out;
@@ -182,3 +210,31 @@ it.skipIf(!has('chromium'))(
   },
   300_000,
 );
+
+it.skipIf(!hasPostgres())('a sign-out reaches other replicas through PostgreSQL', async (context) => {
+  const stage = stageOfTest(context);
+  const [{ url }, provider] = await Promise.all([startDatabase(stage), startOpenIdServer(EXTERNAL_URL)]);
+  stage.onEnd(() => provider.stop());
+  const security = `oidc: {issuer: '${provider.issuer}', client_id: tocsin, client_secret_file: client}
+grants: [{groups: [db], role: viewer}]`;
+  const replica = async (): Promise<SecuredServer> => {
+    const database = new PostgresDatabase({
+      url,
+      logger: captureLogger(),
+      random: systemRandom(),
+      timers: nodeTimers(),
+    });
+    const store = postgresAppendOnlyStoreOn(database);
+    const server = await startSecuredServer({ security, client: CLIENT_SECRET }, { store });
+    stage.onEnd(() => server.stop().then(() => database.close()));
+    return server;
+  };
+  const [first, second] = [await replica(), await replica()];
+  const [ended, kept] = [await sessionOf(first), await sessionOf(first)];
+  expect(await second.ask(ended)).toMatch(/^200/);
+  await first.send('/auth/sign-out', ended, '');
+  for (const server of [second, await replica()]) {
+    await expect.poll(() => server.ask(ended), { timeout: 120_000, interval: 200 }).toMatch(/^401/);
+    expect(await server.ask(kept)).toMatch(/^200/);
+  }
+});

@@ -9,6 +9,7 @@ import {
   type Dialect,
   type OpenIdServer,
 } from '../support/openid-server.ts';
+import { HOST, logIn, pairOf, sessionOf } from './sessions.ts';
 import {
   EXTERNAL_URL,
   startSecuredServer,
@@ -20,7 +21,6 @@ let provider: OpenIdServer;
 beforeAll(async () => void (provider = await startOpenIdServer(EXTERNAL_URL)));
 afterAll(() => provider.stop());
 
-const HOST = { host: new URL(EXTERNAL_URL).host };
 const BOSS = { email: 'boss@example.org', email_verified: true };
 const ANN = '200 oidc ann@example.org {team="db"}';
 
@@ -35,32 +35,6 @@ grants: [{groups: [db], role: viewer, matchers: [team=db]}, {users: [boss@exampl
   const server = await startSecuredServer({ security, client: `${CLIENT_SECRET}\n`, ...more }, surroundings);
   onTestFinished(() => server.stop());
   return server;
-}
-
-const pairOf = (line: unknown): string => String(line).split(';')[0] ?? '';
-
-/** Returns the path to which the provider sends the browser, and the cookie of the attempt. */
-async function logIn(
-  server: SecuredServer,
-  login: string,
-  next = '',
-): Promise<{ path: string; cookie: string }> {
-  const { headers } = await server.send(`/auth/sign-in?next=${encodeURIComponent(next)}`, HOST);
-  let url = new URL(String(headers['location']));
-  const cookies: string[] = [];
-  while (url.origin !== EXTERNAL_URL) {
-    url.searchParams.set('login', login);
-    const answer = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } });
-    expect(answer.status).toBe(303);
-    cookies.unshift(...answer.headers.getSetCookie().map(pairOf));
-    url = new URL(answer.headers.get('location') ?? '', url);
-  }
-  return { path: url.pathname + url.search, cookie: pairOf(headers['set-cookie']) };
-}
-
-async function sessionOf(server: SecuredServer, login = 'ann+db'): Promise<{ cookie: string }> {
-  const { cookie, path } = await logIn(server, login);
-  return { cookie: pairOf((await server.send(path, { cookie })).headers['set-cookie']) };
 }
 
 it('finishes a sign-in on another replica, with a session that is valid on all of them for 8 hours', async () => {

@@ -7,8 +7,11 @@ import { chromium, type Browser, type BrowserContextOptions, type Page } from 'p
 import { programs, type Stage } from './processes.ts';
 
 /** Starts a browser, which is closed at the end of the test. */
-export async function startBrowser(stage: Stage): Promise<Browser> {
-  const browser = await chromium.launch({ executablePath: programs.chromium, args: ['--no-sandbox'] });
+export async function startBrowser(stage: Stage, args: readonly string[] = []): Promise<Browser> {
+  const browser = await chromium.launch({
+    executablePath: programs.chromium,
+    args: ['--no-sandbox', ...args],
+  });
   stage.onEnd(() => browser.close());
   return browser;
 }
