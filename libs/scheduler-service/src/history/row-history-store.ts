@@ -16,13 +16,22 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
       .filter((row) => row.tenant === (tenant ?? row.tenant))
       .sort((a, b) => timeOf(a) - timeOf(b))
       .toReversed();
+  // The store only returns the rows of all tenants, so writes count by themselves. A count may be too high.
+  let counts: Map<string, number> | undefined;
   return {
     async append(kind, entries) {
+      if (counts === undefined) {
+        const rows = await store.load(kind, 0);
+        counts ??= countTenants(rows, new Map());
+      }
       await store.merge(kind, entries.map(rowOf));
-      if ((await store.load(kind, 0)).length <= entriesMax) return;
+      countTenants(entries, counts);
       for (const tenant of new Set(entries.map((entry) => entry.tenant))) {
+        if ((counts.get(tenant) ?? 0) <= entriesMax) continue;
         const rows = await held(tenant);
-        if (rows.length > entriesMax) await store.remove(kind, rows.slice(Math.ceil(entriesMax * 0.9)));
+        const old = rows.length > entriesMax ? rows.slice(Math.ceil(entriesMax * 0.9)) : [];
+        if (old.length > 0) await store.remove(kind, old);
+        counts.set(tenant, rows.length - old.length);
       }
     },
     async *search(_kind, query) {
@@ -42,6 +51,14 @@ export function rowHistoryStore(store: StateStore, entriesMax = 10_000): AppendO
       if (old.length > 0) await store.remove(kind, old);
     },
   };
+}
+
+function countTenants(
+  rows: readonly { readonly tenant: string }[],
+  counts: Map<string, number>,
+): Map<string, number> {
+  for (const { tenant } of rows) counts.set(tenant, (counts.get(tenant) ?? 0) + 1);
+  return counts;
 }
 
 const rowOf = ({ tenant, ...entry }: HistoryEntry): StateRow => {

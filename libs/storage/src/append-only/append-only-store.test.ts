@@ -94,6 +94,17 @@ describe('the store in files', () => {
   });
 });
 
+it('the store in state rows does not read the rows of all tenants for each write', async () => {
+  const rows = memoryStateStore();
+  const load = rows.load.bind(rows);
+  let loads = 0;
+  rows.load = (kind, now) => (loads++, load(kind, now));
+  const store = rowHistoryStore(rows, 10);
+  for (let index = 0; index < 30; index++)
+    await store.append('rule-history', [entryOf('rule-history', index, { tenant: `t${index}` })]);
+  expect(loads).toBe(1);
+});
+
 it('the store in state rows reads and writes the rows of the previous release', async () => {
   const rows = storedBefore.stateRows.map((row) => ({ ...row, bytes: new TextEncoder().encode(row.bytes) }));
   const [before, now] = [memoryStateStore(), memoryStateStore()];
