@@ -80,7 +80,10 @@ export async function benchTenants(stage: Stage, row: RowOf): Promise<void> {
     GOAL,
   );
   compare('skipped evaluations', 'groups', await sums('prometheus_rule_group_iterations_missed_total'));
-  compare('delivered alerts', 'alerts', await sums('prometheus_notifications_sent_total'));
+  // The number of sent alerts would include repeats, and the scheduler that started first has sent more of them.
+  const ofDefault = (await (await fetch(`http://${web}/api/v2/alerts`)).json()) as readonly unknown[];
+  const ofOthers = await metricSum(`http://${web}`, 'tocsin_tenant_alerts');
+  compare('alerts in the alertmanager, of 1,000 that fire', 'alerts', [ofDefault.length, ofOthers]);
   const lost = await metricSum(`http://${web}`, 'tocsin_ledger_history_batches_lost_total');
   show('history that the alertmanager lost', 'batches', lost, 0);
   for (const process of [...schedulers.map((each) => each.process), alertmanager]) await process.stop();
