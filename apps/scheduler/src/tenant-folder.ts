@@ -16,7 +16,8 @@ const YAML_FILE = /^([^.].*)\.ya?ml$/;
 
 /** A read that hangs, as on a network drive, must not block the other tenants. A busy process needs the long limit. */
 const READ_MAX_MS = 60_000;
-const READS_AT_ONCE = 16;
+/** A read needs many passes of the event loop, and these get long as soon as the first tenants evaluate their rules. */
+const READS_AT_ONCE = 64;
 
 interface Flags {
   readonly tenantsPath: string;

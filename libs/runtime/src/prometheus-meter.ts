@@ -182,6 +182,8 @@ class BoundMeter implements PrometheusMeter {
 }
 
 function keyOf(spec: MetricSpec, labels: Labels): string {
+  // A new text would have to be hashed for each sample.
+  if (spec.labels.length === 1) return labels[spec.labels[0] ?? ''] ?? '';
   let key = '';
   for (const name of spec.labels) key += `${labels[name] ?? ''}\u0000`;
   return key;

@@ -4,7 +4,7 @@
  * Sends every alert to every alertmanager of the tenant's cell. The list of alertmanagers may change at any time. A new
  * one gets all current alerts at once instead of waiting for the next resend.
  */
-import type { Cancel } from '@tocsin/kernel';
+import type { Cancel, Timers } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { AlertmanagerSender } from './alertmanager-sender.ts';
 import type { AlertmanagerState, SenderDeps } from './alertmanager-sender.ts';
@@ -64,9 +64,9 @@ export class Delivery {
   }
 
   /** From now on until the stop, alertmanagers are informed while evaluations are behind. */
-  reportEvaluations(areBehind: () => boolean): void {
-    this.#cancelReport = this.#deps.timers.after(REPORT_INTERVAL_MS, () => {
-      this.reportEvaluations(areBehind);
+  reportEvaluations(areBehind: () => boolean, timers: Timers = this.#deps.timers): void {
+    this.#cancelReport = timers.after(REPORT_INTERVAL_MS, () => {
+      this.reportEvaluations(areBehind, timers);
       const isBehind = areBehind();
       for (const sender of this.#senders.values()) sender.reportEvaluations(isBehind);
     });

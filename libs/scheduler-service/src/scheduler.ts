@@ -26,6 +26,7 @@ import {
   type Seams,
   type SharedEdits,
   type StateStore,
+  type Timers,
   type Tracer,
 } from '@tocsin/kernel';
 import type { EventSink } from '@tocsin/model';
@@ -93,6 +94,10 @@ export interface SchedulerParts extends Seams {
   /** Returns what `tocsin doctor` reports in addition to the invalid files of this tenant. */
   readonly problemsOfTenants?: () => readonly string[];
   readonly shareProbe?: ShareProbe;
+  /** For regular checks, which may come a little earlier or later. */
+  readonly checkTimers?: Timers;
+  /** Called before each evaluation of a rule, which waits for the result. */
+  readonly waitForTurn?: () => Promise<void> | undefined;
   /** Returns the current limits of the tenant. */
   readonly ruleLimits?: () => RuleLimits;
 }
@@ -140,6 +145,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
   meter.declare({ ...ruleMetrics, ...tickMetrics, ...reloadMetrics });
   const edited = new EditedTexts({
     ...parts,
+    timers: parts.checkTimers ?? parts.timers,
     what: 'rules',
     book: new RuleBook(),
     tenant: settings.tenant,
@@ -216,6 +222,7 @@ class RunningScheduler {
     this.#delivery = new Delivery(parts.alertmanagers, () => this.#currentAlerts(), parts);
     this.#unsent = new UnsentResolves({
       ...parts,
+      timers: parts.checkTimers ?? parts.timers,
       delivery: this.#delivery,
       tenant: parts.settings.tenant,
       isUpToDate: () => this.#running().every((group) => group.hasEvaluated),
@@ -400,7 +407,10 @@ class RunningScheduler {
       this.#guards.watch(usedSources(this.#ruleSet), this.#ownership.rowsOf(SOURCES));
     }
     this.#unsent.start();
-    this.#delivery.reportEvaluations(() => this.#running().some((group) => group.isBehind));
+    this.#delivery.reportEvaluations(
+      () => this.#running().some((group) => group.isBehind),
+      this.#parts.checkTimers,
+    );
     this.#instances.startCollectingGarbage(() => this.#parts.clock.wall());
   }
 

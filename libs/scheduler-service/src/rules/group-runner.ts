@@ -15,6 +15,7 @@ import { ruleRunnersOf } from './rule-runners.ts';
 import { groupKeyOf, type LoadedGroup } from './rule-set.ts';
 
 export interface GroupRunnerDeps extends RunnerDeps {
+  readonly waitForTurn?: () => Promise<void> | undefined;
   /** Called before the first evaluation of a group after its start. */
   readonly onFirstEvaluation?: (group: GroupRunner) => void;
   /** Called after each complete evaluation of a group. */
@@ -229,10 +230,12 @@ export class GroupRunner {
       const waiting = stage.values();
       const work = async (): Promise<void> => {
         for (const runner of waiting) {
+          const turn = this.#deps.waitForTurn?.();
+          if (turn !== undefined) await turn;
+          if (this.#isStopped) return;
           const count = await runner.evaluate(slot);
           samples += count;
           if (runner.status.isTimedOut !== true) this.#answeredAt.set(runner, slot);
-          if (this.#isStopped) return;
         }
       };
       await Promise.all(Array.from({ length: Math.min(stage.length, concurrency) }, work));

@@ -39,12 +39,15 @@ export class TenantMeters {
     const meter = this.#meter;
     const collectors: (() => void)[] = [];
     this.#collectors.set(tenant, collectors);
+    // The samples of a group follow one another, and a text that is known is faster to look up.
+    let [lastName, lastPrefixed] = ['', `${tenant}/`];
     const named = <L extends string>(spec: MetricSpec<L>, labels: LabelsOf<L>): LabelsOf<L> => {
       const name = ownLabelOf(spec);
       if (name === undefined || tenant === '') return labels;
+      if (labels[name] !== lastName) [lastName, lastPrefixed] = [labels[name], `${tenant}/${labels[name]}`];
       // Spreading the labels with a computed key is much slower in Node.js 20.
       const copy: Record<L, string> = Object.assign({}, labels);
-      copy[name] = `${tenant}/${labels[name]}`;
+      copy[name] = lastPrefixed;
       return copy;
     };
     return {

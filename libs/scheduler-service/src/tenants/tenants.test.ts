@@ -1,11 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { AppError, RuleTable, type HttpRequest, type OutboundHttp } from '@tocsin/kernel';
+import {
+  AppError,
+  RuleTable,
+  type HttpRequest,
+  type OutboundHttp,
+  type OutboundSql,
+  type Timers,
+} from '@tocsin/kernel';
 import { annWith, grantOf } from '@tocsin/kernel/testing';
+import { nodeTimers } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import type { ConfigurationFiles } from '../rules/rule-set.ts';
 import { SharedWorld } from '../testing/shared-world.ts';
 import { labelsOf, SOURCE_URL, World, type FakeAlertmanager, type Running } from '../testing/world.ts';
 import { withSharedRevisions } from './shared-reads.ts';
+import { sharedTimers } from './shared-timers.ts';
 
 const group = (name: string, ...exprs: readonly string[]): object => ({
   name,
@@ -162,6 +171,58 @@ describe('a scheduler with tenants', () => {
     expect(mostOpen).toBeLessThan(128);
   });
 
+  it('skips no evaluation of a tenant while another has slow queries for the same SQL database', async () => {
+    const source = { type: 'postgres', url: 'db:5432', database: 'shop', user: 'reader' };
+    const groups = Array.from({ length: 150 }, (_, index) => group(`g${index}`, 'SELECT slow'));
+    const world = worldOf();
+    world.tenants?.set('slow', filesOf(groups, source));
+    world.tenants?.set('quiet', filesOf([group('api', 'SELECT quick')], source));
+    let [open, answered] = [0, 0];
+    const sql: OutboundSql = {
+      async read(_server, statement, { timeoutMs }) {
+        // This is the default of `max_connections`.
+        if (open === 100) throw new AppError('unavailable', 'too many clients');
+        open++;
+        if (statement.includes('slow'))
+          await new Promise<void>((resume) => void world.time.after(timeoutMs, resume));
+        else answered++;
+        open--;
+        return [];
+      },
+    };
+    await world.start({}, { sql });
+    await world.time.pass(40_000);
+    expect(answered).toBe(4);
+  });
+
+  it('lets other tenants work while one evaluates 10,000 rules that wait for nothing', async () => {
+    const world = worldOf();
+    const rules = Array.from({ length: 10_000 }, (_, index) => ({
+      alert: `R${index}`,
+      expr: `up > ${index}`,
+    }));
+    world.tenants?.set('busy', filesOf([{ name: 'all', interval: '10s', rules }]));
+    let [all, inPass, mostInPass] = [0, 0, 0];
+    let onDone = (): void => undefined;
+    const done = new Promise<void>((resolve) => (onDone = resolve));
+    const http: OutboundHttp = {
+      send(request) {
+        // Timers and answers of other tenants only get their turn in the next pass of the event loop.
+        if (inPass === 0) setImmediate(() => (inPass = 0));
+        mostInPass = Math.max(mostInPass, ++inPass);
+        if (++all === rules.length) onDone();
+        return world.sources.send(request);
+      },
+    };
+    const timers: Timers = { after: (ms, run) => (ms === 0 ? nodeTimers() : world.time).after(ms, run) };
+    await (
+      await world.start({}, { http, timers })
+    ).ready;
+    await world.time.pass(10_000);
+    await done;
+    expect(mostInPass).toBeLessThanOrEqual(100);
+  });
+
   it('probes equal data sources once, and lets each tenant probe its own if that fails', async () => {
     const world = worldOf('red', 'blue', 'green');
     world.tenants?.set('green', filesOf([group('api', 'green')], { headers: { 'X-Scope-OrgID': 'green' } }));
@@ -186,6 +247,17 @@ describe('a scheduler with tenants', () => {
     failing = 3;
     await world.time.pass(15_000);
     expect([probes, series()]).toEqual([5, [0, 7, 7]]);
+  });
+
+  it('has one timer for the regular checks of all tenants that are due in the same second', async () => {
+    const { time } = new World([]);
+    const timers = sharedTimers({ clock: time, timers: time });
+    const ran: number[] = [];
+    const cancels = [4_600, 5_000, 5_400, 9_000].map((ms) => timers.after(ms, () => void ran.push(ms)));
+    for (const index of [1, 3]) cancels[index]?.();
+    expect(time.armed).toBe(1);
+    await time.pass(5_000);
+    expect([ran, time.armed]).toEqual([[4_600, 5_400], 0]);
   });
 
   it('opens no further streams to repeat alerts', async () => {

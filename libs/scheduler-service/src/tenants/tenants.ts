@@ -9,7 +9,7 @@
  */
 import { AppError, combinedEdits, guarded, hasEverywhere, messageOf } from '@tocsin/kernel';
 import { namedTenant, tenantNameError, tenantOfRequest } from '@tocsin/kernel';
-import type { HttpRequest, HttpResponse, LocalCopy, RuleStore, SharedEdits } from '@tocsin/kernel';
+import type { HttpRequest, HttpResponse, LocalCopy, RuleStore, SharedEdits, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { AlertmanagerDirectory } from '../alertmanagers/alertmanager-link.ts';
 import { reloadMetrics } from '../metrics.ts';
@@ -22,10 +22,12 @@ import { startScheduler, type Scheduler, type SchedulerParts } from '../schedule
 import { FairQueries } from './fair-queries.ts';
 import { sharedProbes } from './shared-probes.ts';
 import { SharedState, withSharedRevisions } from './shared-reads.ts';
+import { sharedTimers } from './shared-timers.ts';
 import { readRuleLimits, type RuleLimits } from './tenant-limits.ts';
 import { alertmanagersOfTenants } from './tenant-links.ts';
 import { TenantMeters } from './tenant-meters.ts';
 import { followTenantsHandler, schedulersOfTenants } from './tenant-streams.ts';
+import { takingTurns } from './turns.ts';
 
 export interface TenantList {
   /** The names were not checked yet. */
@@ -101,6 +103,7 @@ class Tenants {
   readonly #meters: TenantMeters;
   readonly #queries: FairQueries;
   readonly #shareProbe = sharedProbes();
+  readonly #checkTimers: Timers;
   readonly #state: SharedState;
   readonly #ruleStore: RuleStore;
   readonly #alertmanagers: AlertmanagerDirectory;
@@ -115,6 +118,7 @@ class Tenants {
     this.#source = source;
     this.#meters = new TenantMeters(parts.meter);
     this.#queries = new FairQueries(parts);
+    this.#checkTimers = sharedTimers(parts);
     this.#state = new SharedState(parts.store, parts.timers);
     this.#ruleStore = withSharedRevisions(parts.ruleStore, parts.timers);
     this.#alertmanagers = alertmanagersOfTenants(parts.alertmanagers);
@@ -128,6 +132,7 @@ class Tenants {
       ...parts,
       meter: this.#meters.of(''),
       http: this.#queries.of(''),
+      waitForTurn: takingTurns(parts.timers),
       problemsOfTenants: () => this.#problems(),
     });
     const problems = await this.#apply(list, parts.settings.isStrict);
@@ -322,6 +327,8 @@ class Tenants {
       meter: this.#meters.of(tenant),
       http: this.#queries.of(tenant),
       shareProbe: this.#shareProbe,
+      checkTimers: this.#checkTimers,
+      waitForTurn: takingTurns(this.#parts.timers),
       store: this.#state.of(tenant),
       ruleStore: this.#ruleStore,
       ruleCopy: this.#source.ruleCopyOf?.(tenant),
