@@ -4,7 +4,6 @@ import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { expressionError } from '@tocsin/evaluation';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
-import { encodeUtf8 } from '@tocsin/wire';
 import type { DataSource, QueryOptions } from './data-source.ts';
 import { numberIn, queryWindow, rateIntervalMs, requiredText, withVariables } from './query-window.ts';
 import { encodeWriteRequest } from './remote-write.ts';
@@ -157,12 +156,11 @@ export const prometheus: SourceType = sourceType({
         return new Set(labelValues(status, text, http.what));
       },
       passOn({ fields, form, path }, options) {
-        const request = { path, query: parameters, fields: () => fields, accept: 'application/json' };
-        const content = { bytes: encodeUtf8(form) };
-        return http.send(
-          form === '' ? { ...request, method: 'GET' } : { ...request, method: 'POST', content },
-          options,
-        );
+        // The operator's parameters may limit the data to that of a tenant, so the caller cannot add other values.
+        const fixed = new Set(parameters.map(([key]) => withoutBrackets(key)));
+        const given = [...parametersIn(form), ...fields].filter(([key]) => !fixed.has(withoutBrackets(key)));
+        const request = { path, query: parameters, fields: () => given, accept: 'application/json' };
+        return http.send({ ...request, method: form === '' ? 'GET' : 'POST' }, options);
       },
       async size(at, options) {
         const samples = (await instant(values.outageProbe, at, options)).samples();
@@ -213,5 +211,8 @@ const parametersIn = (text: string): readonly (readonly [string, string])[] =>
   [...text.replaceAll('+', ' ').matchAll(/([^?&=]+)=?([^&]*)/g)].map(
     ([, name = '', value = '']) => [decodePart(name), decodePart(value)] as const,
   );
+
+/** VictoriaMetrics reads `extra_filters` and `extra_filters[]` as one list. */
+const withoutBrackets = (name: string): string => name.replace(/\[\]$/, '');
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(3);

@@ -132,6 +132,24 @@ describe('a scheduler with tenants', () => {
     expect(text).toContain('edited_by_red');
   });
 
+  it('lets no editor replace the parameters that limit a data source to a tenant', async () => {
+    const world = worldOf();
+    world.tenants?.set('shop', filesOf([], { query_parameters: 'namespace=shop&extra_filters=a' }));
+    const scheduler = await world.start(OPEN);
+    const query = [
+      ['query', 'up'],
+      ['namespace', 'bank'],
+      ['extra_filters[]', 'bank'],
+    ] as const;
+    const body = encodeUtf8('query=a+%2B+b&n%61mespace=bank');
+    await ask(scheduler, 'shop', '/prometheus/api/v1/query', { query });
+    await ask(scheduler, 'shop', '/prometheus/api/v1/query', { method: 'POST', body });
+    expect(world.sources.requests.map((each) => `${each.url.split('?')[1]} ${each.body}`)).toEqual([
+      'query=up&namespace=shop&extra_filters=a ',
+      'namespace=shop&extra_filters=a query=a+%2B+b',
+    ]);
+  });
+
   it('refuses edits above the limits of a tenant, but lets it shrink', async () => {
     const world = worldOf('red', 'blue');
     world.limits = {
