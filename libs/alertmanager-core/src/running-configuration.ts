@@ -310,6 +310,7 @@ export class RunningConfiguration {
       recoveryMs: () => alerts.timeouts.recoveryMs,
       mayLackAlerts: () => this.mayLackAlerts,
       checkTimeouts: () => alerts.timeouts.check(),
+      save: (group) => this.#state.schedules.save(group),
       onRecorded: (entry) => ownEntries.add(entry),
       onSuppressed: (fingerprint, isSuppressed) => alerts.mark(fingerprint, isSuppressed),
     };

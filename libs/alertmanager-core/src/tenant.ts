@@ -245,8 +245,15 @@ export class TenantAlertmanager {
 
   async #release(): Promise<void> {
     const { clock, timers } = this.parts;
+    const collected = this.#state.schedules.former.collectedTimes();
     const released = this.alerts.restored.release(
-      (restored) => believedState(restored, this.running.entriesOfRestored(restored), clock.wall()),
+      (restored) =>
+        believedState(
+          restored,
+          this.running.entriesOfRestored(restored),
+          clock.wall(),
+          collected.get(restored.alert.labels.fingerprint),
+        ),
       (alert) => this.#intake.toInhibitor(this.running.inhibitor, alert),
     );
     for (let count = 1; released.next().done !== true; count++)

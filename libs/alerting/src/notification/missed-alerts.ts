@@ -6,7 +6,7 @@
  * (docs/adr/0105-alerts-that-end-during-coordination.md).
  */
 import type { WallMs } from '@tocsin/kernel';
-import { compareInstants, instantOf, zeroInstant, type Alert } from '@tocsin/model';
+import { compareInstants, instantOf, isResolvedAt, zeroInstant, type Alert } from '@tocsin/model';
 import type { FlushAlert } from '../group.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 
@@ -17,7 +17,9 @@ interface MissedQuestion {
   readonly entry: Pick<NflogEntry, 'at' | 'firing'> | undefined;
   /** When the flush was due. */
   readonly dueAt: WallMs;
-  /** Whether the alert was firing and not suppressed at that time. */
+  /** When an earlier flush began to wait for a digest, if it was interrupted. */
+  readonly collectedAt?: WallMs | undefined;
+  /** Whether the alert was firing and not suppressed at one of these times. */
   readonly wasDue: (alert: Alert) => boolean;
 }
 
@@ -26,14 +28,17 @@ interface MissedQuestion {
  * any replica has notified the group since the flush was due.
  */
 export function withMissedAlerts(question: MissedQuestion): readonly FlushAlert[] | undefined {
-  const { alerts, entry, dueAt, wasDue } = question;
-  if (entry !== undefined && compareInstants(entry.at, instantOf(dueAt)) > 0) return undefined;
+  const { alerts, entry, dueAt, collectedAt = dueAt, wasDue } = question;
+  const isNotifiedSince = (at: WallMs): boolean =>
+    entry !== undefined && compareInstants(entry.at, instantOf(at)) > 0;
+  if (isNotifiedSince(dueAt)) return undefined;
+  const isCollectedSent = isNotifiedSince(collectedAt);
   let known: ReadonlySet<string> | undefined;
   const isNews = ({ endsAt, labels }: Alert): boolean =>
     entry === undefined ||
     (compareInstants(endsAt, entry.at) > 0 && !(known ??= new Set(entry.firing)).has(labels.hash));
   const isMissed = ({ alert, isResolved }: FlushAlert): boolean =>
-    isResolved && isNews(alert) && wasDue(alert);
+    isResolved && isNews(alert) && wasDue(alert) && !(isCollectedSent && isResolvedAt(alert, dueAt));
   if (!alerts.some(isMissed)) return undefined;
   return alerts.map((each) =>
     isMissed(each) ? { alert: each.alert, isResolved: false, endsAt: zeroInstant } : each,

@@ -81,6 +81,11 @@ interface ScheduledGroup {
   /** Set after a restart or reload: a time at which the old schedule fires. The next tick continues from it. */
   scheduleAt: WallMs | undefined;
   /**
+   * The next tick after an interrupted wait for a digest. A flush before it only makes up for that digest. It must not
+   * end the group, because a new group has other ticks, and could page later than without `storm_digest`.
+   */
+  readonly resumesUntil: WallMs;
+  /**
    * Memberships that start with this group. Alerts share them, since nearly all are in the same set of
    * groups.
    */
@@ -273,7 +278,8 @@ export class Dispatcher {
     let runner = this.#runners.get(id);
     if (runner === undefined) {
       const isOver = isResolvedAt(alert, this.#deps.clock.wall());
-      if (isOver && !this.#deps.mustNotifyOfEnd(route, key, alert)) return undefined;
+      if (isOver && !this.#deps.mustNotifyOfEnd(route, key, alert) && !this.#wasCollected(route, key, alert))
+        return undefined;
       const limit = this.#deps.groupsMax();
       if (this.#runners.size >= limit) {
         this.#deps.meter.add(metrics.groupLimit, 1, {});
@@ -294,6 +300,11 @@ export class Dispatcher {
     }
     this.#put(runner, alert);
     return runner;
+  }
+
+  /** At a reload, the log does not list an alert yet that is waiting for a digest. */
+  #wasCollected({ id }: RouteNode, key: string, { labels }: Alert): boolean {
+    return this.#deps.restore(id, key)?.collected?.fingerprints.has(labels.fingerprint) === true;
   }
 
   /**
@@ -335,10 +346,11 @@ export class Dispatcher {
     const stored = this.#deps.restore(route.id, key);
     // A group keeps its schedule after a restart. If ticks were missed meanwhile, it is flushed once, now.
     const restored = stored === undefined ? undefined : restoredTimer(stored.nextFlushAt, route, now);
+    const isResuming = stored?.collected !== undefined;
     const dueAt =
       restored === undefined
         ? now + firstFlushDelay(alert, route, now)
-        : restored.isOverdue
+        : restored.isOverdue || (isResuming && stored.isFlushing !== true)
           ? now
           : restored.nextTickMs;
     const nextFlushAt = Math.max(dueAt, startAt());
@@ -357,6 +369,7 @@ export class Dispatcher {
       idleRecordedAt: undefined,
       dueAt: undefined,
       flushingSince: undefined,
+      collected: stored?.collected,
       isGone: false,
     };
     const runner: ScheduledGroup = {
@@ -367,6 +380,7 @@ export class Dispatcher {
       tickAt: undefined,
       lastDueAt: -Infinity,
       scheduleAt: restored?.nextTickMs,
+      resumesUntil: isResuming && restored?.isOverdue === false ? restored.nextTickMs : -Infinity,
       memberships: [],
     };
     this.#runners.set(id, runner);
@@ -486,6 +500,7 @@ export class Dispatcher {
     runner.tickAt = undefined;
     group.flushes++;
     group.dueAt = undefined;
+    group.collected = undefined;
     group.lastFlushAt = now;
     if (idle === 'recorded') this.#deps.save(group);
     this.#deps.onFlushed(group);
@@ -542,7 +557,8 @@ export class Dispatcher {
     const alerts = groupSnapshot(group, now);
     const delayed = this.#deps.delayedEnds(group, now);
     const snapshot = delayed === undefined ? alerts : withDelayedEnds(alerts, delayed);
-    runner.isEnding = snapshot.every(({ isResolved }) => isResolved);
+    const isResumed = group.collected !== undefined && group.nextFlushAt <= runner.resumesUntil;
+    runner.isEnding = !isResumed && snapshot.every(({ isResolved }) => isResolved);
     const coveredUntil = await this.#deps.flush(group, snapshot, now);
     runner.currentFlush = undefined;
     runner.isEnding = false;
@@ -550,8 +566,9 @@ export class Dispatcher {
     group.flushingSince = undefined;
     // A stopped dispatcher was replaced, or its state is being saved, so it must not change anything.
     if (this.#isStopped) return coveredUntil;
-    group.lastFlushAt = now;
-    if (coveredUntil !== undefined)
+    group.collected = undefined;
+    if (!isResumed) group.lastFlushAt = now;
+    if (coveredUntil !== undefined && !isResumed)
       for (const gone of alertsToDrop(group.alerts, snapshot)) this.#drop(group, gone);
     if (group.alerts.size === 0) this.#destroy(runner);
     else {
@@ -611,6 +628,7 @@ export class Dispatcher {
           ? group.nextFlushAt - group.route.groupIntervalMs
           : group.nextFlushAt,
         flushes: group.flushes,
+        collected: group.collected,
         isFlushing: currentFlush !== undefined,
       });
     }

@@ -60,7 +60,7 @@ export class GroupSchedules {
   }
 
   /** The row of a deleted group expires at once, so that a later group with the same key starts a new schedule. */
-  save({ flushes, id, isGone, key, lastFlushAt, nextFlushAt }: Group): void {
+  save({ collected, flushes, flushingSince, id, isGone, key, lastFlushAt, nextFlushAt }: Group): void {
     const { committer, parts, tenant } = this.#deps;
     if (parts.isReplay === true) return;
     const now = (this.#savedAt = Math.max(parts.clock.wall(), this.#savedAt));
@@ -68,11 +68,16 @@ export class GroupSchedules {
       tenant,
       replica: parts.settings.replica,
       groupId: id,
-      state: { lastFlushAt, nextFlushAt, flushes },
+      state: {
+        lastFlushAt: collected === undefined ? lastFlushAt : (flushingSince ?? lastFlushAt),
+        nextFlushAt,
+        flushes,
+        collected,
+      },
       now,
       expiresAtMs: isGone ? now : nextFlushAt + GROUP_STATE_KEPT_MS,
     });
-    committer.writeLater('group', row).catch((error: unknown) =>
+    committer[collected === undefined ? 'writeLater' : 'write']('group', row).catch((error: unknown) =>
       parts.logger.debug('Cannot store the timer state of a group', {
         group_key: key,
         err: messageOf(error),

@@ -4,13 +4,15 @@
  * keeps the schedule.
  */
 import type { StateRow, WallMs } from '@tocsin/kernel';
-import { instantOf } from '@tocsin/model';
+import { instantOf, type Fingerprint } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import type { CollectedAlerts } from './group.ts';
 
 export interface GroupState {
   readonly lastFlushAt: WallMs | undefined;
   readonly nextFlushAt: WallMs;
   readonly flushes: number;
+  readonly collected?: CollectedAlerts | undefined;
 }
 
 const SEPARATOR = '\u0000';
@@ -35,6 +37,14 @@ export class FormerGroups<State extends GroupState> {
     return this.#byId.get(`${routeId}${SEPARATOR}${key}`) ?? this.#byKey.get(key);
   }
 
+  /** Returns for each alert that was waiting for a digest since when it did. */
+  collectedTimes(): ReadonlyMap<Fingerprint, WallMs> {
+    const times = new Map<Fingerprint, WallMs>();
+    for (const { collected } of this.#byId.values())
+      if (collected !== undefined) for (const each of collected.fingerprints) times.set(each, collected.at);
+    return times;
+  }
+
   /** Returns these groups together with `states`, which take precedence. */
   and(states: ReadonlyMap<string, State>): FormerGroups<State> {
     return new FormerGroups(new Map([...this.#byId, ...states]));
@@ -45,6 +55,7 @@ interface Stored {
   readonly lastFlushAt: number | undefined;
   readonly nextFlushAt: number;
   readonly flushes: number;
+  readonly collected: { readonly at: number; readonly fingerprints: readonly Fingerprint[] } | undefined;
 }
 
 export function groupStateRow(at: {
@@ -57,10 +68,12 @@ export function groupStateRow(at: {
   readonly expiresAtMs: WallMs;
 }): StateRow {
   const { seconds, nanos } = instantOf(at.now);
+  const { collected } = at.state;
   const stored: Stored = {
     lastFlushAt: at.state.lastFlushAt,
     nextFlushAt: at.state.nextFlushAt,
     flushes: at.state.flushes,
+    collected: collected && { at: collected.at, fingerprints: [...collected.fingerprints] },
   };
   return {
     tenant: at.tenant,
@@ -103,7 +116,12 @@ function readState(row: StateRow): GroupState | undefined {
   try {
     const stored = JSON.parse(decodeUtf8(row.bytes)) as Partial<Stored>;
     if (typeof stored.nextFlushAt !== 'number' || typeof stored.flushes !== 'number') return undefined;
-    return { lastFlushAt: stored.lastFlushAt, nextFlushAt: stored.nextFlushAt, flushes: stored.flushes };
+    const { flushes, lastFlushAt, nextFlushAt } = stored;
+    const collected = stored.collected && {
+      ...stored.collected,
+      fingerprints: new Set(stored.collected.fingerprints),
+    };
+    return { lastFlushAt, nextFlushAt, flushes, collected };
   } catch {
     return undefined;
   }

@@ -2,6 +2,12 @@ import type { FlushOrder, RouteNode } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint, LabelSet, Tenant } from '@tocsin/model';
 
+/** The new alerts of a group that have waited for the digest of a storm, and when the last of them began to wait. */
+export interface CollectedAlerts {
+  readonly at: WallMs;
+  readonly fingerprints: ReadonlySet<Fingerprint>;
+}
+
 /** An aggregation group: the alerts of one route that have the same group labels. */
 export interface Group {
   readonly id: string;
@@ -24,6 +30,8 @@ export interface Group {
   dueAt: WallMs | undefined;
   /** When the current flush started; undefined between flushes. */
   flushingSince: WallMs | undefined;
+  /** If a crash or reload interrupts the flush, these alerts are still due in the next one, even if they have ended. */
+  collected?: CollectedAlerts | undefined;
   isGone: boolean;
   /** The trace contexts of the alerts in the last flush. Only set while tracing is on. */
   flushedTraces?: ReadonlySet<string>;

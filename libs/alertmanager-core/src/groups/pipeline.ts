@@ -41,6 +41,8 @@ export interface PipelineDeps extends NotifyDeps, SuppressedDeps {
   readonly stop: CancelSignal;
   /** Must be called before the alerts of a group are read, since the process may have paused. */
   readonly checkTimeouts: () => void;
+  /** Stores the state of a group. */
+  readonly save: (group: Group) => void;
   /** Records whether the last flush suppressed the alert, for `alertmanager_alerts`. */
   readonly onSuppressed: (fingerprint: Fingerprint, isSuppressed: boolean) => void;
 }
@@ -80,7 +82,13 @@ export async function runPipeline(
       now,
       flushedAt,
       dueAt,
-      wasDue: dueAlerts(atStart, inhibitor, dueAt),
+      wasDue: dueAlerts(atStart, inhibitor, dueAt, group.collected),
+      collectedAt: group.collected?.at,
+      onCollected: (added: readonly FlushAlert[]) => {
+        const fingerprints = new Set([...(group.collected?.fingerprints ?? []), ...added.map(fingerprintOf)]);
+        group.collected = { at: deps.clock.wall(), fingerprints };
+        deps.save(group);
+      },
       position,
       peers: members.length - 1,
       deadline: () => deadline.at,
@@ -213,11 +221,17 @@ function batchOf(alerts: readonly FlushAlert[], unsuppressed: readonly FlushAler
 
 /**
  * If the flush began late, alerts may have ended before it. Their inhibition at that time is no longer known, so
- * they only count if no rule could have inhibited them.
+ * they only count if no rule could have inhibited them, or if an interrupted flush had collected them.
  */
-function dueAlerts({ unsuppressed }: Batch, inhibitor: Inhibitor, dueAt: WallMs): FlushContext['wasDue'] {
+function dueAlerts(
+  { unsuppressed }: Batch,
+  inhibitor: Inhibitor,
+  dueAt: WallMs,
+  collected: Group['collected'],
+): FlushContext['wasDue'] {
   const wasFiring = ({ alert, isResolved }: FlushAlert): boolean =>
     !isResolved ||
+    collected?.fingerprints.has(alert.labels.fingerprint) === true ||
     (msOf(alert.startsAt) <= dueAt && !isResolvedAt(alert, dueAt) && !inhibitor.isTarget(alert.labels));
   let due: ReadonlySet<Fingerprint> | undefined;
   return ({ labels }) =>

@@ -29,6 +29,10 @@ export interface FlushContext {
   readonly dueAt: WallMs;
   /** Whether an alert that has ended since was firing and not suppressed at that time. */
   readonly wasDue: (alert: Alert) => boolean;
+  /** When an interrupted flush collected alerts for a digest. `wasDue` includes them. */
+  readonly collectedAt?: WallMs | undefined;
+  /** Called when new alerts begin to wait for the digest of a storm. */
+  readonly onCollected?: (alerts: readonly FlushAlert[]) => void;
   /** The position of this replica when the flush began. */
   readonly position: number;
   /** The number of other members at that time. */

@@ -12,6 +12,7 @@
 import {
   escalationRef,
   integrationDataOf,
+  isListed,
   leaseKey,
   startNotification,
   step,
@@ -240,10 +241,10 @@ class NotificationRun {
   /** Returns a draft with the alerts that were due and ended before anybody was notified, if there are any. */
   #missedIn({ unsuppressed, suppressed }: Batch): Draft | undefined {
     const { context, loggedAs } = this.#pending;
-    const { dueAt, escalation, group, wasDue } = context;
+    const { collectedAt, dueAt, escalation, group, wasDue } = context;
     if (escalation !== undefined) return undefined;
     const entry = this.#deps.log.nflog.get(group.key, loggedAs);
-    const alerts = withMissedAlerts({ alerts: unsuppressed, entry, dueAt, wasDue });
+    const alerts = withMissedAlerts({ alerts: unsuppressed, entry, collectedAt, dueAt, wasDue });
     return alerts && new Draft(this.#deps, this.#pending, { unsuppressed: alerts, suppressed });
   }
 
@@ -316,7 +317,13 @@ class NotificationRun {
     // No digest takes a message that some targets have, or that continues an earlier one.
     const isFollowUp =
       draft.answer.reason !== 'first notification' && integrationDataOf(draft.entry).size > 0;
-    return !isFollowUp && !draft.isAfterPartialDelivery;
+    if (isFollowUp || draft.isAfterPartialDelivery) return false;
+    const known = draft.entry?.firing ?? [];
+    const news = draft.alerts.filter(
+      ({ alert, isResolved }) => !isResolved && !isListed(known, alert.labels.hash),
+    );
+    if (news.length > 0) context.onCollected?.(news);
+    return true;
   }
 
   /** Leaves the state as it is unless a digest covers the notification. */
@@ -339,7 +346,11 @@ class NotificationRun {
         joinDigest: () => this.#joinDigest(false, hasTurnedUrgent, (at) => (coveredUntil = at)),
       },
       collectMs({
-        sinceFlushMs: clock.mono() - context.flushedAt,
+        // The wait of an interrupted flush counts, too.
+        sinceFlushMs: Math.max(
+          clock.mono() - context.flushedAt,
+          clock.wall() - (context.collectedAt ?? Infinity),
+        ),
         leftMs: context.deadline() - clock.wall(),
         groupIntervalMs: context.group.route.groupIntervalMs,
         peerTimeoutMs,

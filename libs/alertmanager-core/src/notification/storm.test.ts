@@ -246,6 +246,79 @@ describe('during a storm', () => {
   });
 });
 
+describe('alerts that end while their digest waits', () => {
+  const waiting = hosts(30, 10);
+  const inhibit_rules = [{ source_matchers: ['alertname="Cause"'], target_matchers: ['instance=~".+"'] }];
+  const crash = (alertmanager: TestAlertmanager): Promise<void> => alertmanager.crash(MINUTE);
+  const INTERRUPTIONS = Object.entries({
+    crash,
+    'second crash': async (alertmanager: TestAlertmanager) => {
+      await crash(alertmanager);
+      await alertmanager.run(2 * SECOND);
+      await crash(alertmanager);
+    },
+    restart: (alertmanager: TestAlertmanager) => alertmanager.restart(MINUTE),
+    reload: (alertmanager: TestAlertmanager) => alertmanager.settled<unknown>(alertmanager.service.reload()),
+  });
+
+  // The rate limit keeps a reload or shutdown from sending the digest.
+  describe.each([{}, { rate_limit: '10/4m' }])('with the settings %j', (settings) => {
+    it.each(INTERRUPTIONS)(
+      'are named once as firing and once as resolved after a %s',
+      async (_, interrupt) => {
+        const alertmanager = await inStorm(settings, {}, { inhibit_rules });
+        await post(alertmanager, waiting, {}, 0);
+        await alertmanager.run(SECOND);
+        await interrupt(alertmanager);
+        await alertmanager.run(20 * MINUTE);
+        await crash(alertmanager);
+        await alertmanager.run(6 * MINUTE);
+        expect(named(alertmanager)).toEqual(hosts(40).toSorted());
+        expect(named(alertmanager, 'resolved')).toEqual(waiting);
+      },
+    );
+  });
+
+  it.each(INTERRUPTIONS)('leave the timer of their group as it is after a %s', async (_, interrupt) => {
+    const alertmanager = await inStorm();
+    await post(alertmanager, waiting, {}, 0);
+    await interrupt(alertmanager);
+    await alertmanager.run(MINUTE);
+    await post(alertmanager, ['host-39']);
+    await alertmanager.run(MINUTE);
+    await post(alertmanager, ['host-39'], { severity: 'critical' });
+    await alertmanager.run(5 * MINUTE);
+    const page = requestsOf(alertmanager).findIndex(({ alerts }) =>
+      JSON.stringify(alerts).includes('critical'),
+    );
+    expect(secondsOf(alertmanager)[page]).toBe(310);
+  });
+
+  it('are named after a crash if they expire while the replica is down', async () => {
+    const alertmanager = await started();
+    await post(alertmanager, hosts(40), {}, 20 * SECOND);
+    await alertmanager.run(SECOND);
+    await post(alertmanager, hosts(40), {}, MINUTE);
+    await alertmanager.run(10 * SECOND);
+    await alertmanager.crash(2 * HOUR);
+    await alertmanager.run(MINUTE);
+    expect(named(alertmanager)).toEqual(hosts(40).toSorted());
+  });
+
+  it('do not wait for 30 seconds again after a crash, nor reach the pager again', async () => {
+    const alertmanager = await inStorm({ pagerduty_configs }, { resolve_delay: '10m' });
+    await post(alertmanager, waiting, {}, 0);
+    await alertmanager.run(SECOND);
+    await crash(alertmanager);
+    const twice = (names: string[]): string[] => [...names, ...names].toSorted();
+    await alertmanager.run(5 * SECOND);
+    expect(named(alertmanager)).toEqual(twice(hosts(40)));
+    await alertmanager.run(20 * MINUTE);
+    expect(named(alertmanager)).toEqual(twice(hosts(40)));
+    expect(named(alertmanager, 'resolved')).toEqual(twice(waiting));
+  });
+});
+
 describe('a chat that fails during a storm', () => {
   it('gets the digest again after one failure', async () => {
     const alertmanager = await inStorm();
