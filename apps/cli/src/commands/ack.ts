@@ -11,7 +11,7 @@ export const ackAdd: Command = {
   words: '[ALERTNAME] MATCHER...',
   summary: 'acknowledges the matching alerts that fire now, and prints the ID',
   details: [
-    'Repeats and escalation stop until these alerts end or the duration is over. New alerts and ends are still notified. A first word without an operator is the name of the alert.',
+    'Repeats and escalation stop until these alerts end or the duration is over. New alerts and ends are still notified. An alert whose end waits for resolve_delay counts as firing. A first word without an operator is the name of the alert.',
   ],
   flags: {
     url,

@@ -5,15 +5,17 @@ import { isResolvedAt } from '@tocsin/model';
 import type { ExplainContext } from '../explain/context.ts';
 import { ackWords, list } from '../explain/words.ts';
 import { foreignMembersOf, summaryOfAck } from './acks-api.ts';
+import { isOpen } from './open-alerts.ts';
 import { acksOf } from './tenant-acks.ts';
 
 export function ackFacts(context: ExplainContext): FeatureFacts {
   const { isPast, now, target, tenant } = context;
-  if (isPast || target.alert === undefined || isResolvedAt(target.alert, now)) return {};
+  if (isPast || target.alert === undefined || !isOpen(tenant, target.alert)) return {};
+  const delayed = isResolvedAt(target.alert, now) ? { isEndDelayed: true } : {};
   const ack = acksOf(tenant).of(target.alert);
   return ack === undefined
-    ? {}
-    : { acknowledgement: { ...summaryOfAck(ack), text: ackSentence(context, ack) } };
+    ? delayed
+    : { ...delayed, acknowledgement: { ...summaryOfAck(ack), text: ackSentence(context, ack) } };
 }
 
 function ackSentence({ parts }: ExplainContext, ack: Ack): string {

@@ -18,7 +18,7 @@ import {
 } from '@tocsin/alerting';
 import type { CheckedConfiguration, Group, RecordTable, ReplicatedRecords } from '@tocsin/alertmanager-core';
 import { uuidV4, type Clock, type Random, type WallMs } from '@tocsin/kernel';
-import { isResolvedAt, type Alert, type Tenant } from '@tocsin/model';
+import type { Alert, Tenant } from '@tocsin/model';
 import type { EpisodeMarks } from './episode-marks.ts';
 
 const LINK_VALID_MS = 24 * 3_600_000;
@@ -30,7 +30,7 @@ interface Deps {
   readonly random: Random;
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
-  readonly isEndDelayed: (alert: Alert) => boolean;
+  readonly isOpen: (alert: Alert) => boolean;
   readonly settings: { readonly externalUrl: string };
 }
 
@@ -92,11 +92,9 @@ export class AckLinks {
     if (now >= token.sentAt + LINK_VALID_MS) return 'expired';
     if (token.sentAt <= (this.#ends.get(token.groupHash) ?? 0)) return 'ended';
     const group = groups().find(({ key }) => groupHashOf(key) === token.groupHash);
-    const { episodes, isEndDelayed } = this.#deps;
-    // People do not know of an end that is delayed, and will get no new message if the alert fires again.
+    const { episodes, isOpen } = this.#deps;
     const alerts = [...(group?.alerts.values() ?? [])].filter(
-      (alert) =>
-        (!isResolvedAt(alert, now) || isEndDelayed(alert)) && episodes.startOf(alert) <= token.startedBy,
+      (alert) => isOpen(alert) && episodes.startOf(alert) <= token.startedBy,
     );
     return alerts.length === 0 ? 'ended' : alerts;
   }

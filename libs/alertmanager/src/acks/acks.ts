@@ -8,7 +8,7 @@ import {
   type RequireMemory,
 } from '@tocsin/alertmanager-core';
 import { AppError, uuidV4, type Clock, type Meter, type Random } from '@tocsin/kernel';
-import { isResolvedAt, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
+import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
 import { ackMetrics as metrics } from './ack-metrics.ts';
 import type { EpisodeMarks } from './episode-marks.ts';
 
@@ -24,7 +24,7 @@ interface Deps {
   readonly emit: Emit;
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
-  readonly isEndDelayed: (alert: Alert) => boolean;
+  readonly isOpen: (alert: Alert) => boolean;
   readonly requireMemory: RequireMemory;
   readonly alertOf: (fingerprint: Fingerprint) => Alert | undefined;
 }
@@ -98,12 +98,9 @@ export class Acks {
 
   /** Returns the alerts of an acknowledgement that still fire, or whose end is delayed. */
   firingOf(ack: Ack): readonly Alert[] {
-    const now = this.#deps.clock.wall();
     return Object.keys(ack.startedBy)
       .flatMap((fingerprint) => this.#deps.alertOf(fingerprint) ?? [])
-      .filter(
-        (alert) => (!isResolvedAt(alert, now) || this.#deps.isEndDelayed(alert)) && this.#covers(ack, alert),
-      );
+      .filter((alert) => this.#deps.isOpen(alert) && this.#covers(ack, alert));
   }
 
   /** Calls the listener when any replica creates or ends an acknowledgement. */

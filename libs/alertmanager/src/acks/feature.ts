@@ -17,6 +17,7 @@ import { Acks } from './acks.ts';
 import { EpisodeMarks } from './episode-marks.ts';
 import { ExtraFlushes } from './extra-flushes.ts';
 import { keepHeldEntries } from './held-entries.ts';
+import { isOpen } from './open-alerts.ts';
 import { ackStates } from './tenant-acks.ts';
 
 interface Deps {
@@ -44,7 +45,13 @@ export const acks = ({ deadLettersOf }: Deps): Feature => ({
       isEndDelayed,
       entriesOf: (alert) => tenant.running.entriesOfAlert(alert),
     });
-    const deps = { ...parts, records, episodes, isEndDelayed, requireMemory };
+    const deps = {
+      ...parts,
+      records,
+      episodes,
+      isOpen: (alert: Alert) => isOpen(tenant, alert),
+      requireMemory,
+    };
     const links = new AckLinks(deps);
     const all = new Acks({ ...deps, alertOf: (fingerprint) => tenant.alerts.get(fingerprint) });
     const extraFlushes = new ExtraFlushes(tenant, all);

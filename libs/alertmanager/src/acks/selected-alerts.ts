@@ -1,11 +1,13 @@
 /** Finds the alerts that a request wants to acknowledge, in the same way as the list of problems finds those of a row. */
-import { formerKeyOf, hasProblemKey, isHeartbeatAlert, ProblemIndex } from '@tocsin/alerting';
+import { formerKeyOf, hasProblemKey, isHeartbeatAlert, matchesAll, ProblemIndex } from '@tocsin/alerting';
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Input, postAck } from '@tocsin/api';
 import type { HttpRequest, WallMs } from '@tocsin/kernel';
 import { isResolvedAt, type Alert } from '@tocsin/model';
 import { memberOf, queryAlerts } from '../api-v2/alert-query.ts';
+import { parseFilter } from '../http/query.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
+import { isOpen } from './open-alerts.ts';
 
 /** Throws AppError `invalid`. */
 export function selectedAlerts(
@@ -23,9 +25,12 @@ export function selectedAlerts(
     receiver: receiver ?? [],
   }).flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const));
   const query = queryAlerts(tenant, { ...request, query: pairs }, mode, now);
-  const candidates = fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ?? query.alerts;
+  const matchers = parseFilter(filter, mode);
+  const candidates =
+    fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ??
+    tenant.alerts.candidates(matchers).map(({ alert }) => alert);
   let members = [...new Set(candidates)]
-    .filter((alert) => !isResolvedAt(alert, now) && query.isCandidate(alert) && query.isSelected(alert))
+    .filter((alert) => matchesAll(matchers, alert.labels) && isOpen(tenant, alert) && query.isSelected(alert))
     .map((alert) => memberOf(tenant, alert, query));
   if (problem !== undefined) {
     const current = members.filter(({ alert, groups }) => hasProblemKey(problem, alert.labels, groups));
@@ -39,7 +44,8 @@ export function selectedAlerts(
   }
   if (urgency === undefined) return members.map(({ alert }) => alert);
   const index = new ProblemIndex(rankOf);
-  for (const member of members) index.count(member, 1);
+  // The urgency of a row follows from its firing alerts.
+  for (const member of members) if (!isResolvedAt(member.alert, now)) index.count(member, 1);
   return index
     .problems(() => undefined)
     .filter(({ firing, severity }) => firing > 0 && urgencyName(severity) === urgency)

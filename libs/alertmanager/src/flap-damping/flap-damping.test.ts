@@ -168,6 +168,20 @@ describe('an alert whose end is delayed', () => {
     expect(sent(late)).toEqual([FIRST, '14:10 lead: a/', '29:10 team: /a', '29:10 lead: /a']);
   });
 
+  it('saves a second escalation, whose flush would have sent a new alert ahead of group_interval', async () => {
+    const undamped = { resolve_delay: undefined };
+    const all = [await started(ESCALATING), await started(ESCALATING, undamped), await started({}, undamped)];
+    for (const each of all) await play(each, '+a@0 -a@13 +a@16 +b@27', 32);
+    const [damped, plain, withoutEscalation] = all.map((each) =>
+      sent(each)
+        .filter((line) => line.includes('b'))
+        .toSorted(),
+    );
+    expect(plain).toEqual(['28:10 lead: ab/', '28:10 team: ab/']);
+    expect(withoutEscalation).toEqual(['31:10 team: ab/']);
+    expect(damped).toEqual(withoutEscalation);
+  });
+
   it('leaves a new alert of its group the full time to escalation', async () => {
     const onCall = await started(ESCALATING);
     await play(onCall, '+a@0 -a@4 +b@14', 30);
@@ -197,6 +211,40 @@ describe('an alert whose end is delayed', () => {
     const path = /\/ack\/.*/.exec(onCall.only.requests[0]?.request.ackUrl ?? '')?.[0] ?? '';
     expect((await onCall.request('POST', path)).status).toBe(303);
     await play(onCall, '+a@8', 30);
+    expect(sent(onCall)).toEqual([FIRST]);
+  });
+
+  it.each(['filter', 'fingerprints', 'problem'])(
+    'can be acknowledged by %s until its end is sent',
+    async (by) => {
+      const onCall = await started(ESCALATING, { repeat_interval: '15m' });
+      const why = (): Promise<Explanation> => onCall.json<Explanation>('GET', WHY);
+      await play(onCall, '+a@0', 1);
+      const { problems } = await onCall.json<{ problems: { key: string }[] }>(
+        'GET',
+        '/api/v2/tocsin/problems',
+      );
+      const fingerprints = [(await why()).alert.fingerprint];
+      const selection = {
+        fingerprints: { filter: [], fingerprints },
+        problem: { problem: problems[0]?.key },
+      }[by];
+      await play(onCall, '-a@1', 6);
+      expect((await why()).isEndDelayed).toBe(true);
+      await onCall.acknowledge(selection);
+      expect((await why()).acknowledgement?.createdBy).toBe('nina');
+      await play(onCall, '+a@8 -a@30', 44);
+      expect(sent(onCall)).toEqual([FIRST, '43:10 team: /a']);
+      expect((await why()).isEndDelayed).toBeUndefined();
+      await expect(onCall.acknowledge(selection)).rejects.toThrow('404 no such alert fires');
+    },
+  );
+
+  it('can be acknowledged between the end of the delay and the flush that sends it', async () => {
+    const onCall = await started(ESCALATING);
+    await play(onCall, '+a@0 -a@1', 12);
+    await onCall.acknowledge();
+    await play(onCall, '+a@13', 30);
     expect(sent(onCall)).toEqual([FIRST]);
   });
 

@@ -195,6 +195,10 @@ const ofFeatures = v.object(
   optionalFields({
     acknowledgement: v.object({ ...ackSummary.entries, text }),
     escalations: v.array(escalation),
+    isEndDelayed: described(
+      v.boolean(),
+      'The alert has ended, but `resolve_delay` holds that message back, so it can still be acknowledged.',
+    ),
   }),
 );
 /** What features contribute. The fields are missing if there is nothing to say. */

@@ -57,7 +57,8 @@ function selectionsOf(problems: readonly ShownProblem[], view: View | undefined)
 }
 
 export function targetOfAlert(explanation: Explanation | undefined): AckTarget | undefined {
-  if (explanation?.alert.state !== 'firing') return undefined;
+  if (explanation === undefined) return undefined;
+  if (explanation.alert.state !== 'firing' && explanation.isEndDelayed !== true) return undefined;
   const { fingerprint, labels } = explanation.alert;
   return {
     name: labels['alertname'] ?? 'this alert',
