@@ -22,6 +22,7 @@ import { stormBound } from './checkers/storm-bound.ts';
 import { pick, schedule, type Fault } from './faults.ts';
 import { judge } from './person/person.ts';
 import { play, type Script } from './person/play.ts';
+import { compareWithoutRemedies } from './person/remedies.ts';
 import { troublesFrom } from './workload.ts';
 import { withoutRealWorld } from './world/real-world.ts';
 import type { Sabotage } from './world/sabotage.ts';
@@ -38,6 +39,8 @@ interface Named {
 /** The model of the person judges such a scenario, instead of the other checkers. */
 export interface PersonScenario extends Named {
   script(random: Random): Script;
+  /** The world is also compared with one that lacks `resolve_delay` and `storm_digest`. */
+  readonly isCompared?: boolean;
 }
 
 export interface Scenario extends Named {
@@ -70,7 +73,7 @@ export interface RunReport {
   readonly violations: readonly Violation[];
   /** Number of notifications that arrived. */
   readonly notifications: number;
-  /** Reasons of acceptable duplicates. */
+  /** Reasons of acceptable duplicates, or the alerts that `compareWithoutRemedies` excuses. */
   readonly excused: readonly string[];
   readonly hash: string;
   readonly lines: readonly TraceLine[];
@@ -120,7 +123,11 @@ async function runForPerson(
   const played = await play(script, seed, sabotage);
   const { universe, story, messages } = played;
   const violations = [...judge(story, messages), ...moved(script, played), ...failedFeatures(universe)];
-  return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused: [] };
+  const compared =
+    scenario.isCompared === true ? await compareWithoutRemedies(script, seed, played) : undefined;
+  violations.push(...(compared?.violations ?? []));
+  const excused = compared?.excused ?? [];
+  return { ...reportOf(scenario, seed, universe), violations, notifications: messages.length, excused };
 }
 
 /** C19: No feature throws. The alertmanager contains such errors, so a run would not show them otherwise. */

@@ -45,7 +45,7 @@ export function textOf(tally: Tally): string {
   const lines = [...tally].map(([name, { seeds, notifications, excused, simulatedMs, tookMs, red }]) => {
     const seconds = (tookMs / 1000).toFixed(1);
     const speed = Math.round(simulatedMs / tookMs);
-    const counts = `${seeds} seeds, ${red.length} red, ${notifications} notifications, ${excused} acceptable duplicates, ${seconds} s (${speed} times real time)`;
+    const counts = `${seeds} seeds, ${red.length} red, ${notifications} notifications, ${excused} excused, ${seconds} s (${speed} times real time)`;
     return `${name.padEnd(16)} ${counts}${red.length === 0 ? '' : `; red: ${red.join(' ')}`}\n`;
   });
   return lines.join('');

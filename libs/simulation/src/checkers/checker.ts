@@ -22,7 +22,8 @@ export type Claim =
   | 'C17'
   | 'C18'
   | 'C19'
-  | 'C20';
+  | 'C20'
+  | 'C22';
 
 export interface Violation {
   readonly claim: Claim;

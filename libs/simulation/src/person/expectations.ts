@@ -8,7 +8,7 @@ import { CAUSE, CRITICAL, nameOf, type Problem, type Span, type Story } from './
 /** Requests, gossip and storage take at most this long. */
 export const TRAVEL_MS = 2_000;
 /** A replica that has started notifies after this time at the latest (ADR 107). */
-const START_MS = 30_000;
+export const START_MS = 30_000;
 /** Replicas have met again and compared their state this long after a partition. */
 const REJOIN_MS = 30_000;
 /** A data source is checked every 15 seconds, and its alerts can end 2 minutes after it is back (ADR 50). */

@@ -305,6 +305,15 @@ function* lostEnds(view: View): Iterable<Violation> {
   }
 }
 
+/** An alert that ends while replicas take turns or its digest waits is still sent as firing (ADR 105 and 175). */
+function sentAsFiringSpans(story: Story, subject: Subject, channel: string): readonly Span[] {
+  const waitMs = channel === "team's chat" ? digestMs(story, subject) : 0;
+  return possibleSpans(subject).map(({ from, until }) => ({
+    from,
+    until: waitMs === 0 ? until + turnsMs(story) : flushedAt(story, subject, until, waitMs),
+  }));
+}
+
 function* undampedEnds(view: View): Iterable<Violation> {
   const { story, subjects, messages } = view;
   const overMs = (subject: Subject, at: number): number =>
@@ -318,7 +327,7 @@ function* undampedEnds(view: View): Iterable<Violation> {
       const { name } = subject;
       if (
         firing.includes(name) &&
-        !widened(possibleSpans(subject), 0, turnsMs(story)).some((span) => contains(span, at))
+        !sentAsFiringSpans(story, subject, channel).some((span) => contains(span, at))
       )
         yield { claim: 'C20', at, what: `${channel} got "firing" for ${name}, which is over` };
       const waitedMs = overMs(subject, at);

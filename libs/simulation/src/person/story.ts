@@ -40,7 +40,7 @@ export interface Timers {
   readonly escalateAfterMs: number | undefined;
   readonly notifiesAfterMute: boolean;
   /** If this is absent, flaps are not damped. */
-  readonly resolveDelayMs?: number;
+  readonly resolveDelayMs?: number | undefined;
   /** If this is set, the chat of the team gets digests during storms. */
   readonly stormPerMinute?: number | undefined;
 }

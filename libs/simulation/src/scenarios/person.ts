@@ -265,7 +265,7 @@ function withDamping(random: Random): Script {
 }
 
 /** Many groups change together, and the chat of the team gets digests. */
-export function withStorms(random: Random): Script {
+function withStorms(random: Random): Script {
   const script = everyday(random);
   const waves = spans(random, script.lengthMs, [20_000, 60_000, 300_000], [60_000, 200_000]);
   const problems = names('Storm', 12).flatMap((name) =>
@@ -293,6 +293,35 @@ function withStormsAndFaults(random: Random): Script {
   const script = withStorms(random);
   const canBeCut = script.topology.alertmanagers > 1 && isOneIn(random, 2);
   return { ...script, faults: (canBeCut ? partitions : restarts)(random, script) };
+}
+
+/** An alert that is suppressed while it waits for a digest is left out on purpose, so this world suppresses nothing. */
+export function withRemedies(random: Random): Script {
+  const script = withStorms(random);
+  return {
+    ...script,
+    lengthMs: 10 * MINUTE_MS,
+    timers: { ...script.timers, resolveDelayMs: pick(random, [0.5, 2, 2, 5]) * MINUTE_MS },
+    problems: script.problems.filter(({ group }) => group !== CAUSE),
+    mutes: [],
+  };
+}
+
+/** Most restarts hit a digest that is waiting. */
+function withRemediesAndRestarts(random: Random): Script {
+  const script = withRemedies(random);
+  const { problems, timers, topology } = script;
+  const wave = problems.find(({ group, instance }) => !GROUPS.includes(group) && instance !== CRITICAL);
+  let calmAt = 0;
+  const faults = (wave?.episodes ?? []).flatMap(({ from }) => {
+    const at = from + timers.groupWaitMs + random.below(15_000);
+    if (at < calmAt) return [];
+    const node = isOneIn(random, 3) ? pick(random, names('am', topology.alertmanagers)) : 'am-0';
+    const fault = pick(random, [crash, crash, restart])(node, at, between(random, 500, 60_000));
+    calmAt = fault.until + MINUTE_MS;
+    return [fault];
+  });
+  return { ...script, faults };
 }
 
 /** The last move must finish within this time, in which nothing fails. */
@@ -427,6 +456,11 @@ export const personScenarios: readonly PersonScenario[] = [
   ),
   scenario('person-resend', 'people resend all dead letters after a receiver was repaired', withResend),
   scenario('person-damping', 'ends are delayed while replicas restart or are cut off', withDamping),
+  { ...scenario('remedies', 'ends are delayed and the chat gets digests', withRemedies), isCompared: true },
+  {
+    ...scenario('remedies-restart', 'replicas restart while ends and digests wait', withRemediesAndRestarts),
+    isCompared: true,
+  },
   scenario('move', 'the tenant moves between cells, and moves are interrupted and undone', withMoves),
   scenario('move-crash', 'replicas and the database fail while the tenant moves', withMovesAndCrashes),
   scenario('move-partition', 'cells or replicas are cut off while the tenant moves', withMovesAndPartitions),

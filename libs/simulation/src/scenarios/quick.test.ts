@@ -33,6 +33,12 @@ it.each([
   ['person-sender', 1, 'nothing said that the clock of the sender was behind'],
   ['person-damping', 2, 'a message about another alert ended the delay of an end'],
   ['person-storm', 1, 'an alert that fired again while its end waited for a digest escalated too early'],
+  ['remedies-restart', 11, 'a single replica that was killed lost the alerts of a waiting digest'],
+  [
+    'remedies-restart',
+    12,
+    'the flush after an interrupted digest shifted the timer and delayed a critical page',
+  ],
   ['person-resend', 1, 'a dead letter that two people resent arrived twice'],
   ['person-resend', 3, 'a resend opened an incident for an alert that was over'],
 ] as const)(

@@ -1,0 +1,85 @@
+/**
+ * @module simulation/person/remedies
+ *
+ * Plays a world again without `resolve_delay` and `storm_digest`, and compares what the team gets.
+ *
+ *   C22  Every alert that is notified without the remedies is notified with them. Pagers and critical alerts are not
+ *        later, and the others only by the wait for a digest.
+ *
+ * A message is no measure if it is ahead of its regular time, which is that of a third world without escalations and
+ * faults. This has two causes. The flush of an escalation also sends new alerts, and damping saves or moves escalations
+ * on purpose (docs/adr/0174-flap-damping.md). And a restart can shift the timer of a group in either world.
+ */
+import type { Violation } from '../checkers/checker.ts';
+import { STORM_WAIT_MS } from '../timings.ts';
+import { START_MS, TRAVEL_MS } from './expectations.ts';
+import { play, type Played, type Script } from './play.ts';
+import { afterCalm, widened } from './spans.ts';
+import { CRITICAL, type Message } from './story.ts';
+
+/** Packets take random times, which differ between the runs. */
+const JITTER_MS = 250;
+
+interface Late {
+  readonly usual: Message;
+  readonly name: string;
+}
+
+const isChat = ({ incident }: Message): boolean => incident === undefined;
+
+/** Lists the alerts that the same channel does not show as firing in time in this world. */
+function lateIn({ messages, story }: Played, without: readonly Message[]): readonly Late[] {
+  const down = widened(story.restarts, 0, START_MS + TRAVEL_MS);
+  const isLate = ({ usual, name }: Late): boolean => {
+    const mayWait =
+      story.timers.stormPerMinute !== undefined && isChat(usual) && !name.endsWith(`/${CRITICAL}`);
+    const until = mayWait ? afterCalm(usual.at, STORM_WAIT_MS + JITTER_MS, down) : usual.at + JITTER_MS;
+    const mentions = messages.filter(
+      (each) =>
+        each.to === 'team' &&
+        isChat(each) === isChat(usual) &&
+        [...each.firing, ...each.resolved].includes(name),
+    );
+    // After a damped flap, the last message still says that the alert fires.
+    const before = mentions.filter(({ at }) => at < usual.at - JITTER_MS).slice(-1);
+    const inTime = mentions.filter(({ at }) => at >= usual.at - JITTER_MS && at <= until);
+    return until < story.lengthMs && ![...before, ...inTime].some(({ firing }) => firing.includes(name));
+  };
+  return without
+    .flatMap((usual) => (usual.to === 'team' ? usual.firing.map((name) => ({ usual, name })) : []))
+    .filter(isLate);
+}
+
+const hasEscalationWith = (messages: readonly Message[], { at, group }: Message): boolean =>
+  messages.some((each) => each.isEscalation && each.group === group && Math.abs(each.at - at) <= JITTER_MS);
+
+/** `excused` has the alerts that an escalation or a restart has sent ahead of their regular time without the remedies. */
+export async function compareWithoutRemedies(
+  script: Script,
+  seed: number,
+  remedied: Played,
+): Promise<{ readonly violations: readonly Violation[]; readonly excused: readonly string[] }> {
+  const timers = { ...script.timers, resolveDelayMs: undefined, stormPerMinute: undefined };
+  const { messages } = await play({ ...script, timers }, seed);
+  const all = lateIn(remedied, messages);
+  if (all.length === 0) return { violations: [], excused: [] };
+  const regular = await play(
+    { ...script, faults: [], timers: { ...timers, escalateAfterMs: undefined } },
+    seed,
+  );
+  const isEarly = ({ name, usual }: Late): boolean =>
+    lateIn(regular, [usual]).some((each) => each.name === name) &&
+    (script.faults.some(({ at }) => at < usual.at) ||
+      (hasEscalationWith(messages, usual) && !hasEscalationWith(remedied.messages, usual)));
+  const [early, late] = [all.filter(isEarly), all.filter((each) => !isEarly(each))];
+  // With faults, C16 limits how late these alerts may be.
+  if (script.faults.length === 0) late.push(...lateIn(remedied, regular.messages));
+  return {
+    violations: late.map(({ name, usual }) => ({
+      claim: 'C22',
+      at: usual.at,
+      what: `only without the remedies, the ${isChat(usual) ? 'chat' : 'pager'} has got ${name} in time`,
+    })),
+    excused: early.map(({ name }) => name),
+  };
+}
