@@ -193,13 +193,20 @@ describe('during a storm', () => {
     const alertmanager = await inStorm();
     await post(alertmanager, hosts(30, 10), {}, 0);
     expect(await why(alertmanager, 'host-39')).toMatch(
-      /Not notified yet: it resolved at [^"]* a digest follows/,
+      /Not notified yet: it resolved at [^"]* a digest follows.*only gets the end after a message/,
     );
     await alertmanager.run(11 * MINUTE);
     expect(secondsOf(alertmanager).slice(10)).toEqual([40, ...hosts(10).map(() => 310), 340]);
     expect(named(alertmanager)).toEqual(hosts(40).toSorted());
     expect(named(alertmanager, 'resolved')).toEqual(hosts(30, 10));
     expect(alertmanager.decisions('dead-letter')).toEqual([]);
+  });
+
+  it('an explanation says that the pager has an end that the chat is still waiting for', async () => {
+    const alertmanager = await inStorm({ pagerduty_configs });
+    await post(alertmanager, hosts(40), {}, 0);
+    await alertmanager.run(5 * MINUTE);
+    expect(await why(alertmanager, 'host-39')).toContain('by pagerduty: it was already notified of the end');
   });
 
   it('an alert that is silenced while it waits is left out', async () => {

@@ -2,7 +2,7 @@
  * Describes in one sentence what the next flush will do for an integration, and when it will be notified
  * next.
  */
-import type { IntegrationConfig } from '@tocsin/alerting';
+import { isListed, type IntegrationConfig } from '@tocsin/alerting';
 import type { Group } from '@tocsin/alertmanager-core';
 import type { NextFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
@@ -44,7 +44,8 @@ export function nextOf(
   const { nextFlushAt } = group;
   const message = items.find((item) => item.kind === 'notification');
   const held = items.find((item) => item.kind === 'suppressed' && item.at === nextFlushAt);
-  const receiver = named({ groupName: group.route.receiver, integration, index });
+  const ref = { groupName: group.route.receiver, integration, index };
+  const receiver = named(ref);
   const head = nextFlushWords(tenant.isGateOpen, group);
   const facts = (text: string): NextFacts => ({
     flushAt: iso(nextFlushAt),
@@ -70,7 +71,11 @@ export function nextOf(
       `${head}: would not send to ${receiver} because of resolve_delay; the check at ${iso(message.at)} would send (${message.reason}).`,
     );
   if (isResolved) {
-    const why = sendResolved ? 'nobody was notified that it was firing' : 'send_resolved is false';
+    const hasEnd = isListed(tenant.log.nflog.get(group.key, ref)?.resolved ?? [], alert.labels.hash);
+    if (sendResolved && !hasEnd && group.collected?.fingerprints.has(alert.labels.fingerprint) === true)
+      return facts(`${head}: ${receiver} only gets the end after a message that the alert was firing.`);
+    const known = hasEnd ? 'it was already notified of the end' : 'nobody was notified that it was firing';
+    const why = sendResolved ? known : 'send_resolved is false';
     return facts(`${head}: would not send to ${receiver}: ${why}.`);
   }
   return facts(`${head}: would not send to ${receiver}: nothing new${repeats(message?.at)}.`);
