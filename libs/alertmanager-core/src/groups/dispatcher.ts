@@ -369,6 +369,7 @@ export class Dispatcher {
       idleRecordedAt: undefined,
       dueAt: undefined,
       flushingSince: undefined,
+      wasFiring: stored?.wasFiring,
       collected: stored?.collected,
       isGone: false,
     };
@@ -501,6 +502,7 @@ export class Dispatcher {
     group.flushes++;
     group.dueAt = undefined;
     group.collected = undefined;
+    group.wasFiring = true;
     group.lastFlushAt = now;
     if (idle === 'recorded') this.#deps.save(group);
     this.#deps.onFlushed(group);
@@ -559,6 +561,7 @@ export class Dispatcher {
     const snapshot = delayed === undefined ? alerts : withDelayedEnds(alerts, delayed);
     const isResumed = group.collected !== undefined && group.nextFlushAt <= runner.resumesUntil;
     runner.isEnding = !isResumed && snapshot.every(({ isResolved }) => isResolved);
+    group.wasFiring = !runner.isEnding;
     const coveredUntil = await this.#deps.flush(group, snapshot, now);
     runner.currentFlush = undefined;
     runner.isEnding = false;
@@ -628,6 +631,7 @@ export class Dispatcher {
           ? group.nextFlushAt - group.route.groupIntervalMs
           : group.nextFlushAt,
         flushes: group.flushes,
+        wasFiring: group.wasFiring,
         collected: group.collected,
         isFlushing: currentFlush !== undefined,
       });

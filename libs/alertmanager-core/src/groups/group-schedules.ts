@@ -60,7 +60,17 @@ export class GroupSchedules {
   }
 
   /** The row of a deleted group expires at once, so that a later group with the same key starts a new schedule. */
-  save({ collected, flushes, flushingSince, id, isGone, key, lastFlushAt, nextFlushAt }: Group): void {
+  save({
+    collected,
+    flushes,
+    flushingSince,
+    id,
+    isGone,
+    key,
+    lastFlushAt,
+    nextFlushAt,
+    wasFiring,
+  }: Group): void {
     const { committer, parts, tenant } = this.#deps;
     if (parts.isReplay === true) return;
     const now = (this.#savedAt = Math.max(parts.clock.wall(), this.#savedAt));
@@ -72,6 +82,7 @@ export class GroupSchedules {
         lastFlushAt: collected === undefined ? lastFlushAt : (flushingSince ?? lastFlushAt),
         nextFlushAt,
         flushes,
+        wasFiring,
         collected,
       },
       now,

@@ -12,6 +12,7 @@ export interface GroupState {
   readonly lastFlushAt: WallMs | undefined;
   readonly nextFlushAt: WallMs;
   readonly flushes: number;
+  readonly wasFiring?: boolean | undefined;
   readonly collected?: CollectedAlerts | undefined;
 }
 
@@ -55,6 +56,7 @@ interface Stored {
   readonly lastFlushAt: number | undefined;
   readonly nextFlushAt: number;
   readonly flushes: number;
+  readonly wasFiring: boolean | undefined;
   readonly collected: { readonly at: number; readonly fingerprints: readonly Fingerprint[] } | undefined;
 }
 
@@ -73,6 +75,7 @@ export function groupStateRow(at: {
     lastFlushAt: at.state.lastFlushAt,
     nextFlushAt: at.state.nextFlushAt,
     flushes: at.state.flushes,
+    wasFiring: at.state.wasFiring,
     collected: collected && { at: collected.at, fingerprints: [...collected.fingerprints] },
   };
   return {
@@ -116,12 +119,12 @@ function readState(row: StateRow): GroupState | undefined {
   try {
     const stored = JSON.parse(decodeUtf8(row.bytes)) as Partial<Stored>;
     if (typeof stored.nextFlushAt !== 'number' || typeof stored.flushes !== 'number') return undefined;
-    const { flushes, lastFlushAt, nextFlushAt } = stored;
+    const { flushes, lastFlushAt, nextFlushAt, wasFiring } = stored;
     const collected = stored.collected && {
       ...stored.collected,
       fingerprints: new Set(stored.collected.fingerprints),
     };
-    return { lastFlushAt, nextFlushAt, flushes, collected };
+    return { lastFlushAt, nextFlushAt, flushes, wasFiring, collected };
   } catch {
     return undefined;
   }

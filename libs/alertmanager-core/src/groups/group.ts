@@ -23,6 +23,8 @@ export interface Group {
   /** Number of flushes so far. */
   flushes: number;
   lastFlushAt: WallMs | undefined;
+  /** Whether an alert was firing at the last flush. Undefined if that is unknown. */
+  wasFiring?: boolean | undefined;
   nextFlushAt: WallMs;
   /** When a flush with nothing new was last recorded. Undefined after any other flush, and when an alert has joined. */
   idleRecordedAt?: WallMs | undefined;

@@ -101,6 +101,8 @@ export class Damping {
 
   /** The stored timer of a group may be from before the alert that should have started its schedule anew. */
   onRegrouped(group: Group): void {
+    // An alert that has flapped since has a later start, but its group would not have ended without the delay either.
+    if (group.wasFiring === true) return;
     const { dispatcher, parts } = this.#tenant;
     const { lastFlushAt = Infinity, nextFlushAt, route } = group;
     const now = parts.clock.wall();

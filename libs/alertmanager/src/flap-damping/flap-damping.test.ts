@@ -290,6 +290,14 @@ describe.each(INTERRUPTIONS)('a delayed end and a %s', (_, interrupt) => {
     expect(onCall.notified.map(({ firing }) => firing)).toEqual([['a'], ['b']]);
   });
 
+  it('a flap that no flush has seen leaves the timer of the group as it is', async () => {
+    const onCall = await started();
+    await play(onCall, '+a@0 -a@1 +a@2', 3);
+    await interrupt(onCall);
+    await play(onCall, '+b@4', 9);
+    expect(sent(onCall)).toEqual([FIRST, '5:10 team: ab/']);
+  });
+
   it('a later message about another alert does not bring the alert back', async () => {
     const onCall = await started();
     await play(onCall, '+a@0 +a@0.5 -a@1 +b@6', 7);
