@@ -149,7 +149,7 @@ export class RunningConfiguration {
   /** Whether this replica has only a part of the alerts, so that a missing one may still be firing. */
   get mayLackAlerts(): boolean {
     const { alerts, exchange, otherCell } = this.#state;
-    return exchange.isIncomplete || alerts.isPartial || otherCell()?.mayHaveMore === true;
+    return exchange.isIncomplete || alerts.isPartial || otherCell()?.awaitedCell !== undefined;
   }
 
   /** Returns the log entries of all groups of an alert, in the order of its routes. */

@@ -80,7 +80,7 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     problems({ views, acksOf, deadLettersOf, factsOf }),
     whatif,
     replays(given.replayThread, attempts),
-    ...(cell === undefined ? [withoutCells] : [cell, moves(partsOf('moves'), cell.cells)]),
+    ...(cell === undefined ? [withoutCells] : [cell, moves(partsOf('moves'), cell.cells, deadLettersOf)]),
   ];
   return features;
 }

@@ -1,9 +1,12 @@
 /** A tenant moves from cell a to cell b. The scenarios `move*` do that with random faults. */
+import { AuditTrail, type Grant, type HttpResponse } from '@tocsin/kernel';
+import { captureLogger } from '@tocsin/kernel/testing';
 import type { Placement } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { run } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
+import { timings } from './timings.ts';
 import type { AlertmanagerProcess } from './world/alertmanager-process.ts';
 import type { Sabotage } from './world/sabotage.ts';
 import { withCells, type TestCells } from './world/test-cells.ts';
@@ -21,12 +24,35 @@ interface Answer {
   readonly follower?: string;
   readonly waitingFor?: readonly string[];
   readonly detail?: string;
+  readonly edit?: string;
 }
 
 const step = async (world: TestCells, body: object, at = 0): Promise<Answer> =>
   (await world.answer(
     world.at(at).post('/api/v2/tocsin/cells/tenants/move', { tenant: TENANT, ...body }),
   )) as Answer;
+
+/** Asks for a step as an admin of these tenants. */
+const postAs = async (
+  world: TestCells,
+  tenants: Grant['tenants'],
+  wish: object,
+  trail?: AuditTrail,
+): Promise<HttpResponse> =>
+  world.at(0).running.http({
+    method: 'POST',
+    path: '/api/v2/tocsin/cells/tenants/move',
+    query: [],
+    headers: { 'content-type': 'application/json' },
+    body: encodeUtf8(JSON.stringify({ tenant: TENANT, ...wish })),
+    identity: {
+      name: 'nina',
+      groups: [],
+      method: 'token',
+      grants: [{ role: 'admin', tenants, matchers: [] }],
+    },
+    ...(trail && { trail }),
+  });
 
 /** Returns the last answer, when the move is done or after half a minute. */
 async function move(world: TestCells, body: object, at = 0): Promise<Answer> {
@@ -41,8 +67,18 @@ async function move(world: TestCells, body: object, at = 0): Promise<Answer> {
 const place = (world: TestCells, placement: Omit<Placement, 'version'>, at = 0): Promise<unknown> =>
   world.settled(world.at(at).cells.changePlacement(TENANT, 'test', () => placement));
 
-function fire(world: TestCells, to: AlertmanagerProcess, alertname: string, forMs = 3_600_000): void {
-  void to.post('/api/v2/alerts', [{ labels: { alertname }, endsAt: new Date(world.now + forMs) }], TENANT);
+function fire(
+  world: TestCells,
+  to: AlertmanagerProcess,
+  alertname: string,
+  forMs = 3_600_000,
+  instance = 'one',
+): void {
+  void to.post(
+    '/api/v2/alerts',
+    [{ labels: { alertname, instance }, endsAt: new Date(world.now + forMs) }],
+    TENANT,
+  );
 }
 
 const owners = ({ universe }: TestCells): readonly string[] =>
@@ -83,16 +119,7 @@ describe('the steps', () => {
         expect((await step(world, { to: 'c' })).detail).toMatch(/cell "c" is unknown: expected one of a, b/);
         expect((await step(world, { tenant: 't9', to: 'b' })).detail).toMatch(/tenant "t9" is unknown/);
         expect((await step(world, { undo: true })).detail).toMatch(/no move to undo/);
-        const grants = [{ role: 'admin', tenants: [TENANT, ''], matchers: [] }] as const;
-        const refused = world.at(0).running.http({
-          method: 'POST',
-          path: '/api/v2/tocsin/cells/tenants/move',
-          query: [],
-          headers: { 'content-type': 'application/json' },
-          body: encodeUtf8(JSON.stringify({ tenant: TENANT, to: 'b' })),
-          identity: { name: 'nina', groups: [], method: 'token', grants },
-        });
-        expect(await world.answer(Promise.resolve(refused))).toMatchObject({ status: 403 });
+        expect(await world.answer(postAs(world, [TENANT, ''], { to: 'b' }))).toMatchObject({ status: 403 });
         await step(world, { to: 'b' });
         await world.run(2_000);
         const copy = world.at(1).running.tenantOf(TENANT);
@@ -119,6 +146,26 @@ describe('the steps', () => {
         expect(await move(world, { to: 'b' }, 1)).toMatchObject({ isDone: false, leader: 'a' });
         expect(messages(world)).toEqual(['am-1 firing']);
         expect(await move(world, { to: 'b', force: true }, 1)).toMatchObject({ isDone: true });
+      },
+      PAIR,
+    ));
+});
+
+describe('a step', () => {
+  it('is audited with the caller, the tenant, the placements and the use of force', () =>
+    withCells(
+      TENANTS,
+      async (world) => {
+        const { clock, random, timers } = world.universe.world;
+        const trail = new AuditTrail({ replica: 'am-0', clock, random, timers, logger: captureLogger() });
+        await world.answer(postAs(world, 'all', { to: 'b', force: true }, trail));
+        const query = { tenant: TENANT, limit: 10 } as Parameters<AuditTrail['query']>[0];
+        const { records } = await trail.query(query);
+        expect(records).toMatchObject([
+          { action: 'tenant.move', result: 'done', object: 'cell b, by force', tenant: TENANT },
+        ]);
+        expect(JSON.stringify(records)).toMatch(/"nina"/);
+        expect(JSON.stringify(records)).toMatch(/before.*"version\\?":1.*after.*copying/);
       },
       PAIR,
     ));
@@ -176,6 +223,58 @@ describe('the bridge', () => {
       PAIR,
     ));
 
+  it('does not close an incident while the other cell may have a further alert of it', () =>
+    withCells(
+      TENANTS,
+      async (world) => {
+        await place(world, COPYING);
+        await world.run(5_000);
+        fire(world, world.at(0), 'Disk', 3_600_000, 'one');
+        await world.run(50_000);
+        world.separate('a', 'b');
+        fire(world, world.at(1), 'Disk', 300_000, 'two');
+        // The next flush of the leader comes before its comparison has timed out.
+        const group = world.at(0).running.tenantOf(TENANT).dispatcher.groups[0];
+        fire(world, world.at(0), 'Disk', 0, 'one');
+        await world.run(100);
+        if (group) world.at(0).running.tenantOf(TENANT).dispatcher.tickIn(group, 0);
+        await world.run(150_000);
+        expect(messages(world)).toEqual(['am-0 firing', 'am-1 firing']);
+        world.heal();
+        await world.run(100_000);
+        expect(messages(world).slice(2)).toEqual(['am-0 firing']);
+        await world.run(120_000);
+        expect(messages(world).slice(3)).toEqual(['am-0 resolved']);
+      },
+      PAIR,
+    ));
+
+  it('reports the "resolved" that waits for a dead cell, and sends it when the move is ended by force', () =>
+    withCells(
+      TENANTS,
+      async (world) => {
+        await place(world, COPYING);
+        fire(world, world.at(0), 'Disk');
+        await world.run(20_000);
+        world.at(1).crash();
+        fire(world, world.at(0), 'Disk', 0);
+        // The log entry would have expired and been collected by then.
+        await world.run(2 * timings.repeatIntervalMs + 20 * 60_000);
+        expect(messages(world)).toEqual(['am-0 firing']);
+        const why = world.at(0).get('/api/v2/tocsin/explain?filter=alertname=Disk', [], TENANT);
+        expect(JSON.stringify(await world.answer(why))).toContain('until cell b answers');
+        const findings = world.universe.trace.lines.filter(({ text }) => text.includes('move-cut-off'));
+        expect(findings[0]?.text).toMatch(/found a problem.*tenant t2 waits for cell b/);
+        expect(await move(world, { to: 'a', force: true })).toMatchObject({ isDone: true });
+        await world.run(timings.groupIntervalMs + 5_000);
+        expect(messages(world)).toEqual(['am-0 firing', 'am-0 resolved']);
+        expect(JSON.stringify(await world.answer(world.at(0).get('/api/v2/tocsin/cluster')))).toContain(
+          '"cutOff":[]',
+        );
+      },
+      PAIR,
+    ));
+
   it('lets go only after the new cell has the last silence and the notification in flight', () =>
     withCells(
       TENANTS,
@@ -225,6 +324,7 @@ describe('the model of the person', () => {
   it.each([
     ['move', 6],
     ['move-crash', 1],
+    ['move-partition', 2],
     ['move-split', 4],
   ] as const)('is not misled in %s seed %i', async (name, seed) => {
     expect(await claimsOf(name, seed)).toEqual([]);

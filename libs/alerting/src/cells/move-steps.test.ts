@@ -39,7 +39,7 @@ describe('judgeMove', () => {
   it.each<[Partial<MoveReport>, RegExp]>([
     [{}, /^$/],
     [{ members: ['b0', 'b1'] }, /no answer from b1/],
-    [{ version: 1 }, /has version 1/],
+    [{ version: 1, displayName: 'host' }, /^cell b: host has version 1/],
     [{ state: 'absent' }, /has not loaded/],
     [{ state: 'starting' }, /still starting/],
     [{ copies: [] }, /still copying from a0/],
@@ -52,7 +52,7 @@ describe('judgeMove', () => {
   });
 
   it('takes silence for no evidence, and needs the keeping cell even by force', () => {
-    expect(judged(leading, cell('b'), dead('a'))).toMatch(/cell a: no answer/);
+    expect(judged(leading, cell('b'), dead('a'))).toBe('cell a: no answer from host');
     expect(judged(leading, cell('b'), { ...dead('a'), silent: [] })).toMatch(/cell a has no replicas/);
     expect(judged(leading, cell('b'), cell('a', { state: 'absent' }))).toMatch(/nothing to copy/);
     expect(judged(leading, cell('b'), dead('a'), true)).toBe('');

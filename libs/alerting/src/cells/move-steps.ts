@@ -36,6 +36,8 @@ export interface Membership {
 
 /** What one replica says about a tenant. */
 export interface MoveReport extends Membership {
+  /** The name that people know, if `replica` is a generated ID. */
+  readonly displayName?: string | undefined;
   /** The version of the placement in its own copy of the table, which it would use after a restart. */
   readonly version: number;
   /** A replica is `starting` until it has restored the tenant and met its peers. */
@@ -116,13 +118,15 @@ export function judgeMove(evidence: Evidence): Verdict {
       ...silent.map((name) => `cell ${each.cell}: no answer from ${name}`),
       ...each.reports.map((report) => {
         const obstacle = outdated(report, placement) ?? (isKeeping ? lacks(report, evidence) : undefined);
-        return obstacle && `cell ${each.cell}: ${report.replica} ${obstacle}`;
+        return obstacle && `cell ${each.cell}: ${nameOf(report)} ${obstacle}`;
       }),
     ];
   });
   const waitingFor = results.filter((each) => each !== undefined);
   return { waitingFor, confirmed: results.length - waitingFor.length, replicas: results.length };
 }
+
+const nameOf = ({ displayName, replica }: MoveReport): string => displayName || replica;
 
 const outdated = ({ version }: MoveReport, placement: Placement): string | undefined =>
   version === placement.version
@@ -141,14 +145,14 @@ function lacks(report: MoveReport, { placement, keeping, leaving, isForced }: Ev
   for (const source of leaving?.reports ?? []) {
     if (source.state === 'absent') continue;
     const copy = report.copies.find(({ replica }) => replica === source.replica);
-    if (copy === undefined || copy.ageMs > COPY_AGE_MAX_MS) return `is still copying from ${source.replica}`;
+    if (copy === undefined || copy.ageMs > COPY_AGE_MAX_MS) return `is still copying from ${nameOf(source)}`;
     if (copy.lacking > 0)
-      return `lacks ${copy.lacking} alerts or entries of ${source.replica}; if this lasts, check its limits and memory`;
+      return `lacks ${copy.lacking} alerts or entries of ${nameOf(source)}; if this lasts, check its limits and memory`;
     if (keeping.cell === move.to && source.configurationHash !== report.configurationHash)
-      return `has another routing than ${source.replica}`;
+      return `has another routing than ${nameOf(source)}`;
   }
   // A cell whose replicas have all failed to load the tenant still has its state on their disks.
-  const isUnloaded = leaving?.reports.every(({ state }) => state === 'absent') === true;
+  const isUnloaded = leaving?.silent.length === 0 && leaving.reports.every(({ state }) => state === 'absent');
   return isUnloaded && keeping.cell === move.to && !isForced
     ? `has nothing to copy, because no replica of cell ${move.from} runs the tenant`
     : undefined;

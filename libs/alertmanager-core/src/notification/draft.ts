@@ -162,7 +162,7 @@ export class Draft {
     if (isGroupEnd && entry !== undefined && mayBeFromPeer(deps, context, entry))
       this.answer =
         leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
-    if (isGroupEnd && this.answer.send && deps.otherCell?.endsGroups === true)
+    if (isGroupEnd && this.answer.send && deps.otherCell?.awaitedCell !== undefined)
       this.answer = { send: false, reason: 'none', isEndHeld: true };
     if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? hold : undefined;

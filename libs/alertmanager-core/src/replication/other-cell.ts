@@ -6,10 +6,8 @@ export interface OtherCell {
   readonly leases: Leases;
   /** The turns of this cell begin this much later, because the replicas of the other one come first. */
   readonly behindMs: number;
-  /** Whether the other cell may have alerts that this replica has not copied. */
-  readonly mayHaveMore: boolean;
-  /** Whether it is left to the other cell to notify people that a whole group is resolved. */
-  readonly endsGroups: boolean;
+  /** A cell that may have alerts which this replica has not copied. Meanwhile, no group is reported as resolved. */
+  readonly awaitedCell: string | undefined;
   /** Whether alerts time out only after `PostponedTimeouts.confirmEnd`. */
   readonly confirmsTimeouts: boolean;
 }

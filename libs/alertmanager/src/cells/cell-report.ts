@@ -62,6 +62,10 @@ export class CellReporter {
       .map(
         ({ tenant }) => `notifies for ${shown(tenant)} in place of ${this.#cells.placementOf(tenant).cell}`,
       );
+    const cutOff = [...tenants.all()].flatMap(({ otherCell, tenant }) => {
+      const cell = otherCell?.awaitedCell;
+      return cell === undefined ? [] : `${shown(tenant)} waits for cell ${cell}, and gets no "resolved"`;
+    });
     return {
       name,
       first,
@@ -70,6 +74,7 @@ export class CellReporter {
       others,
       moves: moves.slice(0, LINES_MAX),
       standIns: standIns.slice(0, LINES_MAX),
+      cutOff: cutOff.slice(0, LINES_MAX),
     };
   }
 }

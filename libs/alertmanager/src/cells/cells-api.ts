@@ -58,7 +58,8 @@ export function cellRoutes(core: AlertmanagerCore, given: Cells | undefined): re
       const { tenant } = body;
       const before = cells.placementOf(tenant);
       const progress = await takeStep(core, cells, body, request.identity?.name ?? '');
-      request.audit?.({ tenant, object: `cell ${progress.to}`, before, after: cells.placementOf(tenant) });
+      const object = `cell ${progress.to}${body.force ? ', by force' : ''}`;
+      request.audit?.({ tenant, object, before, after: cells.placementOf(tenant) });
       return progress;
     }),
   ];

@@ -129,7 +129,7 @@ function limited(
   tenant: string | undefined,
 ): ClusterReport {
   const { findings: _, unappliedSilences: _silences, cell, health, ...others } = report;
-  const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [] } }) };
+  const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [], cutOff: [] } }) };
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);
   return { ...rest, health: { ...health, tenants, tenantCount: tenants.length, omitted: 'rights' } };

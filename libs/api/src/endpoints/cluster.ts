@@ -126,6 +126,7 @@ const report = v.object({
       others: v.array(v.object({ name: text, tenants: count, error })),
       moves: texts,
       standIns: texts,
+      cutOff: v.exactOptional(texts),
     }),
   }),
 });

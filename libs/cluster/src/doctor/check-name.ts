@@ -41,6 +41,7 @@ export type CheckName =
   | 'cells-merged'
   | 'cell-down'
   | 'cell-unreachable'
+  | 'move-cut-off'
   | 'cell-stands-in'
   | 'cell-table'
   | 'tenant-moving'

@@ -78,10 +78,16 @@ describe('cells', () => {
   });
 
   it('report outdated tables, moves and standing in', () => {
-    const more = { revision: 8, moves: ['shop moves'], standIns: ['stands in for search'] };
+    const more = {
+      revision: 8,
+      moves: ['shop moves'],
+      standIns: ['stands in for search'],
+      cutOff: ['shop waits'],
+    };
     expect(found(...cellA, replica('b1', more), replica('b2', more))).toEqual({
       'cell-stands-in': ['b1, b2: stands in for search'],
       'cell-table': ['a1, a2: revision 7, first cell a', 'b1, b2: revision 8, first cell a'],
+      'move-cut-off': ['b1, b2: shop waits'],
       'tenant-moving': ['shop moves'],
     });
   });

@@ -442,6 +442,13 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'Open the gRPC port between the cells, and check --cell.address and --cluster.secret-file. Until then, people may be notified twice. If the cell was shut down on purpose, run tocsin cell remove.',
     detect: ({ replicas }) => unreachableCells(replicas),
   },
+  'move-cut-off': {
+    severity: 'error',
+    isTransient: true,
+    isAcrossCells: true,
+    fix: 'Start or repair that cell. If it is lost, run tocsin tenant move NAME --to CELL --force with the cell that still works. Until then, incidents of these tenants stay open, because the other cell may have further alerts of them.',
+    detect: ({ replicas }) => merged(replicas, ({ cell }) => cell?.cutOff ?? []),
+  },
   'cell-stands-in': {
     severity: 'warning',
     isAcrossCells: true,

@@ -212,6 +212,8 @@ export interface CellReport {
   readonly moves: readonly string[];
   /** The tenants of other cells whose alerts it notifies. */
   readonly standIns: readonly string[];
+  /** The moving tenants of which it has no current copy from the other cell. */
+  readonly cutOff?: readonly string[];
 }
 
 /** The report of one replica about its cluster. */

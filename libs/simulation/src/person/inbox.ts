@@ -33,7 +33,7 @@ type Said = Omit<Message, 'at' | 'to'>;
 
 /** Adds each message to `messages`. It refuses requests while the sink of the universe does. */
 export const inbox =
-  ({ sink, trace, world }: Universe, messages: Message[]): WebServer =>
+  ({ alertmanagers, sink, trace, world }: Universe, messages: Message[]): WebServer =>
   ({ path, body }) => {
     if (sink.mode !== 'works') return { status: 404, body: 'no such channel' };
     const payload = JSON.parse(body) as Webhook | PagerEvent | SlackMessage;
@@ -42,8 +42,12 @@ export const inbox =
         ? readSlack(payload)
         : ['dedup_key' in payload ? readEvent(payload) : readWebhook(payload)];
     const to = path.slice(1) as Message['to'];
+    const inCells = alertmanagers.filter(({ cell, state }) => cell !== undefined && state === 'up');
+    const isDuringStandIn = inCells.some(({ running }) => running.tenants.find('')?.role === 'stand-in');
+    const isDuringMove =
+      inCells.length > 0 && inCells.every(({ cells }) => cells.placementOf('').move !== undefined);
     for (const said of all) {
-      messages.push({ at: world.now, to, ...said });
+      messages.push({ at: world.now, to, isDuringMove, isDuringStandIn, ...said });
       const kind = `${said.incident === undefined ? 'chat' : 'pager'}${said.isEscalation ? ', escalation' : ''}${said.isReplay ? ', replay' : ''}`;
       trace.add(
         'sink',

@@ -31,7 +31,7 @@ export type Sabotage =
   | 'real-chance'
   /** Cells copy no log entries, silences or records from each other. */
   | 'bridge-without-entries'
-  /** A cell that does not answer counts as having confirmed a timeout. */
+  /** A cell that does not answer counts as having confirmed a timeout, and as having no further alerts. */
   | 'bridge-without-patience'
   /** Cells do not tell each other what they are sending. */
   | 'bridge-without-leases';
@@ -92,10 +92,12 @@ export function sabotagedReceivers(link: RpcLink, sabotage: Sabotage | undefined
 export function sabotagedCellLink(link: RpcLink, sabotageNow: () => Sabotage | undefined): RpcLink {
   const outputOf = (call: string, part: string | undefined): object | undefined => {
     const sabotage = sabotageNow();
-    if (sabotage === 'bridge-without-entries' && part === 'entries')
+    const isImpatient = sabotage === 'bridge-without-patience';
+    if ((sabotage === 'bridge-without-entries' && part === 'entries') || (isImpatient && call === 'compare'))
       return { listed: [], ageMs: 0, isRunning: true };
-    if (sabotage === 'bridge-without-patience' && call === 'ends') return [];
-    return sabotage === 'bridge-without-leases' && call === 'lease' ? { isBusy: false } : undefined;
+    if (isImpatient && call === 'ends') return [];
+    const isFree = isImpatient || sabotage === 'bridge-without-leases';
+    return isFree && call === 'lease' ? { isBusy: false } : undefined;
   };
   return {
     target: link.target,

@@ -8,6 +8,7 @@
  *
  * Invariants
  *  - A cell is a partner from the moment the table or a message of that cell says so, until it says that it has let go.
+ *  - No group is reported as resolved without a current copy from each partner, which may have a further alert of it.
  *  - A replica whose cell has left the placement keeps working as a follower. It lets go when the whole other cell has
  *    copied what it had after its last notification.
  *
@@ -116,7 +117,15 @@ export class Bridge implements OtherCell {
       cell,
       timers: deps.timers,
       state: this.#state,
-      ask: this.#ask,
+      // The claim comes right before each decision, so it notices a partition earlier than the comparisons do.
+      ask: async (replica, ...call) => {
+        const answer = await this.#ask(replica, ...call);
+        for (const { sources } of this.#partners.values()) {
+          const source = sources.get(replica.address);
+          if (source !== undefined && !isAnswer(answer)) source.copy = undefined;
+        }
+        return answer;
+      },
       isShared: () => this.#partners.size > 0,
       replicas: () =>
         [...this.#partners].flatMap(([name, { sources }]) =>
@@ -128,28 +137,19 @@ export class Bridge implements OtherCell {
   // ---- what the core asks -----------------------------------------------------------------------------
 
   get behindMs(): number {
-    const earlier = this.#leaders?.filter(({ status }) => status === 'holding' || status === 'unknown');
-    return (earlier?.length ?? 0) * this.#tenant.parts.settings.peerTimeoutMs;
+    const leaders = [...(this.#partners.get(this.#placement.cell)?.sources.values() ?? [])];
+    const earlier = leaders.filter(({ status }) => status === 'holding' || status === 'unknown');
+    return earlier.length * this.#tenant.parts.settings.peerTimeoutMs;
   }
 
-  get mayHaveMore(): boolean {
-    return [...this.#partners.values()].some(({ sources }) => !isCopied([...sources.values()]));
-  }
-
-  /** A follower that is cut off may know only some alerts of a group. The leader must go on if the follower dies. */
-  get endsGroups(): boolean {
-    const leaders = this.#leaders;
-    return leaders !== undefined && !isCopied(leaders);
+  get awaitedCell(): string | undefined {
+    for (const [cell, { sources }] of this.#partners)
+      if (!isCopied([...sources.values()], this.#isPlaced(cell))) return cell;
+    return undefined;
   }
 
   get confirmsTimeouts(): boolean {
     return this.#partners.size > 0;
-  }
-
-  /** The replicas of the leading cell, unless that is this one. */
-  get #leaders(): readonly Source[] | undefined {
-    const partner = this.#partners.get(this.#placement.cell);
-    return partner && [...partner.sources.values()];
   }
 
   // ---- partners ---------------------------------------------------------------------------------------
@@ -167,6 +167,12 @@ export class Bridge implements OtherCell {
     if (!this.isHolding) return;
     for (const cell of cells) this.#meet(cell);
     this.leases.wakeAll();
+  }
+
+  /** Stops waiting for cells that have left the placement and do not answer. The operator has declared them lost. */
+  forgetLostCells(): void {
+    for (const { cell, isAnswering } of this.report.others)
+      if (!isAnswering && !this.#isPlaced(cell)) this.#partners.delete(cell);
   }
 
   stop(): void {
@@ -192,8 +198,12 @@ export class Bridge implements OtherCell {
     return pairs;
   }
 
+  #isPlaced(cell: string): boolean {
+    return cellsOf(this.#placement).includes(cell);
+  }
+
   #hasLetGo(cell: string, { heardAt, sources }: Partner): boolean {
-    if (cellsOf(this.#placement).includes(cell)) return false;
+    if (this.#isPlaced(cell)) return false;
     const silentMs = this.#now - heardAt;
     const answering = [...sources.values()].filter(({ status }) => status !== 'silent');
     if (answering.some(({ status }) => status !== 'absent')) return false;
@@ -301,7 +311,7 @@ export class Bridge implements OtherCell {
     }
     if (source.status !== 'silent')
       this.#tenant.parts.logger.warn(
-        'Cannot reach a replica of the other cell of a moving tenant; duplicates are possible, and timeouts may wait',
+        'Cannot reach a replica of the other cell of a moving tenant; duplicates are possible, and "resolved" may wait',
         { address: replica.address, err: answer },
       );
     source.status = 'silent';
@@ -392,9 +402,12 @@ const newSource = (): Source => ({
   copy: undefined,
 });
 
-/** Whether this replica has what the cell has: all alerts of one of its replicas, or none holds the tenant. */
-function isCopied(sources: readonly Source[]): boolean {
+/**
+ * Whether this replica has all alerts of one replica of a cell, or that cell has let go. In a cell that the placement
+ * still names, a replica without the tenant is about to restore it.
+ */
+function isCopied(sources: readonly Source[], isPlaced: boolean): boolean {
   const holding = sources.filter(({ status }) => status === 'holding');
   if (holding.length > 0) return holding.some(({ copy }) => copy?.lacking === 0);
-  return sources.some(({ status }) => status === 'absent');
+  return !isPlaced && sources.some(({ status }) => status === 'absent');
 }

@@ -2,13 +2,19 @@
 import type { Membership } from '@tocsin/alerting';
 import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Tenant } from '@tocsin/model';
+import { keepEntries } from '../../acks/held-entries.ts';
+import type { DeadLetters } from '../../dead-letters/dead-letters.ts';
 import type { Feature } from '../../feature.ts';
 import type { Cells } from '../cells.ts';
 import { Bridge } from './bridge.ts';
 import { bridgeMethod, type BridgeRequest, type Calls, type Input, type Output } from './link.ts';
 import { readTable } from './steps.ts';
 
-export function moves({ cluster, settings, timers }: AlertmanagerParts, cells: Cells): Feature {
+export function moves(
+  { cluster, settings, timers }: AlertmanagerParts,
+  cells: Cells,
+  deadLettersOf: (tenant: TenantAlertmanager) => Pick<DeadLetters, 'openOf'>,
+): Feature {
   const owned = new Map<Tenant, { readonly tenant: TenantAlertmanager; readonly bridge: Bridge }>();
   const membership = (): Membership => ({
     replica: cluster.name || settings.replica,
@@ -17,14 +23,18 @@ export function moves({ cluster, settings, timers }: AlertmanagerParts, cells: C
       .members.flatMap(({ isAbsent, isTocsin, name }) => (isTocsin && !isAbsent ? name : [])),
   });
 
-  async function report(name: Tenant, { isReadingTable }: Input<'report'>): Promise<Output<'report'>> {
+  async function report(
+    name: Tenant,
+    { isForced, isReadingTable }: Input<'report'>,
+  ): Promise<Output<'report'>> {
     if (isReadingTable) await readTable(cells, timers);
-    const version = cells.table.tenants.get(name)?.version ?? 0;
+    const own = { displayName: settings.displayName, version: cells.table.tenants.get(name)?.version ?? 0 };
     const { bridge, tenant } = owned.get(name) ?? {};
     if (bridge?.isHolding !== true || tenant === undefined)
-      return { version, state: 'absent', configurationHash: 0, copies: [], others: [] };
-    if (!bridge.isRunning) return { version, state: 'starting', configurationHash: 0, ...bridge.report };
-    return { version, state: 'running', configurationHash: tenant.configuration.hash, ...bridge.report };
+      return { ...own, state: 'absent', configurationHash: 0, copies: [], others: [] };
+    if (isForced === true) bridge.forgetLostCells();
+    if (!bridge.isRunning) return { ...own, state: 'starting', configurationHash: 0, ...bridge.report };
+    return { ...own, state: 'running', configurationHash: tenant.configuration.hash, ...bridge.report };
   }
 
   function answer(request: BridgeRequest): Promise<Output<'report'>> | Output<keyof Calls> | undefined {
@@ -66,6 +76,11 @@ export function moves({ cluster, settings, timers }: AlertmanagerParts, cells: C
       return {
         on: {
           attempted: (attempt) => bridge.leases.onAttempt(attempt),
+          notified: ({ context: { group, now, snapshot } }) => {
+            // No "resolved" is sent without a log entry, and no repeat replaces the entry while it is held back.
+            if (bridge.awaitedCell !== undefined && snapshot.some(({ isResolved }) => isResolved))
+              keepEntries(tenant, deadLettersOf(tenant), group, now + group.route.repeatIntervalMs);
+          },
           regrouped: () => void (bridge.isRunning = true),
         },
       };

@@ -29,7 +29,8 @@ export interface Calls {
   ends: (input: { fingerprints: readonly string[] }) => readonly number[];
   /** Without `isClaim`, it only asks. `entry` is the log entry of a recent notification with that lease. */
   lease: (input: { key: string; isClaim: boolean }) => { isBusy: boolean; entry: Fetched | undefined };
-  report: (input: { isReadingTable: boolean }) => Omit<MoveReport, keyof Membership>;
+  /** With `isForced`, the replica stops waiting for a cell that has left the placement and does not answer. */
+  report: (input: { isReadingTable: boolean; isForced?: boolean }) => Omit<MoveReport, keyof Membership>;
 }
 
 /** The bytes in base64. Entries also have their time stamp and their expiry. */

@@ -3,7 +3,7 @@ import { judgeMove, nextPlacement, requireCell, type CellReports, type MoveRepor
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import type { Input, MoveProgress, postTenantMove } from '@tocsin/api';
 import { AppError, withTimeout, type Timers } from '@tocsin/kernel';
-import { cellsOf, type Placement, type Tenant } from '@tocsin/model';
+import { cellsOf, type CellTable, type Placement, type Tenant } from '@tocsin/model';
 import type { Cells } from '../cells.ts';
 import { asking, isAnswer } from './link.ts';
 
@@ -36,14 +36,14 @@ export async function takeStep(
   const next = nextPlacement(placement, to);
   const from = cellsOf(placement).find((cell) => cell !== to);
   const [keeping, leaving] = await Promise.all([
-    reportsOf(cells, tenant, to),
-    from === undefined ? undefined : reportsOf(cells, tenant, from),
+    reportsOf(cells, wish, to),
+    from === undefined ? undefined : reportsOf(cells, wish, from),
   ]);
   const verdict = judgeMove({ placement, keeping, leaving, isForced });
   const isSafe = verdict.waitingFor.length === 0 && cells.placementOf(tenant).version === placement.version;
   const progress = { to, isDone: isSafe && next === undefined, ...rolesIn(placement), ...verdict };
   if (!cells.source.isEditable)
-    return isSafe && next ? { ...progress, edit: editOf(tenant, next) } : progress;
+    return isSafe && next ? { ...progress, edit: editOf(cells.table, tenant, next) } : progress;
   // A database that was restored from a backup has an older placement than the cells, and gets theirs back.
   const isBehind = (cells.table.tenants.get(tenant)?.version ?? 0) < placement.version;
   if (!isBehind && !(isSafe && next)) return progress;
@@ -69,19 +69,26 @@ function rolesIn(placement: Placement): Pick<MoveProgress, 'leader' | 'follower'
   return { leader: placement.cell, ...(follower !== undefined && { follower }) };
 }
 
-function editOf(tenant: Tenant, { cell, move, version }: Placement): string {
+function editOf({ tenants }: CellTable, tenant: Tenant, { cell, move, ...next }: Placement): string {
+  // All entries of a file have its version, and that must not go down for a tenant that the file did not list.
+  const [listed] = tenants.values();
+  const version = Math.max(next.version, (listed?.version ?? 0) + 1);
   const value = move === undefined ? cell : `{from: ${move.from}, to: ${move.to}, step: ${move.step}}`;
   return `set "version: ${version}", and below "tenants:" set ${JSON.stringify(tenant)}: ${value}`;
 }
 
-async function reportsOf(cells: Cells, tenant: Tenant, cell: string): Promise<CellReports> {
+async function reportsOf(
+  cells: Cells,
+  { force: isForced, tenant }: Wish,
+  cell: string,
+): Promise<CellReports> {
   const ask = asking(
     () => ({ tenant, cell: cells.name, placement: cells.placementOf(tenant), time: undefined }),
     ({ placement }) => cells.learn(tenant, placement),
   );
   const replicas = cells.links.replicasOf(cell);
   const answers = await Promise.all(
-    replicas.map((each) => ask(each, 'report', { isReadingTable: true }, REPORT_MS)),
+    replicas.map((each) => ask(each, 'report', { isReadingTable: true, isForced }, REPORT_MS)),
   );
   const reports = answers
     .filter(isAnswer)
