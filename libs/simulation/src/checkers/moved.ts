@@ -1,20 +1,26 @@
 /**
  * What the model of the person does not ask, and a move could break:
  *
- *   C20  Without faults, no message arrives twice. Unless a cell is unreachable, silences are obeyed. When the faults
- *        are over, the move finishes, and only the chosen cell has the tenant.
+ *   C20  Without faults, no message arrives twice. Silences are obeyed, unless they were made during a partition that
+ *        still lasts, or a cell stands in without the database. When the faults are over, the move finishes, and only
+ *        the chosen cell has the tenant.
  */
-import { TRAVEL_MS } from '../person/expectations.ts';
+import { splitSpans, TRAVEL_MS } from '../person/expectations.ts';
 import type { Played, Script } from '../person/play.ts';
+import { contains } from '../person/spans.ts';
 import type { Message } from '../person/story.ts';
 import { ownersIn } from '../world/operator.ts';
 import type { Violation } from './checker.ts';
 
-export function* moved({ faults, moves, timers }: Script, played: Played): Iterable<Violation> {
+/** A stand-in has read the database again this long after an outage. */
+const REREAD_MS = 20_000;
+
+export function* moved({ faults, moves, timers, topology }: Script, played: Played): Iterable<Violation> {
   const { messages, operator, silenced, story, universe } = played;
   if (moves === undefined) return;
-  // A cell that stands in for a dead one may not know its silences (ADR 181).
-  const isConnected = story.partitions.length === 0 && (story.replicas > 2 || story.restarts.length === 0);
+  const outages = faults
+    .filter(({ kind }) => kind === 'database')
+    .map(({ at, until }) => ({ from: at, until: until + REREAD_MS }));
   const last = new Map<string, Message>();
   for (const message of messages) {
     const { at, content, firing, group, incident, to } = message;
@@ -29,9 +35,17 @@ export function* moved({ faults, moves, timers }: Script, played: Played): Itera
       yield { claim: 'C20', at, what: `${to} got the message about ${group} from ${before.at} ms again` };
     const silence = silenced.find(
       ({ from, of, until }) =>
-        from + TRAVEL_MS < at && at < until && firing.some((name) => name.endsWith(`/${of}`)),
+        from + TRAVEL_MS < at &&
+        at < until &&
+        firing.some((name) => name.endsWith(`/${of}`)) &&
+        // A silence that was made on one side of a partition does not reach the other side (ADR 128).
+        !splitSpans(story.partitions).some((span) => contains(span, from) && contains(span, at)),
     );
-    if (silence !== undefined && isConnected)
+    // A cell that stands in reads the silences of the owner from the database (ADR 181).
+    const isUnreadable = (madeAt: number): boolean =>
+      message.isDuringStandIn === true &&
+      (!topology.isStoreShared || outages.some((span) => contains(span, madeAt) || contains(span, at)));
+    if (silence !== undefined && !isUnreadable(silence.from))
       yield {
         claim: 'C20',
         at,
