@@ -112,6 +112,7 @@ export class TenantAlertmanager {
     this.log = new ReplicatedLog(new Nflog(parts.settings.nflogEntriesMax), silences, {
       ...parts,
       ...settings,
+      isStandIn: deps.role === 'stand-in',
       report: hooks.report,
     });
     this.records = new ReplicatedRecords(parts);

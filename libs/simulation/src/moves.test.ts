@@ -149,6 +149,28 @@ describe('the steps', () => {
       },
       PAIR,
     ));
+
+  it('send the ends that only a stand-in has seen, when the tenant leaves its dead cell', () =>
+    withCells(
+      TENANTS,
+      async (world) => {
+        const startsAt = new Date(world.now);
+        const post = (at: number, alertname: string, endsAt?: Date): void =>
+          void world.at(at).post('/api/v2/alerts', [{ labels: { alertname }, startsAt, endsAt }], TENANT);
+        post(0, 'Before');
+        await world.run(20_000);
+        world.at(0).crash();
+        post(1, 'After');
+        await world.run(20_000);
+        for (const name of ['Before', 'After']) post(1, name, new Date(world.now));
+        await world.run(70_000);
+        expect(messages(world)).toEqual(['am-0 firing', 'am-1 firing']);
+        expect(await move(world, { to: 'b', force: true }, 1)).toMatchObject({ isDone: true });
+        await world.run(70_000);
+        expect(messages(world).slice(2)).toEqual(['am-1 resolved', 'am-1 resolved']);
+      },
+      PAIR,
+    ));
 });
 
 describe('a step', () => {

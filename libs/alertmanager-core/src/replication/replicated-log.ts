@@ -59,6 +59,8 @@ interface Deps extends Seams {
   readonly onBroadcast?: (channel: string, entry: ChannelEntry) => void;
   readonly committer: GroupCommitter;
   readonly isReplay?: boolean;
+  /** A stand-in sends no ends and logs none. Its entries stay in the cluster, and count if the tenant moves here. */
+  readonly isStandIn?: boolean;
   readonly isLoggingSilences: boolean;
 }
 
@@ -270,6 +272,7 @@ export class ReplicatedLog {
 
   /** Records that a notification was sent, or was not necessary. Peers are informed in the same turn. */
   record(entry: NflogEntry): void {
+    if (this.#deps.isStandIn === true && entry.firing.length === 0) return;
     if (!this.nflog.log(entry) || this.#deps.isReplay === true) return;
     const row = replicatedNflogEntry(entry);
     this.#deps.cluster.broadcast(nflogChannel(this.#deps.tenant), row);
@@ -278,6 +281,7 @@ export class ReplicatedLog {
 
   /** Records an entry that stands for no new notification: it has a later expiry, or lacks alerts that have ended. */
   renew(entry: NflogEntry): void {
+    if (this.#deps.isStandIn === true) return;
     this.#inheritOrigin(entry);
     this.record(entry);
   }

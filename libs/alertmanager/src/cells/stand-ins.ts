@@ -148,6 +148,9 @@ export class StandIns {
           for (const alert of alerts) {
             const notified = standIn.notified.get(alert.labels.fingerprint);
             if (notified !== undefined) notified.alert = alert;
+            // The owner may have notified it, and needs its end, too.
+            else if (isEndedBySender(alert) && standIn.notified.size < ALERTS_MAX / 2)
+              standIn.notified.set(alert.labels.fingerprint, { alert, messages: new Map() });
           }
         },
       },
@@ -191,7 +194,9 @@ export class StandIns {
     const peers = tenant?.alerts.peers;
     const held = [...(peers?.copies() ?? [])];
     const deleted = [...notified].flatMap(([fingerprint, { alert }]) =>
-      peers?.copyOf(fingerprint) === undefined ? [{ alert, changedAt: 0, resendMs: 0 }] : [],
+      peers?.copyOf(fingerprint) === undefined
+        ? [{ alert, changedAt: Math.floor(msOf(alert.updatedAt)), resendMs: 0 }]
+        : [],
     );
     let page: HandedAlert[] = [];
     let chars = 0;
