@@ -8,8 +8,9 @@ import { run } from './run.ts';
 import { scenarios } from './scenarios/scenarios.ts';
 import { timings } from './timings.ts';
 import type { AlertmanagerProcess } from './world/alertmanager-process.ts';
+import { withoutRealWorld } from './world/real-world.ts';
 import type { Sabotage } from './world/sabotage.ts';
-import { withCells, type TestCells } from './world/test-cells.ts';
+import { TestCells, withCells } from './world/test-cells.ts';
 
 const TENANTS = ['t1', 't2'];
 /** This one lives in cell a. */
@@ -192,6 +193,32 @@ describe('a step', () => {
       PAIR,
     ));
 });
+
+it('never lowers the version of a file, and revives no ended alert when the tenant returns without a database', () =>
+  withoutRealWorld(async () => {
+    const world = new TestCells(TENANTS, { ...PAIR, isStoreShared: false });
+    const cells = { a: [world.at(0).address], b: [world.at(1).address] };
+    const file = { version: 5, cells, tenants: { t1: 'b' } as object };
+    const table = { path: 'cells.yml', read: () => Promise.resolve(JSON.stringify(file)) };
+    for (const each of world.universe.alertmanagers) each.setUp = { ...each.setUp, cell: { table } };
+    world.universe.start();
+    await world.run(10_000);
+    expect((await step(world, { to: 'b' })).edit).toContain('"version: 6"');
+    fire(world, world.at(0), 'Disk');
+    const edit = async (...placements: readonly (string | object)[]): Promise<void> => {
+      for (const placement of placements) {
+        Object.assign(file, { version: file.version + 1, tenants: { [TENANT]: placement } });
+        await world.run(20_000);
+      }
+    };
+    await edit('a', COPYING.move, 'b');
+    fire(world, world.at(1), 'Disk', 0);
+    await world.run(130_000);
+    await world.settled(world.at(1).running.tenantOf(TENANT).collectGarbage());
+    expect(world.at(1).running.tenantOf(TENANT).alerts.size).toBe(0);
+    await edit({ from: 'b', to: 'a', step: 'copying' }, 'a', 'a');
+    expect([owners(world), messages(world)]).toEqual([['am-0'], ['am-0 firing', 'am-1 resolved']]);
+  }));
 
 describe('the bridge', () => {
   it.each([

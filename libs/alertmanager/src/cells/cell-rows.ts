@@ -82,6 +82,7 @@ export class CellRows {
 
   /** Returns the store for the core. */
   above(store: StateStore): StateStore {
+    this.#files ??= store;
     const own = <R extends RowId>(kind: StateKind, rows: readonly R[]): readonly R[] =>
       rows
         .map((row) => (isMissingMember(kind, row, '') ? { ...row, tenant: this.#ownTenant } : row))
@@ -116,9 +117,13 @@ export class CellRows {
     return (await this.ofAllCells('replica', now)).some((row) => replicaOf(row).cell === undefined);
   }
 
-  /** Frees the local copies of a tenant's rows. The database keeps them. Rejects with AppError if the disk fails. */
+  /**
+   * Frees the local copies of a tenant's rows. The database keeps them. Without one, only alerts and timers are removed,
+   * because an alert that ends in the other cell would fire again when the tenant returns. Rejects with AppError if the
+   * disk fails.
+   */
   async forgetCopies(tenant: Tenant, now: WallMs): Promise<void> {
-    for (const kind of TENANT_KINDS) {
+    for (const kind of this.#database === undefined ? (['alert', 'group'] as const) : TENANT_KINDS) {
       const rows = (await this.#files?.load(kind, now)) ?? [];
       const gone = rows.filter((row) => row.tenant === tenant && !this.#isOwn(kind, row));
       if (gone.length > 0) await this.#files?.remove(kind, gone);
