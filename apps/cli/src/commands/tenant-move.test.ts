@@ -43,7 +43,9 @@ describe('tocsin tenant move', () => {
     const waitingFor = ['cell b: no answer from am-3'];
     const { code, errors } = await move(['t1', '--to', 'b', '--deadline', '10s'], { waitingFor });
     expect([code, errors.length]).toEqual([1, 2]);
-    expect(errors.join()).toMatch(/no answer from am-3.*within 10s. Cells a and b both hold.*--undo/s);
+    expect(errors.join()).toMatch(
+      /no answer from am-3.*within 10s. Cells a and b both hold.*--undo.*--force/s,
+    );
   });
 
   it('asks to undo only once, because the move is gone before the other cell has let go', async () => {

@@ -98,5 +98,5 @@ function unfinished({ follower, leader }: MoveProgress, deadline: string): strin
     follower === undefined
       ? `The tenant lives in cell ${leader}. Run the command again to continue`
       : `Cells ${leader} and ${follower} both hold the tenant. Run the command again to continue, or with --undo`;
-  return `the move did not finish within ${deadline}. ${state}`;
+  return `the move did not finish within ${deadline}. ${state}. If a replica is lost for good, add --force`;
 }

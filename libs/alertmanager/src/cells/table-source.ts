@@ -92,7 +92,9 @@ export function tableSource(parts: AlertmanagerParts, given: CellParts['table'])
     },
     catchUp: () => edited.catchUp(),
     async edit(by, plan) {
-      await edited.refresh();
+      await edited.refresh().catch((error: unknown) => {
+        throw new AppError('unavailable', `cannot change the table of cells: ${messageOf(error)}`);
+      });
       await edited.edit(by, ({ table }) => ({ changes: plan(table) }));
     },
     stop: () => edited.stop(),
