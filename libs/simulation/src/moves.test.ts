@@ -311,7 +311,9 @@ describe('the bridge', () => {
         await world.run(2 * timings.repeatIntervalMs + 20 * 60_000);
         expect(messages(world)).toEqual(['am-0 firing']);
         const why = world.at(0).get('/api/v2/tocsin/explain?filter=alertname=Disk', [], TENANT);
-        expect(JSON.stringify(await world.answer(why))).toContain('until cell b answers');
+        expect(JSON.stringify(await world.answer(why))).toMatch(
+          /until cell b answers.*not send.*unless cell b/,
+        );
         const findings = world.universe.trace.lines.filter(({ text }) => text.includes('move-cut-off'));
         expect(findings[0]?.text).toMatch(/found a problem.*tenant t2 waits for cell b/);
         expect(await move(world, { to: 'a', force: true })).toMatchObject({ isDone: true });

@@ -54,6 +54,11 @@ export function nextOf(
     reason: message?.reason ?? 'none',
     text,
   });
+  const cell = message?.reason === 'all alerts resolved' ? tenant.otherCell?.awaitedCell : undefined;
+  if (cell !== undefined && isResolved) {
+    const text = `${head}: would not send to ${receiver} unless cell ${cell} answers.`;
+    return { ...facts(text), wouldSend: false, sendsAt: null };
+  }
   if (message?.at === nextFlushAt) return facts(`${head}: would send to ${receiver} (${message.reason}).`);
   const earlier = tenant.running.earlierRoutes?.notifying(alert.labels, group.route, config, at);
   if (earlier !== undefined)

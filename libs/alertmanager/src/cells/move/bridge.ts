@@ -376,7 +376,8 @@ export class Bridge implements OtherCell {
   }
 
   answer({ call, cell, input }: BridgeRequest<Exclude<keyof Calls, 'report'>>): Output<typeof call> {
-    this.#meet(cell);
+    // A cell without addresses could never be asked, and would hold back every "resolved".
+    if (this.#deps.replicasOf(cell).length > 0) this.#meet(cell);
     switch (call) {
       case 'compare':
         return { isRunning: this.isRunning, ...this.#state.compare(input as Input<'compare'>) };
