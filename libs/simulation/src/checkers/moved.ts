@@ -2,8 +2,8 @@
  * What the model of the person does not ask, and a move could break:
  *
  *   C20  Without faults, no message arrives twice. Silences are obeyed, unless they were made during a partition that
- *        still lasts, or a cell stands in without the database. When the faults are over, the move finishes, and only
- *        the chosen cell has the tenant.
+ *        still lasts, or a cell has neither the database nor a copy from the owner. When the faults are over, the move
+ *        finishes, and only the chosen cell has the tenant.
  */
 import { splitSpans, TRAVEL_MS } from '../person/expectations.ts';
 import type { Played, Script } from '../person/play.ts';
@@ -41,9 +41,9 @@ export function* moved({ faults, moves, timers, topology }: Script, played: Play
         // A silence that was made on one side of a partition does not reach the other side (ADR 128).
         !splitSpans(story.partitions).some((span) => contains(span, from) && contains(span, at)),
     );
-    // A cell that stands in reads the silences of the owner from the database (ADR 181).
+    // A cell that has never reached the owner can only read its silences from the database (ADR 181).
     const isUnreadable = (madeAt: number): boolean =>
-      message.isDuringStandIn === true &&
+      message.isWithoutState === true &&
       (!topology.isStoreShared || outages.some((span) => contains(span, madeAt) || contains(span, at)));
     if (silence !== undefined && !isUnreadable(silence.from))
       yield {

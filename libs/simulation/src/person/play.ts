@@ -10,7 +10,7 @@ import { Operator, type Wish } from '../world/operator.ts';
 import type { Sabotage } from '../world/sabotage.ts';
 import { Universe, type Topology } from '../world/universe.ts';
 import { configurationOf, rulesOf } from './configuration.ts';
-import { inbox } from './inbox.ts';
+import { inbox, watchForMissingState } from './inbox.ts';
 import { dataSource, startPrometheus } from './senders.ts';
 import { contains } from './spans.ts';
 import { nameOf, type Acknowledgement, type Message, type Mute, type Span, type Story } from './story.ts';
@@ -68,7 +68,7 @@ export async function play(script: Script, seed: number, sabotage?: Sabotage): P
     replica.skewMs = script.skewsMs[index] ?? 0;
   }
   const messages: Message[] = [];
-  web.serve('inbox', inbox(universe, messages));
+  web.serve('inbox', inbox(universe, messages, script.moves && watchForMissingState(universe)));
   web.serve('prometheus', dataSource(universe, script));
   const operator = script.moves && new Operator(universe, script.moves.fileDelayMs);
   for (const { at, ...wish } of script.moves?.wishes ?? []) world.at(at, () => operator?.move(wish));

@@ -108,8 +108,8 @@ export interface Message {
   readonly isReplay: boolean;
   /** Messages that say the same about the same episodes have equal contents. */
   readonly content: string;
-  /** When the message arrived, a cell was standing in for the one that has the tenant. */
-  readonly isDuringStandIn?: boolean;
+  /** When the message arrived, a cell was standing in, or had not yet made its first copy in a move. */
+  readonly isWithoutState?: boolean;
   /** When the message arrived, every running replica knew that the tenant was moving. */
   readonly isDuringMove?: boolean;
 }
