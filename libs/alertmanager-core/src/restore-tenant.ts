@@ -9,11 +9,12 @@ import {
 } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertOfRow, endOfRow } from './alerts/alert-state.ts';
+import { believedState } from './alerts/believed-state.ts';
 import type { AlertMemory, MemoryAccount } from './memory/alert-memory.ts';
-import type { LastingState } from './running-configuration.ts';
+import type { LastingState, RunningConfiguration } from './running-configuration.ts';
 
 /** Limit for restored alerts that are read, or passed to their groups, in one turn. */
-export const RESTORED_IN_TURN = 2_000;
+const RESTORED_IN_TURN = 2_000;
 
 interface Restore {
   readonly memory: AlertMemory;
@@ -49,6 +50,28 @@ export async function restoreTenant(state: LastingState, store: Store, restore: 
     silences: log.silences.size,
   });
   void parts.store.whenComplete?.()?.then(() => restoreLate(state));
+}
+
+/** Judges each restored alert by the merged log, and passes it to its groups. This takes several turns. */
+export async function releaseRestored(
+  { alerts, parts: { clock, timers }, schedules }: LastingState,
+  entriesOf: RunningConfiguration['entriesOfRestored'],
+  toInhibitor: (alert: Alert) => void,
+): Promise<void> {
+  const collected = schedules.former.collectedTimes();
+  const released = alerts.restored.release(
+    (restored) =>
+      believedState(
+        restored,
+        entriesOf(restored),
+        clock.wall(),
+        collected.get(restored.alert.labels.fingerprint),
+      ),
+    toInhibitor,
+  );
+  for (let count = 1; released.next().done !== true; count++)
+    if (count % RESTORED_IN_TURN === 0) await delay(timers, 0);
+  schedules.restore();
 }
 
 /** Adds silences, records and log entries from a database that was unreachable at the start. */

@@ -6,14 +6,13 @@
  */
 import { Inhibitor, Nflog, compileMatcher, standInConfiguration, type NflogEntry } from '@tocsin/alerting';
 import type { ChannelEntry } from '@tocsin/cluster';
-import { AppError, delay, type GroupCommitter, type StateStore, type WallMs } from '@tocsin/kernel';
+import { AppError, type GroupCommitter, type StateStore, type WallMs } from '@tocsin/kernel';
 import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
 import { alertEvents } from './alerts/alert-events.ts';
 import type { AlertRelabelling } from './alerts/alert-relabelling.ts';
 import { versionWhenOver } from './alerts/alert-state.ts';
 import { AlertStore } from './alerts/alert-store.ts';
 import { AlertnameLimit } from './alerts/alertname-limit.ts';
-import { believedState } from './alerts/believed-state.ts';
 import type { CheckedConfiguration } from './configuration/checked-configuration.ts';
 import type { Dispatcher } from './groups/dispatcher.ts';
 import { GroupSchedules } from './groups/group-schedules.ts';
@@ -36,16 +35,14 @@ import { RefusedAlerts } from './alerts/refused-alerts.ts';
 import type { OtherCell } from './replication/other-cell.ts';
 import { ReplicatedLog } from './replication/replicated-log.ts';
 import { ReplicatedRecords } from './replication/replicated-records.ts';
-import { RESTORED_IN_TURN, restoreTenant } from './restore-tenant.ts';
+import { releaseRestored, restoreTenant } from './restore-tenant.ts';
 import { RunningConfiguration, type LastingState, type SharedDeps } from './running-configuration.ts';
 import { SettingsReader } from './configuration/secret-files.ts';
 import { groupsMax } from './settings.ts';
 import type { FeatureErrors } from './feature-errors.ts';
 import type { TenantRole } from './tenants/hosting.ts';
 import type { TenantLimits } from './tenants/tenant-limits.ts';
-import { tenantMetrics } from './tenants/tenant-metrics.ts';
-
-const COUNTED_LIMITS = ['alerts', 'groups', 'silences', 'memory'] as const;
+import { limitCounter, type CountedLimit } from './tenants/limit-counter.ts';
 
 export interface TenantFeature {
   readonly name: string;
@@ -88,6 +85,8 @@ export class TenantAlertmanager {
   otherCell: OtherCell | undefined;
   /** The clock by which replicas order the changes of alerts. */
   readonly changeClock: Pick<Deps['exchange'], 'changeTime' | 'followTime'>;
+  /** To be called when something was refused because of the limit. */
+  readonly countLimit: (limit: CountedLimit) => void;
   readonly #deps: Deps;
   readonly #state: LastingState;
   readonly #memory: MemoryAccount;
@@ -98,7 +97,7 @@ export class TenantAlertmanager {
   constructor(deps: Deps) {
     const { committer, emit, featureErrors, onBroadcast, tenant } = deps;
     const parts = { ...deps.parts, committer, emit, featureErrors, onBroadcast, tenant };
-    const { meter, settings } = parts;
+    const { settings } = parts;
     const hooks = new TenantHooks(featureErrors.add);
     const schedules = new GroupSchedules(deps);
     this.#deps = deps;
@@ -109,7 +108,7 @@ export class TenantAlertmanager {
     this.hooks = hooks;
     this.changeClock = deps.exchange;
     const silences = new MeasuredSilences(compileMatcher, { ...parts, ...settings });
-    this.log = new ReplicatedLog(new Nflog(parts.settings.nflogEntriesMax), silences, {
+    this.log = new ReplicatedLog(new Nflog(settings.nflogEntriesMax), silences, {
       ...parts,
       ...settings,
       isStandIn: deps.role === 'stand-in',
@@ -159,18 +158,7 @@ export class TenantAlertmanager {
       onGroupsFull: () => this.countLimit('groups'),
     };
     log.onPeerNotified((entry) => alerts.restored.onPeerResolved(entry.resolved, entry.at));
-    for (const limit of COUNTED_LIMITS) meter.add(tenantMetrics.limitReached, 0, { tenant, limit });
-    const counted = { silences: 0, notification_log: 0 };
-    const countRefused = (limit: keyof typeof counted, refused: number): void => {
-      if (refused > counted[limit])
-        meter.add(tenantMetrics.limitReached, refused - counted[limit], { tenant, limit });
-      counted[limit] = refused;
-    };
-    meter.onCollect(() => {
-      countRefused('silences', log.silences.refused);
-      countRefused('notification_log', log.nflog.refused);
-    });
-    meter.onCollect(() => meter.set(tenantMetrics.memoryFull, Number(alerts.isPartial), { tenant }));
+    this.countLimit = limitCounter(this.#state);
     hooks.add('events', () => alertEvents(tenant, emit));
     for (const { name, start } of deps.features) hooks.add(name, () => start?.(this) ?? {});
   }
@@ -215,11 +203,6 @@ export class TenantAlertmanager {
   readonly requireMemory: RequireMemory = (wish) =>
     requireSilenceMemory(this.#deps.memory.limitBytes, this.#deps.allTenants(), this.silenceUsage, wish);
 
-  /** To be called when something was refused because of the limit. */
-  countLimit(limit: (typeof COUNTED_LIMITS)[number]): void {
-    this.parts.meter.add(tenantMetrics.limitReached, 1, { tenant: this.tenant, limit });
-  }
-
   isOwnEntry(entry: NflogEntry): boolean {
     return this.#state.ownEntries.has(entry);
   }
@@ -245,21 +228,11 @@ export class TenantAlertmanager {
   }
 
   async #release(): Promise<void> {
-    const { clock, timers } = this.parts;
-    const collected = this.#state.schedules.former.collectedTimes();
-    const released = this.alerts.restored.release(
-      (restored) =>
-        believedState(
-          restored,
-          this.running.entriesOfRestored(restored),
-          clock.wall(),
-          collected.get(restored.alert.labels.fingerprint),
-        ),
+    await releaseRestored(
+      this.#state,
+      (restored) => this.running.entriesOfRestored(restored),
       (alert) => this.#intake.toInhibitor(this.running.inhibitor, alert),
     );
-    for (let count = 1; released.next().done !== true; count++)
-      if (count % RESTORED_IN_TURN === 0) await delay(timers, 0);
-    this.#state.schedules.restore();
     this.hooks.report('regrouped', { groups: this.dispatcher.groups });
   }
 
