@@ -25,6 +25,10 @@ interface Usage {
   readonly mebibytes: number;
 }
 
+/** At first, V8 is still compiling, which costs the same for any number of tenants. */
+const WINDOWS = ['in the first minute', 'in the third minute'] as const;
+type Windows = Record<(typeof WINDOWS)[number], Usage>;
+
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, each) => sum + each, 0) / values.length;
 
@@ -80,7 +84,7 @@ async function resend(url: string, first: number, count: number): Promise<void> 
 export async function benchCells(_: Stage, row: RowOf): Promise<void> {
   const show: Show = (what, unit, value, goal) =>
     void row(what, unit, false, goal).values.set('tocsin', value);
-  const used: Usage[] = [];
+  const used: Windows[] = [];
   for (const sizes of [[3], [3, 3]]) {
     const stage = new Stage();
     try {
@@ -92,15 +96,18 @@ export async function benchCells(_: Stage, row: RowOf): Promise<void> {
       await stage.end();
     }
   }
-  const [one, two] = used as [Usage, Usage];
-  show('CPU above idle, two cells against one', 'times', two.millicores / one.millicores, GOAL);
-  show('memory above idle, two cells against one', 'times', two.mebibytes / one.mebibytes, GOAL);
+  const [one, two] = used as [Windows, Windows];
+  for (const when of WINDOWS) {
+    const ratio = (figure: keyof Usage): number => two[when][figure] / one[when][figure];
+    show(`CPU above idle ${when}, two cells against one`, 'times', ratio('millicores'), GOAL);
+    show(`memory above idle ${when}, two cells against one`, 'times', ratio('mebibytes'), GOAL);
+  }
 }
 
 type Show = (what: string, unit: string, value: number, goal?: number) => void;
 
 /** Returns what a replica uses above an idle one. */
-async function measure(stage: Stage, sizes: readonly number[], show: Show): Promise<Usage> {
+async function measure(stage: Stage, sizes: readonly number[], show: Show): Promise<Windows> {
   const arrivals = new Map<string, number>();
   const hook = await serve(stage, (request, response) => {
     void textOf(request).then((text) => {
@@ -121,14 +128,21 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
   if (!reloaded.ok) throw new Error(await reloaded.text());
   await pace(2_000);
+  const aboveIdle = async (firstRound: number): Promise<Usage> => {
+    const busy = await usageOf(cells.flat(), () => resend(url, firstRound, 3));
+    return { millicores: busy.millicores - idle.millicores, mebibytes: busy.mebibytes - idle.mebibytes };
+  };
   await resend(url, 0, 3);
-  const busy = await usageOf(cells.flat(), () => resend(url, 3, 3));
-  const above = { millicores: busy.millicores - idle.millicores, mebibytes: busy.mebibytes - idle.mebibytes };
+  const first = await aboveIdle(3);
+  await resend(url, 6, 9);
+  const above = { 'in the first minute': first, 'in the third minute': await aboveIdle(15) };
   const name = sizes.length === 1 ? 'one cell' : 'two cells';
   show(`${name}: CPU of an idle replica`, 'millicores', idle.millicores);
-  show(`${name}: CPU above idle`, 'millicores', above.millicores);
   show(`${name}: memory of an idle replica`, 'MiB', idle.mebibytes);
-  show(`${name}: memory above idle`, 'MiB', above.mebibytes);
+  for (const when of WINDOWS) {
+    show(`${name}: CPU above idle ${when}`, 'millicores', above[when].millicores);
+    show(`${name}: memory above idle ${when}`, 'MiB', above[when].mebibytes);
+  }
   show(
     `${name}: young generation of V8 at the end`,
     'MiB',
