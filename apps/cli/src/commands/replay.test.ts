@@ -367,6 +367,15 @@ describe('tocsin replay compares destinations', () => {
       });
   });
 
+  it('without the order of mail addresses and the spaces between them', async () => {
+    const mailing = (to: string): string =>
+      `${OLD}    email_configs: [{ to: '${to}', from: a@b.c, smarthost: 'mail:25' }]`;
+    const old = mailing('a@b.c,d@b.c');
+    for (const to of ['a@b.c, d@b.c', 'd@b.c ,a@b.c'])
+      expect((await compared(mailing(to), { old })).differences).toEqual([]);
+    expect((await compared(mailing('a@b.c, e@b.c'), { old })).differences).toContain('moved');
+  });
+
   it('after rendering their templates', async () => {
     const old = OLD.replace('#alerts', '#{{ .CommonLabels.team }}');
     expect((await compared(OLD.replace('#alerts', '#shop'), { old })).moved).toEqual([]);

@@ -7,6 +7,7 @@
  * A secret is compared by its hash. If it is absent, it is compared by the name of its file or variable. If one side has
  * only the name and the other one only the value, or if a secret is masked, the answer is `unknown`.
  */
+import { compareUtf8 } from '@tocsin/wire';
 import type { Configuration, IntegrationConfig, JsonValue } from '../configuration.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import { contentHash } from '../content-hash.ts';
@@ -72,6 +73,16 @@ function leavesOf(value: JsonValue, path: string): readonly (readonly [path: str
 const DEFAULTS =
   /^(.*\.insecure_skip_verify=false|threading\.enabled=false|timeout=0s|headers\.subject=\{\{ template "email\.default\.subject" \. \}\})$/;
 
+/** The order of mail addresses, and the spaces between them, do not change who gets the mail. */
+const comparable = (type: string, path: string, value: string): string =>
+  type === 'email' && RECIPIENTS.test(path)
+    ? value
+        .trim()
+        .split(/\s*,\s*/)
+        .sort(compareUtf8)
+        .join()
+    : value;
+
 /** `render` returns undefined for a template whose result is not known. */
 export function destinationOf(
   { files, integration, settings, type }: IntegrationConfig,
@@ -99,7 +110,7 @@ export function destinationOf(
       value = render(value);
     }
     const isMasked = value !== undefined && (value.includes(SECRET_TOKEN) || value.includes(':xxxxx@'));
-    const hash = value === undefined || isMasked ? undefined : contentHash(value);
+    const hash = value === undefined || isMasked ? undefined : contentHash(comparable(type, path, value));
     (isWanted ? address : otherSettings).set(path, { hash, name });
     if (!isWanted) continue;
     if (isFile) shown.push(named);
