@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { parseEpisodes } from '@tocsin/alerting';
 import {
   loadForReplay,
@@ -447,6 +448,22 @@ describe('tocsin replay', () => {
     expect((await run(slower, { flags: ['--fail-on=lost,moved'] })).code).toBe(0);
     expect((await run(slower, { flags: ['--fail-on=later'] })).code).toBe(3);
     expect((await run(slower, { flags: ['--fail-on=late'] })).code).toBe(2);
+  });
+
+  it('fails in the documented workflow for late pages and rare heartbeats', async () => {
+    const page = readFileSync(new URL('../../../../docs/reference/replay.md', import.meta.url), 'utf8');
+    const flags = / {4}--time-zone \S+\s+([^>]*) > report\.md/.exec(page)?.[1]?.split(/\s+/) ?? [
+      '--not-found',
+    ];
+    const night =
+      "time_intervals: [{ name: night, time_intervals: [{ times: [{ start_time: '00:00', end_time: '08:00' }] }] }]";
+    const old = withPagerRoute('repeat_interval: 5m');
+    for (const changed of [
+      withPagerRoute('group_wait: 30h', old),
+      withPagerRoute('mute_time_intervals: [night]', old) + night,
+      withPagerRoute('repeat_interval: 12h'),
+    ])
+      expect((await run(changed, { old, flags, episodes: [episode(DOWN, 60, 2_000)] })).code).toBe(3);
   });
 
   it('treats no data and invalid files as errors', async () => {
