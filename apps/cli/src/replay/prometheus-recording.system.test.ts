@@ -118,6 +118,22 @@ it('tells flaps from failed evaluations and from an outage, and joins replicas',
   ]);
 });
 
+it('keeps the flaps of a backfilled series if another series has stale markers', async () => {
+  const { episodes, warnings } = await recordingOf([
+    alerts({ alertname: 'Backfilled' }, START + MINUTE, MINUTE, '###??###??###'),
+    alerts({ alertname: 'Live' }, START + HOUR, MINUTE, '###.'),
+    alerts({ alertname: 'Watchdog' }, END - 7 * MINUTE, MINUTE, '###??###'),
+  ]);
+  expect(episodes.map(minutesOf)).toEqual([
+    'Backfilled,eu 1-4',
+    'Backfilled,eu 6-9',
+    'Backfilled,eu 11-14',
+    'Live,eu 60-63',
+    'Watchdog,eu 353-',
+  ]);
+  expect(warnings).toEqual([expect.stringContaining('Backfilled, Watchdog have gaps and no stale markers')]);
+});
+
 it('takes NaN as a stale marker, as VictoriaMetrics returns it', async () => {
   const { labels, points } = alerts({ alertname: 'A' }, START + MINUTE, MINUTE, '#.##?#.');
   const withNaN = points.map(({ at, value }) => ({ at, value: value === 'stale' ? Number.NaN : value }));

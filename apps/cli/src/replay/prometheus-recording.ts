@@ -12,6 +12,7 @@ import { AppError, type WallMs } from '@tocsin/kernel';
 import type { SeriesAnswer } from '@tocsin/scheduler-service';
 import { CommandFailure } from '../command.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
+import { listed } from './report-text.ts';
 
 const FIRING = 'ALERTS{alertstate="firing"}';
 /** Prometheus stores and deletes its data in blocks that begin at multiples of this. */
@@ -55,7 +56,8 @@ export async function prometheusRecording(api: PrometheusApi, period: Prometheus
     });
     period.onProgress?.((span.to - begin) / (to - begin));
   }
-  const episodes = asSent(reader.samples.episodes(to), labels);
+  const { doubtful, episodes: found } = reader.samples.episodes(to);
+  const episodes = asSent(found, labels);
   // Without any series `up`, its absence says nothing.
   const holes = reader.hasTargets ? reader.holes : [];
   const dataFrom = holes[0]?.from === begin ? holes[0].to : begin;
@@ -75,6 +77,11 @@ export async function prometheusRecording(api: PrometheusApi, period: Prometheus
     ...(reader.samples.hasMarkers || episodes.every(({ endsAt }) => endsAt === undefined)
       ? []
       : ['The series ALERTS has no stale markers, so every missing sample counts as the end of an alert.']),
+    ...(doubtful.size === 0
+      ? []
+      : [
+          `Some series of ${listed([...doubtful])} have gaps and no stale markers, as in backfilled data. Each gap counts as an end, unless the series lasts until the end of the period.`,
+        ]),
   ];
   return { source, from: Math.max(period.from, dataFrom), to, episodes, silences: [], knows: [], warnings };
 }

@@ -6,6 +6,7 @@ import { printable, table } from '../output/table.ts';
 /** A comment on GitHub has at most 65,536 characters, so rows and cells are limited. */
 const ROWS_MAX = 20;
 const CELL_CHARS_MAX = 200;
+const NAMES_MAX = 10;
 
 interface Section {
   readonly title: string;
@@ -17,6 +18,9 @@ type Alerts = Pick<ReplayReport['lost'][number], 'alertname' | 'severity' | 'epi
 type Receiver = ReplayReport['receivers'][number];
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+export const listed = (names: readonly string[]): string =>
+  names.slice(0, NAMES_MAX).join(', ') +
+  (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '');
 const totalOf = (rows: readonly Alerts[]): string =>
   counted(
     rows.reduce((sum, { episodes }) => sum + episodes, 0),

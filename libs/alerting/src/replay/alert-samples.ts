@@ -13,7 +13,8 @@
  *  - at a stale marker;
  *  - without one, when the last alert that Prometheus sent has timed out. A shorter gap continues the episode;
  *  - at the first missing sample, if markers cannot be seen: the server stores none, or the interval is so long that
- *    the series disappears between any two evaluations.
+ *    the series disappears between any two evaluations. A series that has ended and never had a marker may have been
+ *    backfilled, so its gaps are ends, too.
  *
  * Evenly spaced samples are kept as one run, so memory grows with the episodes and not with the samples.
  *
@@ -93,17 +94,30 @@ export class AlertSamples {
   }
 
   /** Episodes that have not ended by `to` have no end. They are in no particular order. */
-  episodes(to: WallMs): readonly RecordedEpisode[] {
+  episodes(to: WallMs): {
+    readonly episodes: readonly RecordedEpisode[];
+    /** The names of the alerts that have short gaps and no marker, although other series have markers. */
+    readonly doubtful: ReadonlySet<string>;
+  } {
+    const doubtful = new Set<string>();
     const runsByRule = new Map<string | undefined, Run[]>();
     for (const { labels, runs } of this.#series.values())
       for (const run of runs) append(runsByRule, labels.get('alertname'), run);
     const intervals = new Map([...runsByRule].map(([name, runs]) => [name, usualDistance(runs, 1)]));
-    return [...this.#series.values()].flatMap((series) => {
+    const episodes = [...this.#series.values()].flatMap((series) => {
       // Rules with the same name may be in groups with different intervals.
       const intervalMs =
         usualDistance(series.runs, 2) ?? intervals.get(series.labels.get('alertname')) ?? DEFAULT_INTERVAL_MS;
-      return episodesOf(series, intervalMs, this.#hasMarkers && intervalMs < LOOKBACK_MS * (1 - JITTER), to);
+      const areMarkersSeen = this.#hasMarkers && intervalMs < LOOKBACK_MS * (1 - JITTER);
+      const found = episodesOf(series, intervalMs, areMarkersSeen, to);
+      if (!areMarkersSeen || series.runs.some(({ marker }) => marker !== undefined)) return found;
+      const split = episodesOf(series, intervalMs, false, to);
+      if (split.length === found.length) return found;
+      doubtful.add(series.labels.get('alertname') ?? '');
+      // An alert that always fires, such as a heartbeat, has no marker on any server.
+      return found.at(-1)?.endsAt === undefined ? found : split;
     });
+    return { episodes, doubtful };
   }
 }
 
