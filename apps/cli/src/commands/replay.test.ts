@@ -402,6 +402,12 @@ describe('tocsin replay', () => {
     });
   });
 
+  it('does not count an alert as earlier whose previous message is still open', async () => {
+    const episodes = [episode(DOWN, 0, 8), episode(DOWN, 15, 23)];
+    const { differences } = await compared(withPagerRoute('resolve_delay: 15m'), { episodes });
+    expect(differences).toEqual(['messages']);
+  });
+
   it('counts night-time interruptions in the time zone', async () => {
     const pages = async (zone: string): Promise<unknown> =>
       (await compared(OLD, { episodes: [episode(DOWN, 180, 200)], zone })).receivers[0]?.after;

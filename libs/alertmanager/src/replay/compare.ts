@@ -197,6 +197,10 @@ const textOf = ({ destination, receiver }: Pick<Arrival, 'destination' | 'receiv
 const textsOf = (arrivals: readonly Arrival[]): readonly string[] =>
   [...new Set(arrivals.map(textOf))].sort(compareUtf8);
 
+/** No message comes earlier if the one about the previous episode is still open. */
+const shiftOf = (before: Arrival, { at, isContinued }: Arrival): number =>
+  isContinued ? Math.max(0, at - before.at) : at - before.at;
+
 interface Shift {
   readonly shown: ReplayedEpisode;
   readonly ms: number;
@@ -250,8 +254,10 @@ class Changes {
       });
     }
     if (first === undefined) return;
-    const shifts = matches.flatMap(({ former, match }) => (match === undefined ? [] : match.at - former.at));
-    shifts.push(Math.min(...after.map(({ at }) => at)) - first.at);
+    const shifts = matches.flatMap(({ former, match }) =>
+      match === undefined ? [] : shiftOf(former, match),
+    );
+    shifts.push(Math.min(...after.map((each) => shiftOf(first, each))));
     const latest = Math.max(...shifts);
     if (this.#shift(shown, latest > 0 ? latest : Math.min(...shifts), false)) onChange(true);
   }
