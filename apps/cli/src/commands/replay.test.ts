@@ -311,6 +311,23 @@ templates: [old/a.tmpl]
     ]);
   });
 
+  it('only those settings of a new or removed route that its numbers of messages do not show', async () => {
+    const flaps = [0, 15, 30].map((from) => episode(DOWN, 600 + from, 608 + from));
+    const child = (more: string): string =>
+      withPagerRoute(`routes: [{ matchers: [alertname=Down], resolve_delay: 15m${more} }]`, old);
+    const damped = await compared(child(''), { old, episodes: flaps });
+    expect(damped).toMatchObject({ differences: ['messages'], receivers: [{ after: { messages: 2 } }] });
+    expect((await compared(old, { old: child(''), episodes: flaps })).unchecked).toEqual([]);
+    const muted = await compared(child(', mute_time_intervals: [weekend]'), { old, episodes: flaps });
+    expect(muted.unchecked).toMatchObject([
+      { reason: `mute_time_intervals changes from [] to [weekend], ${UNSEEN}` },
+    ]);
+    const repeated = child(', repeat_interval: 9h').replace(', resolve_delay: 15m', '');
+    const long = await compared(repeated, { old, episodes: [episode(DOWN, 0, 1_200)] });
+    expect(long.differences).toEqual(['messages']);
+    expect(await rowsOf(repeated)).toEqual([`${PAGER} > {alertname="Down"}: the route is new, ${UNSEEN}`]);
+  });
+
   it('nothing that behaves as before', async () => {
     const changed = old
       .replaceAll('holiday', 'summer')

@@ -1,5 +1,7 @@
 /** `--rules`: what the recording would be if Prometheus had run other rules. */
+import { basename } from 'node:path';
 import { asSent, withBacktested, type Recording, type SentLabels } from '@tocsin/alerting';
+import type { ComparisonOptions } from '@tocsin/alertmanager';
 import type { AlertingRule } from '@tocsin/evaluation';
 import { append, AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
@@ -13,8 +15,7 @@ import { isRecord, parsePrometheusDurationMs } from '@tocsin/settings';
 import { CommandFailure, type CommandDeps } from '../command.ts';
 import { loadRuleFiles, missingMetricWarnings, replayDeps, ruleFileDeps } from '../rules/rule-source.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
-
-const NAMES_SHOWN = 10;
+import { listed } from './report-text.ts';
 
 interface RuleChange {
   /** Paths or globs. */
@@ -26,12 +27,16 @@ interface RuleChange {
   readonly labels: SentLabels;
 }
 
-/** All of a rule that decides when it fires, and with which labels. */
-type Definition = Pick<AlertingRule, 'expr' | 'forMs' | 'keepFiringForMs' | 'labels'> & {
+/** A recording rule has no durations and no annotations. */
+interface Definition extends Pick<
+  AlertingRule,
+  'name' | 'expr' | 'forMs' | 'keepFiringForMs' | 'labels' | 'annotations'
+> {
+  readonly isAlerting: boolean;
+  readonly file: string;
+  readonly group: string;
   readonly intervalMs: number;
-};
-/** Several rules may have the same name. Their alerts cannot be told apart, so they are replaced together. */
-type Definitions = Map<string, Definition[]>;
+}
 
 /**
  * Backtests the rules of the files that Prometheus does not run in this form, and replaces their episodes. Rejects
@@ -41,13 +46,20 @@ export async function withChangedRules(
   recording: Recording,
   change: RuleChange,
   deps: CommandDeps,
-): Promise<Recording> {
+): Promise<Pick<ComparisonOptions, 'changedRecording' | 'ruleChanges'>> {
   const { api } = change;
   const [all, running] = await Promise.all([groupsOf(change, deps), runningRules(api)]);
   const written = definitionsOf(all);
-  const changed: string[] = [];
-  for (const [name, definitions] of written)
-    if (!(await areSame(definitions, running.get(name) ?? [], api))) changed.push(name);
+  const removed = removedRules(written, running);
+  const ruleChanges = [
+    ...removed.map((name) => ({
+      name,
+      text: 'the rule seems to be removed or renamed, but the replay keeps its recorded alerts',
+      isBacktested: false,
+    })),
+    ...(await changedRules(written, running, api)),
+  ];
+  const changed = ruleChanges.filter(({ isBacktested }) => isBacktested).map(({ name }) => name);
   const groups = all.map((loaded) => withOnly(changed, loaded)).filter(({ group }) => group.rules.length > 0);
   const intervals = new Map(
     groups.flatMap(({ group }) => group.rules.map(({ name }) => [name, group.intervalMs])),
@@ -68,10 +80,11 @@ export async function withChangedRules(
     .flatMap(({ firings }) => firings)
     .filter(({ to = Infinity }) => to > begin)
     .map(({ from, labels, to }) => ({ labels, startsAt: from, endsAt: to }));
-  const absent = [...running.keys()].filter((name) => !written.has(name));
+  const known = new Set([...namesOf(written), ...removed]);
+  const absent = namesOf(running.filter(({ isAlerting }) => isAlerting)).filter((name) => !known.has(name));
   const warnings = [
     changed.length === 0
-      ? 'Prometheus already runs all rules of --rules, so none was backtested.'
+      ? 'No alerting rule of --rules has a new condition or new labels, so none was backtested.'
       : `The alerts of these changed rules come from a backtest: ${listed(changed)}.`,
     ...(absent.length === 0
       ? []
@@ -80,11 +93,12 @@ export async function withChangedRules(
       `Cannot check whether the metrics of the rules exist: ${messageOf(cause)}`,
     ])),
   ];
-  return {
+  const changedRecording = {
     ...recording,
     episodes: withBacktested(recording.episodes, asSent(backtested, change.labels), intervals),
     warnings: [...recording.warnings, ...warnings],
   };
+  return { changedRecording, ruleChanges };
 }
 
 async function groupsOf(
@@ -106,16 +120,94 @@ async function groupsOf(
     throw new CommandFailure(
       `--rules: group ${foreign.group.name} has rules of Grafana, expected those of Prometheus`,
     );
-  if (definitionsOf(groups).size === 0) throw new CommandFailure('--rules: the files have no alerting rule');
+  if (!definitionsOf(groups).some(({ isAlerting }) => isAlerting))
+    throw new CommandFailure('--rules: the files have no alerting rule');
   return groups;
 }
 
-function definitionsOf(groups: readonly LoadedGroup[]): Definitions {
-  const found: Definitions = new Map();
-  for (const { group } of groups)
-    for (const rule of group.rules)
-      if (rule.kind === 'alerting') append(found, rule.name, { intervalMs: group.intervalMs, ...rule });
+const definitionsOf = (groups: readonly LoadedGroup[]): readonly Definition[] =>
+  groups.flatMap(({ group, kind }) =>
+    kind === 'prometheus'
+      ? group.rules.map((rule) => ({
+          forMs: 0,
+          keepFiringForMs: 0,
+          annotations: LabelSet.of([]),
+          ...rule,
+          isAlerting: rule.kind === 'alerting',
+          file: group.file,
+          group: group.name,
+          intervalMs: group.intervalMs,
+        }))
+      : [],
+  );
+
+const namesOf = (rules: readonly Definition[]): readonly string[] => [
+  ...new Set(rules.map(({ name }) => name)),
+];
+
+function groupedBy(
+  field: 'name' | 'file',
+  rules: readonly Definition[],
+): ReadonlyMap<string, readonly Definition[]> {
+  const found = new Map<string, Definition[]>();
+  for (const rule of rules) append(found, rule[field], rule);
   return found;
+}
+
+/**
+ * `--rules` may name only some of the files, and their paths differ from those on the server. So each file stands for
+ * the running files with which it shares most names, and only the rules of these can have been removed.
+ */
+function removedRules(written: readonly Definition[], running: readonly Definition[]): readonly string[] {
+  const filesOf = (rules: readonly Definition[]): { rules: readonly Definition[]; names: Set<string> }[] =>
+    [...groupedBy('file', rules).values()].map((own) => ({
+      rules: own,
+      names: new Set(
+        own.flatMap(({ file, group, name }) => [`file ${basename(file)}`, `group ${group}`, `rule ${name}`]),
+      ),
+    }));
+  const files = filesOf(running);
+  const replaced = filesOf(written).flatMap(({ names }) => {
+    const shared = files.map((file) => [...names].filter((name) => file.names.has(name)).length);
+    const most = Math.max(1, ...shared);
+    return files.filter((_, index) => shared[index] === most).flatMap(({ rules }) => rules);
+  });
+  const kept = new Set(namesOf(written));
+  return namesOf(replaced).filter((name) => !kept.has(name));
+}
+
+/** Several rules may have the same name. Their alerts cannot be told apart, so they change together. */
+async function changedRules(
+  written: readonly Definition[],
+  running: readonly Definition[],
+  api: PrometheusApi,
+): Promise<NonNullable<ComparisonOptions['ruleChanges']>> {
+  const byName = groupedBy('name', running);
+  const textsOf = (rules: readonly Definition[]): string =>
+    [...new Set(rules.map(({ annotations }) => JSON.stringify(annotations.pairs)))].toSorted().join();
+  const changes = [];
+  for (const [name, ours] of groupedBy('name', written)) {
+    const theirs = byName.get(name) ?? [];
+    const isBacktested = ours.some(({ isAlerting }) => isAlerting);
+    if (!(await areSame(ours, theirs, api))) {
+      const what =
+        theirs.length > 0
+          ? 'changes'
+          : running.length > 0
+            ? 'is new'
+            : 'may change (the server lists no rules)';
+      const text = isBacktested
+        ? `the rule ${what}`
+        : `the recording rule ${what}, and a replay cannot show its effect`;
+      changes.push({ name, text, isBacktested });
+    } else if (textsOf(ours) !== textsOf(theirs))
+      changes.push({
+        name,
+        text: 'annotations change, and a replay cannot show its effect',
+        isBacktested: false,
+      });
+  }
+  return changes;
 }
 
 function withOnly(names: readonly string[], loaded: LoadedGroup): LoadedGroup {
@@ -125,22 +217,24 @@ function withOnly(names: readonly string[], loaded: LoadedGroup): LoadedGroup {
 }
 
 /** A server that does not list its rules seems to run none, so all rules are backtested. */
-async function runningRules(api: PrometheusApi): Promise<Definitions> {
-  const found: Definitions = new Map();
-  for (const group of listIn(await api.optional('rules', { type: 'alert' }), 'groups'))
-    for (const rule of listIn(group, 'rules').filter((each) => textIn(each, 'type') === 'alerting')) {
-      const labels = fieldOf(rule, 'labels');
-      append(found, textIn(rule, 'name'), {
-        expr: textIn(rule, 'query'),
-        forMs: msIn(rule, 'duration'),
-        keepFiringForMs: msIn(rule, 'keepFiringFor'),
-        intervalMs: msIn(group, 'interval'),
-        labels: LabelSet.of(Object.keys(labels ?? {}).map((name) => [name, textIn(labels, name)])),
-      });
-    }
-  return found;
+async function runningRules(api: PrometheusApi): Promise<readonly Definition[]> {
+  return listIn(await api.optional('rules', { exclude_alerts: 'true' }), 'groups').flatMap((group) =>
+    listIn(group, 'rules').map((rule) => ({
+      name: textIn(rule, 'name'),
+      expr: textIn(rule, 'query'),
+      forMs: msIn(rule, 'duration'),
+      keepFiringForMs: msIn(rule, 'keepFiringFor'),
+      labels: labelsIn(rule, 'labels'),
+      annotations: labelsIn(rule, 'annotations'),
+      isAlerting: textIn(rule, 'type') === 'alerting',
+      file: textIn(group, 'file'),
+      group: textIn(group, 'name'),
+      intervalMs: msIn(group, 'interval'),
+    })),
+  );
 }
 
+/** Compares all that decides when the rules fire, and with which labels. */
 async function areSame(
   written: readonly Definition[],
   running: readonly Definition[],
@@ -163,16 +257,17 @@ async function areSame(
   return false;
 }
 
-const listed = (names: readonly string[]): string =>
-  names.slice(0, NAMES_SHOWN).join(', ') +
-  (names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '');
-
 const fieldOf = (value: unknown, name: string): unknown => (isRecord(value) ? value[name] : undefined);
 const msIn = (value: unknown, name: string): number => Math.round(Number(fieldOf(value, name) ?? 0) * 1000);
 
 function textIn(value: unknown, name: string): string {
   const field = fieldOf(value, name);
   return typeof field === 'string' ? field : '';
+}
+
+function labelsIn(value: unknown, name: string): LabelSet {
+  const field = fieldOf(value, name);
+  return LabelSet.of(Object.keys(field ?? {}).map((each) => [each, textIn(field, each)]));
 }
 
 function listIn(value: unknown, name: string): readonly unknown[] {

@@ -1,4 +1,7 @@
 /** A real Prometheus answers the queries. It reads the series of each test from this process. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
 import type { RecordedEpisode, Recording } from '@tocsin/alerting';
 import type { ReplayReport } from '@tocsin/alertmanager';
@@ -186,10 +189,14 @@ it('replay --rules reports what a changed rule changes, and not that the backtes
     });
   const reportOf = async (rule: string): Promise<ReplayReport> =>
     JSON.parse((await run(rule, '--datasource.file=d.yml')).printed[0] ?? '') as ReplayReport;
-  expect((await reportOf('expr: down')).differences).toEqual([]);
+  expect(await reportOf('expr: down')).toMatchObject({
+    differences: ['unchecked'],
+    unchecked: [{ reason: expect.stringContaining('the server lists no rules') }],
+  });
   expect((await reportOf('expr: down, for: 5m')).differences).toContain('later');
   const typo = await reportOf('expr: dwon');
   expect(typo.differences).toContain('lost');
+  expect(typo.unchecked).toEqual([]);
   expect(typo.warnings).toContainEqual(expect.stringContaining('there is no metric dwon'));
 
   const withoutServer = await run('expr: down');
@@ -203,4 +210,53 @@ it('replay --rules reports what a changed rule changes, and not that the backtes
     expect.stringContaining('cannot read ALERTS'),
   ]);
   expect(unreachable.errors.join()).not.toContain('secret');
+});
+
+it('replay --rules reports changes of rules as unchecked unless it shows their effect', async ({
+  onTestFinished,
+}) => {
+  stored.reset([up(START, '#'.repeat(360)), alerts({ alertname: 'Down' }, START + HOUR, MINUTE, '###.')]);
+  const running = (file: string, ...rules: object[]): object => ({ file, name: 'g', interval: 60, rules });
+  const alerting = (name: string): object => ({ type: 'alerting', name, query: 'up == 0' });
+  const groups = [
+    running('/etc/a.yml', alerting('Down'), alerting('Quiet'), {
+      type: 'recording',
+      name: 'sum',
+      query: 'up',
+    }),
+    running('/etc/b.yml', alerting('Other')),
+  ];
+  // The Prometheus of this file has no rules, so only their list comes from here.
+  const server = createServer((request, response) => {
+    if (request.url?.startsWith('/api/v1/rules') === true) response.end(JSON.stringify({ data: { groups } }));
+    else response.writeHead(307, { location: url + request.url }).end();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const source = `--prometheus.url=http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const rules = '{alert: Down, expr: up==0}, {alert: Quiet, expr: up == 0}, {record: sum, expr: up}';
+  const rowsOf = async (from: string, to: string): Promise<readonly string[]> => {
+    const { code, errors, printed } = await ran(
+      ['replay', 'a.yml', '--against=a.yml', '--since=6h', '--rules=r.yml', '-ojson', source],
+      {
+        now: END,
+        files: {
+          'a.yml': '{route: {receiver: a}, receivers: [{name: a, webhook_configs: [{url: "http://a"}]}]}',
+          'r.yml': `groups: [{name: g, rules: [${rules.replace(from, to)}]}]`,
+        },
+      },
+    );
+    expect(errors).toEqual([]);
+    const { unchecked } = JSON.parse(printed[0] ?? '') as ReplayReport;
+    expect(code).toBe(unchecked.length === 0 ? 0 : 3);
+    return unchecked.map(({ reason, subject }) => `${subject}: ${reason.split(',')[0]}`);
+  };
+  expect(await rowsOf('', '')).toEqual([]);
+  expect(await rowsOf('Down', 'Down2')).toEqual([
+    'Down: the rule seems to be removed or renamed',
+    'Down2: the rule is new',
+  ]);
+  expect(await rowsOf('up == 0', 'up < 0')).toEqual(['Quiet: the rule changes']);
+  expect(await rowsOf('expr: up}', 'expr: -up}')).toEqual(['sum: the recording rule changes']);
+  expect(await rowsOf('Quiet', 'Quiet, annotations: {a: b}')).toEqual(['Quiet: annotations change']);
 });

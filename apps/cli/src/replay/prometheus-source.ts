@@ -1,5 +1,5 @@
 /** The flags with which `tocsin replay` reads its alerts from a Prometheus. */
-import type { Recording } from '@tocsin/alerting';
+import type { ComparisonOptions } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { readYaml } from '@tocsin/runtime';
@@ -56,7 +56,7 @@ export async function readFromPrometheus(
   args: Arguments,
   deps: CommandDeps,
   leadMs: number,
-): Promise<{ readonly recording: Recording; readonly changedRecording?: Recording } | undefined> {
+): Promise<Pick<ComparisonOptions, 'recording' | 'changedRecording' | 'ruleChanges'> | undefined> {
   const given = (flags: readonly string[]): readonly string[] =>
     flags.filter((flag) => args.text(flag) !== '').map((flag) => `--${flag}`);
   const [url, file] = [args.text('prometheus.url'), args.text('datasource.file')];
@@ -87,10 +87,7 @@ export async function readFromPrometheus(
   );
   const files = args.all('rules');
   if (files.length === 0) return { recording };
-  return {
-    recording,
-    changedRecording: await withChangedRules(recording, { api, files, labels, leadMs, source }, deps),
-  };
+  return { recording, ...(await withChangedRules(recording, { api, files, labels, leadMs, source }, deps)) };
 }
 
 async function sourceIn(file: string, { files, sources }: CommandDeps): Promise<LoadedSource> {

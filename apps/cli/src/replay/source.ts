@@ -1,6 +1,6 @@
 /** Chooses where `tocsin replay` and `tocsin noise` get their alerts from. */
 import { parseEpisodes, type Recording } from '@tocsin/alerting';
-import type { SentMessages } from '@tocsin/alertmanager';
+import type { ComparisonOptions, SentMessages } from '@tocsin/alertmanager';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
 import type { CommandDeps } from '../command.ts';
 import { readOwnHistory, readSentMessages } from './own-history.ts';
@@ -26,10 +26,8 @@ export const sourceFlags: FlagSpecs = {
   },
 };
 
-interface Recordings {
+interface Recordings extends Pick<ComparisonOptions, 'changedRecording' | 'ruleChanges'> {
   readonly recording: Recording;
-  /** The alerts for the new configuration, if the rules change too. */
-  readonly changedRecording?: Recording;
   /** What the running configuration has sent, if that is the one to compare with. */
   readonly sent?: SentMessages;
 }

@@ -34,7 +34,7 @@ import {
 } from './report.ts';
 import type { Arrival, Replay, ReplayedEpisode, Suppression } from './result.ts';
 import { trustOf, type SentMessages } from './trust.ts';
-import { uncheckedChanges, type ChangedEpisode } from './unchecked.ts';
+import { uncheckedChanges, type ChangedEpisode, type RuleChange } from './unchecked.ts';
 
 export const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
 const URGENCIES = ['severe', 'worth', ''];
@@ -45,6 +45,8 @@ export interface ComparisonOptions extends ReplayOptions {
   readonly recording: Recording;
   /** The alerts for `after`, if the rules change too. */
   readonly changedRecording?: Recording | undefined;
+  /** How the rules of `changedRecording` differ. */
+  readonly ruleChanges?: readonly RuleChange[] | undefined;
   /** What `before` has really sent. With it, the report says how far the replay can be trusted. */
   readonly sent?: SentMessages | undefined;
   /** For night-time interruptions. The default is UTC. */
@@ -97,7 +99,12 @@ export function requireEpisodes(
 export function compareReplays(
   before: Replay,
   after: Replay,
-  { isShown, sent, timeZone = 'UTC' }: Pick<ComparisonOptions, 'isShown' | 'sent' | 'timeZone'>,
+  {
+    isShown,
+    ruleChanges,
+    sent,
+    timeZone = 'UTC',
+  }: Pick<ComparisonOptions, 'isShown' | 'ruleChanges' | 'sent' | 'timeZone'>,
 ): ReplayReport {
   const { from, knows, source, to } = before.recording;
   const changes = new Changes(after);
@@ -113,10 +120,15 @@ export function compareReplays(
   };
   const sides = [sideOf(before), sideOf(after)] as const;
   const { isDifferent, receivers } = compareMessages(...sides, timeZone);
-  const { unchecked, unreached } = uncheckedChanges(before, after, {
-    episodes: changes.episodes,
-    messages: isDifferent ? sides.map(({ messages }) => messages) : [],
-  });
+  const { unchecked, unreached } = uncheckedChanges(
+    before,
+    after,
+    {
+      episodes: changes.episodes,
+      messages: isDifferent ? sides.map(({ messages }) => messages) : [],
+    },
+    ruleChanges,
+  );
   const errors = [before, after].flatMap(({ loaded, warnings }) =>
     warnings.map((reason): Unchecked => ({ kind: 'error', subject: loaded.input.name, reason })),
   );

@@ -57,7 +57,7 @@ export interface UnreachedRoute {
 }
 
 export interface Unchecked {
-  readonly kind: 'destination' | 'route' | 'inhibition-rule' | 'template' | 'setting' | 'error';
+  readonly kind: 'destination' | 'route' | 'rule' | 'inhibition-rule' | 'template' | 'setting' | 'error';
   readonly subject: string;
   readonly reason: string;
 }

@@ -9,7 +9,7 @@
  */
 import type { InhibitRule, RouteNode } from '@tocsin/alerting';
 import { append } from '@tocsin/kernel';
-import { formatMatchers, type Matcher } from '@tocsin/model';
+import { formatMatchers, type LabelSet, type Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { canonical, ChangedSettings, matcherKey, type Change, type Effect } from './changed-settings.ts';
 import type { Unchecked, UnreachedRoute } from './report.ts';
@@ -29,6 +29,14 @@ export interface ChangedEpisode {
   readonly isShifted: boolean;
 }
 
+/** A rule that differs from the one that has produced the recorded alerts. */
+export interface RuleChange {
+  readonly name: string;
+  readonly text: string;
+  /** Otherwise the text also says why the replay cannot show the effect. */
+  readonly isBacktested: boolean;
+}
+
 /** One route in both configurations. It is new or removed if one side is missing. */
 interface RoutePair {
   readonly before: RouteNode | undefined;
@@ -37,6 +45,8 @@ interface RoutePair {
   readonly parent: RoutePair | undefined;
   /** The siblings that came before it, now come after it, and may want the same alerts. */
   readonly overtaken: RoutePair[];
+  /** For a new or removed route, see `addReplaced`. */
+  readonly replaced: Set<RoutePair>;
   readonly effects: Set<Effect>;
 }
 
@@ -78,7 +88,7 @@ function pairOf([before, after]: Paired<RouteNode>, parent?: RoutePair): RoutePa
   const own = formatMatchers((after ?? before)?.matchers ?? []);
   const above = parent?.parent === undefined ? '' : `${parent.name} > `;
   const name = parent === undefined ? 'the default route' : above + own;
-  return { before, after, name, parent, overtaken: [], effects: new Set() };
+  return { before, after, name, parent, overtaken: [], replaced: new Set(), effects: new Set() };
 }
 
 function withDescendants(parent: RoutePair): readonly RoutePair[] {
@@ -138,24 +148,84 @@ function addEffects(pairs: readonly RoutePair[], { episodes, messages }: Shown):
       if (isEscalated) effects.add('escalations');
     }
   }
-  const counts = new Map<RoutePair | undefined, Map<Effect, number>>();
-  for (const [index, list] of messages.entries())
-    for (const { reason, resolved, routeId } of list) {
-      const pair = byId[index]?.get(routeId);
-      const own = counts.get(pair) ?? new Map<Effect, number>();
-      const add = (effect: Effect): unknown =>
-        own.set(effect, (own.get(effect) ?? 0) + (index === 0 ? -1 : 1));
-      counts.set(pair, own);
-      add('messages');
-      if (reason === 'repeat interval elapsed') add('repeats');
-      if (reason === 'escalation') add('escalations');
-      if (resolved.length > 0) add('ends');
+  for (const [pair, effects] of countedEffects(
+    messages,
+    ({ routeId }, side) => byId[side]?.get(routeId) ?? [],
+  ))
+    for (const effect of effects) pair.effects.add(effect);
+}
+
+/** Returns, for each key, the kinds of messages whose numbers differ. A key without any is left out. */
+function countedEffects<Key>(
+  messages: Shown['messages'],
+  keysOf: (message: ReplayedMessage, side: number) => Key | readonly Key[],
+): ReadonlyMap<Key, readonly Effect[]> {
+  const counts = new Map<Key, Map<Effect, number>>();
+  for (const [side, list] of messages.entries())
+    for (const message of list)
+      for (const key of new Set([message].flatMap((each) => keysOf(each, side)))) {
+        const own = counts.get(key) ?? new Map<Effect, number>();
+        const add = (effect: Effect): unknown =>
+          own.set(effect, (own.get(effect) ?? 0) + (side === 0 ? -1 : 1));
+        counts.set(key, own);
+        add('messages');
+        if (message.reason === 'repeat interval elapsed') add('repeats');
+        if (message.reason === 'escalation') add('escalations');
+        if (message.resolved.length > 0) add('ends');
+      }
+  const effects = new Map<Key, Effect[]>();
+  for (const [key, own] of counts)
+    for (const [effect, sum] of own) if (sum !== 0) append(effects, key, effect);
+  return effects;
+}
+
+const alertsIn = ({ firing, resolved }: ReplayedMessage, replay: Replay | undefined): readonly LabelSet[] =>
+  [...firing, ...resolved].flatMap((index) => replay?.episodes[index]?.episode.labels ?? []);
+
+/**
+ * A new route may change only the numbers of messages, as most remedies for noise do. It then takes the place of the
+ * routes that its alerts have left, so its settings are compared with theirs. The same holds for a removed route.
+ */
+function addReplaced(pairs: readonly RoutePair[], replays: readonly Replay[], { messages }: Shown): void {
+  const open = pairs.filter(({ after, before, effects }) => !(before && after) && !effects.has('matching'));
+  if (open.length === 0) return;
+  const byRoute = new Map(pairs.flatMap((pair) => SIDES.map((side) => [pair[side], pair] as const)));
+  const [left, right] = replays.map(
+    ({ episodes }) =>
+      new Map(
+        episodes.map(({ episode, routes }) => [
+          episode.labels.fingerprint,
+          routes.flatMap((route) => byRoute.get(route) ?? []),
+        ]),
+      ),
+  );
+  const alerts = new Map(
+    [...(left ?? [])].map(([fingerprint, former]) => [
+      fingerprint,
+      [former, right?.get(fingerprint) ?? []] as const,
+    ]),
+  );
+  const counted = countedEffects(messages, (message, side) =>
+    alertsIn(message, replays[side]).flatMap(({ fingerprint }) => alerts.get(fingerprint)?.flat() ?? []),
+  );
+  for (const pair of open) {
+    pair.effects.clear();
+    for (const effect of counted.get(pair) ?? []) pair.effects.add(effect);
+    if (pair.effects.size === 0) continue;
+    for (const [former, present] of alerts.values()) {
+      const [own, others] = pair.after ? [present, former] : [former, present];
+      if (own.includes(pair)) for (const other of others) if (!own.includes(other)) pair.replaced.add(other);
     }
-  for (const [pair, own] of counts) for (const [effect, sum] of own) if (sum !== 0) pair?.effects.add(effect);
+  }
 }
 
 function changesOf(pair: RoutePair, settings: ChangedSettings): readonly Change[] {
-  const { after, before, overtaken } = pair;
+  const { after, before, overtaken, replaced } = pair;
+  if (replaced.size > 0)
+    return [...replaced].flatMap((other) => {
+      const [from, to] = [before ?? other.before, after ?? other.after];
+      return from && to ? settings.ofRoute(from, to) : [];
+    });
   if (before === undefined || after === undefined) {
     const text = before === undefined ? 'the route is new' : 'the route was removed';
     return keepsAlerts(before ?? after) ? [{ text, effects: ['matching'] }] : [];
@@ -183,6 +253,7 @@ export function uncheckedChanges(
   before: Replay,
   after: Replay,
   shown: Shown,
+  ruleChanges: readonly RuleChange[] = [],
 ): { readonly unreached: readonly UnreachedRoute[]; readonly unchecked: readonly Unchecked[] } {
   const root = pairOf([before.loaded.configuration.route, after.loaded.configuration.route]);
   const written = withDescendants(root);
@@ -199,6 +270,7 @@ export function uncheckedChanges(
   );
   const pairs = [...written, ...ruled.map((each) => pairOf(each, root))];
   addEffects(pairs, shown);
+  addReplaced(pairs, [before, after], shown);
   const passed = new Set(
     pairs
       .filter((pair) => formerly.has(pair.before?.id ?? '') || reached.has(pair.after?.id ?? ''))
@@ -233,6 +305,7 @@ export function uncheckedChanges(
       route && keepsAlerts(route) && !reached.has(route.id) ? { route: name, receiver: route.receiver } : [],
     ),
     unchecked: [
+      ...uncheckedRules(ruleChanges, [before, after], shown),
       ...uncheckedInhibitions(before, after, shown),
       ...[...rows.values()].map(({ kind, reason, subjects }) => ({
         kind,
@@ -241,6 +314,24 @@ export function uncheckedChanges(
       })),
     ],
   };
+}
+
+function uncheckedRules(
+  changes: readonly RuleChange[],
+  replays: readonly Replay[],
+  { episodes, messages }: Shown,
+): readonly Unchecked[] {
+  if (changes.length === 0) return [];
+  const nameOf = (labels: LabelSet): string | undefined => labels.get('alertname');
+  const seen = new Set([
+    ...episodes.flatMap(({ before }) => before.map(({ episode }) => nameOf(episode.labels))),
+    ...countedEffects(messages, (message, side) => alertsIn(message, replays[side]).map(nameOf)).keys(),
+  ]);
+  const names = new Map<string, string[]>();
+  for (const { isBacktested, name, text } of changes)
+    if (!isBacktested) append(names, text, name);
+    else if (!seen.has(name)) append(names, `${text}, and ${UNSEEN}`, name);
+  return [...names].map(([reason, list]) => ({ kind: 'rule', subject: list.join(', '), reason }));
 }
 
 export const ruleText = ({ equal, sourceMatchers, targetMatchers }: InhibitRule): string =>

@@ -89,7 +89,7 @@ export const postReplay = {
     unreachedRoutes: v.array(v.object({ route: text, receiver: text })),
     unchecked: v.array(
       v.object({
-        kind: word(['destination', 'route', 'inhibition-rule', 'template', 'setting', 'error']),
+        kind: word(['destination', 'route', 'rule', 'inhibition-rule', 'template', 'setting', 'error']),
         subject: text,
         reason: text,
       }),
