@@ -55,7 +55,9 @@ export function digestMember(
     request: () => {
       draft = draftNow();
       draftedAt = clock.mono();
-      return draft && settings && requestFor(deps, draft, 1, settings.hash, spanOf(draft));
+      return (
+        draft && settings && requestFor(deps, draft, 1, settings.hash, spanOf(draft), { isForDigest: true })
+      );
     },
     covered: (outcome, notifications) => {
       assert(draft !== undefined, 'a digest covers what was requested');

@@ -282,14 +282,17 @@ export function requestFor(
   attempt: number,
   configurationHash: string,
   span: Span | undefined,
-  mustBeCurrent = false,
+  {
+    isForDigest = false,
+    mustBeCurrent = false,
+  }: { readonly isForDigest?: boolean; readonly mustBeCurrent?: boolean },
 ): NotifyRequest {
   const { context, integration, receiver } = draft.pending;
   const { group } = context;
   const now = deps.clock.wall();
   const { alerts, omitted, truncatedAlerts } = contentFor(
     integration,
-    deps.replay === undefined ? draft.alertsToSend : [],
+    deps.replay === undefined || isForDigest ? draft.alertsToSend : [],
     draft.entry,
     deps.receivers.isInProcess,
   );

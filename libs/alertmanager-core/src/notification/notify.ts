@@ -556,7 +556,7 @@ class NotificationRun {
     this.#slot &&= this.#pending.destination.sending(this.#slot);
     const mustBeCurrent = this.#coordination.canAskAgain;
     if (this.#coordination.isOverdue) this.#deps.meter.add(metrics.overdue, 1, {});
-    const request = requestFor(this.#deps, draft, attempts, settings.hash, this.#span, mustBeCurrent);
+    const request = requestFor(this.#deps, draft, attempts, settings.hash, this.#span, { mustBeCurrent });
     // The pauses of this process must not count as a destination that does not answer, or no attempt might ever end.
     const extraMs = mustBeCurrent
       ? 0
