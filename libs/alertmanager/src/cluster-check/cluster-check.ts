@@ -397,6 +397,7 @@ export class ClusterCheck {
           status.tenantsHash !== '' && { tenantsHash: status.tenantsHash, peersHash: status.peersHash }),
         ...(this.#comparison.differsFrom(member.name) && { hasOtherAlerts: true }),
         ...member,
+        isTocsin: member.isTocsin || this.#missingMembers.wasTocsin(member.name),
         waitMs: position * settings.peerTimeoutMs,
       };
     });

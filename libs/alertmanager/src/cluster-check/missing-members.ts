@@ -8,6 +8,8 @@ import type { ClusterView, Member, MissingMember } from '@tocsin/cluster';
 import { AppError, type Clock, type WallMs } from '@tocsin/kernel';
 
 const KEPT_MS = 90 * 24 * 3_600_000;
+/** A replica that was declared dead during a pause has greeted its peers again after this time. */
+const GREETING_MS = 60_000;
 
 interface Loss extends MissingMember {
   /** The number of members that the cluster should have had at that time. */
@@ -29,6 +31,8 @@ export class MissingMembers {
   #members: readonly Member[] = [];
   /** Members stop answering some seconds before gossip removes them. */
   #absentSince: ReadonlyMap<string, WallMs> = new Map();
+  /** When members stopped being known as Tocsin replicas, by name. */
+  readonly #forgottenAt = new Map<string, WallMs>();
 
   constructor(records: ReplicatedRecords, clock: Clock) {
     this.#clock = clock;
@@ -42,10 +46,19 @@ export class MissingMembers {
     const gone = this.#members.filter((before) => !members.some((member) => isSame(member, before)));
     for (const { address, name } of gone)
       void this.#losses.put(name, { name, address, since: sinceOf(name), expected }, now + KEPT_MS);
+    for (const name of this.#forgottenAt.keys()) if (!this.wasTocsin(name)) this.#forgottenAt.delete(name);
+    for (const { isTocsin, name } of this.#members)
+      if (isTocsin && !members.some((each) => each.name === name && each.isTocsin))
+        this.#forgottenAt.set(name, now);
     this.#members = members;
     this.#absentSince = new Map(
       members.filter(({ isAbsent }) => isAbsent).map(({ name }) => [name, sinceOf(name)]),
     );
+  }
+
+  /** A replica that has only just rejoined looks like a foreign peer. */
+  wasTocsin(name: string): boolean {
+    return this.#clock.wall() < (this.#forgottenAt.get(name) ?? -Infinity) + GREETING_MS;
   }
 
   /** Returns the latest loss first. */
