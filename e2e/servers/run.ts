@@ -112,6 +112,7 @@ function followOutcomes(stage: Stage, logFile: string): () => ReadonlyMap<string
       const outcome = /msg="Notify (success|attempt|for alerts)/.exec(line)?.[1];
       const id = /trial\d+/.exec(line)?.[0] ?? '';
       if (outcome !== undefined && outcome !== 'success') failures.push(line);
+      if (outcome === 'attempt' && TIMEOUT.test(line)) continue;
       if (outcome !== undefined) outcomes.set(id, [...(outcomes.get(id) ?? []), outcome]);
     }
     return outcomes;
