@@ -20,7 +20,7 @@ import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
 import { planCluster, replicaAt, startReplica, type Replica } from '../support/cluster.ts';
 import { incidentAlerts } from '../support/incident.ts';
 import { HOST, freePort, has, stageOfTest, type Stage } from '../support/processes.ts';
-import { sessionOf } from './sessions.ts';
+import { sessionOf } from '../../libs/transport/src/testing/sessions.ts';
 
 const CONFIG = `route: {receiver: chat, group_by: [alertname, service]}
 receivers: [{name: chat}]

@@ -9,7 +9,7 @@ import {
   type Dialect,
   type OpenIdServer,
 } from '../support/openid-server.ts';
-import { HOST, logIn, pairOf, sessionOf } from './sessions.ts';
+import { HOST, logIn, pairOf, sessionOf } from '../../libs/transport/src/testing/sessions.ts';
 import {
   EXTERNAL_URL,
   startSecuredServer,

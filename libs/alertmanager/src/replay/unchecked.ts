@@ -16,7 +16,7 @@ import type { Unchecked, UnreachedRoute } from './report.ts';
 import type { Replay, ReplayedEpisode, ReplayedMessage } from './result.ts';
 
 /** What the report shows. */
-export interface Shown {
+interface Shown {
   /** The episodes that are lost, moved, later or earlier. */
   readonly episodes: readonly ChangedEpisode[];
   /** Those of both replays, if their numbers differ. */

@@ -1,6 +1,5 @@
 /** Signs in at a real OpenID provider, with the requests that a browser would make. */
-import { expect } from 'vitest';
-import { EXTERNAL_URL, type SecuredServer } from '../../libs/transport/src/testing/secured-server.ts';
+import { EXTERNAL_URL, type SecuredServer } from './secured-server.ts';
 
 export const HOST: Record<string, string> = { host: new URL(EXTERNAL_URL).host };
 
@@ -18,7 +17,8 @@ export async function logIn(
   while (url.origin !== EXTERNAL_URL) {
     url.searchParams.set('login', login);
     const answer = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } });
-    expect(answer.status).toBe(303);
+    if (answer.status !== 303)
+      throw new Error(`expected a redirect from ${url.pathname}, found status ${answer.status}`);
     cookies.unshift(...answer.headers.getSetCookie().map(pairOf));
     url = new URL(answer.headers.get('location') ?? '', url);
   }
