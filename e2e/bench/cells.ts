@@ -2,7 +2,7 @@
  * 200 tenants in one cell of three alertmanagers, and then in two cells of three. A replica is idle before the tenants
  * are added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
  * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=300` gives each
- * tenant 300 alerts instead of 100, sends as many in a second as before, and takes twice as long.
+ * tenant 300 alerts instead of 100, sends as many in a second as before, and takes longer.
  */
 import { setPriority } from 'node:os';
 import { cellsOfTenants, startCells, startConsoleOf } from '../support/cells.ts';
