@@ -121,10 +121,10 @@ describe('groupCommitter', () => {
     const { committer, store, timers } = setUp();
     void committer.write('nflog', row('a'));
     await turns();
-    void committer.writeLater('nflog', row('b'));
+    committer.enqueue('nflog', row('b'), { reject: () => undefined }, 'later');
     store.merges[0]?.done();
     await turns();
-    void committer.writeLater('nflog', row('c'));
+    committer.enqueue('nflog', row('c'), { reject: () => undefined }, 'later');
     expect(timers.delays).toEqual([1_000]);
     timers.fire();
     await turns();
@@ -137,7 +137,7 @@ describe('groupCommitter', () => {
     ['the shutdown', (committer: GroupCommitter) => committer.close(500)],
   ])('stops collecting for %s', async (_, hurry) => {
     const { committer, store } = setUp();
-    void committer.writeLater('nflog', row('a'));
+    committer.enqueue('nflog', row('a'), { reject: () => undefined }, 'later');
     void hurry(committer);
     await turns();
     expect(keysOf(store.merges[0]?.rows)).toContain('a');

@@ -80,6 +80,12 @@ export interface GroupCommitDeps {
   readonly meter: Meter;
 }
 
+/** Gets the result of a write. Many rows may share one, and it is called once for each. It must not throw. */
+export interface RowWaiter {
+  readonly resolve?: (() => void) | undefined;
+  readonly reject: (cause: unknown, row: StateRow) => void;
+}
+
 export interface GroupCommitter {
   /**
    * Resolves when this version of the row, or a newer one of the same key, is durable. While the store is
@@ -88,8 +94,11 @@ export interface GroupCommitter {
    * row was stored).
    */
   write(kind: StateKind, row: StateRow): Promise<void>;
-  /** Like `write`, but the row may wait a second for others. A crash in that time loses it. */
-  writeLater(kind: StateKind, row: StateRow): Promise<void>;
+  /**
+   * Like `write`, but without a promise for each row, which costs more than storing it. A row that is written `later` may
+   * wait a second for others. A crash in that time loses it.
+   */
+  enqueue(kind: StateKind, row: StateRow, waiter: RowWaiter, when?: 'now' | 'later'): void;
   /** The number of rows that are not yet acknowledged. */
   readonly queuedRows: number;
   /** Resolves when all rows that are queued now have been acknowledged or rejected. Never rejects. */
@@ -108,7 +117,7 @@ export function groupCommitter(
 
 interface Queued {
   row: StateRow;
-  readonly waiters: { readonly resolve: () => void; readonly reject: (cause: unknown) => void }[];
+  readonly waiters: RowWaiter[];
 }
 
 class Committer implements GroupCommitter {
@@ -135,23 +144,18 @@ class Committer implements GroupCommitter {
   }
 
   write(kind: StateKind, row: StateRow): Promise<void> {
-    return this.#write(kind, row, false);
+    return new Promise((resolve, reject) => this.enqueue(kind, row, { resolve, reject }));
   }
 
-  writeLater(kind: StateKind, row: StateRow): Promise<void> {
-    return this.#write(kind, row, true);
-  }
-
-  #write(kind: StateKind, row: StateRow, mayWait: boolean): Promise<void> {
-    if (this.#closing !== undefined) {
-      return Promise.reject(new AppError('unavailable', `state row "${kind}": the committer is closed`));
-    }
+  enqueue(kind: StateKind, row: StateRow, waiter: RowWaiter, when: 'now' | 'later' = 'now'): void {
+    if (this.#closing !== undefined)
+      return waiter.reject(new AppError('unavailable', `state row "${kind}": the committer is closed`), row);
     let queue = this.#queues.get(kind);
     if (queue === undefined) {
       queue = new KindQueue(kind, this.#store, this.#deps, this.#limits);
       this.#queues.set(kind, queue);
     }
-    return queue.write(row, mayWait);
+    queue.add(row, waiter, when === 'later');
   }
 
   get queuedRows(): number {
@@ -186,10 +190,12 @@ class KindQueue {
   readonly #store: Pick<StateStore, 'merge'>;
   readonly #deps: GroupCommitDeps;
   readonly #limits: GroupCommitLimits;
-  /** Waiting rows by tenant and key, in the order in which their keys arrived. */
-  readonly #queue = new Map<string, Queued>();
-  /** Rows that were taken from the queue but are not yet acknowledged or rejected. */
-  readonly #inFlight = new Set<Queued>();
+  /** Waiting rows, in the order in which their keys arrived. */
+  #queue: Queued[] = [];
+  /** The same rows by tenant and key. */
+  readonly #byKey = new Map<string, Map<string, Queued>>();
+  /** Rows that were taken from the queue but are not yet acknowledged or rejected, which happens in this order. */
+  #inFlight: readonly Queued[] = [];
   #isRunning = false;
   /** Whether the queue has rows that must not wait any longer. */
   #isDue = false;
@@ -211,27 +217,29 @@ class KindQueue {
   }
 
   get length(): number {
-    return this.#queue.size + this.#inFlight.size;
+    return this.#queue.length + this.#inFlight.length;
   }
 
-  write(row: StateRow, mayWait: boolean): Promise<void> {
-    const id = idOf(row);
-    let queued = this.#queue.get(id);
-    if (queued === undefined) {
-      if (this.length >= this.#limits.queuedRowsMax) return Promise.reject(this.#refusal());
-      queued = { row, waiters: [] };
-      this.#queue.set(id, queued);
-    } else if (isNewer(row, queued.row)) queued.row = row;
-    const { waiters } = queued;
-    const stored = new Promise<void>((resolve, reject) => waiters.push({ resolve, reject }));
-    if (!mayWait || this.#queue.size >= this.#limits.batchRowsMax) this.#start();
+  add(row: StateRow, waiter: RowWaiter, mayWait: boolean): void {
+    let ofTenant = this.#byKey.get(row.tenant);
+    const known = ofTenant?.get(row.key);
+    if (known === undefined) {
+      if (this.length >= this.#limits.queuedRowsMax) return waiter.reject(this.#refusal(), row);
+      if (ofTenant === undefined) this.#byKey.set(row.tenant, (ofTenant = new Map()));
+      const queued = { row, waiters: [waiter] };
+      ofTenant.set(row.key, queued);
+      this.#queue.push(queued);
+    } else {
+      if (isNewer(row, known.row)) known.row = row;
+      known.waiters.push(waiter);
+    }
+    if (!mayWait || this.#queue.length >= this.#limits.batchRowsMax) this.#start();
     else this.#cancelCollecting ??= this.#deps.timers.after(COLLECT_MS, () => this.#start());
-    return stored;
   }
 
   settled(): Promise<void> {
-    if (this.#queue.size > 0) this.#start();
-    const last = [...this.#inFlight, ...this.#queue.values()];
+    if (this.#queue.length > 0) this.#start();
+    const last = [...this.#inFlight, ...this.#queue];
     return new Promise((resolve) => {
       let left = last.length;
       if (left === 0) resolve();
@@ -252,9 +260,10 @@ class KindQueue {
    */
   abandon(): void {
     this.#isAbandoned = true;
-    const left = [...this.#inFlight, ...this.#queue.values()];
-    this.#inFlight.clear();
-    this.#queue.clear();
+    const left = [...this.#inFlight, ...this.#queue];
+    this.#inFlight = [];
+    this.#queue = [];
+    this.#byKey.clear();
     this.#wake?.();
     if (left.length === 0) return;
     this.#deps.logger.warn(
@@ -265,7 +274,7 @@ class KindQueue {
       },
     );
     const cause = new AppError('unavailable', `state row "${this.#kind}": closed before it was stored`);
-    for (const each of left) for (const waiter of each.waiters) waiter.reject(cause);
+    for (const { row, waiters } of left) for (const waiter of waiters.splice(0)) waiter.reject(cause, row);
   }
 
   #refusal(): AppError {
@@ -287,19 +296,15 @@ class KindQueue {
   }
 
   async #run(): Promise<void> {
-    while (this.#isDue && this.#queue.size > 0) await this.#commit(this.#take());
+    while (this.#isDue && this.#queue.length > 0) await this.#commit(this.#take());
     this.#isRunning = false;
   }
 
   #take(): readonly Queued[] {
-    const batch: Queued[] = [];
-    for (const [id, queued] of this.#queue) {
-      if (batch.length === this.#limits.batchRowsMax) break;
-      this.#queue.delete(id);
-      this.#inFlight.add(queued);
-      batch.push(queued);
-    }
-    this.#isDue = this.#queue.size > 0;
+    const batch = (this.#inFlight = this.#queue.splice(0, this.#limits.batchRowsMax));
+    if (this.#queue.length === 0) this.#byKey.clear();
+    else for (const { row } of batch) this.#byKey.get(row.tenant)?.delete(row.key);
+    this.#isDue = this.#queue.length > 0;
     return batch;
   }
 
@@ -329,10 +334,8 @@ class KindQueue {
     this.#failuresInARow = 0;
     meter.add(groupCommitMetrics.batches, 1, { kind: this.#kind });
     meter.add(groupCommitMetrics.rows, batch.length, { kind: this.#kind });
-    for (const each of batch) {
-      this.#inFlight.delete(each);
-      for (const waiter of each.waiters) waiter.resolve();
-    }
+    this.#inFlight = this.#inFlight.slice(batch.length);
+    for (const { waiters } of batch) for (const waiter of waiters) waiter.resolve?.();
   }
 
   /** Splits the batch in half until the invalid row is alone, so that all others are stored. */
@@ -340,8 +343,8 @@ class KindQueue {
     const [first] = batch;
     if (first !== undefined && batch.length === 1) {
       this.#deps.meter.add(groupCommitMetrics.failures, 1, { kind: this.#kind });
-      this.#inFlight.delete(first);
-      for (const waiter of first.waiters) waiter.reject(cause);
+      this.#inFlight = this.#inFlight.slice(1);
+      for (const waiter of first.waiters) waiter.reject(cause, first.row);
       return;
     }
     const middle = Math.ceil(batch.length / 2);
@@ -376,9 +379,6 @@ class KindQueue {
 }
 
 const nothing = (): void => undefined;
-
-// Without the length, ('ab', 'c') and ('a', 'bc') would have the same ID.
-const idOf = ({ tenant, key }: StateRow): string => `${tenant.length}:${tenant}${key}`;
 
 const isNewer = (row: StateRow, than: StateRow): boolean =>
   row.seconds > than.seconds || (row.seconds === than.seconds && row.nanos > than.nanos);

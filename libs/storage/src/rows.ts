@@ -53,14 +53,17 @@ const isExpired = (row: Pick<StateRow, 'expiresAtMs'>, nowMs: number): boolean =
  * milliseconds. Throws AppError `invalid`, which names the field, if any value is out of range.
  */
 export function acceptedRows(rows: readonly StateRow[]): readonly StateRow[] {
-  const newest = new Map<string, StateRow>();
+  const newest: StateRow[] = [];
+  const places = new Map<string, Map<string, number>>();
   for (const row of rows) {
     const accepted = accept(row);
-    const id = rowIdText(row);
-    const known = newest.get(id);
-    if (known === undefined || compareVersions(known, accepted) < 0) newest.set(id, accepted);
+    let ofTenant = places.get(row.tenant);
+    if (ofTenant === undefined) places.set(row.tenant, (ofTenant = new Map()));
+    const place = ofTenant.get(row.key);
+    if (place === undefined) ofTenant.set(row.key, newest.push(accepted) - 1);
+    else if (compareVersions(newest[place] as StateRow, accepted) < 0) newest[place] = accepted;
   }
-  return [...newest.values()];
+  return newest;
 }
 
 function accept(row: StateRow): StateRow {
@@ -77,7 +80,16 @@ function accept(row: StateRow): StateRow {
   if (isLongerThan(key, keyBytesMax))
     throw outOfRange('key', key.slice(0, 100), `at most ${keyBytesMax} bytes`);
   const whole = Math.min(Math.ceil(expiresAtMs), Number.MAX_SAFE_INTEGER);
-  return whole === expiresAtMs ? row : { ...row, expiresAtMs: Math.max(whole, Number.MIN_SAFE_INTEGER) };
+  if (whole === expiresAtMs) return row;
+  // The fields are named, because some rows have getters, which a spread would leave out.
+  return {
+    tenant,
+    key,
+    seconds,
+    nanos,
+    expiresAtMs: Math.max(whole, Number.MIN_SAFE_INTEGER),
+    bytes: row.bytes,
+  };
 }
 
 /**

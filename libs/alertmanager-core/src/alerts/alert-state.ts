@@ -86,11 +86,7 @@ export class AlertRow implements StateRow, RestoredAlert {
     const alert = this.alert;
     return (
       `{"labels":${alert.labels.toJsonText()},"annotations":${alert.annotations.toJsonText()},` +
-      `"startsAt":${instantJson(alert.startsAt)},"endsAt":${instantJson(alert.endsAt)},` +
-      `"isTimeout":${alert.isTimeout},"updatedAt":${instantJson(alert.updatedAt)},` +
-      `"generatorUrl":${JSON.stringify(alert.generatorUrl)},` +
-      `"traceparent":${JSON.stringify(alert.traceparent)},"resendMs":${this.resendMs},"isOver":${this.isOver},` +
-      `"changedAt":${this.changedAt}}`
+      `${sharedFieldsOf(alert)},"resendMs":${this.resendMs},"isOver":${this.isOver},"changedAt":${this.changedAt}}`
     );
   }
 }
@@ -115,8 +111,27 @@ export function afterEndedRow(ended: Alert, alert: Alert): Alert {
   return { ...alert, updatedAt, endsAt, isTimeout: true };
 }
 
-const instantJson = ({ seconds, nanos, offsetMinutes }: Instant): string =>
-  `{"seconds":${seconds},"nanos":${nanos},"offsetMinutes":${offsetMinutes}}`;
+const SHARED_FIELDS = [
+  'startsAt',
+  'endsAt',
+  'isTimeout',
+  'updatedAt',
+  'generatorUrl',
+  'traceparent',
+] as const;
+let lastShared:
+  { readonly fields: Pick<Alert, (typeof SHARED_FIELDS)[number]>; readonly text: string } | undefined;
+
+/** Alerts that arrived together have the same times and URL, so that part of their JSON is made once. */
+function sharedFieldsOf(alert: Alert): string {
+  const last = lastShared;
+  if (last !== undefined && SHARED_FIELDS.every((name) => last.fields[name] === alert[name]))
+    return last.text;
+  const { endsAt, generatorUrl, isTimeout, startsAt, traceparent, updatedAt } = alert;
+  const fields = { startsAt, endsAt, isTimeout, updatedAt, generatorUrl, traceparent };
+  lastShared = { fields, text: JSON.stringify(fields).slice(1, -1) };
+  return lastShared.text;
+}
 
 const labelSetOf = (stored: StoredLabels): LabelSet =>
   isPairs(stored) ? LabelSet.of(stored) : LabelSet.fromObject(stored);

@@ -5,6 +5,7 @@ import {
   type GroupCommitter,
   messageOf,
   type MonoMs,
+  type RowWaiter,
   type Seams,
   type WallMs,
 } from '@tocsin/kernel';
@@ -132,39 +133,67 @@ export class AlertWriter {
     const begunAt = clock.mono();
     for (let [oldest] = this.#dirty; oldest !== undefined; [oldest] = this.#dirty) {
       if (oldest[1] > begunAt && clock.mono() - oldest[1] < WRITE_DELAY_MS) break;
-      const now = this.#deps.clock.wall();
-      const writes: Promise<void>[] = [];
-      let bytes = 0;
-      for (const [held] of this.#dirty) {
-        if (writes.length === WRITE_PIECE || bytes > WRITE_PIECE_BYTES) break;
-        bytes += held.bytes;
-        this.#dirty.delete(held);
-        writes.push(this.#write(held, now));
-      }
-      this.#piece = { since: oldest[1], done: Promise.all(writes) };
+      this.#piece = { since: oldest[1], done: this.#write(this.#takePiece()) };
       await this.#piece.done;
       this.#piece = undefined;
       this.#isStoreStuck = false;
     }
   }
 
-  #write(held: Held, now: WallMs): Promise<void> {
-    const isOver = isResolvedAt(held.alert, now);
-    const stated = statedOf(held.alert);
-    held.stored = held.isStoredOver && !isOver && held.stored ? afterEndedRow(held.stored, stated) : stated;
-    held.isStoredOver = isOver;
-    return this.#deps.committer
-      .write('alert', new AlertRow(this.#deps.tenant, held.stored, held.resendMs, isOver, held.changedAt))
-      .catch((error: unknown) => {
-        held.stored = undefined;
-        const { clock, logger } = this.#deps;
-        if (clock.mono() < this.#nextWarningAt) return;
-        this.#nextWarningAt = clock.mono() + WARNING_INTERVAL_MS;
-        logger.warn('Cannot store alert; trying again with its next change', {
-          alert: held.alert.labels.toString(),
-          err: messageOf(error),
-        });
-      });
+  #takePiece(): readonly Held[] {
+    const piece: Held[] = [];
+    let bytes = 0;
+    for (const held of this.#dirty.keys()) {
+      if (piece.length === WRITE_PIECE || bytes > WRITE_PIECE_BYTES) break;
+      bytes += held.bytes;
+      this.#dirty.delete(held);
+      piece.push(held);
+    }
+    return piece;
+  }
+
+  /** Resolves when each alert is stored or was refused. */
+  #write(piece: readonly Held[]): Promise<void> {
+    const { clock, committer, tenant } = this.#deps;
+    const now = clock.wall();
+    return new Promise((done) => {
+      let left = piece.length;
+      let byKey: ReadonlyMap<string, Held> | undefined;
+      const resolve = (): void => {
+        if (--left === 0) done();
+      };
+      const waiter: RowWaiter = {
+        resolve,
+        reject: (error, { key }) => {
+          byKey ??= new Map(piece.map((held) => [held.alert.labels.fingerprint, held]));
+          this.#onRefused(byKey.get(key) as Held, error);
+          resolve();
+        },
+      };
+      for (const held of piece) {
+        const isOver = isResolvedAt(held.alert, now);
+        const stated = statedOf(held.alert);
+        held.stored =
+          held.isStoredOver && !isOver && held.stored ? afterEndedRow(held.stored, stated) : stated;
+        held.isStoredOver = isOver;
+        committer.enqueue(
+          'alert',
+          new AlertRow(tenant, held.stored, held.resendMs, isOver, held.changedAt),
+          waiter,
+        );
+      }
+    });
+  }
+
+  #onRefused(held: Held, error: unknown): void {
+    held.stored = undefined;
+    const { clock, logger } = this.#deps;
+    if (clock.mono() < this.#nextWarningAt) return;
+    this.#nextWarningAt = clock.mono() + WARNING_INTERVAL_MS;
+    logger.warn('Cannot store alert; trying again with its next change', {
+      alert: held.alert.labels.toString(),
+      err: messageOf(error),
+    });
   }
 
   /** Age of the oldest change that is not stored yet, in milliseconds; 0 if there is none. */

@@ -1,5 +1,5 @@
 /** Lets the groups of a tenant keep their schedules across restarts and reloads. */
-import { messageOf, type GroupCommitter, type StateRow, type WallMs } from '@tocsin/kernel';
+import { messageOf, type GroupCommitter, type RowWaiter, type StateRow, type WallMs } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import type { Dispatcher, ResumedGroup } from './dispatcher.ts';
 import { FormerGroups, groupStateRow, restoredGroupStates } from './group-state.ts';
@@ -28,6 +28,13 @@ export class GroupSchedules {
   readonly #flushesBefore = new Map<string, Promise<CoveredUntil>>();
   /** Never decreases, unlike the clock, because the store refuses rows that are older than the stored ones. */
   #savedAt: WallMs = 0;
+  readonly #waiter: RowWaiter = {
+    reject: (error, { key }) =>
+      this.#deps.parts.logger.debug('Cannot store the timer state of a group', {
+        key,
+        err: messageOf(error),
+      }),
+  };
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -60,17 +67,7 @@ export class GroupSchedules {
   }
 
   /** The row of a deleted group expires at once, so that a later group with the same key starts a new schedule. */
-  save({
-    collected,
-    flushes,
-    flushingSince,
-    id,
-    isGone,
-    key,
-    lastFlushAt,
-    nextFlushAt,
-    wasFiring,
-  }: Group): void {
+  save({ collected, flushes, flushingSince, id, isGone, lastFlushAt, nextFlushAt, wasFiring }: Group): void {
     const { committer, parts, tenant } = this.#deps;
     if (parts.isReplay === true) return;
     const now = (this.#savedAt = Math.max(parts.clock.wall(), this.#savedAt));
@@ -88,11 +85,6 @@ export class GroupSchedules {
       now,
       expiresAtMs: isGone ? now : nextFlushAt + GROUP_STATE_KEPT_MS,
     });
-    committer[collected === undefined ? 'writeLater' : 'write']('group', row).catch((error: unknown) =>
-      parts.logger.debug('Cannot store the timer state of a group', {
-        group_key: key,
-        err: messageOf(error),
-      }),
-    );
+    committer.enqueue('group', row, this.#waiter, collected === undefined ? 'later' : 'now');
   }
 }

@@ -4,7 +4,7 @@
  * keeps the schedule.
  */
 import type { StateRow, WallMs } from '@tocsin/kernel';
-import { instantOf, type Fingerprint } from '@tocsin/model';
+import { instantOf, type Fingerprint, type Instant } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import type { CollectedAlerts } from './group.ts';
 
@@ -69,7 +69,6 @@ export function groupStateRow(at: {
   readonly now: WallMs;
   readonly expiresAtMs: WallMs;
 }): StateRow {
-  const { seconds, nanos } = instantOf(at.now);
   const { collected } = at.state;
   const stored: Stored = {
     lastFlushAt: at.state.lastFlushAt,
@@ -78,14 +77,31 @@ export function groupStateRow(at: {
     wasFiring: at.state.wasFiring,
     collected: collected && { at: collected.at, fingerprints: [...collected.fingerprints] },
   };
-  return {
-    tenant: at.tenant,
-    key: `${at.replica}${SEPARATOR}${at.groupId}`,
-    seconds,
-    nanos,
-    expiresAtMs: at.expiresAtMs,
-    bytes: encodeUtf8(JSON.stringify(stored)),
-  };
+  const key = `${at.replica}${SEPARATOR}${at.groupId}`;
+  return new TextRow(at.tenant, key, instantOf(at.now), at.expiresAtMs, JSON.stringify(stored));
+}
+
+/** Bytes would need memory outside the heap for each group, which is slow to allocate and to free. */
+class TextRow implements StateRow {
+  readonly tenant: string;
+  readonly key: string;
+  readonly seconds: number;
+  readonly nanos: number;
+  readonly expiresAtMs: number;
+  readonly text: string;
+
+  constructor(tenant: string, key: string, { nanos, seconds }: Instant, expiresAtMs: WallMs, text: string) {
+    this.tenant = tenant;
+    this.key = key;
+    this.seconds = seconds;
+    this.nanos = nanos;
+    this.expiresAtMs = expiresAtMs;
+    this.text = text;
+  }
+
+  get bytes(): Uint8Array {
+    return encodeUtf8(this.text);
+  }
 }
 
 /**

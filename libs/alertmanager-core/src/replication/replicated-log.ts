@@ -143,7 +143,7 @@ export class ReplicatedLog {
       );
       for (const entry of changed) {
         // The peer has stored the entry itself.
-        void this.#persist('nflog', replicatedNflogEntry(entry), 'writeLater');
+        this.#persist('nflog', replicatedNflogEntry(entry), 'later');
         if (renewals.has(entry)) continue;
         this.#origins.set(entry, { isRestored: false, by: from });
         this.#onNotified(entry);
@@ -155,7 +155,7 @@ export class ReplicatedLog {
     const arrived = new Set(this.#readable('silence', entries, decodeSilence));
     const merged = this.silences.merge(arrived, now);
     for (const silence of merged) {
-      if (arrived.has(silence)) void this.#persist('silence', replicatedSilence(silence));
+      if (arrived.has(silence)) this.#persist('silence', replicatedSilence(silence));
       else this.#spread(silence);
       emit(tenant, { type: 'silence-changed', silence: silence.id, change: 'merged' });
     }
@@ -214,7 +214,7 @@ export class ReplicatedLog {
   #spread(silence: Silence): void {
     const row = replicatedSilence(silence);
     this.#deps.cluster.broadcast(silencesChannel(this.#deps.tenant), row);
-    void this.#persist('silence', row);
+    this.#persist('silence', row);
   }
 
   /** A renewed entry is no new notification, so it keeps the origin. Returns whether the entry is one. */
@@ -276,7 +276,7 @@ export class ReplicatedLog {
     if (!this.nflog.log(entry) || this.#deps.isReplay === true) return;
     const row = replicatedNflogEntry(entry);
     this.#deps.cluster.broadcast(nflogChannel(this.#deps.tenant), row);
-    void this.#persist('nflog', row);
+    this.#persist('nflog', row);
   }
 
   /** Records an entry that stands for no new notification: it has a later expiry, or lacks alerts that have ended. */
@@ -302,7 +302,7 @@ export class ReplicatedLog {
       this.#deps.onBroadcast?.(silencesChannel(tenant), row);
       report('silence-changed', { silence, change: recorded, isNew: !known.has(silence) });
       if (isLoggingSilences) logger.info('Silence changed', { change: recorded, ...silenceFacts(silence) });
-      return this.#safe(silence, this.#persist('silence', row));
+      return this.#safe(silence, row);
     });
     await this.#answerable(Promise.all(safe));
     // Another call may have changed the same silence in the meantime.
@@ -314,10 +314,10 @@ export class ReplicatedLog {
    * Resolves when the silence is in the store or in another process. If the store refuses it, only the latter
    * counts.
    */
-  #safe({ id, updatedAt }: Silence, stored: Promise<boolean>): Promise<void> {
+  #safe({ id, updatedAt }: Silence, row: ChannelEntry): Promise<void> {
     return new Promise((resolve) => {
       this.#awaited.set(id, { stamp: updatedAt, resolve });
-      void stored.then((isStored) => isStored && resolve());
+      this.#persist('silence', row, 'now', resolve);
     });
   }
 
@@ -336,8 +336,7 @@ export class ReplicatedLog {
     );
   }
 
-  /** Resolves with false if the store refused the entry. */
-  #persist(kind: StateKind, entry: ChannelEntry, how: 'write' | 'writeLater' = 'write'): Promise<boolean> {
+  #persist(kind: StateKind, entry: ChannelEntry, when: 'now' | 'later' = 'now', onStored?: () => void): void {
     const row: StateRow = {
       tenant: this.#deps.tenant,
       key: entry.key,
@@ -346,17 +345,13 @@ export class ReplicatedLog {
       expiresAtMs: entry.expirySeconds * 1000 + Math.ceil(entry.expiryNanos / 1e6),
       bytes: entry.bytes,
     };
-    return this.#deps.committer[how](kind, row).then(
-      () => true,
-      (error: unknown) => {
-        this.#deps.logger.error('Cannot store state; peers still have it. Check the database or the disk', {
-          kind,
-          key: entry.key,
-          err: messageOf(error),
-        });
-        return false;
-      },
-    );
+    const reject = (error: unknown): void =>
+      this.#deps.logger.error('Cannot store state; peers still have it. Check the database or the disk', {
+        kind,
+        key: row.key,
+        err: messageOf(error),
+      });
+    this.#deps.committer.enqueue(kind, row, { resolve: onStored, reject }, when);
   }
 
   /** Removes expired entries from memory. `earliestMs`, 0 or less, is the offset of the earliest clock that may be right. */
