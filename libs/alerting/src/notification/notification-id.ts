@@ -57,11 +57,11 @@ function lengthPrefixed(fields: readonly string[]): Uint8Array {
   let size = 0;
   for (const field of fields) size += 4 + utf8Length(field);
   const bytes = new Uint8Array(size);
-  const view = new DataView(bytes.buffer);
   let at = 0;
   for (const field of fields) {
     const end = writeUtf8(field, bytes, at + 4);
-    view.setUint32(at, end - at - 4);
+    // A DataView would move the bytes out of the heap, which costs more than the hash.
+    for (let byte = 0; byte < 4; byte++) bytes[at + byte] = (end - at - 4) >>> (24 - 8 * byte);
     at = end;
   }
   return bytes;
@@ -73,6 +73,7 @@ const HASH_CHARS = 16;
 
 /** Returns `lengthPrefixed` of the sorted hashes. They are sorted as numbers, which is several times faster. */
 function sortedAndPrefixed(hashes: readonly AlertHash[]): Uint8Array {
+  if (hashes.length <= 1) return lengthPrefixed(hashes);
   const halves = new Uint32Array(2 * hashes.length);
   for (const [index, hash] of hashes.entries()) {
     halves[2 * index + UPPER] = hex32At(hash, 0);
