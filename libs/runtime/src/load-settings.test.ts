@@ -77,4 +77,6 @@ it('reads a secret again after its file has changed', () => {
   expect([values.token, readAgain().token]).toEqual(['first', 'second']);
   rmSync(file);
   expect(readAgain).toThrow('TOCSIN_WEB_TOKEN__FILE');
+  writeFileSync(file, 'third\n');
+  expect(readAgain().token).toBe('third');
 });

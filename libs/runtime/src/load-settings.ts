@@ -69,17 +69,27 @@ export function loadSettings<const T extends SettingsTable>(
   program: Program,
   check?: SettingInputs<T>['check'],
 ): ProcessSettings<T> {
+  const files = new Map<string, string>();
   const host: SettingsHost = {
     args: process.argv.slice(2),
     env: process.env,
-    readFile: (path) => readTextFileSync(path),
+    readFile(path) {
+      const text = readTextFileSync(path);
+      files.set(path, text);
+      return text;
+    },
   };
   const read = (): LoadedSettings<T> => readSettings(table, program, host, check);
   const loaded = read();
   if (loaded.kind === 'run') {
+    let values: ResolvedSettings<T>['values'] | undefined = loaded.settings.values;
     const readAgain = (): ResolvedSettings<T>['values'] => {
+      // This is called every few seconds, and only files can change.
+      if (values !== undefined && [...files].every(hasText)) return values;
+      values = undefined;
+      files.clear();
       const again = read();
-      if (again.kind === 'run') return again.settings.values;
+      if (again.kind === 'run') return (values = again.settings.values);
       throw AppError.invalid(again.stderr.trim());
     };
     return { ...loaded.settings, readAgain };
@@ -87,4 +97,13 @@ export function loadSettings<const T extends SettingsTable>(
   process.stdout.write(loaded.stdout);
   process.stderr.write(loaded.stderr);
   return process.exit(loaded.code);
+}
+
+function hasText([path, text]: readonly [string, string]): boolean {
+  try {
+    return readTextFileSync(path) === text;
+  } catch {
+    // Reading the settings again reports the error with the name of the setting.
+    return false;
+  }
 }
