@@ -1,8 +1,8 @@
 /**
  * 200 tenants in one cell of three alertmanagers, and then in two cells of three. A replica is idle before the tenants
  * are added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
- * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=300` gives each
- * tenant 300 alerts instead of 100, sends as many in a second as before, and takes longer.
+ * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each
+ * tenant 100 alerts instead of 250.
  */
 import { setPriority } from 'node:os';
 import { cellsOfTenants, startCells, startConsoleOf } from '../support/cells.ts';
@@ -13,10 +13,13 @@ import { serve, textOf } from './rules/world.ts';
 
 const SCALE = Number(process.env['CELLS_SCALE'] ?? 1);
 const TENANTS = Array.from({ length: 200 * SCALE }, (_, index) => `t${index}`);
-const ALERTS = Number(process.env['CELLS_ALERTS'] ?? 100);
-const GROUPS = 5;
-const RESEND_MS = 10_000 * SCALE;
-const ROUND_MS = (RESEND_MS * ALERTS) / 100;
+/** 50,000 alerts in all are the size at which docs/operations/sizing.md advises a second cell. */
+const ALERTS = Number(process.env['CELLS_ALERTS'] ?? 250);
+const GROUPS = Math.ceil(ALERTS / 20);
+/** Each of two Prometheus servers sends each alert once a minute. */
+const ROUND_MS = 30_000 * SCALE;
+const IDLE_MS = 10_000 * SCALE;
+const STARTS_AT = new Date().toISOString();
 const PROBES = 30 * SCALE;
 const GOAL = 0.6;
 
@@ -26,7 +29,7 @@ interface Usage {
 }
 
 /** At first, V8 is still compiling, which costs the same for any number of tenants. */
-const WINDOWS = ['in the first minute', 'in the third minute'] as const;
+const WINDOWS = ['in the second minute', 'in the fourth minute'] as const;
 type Windows = Record<(typeof WINDOWS)[number], Usage>;
 
 const mean = (values: readonly number[]): number =>
@@ -52,11 +55,17 @@ async function youngMiB({ url }: Replica): Promise<number> {
 /** Returns the status. */
 async function post(url: string, tenant: string, labels: readonly object[]): Promise<number> {
   const endsAt = new Date(Date.now() + 3_600_000).toISOString();
-  const annotations = { summary: 'Latency is high', description: 'p99 over 2s for 5m' };
+  const annotations = { description: 'p99 over 2s for 5m', summary: 'Latency is high' };
+  const given = {
+    annotations,
+    endsAt,
+    startsAt: STARTS_AT,
+    generatorURL: 'http://prometheus:9090/graph?g0.expr=up',
+  };
   const answer = await fetch(`${url}/api/v2/alerts`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', 'X-Scope-OrgID': tenant },
-    body: JSON.stringify(labels.map((each) => ({ labels: each, annotations, endsAt }))),
+    body: JSON.stringify(labels.map((each) => ({ ...given, labels: each }))),
   });
   await answer.arrayBuffer();
   return answer.status;
@@ -122,20 +131,20 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   const { cells, tenantsFolder } = await startCells(stage, sizes, { config, args });
   const { url } = await startConsoleOf(stage, cells.flat());
   // A process that has just started is not idle yet.
-  await pace(RESEND_MS);
-  const idle = await usageOf(cells.flat(), () => pace(RESEND_MS));
+  await pace(IDLE_MS);
+  const idle = await usageOf(cells.flat(), () => pace(IDLE_MS));
   for (const tenant of TENANTS) stage.file(`${tenantsFolder}/${tenant}.yml`, config);
   const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
   if (!reloaded.ok) throw new Error(await reloaded.text());
   await pace(2_000);
   const aboveIdle = async (firstRound: number): Promise<Usage> => {
-    const busy = await usageOf(cells.flat(), () => resend(url, firstRound, 3));
+    const busy = await usageOf(cells.flat(), () => resend(url, firstRound, 2));
     return { millicores: busy.millicores - idle.millicores, mebibytes: busy.mebibytes - idle.mebibytes };
   };
-  await resend(url, 0, 3);
-  const first = await aboveIdle(3);
-  await resend(url, 6, 9);
-  const above = { 'in the first minute': first, 'in the third minute': await aboveIdle(15) };
+  await resend(url, 0, 2);
+  const first = await aboveIdle(2);
+  await resend(url, 4, 2);
+  const above = { 'in the second minute': first, 'in the fourth minute': await aboveIdle(6) };
   const name = sizes.length === 1 ? 'one cell' : 'two cells';
   show(`${name}: CPU of an idle replica`, 'millicores', idle.millicores);
   show(`${name}: memory of an idle replica`, 'MiB', idle.mebibytes);
