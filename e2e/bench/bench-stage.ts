@@ -61,9 +61,10 @@ export const peakMemoryMiB = (pid: number): number => statusKiB(pid, /^VmHWM:\s+
 
 const LONG_AGO = '2026-11-22T00:00:00.000Z';
 
+/** Prometheus escapes the `&` in the URL. */
 function alertJson(number: number, group: string, startsAt: string): string {
   const end = new Date(Date.now() + 3_600_000).toISOString();
-  return `{"labels":{"alertname":"${group}","cluster":"eu-west-1","instance":"web-${number}:9100","job":"node","severity":"critical"},"annotations":{"description":"p99 over 2s for 5m","summary":"Latency is high on web-${number}"},"startsAt":"${startsAt}","endsAt":"${end}","generatorURL":"http://prometheus:9090/graph?g0.expr=up"}`;
+  return `{"labels":{"alertname":"${group}","cluster":"eu-west-1","instance":"web-${number}:9100","job":"node","severity":"critical"},"annotations":{"description":"p99 over 2s for 5m","summary":"Latency is high on web-${number}"},"startsAt":"${startsAt}","endsAt":"${end}","generatorURL":"http://prometheus:9090/graph?g0.expr=up\\u0026g0.tab=1"}`;
 }
 
 /** A body may be made in the moment it is sent. */

@@ -81,14 +81,13 @@ const given = (instant: Instant | undefined): Instant | undefined =>
  * Prepares the labels of an alert that is sent again and again, so that empty values are dropped and names are
  * checked only once. Throws AppError `invalid` as `intakeAlert` does.
  */
-export function prepareLabels(pairs: Iterable<LabelPair>, mode: MatcherMode): LabelSet {
-  const labels = withoutEmpty(pairs);
+export function prepareLabels(set: LabelSet, mode: MatcherMode): LabelSet {
+  const labels = set.values.includes('') ? withoutEmpty(set.pairs) : set;
   checkPairs('label set', labels, mode);
   return labels;
 }
 
-export function prepareAnnotations(pairs: Iterable<LabelPair>, mode: MatcherMode): LabelSet {
-  const annotations = LabelSet.of(pairs);
+export function prepareAnnotations(annotations: LabelSet, mode: MatcherMode): LabelSet {
   checkPairs('annotations', annotations, mode);
   return annotations;
 }

@@ -50,6 +50,24 @@ export class LabelSet {
     return LabelSet.of(Object.entries(labels));
   }
 
+  /**
+   * Takes a result of `JSON.parse` without making pairs. Returns undefined unless it is an object of strings with sorted
+   * names, which is what Prometheus sends.
+   */
+  static fromSortedJson(parsed: unknown): LabelSet | undefined {
+    if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return undefined;
+    const names = Object.keys(parsed);
+    const values: unknown[] = Object.values(parsed);
+    for (let index = 0; index < names.length; index++) {
+      if (typeof values[index] !== 'string') return undefined;
+      if (index > 0 && compareUtf8(names[index - 1] ?? '', names[index] ?? '') >= 0) return undefined;
+    }
+    if (names.length === 0) return LabelSet.empty;
+    const set = new LabelSet(sharedNames(names), values as string[]);
+    set.#json = JSON.stringify(parsed);
+    return set;
+  }
+
   get size(): number {
     return this.#names.length;
   }

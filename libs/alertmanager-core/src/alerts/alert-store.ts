@@ -438,7 +438,7 @@ export class AlertStore {
     }
     held.alert = { ...held.alert, annotations, generatorUrl };
     if (held.known !== undefined)
-      Object.assign(held.known, { annotations, annotationsText: annotations.json, generatorUrl });
+      Object.assign(held.known, { annotations, annotationsText: annotations.json });
     onMemoryFull();
     refused.longerTexts(alertnameOf(before));
   }

@@ -15,8 +15,6 @@ export interface KnownText {
   readonly labels: LabelSet;
   annotationsText: string;
   annotations: LabelSet;
-  /** Already checked to be a valid URI. */
-  generatorUrl: string;
   /** The alert with these labels, while it is in memory. */
   held: HeldAlert | undefined;
 }

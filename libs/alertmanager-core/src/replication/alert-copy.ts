@@ -5,7 +5,7 @@
  */
 import { isEndedBySender, prepareAnnotations, prepareLabels, type ReplicatedAlert } from '@tocsin/alerting';
 import { AppError, type WallMs } from '@tocsin/kernel';
-import { addMs, type Alert, type Instant, type LabelPair, type MatcherMode } from '@tocsin/model';
+import { addMs, LabelSet, type Alert, type Instant, type LabelPair, type MatcherMode } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { AlertRow } from '../alerts/alert-state.ts';
 
@@ -42,11 +42,11 @@ export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): A
     throw AppError.invalid('a copy of an alert: isTimeout, changedAt or resendMs is missing or wrong');
   if (lateForMs !== undefined && !isWhole(lateForMs, 0)) throw wrong('lateForMs', 'a whole number from 0');
   if (validMs !== undefined && !isWhole(validMs, 0)) throw wrong('validMs', 'a whole number from 0');
-  const labels = prepareLabels(pairsOf(given, 'labels'), mode);
+  const labels = prepareLabels(LabelSet.of(pairsOf(given, 'labels')), mode);
   if (labels.size === 0) throw AppError.invalid('a copy of an alert: it has no labels');
   const alert = {
     labels,
-    annotations: prepareAnnotations(pairsOf(given, 'annotations'), mode),
+    annotations: prepareAnnotations(LabelSet.of(pairsOf(given, 'annotations')), mode),
     startsAt: instantOf(given, 'startsAt'),
     endsAt: instantOf(given, 'endsAt'),
     isTimeout,

@@ -98,12 +98,15 @@ const alert = fc.record(
     annotations: fc.dictionary(text, text, { maxKeys: 2 }),
     startsAt: time,
     endsAt: time,
-    generatorURL: fc.constantFrom('http://p/graph?g0.expr=up', '', '::::', '/x', 'a"b'),
+    generatorURL: fc.constantFrom('http://p/graph?g0.expr=up', '', '::::', '/x', 'a"b', '/&', '/\\u0026'),
     other: fc.constant(1),
   },
   { requiredKeys: [] },
 );
-const body = fc.array(alert, { maxLength: 4 }).map((alerts) => JSON.stringify(alerts));
+// Go escapes the ampersand.
+const body = fc
+  .array(alert, { maxLength: 4 })
+  .map((alerts) => JSON.stringify(alerts).replaceAll('&', '\\u0026'));
 
 describe('fast reader of posted alerts', () => {
   it('returns the same result as the simple reader, for new and for known alerts', () => {
@@ -136,6 +139,15 @@ describe('fast reader of posted alerts', () => {
       ),
       { numRuns: 5_000 },
     );
+  });
+
+  it('recognises the alerts of a real Prometheus, which escapes characters and has braces in texts', () => {
+    const read = rememberingReader();
+    const json =
+      '[{"annotations":{"summary":"up{job=\\"a\\"} \\u003e 1 \\u0026 b}"},"endsAt":"2026-12-27T09:19:19.730Z","startsAt":"2026-12-27T09:19:09.730Z","generatorURL":"http://p:9090/graph?g0.expr=vector%281%29\\u0026g0.tab=1","labels":{"alertname":"A","path":"/{id}"}}]';
+    const [[first], [again]] = [read(json), read(json)];
+    expect(again?.labels).toBe(first?.labels);
+    expect(outcome(() => read(json))).toEqual(outcome(() => readAlerts(json, '')));
   });
 
   it('notices changed annotations, start or source of a known alert', () => {

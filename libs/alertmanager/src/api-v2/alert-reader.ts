@@ -5,13 +5,13 @@
  * compact JSON that Go writes. So this reader cuts the fields of each alert out of the text and looks up the
  * text of its labels (alert-texts.ts). An alert that is held already is not parsed, checked or hashed again.
  *
- * If the reader finds anything unexpected (white space, escapes, an unknown or repeated field, an error), it
+ * If the reader finds anything unexpected (white space, an unknown or repeated field, an error), it
  * gives up, and `readAlerts` parses the whole body and reports what is wrong. The reader never accepts what
  * `readAlerts` refuses: it trusts a piece of text only after `JSON.parse` and the same checks accepted it once.
  *
  * What this saves, as CPU time of the alertmanager for each alert, compared with `readAlerts` alone: an alert
  * that is sent again with 63 others costs 12 µs instead of 33 µs, and one that is sent again by itself 210 µs
- * instead of 240 µs. New alerts cost the same, 70 µs. Measured on 2026-12-24 with the load of `npm run bench`
+ * instead of 240 µs. Measured on 2026-12-24 with the load of `npm run bench`
  * (`intake` and `new`), 70,000 alerts in 100 groups, three runs of each.
  */
 import { prepareAnnotations, prepareLabels } from '@tocsin/alerting';
@@ -41,6 +41,7 @@ interface Pieces {
 const PIECE_LENGTH_MAX = 128 * 1024;
 
 const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const COMMA = 0x2c;
@@ -59,6 +60,8 @@ export class AlertReader {
   #startsAt: Instant | undefined;
   #endsText = '';
   #endsAt: Instant | undefined;
+  #urlText = '';
+  #url = '';
 
   constructor(mode: AlertmanagerSettings['matcherMode']) {
     this.#mode = mode;
@@ -69,7 +72,7 @@ export class AlertReader {
     const text = bodyText(request);
     const alerts = this.#readFast(text, traceparent, texts);
     // They are pieces of the body, which need not live until the next one comes.
-    this.#startsText = this.#endsText = '';
+    this.#startsText = this.#endsText = this.#urlText = this.#url = '';
     this.#startsAt = this.#endsAt = undefined;
     return alerts ?? readAlerts(text, traceparent);
   }
@@ -94,8 +97,10 @@ export class AlertReader {
     try {
       const known = texts.get(pieces.labels) ?? this.#read(pieces.labels);
       if (known.annotationsText !== pieces.annotations) this.#readAnnotations(known, pieces.annotations);
-      if (known.generatorUrl !== pieces.generatorUrl) {
-        known.generatorUrl = sharedText(readUri(stringOf(pieces.generatorUrl), 0));
+      // The alerts of one rule have the same URL.
+      if (this.#urlText !== pieces.generatorUrl) {
+        this.#url = sharedText(readUri(stringOf(pieces.generatorUrl), 0));
+        this.#urlText = pieces.generatorUrl;
       }
       // A sender gives all alerts of one evaluation the same times.
       if (this.#startsText !== pieces.startsAt) {
@@ -111,7 +116,7 @@ export class AlertReader {
         annotations: known.annotations,
         startsAt: this.#startsAt,
         endsAt: this.#endsAt,
-        generatorUrl: known.generatorUrl,
+        generatorUrl: this.#url,
         traceparent,
         isPrepared: true,
         known,
@@ -125,20 +130,19 @@ export class AlertReader {
 
   // Not looked up again before the store has taken the alert: what it refuses is not remembered.
   #read(text: string): KnownText {
-    const labels = prepareLabels(readLabels('labels', JSON.parse(text)), this.#mode).share();
+    const labels = prepareLabels(labelSetOf('labels', text), this.#mode).share();
     return {
       text: heldText(text, labels),
       labels,
       annotationsText: '',
       annotations: LabelSet.empty,
-      generatorUrl: '',
       held: undefined,
     };
   }
 
   #readAnnotations(known: KnownText, text: string): void {
-    const pairs = text === '' ? [] : readLabels('annotations', JSON.parse(text));
-    known.annotations = prepareAnnotations(pairs, this.#mode).compact();
+    const annotations = text === '' ? LabelSet.empty : labelSetOf('annotations', text);
+    known.annotations = prepareAnnotations(annotations, this.#mode).compact();
     known.annotationsText = heldText(text, known.annotations);
   }
 }
@@ -153,8 +157,8 @@ function cut(text: string, start: number, pieces: Pieces): number {
     if (field === undefined || text.charCodeAt(at) !== QUOTE || !text.startsWith(field[0], at + 1)) return -1;
     const [name, key, isObject] = field;
     const from = at + 1 + name.length;
-    // An object whose strings hold a brace ends too early here, and then is no JSON.
-    const to = isObject ? text.indexOf('}', from) : text.indexOf('"', from + 1);
+    // A piece that ends at the wrong place is no JSON.
+    const to = isObject ? endOfObject(text, from) : text.indexOf('"', from + 1);
     if (to < 0 || text.charCodeAt(from) !== (isObject ? OPEN : QUOTE) || pieces[key] !== '') return -1;
     if (to - from > PIECE_LENGTH_MAX) return -1;
     // Here '' stands for a field that is not given; an empty string is something else.
@@ -167,11 +171,21 @@ function cut(text: string, start: number, pieces: Pieces): number {
   }
 }
 
+/** Skips the braces in texts, such as `up{job="a"}`. Returns -1 if the object has no end. */
+function endOfObject(text: string, from: number): number {
+  let to = text.indexOf('}', from);
+  while (to > from + 1 && (text.charCodeAt(to - 1) !== QUOTE || text.charCodeAt(to - 2) === BACKSLASH))
+    to = text.indexOf('}', to + 1);
+  return to;
+}
+
+function labelSetOf(field: string, text: string): LabelSet {
+  const parsed: unknown = JSON.parse(text);
+  return LabelSet.fromSortedJson(parsed) ?? LabelSet.of(readLabels(field, parsed));
+}
+
 const timeOf = (field: string, text: string): Instant | undefined =>
   text === '' ? undefined : readTime('alerts', field, stringOf(text));
 
-/** What stood between two quotes; throws SyntaxError when an escape or a control character is in it. */
-function stringOf(text: string): string {
-  if (text.includes('\\')) throw new SyntaxError('an escape');
-  return JSON.parse(`"${text}"`) as string;
-}
+/** Returns what stood between two quotes. Prometheus escapes the `&` in each of its URLs. Throws SyntaxError. */
+const stringOf = (text: string): string => JSON.parse(`"${text}"`) as string;
