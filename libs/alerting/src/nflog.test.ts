@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { addMs, instantOf, LabelSet } from '@tocsin/model';
+import { addMs, instantOf, msOf, LabelSet } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { decide } from './notification/dedup.ts';
 import { decodeNflogEntry } from './nflog-codec.ts';
@@ -42,9 +42,16 @@ describe('nflogEntryFor', () => {
       ...instantOf(NOON),
       nanos: instantOf(NOON).nanos + 500_001,
     });
-    expect(nflogEntryFor(notified({ replaces: entryOf({ at: instantOf(NOON - 1) }) })).at).toEqual(
-      instantOf(NOON),
-    );
+    expect(msOf(nflogEntryFor(notified({ replaces: entryOf({ at: instantOf(NOON - 1) }) })).at)).toBe(NOON);
+  });
+  it('has the same time for the same alerts in any order, and another one in that millisecond for other alerts', () => {
+    const [a, b] = [hashOf(1), hashOf(2)];
+    const at = (firing: string[], resolved: string[] = []) =>
+      nflogEntryFor(notified({ firing, resolved })).at;
+    expect(at([a, b])).toEqual(at([b, a]));
+    const times = [at([a]), at([b]), at([a, b]), at([a], [b]), at([b], [a]), at([], [a, b])];
+    expect(new Set(times.map(({ nanos }) => nanos)).size).toBe(times.length);
+    expect(new Set(times.map(msOf))).toEqual(new Set([NOON]));
   });
   it('expires no earlier than the entry it replaces, which could otherwise come back and hide new alerts', () => {
     const replaces = entryOf({ at: instantOf(NOON - HOUR) });

@@ -19,6 +19,7 @@ import {
   type Instant,
   type ReceiverRef,
 } from '@tocsin/model';
+import { hex32At } from '@tocsin/wire';
 import { encodeNflogEntry } from './nflog-codec.ts';
 import type { NflogEntry, ReceiverData } from './nflog-entry.ts';
 
@@ -62,7 +63,8 @@ export const nflogLifetimeMs = (repeatIntervalMs: number, retentionMs: number): 
  */
 export function nflogEntryFor(notified: Notified): NflogEntry {
   const { groupKey, receiver, firing, resolved, receiverData, now, encode = encodeNflogEntry } = notified;
-  const at = stampAfter(notified.replaces, now);
+  const isLater = notified.replaces === undefined || msOf(notified.replaces.at) < Math.floor(now);
+  const at = isLater ? addMs(instantOf(now), nanosOf(notified) * 1e-6) : stampAfter(notified.replaces, now);
   const ownEnd = addMs(instantOf(now), nflogLifetimeMs(notified.repeatIntervalMs, notified.retentionMs));
   const entry = {
     bytes: NO_BYTES,
@@ -76,6 +78,22 @@ export function nflogEntryFor(notified: Notified): NflogEntry {
   };
   entry.bytes = encode(entry);
   return entry;
+}
+
+/** A prime number. Most of the millisecond is left for renewals, which add further nanoseconds. */
+const CONTENT_NANOS = 65_521;
+
+/**
+ * Replicas flush at the same time, so both sides of a partition often notify in the same millisecond. With equal times,
+ * each would keep its own entry for good. So the nanoseconds depend on the alerts, in any order.
+ *
+ * Why: docs/adr/0198-different-entries-have-different-times.md
+ */
+function nanosOf({ firing, resolved }: Notified): number {
+  let nanos = 0;
+  for (const hash of firing) nanos = (nanos + hex32At(hash, 8)) % CONTENT_NANOS;
+  for (const hash of resolved) nanos = (nanos + 31 * hex32At(hash, 8)) % CONTENT_NANOS;
+  return nanos;
 }
 
 /**

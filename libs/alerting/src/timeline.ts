@@ -13,6 +13,7 @@ import {
   addMs,
   instantOf,
   isAtOrBefore,
+  msOf,
   type AlertHash,
   type NotificationReason,
   type ReceiverRef,
@@ -168,7 +169,7 @@ function releasedAt<S extends TimelineSuppression>(
 ): WallMs | undefined {
   if (end === undefined || entry === undefined || end > at || end <= at - route.groupIntervalMs)
     return undefined;
-  return isAtOrBefore(entry.at, end - route.repeatIntervalMs - 1) ? end : undefined;
+  return msOf(entry.at) < end - route.repeatIntervalMs ? end : undefined;
 }
 
 interface Batch {

@@ -4,9 +4,10 @@
  * Method: two complete alertmanagers in the virtual world that exchange their logs, but no alerts. The first in turn
  * never gets the alert `b`.
  */
+import { msOf } from '@tocsin/model';
 import { expect, it } from 'vitest';
 import { withoutRealWorld } from './world/real-world.ts';
-import { TestCluster } from './world/test-cluster.ts';
+import { TestCluster, withCluster } from './world/test-cluster.ts';
 
 const MINUTE = 60_000;
 
@@ -68,4 +69,21 @@ it('sends the end before the log entry expires, after which nobody would', () =>
     await post(cluster, [0], 'a', 0);
     await cluster.run(5 * MINUTE);
     expect(messages(cluster)).toEqual(['0/1']);
+  }));
+
+it('agrees on one log entry after both sides of a partition have notified in the same millisecond', () =>
+  withCluster({ alertmanagers: 2 }, async (cluster) => {
+    cluster.isolate(1);
+    await cluster.run(MINUTE);
+    for (const [index, instance] of ['a', 'b'].entries())
+      void cluster.at(index).post('/api/v2/alerts', [{ labels: { alertname: 'DiskFull', instance } }]);
+    await cluster.run(10_000);
+    const entries = () => [0, 1].flatMap((index) => [...cluster.at(index).tenant.log.nflog.entries()]);
+    const [first, second] = entries();
+    expect(first?.firing).not.toEqual(second?.firing);
+    expect(first && msOf(first.at)).toBe(second && msOf(second.at));
+    cluster.heal();
+    await cluster.run(40_000);
+    expect(cluster.universe.sink.arrivals).toHaveLength(2);
+    expect(entries()[0]?.firing).toEqual(entries()[1]?.firing);
   }));

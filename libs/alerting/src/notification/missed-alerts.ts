@@ -6,7 +6,7 @@
  * (docs/adr/0105-alerts-that-end-during-coordination.md).
  */
 import type { WallMs } from '@tocsin/kernel';
-import { compareInstants, instantOf, isResolvedAt, zeroInstant, type Alert } from '@tocsin/model';
+import { compareInstants, isResolvedAt, msOf, zeroInstant, type Alert } from '@tocsin/model';
 import type { FlushAlert } from '../group.ts';
 import type { NflogEntry } from '../nflog-entry.ts';
 
@@ -29,8 +29,7 @@ interface MissedQuestion {
  */
 export function withMissedAlerts(question: MissedQuestion): readonly FlushAlert[] | undefined {
   const { alerts, entry, dueAt, collectedAt = dueAt, wasDue } = question;
-  const isNotifiedSince = (at: WallMs): boolean =>
-    entry !== undefined && compareInstants(entry.at, instantOf(at)) > 0;
+  const isNotifiedSince = (at: WallMs): boolean => entry !== undefined && msOf(entry.at) > at;
   if (isNotifiedSince(dueAt)) return undefined;
   const isCollectedSent = isNotifiedSince(collectedAt);
   let known: ReadonlySet<string> | undefined;

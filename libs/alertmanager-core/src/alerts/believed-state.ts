@@ -18,7 +18,7 @@
  */
 import { isListed, type NflogEntry } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
-import { compareInstants, instantOf, isResolvedAt, type Instant } from '@tocsin/model';
+import { instantOf, isResolvedAt, msOf, type Instant } from '@tocsin/model';
 import { versionWhenOver, type RestoredAlert } from './alert-state.ts';
 
 /** If an alert ended longer ago, nobody is notified, even if it is unknown whether anybody was before. */
@@ -53,4 +53,5 @@ export function believedState(
   return undefined; // 6
 }
 
-const isNewer = ({ at }: Entry, than: Instant): boolean => compareInstants(at, than) > 0;
+/** The nanoseconds of an entry only order it among other entries. */
+const isNewer = ({ at }: Entry, than: Instant): boolean => msOf(at) > msOf(than);

@@ -1,13 +1,6 @@
 /** The restored alerts that nobody has sent since the restart. Their ends are only assumed. */
 import type { Seams, WallMs } from '@tocsin/kernel';
-import {
-  compareInstants,
-  instantOf,
-  isResolvedAt,
-  type Alert,
-  type AlertHash,
-  type Instant,
-} from '@tocsin/model';
+import { instantOf, isResolvedAt, msOf, type Alert, type AlertHash, type Instant } from '@tocsin/model';
 import { afterDowntime, type RestoredAlert } from './alert-state.ts';
 import { mayBeRepeat } from '../clocks/sent-ends.ts';
 import type { Held } from './held-alert.ts';
@@ -88,7 +81,7 @@ export class RestoredAlerts {
       const { held, restored, isHeldBack } = this.#unconfirmed.get(hash) ?? {};
       if (held === undefined || isHeldBack === true) continue;
       if (isResolvedAt(held.alert, this.#deps.clock.wall())) continue;
-      if (compareInstants(at, restored?.alert.updatedAt ?? at) <= 0) continue;
+      if (msOf(at) <= msOf(restored?.alert.updatedAt ?? at)) continue;
       held.alert = { ...held.alert, endsAt: instantOf(this.#deps.clock.wall()) };
       this.#deps.confirmEnd(held.alert);
       this.#deps.onAlert(held.alert);
