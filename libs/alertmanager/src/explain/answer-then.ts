@@ -1,8 +1,7 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { WallMs } from '@tocsin/kernel';
 import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
-import { failedWords, firingWords, heldWords, partlyWords, type Answer } from './answer-words.ts';
-import { isEvent, latest, type EventOf } from './history.ts';
+import { failedWords, firingWords, heldWords, partlyWords, sentWords, type Answer } from './answer-words.ts';
+import { isEvent, latest, sendsResolved, type EventOf } from './history.ts';
 import { deliveredWords, iso, named } from './words.ts';
 
 interface PastCase {
@@ -13,7 +12,8 @@ interface PastCase {
 }
 
 /** Answers for a time in the past, or for an alert that is no longer here. Only the events can tell. */
-export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer {
+export function answerThen(about: PastCase): Answer {
+  const { tenant, receiver, events, hash } = about;
   const last = latest(events, [
     'delivered',
     'gave-up',
@@ -39,19 +39,11 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
   const partly = fired === undefined ? partlyWords(events, hash) : undefined;
   switch (decision.type) {
     case 'delivered':
-      return { verdict: 'notified', text: thenDelivered(receiver, fired, last.at, decision, hash) };
     case 'notified-elsewhere':
-      return {
-        verdict: 'notified',
-        text: `Notified ${named(receiver)} at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}.`,
-      };
-    case 'deduplicated':
-      return thenDeduplicated(receiver, events, decision.entry, last.at);
     case 'resolved-not-sent':
-      return {
-        verdict: 'not-wanted',
-        text: `${fired ?? `${named(receiver)} was notified that it was firing`}; its end was not sent because send_resolved is false.`,
-      };
+      return thenLogged(about, { ...last, decision });
+    case 'deduplicated':
+      return thenDeduplicated(about, { ...last, decision });
     case 'gave-up':
       return {
         verdict: 'failed',
@@ -72,29 +64,49 @@ export function answerThen({ tenant, receiver, events, hash }: PastCase): Answer
   }
 }
 
-function thenDelivered(
-  receiver: ReceiverRef,
-  fired: string | undefined,
-  at: WallMs,
-  { resolved, reason, ...how }: EventOf<'delivered'>['decision'],
-  hash: string,
-): string {
-  const isEnd = resolved?.includes(hash) === true;
-  if (isEnd && fired !== undefined) return `${fired}; notified of its end at ${iso(at)} (${reason}).`;
-  return `Notified ${named(receiver)}${isEnd ? ' of its end' : ''} at ${iso(at)} (${reason}), ${deliveredWords(how)}.`;
+const LOGGED = ['delivered', 'notified-elsewhere', 'resolved-not-sent'] as const;
+
+function thenLogged(
+  { tenant, receiver, events, hash }: PastCase,
+  { decision, ...event }: EventOf<(typeof LOGGED)[number]>,
+): Answer {
+  const fired = firingWords(events, receiver, hash);
+  const isEnd = decision.resolved?.includes(hash) === true;
+  // The entry of a peer also lists an end that it has not sent.
+  const isUnsent = isEnd && decision.type === 'notified-elsewhere' && !sendsResolved(tenant, receiver);
+  if (decision.type === 'resolved-not-sent' || isUnsent)
+    return {
+      verdict: 'not-wanted',
+      text: `${fired ?? `${named(receiver)} was notified that it was firing`}; its end was not sent because send_resolved is false.`,
+    };
+  const sent = sentWords({ ...event, decision });
+  if (!isEnd || fired === undefined)
+    return { verdict: 'notified', text: `Notified ${named(receiver)}${isEnd ? ' of its end' : ''} ${sent}.` };
+  const end = decision.type === 'delivered' ? `at ${iso(event.at)} (${decision.reason})` : sent;
+  return { verdict: 'notified', text: `${fired}; notified of its end ${end}.` };
 }
 
-function thenDeduplicated(
-  receiver: ReceiverRef,
-  events: readonly DecisionEvent[],
-  entry: EventOf<'deduplicated'>['decision']['entry'],
-  at: WallMs,
-): Answer {
+function thenDeduplicated(about: PastCase, { at, decision }: EventOf<'deduplicated'>): Answer {
+  const { receiver, events, hash } = about;
+  const { entry } = decision;
   if (entry === undefined)
     return {
       verdict: 'resolved-untold',
       text: `Not notified: at the check of ${iso(at)} it had resolved, and ${named(receiver)} had not been notified that it was firing.`,
     };
+  // The entry may be that of the end, or of a message without this alert.
+  if (decision.resolved.includes(hash)) {
+    const logged = latest(events, LOGGED);
+    if (logged?.decision.resolved?.includes(hash) === true) return thenLogged(about, logged);
+    const fired = firingWords(events, receiver, hash);
+    const quiet = `at the check of ${iso(at)} it had resolved, and this replica sent nothing`;
+    return fired === undefined
+      ? {
+          verdict: 'unknown',
+          text: `This replica has no record that ${named(receiver)} was notified of it: ${quiet}.`,
+        }
+      : { verdict: 'notified', text: `${fired}; ${quiet}.` };
+  }
   const sent = events.findLast(
     (event): event is EventOf<'delivered'> =>
       isEvent(event, 'delivered') && event.at <= at && event.at >= entry.at,

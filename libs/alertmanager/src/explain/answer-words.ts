@@ -71,8 +71,16 @@ export function firingWords(
   receiver: ReceiverRef,
   hash: string,
 ): string | undefined {
-  const fired = latest(events, ['delivered'], ({ decision }) => decision.firing?.includes(hash) === true);
-  return fired === undefined
-    ? undefined
-    : `Notified ${named(receiver)} at ${iso(fired.at)} (${fired.decision.reason}), ${deliveredWords(fired.decision)}`;
+  const fired = latest(
+    events,
+    ['delivered', 'notified-elsewhere'],
+    ({ decision }) => decision.firing?.includes(hash) === true,
+  );
+  return fired && `Notified ${named(receiver)} ${sentWords(fired)}`;
 }
+
+/** Says when and how a message was sent. */
+export const sentWords = ({ at, decision }: EventOf<'delivered' | 'notified-elsewhere'>): string =>
+  decision.type === 'delivered'
+    ? `at ${iso(at)} (${decision.reason}), ${deliveredWords(decision)}`
+    : `at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}`;

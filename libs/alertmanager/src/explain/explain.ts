@@ -125,7 +125,7 @@ function explanationOf(
     ...contributed,
     inhibition: facts.inhibition,
     silences: facts.silences,
-    story: historyItems(tenant, history.events, silenceItems(silences, context)),
+    story: historyItems(tenant, history, silenceItems(silences, context)),
   };
 }
 

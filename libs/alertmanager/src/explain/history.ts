@@ -108,7 +108,7 @@ const STORY_MAX = 500;
 
 export function historyItems(
   tenant: TenantAlertmanager,
-  events: readonly CountedEvent[],
+  { events, story }: History,
   extra: readonly StoryItem[],
 ): readonly StoryItem[] {
   // Terraform loads dozens of configurations in one run. Only the last one before the alert arrived matters.
@@ -121,7 +121,7 @@ export function historyItems(
     .filter((event) => !isEvent(event, 'configuration-loaded') || event.at >= (events[inEffect]?.at ?? 0))
     .map((event): StoryItem => {
       const at = iso(event.at);
-      const text = wordsOf(tenant, event);
+      const text = wordsOf(tenant, event, story.hash);
       const { lastAt = event.at, replica, times = 1, traceId } = event;
       return { at, replica, type: itemTypeOf(event), text, times, lastAt: iso(lastAt), traceId };
     });
@@ -171,7 +171,7 @@ function isRedundant(events: readonly DecisionEvent[], event: DecisionEvent, ind
   return false;
 }
 
-function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEvent): string {
+function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEvent, hash: string): string {
   switch (decision.type) {
     case 'alert-received':
       return receivedWords(decision);
@@ -218,13 +218,16 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
     case 'dead-letter':
       return `${named(decision.receiver)}: ${deadLetterWords(decision)}`;
     case 'resolved-not-sent':
-      return `${named(decision.receiver)}: the end of the alert is not sent because send_resolved is false`;
+      return unsentEndWords(decision.receiver);
     case 'resolve-delayed':
       return `the message "resolved" is held back, in case the alert fires again within ${duration(decision.delayMs)} (resolve_delay)`;
     case 'flush-ended-early':
       return `the check of ${groupWords(decision.groupKey)} ended early: ${decision.error}`;
-    case 'notified-elsewhere':
-      return `${named(decision.receiver)}: notified at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}`;
+    case 'notified-elsewhere': {
+      const isEnd = decision.resolved?.includes(hash) === true;
+      if (isEnd && !sendsResolved(tenant, decision.receiver)) return unsentEndWords(decision.receiver);
+      return `${named(decision.receiver)}: notified${isEnd ? ' of its end' : ''} at ${iso(decision.entryAt)} by ${decision.by ?? 'another replica'}`;
+    }
     case 'silence-changed':
       return `silence ${silenceWords(tenant, decision.silence)} ${decision.change === 'merged' ? 'received from another replica' : decision.change}`;
     case 'dropped-at-limit':
@@ -240,6 +243,16 @@ function wordsOf(tenant: TenantAlertmanager, { decision, replica }: DecisionEven
       return `data source ${decision.dataSource}: outage ${decision.change}`;
   }
 }
+
+const unsentEndWords = (receiver: ReceiverRef): string =>
+  `${named(receiver)}: the end of the alert is not sent because send_resolved is false`;
+
+/** Returns true for an integration that is no longer configured. */
+export const sendsResolved = ({ configuration }: TenantAlertmanager, ref: ReceiverRef): boolean =>
+  configuration.receivers
+    .find(({ name }) => name === ref.groupName)
+    ?.integrations.find(({ index, integration }) => integration === ref.integration && index === ref.index)
+    ?.sendResolved !== false;
 
 const turnWords: Readonly<Record<Extract<Decision, { type: 'waited-for-turn' }>['reason'], string>> = {
   position: 'in case another replica sends first',

@@ -9,12 +9,17 @@ const slow = (instance: number): Record<string, string> => ({
 });
 const ONE = `fingerprint=${LabelSet.fromObject(slow(7)).fingerprint}`;
 
-async function started(replica = 'alertmanager-1', cluster?: FakeCluster): Promise<TestAlertmanager> {
+async function started(
+  replica = 'alertmanager-1',
+  cluster?: FakeCluster,
+  sendResolved = true,
+): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
     turn: () => new Promise((resolve) => setImmediate(resolve)),
     settings: { replica },
     ...(cluster && { cluster: () => cluster }),
     configuration: configurationOf({
+      sendResolved,
       more: {
         inhibit_rules: [{ source_matchers: ['alertname="Down"'], target_matchers: ['alertname="Slow"'] }],
       },
@@ -172,6 +177,31 @@ describe('a replica that sends nothing', () => {
       );
     },
   );
+
+  it.each([
+    [true, 'notified', /; (notified of its end|then notified) at/],
+    [false, 'not-wanted', /not sent because send_resolved is false/],
+  ])('does not show the end as the notification, with send_resolved: %s', async (sends, verdict, words) => {
+    const [one, two] = [new FakeCluster(), new FakeCluster({ position: 1 })];
+    const both = [await started('m0', one, sends), await started('m1', two, sends)] as const;
+    const [sender, standby] = both;
+    const alert = { labels: slow(7), startsAt: sender.time(), endsAt: sender.time(MINUTE) };
+    const expected = `Notified team by webhook at ${sender.time(10 * SECOND)} by m0; `;
+    for (const each of both) await each.post(alert);
+    for (const ms of [11 * SECOND, MINUTE, 5 * MINUTE]) {
+      await Promise.all(both.map((each) => each.run(ms)));
+      two.arrived.push(...one.sent.splice(0).map((each) => ({ from: 'm0', ...each })));
+      void two.barrier();
+    }
+    const before = await why(standby);
+    standby.events.length = 0;
+    await standby.restart(HOUR);
+    for (const answer of [before, await why(standby)]) {
+      expect([answer.verdict, answer.summary[0]]).toEqual([verdict, expect.stringContaining(expected)]);
+      expect(answer.summary[0]).toMatch(words);
+      expect(answer.story.filter(({ text }) => text.includes(': notified at'))).toHaveLength(1);
+    }
+  });
 
   it('names the sender when the arrival of the alert is no longer stored', async () => {
     const standby = await second(0);
