@@ -9,12 +9,15 @@
  * A message is no measure if it is ahead of its regular time, which is that of a third world without escalations and
  * faults. This has two causes. The flush of an escalation also sends new alerts, and damping saves or moves escalations
  * on purpose (docs/adr/0174-flap-damping.md). And a restart can shift the timer of a group in either world.
+ *
+ * A message is also early if a later replica has sent it although the first one was running. That replica has a timer of
+ * its own, or has seen the alert begin while it waited for its turn. Both depend on which flushes had an end to send.
  */
 import type { Violation } from '../checkers/checker.ts';
 import { STORM_WAIT_MS } from '../timings.ts';
 import { START_MS, TRAVEL_MS } from './expectations.ts';
 import { play, type Played, type Script } from './play.ts';
-import { afterCalm, widened } from './spans.ts';
+import { afterCalm, contains, widened } from './spans.ts';
 import { CRITICAL, type Message } from './story.ts';
 
 /** Packets take random times, which differ between the runs. */
@@ -53,14 +56,29 @@ function lateIn({ messages, story }: Played, without: readonly Message[]): reado
 const hasEscalationWith = (messages: readonly Message[], { at, group }: Message): boolean =>
   messages.some((each) => each.isEscalation && each.group === group && Math.abs(each.at - at) <= JITTER_MS);
 
-/** `excused` has the alerts that an escalation or a restart has sent ahead of their regular time without the remedies. */
+function isFromStandby(
+  { universe: { alertmanagers, trace }, story }: Played,
+  { at, group }: Message,
+): boolean {
+  const senders = trace.lines
+    .filter((line) => Math.abs(line.at - at) <= JITTER_MS && line.text.startsWith('DELIVERED'))
+    .filter(({ text }) => text.includes(`"${group}"`));
+  return (
+    senders.length > 0 &&
+    senders.every(({ node }) => node !== alertmanagers[0]?.name) &&
+    !widened(story.restarts, 0, START_MS).some((span) => contains(span, at))
+  );
+}
+
+/** `excused` has the alerts that an escalation, a restart or a later replica has sent ahead of their regular time without the remedies. */
 export async function compareWithoutRemedies(
   script: Script,
   seed: number,
   remedied: Played,
 ): Promise<{ readonly violations: readonly Violation[]; readonly excused: readonly string[] }> {
   const timers = { ...script.timers, resolveDelayMs: undefined, stormPerMinute: undefined };
-  const { messages } = await play({ ...script, timers }, seed);
+  const plain = await play({ ...script, timers }, seed);
+  const { messages } = plain;
   const all = lateIn(remedied, messages);
   if (all.length === 0) return { violations: [], excused: [] };
   const regular = await play(
@@ -68,12 +86,14 @@ export async function compareWithoutRemedies(
     seed,
   );
   const isEarly = ({ name, usual }: Late): boolean =>
-    lateIn(regular, [usual]).some((each) => each.name === name) &&
-    (script.faults.some(({ at }) => at < usual.at) ||
-      (hasEscalationWith(messages, usual) && !hasEscalationWith(remedied.messages, usual)));
+    isFromStandby(plain, usual) ||
+    (lateIn(regular, [usual]).some((each) => each.name === name) &&
+      (script.faults.some(({ at }) => at < usual.at) ||
+        (hasEscalationWith(messages, usual) && !hasEscalationWith(remedied.messages, usual))));
   const [early, late] = [all.filter(isEarly), all.filter((each) => !isEarly(each))];
   // With faults, C16 limits how late these alerts may be.
-  if (script.faults.length === 0) late.push(...lateIn(remedied, regular.messages));
+  if (script.faults.length === 0)
+    late.push(...lateIn(remedied, regular.messages).filter(({ usual }) => !isFromStandby(regular, usual)));
   return {
     violations: late.map(({ name, usual }) => ({
       claim: 'C22',
