@@ -382,7 +382,7 @@ describe('the model of the person', () => {
   });
 
   it.each([
-    ['bridge-without-entries', 'C20', 'move', 6],
+    ['bridge-without-entries', 'C21', 'move', 6],
     ['bridge-without-patience', 'C15', 'move-split', 4],
   ] as const)('finds the planted bug %s as %s', async (sabotage, claim, name, seed) => {
     expect(await claimsOf(name, seed, sabotage)).toContain(claim);

@@ -23,6 +23,7 @@ export type Claim =
   | 'C18'
   | 'C19'
   | 'C20'
+  | 'C21'
   | 'C22';
 
 export interface Violation {

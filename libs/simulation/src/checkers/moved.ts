@@ -1,7 +1,7 @@
 /**
  * What the model of the person does not ask, and a move could break:
  *
- *   C20  Without faults, no message arrives twice. Silences are obeyed, unless they were made during a partition that
+ *   C21  Without faults, no message arrives twice. Silences are obeyed, unless they were made during a partition that
  *        still lasts, or a cell has neither the database nor a copy from the owner. When the faults are over, the move
  *        finishes, and only the chosen cell has the tenant.
  */
@@ -32,7 +32,7 @@ export function* moved({ faults, moves, timers, topology }: Script, played: Play
       before?.content === content &&
       at - before.at < timers.repeatIntervalMs - TRAVEL_MS
     )
-      yield { claim: 'C20', at, what: `${to} got the message about ${group} from ${before.at} ms again` };
+      yield { claim: 'C21', at, what: `${to} got the message about ${group} from ${before.at} ms again` };
     const silence = silenced.find(
       ({ from, of, until }) =>
         from + TRAVEL_MS < at &&
@@ -47,7 +47,7 @@ export function* moved({ faults, moves, timers, topology }: Script, played: Play
       (!topology.isStoreShared || outages.some((span) => contains(span, madeAt) || contains(span, at)));
     if (silence !== undefined && !isUnreadable(silence.from))
       yield {
-        claim: 'C20',
+        claim: 'C21',
         at,
         what: `${to} was notified of ${silence.of}, silenced since ${silence.from} ms`,
       };
@@ -56,7 +56,7 @@ export function* moved({ faults, moves, timers, topology }: Script, played: Play
   const owners = [...new Set(ownersIn(universe).map(({ cell }) => cell))].join();
   if (operator?.progress?.isDone !== true || owners !== wanted)
     yield {
-      claim: 'C20',
+      claim: 'C21',
       at: story.lengthMs,
       what: `the move to ${wanted} has not finished; the owners are ${owners}: ${JSON.stringify(operator?.progress)}`,
     };
