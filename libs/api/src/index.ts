@@ -1,4 +1,5 @@
 export type * from './endpoint.ts';
+export { readCellInput } from './cell-calls.ts';
 export * from './client.ts';
 export { isTrueWord, readFields, readInput } from './input.ts';
 export * from './openapi.ts';

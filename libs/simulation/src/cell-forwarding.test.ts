@@ -1,7 +1,7 @@
 /** Cells forward what belongs to another one, or stand in for it. Tenant t1 lives in cell b, the default one in a. */
 import { captureLogger } from '@tocsin/kernel/testing';
 import type { CellList } from '@tocsin/api';
-import { AlertmanagerMethods, type AlertBatchReceipt } from '@tocsin/contracts';
+import { AlertmanagerMethods, CellMethods, type AlertBatchReceipt } from '@tocsin/contracts';
 import {
   AuditTrail,
   loopback,
@@ -205,6 +205,48 @@ receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/', text: '<{{ .A
         expect(messages(world)).toEqual(['c: firing Old']);
       },
       { alertmanagers: 3, cells: ['a', 'b', 'c'] },
+    ));
+
+  it('refuses an invalid call of another cell, and learns no placement from it', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        const placed = '"tenant": "t1", "placement": {"cell": "b", "version": 1}';
+        for (const [method, input, message] of [
+          ['bridge', '{', 'input: expected JSON'],
+          ['request', 'null', 'input: expected an object'],
+          ['read-body', '7', 'input: expected a string'],
+          [
+            'batch',
+            '{"tenant": "t1", "placement": {"cell": "x"}}',
+            'input.placement.version: expected a number',
+          ],
+          ['batch', `{${placed}}`, 'AlertBatch'],
+          [
+            'posted-alerts',
+            `{${placed}, "value": {"method": "POST"}}`,
+            'input.value.path: expected a string',
+          ],
+          ['hand-back', `{${placed}, "value": [{"copy": ""}]}`, 'input.value.0.messages: expected a list'],
+          ['bridge', `{${placed}, "cell": "a", "call": "x"}`, 'input.call: expected one of compare'],
+          [
+            'bridge',
+            `{${placed}, "cell": "a", "call": "ends", "input": {}}`,
+            'input.input.fingerprints: expected',
+          ],
+        ] as const) {
+          const request = { method, input, body: Uint8Array.of(0xff) };
+          const call = loopback(world.at(1).running.rpc).call(CellMethods.callCell, request, {
+            deadlineMs: 1_000,
+          });
+          await expect(world.settled(call), input).rejects.toMatchObject({
+            code: 'invalid',
+            message: expect.stringContaining(message) as string,
+          });
+        }
+        expect(world.at(1).cells.placementOf('t1')).toEqual({ cell: 'b', version: 1 });
+      },
+      PAIR,
     ));
 
   it('gives alerts to both cells during a move', () =>

@@ -7,6 +7,7 @@
  * in progress, and is pinged regularly. While it does not answer the pings, calls to it fail at once.
  */
 import { parseReceiversName } from '@tocsin/alertmanager-core';
+import { readCellInput } from '@tocsin/api';
 import { formatHostPort } from '@tocsin/cluster';
 import { CellMethods } from '@tocsin/contracts';
 import {
@@ -33,7 +34,10 @@ export interface CellMessage<T> {
   readonly body?: Uint8Array;
 }
 
-/** Declare each method once, as `{ name: 'load' }`. Cells may run different releases, so only add optional fields. */
+/**
+ * Declare each method once, as `{ name: 'load' }`, and give `readCellInput` the schema of its input. Cells may run
+ * different releases, so only add optional fields.
+ */
 export interface CellMethod<Input, Output> {
   readonly name: string;
   /** This only carries the types. */
@@ -187,7 +191,7 @@ export class CellLinks {
     return unary(CellMethods.callCell, async ({ method, input, body }) => {
       const handler = this.#handlers.get(method);
       if (handler === undefined) throw AppError.invalid(`cells do not answer ${JSON.stringify(method)}`);
-      const answer = await handler(JSON.parse(input) as never, body);
+      const answer = await handler(readCellInput(method, input) as never, body);
       return { output: JSON.stringify(answer.value), body: answer.body ?? NO_BODY };
     });
   }
