@@ -144,7 +144,12 @@ async function main(): Promise<void> {
   });
   const hasLogin = front.security?.hasLogin === true || values.securityFile !== '';
   const cell = cellOf(values, database?.rules);
-  const store = openStore(values, { database: database?.state, rows: cell?.rows }, alertMemory, seams);
+  const store = openStore(
+    values,
+    { database: database?.state, direct: database?.stateOfCells, rows: cell?.rows },
+    alertMemory,
+    seams,
+  );
   const events = eventLog({ logger: values.logLevel === 'debug' ? logger : undefined });
   const cluster = openCluster(values, {
     logger,
@@ -283,6 +288,7 @@ const loadGrpc = (): Promise<typeof grpc> => import('./lazy/grpc.ts');
 
 async function openDatabase(options: PostgresOptions): Promise<{
   readonly state: StateStore;
+  readonly stateOfCells: StateStore;
   readonly rules: RuleStore;
   readonly past: AppendOnlyStore;
 }> {
@@ -291,6 +297,7 @@ async function openDatabase(options: PostgresOptions): Promise<{
   const database = new PostgresDatabase(options);
   return {
     state: postgresStateStoreOn(database),
+    stateOfCells: postgresStateStoreOn(database),
     rules: postgresRuleStoreOn(database, options.random),
     past: postgresAppendOnlyStoreOn(database),
   };
@@ -313,7 +320,15 @@ function editStorage(
 
 function openStore(
   values: Values,
-  { database, rows }: { readonly database: StateStore | undefined; readonly rows: CellRows | undefined },
+  {
+    database,
+    direct,
+    rows,
+  }: {
+    readonly database: StateStore | undefined;
+    readonly direct: StateStore | undefined;
+    readonly rows: CellRows | undefined;
+  },
   alertMemory: AlertMemory,
   seams: Seams,
 ): StateStore {
@@ -331,7 +346,7 @@ function openStore(
   });
   if (database === undefined) return files;
   const stores = { database, files };
-  return databaseWithFiles({ ...(rows?.beneath(stores) ?? stores), collectors, ...seams });
+  return databaseWithFiles({ ...(rows?.beneath(stores, direct) ?? stores), collectors, ...seams });
 }
 
 async function cellDialler(security: GrpcSecurity): Promise<CellParts['dial']> {

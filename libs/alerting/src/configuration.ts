@@ -129,6 +129,8 @@ export interface IntegrationConfig {
   readonly sendResolved: boolean;
   /** Tocsin only: also sends the end of alerts that were silenced, inhibited or muted after a notification. */
   readonly sendResolvedWhenSuppressed?: true;
+  /** Only set in a cell that stands in: firing alerts are repeated after this time at the latest. */
+  readonly standInRepeatMs?: number;
   /** Set if a tenant has written it through the API. `stored-earlier` is exempt, because it is older than this rule. */
   readonly restriction?: 'restricted' | 'stored-earlier';
   /** All other settings, with global values filled in and secrets readable. */

@@ -12,7 +12,8 @@ export type StateKind =
   | 'rule-history'
   | 'unsent-resolve'
   | 'dead-letter'
-  | 'record';
+  | 'record'
+  | 'stand-in';
 
 export interface StateRow {
   readonly tenant: string;

@@ -52,6 +52,14 @@ function post(
   return world.settled(Promise.all(answers));
 }
 
+/** Posts an alert of the group `Old` of tenant t1 to the first replica of a cell. */
+function report(world: TestCells, cell: string, instance: string, lastsMs: number): Promise<unknown> {
+  const alerts = [{ labels: { alertname: 'Old', instance }, endsAt: new Date(world.now + lastsMs) }];
+  return world.settled(
+    (world.replicasOf(cell)[0] as AlertmanagerProcess).post('/api/v2/alerts', alerts, 't1'),
+  );
+}
+
 const silenceOf = (world: TestCells, alertname: string): object => ({
   matchers: [{ name: 'alertname', value: alertname, isRegex: false }],
   startsAt: new Date(world.now),
@@ -364,6 +372,99 @@ describe('a cell that cannot hand alerts over', () => {
       },
       PAIR,
     ));
+
+  it('keeps the owner from resolving a group, or timing out an alert, that still fires here', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        await report(world, 'a', 'here', 120_000);
+        await report(world, 'b', 'there', 3_600_000);
+        await world.run(20_000);
+        world.separate('a', 'b');
+        await report(world, 'b', 'there', 0);
+        for (let minute = 0; minute < 5; minute++) {
+          await report(world, 'a', 'here', 120_000);
+          await world.run(60_000);
+        }
+        expect(messages(world).filter((each) => each.includes('resolved'))).toEqual([]);
+        // A cell that is gone holds nothing back.
+        world.at(0).crash();
+        await world.run(150_000);
+        expect(messages(world).at(-1)).toBe('b: resolved ');
+      },
+      PAIR,
+    ));
+
+  it('keeps an owner that has paused from resolving a group before it has read the database', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        await report(world, 'b', 'there', 3_600_000);
+        await world.run(20_000);
+        await report(world, 'b', 'there', 0);
+        world.at(1).pause();
+        await world.run(15_000);
+        await report(world, 'a', 'here', 3_600_000);
+        await world.run(90_000);
+        world.at(1).resume();
+        await world.run(30_000);
+        expect(messages(world).filter((each) => each.includes('resolved'))).toEqual([]);
+      },
+      PAIR,
+    ));
+
+  it('leaves the owner an alert to resolve although it has restarted since it notified', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        world.at(1).crash();
+        await post(world, 'a', 't1', 'Brief');
+        await world.run(30_000);
+        world.at(0).crash();
+        world.at(0).start();
+        await world.run(30_000);
+        await post(world, 'a', 't1', 'Brief', 0);
+        world.at(1).start();
+        await world.run(120_000);
+        expect(messages(world)).toEqual(['a: firing Brief', 'b: resolved Brief']);
+        expect(await world.universe.database.rows.load('stand-in', 0)).toEqual([]);
+      },
+      PAIR,
+    ));
+
+  it('opens an incident again that the owner has closed while it reached neither cell nor database', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells([], PAIR);
+      world.files.set(
+        't1',
+        `
+route: {receiver: all, group_wait: 1s, group_interval: 1m}
+receivers:
+  - name: all
+    pagerduty_configs: [{url: 'http://people/pager', routing_key: key}]
+    webhook_configs: [{url: 'http://people/chat'}, {url: 'http://people/phone', send_resolved: false}]`,
+      );
+      const got: Record<string, string[]> = { '/pager': [], '/chat': [], '/phone': [] };
+      world.universe.web.serve('people', ({ body, path }) => {
+        got[path]?.push(/"(event_action|status)":"resolve/.test(body) ? 'resolved' : 'firing');
+        return { status: 200 };
+      });
+      world.universe.start();
+      await world.run(20_000);
+      await report(world, 'b', 'there', 90_000);
+      world.separate('a', 'b');
+      world.universe.database.mode = 'refuses';
+      await report(world, 'a', 'here', 3_600_000);
+      await world.run(7 * 60_000);
+      const closed = ['firing', 'firing', 'resolved'];
+      expect(got).toEqual({
+        '/pager': [...closed, 'firing'],
+        '/chat': closed,
+        '/phone': ['firing', 'firing'],
+      });
+      await world.run(10 * 60_000);
+      expect([got['/chat'], got['/phone']?.length]).toEqual([[...closed, 'firing'], 2]);
+    }));
 
   it('notifies while both the owner and the database hang', () =>
     withCells(

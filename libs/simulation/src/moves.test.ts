@@ -377,6 +377,7 @@ describe('the model of the person', () => {
     ['move-crash', 1],
     ['move-partition', 2],
     ['move-split', 4],
+    ['stand-in', 14],
   ] as const)('is not misled in %s seed %i', async (name, seed) => {
     expect(await claimsOf(name, seed)).toEqual([]);
   });

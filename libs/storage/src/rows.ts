@@ -15,6 +15,7 @@ export const stateKinds: readonly StateKind[] = [
   'unsent-resolve',
   'dead-letter',
   'record',
+  'stand-in',
 ];
 
 /**

@@ -40,6 +40,7 @@ export const kinds: readonly StateKind[] = [
   'unsent-resolve',
   'dead-letter',
   'record',
+  'stand-in',
 ];
 
 export function stateStoreContract(name: string, create: () => Promise<StateStoreHarness>): void {

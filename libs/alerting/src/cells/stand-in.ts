@@ -8,6 +8,10 @@
  */
 import type { Configuration } from '../configuration.ts';
 
+/** Repeats correct a false "resolved" of the owner. They do not disturb anybody if an incident is still open. */
+const INCIDENT_REPEAT_MS = 5 * 60_000;
+const MESSAGE_REPEAT_MS = 15 * 60_000;
+
 /** Leaves out everything that only the owner of a tenant can know. */
 export const standInConfiguration = <C extends Configuration>(configuration: C): C => ({
   ...configuration,
@@ -15,10 +19,15 @@ export const standInConfiguration = <C extends Configuration>(configuration: C):
   receivers: configuration.receivers.map(
     ({ canaryMs: _canary, escalateAfterMs: _escalation, silenceReminderMs: _reminder, ...receiver }) => ({
       ...receiver,
-      integrations: receiver.integrations.map(({ sendResolvedWhenSuppressed: _ends, ...integration }) => ({
-        ...integration,
-        sendResolved: false,
-      })),
+      integrations: receiver.integrations.map(
+        ({ sendResolvedWhenSuppressed: keepsIncident, ...integration }) => ({
+          ...integration,
+          sendResolved: false,
+          ...(integration.sendResolved && {
+            standInRepeatMs: keepsIncident ? INCIDENT_REPEAT_MS : MESSAGE_REPEAT_MS,
+          }),
+        }),
+      ),
     }),
   ),
 });

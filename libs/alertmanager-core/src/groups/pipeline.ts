@@ -112,6 +112,10 @@ export async function runPipeline(
         return batchOf(current, muting.left(current));
       },
     };
+    const arriving = atStart.unsuppressed.every(({ isResolved }) => isResolved)
+      ? deps.hooks.beforeEnd()
+      : undefined;
+    if (arriving !== undefined) await arriving;
     const coveredUntil = await deps.hooks.runFlush({ context, batch: atStart, notifier }, () =>
       fanOut(deps, notifier.configuration, context, atStart),
     );

@@ -147,7 +147,7 @@ export class Draft {
         isIncidentOpen: this.open.length > 0,
         resolved: ends,
         sendResolved: integration.sendResolved,
-        repeatIntervalMs: group.route.repeatIntervalMs,
+        repeatIntervalMs: Math.min(group.route.repeatIntervalMs, deps.hooks.repeatsWithinMs(integration)),
         remindSince: context.remindSince,
         isAcknowledged: hold !== undefined,
         isOutdated: firing.every(deps.isOutdated),

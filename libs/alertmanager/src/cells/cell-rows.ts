@@ -73,9 +73,20 @@ export class CellRows {
     this.#ownTenant = this.#isFirst ? '' : `cell/${name}`;
   }
 
-  /** Returns the two stores from which the store of the replica is to be built. */
-  beneath(stores: { readonly database: StateStore; readonly files: StateStore }): typeof stores {
-    this.#database = stores.database;
+  /** The rows of the kind `stand-in` are only in the database, and all cells share them. */
+  get ofStandIns(): StateStore | undefined {
+    return this.#database;
+  }
+
+  /**
+   * Returns the two stores from which the store of the replica is to be built. `direct` is a second store on the same
+   * database. A store reports only once that its database was replaced, and the store of the replica must get that.
+   */
+  beneath(
+    stores: { readonly database: StateStore; readonly files: StateStore },
+    direct: StateStore = stores.database,
+  ): typeof stores {
+    this.#database = direct;
     this.#files = stores.files;
     return { database: this.#reading(stores.database), files: this.#reading(stores.files) };
   }

@@ -2,20 +2,21 @@
  * @module alertmanager/cells/stand-ins
  *
  * If alerts cannot be handed to the cell of their tenant, this cell runs the tenant for a while and notifies them
- * itself. Such a stand-in has only the alerts that reach it, so it never sends "resolved", and it writes no state.
+ * itself. Such a stand-in has only the alerts that reach it, so it never sends "resolved", and it writes none of the
+ * owner's state.
  *
  * It reads the owner's silences, acknowledgements and notification log from the database, if there is one. Without them
  * it sends duplicates, but misses nothing.
  *
  * Every few seconds it tries to hand its alerts back, together with what it has notified, and stops once the owner has
  * them all. So an alert that still waits for its first notification is not lost, and the owner sends the "resolved".
+ * Until then, the owner gets the same through the database (stand-in-rows.ts). If that fails, too, the owner may send a
+ * false "resolved". The stand-in cannot know that, so it repeats its firing alerts early.
  *
  * Why: docs/adr/0181-cells-forward-or-stand-in.md
  */
-import { isEndedBySender, withStandInAlerts, type StandInMessage } from '@tocsin/alerting';
+import { isEndedBySender, type StandInMessage } from '@tocsin/alerting';
 import {
-  decodeCopy,
-  encodeCopy,
   entriesOf,
   every,
   refsOf,
@@ -27,21 +28,27 @@ import {
 } from '@tocsin/alertmanager-core';
 import {
   AppError,
-  append,
   inBackground,
   messageOf,
-  nextSlice,
   withTimeout,
   type Cancel,
   type StateKind,
   type StateRow,
   type StateStore,
 } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
-import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { msOf, type Alert, type Fingerprint, type Tenant } from '@tocsin/model';
 import { cellMetrics } from './cell-metrics.ts';
 import type { CellRows } from './cell-rows.ts';
+import {
+  byTenant,
+  entryKeyOf,
+  handedAlert,
+  takeBack,
+  type HandedAlert,
+  type KnownAlert,
+} from './handed-alerts.ts';
 import type { OwnerMethod, Owners } from './owners.ts';
+import { ROWS_TICK_MS, StandInReader, StandInWriter } from './stand-in-rows.ts';
 
 const HAND_BACK_MS = 5_000;
 /** The flood that has stopped one cell must not fill the next one. */
@@ -52,12 +59,6 @@ const CHARS_IN_CALL = 2_000_000;
 const ROWS_KEPT_MS = 15_000;
 const ROWS_WAIT_MS = 2_000;
 const OWNERS_KINDS: readonly StateKind[] = ['nflog', 'silence', 'record'];
-
-interface HandedAlert {
-  /** The alert, in the format in which replicas exchange it. */
-  readonly copy: string;
-  readonly messages: readonly StandInMessage[];
-}
 
 const handBack: OwnerMethod<readonly HandedAlert[], true> = { name: 'hand-back' };
 
@@ -71,6 +72,7 @@ interface StandIn {
   /** This is still read after it has stopped, if the tenant has come to this cell. */
   tenant?: TenantAlertmanager;
   readonly notified: Map<Fingerprint, Notified>;
+  readonly writer: StandInWriter;
   /** Counts the requests that have begun and those that have ended. */
   begun: number;
   ended: number;
@@ -81,6 +83,7 @@ export class StandIns {
   readonly #parts: AlertmanagerParts;
   readonly #rows: CellRows;
   readonly #active = new Map<Tenant, StandIn>();
+  readonly #reader = new StandInReader();
   readonly #read = new Map<StateKind, Promise<ReadonlyMap<Tenant, readonly StateRow[]>>>();
 
   constructor(parts: AlertmanagerParts, rows: CellRows) {
@@ -103,7 +106,9 @@ export class StandIns {
   ): Promise<T> {
     let standIn = this.#active.get(name);
     if (standIn === undefined) {
-      this.#active.set(name, (standIn = { notified: new Map(), begun: 0, ended: 0, isHandingBack: false }));
+      const writer = new StandInWriter(name);
+      standIn = { notified: new Map(), writer, begun: 0, ended: 0, isHandingBack: false };
+      this.#active.set(name, standIn);
       this.#parts.logger.warn(
         'Cannot hand alerts to their cell; notifying them from here, without "resolved". Check that cell',
         { tenant: name, err: messageOf(why) },
@@ -132,15 +137,22 @@ export class StandIns {
   }
 
   hooksOf(tenant: TenantAlertmanager): Hooks {
+    if (tenant.role === 'owner' && this.#rows.ofStandIns !== undefined)
+      return { beforeEnd: () => this.#reader.catchUp(this.#parts) };
     const standIn = this.#active.get(tenant.tenant);
     if (tenant.role !== 'stand-in' || standIn === undefined) return {};
     standIn.tenant = tenant;
+    const { clock } = this.#parts;
+    const begunAt = clock.mono();
     return {
+      // The stored log entries are older, and a short outage must not repeat them all.
+      repeatsWithinMs: ({ standInRepeatMs = Infinity }) =>
+        clock.mono() - begunAt >= standInRepeatMs ? standInRepeatMs : undefined,
       // The log may be older than the owner's last "resolved".
       hasNewEpisode: (alerts, since) =>
         alerts.some(({ alert, isResolved }) => {
           const startedAt = msOf(alert.startsAt);
-          return !isResolved && startedAt > since && startedAt <= this.#parts.clock.wall();
+          return !isResolved && startedAt > since && startedAt <= clock.wall();
         }),
       on: {
         flushed: ({ group }) => noteMessages(standIn, group),
@@ -160,11 +172,23 @@ export class StandIns {
   /** Hands alerts back regularly, and takes those that other cells hand back. */
   start(core: AlertmanagerCore, owners: Owners): Cancel {
     const { timers } = this.#parts;
-    owners.answer(handBack, (tenant, alerts) => takeBack(core, tenant, alerts));
-    return every(timers, HAND_BACK_MS, () => {
+    owners.answer(handBack, (tenant, alerts) => takeIfReady(core, tenant, alerts));
+    const store = this.#rows.ofStandIns;
+    const stopExchanging =
+      store &&
+      every(timers, ROWS_TICK_MS, () => {
+        inBackground(timers, () => this.#reader.read(core, store));
+        for (const standIn of this.#active.values())
+          inBackground(timers, () => standIn.writer.write(core, store, () => knownAlerts(standIn)));
+      });
+    const stopHandingBack = every(timers, HAND_BACK_MS, () => {
       for (const [name, standIn] of this.#active)
         if (!standIn.isHandingBack) inBackground(timers, () => this.#handBack(core, owners, name, standIn));
     });
+    return () => {
+      stopExchanging?.();
+      stopHandingBack();
+    };
   }
 
   async #handBack(core: AlertmanagerCore, owners: Owners, name: Tenant, standIn: StandIn): Promise<void> {
@@ -172,7 +196,7 @@ export class StandIns {
     try {
       const { ended } = standIn;
       for (const value of core.tenants.has(name) ? this.#pagesOf(standIn) : [])
-        await owners.toAll(name, handBack, { value }, () => takeBack(core, name, value));
+        await owners.toAll(name, handBack, { value }, () => takeIfReady(core, name, value));
       if (standIn.begun !== ended) return;
       this.#active.delete(name);
       this.#parts.logger.info('The cell of a tenant has taken its alerts again', { tenant: name });
@@ -188,25 +212,15 @@ export class StandIns {
   /** The first page is empty, so that trying costs nothing while the owner is unreachable. */
   *#pagesOf(standIn: StandIn): Generator<readonly HandedAlert[]> {
     yield [];
-    const { notified, tenant } = standIn;
+    const { tenant } = standIn;
     if (tenant?.isStarted === true)
       for (const group of tenant.dispatcher.groups) noteMessages(standIn, group);
-    const peers = tenant?.alerts.peers;
-    const held = [...(peers?.copies() ?? [])];
-    const deleted = [...notified].flatMap(([fingerprint, { alert }]) =>
-      peers?.copyOf(fingerprint) === undefined
-        ? [{ alert, changedAt: Math.floor(msOf(alert.updatedAt)), resendMs: 0 }]
-        : [],
-    );
     let page: HandedAlert[] = [];
     let chars = 0;
-    for (const each of [...held, ...deleted]) {
-      const copy = decodeUtf8(encodeCopy(each, this.#parts.clock.wall()));
-      page.push({
-        copy,
-        messages: [...(notified.get(each.alert.labels.fingerprint)?.messages.values() ?? [])],
-      });
-      chars += copy.length;
+    for (const known of knownAlerts(standIn)) {
+      const handed = handedAlert(known, this.#parts.clock.wall());
+      page.push(handed);
+      chars += handed.copy.length;
       if (page.length < ALERTS_IN_CALL && chars < CHARS_IN_CALL) continue;
       yield page;
       [page, chars] = [[], 0];
@@ -236,6 +250,17 @@ export class StandIns {
   }
 }
 
+/** The stand-in stops after this, so it rejects with AppError `unavailable` until the owner can notify. */
+async function takeIfReady(
+  core: AlertmanagerCore,
+  name: Tenant,
+  handed: readonly HandedAlert[],
+): Promise<{ readonly value: true }> {
+  if (!core.isReady) throw new AppError('unavailable', 'the alertmanager is starting');
+  await takeBack(core, core.tenantOf(name).tenant, handed);
+  return { value: true };
+}
+
 /** Every replica of this cell reads the same log, so it does not matter which of them hands an alert back first. */
 function noteMessages({ notified, tenant }: StandIn, { alerts, key, route }: Group): void {
   if (tenant === undefined) return;
@@ -259,50 +284,15 @@ function noteMessages({ notified, tenant }: StandIn, { alerts, key, route }: Gro
   }
 }
 
-function byTenant(rows: readonly StateRow[]): ReadonlyMap<Tenant, readonly StateRow[]> {
-  const found = new Map<Tenant, StateRow[]>();
-  for (const row of rows) append(found, row.tenant, row);
-  return found;
-}
-
-const entryKeyOf = ({ groupKey, receiver }: StandInMessage): string =>
-  JSON.stringify([groupKey, receiver.groupName, receiver.integration, receiver.index]);
-
-/** Runs in the owner. Rejects with AppError `unavailable` until it can notify. */
-async function takeBack(
-  core: AlertmanagerCore,
-  name: Tenant,
-  handed: readonly HandedAlert[],
-): Promise<{ readonly value: true }> {
-  const { clock, settings, timers } = core.parts;
-  await nextSlice(timers, 'intake', handed.length);
-  if (!core.isReady) throw new AppError('unavailable', 'the alertmanager is starting');
-  const { alerts, dispatcher, log } = core.tenantOf(name);
-  const now = clock.wall();
-  const byEntry = new Map<string, { alert: Alert; message: StandInMessage }[]>();
-  for (const { copy: text, messages } of handed) {
-    try {
-      const copy = decodeCopy(encodeUtf8(text), now, settings.matcherMode);
-      const { fingerprint } = copy.alert.labels;
-      // An alert may have timed out in the stand-in only because its sender has returned to the owner.
-      const hasTimedOut = isResolvedAt(copy.alert, now) && !isEndedBySender(copy.alert);
-      if (!hasTimedOut || (messages.length > 0 && alerts.get(fingerprint) === undefined))
-        alerts.peers.takeCopy(copy);
-      const alert = alerts.get(fingerprint);
-      if (alert !== undefined)
-        for (const message of messages) append(byEntry, entryKeyOf(message), { alert, message });
-    } catch (error) {
-      // The store has counted and logged an alert that exceeds a limit.
-      if (!(error instanceof AppError)) throw error;
-    }
-  }
-  for (const notified of byEntry.values()) {
-    const { groupKey, receiver } = (notified[0] as (typeof notified)[number]).message;
-    const entry = withStandInAlerts(log.nflog.get(groupKey, receiver), notified, now);
-    if (entry === undefined) continue;
-    log.renew(entry);
-    // An ended alert only gets a group if the log lists it.
-    for (const { alert } of notified) if (isResolvedAt(alert, now)) dispatcher.insert(alert);
-  }
-  return { value: true };
+function knownAlerts({ notified, tenant }: StandIn): readonly KnownAlert[] {
+  const peers = tenant?.alerts.peers;
+  const deleted = [...notified].flatMap(([fingerprint, { alert }]) =>
+    peers?.copyOf(fingerprint) === undefined
+      ? [{ alert, changedAt: Math.floor(msOf(alert.updatedAt)), resendMs: 0 }]
+      : [],
+  );
+  return [...(peers?.copies() ?? []), ...deleted].map((copy) => ({
+    copy,
+    messages: [...(notified.get(copy.alert.labels.fingerprint)?.messages.values() ?? [])],
+  }));
 }

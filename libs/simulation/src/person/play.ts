@@ -25,6 +25,7 @@ export interface Script extends Pick<
   | 'senderOutages'
   | 'senderSkewMs'
   | 'resends'
+  | 'isStandingIn'
 > {
   readonly topology: Topology;
   readonly isBalanced: boolean;

@@ -58,7 +58,7 @@ interface Paths {
  */
 export function startPrometheus(
   { alertmanagers, world }: Universe,
-  story: Pick<Story, 'lengthMs' | 'problems' | 'senderOutages' | 'senderSkewMs' | 'timers'>,
+  story: Pick<Story, 'isStandingIn' | 'lengthMs' | 'problems' | 'senderOutages' | 'senderSkewMs' | 'timers'>,
   { faults, isBalanced, isSenderCutOff }: Paths,
 ): Story['reports'] {
   const { lengthMs, senderOutages, senderSkewMs, timers } = story;
@@ -80,7 +80,7 @@ export function startPrometheus(
     const keepers = targets.filter(staysConnected);
     const isOnEachSide = partitions
       .filter(({ at, until }) => at < now + timers.validMs && now < until)
-      .filter(({ nodes }) => !isBridged(alertmanagers, nodes))
+      .filter(({ nodes }) => story.isStandingIn !== true && !isBridged(alertmanagers, nodes))
       .every(({ nodes }) => new Set(keepers.map(({ name }) => nodes.includes(name))).size === 2);
     const isKept = alertmanagers.length === 1 || (keepers.length > 0 && isOnEachSide);
     const alerts = due.flatMap((problem) => {

@@ -79,6 +79,8 @@ export interface Story {
   readonly restarts: readonly Span[];
   /** Some replicas cannot reach the others. */
   readonly partitions: readonly Partition[];
+  /** The partitions separate two cells that both reach the database, and no tenant moves. */
+  readonly isStandingIn?: boolean;
   readonly sourceOutages: readonly SourceOutage[];
   /** The Prometheus server sends nothing. */
   readonly senderOutages: readonly Span[];

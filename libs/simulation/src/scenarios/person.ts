@@ -433,6 +433,23 @@ function withSplitMove(random: Random): Script {
   };
 }
 
+/** The tenant stays in cell a. Cell b cannot reach it, and gets some or all of the alerts. The database works. */
+function withStandIn(random: Random): Script {
+  const script = everyday(random, 12 * MINUTE_MS);
+  const alertmanagers = pick(random, [2, 2, 4]);
+  const replicas = names('am', alertmanagers);
+  const [a, b] = [replicas.slice(0, alertmanagers / 2), replicas.slice(alertmanagers / 2)];
+  const isBalanced = isOneIn(random, 2);
+  return {
+    ...script,
+    topology: { ...script.topology, alertmanagers, cells: ['a', 'b'], isStoreShared: true },
+    isBalanced,
+    isSenderCutOff: !isBalanced,
+    isStandingIn: true,
+    faults: [partition(a, b, between(random, 60_000, 240_000), between(random, 240_000, 400_000))],
+  };
+}
+
 const scenario = (name: string, about: string, script: (random: Random) => Script): PersonScenario => ({
   name,
   about,
@@ -465,4 +482,5 @@ export const personScenarios: readonly PersonScenario[] = [
   scenario('move-crash', 'replicas and the database fail while the tenant moves', withMovesAndCrashes),
   scenario('move-partition', 'cells or replicas are cut off while the tenant moves', withMovesAndPartitions),
   scenario('move-split', 'the cells of an interrupted move are cut off from each other', withSplitMove),
+  scenario('stand-in', 'a cell stands in for an owner that runs and notifies, too', withStandIn),
 ];
