@@ -67,7 +67,7 @@ export class TenantFolder {
         grafanaSources: sources.get(tenant) ?? [],
         provisioning: rules.get(tenant) ?? [],
       };
-      tenants.set(tenant, { load: () => this.#inTurn(() => filesOf(join(tenantsPath, tenant), paths)) });
+      tenants.set(tenant, { load: () => this.#queued(() => filesOf(join(tenantsPath, tenant), paths)) });
     }
     const limits =
       tenantsLimitsFile === ''
@@ -84,7 +84,7 @@ export class TenantFolder {
   }
 
   /** Only a few tenants are read at once, so that thousands of them need few file descriptors. */
-  #inTurn<T>(read: () => Promise<T>): Promise<T> {
+  #queued<T>(read: () => Promise<T>): Promise<T> {
     const done = Promise.resolve(this.#reading.shift()).then(() =>
       withTimeout(this.#timers, READ_MAX_MS, 'folder of the tenant', read()),
     );

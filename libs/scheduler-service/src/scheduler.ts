@@ -97,7 +97,7 @@ export interface SchedulerParts extends Seams {
   /** For regular checks, which may come a little earlier or later. */
   readonly checkTimers?: Timers;
   /** Called before each evaluation of a rule, which waits for the result. */
-  readonly waitForTurn?: () => Promise<void> | undefined;
+  readonly waitForTimeSlice?: () => Promise<void> | undefined;
   /** Returns the current limits of the tenant. */
   readonly ruleLimits?: () => RuleLimits;
 }

@@ -15,7 +15,7 @@ import { ruleRunnersOf } from './rule-runners.ts';
 import { groupKeyOf, type LoadedGroup } from './rule-set.ts';
 
 export interface GroupRunnerDeps extends RunnerDeps {
-  readonly waitForTurn?: () => Promise<void> | undefined;
+  readonly waitForTimeSlice?: () => Promise<void> | undefined;
   /** Called before the first evaluation of a group after its start. */
   readonly onFirstEvaluation?: (group: GroupRunner) => void;
   /** Called after each complete evaluation of a group. */
@@ -230,8 +230,8 @@ export class GroupRunner {
       const waiting = stage.values();
       const work = async (): Promise<void> => {
         for (const runner of waiting) {
-          const turn = this.#deps.waitForTurn?.();
-          if (turn !== undefined) await turn;
+          const slice = this.#deps.waitForTimeSlice?.();
+          if (slice !== undefined) await slice;
           if (this.#isStopped) return;
           const count = await runner.evaluate(slot);
           samples += count;

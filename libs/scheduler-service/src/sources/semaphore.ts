@@ -5,7 +5,7 @@ import type { Timers } from '@tocsin/kernel';
 export class Semaphore {
   readonly #limit: number;
   readonly #timers: Timers;
-  /** Callbacks of waiting operations, called when it is their turn. */
+  /** Callbacks of waiting operations, called when they get a slot. */
   readonly #waiting = new Set<() => void>();
   #acquired = 0;
 
@@ -19,12 +19,12 @@ export class Semaphore {
    * AppError `deadline` after `waitMs`.
    */
   async acquire(waitMs: number, what: string): Promise<() => void> {
-    if (this.#acquired >= this.#limit) await this.#waitForTurn(waitMs, what);
+    if (this.#acquired >= this.#limit) await this.#waitForSlot(waitMs, what);
     else this.#acquired++;
     return () => this.#release();
   }
 
-  #waitForTurn(waitMs: number, what: string): Promise<void> {
+  #waitForSlot(waitMs: number, what: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const acquire = (): void => {
         cancel();

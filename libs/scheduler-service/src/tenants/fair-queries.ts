@@ -7,7 +7,7 @@
  *
  * So a tenant gets a further connection only while it holds fewer than are still free. One tenant gets half of them,
  * two get a third each, and so on, which always leaves some for a tenant that has none. A connection that becomes free
- * goes to the waiting tenant that holds fewest. Among equals, they take turns.
+ * goes to the waiting tenant that holds fewest. Among equals, the order is round-robin.
  */
 import { AppError, type Clock, type OutboundHttp, type Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
@@ -38,7 +38,7 @@ export class FairQueries {
     let { timeoutMs } = request;
     if (!server.tryTake(tenant)) {
       const deadline = clock.mono() + timeoutMs;
-      await server.waitForTurn(tenant, timeoutMs, timers);
+      await server.waitForConnection(tenant, timeoutMs, timers);
       timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
     }
     try {
@@ -69,7 +69,7 @@ class Server {
   }
 
   /** Resolves when the tenant has got a connection. Rejects with AppError `deadline`. */
-  waitForTurn(tenant: Tenant, waitMs: number, timers: Timers): Promise<void> {
+  waitForConnection(tenant: Tenant, waitMs: number, timers: Timers): Promise<void> {
     const queue = this.#waiting.get(tenant) ?? new Set();
     this.#waiting.set(tenant, queue);
     return new Promise((resolve, reject) => {

@@ -27,7 +27,7 @@ import { readRuleLimits, type RuleLimits } from './tenant-limits.ts';
 import { alertmanagersOfTenants } from './tenant-links.ts';
 import { TenantMeters } from './tenant-meters.ts';
 import { followTenantsHandler, schedulersOfTenants } from './tenant-streams.ts';
-import { takingTurns } from './turns.ts';
+import { timeSlicer } from './time-slices.ts';
 
 export interface TenantList {
   /** The names were not checked yet. */
@@ -132,7 +132,7 @@ class Tenants {
       ...parts,
       meter: this.#meters.of(''),
       http: this.#queries.of(''),
-      waitForTurn: takingTurns(parts.timers),
+      waitForTimeSlice: timeSlicer(parts.timers),
       problemsOfTenants: () => this.#problems(),
     });
     const problems = await this.#apply(list, parts.settings.isStrict);
@@ -328,7 +328,7 @@ class Tenants {
       http: this.#queries.of(tenant),
       shareProbe: this.#shareProbe,
       checkTimers: this.#checkTimers,
-      waitForTurn: takingTurns(this.#parts.timers),
+      waitForTimeSlice: timeSlicer(this.#parts.timers),
       store: this.#state.of(tenant),
       ruleStore: this.#ruleStore,
       ruleCopy: this.#source.ruleCopyOf?.(tenant),

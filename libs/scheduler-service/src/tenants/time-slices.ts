@@ -5,22 +5,22 @@
  */
 import type { Timers } from '@tocsin/kernel';
 
-/** These take about 10 ms. */
-const RULES_PER_TURN = 50;
+/** A time slice of this many rules takes about 10 ms. */
+const RULES_PER_SLICE = 50;
 
 /** Returns a function to call before each evaluation of one tenant. It returns a promise if that has to wait. */
-export function takingTurns(timers: Timers): () => Promise<void> | undefined {
+export function timeSlicer(timers: Timers): () => Promise<void> | undefined {
   const waiting: (() => void)[] = [];
-  let left = RULES_PER_TURN;
-  const nextTurn = (): void => {
-    const starting = waiting.splice(0, RULES_PER_TURN);
-    left = RULES_PER_TURN - starting.length;
+  let left = RULES_PER_SLICE;
+  const beginSlice = (): void => {
+    const starting = waiting.splice(0, RULES_PER_SLICE);
+    left = RULES_PER_SLICE - starting.length;
     for (const start of starting) start();
-    if (waiting.length > 0) timers.after(0, nextTurn);
+    if (waiting.length > 0) timers.after(0, beginSlice);
   };
   return () => {
     if (left-- > 0) return undefined;
-    if (waiting.length === 0) timers.after(0, nextTurn);
+    if (waiting.length === 0) timers.after(0, beginSlice);
     return new Promise((start) => waiting.push(start));
   };
 }
