@@ -1,6 +1,7 @@
 /** Shows in the top bar who is signed in, and which tenant and labels they see. Without a login it shows nothing. */
 import type { Me } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Select } from '../shared/controls.tsx';
 import { root } from '../shared/server.ts';
 import { limitWords, rolesOf } from './rights.ts';
 import { SignInLink, SignOut } from './sign-in.tsx';
@@ -18,18 +19,17 @@ export function Account(): ReactElement {
 
 /** Another tenant is a new page, so that no data of the previous one remains. */
 const TenantChoice = ({ me }: { readonly me: Me }): ReactElement => (
-  <select
-    className="input"
+  <Select
     aria-label="Tenant"
     value={me.tenant}
-    onChange={({ target }) => location.assign(`${root}?tenant=${encodeURIComponent(target.value)}`)}
+    onText={(text) => location.assign(`${root}?tenant=${encodeURIComponent(text)}`)}
   >
     {me.tenants.map((name) => (
       <option key={name} value={name}>
         {name || 'Default tenant'}
       </option>
     ))}
-  </select>
+  </Select>
 );
 
 function Person({ me }: { readonly me: Me }): ReactElement {

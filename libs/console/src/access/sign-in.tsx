@@ -3,6 +3,7 @@ import type { Me } from '@tocsin/api';
 import type { SignInError } from '@tocsin/kernel';
 import { useEffect, useState, type ReactElement, type ReactNode } from 'react';
 import { useLocation, useSearch } from 'wouter';
+import { ErrorNotice, TextButton } from '../shared/controls.tsx';
 import { root } from '../shared/server.ts';
 import './access.css';
 import { firstMe, useMe, useMeUpdates } from './use-me.ts';
@@ -63,11 +64,7 @@ export function Entrance({ children }: { readonly children: ReactNode }): ReactN
 const NotSignedIn = ({ me }: { readonly me: Me }): ReactElement => (
   <>
     <h1>{hasSessionEnded(me) ? 'Your session has ended' : 'Sign in to see alerts'}</h1>
-    {signInError !== undefined && (
-      <p className="notice bad" role="alert">
-        {signInError}
-      </p>
-    )}
+    {signInError !== undefined && <ErrorNotice>{signInError}</ErrorNotice>}
     <p className="dim">
       {me.canSignIn
         ? 'You return to this page afterwards.'
@@ -126,9 +123,7 @@ function OpenBanner(): ReactNode {
             Require a login with <code className="mono">--security.file</code>.
           </span>
         </p>
-        <button type="button" className="link" onClick={hide}>
-          Hide
-        </button>
+        <TextButton onClick={hide}>Hide</TextButton>
       </aside>
     )
   );

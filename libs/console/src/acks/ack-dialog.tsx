@@ -2,6 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { getAcks } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button, Form, TextField } from '../shared/controls.tsx';
 import { Dialog } from '../shared/dialog.tsx';
 import { rememberedName, rememberName } from '../shared/own-name.ts';
 import { client, useEndpoint } from '../shared/queries.ts';
@@ -42,37 +43,25 @@ function AckForm({ target }: { readonly target: AckTarget }): ReactElement {
     onSettled: () => void client.invalidateQueries(),
   });
   return (
-    <form
+    <Form
       className="ack-form"
-      onSubmit={(event) => {
-        event.preventDefault();
+      onSubmit={() => {
         if (signedIn === '') rememberName(createdBy.trim());
         mutate(() => acknowledge(target, { createdBy, note, duration }));
       }}
     >
       {ack !== null && <TakenWords ack={ack} />}
       {signedIn === '' && (
-        <label className="field">
-          <span>Your name</span>
-          <input
-            className="input"
-            required
-            maxLength={200}
-            autoComplete="name"
-            value={createdBy}
-            onChange={(event) => setCreatedBy(event.target.value)}
-          />
-        </label>
-      )}
-      <label className="field">
-        <span>Note (optional)</span>
-        <input
-          className="input"
-          maxLength={1_000}
-          value={note}
-          onChange={(event) => setNote(event.target.value)}
+        <TextField
+          label="Your name"
+          required
+          maxLength={200}
+          autoComplete="name"
+          value={createdBy}
+          onText={setCreatedBy}
         />
-      </label>
+      )}
+      <TextField label="Note (optional)" maxLength={1_000} value={note} onText={setNote} />
       <DurationField duration={duration} choose={setDuration} />
       <p className="dim">
         Tocsin stops its repeats and escalation. New and resolved alerts are still sent.{' '}
@@ -88,20 +77,13 @@ function AckForm({ target }: { readonly target: AckTarget }): ReactElement {
           {ack === null || ack.uncovered ? 'I take it' : ack.createdBy === createdBy ? 'Save' : 'Take over'}
         </button>
         {ack !== null && (
-          <button
-            type="button"
-            className="button"
-            disabled={isPending}
-            onClick={() => mutate(() => withdraw([ack]))}
-          >
+          <Button disabled={isPending} onClick={() => mutate(() => withdraw([ack]))}>
             Give it back
-          </button>
+          </Button>
         )}
-        <button type="button" className="button" onClick={close}>
-          Cancel
-        </button>
+        <Button onClick={close}>Cancel</Button>
       </p>
-    </form>
+    </Form>
   );
 }
 
@@ -116,15 +98,9 @@ const DurationField = ({
     <span>Until it ends, at most</span>
     <p className="actions">
       {[...new Set([...DURATIONS, duration])].map((each) => (
-        <button
-          type="button"
-          className="button"
-          key={each}
-          aria-pressed={each === duration}
-          onClick={() => choose(each)}
-        >
+        <Button key={each} aria-pressed={each === duration} onClick={() => choose(each)}>
           {each}
-        </button>
+        </Button>
       ))}
     </p>
   </div>

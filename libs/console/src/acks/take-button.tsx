@@ -1,6 +1,7 @@
 import type { AckSummary, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button } from '../shared/controls.tsx';
 import { rememberedName } from '../shared/own-name.ts';
 import { isPlainCluster } from '../shared/server.ts';
 import { listed } from '../shared/words.ts';
@@ -27,15 +28,14 @@ export function TakeButton({
   const mayRespond = me.may('respond', labels);
   if (!isTaken && !mayRespond) return null;
   return (
-    <button
-      type="button"
+    <Button
       className={isTaken ? 'button ack-taken' : 'button main'}
       disabled={!mayRespond}
       onClick={() => take(target)}
     >
       {isTaken ? takenWords(ack, me.name || rememberedName()) : 'I take it'}
       {hasKey && !isTaken && <kbd aria-hidden="true">a</kbd>}
-    </button>
+    </Button>
   );
 }
 

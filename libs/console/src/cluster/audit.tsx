@@ -2,9 +2,9 @@
 import { getAudit, type Output } from '@tocsin/api';
 import { AUDIT_RESULTS } from '@tocsin/kernel';
 import { useState, type ReactElement } from 'react';
-import { Link } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { OnlyTocsin } from '../frame/only-tocsin.tsx';
+import { Button, Select, Table, TextButton, TextInput, TextLink } from '../shared/controls.tsx';
 import { Dialog } from '../shared/dialog.tsx';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -71,78 +71,61 @@ function Records(): ReactElement {
       <section className="list" aria-label="Records" aria-busy={isPlaceholderData}>
         <div className="toolbar cluster-audit-filters">
           {Object.entries(FILTERS).map(([name, label]) => (
-            <input
+            <TextInput
               key={name}
-              className="input"
               type="search"
               aria-label={label}
               placeholder={label}
               value={view.get(name) ?? ''}
-              onChange={({ target }) => filter({ [name]: target.value })}
+              onText={(typed) => filter({ [name]: typed })}
             />
           ))}
-          <select
-            className="input"
+          <Select
             aria-label="Result"
             value={view.get('result') ?? ''}
-            onChange={({ target }) => filter({ result: target.value })}
+            onText={(typed) => filter({ result: typed })}
           >
             <option value="">All results</option>
             {AUDIT_RESULTS.map((result) => (
               <option key={result}>{result}</option>
             ))}
-          </select>
+          </Select>
           <label className="dim">
             until <TimeField value={view.get('to') ?? ''} onChange={(to) => filter({ to })} />
           </label>
-          {view.has('before') && (
-            <button type="button" className="button" onClick={() => filter({})}>
-              Back to the newest
-            </button>
-          )}
+          {view.has('before') && <Button onClick={() => filter({})}>Back to the newest</Button>}
         </div>
         {data === undefined ? (
           <Pending what="the audit trail" error={error} />
         ) : data.records.length === 0 ? (
           <Blank title="No record was found">Filters match whole values, such as silence.expire.</Blank>
         ) : (
-          <table className="table stacked cluster-audit">
-            <thead>
-              <tr>
-                <th>When</th>
-                <th>Who</th>
-                {hasTenants && <th>Tenant</th>}
-                <th>Action</th>
-                <th>Object</th>
-                <th>Result</th>
+          <Table
+            className="table stacked cluster-audit"
+            head={['When', 'Who', ...(hasTenants ? ['Tenant'] : []), 'Action', 'Object', 'Result']}
+          >
+            {data.records.map((record) => (
+              <tr key={record.id}>
+                <td>
+                  <Time at={record.at} now={now} withSeconds />
+                </td>
+                <td>{callerOf(record)}</td>
+                {hasTenants && <td>{record.tenant}</td>}
+                <th scope="row">
+                  <TextButton onClick={() => show(record)}>{record.action}</TextButton>
+                </th>
+                <td className="fill mono">{record.object}</td>
+                <td className={/^(?:done|started)$/.test(record.result) ? 'dim' : 'warn-text'}>
+                  {resultOf(record)}
+                </td>
               </tr>
-            </thead>
-            <tbody>
-              {data.records.map((record) => (
-                <tr key={record.id}>
-                  <td>
-                    <Time at={record.at} now={now} withSeconds />
-                  </td>
-                  <td>{callerOf(record)}</td>
-                  {hasTenants && <td>{record.tenant}</td>}
-                  <th scope="row">
-                    <button type="button" className="link" onClick={() => show(record)}>
-                      {record.action}
-                    </button>
-                  </th>
-                  <td className="fill mono">{record.object}</td>
-                  <td className={/^(?:done|started)$/.test(record.result) ? 'dim' : 'warn-text'}>
-                    {resultOf(record)}
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+            ))}
+          </Table>
         )}
         {data?.next && (
-          <button type="button" className="more" onClick={() => change({ before: data.next ?? '' })}>
+          <Button className="more" onClick={() => change({ before: data.next ?? '' })}>
             Older records
-          </button>
+          </Button>
         )}
       </section>
       {shown && <Details record={shown} now={now} close={() => show(undefined)} />}
@@ -169,9 +152,7 @@ function Details({ record, now, close }: DetailsProps): ReactElement {
     From: address,
     Object:
       action.startsWith('silence.') && after !== undefined ? (
-        <Link className="link" href={`/silences?edit-silence=${encodeURIComponent(object)}`}>
-          {object}
-        </Link>
+        <TextLink href={`/silences?edit-silence=${encodeURIComponent(object)}`}>{object}</TextLink>
       ) : (
         object
       ),
@@ -207,9 +188,7 @@ function Details({ record, now, close }: DetailsProps): ReactElement {
         )}
       </div>
       <p className="actions">
-        <button type="button" className="button" onClick={close}>
-          Close
-        </button>
+        <Button onClick={close}>Close</Button>
       </p>
     </Dialog>
   );

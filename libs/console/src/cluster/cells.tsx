@@ -1,6 +1,7 @@
 import { getCells } from '@tocsin/api';
 import type { CellReport } from '@tocsin/cluster';
 import type { ReactElement } from 'react';
+import { Table } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { formatCount } from '../shared/words.ts';
 
@@ -21,37 +22,29 @@ export function Cells({ own, seesAll }: Props): ReactElement {
   };
   return (
     <section className="list" aria-label="Cells">
-      <table className="table stacked cluster-members">
-        <thead>
-          <tr>
-            <th>Cell</th>
-            <th>State</th>
-            <th className="right">Tenants</th>
-            <th className="right">Alerts</th>
-            <th className="right">Groups</th>
+      <Table
+        className="table stacked cluster-members"
+        head={['Cell', 'State', '#Tenants', '#Alerts', '#Groups']}
+      >
+        {cells.map(({ error, name, tenants }) => (
+          <tr key={name}>
+            <th scope="row">{name}</th>
+            <td className={error === undefined ? 'fill dim' : 'fill warn-text'} title={error}>
+              {error === undefined ? 'reachable' : '✕ unreachable'}{' '}
+              {name === own.name && <span className="tag">its replicas are shown below</span>}
+            </td>
+            <td className="right" data-label="tenants">
+              {formatCount(tenants)}
+            </td>
+            <td className="right" data-label="alerts">
+              {total(name, 'alerts')}
+            </td>
+            <td className="right" data-label="groups">
+              {total(name, 'groups')}
+            </td>
           </tr>
-        </thead>
-        <tbody>
-          {cells.map(({ error, name, tenants }) => (
-            <tr key={name}>
-              <th scope="row">{name}</th>
-              <td className={error === undefined ? 'fill dim' : 'fill warn-text'} title={error}>
-                {error === undefined ? 'reachable' : '✕ unreachable'}{' '}
-                {name === own.name && <span className="tag">its replicas are shown below</span>}
-              </td>
-              <td className="right" data-label="tenants">
-                {formatCount(tenants)}
-              </td>
-              <td className="right" data-label="alerts">
-                {total(name, 'alerts')}
-              </td>
-              <td className="right" data-label="groups">
-                {total(name, 'groups')}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
     </section>
   );
 }

@@ -2,6 +2,7 @@
 import { getCluster, getConfiguration } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { copyText } from '../shared/clipboard.ts';
+import { Button } from '../shared/controls.tsx';
 import { PageHead, Pending } from '../shared/page.tsx';
 import { useAnswer, useEndpoint } from '../shared/queries.ts';
 import { RequestError } from '../shared/server.ts';
@@ -64,9 +65,7 @@ export function Configuration(): ReactElement {
       ) : (
         <section className="list" aria-label="Running configuration">
           <div className="toolbar">
-            <button type="button" className="button" onClick={() => void copyText(yaml)}>
-              Copy
-            </button>
+            <Button onClick={() => void copyText(yaml)}>Copy</Button>
             <span className="dim">
               Secrets are masked, so this text cannot replace the file.
               {isOnlyV2 && ' This alertmanager does not say whether its last reload worked.'}

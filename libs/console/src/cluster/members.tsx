@@ -2,6 +2,7 @@ import { deleteMissingMember, type ShownCluster } from '@tocsin/api';
 import type { MemberReport, MissingMember } from '@tocsin/cluster';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button } from '../shared/controls.tsx';
 import { useAction } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
@@ -134,14 +135,9 @@ function Missing({
       <td className="fill dim">{address}</td>
       <td colSpan={6} className="right">
         {mayDismiss && (
-          <button
-            type="button"
-            className="button small"
-            disabled={dismiss.isPending}
-            onClick={() => dismiss.mutate()}
-          >
+          <Button className="button small" disabled={dismiss.isPending} onClick={() => dismiss.mutate()}>
             Dismiss
-          </button>
+          </Button>
         )}
       </td>
     </tr>

@@ -5,6 +5,7 @@ import { Link, useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { TestButton } from '../delivery/receiver-actions.tsx';
 import { copyText } from '../shared/clipboard.ts';
+import { Button, TextInput, TextLink } from '../shared/controls.tsx';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { useRouting } from '../shared/saving.ts';
@@ -108,13 +109,12 @@ function List({
   return (
     <div className="list">
       <div className="toolbar">
-        <input
-          className="input"
+        <TextInput
           type="search"
           aria-label="Find a contact point"
           placeholder="Name"
           value={search}
-          onChange={({ target }) => change({ search: target.value })}
+          onText={(text) => change({ search: text })}
         />
         {rows.length > ROWS_MAX && (
           <span className="dim">
@@ -179,9 +179,7 @@ function PointRow({
         {receiver?.isUsed ? (
           <span className="dim">in use</span>
         ) : (
-          <Link className="link" href="/lab">
-            No route uses it
-          </Link>
+          <TextLink href="/lab">No route uses it</TextLink>
         )}
       </td>
       <td className="fill dim" title={uid === undefined ? owner : undefined}>
@@ -191,9 +189,7 @@ function PointRow({
         <div className="row-buttons">
           {of && <TestButton label="Send a test" of={{ receiver: name, ...of }} />}
           {uid === undefined ? (
-            <button type="button" className="button" onClick={() => void copyText(receiver?.yaml ?? '')}>
-              Copy as YAML
-            </button>
+            <Button onClick={() => void copyText(receiver?.yaml ?? '')}>Copy as YAML</Button>
           ) : (
             mayEdit && (
               <Link className="button" href={`/contact-points?edit=${encodeURIComponent(uid)}`}>

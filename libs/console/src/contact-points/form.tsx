@@ -4,6 +4,7 @@ import { testReceivers, type ShownContactPoint, type ShownRouting } from '@tocsi
 import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { copyText } from '../shared/clipboard.ts';
+import { Button, ErrorNotice, Field, Form, Select, TextField } from '../shared/controls.tsx';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { basedOn, changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
 import { call, save } from '../shared/server.ts';
@@ -89,11 +90,10 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
   const name = point.name.trim();
   const isJoining = name !== base?.name && routing.receivers.some((each) => each.name === name);
   return (
-    <form
+    <Form
       className="card point-fields point-form"
       aria-label="Contact point"
-      onSubmit={(event) => {
-        event.preventDefault();
+      onSubmit={() => {
         if (canSave && !hasConflict) write.mutate({ ...point, name });
       }}
     >
@@ -102,15 +102,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
           A tool such as Terraform wrote this contact point. Its next run may undo your change.
         </p>
       )}
-      <label className="field">
-        <span>Name</span>
-        <input
-          className="input"
-          required
-          value={point.name}
-          onChange={({ target }) => change(['name'], target.value)}
-        />
-      </label>
+      <TextField label="Name" required value={point.name} onText={(typed) => change(['name'], typed)} />
       {base !== undefined && name !== base.name && (
         <p className="warn-text">
           Rules that name {base.name} in their own notification settings are not changed.
@@ -122,15 +114,13 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
         </p>
       )}
       <div className="field">
-        <label className="field">
-          <span>Integration</span>
-          <select
-            className="input"
+        <Field label="Integration">
+          <Select
             disabled={base !== undefined}
             value={integration?.type}
-            onChange={({ target }) => {
+            onText={(typed) => {
               setChanges(changes.filter(([[field]]) => field !== 'settings'));
-              change(['type'], target.value.replace('grafana/', ''));
+              change(['type'], typed.replace('grafana/', ''));
             }}
           >
             {types.map(({ title, type }) => (
@@ -138,8 +128,8 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
                 {title}
               </option>
             ))}
-          </select>
-        </label>
+          </Select>
+        </Field>
         <Doc text={integration?.doc ?? `The type ${point.type} is unknown.`} />
       </div>
       {fieldsOf(integration?.settings.filter(isMain))}
@@ -174,9 +164,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
         />
       )}
       {write.error !== null && !(hasConflict && isRefusal(write.error)) && (
-        <p className="notice bad" role="alert">
-          {saveFailure(write.error)}
-        </p>
+        <ErrorNotice>{saveFailure(write.error)}</ErrorNotice>
       )}
       <div aria-live="polite">
         {test.isPending && <p className="notice">Sending the test…</p>}
@@ -197,9 +185,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
         >
           It says that it is a test, but it notifies people like any other message.
         </ConfirmButton>
-        <button type="button" className="button" onClick={() => void copyText(yamlOf(point))}>
-          Copy as YAML
-        </button>
+        <Button onClick={() => void copyText(yamlOf(point))}>Copy as YAML</Button>
         {canSave && base !== undefined && (
           <ConfirmButton
             label="Delete"
@@ -211,9 +197,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
             a route uses cannot be deleted.
           </ConfirmButton>
         )}
-        <button type="button" className="button" onClick={close}>
-          Cancel
-        </button>
+        <Button onClick={close}>Cancel</Button>
       </div>
       {!test.isPossible && (
         <small className="dim">
@@ -221,7 +205,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
           {!routing.canTestUnsaved && ', unless the alertmanagers have --web.test-given-receivers'}.
         </small>
       )}
-    </form>
+    </Form>
   );
 }
 
@@ -287,9 +271,9 @@ function Conflict({
         </p>
       )}
       <p>
-        <button type="button" className="button" onClick={accept}>
+        <Button onClick={accept}>
           {theirs === undefined ? 'Continue as a new contact point' : 'Apply my changes to the new version'}
-        </button>
+        </Button>
       </p>
     </div>
   );

@@ -1,5 +1,6 @@
 /** The field for one row in the table of settings of an integration. */
 import { useId, useState, type ReactElement } from 'react';
+import { Button, TextButton } from '../shared/controls.tsx';
 import { PairsField } from '../shared/pairs-field.tsx';
 import { MASK, valueAt, type Path, type Point, type Setting } from './draft.ts';
 
@@ -57,14 +58,13 @@ export function SettingField(props: Props): ReactElement {
           <span>{label}</span>
           <p className="toolbar">
             This secret is saved, and is not shown again.
-            <button
-              type="button"
+            <Button
               className="button small"
               aria-label={`Replace ${name}`}
               onClick={() => change(path, undefined)}
             >
               Replace
-            </button>
+            </Button>
           </p>
         </>
       ) : type === 'map' ? (
@@ -84,14 +84,9 @@ export function SettingField(props: Props): ReactElement {
       {hasSecret && value !== MASK && (
         <small className="warn-text">
           The saved secret will be {value === undefined ? 'removed' : 'replaced'}.{' '}
-          <button
-            type="button"
-            className="link"
-            aria-label={`Keep ${name}`}
-            onClick={() => change(path, MASK)}
-          >
+          <TextButton aria-label={`Keep ${name}`} onClick={() => change(path, MASK)}>
             Keep it
-          </button>
+          </TextButton>
         </small>
       )}
       <Doc

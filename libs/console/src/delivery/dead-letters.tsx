@@ -1,6 +1,7 @@
 import { deleteDeadLetter, type DeadLetterSummary } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button, Table } from '../shared/controls.tsx';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { shortError } from '../shared/problem.ts';
 import { useAction } from '../shared/queries.ts';
@@ -28,38 +29,36 @@ export function DeadLetters({
         Not delivered <span>{counted(letters.length, 'notification')}, kept for 7 days</span>
       </h2>
       <div className="list">
-        <table className="table stacked">
-          <tbody>
-            {letters
-              .slice(-shown)
-              .toReversed()
-              .map((letter) => (
-                <tr key={letter.id}>
-                  <td className="dim">
-                    <Time at={letter.since} now={now} withSeconds />
-                  </td>
-                  <td>{letter.receiver}</td>
-                  <td className="fill">
-                    <GroupName labels={letter.groupLabels} />
-                  </td>
-                  <td className="dim" title={letter.error}>
-                    {counted(letter.alerts, 'alert')} · {letter.state === 'ended' && 'ended meanwhile · '}
-                    {shortError(letter.error)}
-                  </td>
-                  <td>
-                    <div className="row-buttons">
-                      <ResendButton label="Resend" letters={[letter]} />
-                      <DeleteButton letter={letter} />
-                    </div>
-                  </td>
-                </tr>
-              ))}
-          </tbody>
-        </table>
+        <Table>
+          {letters
+            .slice(-shown)
+            .toReversed()
+            .map((letter) => (
+              <tr key={letter.id}>
+                <td className="dim">
+                  <Time at={letter.since} now={now} withSeconds />
+                </td>
+                <td>{letter.receiver}</td>
+                <td className="fill">
+                  <GroupName labels={letter.groupLabels} />
+                </td>
+                <td className="dim" title={letter.error}>
+                  {counted(letter.alerts, 'alert')} · {letter.state === 'ended' && 'ended meanwhile · '}
+                  {shortError(letter.error)}
+                </td>
+                <td>
+                  <div className="row-buttons">
+                    <ResendButton label="Resend" letters={[letter]} />
+                    <DeleteButton letter={letter} />
+                  </div>
+                </td>
+              </tr>
+            ))}
+        </Table>
         {letters.length > shown && (
-          <button type="button" className="more" onClick={() => setShown(shown + ROWS_AT_ONCE)}>
+          <Button className="more" onClick={() => setShown(shown + ROWS_AT_ONCE)}>
             {letters.length - shown} more
-          </button>
+          </Button>
         )}
       </div>
     </section>

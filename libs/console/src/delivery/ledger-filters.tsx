@@ -1,6 +1,6 @@
 import { getCluster } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { Button, Select, TextLink } from '../shared/controls.tsx';
 import { useLabelValues } from '../shared/label-values.ts';
 import { useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -16,12 +16,7 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
   const { members = [], missingMembers = [] } =
     useEndpoint(getCluster, {}, { refetchInterval: false }).data ?? {};
   const choice = (name: string, values: readonly string[]): ReactElement => (
-    <select
-      className="input"
-      aria-label={name}
-      value={view.get(name) ?? ''}
-      onChange={({ target }) => change({ [name]: target.value })}
-    >
+    <Select aria-label={name} value={view.get(name) ?? ''} onText={(text) => change({ [name]: text })}>
       <option value="">All {name}s</option>
       {[...new Set([...view.getAll(name), ...values])]
         .slice(0, OPTIONS_MAX)
@@ -31,7 +26,7 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
             {value}
           </option>
         ))}
-    </select>
+    </Select>
   );
   return (
     <div className="toolbar delivery-filters">
@@ -46,18 +41,14 @@ export function LedgerFilters({ receivers }: { readonly receivers: readonly stri
         until <TimeField value={view.get('to') ?? ''} onChange={(to) => change({ to })} />
       </label>
       {view.has('fingerprint') && (
-        <Link className="link" href={`/alerts/${encodeURIComponent(view.get('fingerprint') ?? '')}`}>
+        <TextLink href={`/alerts/${encodeURIComponent(view.get('fingerprint') ?? '')}`}>
           Only about one alert
-        </Link>
+        </TextLink>
       )}
       {LEDGER_FILTERS.some((name) => view.has(name)) && (
-        <button
-          type="button"
-          className="button"
-          onClick={() => change(Object.fromEntries(LEDGER_FILTERS.map((name) => [name, ''])))}
-        >
+        <Button onClick={() => change(Object.fromEntries(LEDGER_FILTERS.map((name) => [name, ''])))}>
           Clear
-        </button>
+        </Button>
       )}
     </div>
   );

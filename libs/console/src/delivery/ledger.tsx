@@ -2,6 +2,7 @@ import { keepPreviousData } from '@tanstack/react-query';
 import { getNotifications, pathOf, type NotificationPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { attemptCount } from '../shared/attempts.ts';
+import { Button, TextButton } from '../shared/controls.tsx';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -71,9 +72,9 @@ export function Ledger({
             />
           )}
           {next !== null && (
-            <button type="button" className="more" onClick={() => change({ to: next })}>
+            <Button className="more" onClick={() => change({ to: next })}>
               Older
-            </button>
+            </Button>
           )}
         </div>
       </section>
@@ -107,12 +108,7 @@ function Rows({ latest, ...props }: RowProps & { readonly latest: readonly Sent[
           <th>Time</th>
           <th>Receiver</th>
           <th>
-            Problem{' '}
-            {waiting > 0 && (
-              <button type="button" className="link" onClick={() => setHeld(latest)}>
-                {waiting} new
-              </button>
-            )}
+            Problem {waiting > 0 && <TextButton onClick={() => setHeld(latest)}>{waiting} new</TextButton>}
           </th>
           <th>Reason</th>
           <th className="right">Alerts</th>

@@ -1,8 +1,8 @@
 import type { SentNotification } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
 import { Message } from '../message/message.tsx';
 import { attemptCount } from '../shared/attempts.ts';
+import { Button, Table, TextLink } from '../shared/controls.tsx';
 import { Dialog } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';
@@ -49,9 +49,7 @@ export function MessageDialog({
     <Dialog label="Notification" className="delivery-message" onClose={onClose}>
       <header>
         <h2>{sent === undefined ? 'Notification' : <GroupName labels={sent.groupLabels} />}</h2>
-        <button type="button" className="button" onClick={onClose}>
-          Close
-        </button>
+        <Button onClick={onClose}>Close</Button>
       </header>
       {sent === undefined ? (
         <Pending what="this notification" error={error} />
@@ -86,9 +84,7 @@ function Facts({ now, sent }: { readonly sent: SentNotification; readonly now: s
         To <b>{sent.receiver}</b> ({sent.integration}): {sent.reason}, {formatCount(sent.firing)} firing,{' '}
         {formatCount(sent.resolved)} ended{digestOf !== null && `, in a digest of ${digestOf}`}.{' '}
         {fingerprint !== undefined && (
-          <Link className="link" href={`/alerts/${fingerprint}`}>
-            Who else was notified?
-          </Link>
+          <TextLink href={`/alerts/${fingerprint}`}>Who else was notified?</TextLink>
         )}
       </p>
       {sent.isDuplicate && (
@@ -96,22 +92,20 @@ function Facts({ now, sent }: { readonly sent: SentNotification; readonly now: s
       )}
       {sent.outcome !== 'delivered' && <p className="notice bad">{error}</p>}
       <div className="list">
-        <table className="table stacked" aria-label="Attempts">
-          <tbody>
-            {attempts.slice(-ATTEMPTS_MAX).map((attempt) => (
-              <tr key={attempt.at + attempt.replica}>
-                <td className="dim">
-                  <Time at={attempt.at} now={now} withSeconds />
-                </td>
-                <td>{attempt.replica}</td>
-                <td className="fill">
-                  <AttemptResult attempt={attempt} />
-                </td>
-                <td className="right dim not-phone">{formatDelay(attempt.latencyMs)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <Table aria-label="Attempts">
+          {attempts.slice(-ATTEMPTS_MAX).map((attempt) => (
+            <tr key={attempt.at + attempt.replica}>
+              <td className="dim">
+                <Time at={attempt.at} now={now} withSeconds />
+              </td>
+              <td>{attempt.replica}</td>
+              <td className="fill">
+                <AttemptResult attempt={attempt} />
+              </td>
+              <td className="right dim not-phone">{formatDelay(attempt.latencyMs)}</td>
+            </tr>
+          ))}
+        </Table>
       </div>
       {attempts.length > ATTEMPTS_MAX && (
         <p className="dim">

@@ -1,5 +1,6 @@
 import type { NotificationPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Table } from '../shared/controls.tsx';
 import { Time } from '../shared/time.tsx';
 import { counted, formatCount } from '../shared/words.ts';
 import { GroupName } from './group-name.tsx';
@@ -23,23 +24,21 @@ export const OnlyLogged = ({
       Sent, details unknown <span>the sender is unreachable, or has not recorded them</span>
     </h2>
     <div className="list">
-      <table className="table stacked">
-        <tbody>
-          {logged.map(({ at, firing, groupKey, receiver }, row) => (
-            <tr key={row}>
-              <td className="dim">
-                <Time at={at} now={now} withSeconds />
-              </td>
-              <td>{receiver}</td>
-              <td className="fill">
-                <GroupName labels={labelsOf(groupKey)} />
-              </td>
-              <td className="right">{formatCount(firing)} firing</td>
-              <td className="good-text">✓ sent</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Table>
+        {logged.map(({ at, firing, groupKey, receiver }, row) => (
+          <tr key={row}>
+            <td className="dim">
+              <Time at={at} now={now} withSeconds />
+            </td>
+            <td>{receiver}</td>
+            <td className="fill">
+              <GroupName labels={labelsOf(groupKey)} />
+            </td>
+            <td className="right">{formatCount(firing)} firing</td>
+            <td className="good-text">✓ sent</td>
+          </tr>
+        ))}
+      </Table>
       {leftOut > 0 && (
         <p className="message dim">
           {counted(leftOut, 'older notification')} not shown. Choose a receiver to see more.

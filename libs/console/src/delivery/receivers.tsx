@@ -1,5 +1,6 @@
 import type { DeadLetterSummary, ReceiverHealth } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { Button, Table } from '../shared/controls.tsx';
 import { useParameters } from '../shared/page.tsx';
 import { shortError } from '../shared/problem.ts';
 import { isFailing } from '../shared/receiver-words.ts';
@@ -50,47 +51,41 @@ export function Receivers({
     return <p className="notice">No receiver has an integration, so nobody can be notified.</p>;
   return (
     <section className="list delivery-receivers" aria-label="Receivers">
-      <table className="table stacked">
-        <tbody>
-          {sorted.slice(0, shown).map((health) => (
-            <Receiver
-              key={keyOf(health)}
-              health={health}
-              letters={letters.filter((each) => keyOf(each) === keyOf(health))}
-              now={now}
-            />
-          ))}
-          {folded.length > 0 && (
-            <tr>
-              <th scope="row">{counted(folded.length, shown === 0 ? 'receiver' : 'other')}</th>
-              <td>
-                {failing > 0 ? (
-                  <b className="bad">✕ {failing} failing</b>
-                ) : unconfirmed > 0 ? (
-                  <span className="warn-text">? {unconfirmed} unconfirmed</span>
-                ) : unused > 0 && latest !== '' ? (
-                  <span className="dim">
-                    {folded.length - unused} working, {unused} untried
-                  </span>
-                ) : (
-                  <Working at={latest} now={now} />
-                )}
-              </td>
-              <td className="fill not-phone" />
-              <td />
-              <td className="right">
-                <button
-                  type="button"
-                  className="button small"
-                  onClick={() => setUnfolded(unfolded + ROWS_AT_ONCE)}
-                >
-                  Show
-                </button>
-              </td>
-            </tr>
-          )}
-        </tbody>
-      </table>
+      <Table>
+        {sorted.slice(0, shown).map((health) => (
+          <Receiver
+            key={keyOf(health)}
+            health={health}
+            letters={letters.filter((each) => keyOf(each) === keyOf(health))}
+            now={now}
+          />
+        ))}
+        {folded.length > 0 && (
+          <tr>
+            <th scope="row">{counted(folded.length, shown === 0 ? 'receiver' : 'other')}</th>
+            <td>
+              {failing > 0 ? (
+                <b className="bad">✕ {failing} failing</b>
+              ) : unconfirmed > 0 ? (
+                <span className="warn-text">? {unconfirmed} unconfirmed</span>
+              ) : unused > 0 && latest !== '' ? (
+                <span className="dim">
+                  {folded.length - unused} working, {unused} untried
+                </span>
+              ) : (
+                <Working at={latest} now={now} />
+              )}
+            </td>
+            <td className="fill not-phone" />
+            <td />
+            <td className="right">
+              <Button className="button small" onClick={() => setUnfolded(unfolded + ROWS_AT_ONCE)}>
+                Show
+              </Button>
+            </td>
+          </tr>
+        )}
+      </Table>
     </section>
   );
 }

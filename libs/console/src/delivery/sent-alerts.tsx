@@ -1,6 +1,6 @@
 import { getEpisodes, type SentNotification } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { TextLink } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { matchersOfLabels } from '../shared/view.ts';
 import { counted } from '../shared/words.ts';
@@ -32,9 +32,7 @@ export function SentAlerts({ sent }: { readonly sent: SentNotification }): React
       <ul className="mono" aria-busy={isPending}>
         {fingerprints.slice(0, SHOWN_MAX).map((fingerprint) => (
           <li key={fingerprint}>
-            <Link className="link" href={`/alerts/${fingerprint}`}>
-              {nameOf(fingerprint)}
-            </Link>
+            <TextLink href={`/alerts/${fingerprint}`}>{nameOf(fingerprint)}</TextLink>
           </li>
         ))}
       </ul>

@@ -1,4 +1,5 @@
 import type { ReactElement } from 'react';
+import { Select } from '../shared/controls.tsx';
 import { firstData, root } from '../shared/server.ts';
 
 const { cluster = '', clusters = [] } = firstData.backends ?? {};
@@ -7,14 +8,14 @@ const serviceRoot = root.replace(/clusters\/[^/]+\/$/, '');
 /** Opens the same page in another cluster, if the console service has several. */
 export const ClusterChoice = ({ path }: { readonly path: string }): ReactElement | false =>
   clusters.length > 1 && (
-    <select
+    <Select
       className="input cluster-choice"
       aria-label="Cluster"
       value={cluster}
-      onChange={({ target }) => location.assign(`${serviceRoot}clusters/${target.value}${path}`)}
+      onText={(text) => location.assign(`${serviceRoot}clusters/${text}${path}`)}
     >
       {clusters.map((name) => (
         <option key={name}>{name}</option>
       ))}
-    </select>
+    </Select>
   );

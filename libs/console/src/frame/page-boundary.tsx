@@ -1,4 +1,5 @@
 import { Component, type ReactNode } from 'react';
+import { Button } from '../shared/controls.tsx';
 
 interface State {
   readonly error?: Error;
@@ -20,9 +21,9 @@ export class PageBoundary extends Component<{ readonly children: ReactNode }, St
           <h1>Cannot show this page</h1>
           <p>Tocsin may have been updated, or the connection is lost. {this.state.error.message}</p>
           <p className="actions">
-            <button type="button" className="button main" onClick={() => location.reload()}>
+            <Button className="button main" onClick={() => location.reload()}>
               Reload
-            </button>
+            </Button>
           </p>
         </div>
       </div>

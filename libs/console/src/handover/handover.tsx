@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState, type ReactElement } from 'react';
 import { Link } from 'wouter';
 import { copyText } from '../shared/clipboard.ts';
+import { Button } from '../shared/controls.tsx';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { root } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
@@ -41,15 +42,9 @@ export function Handover(): ReactElement {
         }
       >
         {PERIODS.map((period) => (
-          <button
-            key={period}
-            type="button"
-            className="button"
-            aria-pressed={period === since}
-            onClick={() => change({ since: period })}
-          >
+          <Button key={period} aria-pressed={period === since} onClick={() => change({ since: period })}>
             {period}
-          </button>
+          </Button>
         ))}
         <label>
           since
@@ -62,14 +57,13 @@ export function Handover(): ReactElement {
             onKeyDown={({ currentTarget, key }) => key === 'Enter' && currentTarget.blur()}
           />
         </label>
-        <button
-          type="button"
+        <Button
           className="button main"
           disabled={report === undefined || isPlaceholderData}
           onClick={() => report && void copyText(markdownOf(report, addressOf))}
         >
           Copy as Markdown
-        </button>
+        </Button>
       </PageHead>
       {report === undefined ? <Pending what="the handover" error={error} /> : <Sections report={report} />}
     </div>
@@ -124,9 +118,9 @@ function List({
           ))}
         </ul>
         {entries.length > limit && (
-          <button type="button" className="more" onClick={() => setLimit(Infinity)}>
+          <Button className="more" onClick={() => setLimit(Infinity)}>
             Show {entries.length - limit} more
-          </button>
+          </Button>
         )}
       </div>
     </section>

@@ -1,5 +1,6 @@
 /** Which alerts fired in the last 30 days, and how many messages people got. */
 import { useEffect, useState, type ReactElement } from 'react';
+import { Button, Form, TextInput } from '../shared/controls.tsx';
 import { useNow } from '../shared/live.ts';
 import { PageHead, useParameters } from '../shared/page.tsx';
 import { isMatcher, matcher, matchersOf, receiverPattern } from '../shared/view.ts';
@@ -27,40 +28,30 @@ export function History(): ReactElement {
     <div className="page">
       <PageHead title="History" summary="Which alerts fired, and how many messages people got">
         {PERIODS.map((period) => (
-          <button
+          <Button
             key={period}
-            type="button"
-            className="button"
             aria-pressed={period === count}
             onClick={() => change({ days: String(period), day: '' })}
           >
             {period} days
-          </button>
+          </Button>
         ))}
       </PageHead>
-      <form
-        className="toolbar history-search"
-        role="search"
-        onSubmit={(event) => {
-          event.preventDefault();
-          change({ search: draft });
-        }}
-      >
-        <input
-          className="input"
+      <Form className="toolbar history-search" role="search" onSubmit={() => change({ search: draft })}>
+        <TextInput
           type="search"
           aria-label="Search past alerts"
           placeholder={'A name, or team="search"'}
           value={draft}
-          onChange={({ target }) => {
-            setDraft(target.value);
-            if (target.value === '') change({ search: '' });
+          onText={(text) => {
+            setDraft(text);
+            if (text === '') change({ search: '' });
           }}
         />
         <button type="submit" className="button">
           Search
         </button>
-      </form>
+      </Form>
       <MessageChart
         days={days}
         filter={filter}

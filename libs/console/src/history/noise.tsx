@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { postNoise, type ShownNoise } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { copyText } from '../shared/clipboard.ts';
+import { Button } from '../shared/controls.tsx';
 import { inTurn, ReplayTable, timeZone, trustWords, Warnings } from '../shared/replay-table.tsx';
 import { call } from '../shared/server.ts';
 import { counted, formatAge, formatCount, formatTime, listed, withLocalTimes } from '../shared/words.ts';
@@ -21,18 +22,13 @@ export function Noise({ days }: { readonly days: number }): ReactElement {
           Noise <span>what interrupts people, and what would help</span>
         </h2>
         {data && (
-          <button type="button" className="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? 'Hide' : 'Show'}
-          </button>
+          </Button>
         )}
-        <button
-          type="button"
-          className="button"
-          disabled={isFetching}
-          onClick={() => (setOpen(true), void refetch())}
-        >
+        <Button disabled={isFetching} onClick={() => (setOpen(true), void refetch())}>
           {isFetching ? 'This takes up to 30 seconds…' : `Analyse ${days} days`}
-        </button>
+        </Button>
       </div>
       {error !== null && !isFetching && (
         <p className="notice" role="alert">
@@ -118,9 +114,9 @@ function Report({ report }: { readonly report: ShownNoise }): ReactElement {
               <b>Price:</b> {price}
             </p>
             <p className="dim">{instruction}</p>
-            <button type="button" className="button small" onClick={() => void copyText(yaml)}>
+            <Button className="button small" onClick={() => void copyText(yaml)}>
               Copy as YAML
-            </button>
+            </Button>
           </div>
           <pre className="code" tabIndex={0}>
             {yaml}

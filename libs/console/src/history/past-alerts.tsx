@@ -2,6 +2,7 @@ import { keepPreviousData } from '@tanstack/react-query';
 import { getEpisodes, type Arguments, type ShownEpisode } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Link } from 'wouter';
+import { Button, Table } from '../shared/controls.tsx';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, Pending } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -54,22 +55,20 @@ export function PastAlerts({
       <div className="list" aria-busy={isPlaceholderData}>
         {(cursors.length > 0 || next !== undefined) && (
           <div className="toolbar">
-            <button
-              type="button"
+            <Button
               className="button small"
               disabled={cursors.length === 0}
               onClick={() => setCursors(cursors.slice(0, -1))}
             >
               Newer
-            </button>
-            <button
-              type="button"
+            </Button>
+            <Button
               className="button small"
               disabled={next === undefined}
               onClick={() => isPlaceholderData || setCursors([...cursors, next ?? ''])}
             >
               Older
-            </button>
+            </Button>
             <span className="dim">Page {formatCount(cursors.length + 1)}</span>
           </div>
         )}
@@ -84,22 +83,14 @@ export function PastAlerts({
           </Blank>
         )}
         {episodes.length > 0 && (
-          <table className="table stacked history-alerts">
-            <thead>
-              <tr>
-                <th>Started</th>
-                <th>Alert</th>
-                <th className="right">Lasted</th>
-                <th className="right">Acknowledged</th>
-                <th className="right">Fired</th>
-              </tr>
-            </thead>
-            <tbody>
-              {episodes.map((episode) => (
-                <Row key={episode.fingerprint + episode.startsAt} episode={episode} now={now} />
-              ))}
-            </tbody>
-          </table>
+          <Table
+            className="table stacked history-alerts"
+            head={['Started', 'Alert', '#Lasted', '#Acknowledged', '#Fired']}
+          >
+            {episodes.map((episode) => (
+              <Row key={episode.fingerprint + episode.startsAt} episode={episode} now={now} />
+            ))}
+          </Table>
         )}
       </div>
     </section>

@@ -1,6 +1,7 @@
 import { keepPreviousData } from '@tanstack/react-query';
 import { getAlertPage, getEpisodes, type ShownAlert } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { Button, TextInput } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { whereOf } from '../shared/problem.ts';
 import { isMatcher, matchersOf, receiverPattern } from '../shared/view.ts';
@@ -35,29 +36,22 @@ export function AlertPicker({
     <div className="field">
       <span>Or pick one</span>
       <div className="toolbar">
-        <button
-          type="button"
-          className="button small"
-          aria-pressed={!isPast}
-          onClick={() => setWeekStart(undefined)}
-        >
+        <Button className="button small" aria-pressed={!isPast} onClick={() => setWeekStart(undefined)}>
           Firing
-        </button>
-        <button
-          type="button"
+        </Button>
+        <Button
           className="button small"
           aria-pressed={isPast}
           onClick={() => setWeekStart(new Date(Date.now() - WEEK_MS).toISOString())}
         >
           Last week
-        </button>
-        <input
-          className="input"
+        </Button>
+        <TextInput
           type="search"
           aria-label="Find an alert"
           placeholder="Find"
           value={search}
-          onChange={({ target }) => setSearch(target.value)}
+          onText={setSearch}
         />
       </div>
       <ul className="lab-alerts">

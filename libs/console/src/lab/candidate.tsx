@@ -1,6 +1,7 @@
 /** A configuration or a part of it: its errors at their lines, or the alerts whose receivers it would change. */
 import type { WhatIf } from '@tocsin/api';
 import { useRef, type ReactElement, type ReactNode } from 'react';
+import { Table, TextButton } from '../shared/controls.tsx';
 import { Blank } from '../shared/page.tsx';
 import { counted, formatCount } from '../shared/words.ts';
 import type { Prediction } from './use-whatif.ts';
@@ -66,9 +67,7 @@ export function Candidate(props: Props): ReactElement {
             </p>
             {line !== undefined && file === undefined && (
               <p>
-                <button type="button" className="link" onClick={() => selectLine(field.current, line)}>
-                  Line {line}
-                </button>{' '}
+                <TextButton onClick={() => selectLine(field.current, line)}>Line {line}</TextButton>{' '}
                 <code className="mono">{lines[line - 1]}</code>
               </p>
             )}
@@ -109,34 +108,22 @@ function Changes({
           {formatCount(changed)} of {counted(total, 'alert')} would go elsewhere
         </b>
       </h3>
-      <table className="table stacked">
-        <thead>
-          <tr>
-            <th className="right">Alerts</th>
-            <th>Today</th>
-            <th>Then</th>
-            <th>For example</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows
-            .filter(({ isChanged }) => isChanged)
-            .map(({ after, alerts, before, example }) => (
-              <tr key={JSON.stringify([before, after])}>
-                <th scope="row" className="right">
-                  {formatCount(alerts)}
-                </th>
-                <td className="dim">{before.join(', ')}</td>
-                <td>→ {after.join(', ')}</td>
-                <td>
-                  <button type="button" className="link" onClick={() => pick(example)}>
-                    {example['alertname'] ?? 'Try one'}
-                  </button>
-                </td>
-              </tr>
-            ))}
-        </tbody>
-      </table>
+      <Table head={['#Alerts', 'Today', 'Then', 'For example']}>
+        {rows
+          .filter(({ isChanged }) => isChanged)
+          .map(({ after, alerts, before, example }) => (
+            <tr key={JSON.stringify([before, after])}>
+              <th scope="row" className="right">
+                {formatCount(alerts)}
+              </th>
+              <td className="dim">{before.join(', ')}</td>
+              <td>→ {after.join(', ')}</td>
+              <td>
+                <TextButton onClick={() => pick(example)}>{example['alertname'] ?? 'Try one'}</TextButton>
+              </td>
+            </tr>
+          ))}
+      </Table>
     </div>
   );
 }

@@ -2,6 +2,7 @@
 import type { ShownRouting } from '@tocsin/api';
 import { useEffect, useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Field, Select } from '../shared/controls.tsx';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useRouting } from '../shared/saving.ts';
 import { TimeField } from '../shared/time-field.tsx';
@@ -101,8 +102,7 @@ export function Lab(): ReactElement {
         <section>
           <h2>Alert</h2>
           <div className="card lab-form">
-            <label className="field">
-              <span>Labels</span>
+            <Field label="Labels">
               <textarea
                 className="input mono"
                 rows={6}
@@ -112,11 +112,10 @@ export function Lab(): ReactElement {
                 value={labels}
                 onChange={({ target }) => change({ labels: target.value })}
               />
-            </label>
-            <label className="field">
-              <span>Begins to fire (now, if empty)</span>
+            </Field>
+            <Field label="Begins to fire (now, if empty)">
               <TimeField value={at} onChange={(time) => change({ at: time })} />
-            </label>
+            </Field>
             <AlertPicker pick={pick} />
           </div>
         </section>
@@ -222,17 +221,12 @@ function Choice({
     [PASTED, 'A whole configuration'] as const,
   ];
   return (
-    <select
-      className="input"
-      aria-label="What to change"
-      value={choice}
-      onChange={({ target }) => choose(target.value)}
-    >
+    <Select aria-label="What to change" value={choice} onText={choose}>
       {options.map(([value, label]) => (
         <option key={value} value={value}>
           {drafts[value] === undefined ? label : `${label} (not saved)`}
         </option>
       ))}
-    </select>
+    </Select>
   );
 }

@@ -3,6 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import type { RoutingPart, ShownRouting } from '@tocsin/api';
 import type { ReactElement, ReactNode } from 'react';
 import { copyText } from '../shared/clipboard.ts';
+import { Button, ErrorNotice, TextField } from '../shared/controls.tsx';
 import { Blank } from '../shared/page.tsx';
 import { changeRouting, isRefusal, savedWords, saveFailure, showRouting } from '../shared/saving.ts';
 import { toast } from '../shared/toast.tsx';
@@ -76,52 +77,38 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
             </p>
           )}
           {base === undefined && (
-            <label className="field">
-              <span>Name of the {KIND_WORDS[kind].toLowerCase()}</span>
-              <input
-                className="input"
-                value={name}
-                onChange={({ target }) => change({ ...draft, name: target.value })}
-              />
-            </label>
+            <TextField
+              label={`Name of the ${KIND_WORDS[kind].toLowerCase()}`}
+              value={name}
+              onText={(typed) => change({ ...draft, name: typed })}
+            />
           )}
         </>
       }
       below={
         <>
           {write.error !== null && !(hasConflict && isRefusal(write.error)) && (
-            <p className="notice bad" role="alert">
-              {saveFailure(write.error)}
-            </p>
+            <ErrorNotice>{saveFailure(write.error)}</ErrorNotice>
           )}
           <p className="toolbar">
             {routing.partsRefusal === null && (
-              <button
-                type="button"
+              <Button
                 className="button main"
                 disabled={!isValid || isSame || prediction.isOutdated || hasConflict || write.isPending}
                 onClick={() => write.mutate(after)}
               >
                 {isDeleted ? 'Save the deletion' : 'Save'}
-              </button>
+              </Button>
             )}
-            <button type="button" className="button" onClick={() => void copyText(fileTextOf(draft))}>
+            <Button onClick={() => void copyText(fileTextOf(draft))}>
               {kind === 'template' ? 'Copy the template' : 'Copy as YAML'}
-            </button>
+            </Button>
             {isChanged(draft) ? (
-              <button type="button" className="button" onClick={() => change(latest && draftOf(latest))}>
-                Discard my changes
-              </button>
+              <Button onClick={() => change(latest && draftOf(latest))}>Discard my changes</Button>
             ) : (
               kind !== 'routes' &&
               routing.partsRefusal === null && (
-                <button
-                  type="button"
-                  className="button"
-                  onClick={() => change({ ...draft, isDeleted: true })}
-                >
-                  Delete
-                </button>
+                <Button onClick={() => change({ ...draft, isDeleted: true })}>Delete</Button>
               )
             )}
           </p>
@@ -183,13 +170,9 @@ function Conflict({
       </p>
       <Diff title="Saved in the meantime" before={base?.text ?? ''} after={theirs?.text ?? ''} />
       <p className="toolbar">
-        <button type="button" className="button" onClick={accept}>
-          Continue with my text
-        </button>
+        <Button onClick={accept}>Continue with my text</Button>
         {theirs !== undefined && (
-          <button type="button" className="button" onClick={() => void copyText(theirs.text)}>
-            Copy the saved version
-          </button>
+          <Button onClick={() => void copyText(theirs.text)}>Copy the saved version</Button>
         )}
       </p>
     </div>

@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { postReplay, type Arguments, type ShownReplay } from '@tocsin/api';
 import { useState, type ReactElement, type ReactNode } from 'react';
+import { Button, TextButton } from '../shared/controls.tsx';
 import { inTurn, ReplayTable, timeZone, trustWords, Warnings } from '../shared/replay-table.tsx';
 import { call } from '../shared/server.ts';
 import { useSettled } from '../shared/use-settled.ts';
@@ -91,23 +92,15 @@ export function Replay({ days, error, pick, report, retry, setDays }: Replaying 
           Replay <span>of past alerts, with the running and the changed configuration</span>
         </h2>
         {PERIODS.map((period) => (
-          <button
-            key={period}
-            type="button"
-            className="button"
-            aria-pressed={period === days}
-            onClick={() => setDays(period)}
-          >
+          <Button key={period} aria-pressed={period === days} onClick={() => setDays(period)}>
             {counted(period, 'day')}
-          </button>
+          </Button>
         ))}
       </div>
       {error !== null ? (
         <p className="notice">
           <b>Cannot replay:</b> {withLocalTimes(error.message, new Date().toISOString())}{' '}
-          <button type="button" className="link" onClick={retry}>
-            Try again
-          </button>
+          <TextButton onClick={retry}>Try again</TextButton>
         </p>
       ) : report === undefined ? (
         <p className="dim">This takes up to 30 seconds.</p>
@@ -132,14 +125,12 @@ function Report({ pick, report }: Props & { readonly report: ShownReplay }): Rea
       rows={rows}
       cellsOf={(row) => [
         <>
-          <button
-            type="button"
-            className="link"
+          <TextButton
             title="Try an example above"
             onClick={() => (pick(row.example.labels, row.example.startsAt), scrollTo(0, 0))}
           >
             {row.alertname || 'Unnamed alert'}
-          </button>{' '}
+          </TextButton>{' '}
           <span className="dim">{row.severity}</span>
         </>,
         formatCount(row.episodes),

@@ -1,4 +1,5 @@
 import { Fragment, useMemo, useState, type ReactElement } from 'react';
+import { Button } from '../shared/controls.tsx';
 import { formatMessage } from '../shared/words.ts';
 import './message.css';
 import { withAddresses } from './plain-text.ts';
@@ -45,9 +46,9 @@ export function Message({
       )}
       <p className="dim">
         {parts.length > 0 && (
-          <button type="button" className="button small" onClick={() => setRaw(!isRaw)}>
+          <Button className="button small" onClick={() => setRaw(!isRaw)}>
             {isRaw ? 'Show as people read it' : 'Show the raw request'}
-          </button>
+          </Button>
         )}
         {isShortened && !isRaw && ' The raw request has more.'}
         {isCut && ' Only the beginning of this message was kept.'}

@@ -1,5 +1,6 @@
 import type { ProblemPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { Button } from '../shared/controls.tsx';
 import { matcher, receiverPattern, toggled, type View } from '../shared/view.ts';
 import { formatCount } from '../shared/words.ts';
 
@@ -19,9 +20,9 @@ export function Facets({ change, page, view }: Props): ReactElement {
   const [isOpen, setOpen] = useState(false);
   return (
     <aside className="facets" aria-label="Filters">
-      <button type="button" className="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+      <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         {isOpen ? 'Hide filters' : 'Filters'}
-      </button>
+      </Button>
       {page.facets
         .filter(isUseful)
         .slice(0, SECTIONS_MAX)
@@ -74,9 +75,9 @@ function Facet({ isOn, name, toggle, values }: FacetProps): ReactElement | null 
         ))}
       </ul>
       {others > 0 && (
-        <button type="button" className="more" onClick={() => setLong(true)}>
+        <Button className="more" onClick={() => setLong(true)}>
           {others} more
-        </button>
+        </Button>
       )}
     </section>
   );

@@ -1,7 +1,7 @@
 import type { ProblemPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
 import { Actions } from '../shared/actions.tsx';
+import { TextLink } from '../shared/controls.tsx';
 import { NotifiedWords } from '../shared/notified-list.tsx';
 import { leadOf, nameOf, whereOf } from '../shared/problem.ts';
 import { Time } from '../shared/time.tsx';
@@ -43,12 +43,9 @@ export function LeadCard({ page }: { readonly page: ProblemPage }): ReactElement
         {text !== '' && `${text}. `}
         {problem.firing > 1 ? (
           <>
-            <Link
-              className="link"
-              href={alertsAddress({ filters: matchersOfLabels(problem.labels), suppressed: false })}
-            >
+            <TextLink href={alertsAddress({ filters: matchersOfLabels(problem.labels), suppressed: false })}>
               {counted(problem.firing, 'alert')}
-            </Link>
+            </TextLink>
             , this one since{' '}
           </>
         ) : (
@@ -59,9 +56,7 @@ export function LeadCard({ page }: { readonly page: ProblemPage }): ReactElement
         {problem.inhibits > 0 && (
           <>
             ; it inhibits{' '}
-            <Link className="link" href={inhibitedAddress(problem)}>
-              {counted(problem.inhibits, 'other alert')}
-            </Link>
+            <TextLink href={inhibitedAddress(problem)}>{counted(problem.inhibits, 'other alert')}</TextLink>
           </>
         )}
         . <NotifiedWords problem={problem} at={at} />

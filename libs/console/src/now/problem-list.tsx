@@ -1,9 +1,10 @@
 import type { ProblemPage, ShownProblem } from '@tocsin/api';
 import { useMemo, useRef, useState, type ReactElement } from 'react';
-import { Link, useLocation } from 'wouter';
+import { useLocation } from 'wouter';
 import { TakeButton, TakenMark } from '../acks/take-button.tsx';
 import { useTake } from '../acks/take.ts';
 import { targetOfProblems } from '../acks/target.ts';
+import { Button, TextLink } from '../shared/controls.tsx';
 import { useView } from '../shared/use-view.ts';
 import { Actions } from '../shared/actions.tsx';
 import { AlertList } from '../shared/alert-list.tsx';
@@ -77,9 +78,9 @@ export function ProblemList({ change, page, view }: Props): ReactElement {
       </ol>
       {selection.rows.length > 0 && <SelectionBar selection={selection} />}
       {rows.length > limit && (
-        <button type="button" className="more" onClick={() => setLimit(limit + ROWS_SHOWN)}>
+        <Button className="more" onClick={() => setLimit(limit + ROWS_SHOWN)}>
           Show {Math.min(ROWS_SHOWN, rows.length - limit)} more of {rows.length}
-        </button>
+        </Button>
       )}
       {notesOf(page, rows.length).map((note) => (
         <p className="empty" key={note}>
@@ -231,12 +232,11 @@ function ProblemRow({ at, isGone, isInside, isOpen, row, selection, toggle }: Ro
       )}
       {isOpen && count > problems.length && (
         <p className="details">
-          <Link
-            className="link"
+          <TextLink
             href={`/${location.search || '?'}&filter=${encodeURIComponent(`alertname=${JSON.stringify(nameOf(first))}`)}`}
           >
             Show the other {formatCount(count - problems.length)} with this name
-          </Link>
+          </TextLink>
         </p>
       )}
       {isOpen && !isFold && (

@@ -1,7 +1,7 @@
 import { getEvents, type ProblemPage, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
 import type { Assurance } from '../shared/assurance.ts';
+import { TextLink } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { alertsAddress } from '../shared/view.ts';
@@ -46,9 +46,7 @@ export function Quiet({
         {hidden > 0 && (
           <>
             {' '}
-            <Link className="link" href={alertsAddress({})}>
-              {counted(hidden, 'alert')}
-            </Link>{' '}
+            <TextLink href={alertsAddress({})}>{counted(hidden, 'alert')}</TextLink>{' '}
             {hidden === 1 ? 'is' : 'are'} silenced or inhibited.
           </>
         )}

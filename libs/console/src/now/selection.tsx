@@ -1,5 +1,6 @@
 /** People select several rows with `x` or their checkboxes, to silence them together. */
 import { useState, type ReactElement } from 'react';
+import { Button } from '../shared/controls.tsx';
 import { useKeys } from '../shared/keys.ts';
 import type { Row } from '../shared/problem.ts';
 import { toggled } from '../shared/view.ts';
@@ -33,12 +34,12 @@ export function SelectionBar({
   return (
     <p className="selection-bar toolbar" role="status">
       <b>{rows.length} selected</b>
-      <button type="button" className="button main" onClick={silenceTarget}>
+      <Button className="button main" onClick={silenceTarget}>
         Silence<kbd aria-hidden="true">s</kbd>
-      </button>
-      <button type="button" className="button" onClick={clear}>
+      </Button>
+      <Button onClick={clear}>
         Cancel<kbd aria-hidden="true">Esc</kbd>
-      </button>
+      </Button>
     </p>
   );
 }

@@ -1,7 +1,7 @@
 /** Leads to silenced and inhibited alerts, which the list leaves out unless it is asked for them. */
 import type { ProblemPage, ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { TextLink } from '../shared/controls.tsx';
 import { alertsAddress, matchersOf, matchersOfLabels, type View } from '../shared/view.ts';
 import { counted } from '../shared/words.ts';
 
@@ -30,9 +30,9 @@ export function HiddenAlerts({
       {states.map((only, index) => (
         <span key={only}>
           {index > 0 && ' and '}
-          <Link className="link" href={alertsAddress({ ...view, suppressed: true, only })}>
+          <TextLink href={alertsAddress({ ...view, suppressed: true, only })}>
             {counted(counts[only], `${only} alert`)}
-          </Link>
+          </TextLink>
         </span>
       ))}
       .

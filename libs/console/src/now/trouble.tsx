@@ -1,7 +1,7 @@
 import type { ProblemPage, ReceiverHealth, ReceiversHealth } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
 import type { Doubt } from '../shared/assurance.ts';
+import { TextLink } from '../shared/controls.tsx';
 import { isFailing } from '../shared/receiver-words.ts';
 import { undeliveredTo } from '../shared/notified.ts';
 import { shortError } from '../shared/problem.ts';
@@ -17,9 +17,7 @@ export const Doubts = ({ doubts }: { readonly doubts: readonly Doubt[] }): reado
       <span>
         <b className="warn-text">! {title}.</b> {text}.
       </span>
-      <Link className="link" href={`/${place.toLowerCase()}`}>
-        {place}
-      </Link>
+      <TextLink href={`/${place.toLowerCase()}`}>{place}</TextLink>
     </div>
   ));
 
@@ -58,9 +56,9 @@ export function Trouble({
           <b>Alerts may be missing here</b>, because this replica is still fetching them from the others
         </span>
       )}
-      <Link className="link" href={failing.length > 0 ? '/delivery' : '/cluster'}>
+      <TextLink href={failing.length > 0 ? '/delivery' : '/cluster'}>
         {failing.length > 0 ? 'Delivery' : 'Cluster'}
-      </Link>
+      </TextLink>
     </section>
   );
 }

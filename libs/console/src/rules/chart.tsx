@@ -7,6 +7,7 @@ import {
   type RulePatch,
 } from '@tocsin/api';
 import { lazy, Suspense, type ReactElement } from 'react';
+import { Button } from '../shared/controls.tsx';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { call } from '../shared/server.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
@@ -71,15 +72,14 @@ export function RangeButtons({ minutes }: { readonly minutes: string }): ReactEl
   return (
     <span className="toolbar rules-end">
       {Object.entries(RANGES).map(([value, label]) => (
-        <button
+        <Button
           key={value}
-          type="button"
           className="button small"
           aria-pressed={value === minutes}
           onClick={() => change({ minutes: value })}
         >
           {label}
-        </button>
+        </Button>
       ))}
     </span>
   );

@@ -3,6 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import { patchRule, type RuleDefinition, type RulePage, type RulePatch } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
+import { Button, ErrorNotice, Form, TextField } from '../shared/controls.tsx';
 import { PairsField } from '../shared/pairs-field.tsx';
 import { client } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
@@ -32,14 +33,7 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
   });
   return (
     <div className="rule-columns">
-      <form
-        className="card rule-editor"
-        aria-label="Edit the rule"
-        onSubmit={(event) => {
-          event.preventDefault();
-          save.mutate(patch);
-        }}
-      >
+      <Form className="card rule-editor" aria-label="Edit the rule" onSubmit={() => save.mutate(patch)}>
         <RuleFields definition={definition} isRecording={rule.isRecording} change={change} />
         {rule.instances > 0 && (
           <p className="dim">
@@ -47,22 +41,16 @@ export function Editor({ page: { definition: latest, rule } }: { readonly page: 
           </p>
         )}
         {save.error !== null && save.variables === patch && (
-          <p className="notice bad" role="alert">
-            Cannot save: {save.error.message.replaceAll(PLACE_IN_REQUEST, '')}
-          </p>
+          <ErrorNotice>Cannot save: {save.error.message.replaceAll(PLACE_IN_REQUEST, '')}</ErrorNotice>
         )}
         <p className="toolbar">
           <button className="button main" disabled={save.isPending}>
             Save
           </button>
-          <button type="button" className="button" onClick={() => setPreview(patch)}>
-            Preview
-          </button>
-          <button type="button" className="button" onClick={() => close(rule.id)}>
-            Cancel
-          </button>
+          <Button onClick={() => setPreview(patch)}>Preview</Button>
+          <Button onClick={() => close(rule.id)}>Cancel</Button>
         </p>
-      </form>
+      </Form>
       <ChartOfRule id={rule.id} preview={preview} />
     </div>
   );
@@ -91,15 +79,12 @@ export const RuleFields = ({
       />
     ))}
     {!isRecording && (
-      <label className="field">
-        <span>Fires after</span>
-        <input
-          className="input"
-          required
-          defaultValue={definition.for}
-          onChange={({ target }) => change({ for: target.value })}
-        />
-      </label>
+      <TextField
+        label="Fires after"
+        required
+        defaultValue={definition.for}
+        onText={(typed) => change({ for: typed })}
+      />
     )}
     <PairsField label="Labels" initial={definition.labels} onChange={(labels) => change({ labels })} />
     {!isRecording && (

@@ -1,5 +1,6 @@
 import type { InstanceEvaluation } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { Button, Table } from '../shared/controls.tsx';
 import { Blank, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
@@ -45,28 +46,26 @@ export function History({
         ) : (
           changes.length === 0 && <Blank title="No change is recorded" />
         )}
-        <table className="table stacked">
-          <tbody>
-            {changes.slice(0, shown).map((change, index) => (
-              <tr key={index} title={`${change.previous} → ${change.current} ${change.error ?? ''}`}>
-                <td className="dim">
-                  <Time at={new Date(times[index] ?? 0).toISOString()} now={at} withSeconds />
-                </td>
-                <td>
-                  <State state={stateOf({ state: change.current, error: change.error })} />
-                </td>
-                <td className="fill mono">{ownLabels(change.labels, labels)}</td>
-                <td className="right dim not-phone">
-                  {reasonOf(change.current) ?? formatValues(change.values)}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+        <Table>
+          {changes.slice(0, shown).map((change, index) => (
+            <tr key={index} title={`${change.previous} → ${change.current} ${change.error ?? ''}`}>
+              <td className="dim">
+                <Time at={new Date(times[index] ?? 0).toISOString()} now={at} withSeconds />
+              </td>
+              <td>
+                <State state={stateOf({ state: change.current, error: change.error })} />
+              </td>
+              <td className="fill mono">{ownLabels(change.labels, labels)}</td>
+              <td className="right dim not-phone">
+                {reasonOf(change.current) ?? formatValues(change.values)}
+              </td>
+            </tr>
+          ))}
+        </Table>
         {changes.length > shown && (
-          <button type="button" className="more" onClick={() => setShown(CHANGES_MAX)}>
+          <Button className="more" onClick={() => setShown(CHANGES_MAX)}>
             Show older ones
-          </button>
+          </Button>
         )}
       </div>
     </section>

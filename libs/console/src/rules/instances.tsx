@@ -1,7 +1,7 @@
 /** Shows the schedulers side by side, so that one that disagrees stands out. */
 import type { InstanceEvaluation, RulePage } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { TextInput, TextLink } from '../shared/controls.tsx';
 import { Blank, useParameters } from '../shared/page.tsx';
 import { alertsAddress, matchersOfLabels } from '../shared/view.ts';
 import { formatCount, formatTime } from '../shared/words.ts';
@@ -27,13 +27,12 @@ export function Instances({ page }: { readonly page: RulePage }): ReactElement {
           <thead>
             <tr>
               <td className="fill">
-                <input
-                  className="input"
+                <TextInput
                   type="search"
                   aria-label="Find an instance"
                   placeholder="Find an instance"
                   defaultValue={search ?? ''}
-                  onChange={({ target }) => change({ instance: target.value })}
+                  onText={(text) => change({ instance: text })}
                 />
               </td>
               {evaluators.map((each) => (
@@ -54,9 +53,9 @@ export function Instances({ page }: { readonly page: RulePage }): ReactElement {
               <tr key={JSON.stringify(labels)}>
                 <td className="fill mono" title={ownLabels(labels)}>
                   {evaluations.some(isFiring) ? (
-                    <Link className="link" href={alertsAddress({ filters: matchersOfLabels(labels) })}>
+                    <TextLink href={alertsAddress({ filters: matchersOfLabels(labels) })}>
                       {ownLabels(labels, definition.labels)}
-                    </Link>
+                    </TextLink>
                   ) : (
                     ownLabels(labels, definition.labels)
                   )}

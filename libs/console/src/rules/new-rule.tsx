@@ -8,6 +8,7 @@ import { formatYaml } from '@tocsin/settings';
 import { useState, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { copyText } from '../shared/clipboard.ts';
+import { Button, ErrorNotice, Form, TextButton, TextField } from '../shared/controls.tsx';
 import { Blank, PageHead } from '../shared/page.tsx';
 import { client, useEndpoint } from '../shared/queries.ts';
 import { confirmed, saveFailure, savedWords } from '../shared/saving.ts';
@@ -68,16 +69,13 @@ export function NewRule(): ReactElement {
   const isKnown = facts.data !== undefined && (isShared || schedulers !== undefined);
   const isComplete = rule.alert !== '' && rule.expr !== '';
   const field = (name: keyof typeof place, label: string, placeholder?: string): ReactElement => (
-    <label className="field">
-      <span>{label}</span>
-      <input
-        className="input"
-        required={name !== 'group'}
-        placeholder={placeholder}
-        value={place[name]}
-        onChange={({ target }) => setPlace({ ...place, [name]: target.value })}
-      />
-    </label>
+    <TextField
+      label={label}
+      required={name !== 'group'}
+      placeholder={placeholder}
+      value={place[name]}
+      onText={(typed) => setPlace({ ...place, [name]: typed })}
+    />
   );
   return (
     <div className="page rule-page">
@@ -93,9 +91,7 @@ export function NewRule(): ReactElement {
       {facts.error !== null && (
         <p className="notice" role="alert">
           <b>The rule cannot be saved here:</b> {facts.error.message}. You can copy it into a rule file.{' '}
-          <button type="button" className="link" onClick={() => void facts.refetch()}>
-            Check again
-          </button>
+          <TextButton onClick={() => void facts.refetch()}>Check again</TextButton>
         </p>
       )}
       {isKnown && !isShared && (
@@ -105,14 +101,11 @@ export function NewRule(): ReactElement {
         </p>
       )}
       <div className="rule-columns rule-new">
-        <form
+        <Form
           className="card rule-editor"
           aria-label="New rule"
           onChange={() => create.isError && create.reset()}
-          onSubmit={(event) => {
-            event.preventDefault();
-            create.mutate();
-          }}
+          onSubmit={() => create.mutate()}
         >
           {field('name', 'Name of the alert', 'HighErrorRate')}
           <RuleFields
@@ -130,7 +123,7 @@ export function NewRule(): ReactElement {
             {field('group', 'New group', rule.alert || 'like the alert')}
           </div>
           {create.error !== null && (
-            <p className="notice bad" role="alert">
+            <ErrorNotice>
               {saveFailure(create.error).replaceAll(PLACE_IN_REQUEST, '')}
               {create.error instanceof RequestError && create.error.status === 409 && (
                 <>
@@ -141,7 +134,7 @@ export function NewRule(): ReactElement {
                   .
                 </>
               )}
-            </p>
+            </ErrorNotice>
           )}
           <p className="toolbar">
             {facts.error === null && (isShared || !isKnown) && (
@@ -149,9 +142,7 @@ export function NewRule(): ReactElement {
                 Save
               </button>
             )}
-            <button
-              type="button"
-              className="button"
+            <Button
               disabled={rule.expr === ''}
               onClick={() => {
                 // The same rule may have other alerts by now.
@@ -160,20 +151,15 @@ export function NewRule(): ReactElement {
               }}
             >
               Preview
-            </button>
-            <button
-              type="button"
-              className="button"
-              disabled={!isComplete}
-              onClick={() => void copyText(formatYaml({ groups: [group] }))}
-            >
+            </Button>
+            <Button disabled={!isComplete} onClick={() => void copyText(formatYaml({ groups: [group] }))}>
               Copy as YAML
-            </button>
+            </Button>
             <Link className="button" href="/rules">
               Cancel
             </Link>
           </p>
-        </form>
+        </Form>
         {tried === undefined ? (
           <Blank title="What would it do?">
             Write an expression and choose Preview. You see its chart, the alerts that would fire now, and who

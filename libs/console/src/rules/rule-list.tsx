@@ -9,6 +9,7 @@ import {
 } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Link } from 'wouter';
+import { Button, TextButton, TextInput } from '../shared/controls.tsx';
 import { moveFocus, useKeys } from '../shared/keys.ts';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -90,44 +91,37 @@ function Filters({ list: { counts, rules, total } }: { readonly list: RuleList }
   const turn = (by: number): void => change({ offset: offset + by > 0 ? String(offset + by) : '' });
   return (
     <div className="toolbar">
-      <input
+      <TextInput
         className="input rules-search"
         type="search"
         aria-label="Find a rule"
         placeholder="Name, file or group"
         value={parameters.get('search') ?? ''}
-        onChange={({ target }) => change({ search: target.value, offset: '' })}
+        onText={(typed) => change({ search: typed, offset: '' })}
       />
       {states.map((state) => (
-        <button
+        <Button
           key={state}
-          type="button"
           className={`button small${state === chosen ? '' : ' not-phone'}`}
           aria-pressed={state === chosen}
           onClick={() => change({ state: state === chosen ? '' : state, offset: '' })}
         >
           {formatCount(counts[state] ?? 0)} {stateWord(state)}
-        </button>
+        </Button>
       ))}
       {total > rules.length && (
         <span className="toolbar rules-end dim">
           {offset + 1}–{offset + rules.length} of {formatCount(total)}
-          <button
-            type="button"
-            className="button small"
-            disabled={offset === 0}
-            onClick={() => turn(-PAGE_RULES)}
-          >
+          <Button className="button small" disabled={offset === 0} onClick={() => turn(-PAGE_RULES)}>
             Previous
-          </button>
-          <button
-            type="button"
+          </Button>
+          <Button
             className="button small"
             disabled={offset + PAGE_RULES >= total}
             onClick={() => turn(PAGE_RULES)}
           >
             Next
-          </button>
+          </Button>
         </span>
       )}
     </div>
@@ -158,11 +152,7 @@ function Table({ list }: { readonly list: RuleList }): ReactElement {
           <th>Rule</th>
           <th className="fill">
             Group or error{' '}
-            {isOutdated && (
-              <button type="button" className="link" onClick={() => hold(undefined)}>
-                Show the new order
-              </button>
-            )}
+            {isOutdated && <TextButton onClick={() => hold(undefined)}>Show the new order</TextButton>}
           </th>
           <th className="right">Instances</th>
           <th className="right">Last evaluation</th>

@@ -4,6 +4,7 @@ import { lazy, Suspense, type ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { copyText } from '../shared/clipboard.ts';
+import { Button, TextLink } from '../shared/controls.tsx';
 import { useKeys } from '../shared/keys.ts';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useAction, useEndpoint } from '../shared/queries.ts';
@@ -88,9 +89,7 @@ const NoRule = ({ error }: { readonly error: Error | null }): ReactElement => (
     {error instanceof RequestError && error.status === 404 ? (
       <Blank title="This rule does not exist">
         It may have been deleted, or its name or labels have changed.{' '}
-        <Link className="link" href="/rules">
-          All rules
-        </Link>
+        <TextLink href="/rules">All rules</TextLink>
       </Blank>
     ) : (
       <Pending what="this rule" error={error} />
@@ -126,38 +125,25 @@ function RuleActions({ page: { definition, rule } }: { readonly page: RulePage }
         </Link>
       )}
       {!rule.isRecording && me.may('respond', labels) && (
-        <button type="button" className="button" onClick={() => openSilence(silenced)}>
-          Silence
-        </button>
+        <Button onClick={() => openSilence(silenced)}>Silence</Button>
       )}
-      <button type="button" className="button not-phone" onClick={() => void copyText(definition.yaml)}>
+      <Button className="button not-phone" onClick={() => void copyText(definition.yaml)}>
         Copy as YAML
-      </button>
-      {mayEdit && isEditable(definition) && (
-        <button type="button" className="button" onClick={() => change({ edit: 'true' })}>
-          Edit
-        </button>
-      )}
+      </Button>
+      {mayEdit && isEditable(definition) && <Button onClick={() => change({ edit: 'true' })}>Edit</Button>}
       {mayEdit && definition.isPaused && (
-        <button
-          type="button"
-          className="button main"
-          disabled={pause.isPending}
-          onClick={() => pause.mutate(false)}
-        >
+        <Button className="button main" disabled={pause.isPending} onClick={() => pause.mutate(false)}>
           Resume
-        </button>
+        </Button>
       )}
       {mayEdit && !definition.isPaused && (
-        <button
-          type="button"
-          className="button"
+        <Button
           title="Stops evaluating the rule and ends its alerts"
           disabled={pause.isPending}
           onClick={() => pause.mutate(true)}
         >
           Pause
-        </button>
+        </Button>
       )}
     </>
   );

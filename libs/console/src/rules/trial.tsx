@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { postWhatIf, type TakenRoute } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { TextLink } from '../shared/controls.tsx';
 import { Pending } from '../shared/page.tsx';
 import { call, write } from '../shared/server.ts';
 import { matchersOfLabels } from '../shared/view.ts';
@@ -83,13 +83,12 @@ function Row({ alert: { annotations, labels } }: { readonly alert: TriedAlert })
       {data?.alert?.routes.map((route) => (
         <p key={route.routeId}>
           → <b>{route.receiver}</b> {outlookOf(route, data.at)}{' '}
-          <Link
-            className="link"
+          <TextLink
             target="_blank"
             href={`/lab?labels=${encodeURIComponent(matchersOfLabels(labels).join('\n'))}`}
           >
             Why?
-          </Link>
+          </TextLink>
         </p>
       ))}
     </li>

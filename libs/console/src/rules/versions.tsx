@@ -1,6 +1,7 @@
 import { getRuleVersions, restoreRule } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
+import { Button } from '../shared/controls.tsx';
 import { ConfirmButton } from '../shared/dialog.tsx';
 import { Pending } from '../shared/page.tsx';
 import { useAction, useEndpoint } from '../shared/queries.ts';
@@ -74,9 +75,9 @@ export function Versions({
           ))}
         </ul>
         {data !== undefined && data.length > shown && (
-          <button type="button" className="more" onClick={() => setShown(Infinity)}>
+          <Button className="more" onClick={() => setShown(Infinity)}>
             Show older ones
-          </button>
+          </Button>
         )}
       </div>
     </section>

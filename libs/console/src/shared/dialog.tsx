@@ -1,4 +1,5 @@
 import { useLayoutEffect, useRef, useState, type ReactElement, type ReactNode } from 'react';
+import { Button } from './controls.tsx';
 
 /** A modal dialog that is open while it is rendered. Escape and a click beside it call `onClose`. */
 export function Dialog({
@@ -54,20 +55,18 @@ export function ConfirmButton({
   };
   return (
     <>
-      <button type="button" className="button" disabled={isBusy} onClick={() => setAsking(true)}>
+      <Button disabled={isBusy} onClick={() => setAsking(true)}>
         {label}
-      </button>
+      </Button>
       {isAsking && (
         <Dialog label={question} onClose={close}>
           <h2>{question}</h2>
           <p className="dim">{children}</p>
           <p className="actions">
-            <button type="button" className="button main" onClick={confirm}>
+            <Button className="button main" onClick={confirm}>
               {label}
-            </button>
-            <button type="button" className="button" onClick={close}>
-              Cancel
-            </button>
+            </Button>
+            <Button onClick={close}>Cancel</Button>
           </p>
         </Dialog>
       )}

@@ -1,4 +1,5 @@
 import { useState, type ReactElement } from 'react';
+import { TextInput } from './controls.tsx';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -23,12 +24,12 @@ export function PairsField({
       <span>{label}</span>
       {[...pairs, ['', ''] as const].map(([name, value], index) => (
         <p key={index} className="pair">
-          <input
+          <TextInput
             className="input mono"
             aria-label="Name"
             placeholder="name"
             value={name}
-            onChange={({ target }) => change(index, [target.value.trim(), value])}
+            onText={(text) => change(index, [text.trim(), value])}
           />
           <textarea
             className="input mono"

@@ -1,6 +1,7 @@
 /** What the reports of replays in Lab and History share. */
 import type { ShownReplay } from '@tocsin/api';
 import { useState, type ReactElement, type ReactNode } from 'react';
+import { Button, Table } from './controls.tsx';
 import { counted, formatCount, formatTime, listed, withLocalTimes } from './words.ts';
 import './replay-table.css';
 
@@ -30,46 +31,31 @@ interface Props<Row> {
 export function ReplayTable<Row>({ cellsOf, head, rows, title }: Props<Row>): ReactElement | null {
   const [shown, setShown] = useState(ROWS_FIRST);
   if (rows.length === 0) return null;
-  const columns = head.map((name) => ({
-    name: name.replace('#', ''),
-    className: name.startsWith('#') ? 'right' : undefined,
-  }));
   return (
     <div className="list replay-table">
       <h3 className="toolbar">{title}</h3>
-      <table className="table stacked">
-        <thead>
-          <tr>
-            {columns.map(({ className, name }) => (
-              <th key={name} className={className}>
-                {name}
-              </th>
-            ))}
+      <Table head={head}>
+        {rows.slice(0, shown).map((row, index) => (
+          <tr key={index}>
+            {cellsOf(row).map((cell, at) =>
+              at === 0 ? (
+                <th key={at} scope="row">
+                  {cell}
+                </th>
+              ) : (
+                <td key={at} className={head[at]?.startsWith('#') ? 'right' : undefined}>
+                  <span className="only-phone dim">{head[at]?.replace('#', '')}: </span>
+                  {cell}
+                </td>
+              ),
+            )}
           </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, shown).map((row, index) => (
-            <tr key={index}>
-              {cellsOf(row).map((cell, at) =>
-                at === 0 ? (
-                  <th key={at} scope="row">
-                    {cell}
-                  </th>
-                ) : (
-                  <td key={at} className={columns[at]?.className}>
-                    <span className="only-phone dim">{columns[at]?.name}: </span>
-                    {cell}
-                  </td>
-                ),
-              )}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+        ))}
+      </Table>
       {rows.length > shown && (
-        <button type="button" className="link more" onClick={() => setShown(shown + ROWS_MAX)}>
+        <Button className="link more" onClick={() => setShown(shown + ROWS_MAX)}>
           Show more ({formatCount(rows.length - shown)})
-        </button>
+        </Button>
       )}
     </div>
   );

@@ -1,4 +1,5 @@
 import type { ReactElement } from 'react';
+import { TextInput } from './controls.tsx';
 
 function localText(at: string): string {
   const date = new Date(at);
@@ -14,11 +15,10 @@ export const TimeField = ({
   readonly value: string;
   readonly onChange: (at: string) => void;
 }): ReactElement => (
-  <input
-    className="input"
+  <TextInput
     type="datetime-local"
     max="9999-12-31T00:00"
     value={localText(value)}
-    onChange={({ target }) => onChange(target.value === '' ? '' : new Date(target.value).toISOString())}
+    onText={(text) => onChange(text === '' ? '' : new Date(text).toISOString())}
   />
 );

@@ -1,6 +1,7 @@
 import type { ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button } from '../shared/controls.tsx';
 import { useView } from '../shared/use-view.ts';
 import { matchersOfProblems } from './of-problems.ts';
 import { openSilence } from './open.ts';
@@ -15,12 +16,8 @@ export function SilenceButton({ problem, hasKey }: Props): ReactElement | null {
   const [{ filters }] = useView();
   if (!useMe().may('respond', problem.commonLabels)) return null;
   return (
-    <button
-      type="button"
-      className="button"
-      onClick={() => openSilence([matchersOfProblems([problem], hasKey ? [] : filters)])}
-    >
+    <Button onClick={() => openSilence([matchersOfProblems([problem], hasKey ? [] : filters)])}>
       Silence{hasKey && filters.length === 0 && <kbd aria-hidden="true">s</kbd>}
-    </button>
+    </Button>
   );
 }

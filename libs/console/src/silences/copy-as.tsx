@@ -1,4 +1,5 @@
 import { useState, type ReactElement } from 'react';
+import { TextButton } from '../shared/controls.tsx';
 import { root } from '../shared/server.ts';
 import { curlCommand, tocsinCommand } from './commands.ts';
 import type { Draft } from './draft.ts';
@@ -18,9 +19,7 @@ export function CopyAs({ draft, tenant }: { readonly draft: Draft; readonly tena
     setCopied(commandOf(program));
   };
   const button = (program: Program): ReactElement => (
-    <button type="button" className="link" onClick={() => void copy(program).catch(() => setCopied(''))}>
-      {program}
-    </button>
+    <TextButton onClick={() => void copy(program).catch(() => setCopied(''))}>{program}</TextButton>
   );
   return (
     <>

@@ -1,7 +1,7 @@
 /** The Silence drawer: it creates or edits a silence, and shows what that would hide. */
 import { getExplanation, getRecurringSilences, getSilencePage, type ShownSilence } from '@tocsin/api';
 import { Fragment, useEffect, useRef, type ReactElement } from 'react';
-import { Link } from 'wouter';
+import { Button, TextButton, TextLink } from '../shared/controls.tsx';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
@@ -30,9 +30,9 @@ export function Drawer(): ReactElement {
     <dialog ref={dialog} className="silence-drawer" aria-labelledby="silence-title" onClose={closeDrawer}>
       <header>
         <h2 id="silence-title">{recurringId === null ? 'Silence' : 'Recurring silence'}</h2>
-        <button type="button" className="button" onClick={close}>
+        <Button onClick={close}>
           Close<kbd aria-hidden="true">Esc</kbd>
-        </button>
+        </Button>
       </header>
       {id !== null ? (
         <EditSilence id={id} close={close} />
@@ -90,16 +90,14 @@ function EditSilence({ id, close }: EditProps): ReactElement {
         {!isEnded &&
           listsOf(silence).map((filters, index, all) => (
             <Fragment key={index}>
-              <Link className="link" href={alertsAddress({ filters })}>
+              <TextLink href={alertsAddress({ filters })}>
                 {all.length === 1 ? 'Show its alerts' : `Alerts with ${filters.join(' ')}`}
-              </Link>
+              </TextLink>
               .{' '}
             </Fragment>
           ))}
         {!isEnded && recurringID !== undefined && (
-          <button type="button" className="link" onClick={() => editRecurring(recurringID)}>
-            Edit all its occurrences
-          </button>
+          <TextButton onClick={() => editRecurring(recurringID)}>Edit all its occurrences</TextButton>
         )}
       </p>
       <Details silence={silence} />

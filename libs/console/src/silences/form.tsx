@@ -1,6 +1,7 @@
 import { useMutation } from '@tanstack/react-query';
 import { useState, type ReactElement, type ReactNode } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button, ErrorNotice, Form, TextField } from '../shared/controls.tsx';
 import { useNow } from '../shared/live.ts';
 import { RequestError } from '../shared/server.ts';
 import { matcher } from '../shared/view.ts';
@@ -44,12 +45,7 @@ export function SilenceForm({ first, close, removal, children }: Props): ReactEl
   const isBlocked = action.isPending || !me.may('respond');
   const now = useNow(10_000);
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        action.mutate(() => saveDraft(draft, first));
-      }}
-    >
+    <Form onSubmit={() => action.mutate(() => saveDraft(draft, first))}>
       {children}
       <MatchersField lists={draft.lists} required={entered.lists.flatMap(requiredFor)} onChange={setLists} />
       <ImpactSummary impact={impact} draft={draft} />
@@ -65,25 +61,16 @@ export function SilenceForm({ first, close, removal, children }: Props): ReactEl
           {draft.id === undefined ? 'Silence' : 'Save:'} {periodText(draft, now)}
         </button>
         {removal && (
-          <button
-            type="button"
-            className="button"
-            disabled={isBlocked}
-            onClick={() => action.mutate(removal.run)}
-          >
+          <Button disabled={isBlocked} onClick={() => action.mutate(removal.run)}>
             {removal.label}
-          </button>
+          </Button>
         )}
         {draft.id === undefined && <CopyAs draft={draft} tenant={me.tenant} />}
         {!me.may('respond') && <p className="notice">You need the role responder to change silences.</p>}
-        {action.error && (
-          <p className="notice bad" role="alert">
-            {failureText(action.error)}
-          </p>
-        )}
+        {action.error && <ErrorNotice>{failureText(action.error)}</ErrorNotice>}
       </div>
       {impact.data && <ImpactDetails impact={impact.data} lists={draft.lists} onChange={setLists} />}
-    </form>
+    </Form>
   );
 }
 
@@ -100,31 +87,25 @@ interface ReasonProps {
 
 const Reason = ({ draft, signedInAs, change }: ReasonProps): ReactElement => (
   <div className="silence-reason">
-    <label className="field">
-      <span>Why</span>
-      <input
-        className="input"
-        name="comment"
-        required
-        placeholder="Reason, ticket or link"
-        value={draft.comment}
-        onChange={({ target }) => change({ comment: target.value })}
-      />
-    </label>
-    <label className="field">
-      <span>{signedInAs === '' ? 'Owner' : 'Signed in as'}</span>
-      <input
-        className="input"
-        name="owner"
-        required
-        placeholder="Your name"
-        disabled={signedInAs !== ''}
-        value={signedInAs || draft.createdBy}
-        onChange={({ target }) => {
-          change({ createdBy: target.value });
-          rememberName(target.value);
-        }}
-      />
-    </label>
+    <TextField
+      label="Why"
+      name="comment"
+      required
+      placeholder="Reason, ticket or link"
+      value={draft.comment}
+      onText={(text) => change({ comment: text })}
+    />
+    <TextField
+      label={signedInAs === '' ? 'Owner' : 'Signed in as'}
+      name="owner"
+      required
+      placeholder="Your name"
+      disabled={signedInAs !== ''}
+      value={signedInAs || draft.createdBy}
+      onText={(text) => {
+        change({ createdBy: text });
+        rememberName(text);
+      }}
+    />
   </div>
 );

@@ -2,6 +2,7 @@
 import type { UseQueryResult } from '@tanstack/react-query';
 import { getProblems, getSilenceImpact, type SilenceImpact } from '@tocsin/api';
 import type { ReactElement } from 'react';
+import { Button } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { matcher } from '../shared/view.ts';
 import { counted, formatCount } from '../shared/words.ts';
@@ -92,17 +93,13 @@ export function ImpactDetails({
             <li key={text}>
               <span className="mono">{text}</span>
               {!lists.every((list) => list.includes(text)) && (
-                <button
-                  type="button"
-                  className="button small"
-                  onClick={() => choose(withMatchers(lists, [text]))}
-                >
+                <Button className="button small" onClick={() => choose(withMatchers(lists, [text]))}>
                   Add
-                </button>
+                </Button>
               )}
-              <button type="button" className="button small silence-only" onClick={() => choose([[text]])}>
+              <Button className="button small silence-only" onClick={() => choose([[text]])}>
                 Only this: {counted(alone, 'alert')}
-              </button>
+              </Button>
             </li>
           ))}
         </ul>

@@ -1,5 +1,6 @@
 import type { ShownSilence, SilencePage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
+import { Button, TextInput } from '../shared/controls.tsx';
 import { Blank, useParameters } from '../shared/page.tsx';
 import { useAction } from '../shared/queries.ts';
 import { toggled } from '../shared/view.ts';
@@ -42,29 +43,19 @@ export function SilenceList(props: Props): ReactElement {
   return (
     <div className="list">
       <div className="toolbar">
-        <button
-          type="button"
-          className="button"
-          aria-pressed={!isEnded}
-          onClick={() => change({ state: '' })}
-        >
+        <Button aria-pressed={!isEnded} onClick={() => change({ state: '' })}>
           Current
-        </button>
-        <button
-          type="button"
-          className="button"
-          aria-pressed={isEnded}
-          onClick={() => change({ state: 'ended' })}
-        >
+        </Button>
+        <Button aria-pressed={isEnded} onClick={() => change({ state: 'ended' })}>
           Ended
-        </button>
-        <input
+        </Button>
+        <TextInput
           className="input silence-find"
           type="search"
           aria-label="Find silences"
           placeholder="Label, reason or owner"
           value={words}
-          onChange={({ target }) => change({ find: target.value })}
+          onText={(typed) => change({ find: typed })}
         />
         {selected.length > 0 && <BulkActions silences={selected} />}
       </div>
@@ -84,9 +75,9 @@ export function SilenceList(props: Props): ReactElement {
         </Blank>
       )}
       {found.length > limit && (
-        <button type="button" className="more" onClick={() => setLimit(limit + ROWS_SHOWN)}>
+        <Button className="more" onClick={() => setLimit(limit + ROWS_SHOWN)}>
           Show more of {formatCount(found.length)}
-        </button>
+        </Button>
       )}
       {page.next !== undefined && (
         <p className="empty">
@@ -156,19 +147,13 @@ function BulkActions({ silences }: { readonly silences: readonly ShownSilence[] 
       <b className="not-phone">{silences.length} selected</b>
       <span className="dim">Extend by</span>
       {['1h', '4h', '1d'].map((by) => (
-        <button
-          key={by}
-          type="button"
-          className="button"
-          disabled={extend.isPending}
-          onClick={() => extend.mutate(by)}
-        >
+        <Button key={by} disabled={extend.isPending} onClick={() => extend.mutate(by)}>
           {by}
-        </button>
+        </Button>
       ))}
-      <button type="button" className="button" disabled={expire.isPending} onClick={() => expire.mutate()}>
+      <Button disabled={expire.isPending} onClick={() => expire.mutate()}>
         Expire now
-      </button>
+      </Button>
     </div>
   );
 }

@@ -1,4 +1,5 @@
 import { useRef, useState, type ReactElement } from 'react';
+import { Button, TextInput } from '../shared/controls.tsx';
 import { useLabelValues } from '../shared/label-values.ts';
 import { isMatcher, matcher, matchersOf } from '../shared/view.ts';
 import { withMatchers } from './draft.ts';
@@ -35,7 +36,7 @@ export function MatchersField({ lists, required, onChange }: Props): ReactElemen
         {shared.map((text) => (
           <Chip key={text} text={text} isRequired={required.includes(text)} remove={remove} />
         ))}
-        <input
+        <TextInput
           ref={input}
           className="input mono"
           aria-label="Add a matcher"
@@ -45,7 +46,7 @@ export function MatchersField({ lists, required, onChange }: Props): ReactElemen
           spellCheck={false}
           required={lists.some((list) => list.length === 0)}
           value={typed}
-          onChange={({ target }) => setTyped(target.value)}
+          onText={setTyped}
           onBlur={add}
           onKeyDown={(event) => {
             if (event.key !== 'Enter' || typed === '') return;
@@ -111,13 +112,9 @@ const OwnMatchers = ({
           <span className="dim">{index === 0 ? 'and' : 'or'}</span>{' '}
           {list.filter((text) => !shared.includes(text)).join(' ') || 'anything'}
         </span>
-        <button
-          type="button"
-          className="button small"
-          onClick={() => onChange(lists.filter((each) => each !== list))}
-        >
+        <Button className="button small" onClick={() => onChange(lists.filter((each) => each !== list))}>
           Remove
-        </button>
+        </Button>
       </li>
     ))}
   </ul>

@@ -1,4 +1,5 @@
 import type { ReactElement } from 'react';
+import { Button, Field, TextField } from '../shared/controls.tsx';
 import { TimeField } from '../shared/time-field.tsx';
 import { toggled } from '../shared/view.ts';
 import { formatAge } from '../shared/words.ts';
@@ -43,16 +44,14 @@ export function PeriodField({ draft, maxDurationMs, now, change }: Props): React
       <span>For{maxDurationMs > 0 && ` at most ${formatAge(maxDurationMs)}`}</span>
       <div className="toolbar">
         {choicesFor(draft, now).map(([label, choice, lengthMs = 0]) => (
-          <button
+          <Button
             key={label}
-            type="button"
-            className="button"
             aria-pressed={keyOf(choice) === keyOf(period)}
             disabled={maxDurationMs > 0 && lengthMs > maxDurationMs}
             onClick={() => keyOf(choice) !== keyOf(period) && choose(choice)}
           >
             {label}
-          </button>
+          </Button>
         ))}
       </div>
       {period.kind === 'resolved' && (
@@ -60,26 +59,21 @@ export function PeriodField({ draft, maxDurationMs, now, change }: Props): React
       )}
       {period.kind === 'custom' && (
         <div className="silence-times">
-          <label className="field">
-            <span>Start, if not now</span>
+          <Field label="Start, if not now">
             <TimeField value={draft.startsAt} onChange={(startsAt) => change({ startsAt })} />
-          </label>
-          <label className="field">
-            <span>End</span>
+          </Field>
+          <Field label="End">
             <TimeField
               value={period.endsAt}
               onChange={(endsAt) => change({ period: { kind: 'custom', endsAt } })}
             />
-          </label>
-          <label className="field">
-            <span>End early if nothing matches for</span>
-            <input
-              className="input"
-              placeholder="never; or 30m, 2h, 1d"
-              value={draft.endAfterQuiet}
-              onChange={({ target }) => change({ endAfterQuiet: target.value.trim() })}
-            />
-          </label>
+          </Field>
+          <TextField
+            label="End early if nothing matches for"
+            placeholder="never; or 30m, 2h, 1d"
+            value={draft.endAfterQuiet}
+            onText={(text) => change({ endAfterQuiet: text.trim() })}
+          />
         </div>
       )}
       {period.kind === 'recurring' && (
@@ -105,44 +99,32 @@ function ScheduleFields({
   const toggle = (day: string): void =>
     change({ weekdays: WEEKDAYS.filter((each) => toggled(days, day).includes(each)) });
   const field = (name: 'from' | 'to' | 'timeZone', label: string): ReactElement => (
-    <label className="field">
-      <span>{label}</span>
-      <input
-        className="input"
-        required
-        name={name}
-        value={schedule[name]}
-        onChange={({ target }) => change({ [name]: target.value })}
-      />
-    </label>
+    <TextField
+      label={label}
+      required
+      name={name}
+      value={schedule[name]}
+      onText={(text) => change({ [name]: text })}
+    />
   );
   return (
     <div className="silence-times">
       <div className="toolbar" role="group" aria-label="Days on which it starts">
         {[...WEEKDAYS.slice(1), WEEKDAYS[0]].map((day) => (
-          <button
-            key={day}
-            type="button"
-            className="button"
-            aria-pressed={days.includes(day)}
-            onClick={() => toggle(day)}
-          >
+          <Button key={day} aria-pressed={days.includes(day)} onClick={() => toggle(day)}>
             {shortDay(day)}
-          </button>
+          </Button>
         ))}
       </div>
       {field('from', 'From')}
       {field('to', 'To')}
       {field('timeZone', 'Time zone')}
-      <label className="field">
-        <span>Days of the month</span>
-        <input
-          className="input"
-          placeholder="all; or 1, 8:14, -1"
-          defaultValue={schedule.daysOfMonth.join(', ')}
-          onChange={({ target }) => change({ daysOfMonth: target.value.split(/[\s,]+/).filter(Boolean) })}
-        />
-      </label>
+      <TextField
+        label="Days of the month"
+        placeholder="all; or 1, 8:14, -1"
+        defaultValue={schedule.daysOfMonth.join(', ')}
+        onText={(text) => change({ daysOfMonth: text.split(/[\s,]+/).filter(Boolean) })}
+      />
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import type { ShownRecurringSilence, ShownSilence } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { Table, TextLink } from '../shared/controls.tsx';
 import { Time } from '../shared/time.tsx';
 import { writeView } from '../shared/view.ts';
 import { counted, formatAge } from '../shared/words.ts';
@@ -31,9 +31,7 @@ export function SilenceCells(props: Props): ReactElement {
             ! no effect
           </span>
         ) : hides ? (
-          <Link className="link" href={`/${hidden}`}>
-            {counted(hides, 'alert')}
-          </Link>
+          <TextLink href={`/${hidden}`}>{counted(hides, 'alert')}</TextLink>
         ) : (
           status.state === 'active' && <span className="dim">{hides === 0 ? 'no alerts' : 'unknown'}</span>
         )}
@@ -121,30 +119,21 @@ export const RecurringTable = ({
   <section>
     <h2>Recurring</h2>
     <div className="list">
-      <table className="table stacked silence-table">
-        <thead>
-          <tr>
-            {['Alerts with', 'Why', 'When', 'Next', 'Owner'].map((name) => (
-              <th key={name}>{name}</th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {all.map((each) => {
-            const next = each.upcoming.find(({ startsAt }) => Date.parse(startsAt) > now);
-            return (
-              <tr key={each.id}>
-                <WhatAndWhy of={each} edit={editRecurring} />
-                <td>
-                  {scheduleText(each.schedule)} <span className="dim">{each.schedule.timeZone}</span>
-                </td>
-                <td className="dim">{next && `in ${formatAge(Date.parse(next.startsAt) - now)}`}</td>
-                <td>{each.createdBy}</td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table className="table stacked silence-table" head={['Alerts with', 'Why', 'When', 'Next', 'Owner']}>
+        {all.map((each) => {
+          const next = each.upcoming.find(({ startsAt }) => Date.parse(startsAt) > now);
+          return (
+            <tr key={each.id}>
+              <WhatAndWhy of={each} edit={editRecurring} />
+              <td>
+                {scheduleText(each.schedule)} <span className="dim">{each.schedule.timeZone}</span>
+              </td>
+              <td className="dim">{next && `in ${formatAge(Date.parse(next.startsAt) - now)}`}</td>
+              <td>{each.createdBy}</td>
+            </tr>
+          );
+        })}
+      </Table>
     </div>
   </section>
 );

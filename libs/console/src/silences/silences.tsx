@@ -8,6 +8,7 @@ import {
 } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
+import { Button } from '../shared/controls.tsx';
 import { useNow } from '../shared/live.ts';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
@@ -59,9 +60,9 @@ export function Silences(): ReactElement {
     <div className="page silence-page">
       <PageHead title="Silences" summary={current.page && summaryOf(current.page, now)}>
         {mayChange && (
-          <button type="button" className="button main" onClick={() => openSilence()}>
+          <Button className="button main" onClick={() => openSilence()}>
             New silence<kbd aria-hidden="true">s</kbd>
-          </button>
+          </Button>
         )}
       </PageHead>
       {page === undefined ? (

@@ -1,9 +1,9 @@
 /** The value behind an alert, with its threshold and the times when it fired. */
 import { getAlertChart, pathOf, type AlertChart, type Arguments } from '@tocsin/api';
 import { useMemo, type ReactElement } from 'react';
-import { Link } from 'wouter';
 import { captionOf, RangeButtons, RANGES, RecordedNote, Series } from '../rules/chart.tsx';
 import { OWN_PACE } from '../rules/parts.tsx';
+import { TextLink } from '../shared/controls.tsx';
 import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { call, RequestError } from '../shared/server.ts';
@@ -107,10 +107,7 @@ function Origin({
           'The expression is from the source link. '
         ) : (
           <>
-            <Link className="link" href={`/rules/${encodeURIComponent(ruleId)}`}>
-              Open the rule
-            </Link>
-            .{' '}
+            <TextLink href={`/rules/${encodeURIComponent(ruleId)}`}>Open the rule</TextLink>.{' '}
           </>
         )}
         {dataSource && (

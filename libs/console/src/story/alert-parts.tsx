@@ -5,6 +5,7 @@ import { Link } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { TakeButton } from '../acks/take-button.tsx';
 import type { AckTarget } from '../acks/target.ts';
+import { Button, TextButton, TextLink } from '../shared/controls.tsx';
 import { DASHBOARDS, linkOf, RUNBOOKS } from '../shared/problem.ts';
 import { hasSchedulers, isBehindConsoleService } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
@@ -22,9 +23,7 @@ const SHOWN = { characters: 500, lines: 6, annotations: 12, labels: 30 };
 export type Shown = Omit<AlertFacts, 'urgency' | 'isTimeout'>;
 
 const More = ({ children, show }: { readonly children: string; readonly show: () => void }): ReactElement => (
-  <button type="button" className="link" onClick={show}>
-    {children}
-  </button>
+  <TextButton onClick={show}>{children}</TextButton>
 );
 
 function LinkedText({ text }: { readonly text: string }): ReactElement {
@@ -79,9 +78,9 @@ export function AlertText({
       {problem !== undefined && problem.differing.length > 0 && (
         <p className="dim">
           This page follows one of {counted(problem.firing + problem.inhibited + problem.silenced, 'alert')}:{' '}
-          <Link className="link" href={`/alerts/${alert.fingerprint}`}>
+          <TextLink href={`/alerts/${alert.fingerprint}`}>
             {own?.slice(0, 4).join(' ') || alert.fingerprint}
-          </Link>
+          </TextLink>
         </p>
       )}
       {summary !== '' && (
@@ -131,9 +130,9 @@ export function AlertActions({
           ),
       )}
       {maySilence && (
-        <button type="button" className="button" onClick={() => openSilence([matchersOfLabels(labels)])}>
+        <Button onClick={() => openSilence([matchersOfLabels(labels)])}>
           Silence<kbd aria-hidden="true">s</kbd>
-        </button>
+        </Button>
       )}
     </p>
   );

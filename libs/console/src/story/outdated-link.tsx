@@ -1,6 +1,6 @@
 import type { ShownProblem } from '@tocsin/api';
 import type { ReactElement } from 'react';
-import { Link } from 'wouter';
+import { TextLink } from '../shared/controls.tsx';
 import { nameOf, whereOf } from '../shared/problem.ts';
 
 /** An earlier release made one problem of alerts with different names. Its links lead here. */
@@ -13,9 +13,9 @@ export const OutdatedLink = ({ problems }: { readonly problems: readonly ShownPr
     <ul>
       {problems.map((problem) => (
         <li key={problem.key}>
-          <Link className="link" href={`/problems/${problem.key}`}>
+          <TextLink href={`/problems/${problem.key}`}>
             {nameOf(problem)} {whereOf(problem)}
-          </Link>{' '}
+          </TextLink>{' '}
           {problem.summary}
         </li>
       ))}

@@ -2,6 +2,7 @@
 import type { ShownAlert } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
+import { TextButton, TextLink } from '../shared/controls.tsx';
 import { useKeys } from '../shared/keys.ts';
 import { Blank, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';
@@ -55,16 +56,12 @@ export function PlainAlert({ fingerprint }: { readonly fingerprint: string }): R
       <AlertPanels alert={alert} at={at}>
         {found.status.inhibitedBy.map((id) => (
           <Fact key={id} name="Inhibited by">
-            <Link className="link" href={`/alerts/${id}`}>
-              {find(id)?.labels['alertname'] ?? id}
-            </Link>
+            <TextLink href={`/alerts/${id}`}>{find(id)?.labels['alertname'] ?? id}</TextLink>
           </Fact>
         ))}
         {found.status.silencedBy.map((id) => (
           <Fact key={id} name="Silenced by">
-            <button type="button" className="link" onClick={() => editSilence(id)}>
-              {id}
-            </button>
+            <TextButton onClick={() => editSilence(id)}>{id}</TextButton>
           </Fact>
         ))}
         <Fact name="Notifications">Prometheus Alertmanager does not report who was notified.</Fact>

@@ -3,6 +3,7 @@ import { Link } from 'wouter';
 import { ResendButton, TestButton, useDeadLetters } from '../delivery/receiver-actions.tsx';
 import { Message } from '../message/message.tsx';
 import { attemptCount } from '../shared/attempts.ts';
+import { Button } from '../shared/controls.tsx';
 import { VERDICT_SIGNS } from '../shared/notified-list.tsx';
 import { isUnnotified, VERDICT_WORDS } from '../shared/notified.ts';
 import { useSentMessage } from '../shared/sent-message.ts';
@@ -100,9 +101,9 @@ function SentMessage({ children, id }: { readonly id: string; readonly children:
   return (
     <>
       <div className="actions">
-        <button type="button" className="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           {isOpen ? 'Hide the message' : 'See the message'}
-        </button>
+        </Button>
         {children}
       </div>
       {isOpen && error !== null && <p className="bad">{error.message}</p>}

@@ -3,6 +3,7 @@ import { getAlertPage, type Explanation, type SentNotification } from '@tocsin/a
 import type { ReactElement } from 'react';
 import { Link } from 'wouter';
 import { inhibitedAddress } from '../now/suppressed.tsx';
+import { TextButton, TextLink } from '../shared/controls.tsx';
 import { whereOf } from '../shared/problem.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
@@ -37,24 +38,22 @@ export function Related({
           {Object.keys(by).length === 0 ? (
             'an alert that you cannot see'
           ) : (
-            <Link className="link" href={`/alerts/${inhibition.source}`}>
+            <TextLink href={`/alerts/${inhibition.source}`}>
               {by['alertname'] ?? 'an alert'} {whereOf({ labels: {}, commonLabels: by })}
-            </Link>
+            </TextLink>
           )}
         </Fact>
       )}
       {inhibits > 0 && (
         <Fact name="Inhibits">
-          <Link className="link" href={inhibitedAddress(alert)}>
-            {counted(inhibits, 'alert')}
-          </Link>
+          <TextLink href={inhibitedAddress(alert)}>{counted(inhibits, 'alert')}</TextLink>
         </Fact>
       )}
       {silences.slice(0, SILENCES_SHOWN).map(({ comment, createdBy, endsAt, id, state }) => (
         <Fact key={id} name={SILENCE_WORDS[state]}>
-          <button type="button" className="link" onClick={() => editSilence(id)}>
+          <TextButton onClick={() => editSilence(id)}>
             {createdBy || 'an unknown author'}: {comment.slice(0, 200)}
-          </button>{' '}
+          </TextButton>{' '}
           until <Time at={endsAt} now={at} />
         </Fact>
       ))}

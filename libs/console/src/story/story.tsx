@@ -5,6 +5,7 @@ import { Link, useLocation } from 'wouter';
 import { StoryAcks } from '../acks/story-acks.tsx';
 import { useTake } from '../acks/take.ts';
 import { targetOfAlert, targetOfProblems } from '../acks/target.ts';
+import { TextLink } from '../shared/controls.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { Actions } from '../shared/actions.tsx';
@@ -81,9 +82,7 @@ function EndedProblem({ id }: Pick<Props, 'id'>): ReactElement {
       <p className="dim">
         {data !== undefined &&
           'No alert of the last 30 days belongs to it. Either the problem ended earlier, or the grouping has changed and its alerts may still fire. '}
-        <Link className="link" href="/">
-          What is broken now
-        </Link>
+        <TextLink href="/">What is broken now</TextLink>
       </p>
     </div>
   );
