@@ -1,8 +1,7 @@
 /** Decides what the console offers. The server checks every request again. */
 import type { Me } from '@tocsin/api';
 import type { PlainMatcher, Right } from '@tocsin/kernel';
-
-type Labels = Readonly<Record<string, string>>;
+import type { Labels } from '../shared/words.ts';
 
 export interface Rights {
   /** Tells whether the user has a right for alerts with these labels, or without labels for any alert. */

@@ -1,7 +1,7 @@
 import type { ReplicaDetails } from '@tocsin/api';
 import { Fragment, type ReactElement } from 'react';
-import { formatCount, formatDelay, formatTime } from '../shared/words.ts';
-import { delaySeries, iso, messageSeries, type Series } from './cluster-facts.ts';
+import { formatCount, formatDelay, formatTime, iso } from '../shared/words.ts';
+import { delaySeries, messageSeries, type Series } from './cluster-facts.ts';
 
 export function Charts({
   now,

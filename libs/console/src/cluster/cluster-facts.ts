@@ -1,11 +1,6 @@
 /** Turns the report about the cluster into sentences and rows of bars. */
 import type { ReplicaDetails, ShownCluster } from '@tocsin/api';
-import { counted, formatTime, listed } from '../shared/words.ts';
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-
-export const iso = (at: number): string => new Date(at).toISOString();
+import { counted, formatTime, HOUR_MS, iso, listed, MINUTE_MS } from '../shared/words.ts';
 
 /** `isInDoubt` says that a service around the alertmanagers fails, or that its state is unknown. */
 export function summaryOf(

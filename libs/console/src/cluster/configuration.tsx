@@ -8,7 +8,8 @@ import { useAnswer, useEndpoint } from '../shared/queries.ts';
 import { RequestError } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
-import { iso } from './cluster-facts.ts';
+
+import { iso } from '../shared/words.ts';
 import { ClusterTabs } from './tabs.tsx';
 
 const EVERY = { refetchInterval: 15_000, meta: { isCostly: true } };

@@ -6,8 +6,7 @@ import { Button } from '../shared/controls.tsx';
 import { useAction } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
-import { formatAge, formatCount, formatDelay } from '../shared/words.ts';
-import { iso } from './cluster-facts.ts';
+import { formatAge, formatCount, formatDelay, iso } from '../shared/words.ts';
 
 interface Props {
   readonly cluster: ShownCluster;

@@ -1,8 +1,7 @@
 /** The state of the processes around the alertmanagers, from the replicas and from the console service. */
 import type { ReplicaDetails } from '@tocsin/api';
 import type { BackendList } from '@tocsin/api';
-import { formatAge, formatTime, listed } from '../shared/words.ts';
-import { iso } from './cluster-facts.ts';
+import { formatAge, formatTime, iso, listed } from '../shared/words.ts';
 
 interface Service {
   readonly name: string;

@@ -3,7 +3,7 @@
  * settings that it does not show, and it can apply its changes to a version that a colleague has saved meanwhile.
  */
 import type { getIntegrations, Output, ShownContactPoint } from '@tocsin/api';
-import { formatYaml, type YamlValue } from '@tocsin/settings';
+import { formatYaml, isRecord, type YamlValue } from '@tocsin/settings';
 
 export type Integration = Output<typeof getIntegrations>[number];
 export type Setting = Integration['settings'][number];
@@ -16,8 +16,6 @@ export type Changes = readonly (readonly [path: Path, value: unknown])[];
 export const MASK = '[REDACTED]';
 
 type Fields = Readonly<Record<string, unknown>>;
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Like Grafana, the server finds a setting whatever the case of its name. */
 const keyIn = (fields: Fields, name: string): string =>
@@ -26,12 +24,12 @@ const keyIn = (fields: Fields, name: string): string =>
     : (Object.keys(fields).find((key) => key.toLowerCase() === name.toLowerCase()) ?? name);
 
 export const valueAt = (value: unknown, path: Path): unknown =>
-  path.reduce((inner, name) => (isFields(inner) ? inner[keyIn(inner, name)] : undefined), value);
+  path.reduce((inner, name) => (isRecord(inner) ? inner[keyIn(inner, name)] : undefined), value);
 
 /** An object without settings disappears, because the server would ask for its required ones. */
 function withValue(owner: unknown, [name, ...rest]: Path, value: unknown): unknown {
   if (name === undefined) return value;
-  const fields = isFields(owner) ? owner : {};
+  const fields = isRecord(owner) ? owner : {};
   const key = keyIn(fields, name);
   const entries = Object.entries({ ...fields, [key]: withValue(fields[key], rest, value) });
   const kept = entries.filter(([, each]) => each !== undefined);
@@ -48,7 +46,7 @@ export function changed(base: Point, changes: Changes): Point {
 }
 
 function leavesOf(value: unknown, path: Path = []): readonly (readonly [string, string])[] {
-  if (isFields(value))
+  if (isRecord(value))
     return Object.entries(value).flatMap(([name, each]) => leavesOf(each, [...path, name]));
   return [
     [path.join('.').replace(/^settings\./, ''), typeof value === 'string' ? value : JSON.stringify(value)],

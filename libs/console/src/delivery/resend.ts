@@ -1,3 +1,5 @@
+import { messageOf } from '@tocsin/kernel';
+
 /** One letter that is refused must not block the others, but a receiver that is still broken is not sent hundreds. */
 const FAILURES_IN_A_ROW_MAX = 3;
 
@@ -19,7 +21,7 @@ export async function resendAll(
       left--;
       failuresInARow = 0;
     } catch (error) {
-      reason = error instanceof Error ? error.message : String(error);
+      reason = messageOf(error);
       if (++failuresInARow === FAILURES_IN_A_ROW_MAX) break;
     }
   }

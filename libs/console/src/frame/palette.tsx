@@ -1,10 +1,11 @@
 /** Ctrl+K finds pages, receivers, rules and actions. */
 import { keepPreviousData } from '@tanstack/react-query';
 import { getRules } from '@tocsin/api';
-import { useEffect, useState, type ReactElement } from 'react';
+import { useState, type ReactElement } from 'react';
 import { useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
 import { Dialog } from '../shared/dialog.tsx';
+import { useKeyDown } from '../shared/keys.ts';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { useEndpoint } from '../shared/queries.ts';
 import { hasSchedulers } from '../shared/server.ts';
@@ -25,21 +26,17 @@ const ACTIONS = [
 
 export function Palette(): ReactElement {
   const [isOpen, setOpen] = useState(false);
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      // Leaving the page would discard what was entered in another dialog.
-      if (
-        event.key !== 'k' ||
-        !(event.ctrlKey || event.metaKey) ||
-        document.querySelector(':modal:not(.palette)')
-      )
-        return;
-      event.preventDefault();
-      setOpen((wasOpen) => !wasOpen);
-    };
-    addEventListener('keydown', onKey);
-    return () => removeEventListener('keydown', onKey);
-  }, []);
+  useKeyDown((event) => {
+    // Leaving the page would discard what was entered in another dialog.
+    if (
+      event.key !== 'k' ||
+      !(event.ctrlKey || event.metaKey) ||
+      document.querySelector(':modal:not(.palette)')
+    )
+      return;
+    event.preventDefault();
+    setOpen((wasOpen) => !wasOpen);
+  });
   return (
     <>
       <button

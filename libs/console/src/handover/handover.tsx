@@ -7,13 +7,13 @@ import { Button } from '../shared/controls.tsx';
 import { PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { root } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
-import { counted, formatTime } from '../shared/words.ts';
+import { counted, formatTime, iso } from '../shared/words.ts';
 import './handover.css';
 import { loadOf } from './load.ts';
 import { markdownOf } from './markdown.ts';
 import { readFacts } from './read-facts.ts';
 import { reportOf, type Entry, type Report, type Section } from './report.ts';
-import { iso, shiftOf } from './shift.ts';
+import { shiftOf } from './shift.ts';
 
 const PERIODS = ['8h', '12h', '24h', '7d'];
 const ENTRIES_SHOWN = 10;

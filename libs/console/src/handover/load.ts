@@ -1,7 +1,7 @@
 /** Says how often people were notified in a shift. */
-import { counted, formatCount } from '../shared/words.ts';
+import { counted, formatCount, HOUR_MS, iso } from '../shared/words.ts';
 import { countsOf, type Messages } from './report.ts';
-import { HOUR_MS, iso, type Shift } from './shift.ts';
+import { type Shift } from './shift.ts';
 
 interface Load {
   /** Each hour of the shift, oldest first. */

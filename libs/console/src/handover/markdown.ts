@@ -1,7 +1,7 @@
 /** Writes a handover as Markdown. It uses lists, because chat programs show no tables. */
+import { iso } from '../shared/words.ts';
 import { loadOf } from './load.ts';
 import type { Entry, Report, Section } from './report.ts';
-import { iso } from './shift.ts';
 
 const PAST_ENTRIES_MAX = 10;
 

@@ -11,8 +11,9 @@ import {
 } from '@tocsin/api';
 import { replicasQuery } from '../shared/replicas.ts';
 import { call, hasSchedulers } from '../shared/server.ts';
+import { iso } from '../shared/words.ts';
 import type { Facts, Messages } from './report.ts';
-import { iso, type Shift } from './shift.ts';
+import { type Shift } from './shift.ts';
 
 const MESSAGE_PAGES_MAX = 5;
 

@@ -1,8 +1,9 @@
 import type { ShownSilence } from '@tocsin/api';
 import { describe, expect, it } from 'vitest';
+import { HOUR_MS, iso } from '../shared/words.ts';
 import { markdownOf } from './markdown.ts';
 import { reportOf, type Facts } from './report.ts';
-import { HOUR_MS, iso, shiftOf } from './shift.ts';
+import { shiftOf } from './shift.ts';
 
 const NOW = Date.parse('2026-12-01T20:00:00Z');
 const down = new Error('the store is unreachable');

@@ -16,9 +16,9 @@ import { assuranceOf, type Assurance, type RuleSigns, type Signs } from '../shar
 import { isMissed, missingPart, notifiedOf } from '../shared/notified.ts';
 import { nameOf, newestOf, rowsOf, shortError, whereOf } from '../shared/problem.ts';
 import { isFailing, receiversSummary } from '../shared/receiver-words.ts';
-import { counted, formatAge, formatCount, listed } from '../shared/words.ts';
+import { counted, formatAge, formatCount, iso, listed } from '../shared/words.ts';
 import { matcherText } from '../silences/draft.ts';
-import { iso, type Shift } from './shift.ts';
+import { type Shift } from './shift.ts';
 
 export interface Messages {
   readonly sent: readonly Pick<

@@ -1,4 +1,5 @@
-export const HOUR_MS = 3_600_000;
+import { HOUR_MS } from '../shared/words.ts';
+
 /** The next shift is taken to be as long as the last one, but at least this long. */
 const SHIFT_MIN_MS = 12 * HOUR_MS;
 const HISTORY_MS = 30 * 24 * HOUR_MS;
@@ -29,5 +30,3 @@ function startOf(text: string, now: number): number {
   if (date.setHours(Number(hours), Number(minutes), 0, 0) > now) date.setDate(date.getDate() - 1);
   return date.getTime();
 }
-
-export const iso = (at: number): string => new Date(at).toISOString();

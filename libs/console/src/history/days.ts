@@ -1,6 +1,5 @@
 /** Days in the time zone of the reader. Some have 23 or 25 hours. */
-
-const HOUR_MS = 3_600_000;
+import { HOUR_MS } from '../shared/words.ts';
 
 export interface Day {
   readonly from: Date;

@@ -5,6 +5,7 @@
  * through the data covers them all. A value with an unknown name becomes a field. Only the names in `TECHNICAL` are
  * dropped, and the raw request still has those.
  */
+import { isRecord } from '@tocsin/settings';
 import { decode } from './decode.ts';
 import { plainText, type Markup } from './plain-text.ts';
 
@@ -48,16 +49,14 @@ const TECHNICAL =
 const CHATS = /slack|teams|discord|mattermost|rocketchat|webex|wecom|dingding|googlechat/;
 
 type Data = Readonly<Record<string, unknown>>;
-const isData = (value: unknown): value is Data =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isScalar = (value: unknown): value is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof value) && value !== '';
 const textIn = (data: unknown, name: string): string => {
-  const value = isData(data) ? data[name] : undefined;
+  const value = isRecord(data) ? data[name] : undefined;
   return typeof value === 'string' ? value : '';
 };
 const scalarsOf = (data: unknown): MessagePart['fields'] =>
-  Object.entries(isData(data) ? data : {}).flatMap(([name, value]) =>
+  Object.entries(isRecord(data) ? data : {}).flatMap(([name, value]) =>
     isScalar(value) ? [[name, String(value)] as const] : [],
   );
 
@@ -88,7 +87,7 @@ const part = (given: Partial<MessagePart>): MessagePart => ({ title: '', text: '
 function partsOf(data: unknown, depth: number): readonly MessagePart[] {
   if (depth > DEPTH_MAX) return [];
   if (Array.isArray(data)) return data.flatMap((each) => partsOf(each, depth + 1));
-  if (!isData(data)) return isScalar(data) ? [part({ text: String(data) })] : [];
+  if (!isRecord(data)) return isScalar(data) ? [part({ text: String(data) })] : [];
   return knownParts(data, depth) ?? generalParts(data, depth);
 }
 
@@ -100,7 +99,7 @@ function knownParts(data: Data, depth: number): readonly MessagePart[] | undefin
       part({ title: textIn(data, 'title'), text: textIn(data, 'message') }),
       ...partsOf(alerts, depth + 1),
     ];
-  if (isData(labels) && ('startsAt' in data || 'annotations' in data || 'status' in data)) {
+  if (isRecord(labels) && ('startsAt' in data || 'annotations' in data || 'status' in data)) {
     const { alertname: _, ...others } = labels;
     const notes = scalarsOf(annotations).filter(([name]) => name !== 'summary' && name !== 'description');
     return [
@@ -132,7 +131,7 @@ function generalParts(data: Data, depth: number): readonly MessagePart[] {
   const rest = Object.entries(data)
     .filter(([name, value]) => value !== title && !textNames.includes(name) && !TECHNICAL.test(name))
     .map(([name, value]) => [name, simplified(value)] as const);
-  const isSet = (name: string, value: unknown): value is Data => FIELD_SETS.includes(name) && isData(value);
+  const isSet = (name: string, value: unknown): value is Data => FIELD_SETS.includes(name) && isRecord(value);
   const own = part({
     title,
     text: textNames.map((name) => textIn(data, name)).join('\n\n'),
@@ -153,7 +152,7 @@ function generalParts(data: Data, depth: number): readonly MessagePart[] {
 /** A list of words, and a reference such as `{ "name": "High" }`, become one value. */
 function simplified(value: unknown): unknown {
   if (!Array.isArray(value))
-    return isData(value) && Object.keys(value).every((name) => name === 'name' || name === 'type')
+    return isRecord(value) && Object.keys(value).every((name) => name === 'name' || name === 'type')
       ? textIn(value, 'name') || value
       : value;
   const items = value.map((each: unknown) => (Array.isArray(each) ? each : simplified(each)));

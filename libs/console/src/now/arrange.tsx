@@ -2,14 +2,14 @@ import type { ProblemPage } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { SORTS, type View } from '../shared/view.ts';
 
-interface Props {
+export interface ListProps {
   readonly page: ProblemPage;
   readonly view: View;
   readonly change: (change: Partial<View>) => void;
 }
 
 /** Lets people regroup the list by any label of its alerts, and sort it. */
-export function Arrange({ change, page, view }: Props): ReactElement {
+export function Arrange({ change, page, view }: ListProps): ReactElement {
   const labels = new Set([
     view.groupBy ?? '',
     ...page.problems.flatMap(({ commonLabels, differing }) => [...Object.keys(commonLabels), ...differing]),

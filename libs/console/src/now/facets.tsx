@@ -1,20 +1,15 @@
 import type { ProblemPage } from '@tocsin/api';
 import { useState, type ReactElement } from 'react';
 import { Button } from '../shared/controls.tsx';
-import { matcher, receiverPattern, toggled, type View } from '../shared/view.ts';
+import { matcher, receiverPattern, toggled } from '../shared/view.ts';
 import { formatCount } from '../shared/words.ts';
+import type { ListProps } from './arrange.tsx';
 
 const SECTIONS_MAX = 3;
 const VALUES_SHOWN = 7;
 
-interface Props {
-  readonly page: ProblemPage;
-  readonly view: View;
-  readonly change: (change: Partial<View>) => void;
-}
-
 /** The listed alerts by the values of common labels. A click filters by the value. Narrow screens fold them away. */
-export function Facets({ change, page, view }: Props): ReactElement {
+export function Facets({ change, page, view }: ListProps): ReactElement {
   const isUseful = ({ label, values }: ProblemPage['facets'][number]): boolean =>
     values.length > 1 || values.some(({ value }) => view.filters.includes(matcher(label, value)));
   const [isOpen, setOpen] = useState(false);

@@ -4,11 +4,12 @@ import { getProblems, pathOf, type Arguments } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
-import { Headline } from './headline.tsx';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
 import { POLL_MS, PROBLEMS_OF_NAME } from '../shared/live.ts';
+import { LeadCard } from './lead-card.tsx';
 import { ProblemList } from './problem-list.tsx';
+import { Quiet } from './quiet.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
@@ -79,7 +80,8 @@ export function Now(): ReactElement {
   return (
     <>
       <div className="head">
-        <Headline page={page} health={health} isCalm={isCalm} quiet={quiet} />
+        {/* The likely cause, or what can be said without one, always has this place, so that nothing moves. */}
+        {isCalm ? <Quiet page={page} health={health} quiet={quiet} /> : <LeadCard page={page} />}
         <Figures page={page} view={{ ...view, words }} />
       </div>
       <Doubts doubts={doubts.filter(({ text }) => !isCalm || quiet.text !== `${text}.`)} />

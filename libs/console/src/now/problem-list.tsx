@@ -12,7 +12,7 @@ import { NotifiedList, NotifiedWords } from '../shared/notified-list.tsx';
 import { isFolded, leadOf, nameOf, newestOf, notesOf, rowsOf, whereOf, type Row } from '../shared/problem.ts';
 import { matchersOfProblems } from '../silences/of-problems.ts';
 import { useSilenceTarget } from '../silences/open.ts';
-import { Arrange } from './arrange.tsx';
+import { Arrange, type ListProps } from './arrange.tsx';
 import { SelectionBar, useSelection, type Selection } from './selection.tsx';
 import { HiddenAlerts, suppressedWords } from './suppressed.tsx';
 import { useHeld } from './use-held.ts';
@@ -23,13 +23,7 @@ import { counted, formatAge, formatCount } from '../shared/words.ts';
 /** Keeps the page small; nobody reads more at once. */
 const ROWS_SHOWN = 30;
 
-interface Props {
-  readonly page: ProblemPage;
-  readonly view: View;
-  readonly change: (change: Partial<View>) => void;
-}
-
-export function ProblemList({ change, page, view }: Props): ReactElement {
+export function ProblemList({ change, page, view }: ListProps): ReactElement {
   const [open, setOpen] = useState<ReadonlySet<string>>(new Set());
   const [limit, setLimit] = useState(ROWS_SHOWN);
   const { gone, handlers, problems: shown, showNew, waiting } = useHeld(page.problems);
@@ -142,7 +136,7 @@ function useRowKeys(
   });
 }
 
-function ActiveFilters({ change, view }: Pick<Props, 'change' | 'view'>): ReactElement | null {
+function ActiveFilters({ change, view }: Pick<ListProps, 'change' | 'view'>): ReactElement | null {
   const { filters, receiver, suppressed } = view;
   if (filters.length === 0 && receiver === '' && !suppressed) return null;
   const chip = (text: string, remove: Partial<View>): ReactElement => (

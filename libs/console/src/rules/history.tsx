@@ -4,8 +4,9 @@ import { Button, Table } from '../shared/controls.tsx';
 import { Blank, Pending } from '../shared/page.tsx';
 import { useAnswer } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
-import { OWN_PACE, State } from './parts.tsx';
-import { formatValues, ownLabels, reasonOf, stateOf, type Labels } from './rule-words.ts';
+import type { Labels } from '../shared/words.ts';
+import { OWN_PACE, State, type PastProps } from './parts.tsx';
+import { formatValues, ownLabels, reasonOf, stateOf } from './rule-words.ts';
 
 const FIRST_CHANGES = 10;
 const CHANGES_MAX = 50;
@@ -22,15 +23,7 @@ interface Frame {
   readonly data: { readonly values: readonly [times: readonly number[], changes: readonly Change[]] };
 }
 
-export function History({
-  at,
-  id,
-  labels,
-}: {
-  readonly id: string;
-  readonly at: string;
-  readonly labels: Labels;
-}): ReactElement {
+export function History({ at, id, labels }: PastProps): ReactElement {
   const [shown, setShown] = useState(FIRST_CHANGES);
   const path = `/api/v1/rules/history?ruleUID=${id}&from=0&limit=${CHANGES_MAX}`;
   const { data, error } = useAnswer<Frame>(path, { refetchInterval: 15_000, ...OWN_PACE });

@@ -2,8 +2,8 @@
 import type { RuleRow, RuleState } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
-import { formatAge, listed } from '../shared/words.ts';
-import { STATE_SIGNS, stateWord, type Labels } from './rule-words.ts';
+import { formatAge, listed, type Labels } from '../shared/words.ts';
+import { STATE_SIGNS, stateWord } from './rule-words.ts';
 
 /** Rules do not change with every alert, and each request goes to all schedulers. */
 export const OWN_PACE = { meta: { isCostly: true } } as const;
@@ -50,3 +50,10 @@ export const MissingSchedulers = ({ names }: { readonly names: readonly string[]
       here.
     </p>
   );
+
+/** What the sections about the past of a rule need. */
+export interface PastProps {
+  readonly id: string;
+  readonly at: string;
+  readonly labels: Labels;
+}

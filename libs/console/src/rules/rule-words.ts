@@ -1,8 +1,6 @@
 /** Puts the facts about rules into words. */
 import type { InstanceEvaluation, RuleList, RuleRow, RuleState, RuleVersion } from '@tocsin/api';
-import { counted, listed } from '../shared/words.ts';
-
-export type Labels = Readonly<Record<string, string>>;
+import { counted, listed, type Labels } from '../shared/words.ts';
 
 /** In the order of the list. */
 export const STATE_SIGNS: Readonly<Record<RuleState, string>> = {

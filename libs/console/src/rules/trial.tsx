@@ -6,10 +6,10 @@ import { TextLink } from '../shared/controls.tsx';
 import { Pending } from '../shared/page.tsx';
 import { call, write } from '../shared/server.ts';
 import { matchersOfLabels } from '../shared/view.ts';
-import { counted, formatCount, withLocalTimes } from '../shared/words.ts';
+import { counted, formatCount, withLocalTimes, type Labels } from '../shared/words.ts';
 import { PLACE_IN_REQUEST } from './editor.tsx';
 import { OWN_PACE } from './parts.tsx';
-import { ownLabels, type Labels } from './rule-words.ts';
+import { ownLabels } from './rule-words.ts';
 
 /** The routes of each one take a request. */
 const ALERTS_MAX = 8;

@@ -8,20 +8,12 @@ import { useAction, useEndpoint } from '../shared/queries.ts';
 import { call } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
 import { toast } from '../shared/toast.tsx';
-import { OWN_PACE, useMayEdit } from './parts.tsx';
-import { changesOf, type Labels } from './rule-words.ts';
+import { OWN_PACE, useMayEdit, type PastProps } from './parts.tsx';
+import { changesOf } from './rule-words.ts';
 
 const FIRST_VERSIONS = 8;
 
-export function Versions({
-  at,
-  id,
-  labels,
-}: {
-  readonly id: string;
-  readonly at: string;
-  readonly labels: Labels;
-}): ReactElement {
+export function Versions({ at, id, labels }: PastProps): ReactElement {
   const [shown, setShown] = useState(FIRST_VERSIONS);
   const [, navigate] = useLocation();
   const mayRestore = useMayEdit(labels);

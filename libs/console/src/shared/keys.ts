@@ -10,17 +10,21 @@ const isForPage = ({ altKey, ctrlKey, defaultPrevented, metaKey, target }: Keybo
     target.closest('input:not([type=checkbox]), textarea, select, dialog, [contenteditable]') !== null
   );
 
+/** Listens to the keys of the whole page while the component is shown. */
+export function useKeyDown(onKey: (event: KeyboardEvent) => void, capture = false): void {
+  useEffect(() => {
+    addEventListener('keydown', onKey, { capture });
+    return () => removeEventListener('keydown', onKey, { capture });
+  });
+}
+
 /** Calls the function for a key, except in fields and dialogs, or together with Ctrl, Alt or Meta. */
 export function useKeys(actions: Actions): void {
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const act = Object.hasOwn(actions, event.key) ? actions[event.key] : undefined;
-      if (act === undefined || !isForPage(event)) return;
-      event.preventDefault();
-      act();
-    };
-    addEventListener('keydown', onKey);
-    return () => removeEventListener('keydown', onKey);
+  useKeyDown((event) => {
+    const act = Object.hasOwn(actions, event.key) ? actions[event.key] : undefined;
+    if (act === undefined || !isForPage(event)) return;
+    event.preventDefault();
+    act();
   });
 }
 
@@ -30,20 +34,16 @@ const AFTER_G_MS = 1_500;
 /** Calls the function for a key that follows `g`. That key then has no other meaning. */
 export function useKeysAfterG(actions: Actions): void {
   const pressedAt = useRef(-Infinity);
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      if (!isForPage(event)) return;
-      const isSecond = event.timeStamp - pressedAt.current < AFTER_G_MS;
-      pressedAt.current = event.key === 'g' ? event.timeStamp : -Infinity;
-      const act = isSecond && Object.hasOwn(actions, event.key) ? actions[event.key] : undefined;
-      if (act === undefined) return;
-      event.preventDefault();
-      act();
-    };
-    // Capturing listeners are called before those of `useKeys`.
-    addEventListener('keydown', onKey, { capture: true });
-    return () => removeEventListener('keydown', onKey, { capture: true });
-  });
+  // Capturing listeners are called before those of `useKeys`.
+  useKeyDown((event) => {
+    if (!isForPage(event)) return;
+    const isSecond = event.timeStamp - pressedAt.current < AFTER_G_MS;
+    pressedAt.current = event.key === 'g' ? event.timeStamp : -Infinity;
+    const act = isSecond && Object.hasOwn(actions, event.key) ? actions[event.key] : undefined;
+    if (act === undefined) return;
+    event.preventDefault();
+    act();
+  }, true);
 }
 
 /** Focuses the next or the previous element that matches, or the first one if none has the focus. */

@@ -1,7 +1,6 @@
 import { useState, type ReactElement } from 'react';
 import { TextInput } from './controls.tsx';
-
-type Labels = Readonly<Record<string, string>>;
+import type { Labels } from './words.ts';
 
 /** There is always an empty row at the end. A row without a name is not saved. */
 export function PairsField({

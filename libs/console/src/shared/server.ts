@@ -125,43 +125,35 @@ async function request<T>(
 export const read = <T>(path: string): Promise<T> =>
   request(path, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 
-/** Sends `body` as JSON. `path` is as for `read`. */
-export const write = <T = unknown>(
+/** Sends a text as YAML, and any other `body` as JSON. `path` is as for `read`. */
+export function write<T = unknown>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
   body?: unknown,
   headers: Readonly<Record<string, string>> = {},
-): Promise<T> =>
-  request(path, {
-    method,
-    headers: { 'Content-Type': 'application/json', ...headers },
-    body: body === undefined ? null : JSON.stringify(body),
-    signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
-  });
-
-/**
- * Works like `write`, but sends a text as YAML. Resolves with the replicas that the console service names because they
- * have not confirmed the change.
- */
-export async function save(
-  method: 'POST' | 'PUT' | 'DELETE',
-  path: string,
-  body: string | object | undefined,
-  headers: Readonly<Record<string, string>>,
-): Promise<readonly string[]> {
+  onHeaders?: (headers: Headers) => void,
+): Promise<T> {
   const isYaml = typeof body === 'string';
-  let names: readonly string[] = [];
   const init = {
     method,
     headers: { 'Content-Type': isYaml ? 'application/yaml' : 'application/json', ...headers },
     body: isYaml ? body : (JSON.stringify(body) ?? null),
     signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
   };
-  await request(
-    path,
-    init,
-    (got) => (names = got.get('Tocsin-Not-Applied')?.split(', ').map(decodeURI) ?? []),
-  );
+  return request(path, init, onHeaders);
+}
+
+/** Works like `write`. Resolves with the replicas that the console service names because they have not confirmed the change. */
+export async function save(
+  method: 'POST' | 'PUT' | 'DELETE',
+  path: string,
+  body: string | object | undefined,
+  headers: Readonly<Record<string, string>>,
+): Promise<readonly string[]> {
+  let names: readonly string[] = [];
+  await write(method, path, body, headers, (got) => {
+    names = got.get('Tocsin-Not-Applied')?.split(', ').map(decodeURI) ?? [];
+  });
   return names;
 }
 

@@ -1,4 +1,5 @@
 /** A short message at the bottom of the window about what an action has done. A new one replaces the previous one. */
+import { messageOf } from '@tocsin/kernel';
 import { useEffect, useState, type ReactElement } from 'react';
 
 const SHOWN_MS = 12_000;
@@ -21,7 +22,7 @@ export const toast = (text: string, action?: Action): void => show({ text, actio
 
 /** Stays until it is closed. `what` is like "Cannot end the silence". */
 export const toastError = (what: string, error: unknown): void =>
-  show({ text: `${what}: ${error instanceof Error ? error.message : String(error)}`, isError: true });
+  show({ text: `${what}: ${messageOf(error)}`, isError: true });
 
 async function perform({ label, run }: Action): Promise<void> {
   show(undefined);

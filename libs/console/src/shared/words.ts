@@ -1,13 +1,15 @@
 /** Numbers and times for people. Times are in the time zone of the reader. */
 
+export type Labels = Readonly<Record<string, string>>;
+
 const numbers = new Intl.NumberFormat('en-US');
 export const formatCount = (count: number): string => numbers.format(count);
 export const counted = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 
 const SECOND_MS = 1_000;
-const MINUTE_MS = 60 * SECOND_MS;
-const HOUR_MS = 60 * MINUTE_MS;
+export const MINUTE_MS: number = 60 * SECOND_MS;
+export const HOUR_MS: number = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
 /** `50s`, `16m`, `7h 27m`, `21d`. */
@@ -18,6 +20,8 @@ export function formatAge(ms: number): string {
   const minutes = Math.floor((ms % HOUR_MS) / MINUTE_MS);
   return `${Math.floor(ms / HOUR_MS)}h${minutes === 0 ? '' : ` ${minutes}m`}`;
 }
+
+export const iso = (at: number): string => new Date(at).toISOString();
 
 const pad = (value: number): string => String(value).padStart(2, '0');
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

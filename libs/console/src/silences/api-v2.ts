@@ -4,7 +4,8 @@
  */
 import type { ShownMatcher } from '@tocsin/api';
 import { RequestError, write } from '../shared/server.ts';
-import { HOUR_MS, type Draft } from './draft.ts';
+import { HOUR_MS } from '../shared/words.ts';
+import { type Draft } from './draft.ts';
 
 /** An unknown silence also gives 404, but its answer begins with that word. */
 export const isUnknownRoute = (error: unknown): boolean =>

@@ -10,7 +10,6 @@ import type {
 import { matcher } from '../shared/view.ts';
 import type { MatcherLists } from './open.ts';
 
-export const HOUR_MS = 3_600_000;
 export const WEEKDAYS = [
   'sunday',
   'monday',

@@ -2,8 +2,8 @@ import type { ReactElement } from 'react';
 import { Button, Field, TextField } from '../shared/controls.tsx';
 import { TimeField } from '../shared/time-field.tsx';
 import { toggled } from '../shared/view.ts';
-import { formatAge } from '../shared/words.ts';
-import { HOUR_MS, nextMorning, WEEKDAYS, type Draft, type Period, type Schedule } from './draft.ts';
+import { formatAge, HOUR_MS } from '../shared/words.ts';
+import { nextMorning, WEEKDAYS, type Draft, type Period, type Schedule } from './draft.ts';
 import { shortDay } from './words.ts';
 
 interface Props {

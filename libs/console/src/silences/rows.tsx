@@ -3,8 +3,8 @@ import type { ReactElement } from 'react';
 import { Table, TextLink } from '../shared/controls.tsx';
 import { Time } from '../shared/time.tsx';
 import { writeView } from '../shared/view.ts';
-import { counted, formatAge } from '../shared/words.ts';
-import { HOUR_MS, listsOf, matcherText } from './draft.ts';
+import { counted, formatAge, HOUR_MS } from '../shared/words.ts';
+import { listsOf, matcherText } from './draft.ts';
 import { editRecurring, editSilence } from './open.ts';
 import { linkedParts, scheduleText } from './words.ts';
 

@@ -14,9 +14,9 @@ import { PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useSettled } from '../shared/use-settled.ts';
-import { formatCount } from '../shared/words.ts';
+import { formatCount, HOUR_MS } from '../shared/words.ts';
 import { Calendar } from './calendar.tsx';
-import { HOUR_MS } from './draft.ts';
+
 import { SilenceList } from './list.tsx';
 import { openSilence } from './open.ts';
 import { RecurringTable } from './rows.tsx';

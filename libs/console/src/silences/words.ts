@@ -1,7 +1,7 @@
 /** What the drawer and the list say about silences. */
 import type { SilenceImpact, Ticket } from '@tocsin/api';
-import { counted, formatCount, formatTime, listed } from '../shared/words.ts';
-import { HOUR_MS, type Draft, type Schedule } from './draft.ts';
+import { counted, formatCount, formatTime, HOUR_MS, listed } from '../shared/words.ts';
+import { type Draft, type Schedule } from './draft.ts';
 
 /** Among fewer alerts, hiding most of them is normal. */
 const MANY_ALERTS = 10;
