@@ -66,11 +66,12 @@ export interface CommandDeps {
 
 export interface Command {
   /** The arguments after the flags, for the help. */
-  readonly words: string;
+  readonly words?: string;
   readonly summary: string;
   /** More lines for the help. */
   readonly details?: readonly string[];
-  readonly flags: FlagSpecs;
+  /** Its flags besides `sharedFlags`. */
+  readonly flags?: FlagSpecs;
   run(args: Arguments, deps: CommandDeps): Promise<void>;
 }
 
@@ -97,14 +98,12 @@ export function asFailure<T>(run: () => T): T {
 }
 
 export const url: FlagSpec = {
-  type: 'string',
   default: 'http://127.0.0.1:9093',
   aliases: ['alertmanager.url'],
   doc: 'URL of any alertmanager replica; can contain user and password',
 };
 
 const output: FlagSpec = {
-  type: 'string',
   short: 'o',
   default: 'simple',
   values: ['simple', 'text', 'extended', 'json'],
@@ -115,37 +114,19 @@ const output: FlagSpec = {
 export const sharedFlags: FlagSpecs = {
   url,
   output,
-  timeout: { type: 'string', default: '30s', doc: 'timeout of the whole command' },
-  'http.config.file': {
-    type: 'string',
-    default: '',
-    doc: 'YAML file with http_config: credentials, TLS, proxy and headers',
-  },
-  'token-file': {
-    type: 'string',
-    default: '',
-    doc: 'file with your token; without it, the variable TOCSIN_TOKEN is used',
-  },
-  tenant: {
-    type: 'string',
-    default: '',
-    doc: 'tenant whose alerts and silences to use; sent as X-Scope-OrgID',
-  },
+  timeout: { default: '30s', doc: 'timeout of the whole command' },
+  'http.config.file': { doc: 'YAML file with http_config: credentials, TLS, proxy and headers' },
+  'token-file': { doc: 'file with your token; without it, the variable TOCSIN_TOKEN is used' },
+  tenant: { doc: 'tenant whose alerts and silences to use; sent as X-Scope-OrgID' },
   'version-check': {
     type: 'boolean',
     default: 'true',
     doc: 'warn if the server has another version of Tocsin; --no-version-check skips this',
   },
   'enable-feature': {
-    type: 'string',
-    default: '',
     doc: 'comma-separated list of features, as for the server: classic-mode, utf8-strict-mode (syntax of matchers), event-recorder',
   },
-  'date.format': {
-    type: 'string',
-    default: '2006-01-02 15:04:05 MST',
-    doc: "format of dates, in Go's layout",
-  },
+  'date.format': { default: '2006-01-02 15:04:05 MST', doc: "format of dates, in Go's layout" },
   verbose: {
     type: 'boolean',
     short: 'v',
@@ -153,6 +134,10 @@ export const sharedFlags: FlagSpecs = {
     doc: 'accepted for compatibility and has no effect',
   },
 };
+
+/** Returns the flags of a command that its help lists apart from the shared ones. */
+export const ownFlags = ({ flags = {} }: Command): FlagSpecs =>
+  Object.fromEntries(Object.entries(flags).filter(([flag]) => !(flag in sharedFlags)));
 
 type OutputKind = 'simple' | 'extended' | 'json';
 

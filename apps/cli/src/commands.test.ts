@@ -99,7 +99,7 @@ describe('help', () => {
         const { code, printed: help } = await ran(args);
         expect(code).toBe(0);
         expect(help[0]).toContain(`Usage: tocsin ${name} `);
-        for (const [flag, spec] of Object.entries(command.flags))
+        for (const [flag, spec] of Object.entries(command.flags ?? {}))
           expect(help[0]?.includes(`--${flag}`)).toBe(spec.isHidden !== true);
       }
     }
@@ -126,9 +126,9 @@ it('no command redefines a shared flag', () => {
     Object.entries(sharedFlags).flatMap(([name, { aliases = [], short }]) => [name, ...aliases, `-${short}`]),
   );
   for (const [name, command] of Object.entries(commands)) {
-    for (const [flag, { aliases = [], short }] of Object.entries(command.flags)) {
+    for (const [flag, { aliases = [], short }] of Object.entries(command.flags ?? {})) {
       // Some commands accept a shared flag several times.
-      if (command.flags[flag]?.doc === sharedFlags[flag]?.doc) continue;
+      if (command.flags?.[flag]?.doc === sharedFlags[flag]?.doc) continue;
       const own = [flag, ...aliases, ...(short === undefined ? [] : [`-${short}`])];
       expect([name, own.filter((each) => taken.has(each))]).toEqual([name, []]);
     }

@@ -11,6 +11,7 @@ import { flagHelp, flagToken, readArguments, type Arguments, type FlagSpecs } fr
 import {
   CommandFailure,
   DifferencesFound,
+  ownFlags,
   sharedFlags,
   type Command,
   type CommandDeps,
@@ -243,8 +244,9 @@ function connectionOf(args: Arguments): Connection {
   };
 }
 
-function usageOf(name: string, { words, summary, details = [], flags }: Command): string {
-  const own = Object.fromEntries(Object.entries(flags).filter(([flag]) => !(flag in sharedFlags)));
+function usageOf(name: string, command: Command): string {
+  const { words = '', summary, details = [] } = command;
+  const own = ownFlags(command);
   const [alone] = shortNames(name);
   return [
     `Usage: tocsin ${name} [flags]${words === '' ? '' : ` ${words}`}`,
@@ -262,7 +264,7 @@ function usageOf(name: string, { words, summary, details = [], flags }: Command)
 async function overview(path: string): Promise<string> {
   const list = Object.entries(await allCommands())
     .filter(([name]) => path === '' || name.startsWith(`${path} `))
-    .map(([name, { words, summary }]) => `  ${`${name} ${words}`.trim().padEnd(44)}${summary}`);
+    .map(([name, { words = '', summary }]) => `  ${`${name} ${words}`.trim().padEnd(44)}${summary}`);
   const head = path === '' ? 'tocsin: commands for people and scripts' : `tocsin ${path}:`;
   return [head, '', ...list, '', 'tocsin COMMAND --help shows its flags.'].join('\n');
 }

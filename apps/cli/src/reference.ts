@@ -1,6 +1,6 @@
 /** Generates the reference page of the commands (`npm run gen`). */
 import type { FlagSpec, FlagSpecs } from './arguments.ts';
-import { sharedFlags } from './command.ts';
+import { ownFlags, sharedFlags } from './command.ts';
 import { allCommands, shortNames } from './commands.ts';
 import { configFiles } from './config-file.ts';
 
@@ -20,15 +20,13 @@ export async function commandReference(): Promise<string> {
     '',
     ...flagTable(sharedFlags),
     ...Object.entries(await allCommands()).flatMap(([name, command]) => {
-      const own = Object.fromEntries(
-        Object.entries(command.flags).filter(([flag]) => !(flag in sharedFlags)),
-      );
+      const own = ownFlags(command);
       const short = shortNames(name);
       return [
         '',
         `## tocsin ${name}`,
         '',
-        `\`tocsin ${`${name} [flags] ${command.words}`.trim()}\`: ${command.summary}.`,
+        `\`tocsin ${`${name} [flags] ${command.words ?? ''}`.trim()}\`: ${command.summary}.`,
         ...(short.length === 0
           ? []
           : ['', `Short: ${short.map((each) => `\`tocsin ${each}\``).join(', ')}.`]),

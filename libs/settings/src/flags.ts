@@ -5,8 +5,8 @@
  */
 
 export interface FlagSyntax {
-  /** A boolean flag takes a value only after `=`. */
-  readonly type: 'string' | 'boolean';
+  /** The default is `string`. A boolean flag takes a value only after `=`. */
+  readonly type?: 'string' | 'boolean';
   /** One letter. */
   readonly short?: string;
   /** Other long names of the same flag. */

@@ -3,7 +3,7 @@ import { deleteAck, getAcks, postAck } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import { call } from '../call-endpoint.ts';
-import { matcherModeOf, outputOf, printJson, url, type Command } from '../command.ts';
+import { matcherModeOf, outputOf, printJson, type Command } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 import { showDate, table } from '../output/table.ts';
 
@@ -14,10 +14,9 @@ export const ackAdd: Command = {
     'Repeats and escalation stop until these alerts end or the duration is over. New alerts and ends are still notified. An alert whose end waits for resolve_delay counts as firing. A first word without an operator is the name of the alert.',
   ],
   flags: {
-    url,
-    author: { type: 'string', short: 'a', doc: 'who takes the alerts; default: your user name' },
-    note: { type: 'string', short: 'n', default: '', doc: 'what others should know' },
-    duration: { type: 'string', short: 'd', default: '24h', doc: 'duration, at most 24h' },
+    author: { short: 'a', doc: 'who takes the alerts; default: your user name' },
+    note: { short: 'n', doc: 'what others should know' },
+    duration: { short: 'd', default: '24h', doc: 'duration, at most 24h' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('expected the name of an alert, or matchers');
@@ -34,9 +33,7 @@ export const ackAdd: Command = {
 };
 
 export const ackList: Command = {
-  words: '',
   summary: 'lists who is working on which alerts, newest first',
-  flags: { url },
   run: async (args, deps) => {
     // Somebody who types "tocsin ack DiskFull" must not believe that it worked.
     if (args.words.length > 0)
@@ -61,7 +58,6 @@ export const ackList: Command = {
 export const ackWithdraw: Command = {
   words: 'ID...',
   summary: 'ends acknowledgements; overdue repeats and escalations are sent at once',
-  flags: { url },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('expected an ID; tocsin ack list shows them');
     const client = deps.client(args.text('url'));

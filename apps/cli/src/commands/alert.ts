@@ -37,7 +37,6 @@ export const alertQuery: Command = {
   flags: {
     ...states,
     receiver: {
-      type: 'string',
       short: 'r',
       default: '',
       doc: 'only alerts for receivers that match this regular expression',
@@ -108,10 +107,10 @@ export const alertAdd: Command = {
   words: '[ALERTNAME] LABEL=VALUE...',
   summary: 'sends an alert to the server',
   flags: {
-    annotation: { type: 'string', isList: true, doc: 'name=value' },
-    'generator-url': { type: 'string', default: '', doc: 'URL of the source of the alert' },
-    start: { type: 'string', default: '', doc: 'start time, RFC 3339; default: now' },
-    end: { type: 'string', default: '', doc: 'end time, RFC 3339; default: after resolve_timeout' },
+    annotation: { isList: true, doc: 'name=value' },
+    'generator-url': { doc: 'URL of the source of the alert' },
+    start: { doc: 'start time, RFC 3339; default: now' },
+    end: { doc: 'end time, RFC 3339; default: after resolve_timeout' },
   },
   run: async (args, deps) => {
     const mode = matcherModeOf(args);
@@ -135,7 +134,6 @@ export const alertAdd: Command = {
 export const alerts: Command = {
   words: '[ALERTNAME] [MATCHER...]',
   summary: 'lists all alerts with their receivers, and why they are suppressed',
-  flags: {},
   run: async (args, deps) => {
     const all = await listed(args, deps, []);
     if (outputOf(args) === 'json') return printJson(deps, all);

@@ -8,17 +8,16 @@ import { outputOf, printJson, type Command } from '../command.ts';
 import { showDate, table } from '../output/table.ts';
 
 export const audit: Command = {
-  words: '',
   summary: 'shows who changed what, who was refused, and who signed in, newest first',
   details: ['It needs the role admin. -o json also shows each object before and after its change.'],
   flags: {
-    since: { type: 'string', default: '7d', doc: 'how far back, such as 2h; records are kept for 400d' },
-    caller: { type: 'string', doc: 'only records of this person or token' },
-    action: { type: 'string', doc: 'only this action, such as silence.expire' },
-    object: { type: 'string', doc: 'only records about this object, such as the ID of a silence' },
-    result: { type: 'string', values: AUDIT_RESULTS, doc: 'only this result' },
-    before: { type: 'string', doc: 'continues a list that was cut' },
-    limit: { type: 'string', default: '50', doc: 'number of records, up to 1000' },
+    since: { default: '7d', doc: 'how far back, such as 2h; records are kept for 400d' },
+    caller: { doc: 'only records of this person or token' },
+    action: { doc: 'only this action, such as silence.expire' },
+    object: { doc: 'only records about this object, such as the ID of a silence' },
+    result: { values: AUDIT_RESULTS, doc: 'only this result' },
+    before: { doc: 'continues a list that was cut' },
+    limit: { default: '50', doc: 'number of records, up to 1000' },
   },
   run: async (args, deps) => {
     const since = parsePrometheusDurationMs(args.text('since'));

@@ -17,12 +17,10 @@ interface ShownCluster {
 type OwnReport = Output<typeof getCluster>;
 
 export const clusterShow: Command = {
-  words: '',
   summary: 'shows state and members of the cluster, as seen by one replica',
   details: [
     "The output begins like that of amtool. For a Tocsin replica, a table of the members follows, in the order in which they notify: how long each waits for those before it, the round-trip time, how long its messages take to arrive, how far its clock differs, and the beginning of its configuration's hash.",
   ],
-  flags: {},
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
     const [status, own] = await Promise.all([client.get('status'), ownReport(client)]);

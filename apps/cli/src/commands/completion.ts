@@ -6,7 +6,6 @@ import { sharedFlags, type Command, type Commands } from '../command.ts';
 export const completion = (commands: () => Promise<Commands>): Command => ({
   words: 'bash',
   summary: 'prints a completion script: source <(tocsin completion bash)',
-  flags: {},
   run: async (args, deps) => {
     if (args.words.join() !== 'bash') throw AppError.invalid('expected the name of a shell; known: bash');
     deps.print(bashScript(await commands()));

@@ -9,9 +9,7 @@ interface ShownStatus {
 }
 
 export const configShow: Command = {
-  words: '',
   summary: 'shows the running configuration of the server, without secrets',
-  flags: {},
   run: async (args, deps) => {
     const status = (await deps.client(args.text('url')).get('status')) as Partial<ShownStatus>;
     const kind = outputOf(args);

@@ -29,7 +29,6 @@ const clientsOf = (args: Arguments, deps: CommandDeps): readonly AlertmanagerCli
   [...new Set(args.all('url'))].map((url) => deps.client(url));
 
 export const deadLetterList: Command = {
-  words: '',
   summary: 'lists notifications that could not be delivered, oldest first',
   details: [
     'refused: the receiver refused it for good. ended: its alerts were resolved before it could be delivered. waiting: it failed and is retried while its alerts fire.',

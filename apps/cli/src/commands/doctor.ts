@@ -18,7 +18,6 @@ import { wrapped } from '../output/wrapped.ts';
 const REPLICAS_MAX = 32;
 
 export const doctor: Command = {
-  words: '',
   summary: 'finds problems of a cluster, says what to do, and lists what it has checked',
   details: [
     'Checks alertmanagers, their cluster ports, Redis or NATS, the database, receivers, notifications and schedulers. It sends no notification.',
@@ -29,7 +28,6 @@ export const doctor: Command = {
   flags: {
     url: { ...urlFlag, isList: true, default: '' },
     'scheduler.url': {
-      type: 'string',
       isList: true,
       default: '',
       doc: 'URL of a scheduler; not needed with the console service',
@@ -40,21 +38,12 @@ export const doctor: Command = {
       doc: 'expect schedulers; use --no-schedulers if only Prometheus evaluates your rules',
     },
     wait: {
-      type: 'string',
       default: '10s',
       doc: 'how long to wait for problems to pass that a restart or a reload can cause',
     },
     strict: { type: 'boolean', doc: 'fail if something could not be checked' },
-    'cluster.peer': {
-      type: 'string',
-      isList: true,
-      default: '',
-      doc: 'address of the cluster port of a replica, host:port',
-    },
-    'cluster.label': {
-      type: 'string',
-      doc: 'the label that the replicas use; not needed with --url',
-    },
+    'cluster.peer': { isList: true, default: '', doc: 'address of the cluster port of a replica, host:port' },
+    'cluster.label': { doc: 'the label that the replicas use; not needed with --url' },
   },
   run: async (args, deps) => {
     const given = (flag: string): readonly string[] =>

@@ -9,13 +9,12 @@ const FOLLOW_MS = 1_000;
 type ShownEvent = Output<typeof getEvents>['events'][number];
 
 export const events: Command = {
-  words: '',
   summary: 'shows the latest decisions of one replica: why somebody was, or was not, notified',
   flags: {
-    type: { type: 'string', doc: 'only this type: deduplicated, attempted, silenced ...' },
-    'group-key': { type: 'string', doc: 'only this group' },
-    fingerprint: { type: 'string', doc: 'only this alert' },
-    limit: { type: 'string', default: '50', doc: 'number of events, up to 1000' },
+    type: { doc: 'only this type: deduplicated, attempted, silenced ...' },
+    'group-key': { doc: 'only this group' },
+    fingerprint: { doc: 'only this alert' },
+    limit: { default: '50', doc: 'number of events, up to 1000' },
     follow: { type: 'boolean', short: 'f', doc: 'keep printing new events until interrupted' },
   },
   run: async (args, deps) => {

@@ -2,47 +2,30 @@
 import { featuresOf, type Command } from '../command.ts';
 
 export const sink: Command = {
-  words: '',
   summary:
     'runs a webhook receiver that prints notifications and marks duplicates; GET /notifications lists them',
   flags: {
-    listen: {
-      type: 'string',
-      default: '127.0.0.1:9080',
-      doc: 'address, host:port; port 0 selects a free port',
-    },
+    listen: { default: '127.0.0.1:9080', doc: 'address, host:port; port 0 selects a free port' },
   },
   run: (args, deps) => deps.runSink(args.text('listen')),
 };
 
 export const demo: Command = {
-  words: '',
   summary: 'runs a whole cluster and a made-up shop on this machine, with a live view (npm start)',
   flags: {
-    replicas: { type: 'string', default: '3', doc: 'number of schedulers and of alertmanagers, 1 to 9' },
-    prometheus: {
-      type: 'string',
-      default: '',
-      doc: 'URL of a Prometheus server, the data source for --rules',
-    },
-    rules: {
-      type: 'string',
-      default: '',
-      doc: 'your own rule files, separated by commas; needs --prometheus',
-    },
+    replicas: { default: '3', doc: 'number of schedulers and of alertmanagers, 1 to 9' },
+    prometheus: { doc: 'URL of a Prometheus server, the data source for --rules' },
+    rules: { doc: 'your own rule files, separated by commas; needs --prometheus' },
     config: {
-      type: 'string',
-      default: '',
       doc: 'your own Alertmanager configuration; its routes are used, but messages only go to the screen',
     },
     database: {
-      type: 'string',
       default: 'auto',
       values: ['auto', 'files'],
       doc: 'where the state is kept; auto uses PostgreSQL if it is installed',
     },
-    'port-offset': { type: 'string', default: '0', doc: 'added to every port' },
-    folder: { type: 'string', default: '.tocsin/demo', doc: 'folder for files, logs and the database' },
+    'port-offset': { default: '0', doc: 'added to every port' },
+    folder: { default: '.tocsin/demo', doc: 'folder for files, logs and the database' },
   },
   run: (args, deps) =>
     deps.runDemo({

@@ -28,7 +28,6 @@ export const migrateCheck: Command = {
   ],
   flags: {
     language: {
-      type: 'string',
       default: 'promql',
       values: ['promql', 'metricsql'],
       doc: 'language of the data sources of the type prometheus; metricsql for VictoriaMetrics',

@@ -20,12 +20,8 @@ export const noise: Command = {
   flags: {
     ...sourceFlags,
     ...reportFlags,
-    'team-label': { type: 'string', default: 'team', doc: 'the label that names the team of an alert' },
-    remedies: {
-      type: 'string',
-      default: '5',
-      doc: 'try remedies for this many rules, each in one route; 0 is fastest',
-    },
+    'team-label': { default: 'team', doc: 'the label that names the team of an alert' },
+    remedies: { default: '5', doc: 'try remedies for this many rules, each in one route; 0 is fastest' },
     ...configurationFlags,
   },
   run: async (args, deps) => {

@@ -11,17 +11,16 @@ import { printable, showDate, table } from '../output/table.ts';
 const ID_SHOWN = 12;
 
 export const notificationsList: Command = {
-  words: '',
   summary: 'shows what was sent, newest first',
   details: [
     'Any replica answers for all of them. tocsin notifications show ID prints the message as it was sent.',
   ],
   flags: {
-    since: { type: 'string', default: '1d', doc: 'how far back, such as 2h; at most 30d' },
-    receiver: { type: 'string', doc: 'only notifications of this receiver' },
-    outcome: { type: 'string', doc: 'only delivered, unconfirmed, retrying, failed or duplicate ones' },
-    fingerprint: { type: 'string', doc: 'only notifications that contain this alert' },
-    limit: { type: 'string', default: '50', doc: 'number of notifications, up to 1000' },
+    since: { default: '1d', doc: 'how far back, such as 2h; at most 30d' },
+    receiver: { doc: 'only notifications of this receiver' },
+    outcome: { doc: 'only delivered, unconfirmed, retrying, failed or duplicate ones' },
+    fingerprint: { doc: 'only notifications that contain this alert' },
+    limit: { default: '50', doc: 'number of notifications, up to 1000' },
   },
   run: async (args, deps) => {
     const since = parsePrometheusDurationMs(args.text('since'));
@@ -57,7 +56,6 @@ export const notificationsList: Command = {
 export const notificationsShow: Command = {
   words: 'ID',
   summary: 'shows a notification with its attempts and the message as it was sent',
-  flags: {},
   run: async (args, deps) => {
     const [id, more] = args.words;
     if (id === undefined || more !== undefined)

@@ -11,11 +11,8 @@ export const preview: Command = {
   words: 'NAME=VALUE...',
   summary: 'shows who would be notified, and when, if an alert with these labels fired now',
   flags: {
-    'resolves-after': {
-      type: 'string',
-      doc: 'resolve the alert after this time, such as 10m; default: it keeps firing',
-    },
-    for: { type: 'string', default: '24h', doc: 'how far to look ahead, up to 30d' },
+    'resolves-after': { doc: 'resolve the alert after this time, such as 10m; default: it keeps firing' },
+    for: { default: '24h', doc: 'how far to look ahead, up to 30d' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one NAME=VALUE is needed');

@@ -5,7 +5,7 @@ import * as words from '@tocsin/console/first-screen';
 import { AppError } from '@tocsin/kernel';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
 import { call, flagsAsParameters } from '../call-endpoint.ts';
-import { CommandFailure, matcherModeOf, outputOf, printJson, url, type Command } from '../command.ts';
+import { CommandFailure, matcherModeOf, outputOf, printJson, type Command } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 import { printable, showDate, table } from '../output/table.ts';
 
@@ -18,14 +18,9 @@ export const problems: Command = {
     'It says "All quiet" only with evidence, such as a recent heartbeat. With the URL of the console service, it also asks the schedulers. -o json prints the answer of the API.',
   ],
   flags: {
-    url,
-    receiver: {
-      type: 'string',
-      short: 'r',
-      doc: 'only alerts whose receiver matches this regular expression',
-    },
+    receiver: { short: 'r', doc: 'only alerts whose receiver matches this regular expression' },
     suppressed: { type: 'boolean', doc: 'also shows problems whose alerts are all silenced or inhibited' },
-    limit: { type: 'string', default: '25', doc: 'number of problems, up to 500' },
+    limit: { default: '25', doc: 'number of problems, up to 500' },
   },
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));

@@ -11,7 +11,7 @@ export const receiversTest: Command = {
   details: [
     'The message says that it is a test. The exit code is 1 if a message was not delivered, or is unconfirmed.',
   ],
-  flags: { integration: { type: 'string', doc: 'only this type: slack, email ...' } },
+  flags: { integration: { doc: 'only this type: slack, email ...' } },
   run: async (args, deps) => {
     const [receiver, more] = args.words;
     if (receiver === undefined || more !== undefined)

@@ -21,17 +21,12 @@ export const replay: Command = {
     'The exit code is 0 without differences, 3 with differences, and 1 if there are no alerts to replay.',
   ],
   flags: {
-    against: {
-      type: 'string',
-      default: '',
-      doc: 'the configuration to compare with; default: the one that runs at --url',
-    },
+    against: { doc: 'the configuration to compare with; default: the one that runs at --url' },
     ...sourceFlags,
     ...rulesFlags,
-    save: { type: 'string', default: '', doc: 'write the alerts to this new file, for --episodes' },
+    save: { doc: 'write the alerts to this new file, for --episodes' },
     ...reportFlags,
     'fail-on': {
-      type: 'string',
       default: DIFFERENCES.join(','),
       doc: 'comma-separated list of the differences that give exit code 3, or none',
     },

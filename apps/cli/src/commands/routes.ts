@@ -26,14 +26,9 @@ import { labelWords } from '../matchers.ts';
 import { dateOf, printable } from '../output/table.ts';
 import { treeLines, type TreeNode } from '../output/tree.ts';
 
-const configFile: FlagSpec = {
-  type: 'string',
-  default: '',
-  doc: "a local file instead of the server's configuration",
-};
+const configFile: FlagSpec = { doc: "a local file instead of the server's configuration" };
 
 export const routesShow: Command = {
-  words: '',
   summary: 'shows the routing tree',
   flags: { 'config.file': configFile },
   run: async (args, deps) => {
@@ -69,20 +64,13 @@ export const routesTest: Command = {
   summary: 'shows the receivers of an alert with these labels',
   flags: {
     'config.file': configFile,
-    'verify.receivers': {
-      type: 'string',
-      doc: 'exit with 1 unless these are the receivers, separated by commas',
-    },
+    'verify.receivers': { doc: 'exit with 1 unless these are the receivers, separated by commas' },
     tree: { type: 'boolean', doc: 'show the matching routes as a tree' },
     explain: {
       type: 'boolean',
       doc: 'show the whole tree: which routes match, and which matcher excludes the others',
     },
-    at: {
-      type: 'string',
-      default: '',
-      doc: 'also show whether time intervals mute the routes at this time, RFC 3339',
-    },
+    at: { default: '', doc: 'also show whether time intervals mute the routes at this time, RFC 3339' },
   },
   run: async (args, deps) => {
     const pairs = labelWords(args.words, matcherModeOf(args), 'labels');

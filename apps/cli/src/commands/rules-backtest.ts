@@ -30,20 +30,14 @@ export const rulesBacktest: Command = {
   words: 'FILE...',
   summary: 'shows when the alerts of rule files would have fired in the past',
   flags: {
-    'prometheus.url': {
-      type: 'string',
-      default: '',
-      doc: 'URL of a Prometheus server that is used for all rules',
-    },
+    'prometheus.url': { doc: 'URL of a Prometheus server that is used for all rules' },
     'datasource.file': {
-      type: 'string',
-      default: '',
       doc: "use the scheduler's data sources instead; FILE can be SOURCE=FILE, as for --rules",
     },
-    for: { type: 'string', default: '1d', doc: 'how far to look back from the end' },
-    to: { type: 'string', default: '', doc: 'end of the period, RFC 3339; default: now' },
-    rule: { type: 'string', default: '', doc: 'only the alert with this name' },
-    max: { type: 'string', default: '20', doc: 'how many alerts to show for each rule' },
+    for: { default: '1d', doc: 'how far to look back from the end' },
+    to: { doc: 'end of the period, RFC 3339; default: now' },
+    rule: { doc: 'only the alert with this name' },
+    max: { default: '20', doc: 'how many alerts to show for each rule' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one rule file');

@@ -25,14 +25,11 @@ export const rulesCheck: Command = {
   ],
   flags: {
     language: {
-      type: 'string',
       default: 'promql',
       values: Object.keys(LANGUAGES),
       doc: 'language of the queries that do not name the type of their data source',
     },
     'prometheus.url': {
-      type: 'string',
-      default: '',
       doc: 'URL of your Prometheus server; warns about rules over metrics that it does not have',
     },
     'lint-fatal': { type: 'boolean', doc: 'exit with 1 if there are warnings' },

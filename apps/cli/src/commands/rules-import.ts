@@ -36,17 +36,9 @@ export const rulesImport: Command = {
     'Also works with rules of Mimir and vmalert. Each rule keeps its original text, so that `tocsin rules export` can restore the files.',
   ],
   flags: {
-    'datasource-uid': {
-      type: 'string',
-      default: '',
-      doc: 'UID of the data source that the rules query; required',
-    },
-    'target-datasource-uid': {
-      type: 'string',
-      default: '',
-      doc: 'UID of the data source that recording rules write to',
-    },
-    folder: { type: 'string', default: '', doc: 'folder for the rules; default: the name of each file' },
+    'datasource-uid': { doc: 'UID of the data source that the rules query; required' },
+    'target-datasource-uid': { doc: 'UID of the data source that recording rules write to' },
+    folder: { doc: 'folder for the rules; default: the name of each file' },
     paused: { type: 'boolean', doc: 'import the rules as paused' },
   },
   run: async (args, deps) => {
@@ -62,7 +54,7 @@ export const rulesImport: Command = {
 export const rulesExport: Command = {
   words: 'FILE...',
   summary: 'converts imported Grafana rules back to a Prometheus rule file',
-  flags: { folder: { type: 'string', default: '', doc: 'only groups of this folder' } },
+  flags: { folder: { doc: 'only groups of this folder' } },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one provisioning file');
     const groups: JsonValue[] = [];

@@ -33,13 +33,9 @@ export const rulesTest: Command = {
     'A test is INCOMPLETE if a part of it shows nothing, for example because no rule has the name of its alert. The exit code is 1 if a test fails or is incomplete, or if no test ran.',
   ],
   flags: {
-    'prometheus-bin': {
-      type: 'string',
-      default: '',
-      doc: 'Prometheus program to use; default: the one on the PATH',
-    },
+    'prometheus-bin': { doc: 'Prometheus program to use; default: the one on the PATH' },
     'allow-incomplete': { type: 'boolean', doc: 'exit with 0 even if tests are incomplete' },
-    run: { type: 'string', default: '', doc: 'only run tests whose name contains this text' },
+    run: { doc: 'only run tests whose name contains this text' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one test file');

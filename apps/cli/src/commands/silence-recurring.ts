@@ -15,11 +15,11 @@ export const recurringAdd: Command = {
   ],
   flags: {
     ...descriptionFlags,
-    from: { type: 'string', default: '', doc: 'local start time, such as 22:00' },
-    to: { type: 'string', default: '', doc: 'local end time, such as 06:00' },
-    'time-zone': { type: 'string', default: '', doc: 'such as Europe/Berlin or UTC' },
-    weekdays: { type: 'string', default: '', doc: 'such as monday:friday,sunday; default: all' },
-    'days-of-month': { type: 'string', default: '', doc: 'such as 1,8:14,-1; default: all' },
+    from: { doc: 'local start time, such as 22:00' },
+    to: { doc: 'local end time, such as 06:00' },
+    'time-zone': { doc: 'such as Europe/Berlin or UTC' },
+    weekdays: { doc: 'such as monday:friday,sunday; default: all' },
+    'days-of-month': { doc: 'such as 1,8:14,-1; default: all' },
   },
   run: async (args, deps) => {
     const missing = ['from', 'to', 'time-zone'].find((flag) => args.text(flag) === '');
@@ -45,9 +45,7 @@ export const recurringAdd: Command = {
 };
 
 export const recurringList: Command = {
-  words: '',
   summary: 'lists recurring silences',
-  flags: {},
   run: async (args, deps) => {
     const all = await call(deps.client(args.text('url')), getRecurringSilences, {});
     if (outputOf(args) === 'json') return printJson(deps, all);
@@ -71,7 +69,6 @@ export const recurringList: Command = {
 export const recurringDelete: Command = {
   words: 'ID',
   summary: 'deletes a recurring silence and expires its occurrences',
-  flags: {},
   run: async (args, deps) => {
     const [id, ...more] = args.words;
     if (id === undefined || more.length > 0)

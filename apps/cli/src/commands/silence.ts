@@ -55,16 +55,12 @@ interface ShownSilence extends PostableSilence {
 const DEFAULT_DURATION_MS = 3_600_000;
 
 const quiet: FlagSpec = { type: 'boolean', short: 'q', doc: 'print only IDs' };
-const end: FlagSpec = {
-  type: 'string',
-  default: '',
-  doc: 'end time, RFC 3339; takes precedence over --duration',
-};
+const end: FlagSpec = { doc: 'end time, RFC 3339; takes precedence over --duration' };
 
 export const descriptionFlags: FlagSpecs = {
-  author: { type: 'string', short: 'a', doc: 'author of the silence; default: your user name' },
-  comment: { type: 'string', short: 'c', default: '', doc: 'reason for the silence' },
-  annotation: { type: 'string', isList: true, doc: 'name=value' },
+  author: { short: 'a', doc: 'author of the silence; default: your user name' },
+  comment: { short: 'c', doc: 'reason for the silence' },
+  annotation: { isList: true, doc: 'name=value' },
   'require-comment': {
     type: 'boolean',
     default: 'true',
@@ -78,23 +74,14 @@ export const silenceAdd: Command = {
   summary: 'creates a silence and prints its ID',
   flags: {
     ...descriptionFlags,
-    duration: {
-      type: 'string',
-      short: 'd',
-      default: '',
-      doc: 'duration, such as 90m, 2h or 1d; default: 1h',
-    },
-    start: { type: 'string', default: '', doc: 'start time, RFC 3339; default: now' },
+    duration: { short: 'd', doc: 'duration, such as 90m, 2h or 1d; default: 1h' },
+    start: { doc: 'start time, RFC 3339; default: now' },
     end,
     'until-resolved': {
       type: 'boolean',
       doc: 'last until no alert has matched for 5 minutes, instead of a duration',
     },
-    'end-after-quiet': {
-      type: 'string',
-      default: '',
-      doc: 'end early when no alert has matched for this long, at least 5m',
-    },
+    'end-after-quiet': { doc: 'end early when no alert has matched for this long, at least 5m' },
   },
   run: async (args, deps) => {
     const matchers = requiredMatchers(args);
@@ -191,13 +178,9 @@ export const silenceQuery: Command = {
   flags: {
     expired: { type: 'boolean', doc: 'expired silences instead' },
     quiet,
-    'created-by': { type: 'string', default: '', doc: 'only silences of this author' },
-    id: { type: 'string', default: '', doc: 'only the silence with this ID' },
-    within: {
-      type: 'string',
-      default: '',
-      doc: 'only silences that end within this time, such as 8h; with --expired: that ended',
-    },
+    'created-by': { doc: 'only silences of this author' },
+    id: { doc: 'only the silence with this ID' },
+    within: { doc: 'only silences that end within this time, such as 8h; with --expired: that ended' },
   },
   run: async (args, deps) => {
     const within = args.text('within') === '' ? undefined : durationOf('within', args.text('within'));
@@ -274,15 +257,10 @@ export const silenceUpdate: Command = {
   details: ['An active silence keeps its ID if you only change its end or comment.'],
   flags: {
     quiet,
-    duration: {
-      type: 'string',
-      short: 'd',
-      default: '',
-      doc: 'new duration from the start of the silence, such as 90m, 2h or 1d',
-    },
-    start: { type: 'string', default: '', doc: 'new start time, RFC 3339' },
+    duration: { short: 'd', doc: 'new duration from the start of the silence, such as 90m, 2h or 1d' },
+    start: { doc: 'new start time, RFC 3339' },
     end,
-    comment: { type: 'string', short: 'c', default: '', doc: 'new comment' },
+    comment: { short: 'c', doc: 'new comment' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one ID is needed');
@@ -329,12 +307,8 @@ export const silenceExtend: Command = {
   summary: 'extends silences, all or none, and prints the IDs of those that changed',
   details: ['Example: tocsin silence extend --by=2h $(tocsin silence query -q team=db)'],
   flags: {
-    by: { type: 'string', default: '', doc: 'time to add to the end of each silence, such as 90m, 2h or 1d' },
-    until: {
-      type: 'string',
-      default: '',
-      doc: 'new end time, RFC 3339; silences that end later stay as they are',
-    },
+    by: { doc: 'time to add to the end of each silence, such as 90m, 2h or 1d' },
+    until: { doc: 'new end time, RFC 3339; silences that end later stay as they are' },
   },
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one ID is needed');
@@ -356,7 +330,6 @@ export const silenceExtend: Command = {
 export const silenceExpire: Command = {
   words: 'ID...',
   summary: 'ends silences now',
-  flags: {},
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one ID is needed');
     const client = deps.client(args.text('url'));
@@ -389,12 +362,7 @@ export const silenceImport: Command = {
   ],
   flags: {
     force: { type: 'boolean', short: 'f', doc: 'always create new silences, even if they exist' },
-    worker: {
-      type: 'string',
-      short: 'w',
-      default: '8',
-      doc: `number of parallel requests, 1 to ${WORKERS_MAX}`,
-    },
+    worker: { short: 'w', default: '8', doc: `number of parallel requests, 1 to ${WORKERS_MAX}` },
   },
   run: async (args, deps) => {
     const workers = Number(args.text('worker'));

@@ -13,39 +13,19 @@ import { asFailure, CommandFailure, type Command, type CommandDeps } from '../co
 import { exampleData } from '../example-data.ts';
 
 export const templateRender: Command = {
-  words: '',
   summary: 'renders a template with your data, or with two example alerts',
   details: [
     'You can also use the default templates of the alertmanager. Templates in your files replace them.',
   ],
   flags: {
-    'template.glob': {
-      type: 'string',
-      isRequired: true,
-      isList: true,
-      doc: 'template files; can contain wildcards',
-    },
+    'template.glob': { isRequired: true, isList: true, doc: 'template files; can contain wildcards' },
     'template.text': {
-      type: 'string',
       isRequired: true,
       doc: 'text to render, such as {{ template "slack.default.title" . }}',
     },
-    'template.type': {
-      type: 'string',
-      default: 'text',
-      values: ['text', 'html'],
-      doc: 'html escapes values as in e-mails',
-    },
-    'template.data': {
-      type: 'string',
-      default: '',
-      doc: 'JSON file with the data, such as the body of a webhook',
-    },
-    alerts: {
-      type: 'string',
-      isList: true,
-      doc: 'use the alerts of the alertmanager at --url that match this matcher',
-    },
+    'template.type': { default: 'text', values: ['text', 'html'], doc: 'html escapes values as in e-mails' },
+    'template.data': { doc: 'JSON file with the data, such as the body of a webhook' },
+    alerts: { isList: true, doc: 'use the alerts of the alertmanager at --url that match this matcher' },
   },
   run: async (args, deps) => {
     const set = await templateSet(args.all('template.glob'), deps);

@@ -3,7 +3,7 @@ import { postTenantMove, type MoveProgress } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseGoDurationMs } from '@tocsin/settings';
 import { call } from '../call-endpoint.ts';
-import { CommandFailure, outputOf, printJson, url, type Command } from '../command.ts';
+import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 
 const PAUSE_MS = 2_000;
 const BAR_LENGTH = 24;
@@ -18,18 +18,13 @@ export const tenantMove: Command = {
     'The new cell copies the tenant, then leads, and then the old one lets go. If the command is interrupted, both cells keep the tenant: run it again, or with --undo. The name of the default tenant is "".',
   ],
   flags: {
-    url,
-    to: { type: 'string', default: '', doc: 'the cell that is to have the tenant' },
+    to: { doc: 'the cell that is to have the tenant' },
     undo: { type: 'boolean', doc: 'return a moving tenant to the cell that it came from' },
     force: {
       type: 'boolean',
       doc: 'go on without replicas that do not answer; what only they have may be lost',
     },
-    deadline: {
-      type: 'string',
-      default: '10m',
-      doc: 'give up after this time; --timeout limits each request',
-    },
+    deadline: { default: '10m', doc: 'give up after this time; --timeout limits each request' },
   },
   run: async (args, deps) => {
     const [tenant, ...more] = args.words;

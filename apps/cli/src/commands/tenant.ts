@@ -21,12 +21,10 @@ const LOAD = ['Alerts', 'Groups', 'Silences'];
 const REQUESTS_AT_ONCE = 8;
 
 export const tenantList: Command = {
-  words: '',
   summary: 'shows the tenants with their cells, load and moves',
   details: [
     'With cells, it needs a role in all tenants. The exit code is 1 if a cell does not answer, because the list then lacks its load.',
   ],
-  flags: {},
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
     const list = await call(client, getCells, {}).catch((error: unknown) => {

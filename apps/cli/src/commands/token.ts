@@ -11,8 +11,8 @@ export const tokenCreate: Command = {
     'Only the token goes to the standard output. Delete the line or the hash file to revoke it.',
   ],
   flags: {
-    role: { type: 'string', default: 'sender', values: ROLES, doc: 'what the token may do' },
-    'hash-file': { type: 'string', default: '', doc: 'where to store the hash, instead of tokens/NAME' },
+    role: { default: 'sender', values: ROLES, doc: 'what the token may do' },
+    'hash-file': { doc: 'where to store the hash, instead of tokens/NAME' },
   },
   run: async (args, deps) => {
     const name = args.words.join(' ');

@@ -30,9 +30,9 @@ export const why: Command = {
   ],
   flags: {
     url: { ...urlFlag, isList: true },
-    fingerprint: { type: 'string', doc: 'fingerprint of the alert, instead of matchers' },
-    receiver: { type: 'string', doc: 'explain only this receiver' },
-    at: { type: 'string', doc: 'a time in the past: RFC 3339, 14:05, or how long ago, such as 15m' },
+    fingerprint: { doc: 'fingerprint of the alert, instead of matchers' },
+    receiver: { doc: 'explain only this receiver' },
+    at: { doc: 'a time in the past: RFC 3339, 14:05, or how long ago, such as 15m' },
   },
   run: async (args, deps) => {
     const clock = localClock(deps);

@@ -22,22 +22,16 @@ const REPLICA_LABELS = ['prometheus_replica', 'thanos_ruler_replica', '__replica
 
 export const prometheusFlags: FlagSpecs = {
   'prometheus.url': {
-    type: 'string',
-    default: '',
     doc: 'read the alerts from the series ALERTS of this server; can contain user and password',
   },
   'datasource.file': {
-    type: 'string',
-    default: '',
     doc: 'read them from the only Prometheus in this file instead, with its credentials and headers',
   },
   'external-label': {
-    type: 'string',
     isList: true,
     doc: 'NAME=VALUE that Prometheus adds to its alerts; the series ALERTS lacks it',
   },
   'drop-label': {
-    type: 'string',
     isList: true,
     doc: 'label of the series ALERTS that is not sent, such as the name of a replica',
   },
@@ -45,7 +39,6 @@ export const prometheusFlags: FlagSpecs = {
 
 export const rulesFlags: FlagSpecs = {
   rules: {
-    type: 'string',
     isList: true,
     doc: 'rule file or glob; the alerts of changed rules are backtested for the new configuration',
   },

@@ -8,16 +8,8 @@ import { matcherModeOf } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
 
 export const reportFlags: FlagSpecs = {
-  filter: {
-    type: 'string',
-    isList: true,
-    doc: 'report only the alerts that match this matcher; all are replayed',
-  },
-  'time-zone': {
-    type: 'string',
-    default: '',
-    doc: 'time zone for the hours of interruptions; default: that of this machine',
-  },
+  filter: { isList: true, doc: 'report only the alerts that match this matcher; all are replayed' },
+  'time-zone': { doc: 'time zone for the hours of interruptions; default: that of this machine' },
 };
 
 /** Throws AppError `invalid`. */
