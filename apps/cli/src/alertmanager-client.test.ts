@@ -2,7 +2,7 @@ import { AppError, type OutboundHttp } from '@tocsin/kernel';
 import { build } from '@tocsin/runtime';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
-import { alertmanagerClient, listOf, type AlertmanagerClient } from './alertmanager-client.ts';
+import { HttpAlertmanagerClient, listOf, type AlertmanagerClient } from './alertmanager-client.ts';
 import { CommandFailure, type Connection } from './command.ts';
 
 type Sent = Parameters<OutboundHttp['send']>[0];
@@ -29,7 +29,7 @@ function open({
   readonly warnings: string[];
 } {
   const [sent, warnings]: [Sent[], string[]] = [[], []];
-  const client = alertmanagerClient(
+  const client = new HttpAlertmanagerClient(
     url,
     { timeoutMs: 5_000, httpConfigFile: '', tenant: '', isCheckingVersion: false, ...connection },
     {

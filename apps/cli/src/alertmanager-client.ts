@@ -41,23 +41,8 @@ type Method = 'GET' | 'POST' | 'DELETE';
 /** Whether the server caused the error, and not the arguments of the command. */
 export const isAnswer = (error: AppError): boolean => error.facts['isAnswer'] === true;
 
-/**
- * `url`: as for amtool, with the route prefix, without /api/v2. The methods reject with AppError.
- */
-export function alertmanagerClient(
-  url: string,
-  connection: Connection,
-  parts: ClientParts,
-): AlertmanagerClient {
-  const client = new Client(url, connection, parts);
-  return {
-    get: (path) => client.call('GET', path),
-    post: (path, body) => client.call('POST', path, body),
-    delete: async (path) => void (await client.call('DELETE', path)),
-  };
-}
-
-class Client {
+/** `url`: as for amtool, with the route prefix, without /api/v2. The methods reject with AppError. */
+export class HttpAlertmanagerClient implements AlertmanagerClient {
   readonly #base: string;
   readonly #connection: Connection;
   readonly #parts: ClientParts;
@@ -75,7 +60,11 @@ class Client {
     this.#deadline = parts.clock.mono() + connection.timeoutMs;
   }
 
-  async call(method: Method, path: string, body?: unknown): Promise<unknown> {
+  readonly get = (path: string): Promise<unknown> => this.#call('GET', path);
+  readonly post = (path: string, body: unknown): Promise<unknown> => this.#call('POST', path, body);
+  readonly delete = async (path: string): Promise<void> => void (await this.#call('DELETE', path));
+
+  async #call(method: Method, path: string, body?: unknown): Promise<unknown> {
     // Runs in parallel to the call, so that nobody has to wait for it.
     this.#versionCheck ??= this.#connection.isCheckingVersion ? this.#checkVersion() : Promise.resolve();
     const [answer] = await Promise.all([this.#exchange(method, path, body), this.#versionCheck]);
@@ -193,4 +182,12 @@ export function listOf<T>(value: unknown, what: string): readonly T[] {
       `expected a list of ${what} from the server; is this the URL of an alertmanager?`,
     );
   return value as readonly T[];
+}
+
+export const isNotFound = (error: unknown): error is AppError =>
+  error instanceof AppError && error.code === 'not-found';
+
+/** For `catch`: what the server does not have becomes undefined. */
+export function ifNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
 }

@@ -111,3 +111,9 @@ function remarkOf(spec: FlagSpec): string {
   ];
   return remarks.length === 0 ? '' : ` (${remarks.join('; ')})`;
 }
+
+/** Returns the only word after the flags. Throws AppError `invalid` with `message` if there are more or fewer. */
+export function onlyWord({ words: [word, ...more] }: Arguments, message: string): string {
+  if (word === undefined || more.length > 0) throw AppError.invalid(message);
+  return word;
+}

@@ -18,7 +18,7 @@ import {
 } from '@tocsin/runtime';
 import type { OutboundSqlClient } from '@tocsin/storage';
 import type { OutboundHttpClient } from '@tocsin/transport';
-import { alertmanagerClient } from './alertmanager-client.ts';
+import { HttpAlertmanagerClient } from './alertmanager-client.ts';
 import type { Connection } from './command.ts';
 import { runCommand } from './commands.ts';
 
@@ -83,7 +83,7 @@ runCommand(process.argv.slice(2), {
   wait: (ms) => delay(timers, ms),
   openPorts: async () => (await import('./lazy/cluster-ports.ts')).openOutsider({ clock, timers }),
   client: (url, connection = CONNECTION) =>
-    alertmanagerClient(url, connection, {
+    new HttpAlertmanagerClient(url, connection, {
       http,
       clock,
       readText: readTextFile,

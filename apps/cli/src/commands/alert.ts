@@ -1,4 +1,5 @@
 /** `tocsin alert query` and `alert add`, as in amtool, and `alerts`, which also shows why an alert is suppressed. */
+import type { ShownAlert } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, goQuote, zeroInstant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
@@ -7,22 +8,6 @@ import type { Arguments } from '../arguments.ts';
 import { matcherModeOf, outputOf, printJson, type Command, type CommandDeps } from '../command.ts';
 import { filterQuery, labelWords, matcherWords } from '../matchers.ts';
 import { dateOf, printable, showDate, table } from '../output/table.ts';
-
-interface ShownAlert {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly annotations: Readonly<Record<string, string>>;
-  readonly startsAt: string;
-  readonly endsAt: string;
-  readonly generatorURL?: string;
-  readonly receivers: readonly { readonly name: string }[];
-  readonly status: {
-    readonly state: string;
-    readonly silencedBy: readonly string[];
-    readonly inhibitedBy: readonly string[];
-    /** Since 0.28. */
-    readonly mutedBy?: readonly string[];
-  };
-}
 
 const states = {
   active: { type: 'boolean', short: 'a', doc: 'active alerts; this is the default' },

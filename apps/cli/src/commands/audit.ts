@@ -1,11 +1,9 @@
 /** `tocsin audit`: who changed what, who was refused, and who signed in. */
 import { getAudit } from '@tocsin/api';
-import { AppError, AUDIT_RESULTS, type AuditRecord } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
-import { parsePrometheusDurationMs } from '@tocsin/settings';
+import { AUDIT_RESULTS, type AuditRecord } from '@tocsin/kernel';
 import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
-import { showDate, table } from '../output/table.ts';
+import { showDate, sinceOf, table } from '../output/table.ts';
 
 export const audit: Command = {
   summary: 'shows who changed what, who was refused, and who signed in, newest first',
@@ -20,10 +18,7 @@ export const audit: Command = {
     limit: { default: '50', doc: 'number of records, up to 1000' },
   },
   run: async (args, deps) => {
-    const since = parsePrometheusDurationMs(args.text('since'));
-    if (since === undefined)
-      throw AppError.invalid(`--since: expected a duration such as 2h, found ${args.text('since')}`);
-    const from = formatMillis(instantOf(deps.wall() - since));
+    const from = sinceOf(args.text('since'), deps.wall());
     const page = await call(deps.client(args.text('url')), getAudit, {
       ...flagsAsParameters(getAudit, args),
       from,

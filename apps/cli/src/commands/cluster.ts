@@ -3,7 +3,7 @@ import { getCluster, type Output } from '@tocsin/api';
 import type { MemberReport } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
-import type { AlertmanagerClient } from '../alertmanager-client.ts';
+import { ifNotFound } from '../alertmanager-client.ts';
 import { call } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { printable, table } from '../output/table.ts';
@@ -23,7 +23,11 @@ export const clusterShow: Command = {
   ],
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
-    const [status, own] = await Promise.all([client.get('status'), ownReport(client)]);
+    // Another Alertmanager has no report of its own.
+    const [status, own] = await Promise.all([
+      client.get('status'),
+      call(client, getCluster, {}).catch(ifNotFound),
+    ]);
     const { cluster } = status as { readonly cluster?: ShownCluster };
     if (cluster === undefined)
       throw new AppError('unavailable', 'the server returned no information about its cluster');
@@ -35,16 +39,6 @@ export const clusterShow: Command = {
     if (own !== undefined) for (const line of ownText(own)) deps.print(line);
   },
 };
-
-/** Undefined: another Alertmanager, which has none. */
-async function ownReport(client: AlertmanagerClient): Promise<OwnReport | undefined> {
-  try {
-    return await call(client, getCluster, {});
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'not-found') return undefined;
-    throw error;
-  }
-}
 
 function peersText({ peers = [] }: ShownCluster): readonly string[] {
   const sorted = peers.toSorted((a, b) => compareUtf8(a.address, b.address));

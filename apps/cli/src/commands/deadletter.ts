@@ -1,7 +1,7 @@
 /** `tocsin deadletter`: notifications that could not be delivered. */
 import { deleteDeadLetter, getDeadLetters, replayDeadLetter, type DeadLetterSummary } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
-import type { AlertmanagerClient } from '../alertmanager-client.ts';
+import { ifNotFound, isNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
 import { call } from '../call-endpoint.ts';
 import type { Arguments, FlagSpecs } from '../arguments.ts';
 import {
@@ -134,8 +134,6 @@ function idOf({ words }: Arguments): string {
   return id;
 }
 
-const isUnknown = (error: unknown): boolean => error instanceof AppError && error.code === 'not-found';
-
 async function firstThatHas<T>(
   clients: readonly AlertmanagerClient[],
   ask: (client: AlertmanagerClient) => Promise<T>,
@@ -144,18 +142,11 @@ async function firstThatHas<T>(
     try {
       return { client, answer: await ask(client) };
     } catch (error) {
-      if (!isUnknown(error) || client === clients.at(-1)) throw error;
+      if (!isNotFound(error) || client === clients.at(-1)) throw error;
     }
   }
   throw AppError.invalid('--url: at least one is needed');
 }
 
-async function dropAt(client: AlertmanagerClient, id: string): Promise<boolean> {
-  try {
-    await call(client, deleteDeadLetter, { id, replicas });
-    return true;
-  } catch (error) {
-    if (isUnknown(error)) return false;
-    throw error;
-  }
-}
+const dropAt = async (client: AlertmanagerClient, id: string): Promise<boolean> =>
+  (await call(client, deleteDeadLetter, { id, replicas }).then(() => true, ifNotFound)) ?? false;

@@ -1,11 +1,10 @@
 /** `tocsin notifications`: what was sent, when, by which replica, and whether it arrived. */
 import { getNotifications, type SentNotification } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
-import { parsePrometheusDurationMs } from '@tocsin/settings';
+import { onlyWord } from '../arguments.ts';
 import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
-import { printable, showDate, table } from '../output/table.ts';
+import { printable, showDate, sinceOf, table } from '../output/table.ts';
 
 /** How many characters of an ID are shown. Commands accept the beginning of an ID. */
 const ID_SHOWN = 12;
@@ -23,10 +22,7 @@ export const notificationsList: Command = {
     limit: { default: '50', doc: 'number of notifications, up to 1000' },
   },
   run: async (args, deps) => {
-    const since = parsePrometheusDurationMs(args.text('since'));
-    if (since === undefined)
-      throw AppError.invalid(`--since: expected a duration such as 2h, found ${args.text('since')}`);
-    const from = formatMillis(instantOf(deps.wall() - since));
+    const from = sinceOf(args.text('since'), deps.wall());
     const answer = await call(deps.client(args.text('url')), getNotifications, {
       ...flagsAsParameters(getNotifications, args),
       from,
@@ -57,9 +53,7 @@ export const notificationsShow: Command = {
   words: 'ID',
   summary: 'shows a notification with its attempts and the message as it was sent',
   run: async (args, deps) => {
-    const [id, more] = args.words;
-    if (id === undefined || more !== undefined)
-      throw AppError.invalid('expected one ID; tocsin notifications shows them');
+    const id = onlyWord(args, 'expected one ID; tocsin notifications shows them');
     const answer = await call(deps.client(args.text('url')), getNotifications, { id });
     if (outputOf(args) === 'json') return printJson(deps, answer);
     const [found] = answer.notifications;

@@ -3,7 +3,7 @@ import { getBackends, getCluster, getProblems, getReceiversHealth, getRules } fr
 import type { ProblemPage, ReceiversHealth, ShownProblem } from '@tocsin/api';
 import * as words from '@tocsin/console/first-screen';
 import { AppError } from '@tocsin/kernel';
-import type { AlertmanagerClient } from '../alertmanager-client.ts';
+import { ifNotFound, isNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
 import { call, flagsAsParameters } from '../call-endpoint.ts';
 import { CommandFailure, matcherModeOf, outputOf, printJson, type Command } from '../command.ts';
 import { matcherWords } from '../matchers.ts';
@@ -65,20 +65,15 @@ function kept(error: unknown): Error {
   throw error;
 }
 
-const isMissing = (error: unknown): error is AppError =>
-  error instanceof AppError && error.code === 'not-found';
-
 function explainMissing(error: unknown): never {
-  if (!isMissing(error)) throw error;
+  if (!isNotFound(error)) throw error;
   const advice = 'For a Prometheus Alertmanager, use tocsin alert query, or the URL of a console service.';
   throw new CommandFailure(`${error.message}. ${advice}`, { cause: error });
 }
 
 /** Only the console service has backends. */
 async function ruleSigns(client: AlertmanagerClient): Promise<words.Signs['rules']> {
-  const list = await call(client, getBackends, {}).catch((error: unknown) => {
-    if (!isMissing(error)) throw error;
-  });
+  const list = await call(client, getBackends, {}).catch(ifNotFound);
   return list?.backends.some(({ kind }) => kind === 'scheduler')
     ? call(client, getRules, { only: 'failing', limit: 0 })
     : 'no schedulers';

@@ -1,6 +1,6 @@
 /** `tocsin receivers test`: does a receiver work? */
 import { testReceivers } from '@tocsin/api';
-import { AppError } from '@tocsin/kernel';
+import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 import { printable } from '../output/table.ts';
@@ -13,9 +13,7 @@ export const receiversTest: Command = {
   ],
   flags: { integration: { doc: 'only this type: slack, email ...' } },
   run: async (args, deps) => {
-    const [receiver, more] = args.words;
-    if (receiver === undefined || more !== undefined)
-      throw AppError.invalid('expected the name of one receiver');
+    const receiver = onlyWord(args, 'expected the name of one receiver');
     const body = {
       receiver,
       ...(args.flags.has('integration') && { integration: args.text('integration') }),

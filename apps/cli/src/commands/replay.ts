@@ -2,7 +2,7 @@
 import { formatEpisodes } from '@tocsin/alerting';
 import { DIFFERENCES, replayChange } from '@tocsin/alertmanager';
 import { AppError } from '@tocsin/kernel';
-import type { Arguments } from '../arguments.ts';
+import { onlyWord, type Arguments } from '../arguments.ts';
 import { CommandFailure, DifferencesFound, outputOf, printJson, type Command } from '../command.ts';
 import { configurationFlags, readForReplay } from '../replay/configuration.ts';
 import { withProgress } from '../replay/progress.ts';
@@ -34,8 +34,7 @@ export const replay: Command = {
     markdown: { type: 'boolean', doc: 'print the report as Markdown, for a pull request' },
   },
   run: async (args, deps) => {
-    const [file, ...others] = args.words;
-    if (file === undefined || others.length > 0) throw AppError.invalid('name one configuration file');
+    const file = onlyWord(args, 'name one configuration file');
     const isJson = outputOf(args) === 'json';
     if (isJson && args.is('markdown')) throw AppError.invalid('--markdown and -o json exclude each other');
     const failing = failOnOf(args);

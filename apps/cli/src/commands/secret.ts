@@ -1,6 +1,6 @@
 /** `tocsin secret create`: the secret that all services of a cluster share. */
-import { AppError } from '@tocsin/kernel';
 import { newSecret } from '@tocsin/transport';
+import { onlyWord } from '../arguments.ts';
 import { CommandFailure, type Command } from '../command.ts';
 
 export const secretCreate: Command = {
@@ -14,8 +14,7 @@ export const secretCreate: Command = {
     'if-missing': { type: 'boolean', doc: 'do nothing if the file exists' },
   },
   run: async (args, deps) => {
-    const [path, ...others] = args.words;
-    if (path === undefined || others.length > 0) throw AppError.invalid('expected the name of one file');
+    const path = onlyWord(args, 'expected the name of one file');
     if (await deps.files.createPrivate(path, newSecret())) {
       deps.print(`Created ${path}; start all services with --cluster.secret-file=${path}`);
       return;

@@ -2,6 +2,7 @@
 import { deleteRecurringSilence, getRecurringSilences, postRecurringSilence } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { formatMatchers } from '@tocsin/model';
+import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { outputOf, printJson, type Command } from '../command.ts';
 import { showDate, table } from '../output/table.ts';
@@ -70,9 +71,7 @@ export const recurringDelete: Command = {
   words: 'ID',
   summary: 'deletes a recurring silence and expires its occurrences',
   run: async (args, deps) => {
-    const [id, ...more] = args.words;
-    if (id === undefined || more.length > 0)
-      throw AppError.invalid(`expected one ID, found ${args.words.length}`);
+    const id = onlyWord(args, `expected one ID, found ${args.words.length}`);
     await call(deps.client(args.text('url')), deleteRecurringSilence, { id });
   },
 };

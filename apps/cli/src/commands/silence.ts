@@ -1,5 +1,5 @@
 /** `tocsin silence …`, as amtool has it. */
-import { postSilenceExtension, postSilences, type ChangedSilences } from '@tocsin/api';
+import { postSilenceExtension, postSilences, type ChangedSilences, type ShownSilence } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import {
   addMs,
@@ -14,7 +14,7 @@ import {
 } from '@tocsin/model';
 import { formatDuration, parseGoDurationMs, parsePrometheusDurationMs } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
-import { listOf } from '../alertmanager-client.ts';
+import { isNotFound, listOf, type AlertmanagerClient } from '../alertmanager-client.ts';
 import { call } from '../call-endpoint.ts';
 import type { Arguments, FlagSpec, FlagSpecs } from '../arguments.ts';
 import {
@@ -36,21 +36,10 @@ interface ShownMatcher {
   readonly isEqual?: boolean;
 }
 
-interface PostableSilence {
+type PostableSilence = Pick<ShownSilence, 'startsAt' | 'endsAt' | 'createdBy' | 'comment' | 'annotations'> & {
   readonly id?: string;
   readonly matchers: readonly ShownMatcher[];
-  readonly startsAt: string;
-  readonly endsAt: string;
-  readonly createdBy: string;
-  readonly comment: string;
-  readonly annotations?: Readonly<Record<string, string>>;
-}
-
-interface ShownSilence extends PostableSilence {
-  readonly id: string;
-  readonly updatedAt: string;
-  readonly status: { readonly state: string };
-}
+};
 
 const DEFAULT_DURATION_MS = 3_600_000;
 
@@ -398,15 +387,11 @@ export const silenceImport: Command = {
   },
 };
 
-async function importOne(
-  client: ReturnType<CommandDeps['client']>,
-  silence: PostableSilence,
-): Promise<string> {
+async function importOne(client: AlertmanagerClient, silence: PostableSilence): Promise<string> {
   try {
     return idOf(await client.post('silences', silence));
   } catch (error) {
-    const isGone = error instanceof AppError && error.code === 'not-found';
-    if (!isGone || (silence.id ?? '') === '') throw error;
+    if (!isNotFound(error) || (silence.id ?? '') === '') throw error;
     return idOf(await client.post('silences', postable({ ...silence, id: '' })));
   }
 }

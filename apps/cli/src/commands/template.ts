@@ -1,4 +1,5 @@
 /** `tocsin template render`: renders a template with alerts. */
+import type { ShownAlert } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseInstant, zeroInstant } from '@tocsin/model';
 import {
@@ -64,11 +65,8 @@ async function templateSet(globs: readonly string[], deps: CommandDeps): Promise
 /** The alerts of a running alertmanager, as if they were one notification. */
 async function heldData(matchers: readonly string[], client: AlertmanagerClient): Promise<NotificationData> {
   const query = matchers.map((each) => `filter=${encodeURIComponent(each)}`).join('&');
-  const alerts = (await client.get(`alerts?${query}`)) as readonly {
-    readonly labels: Readonly<Record<string, string>>;
-    readonly annotations: Readonly<Record<string, string>>;
-    readonly receivers?: readonly { readonly name: string }[];
-  }[];
+  const alerts = (await client.get(`alerts?${query}`)) as readonly (Omit<ShownAlert, 'receivers'> &
+    Partial<ShownAlert>)[];
   const [first] = alerts;
   if (first === undefined) throw new CommandFailure('no alert matches');
   const common = (of: 'labels' | 'annotations'): Readonly<Record<string, string>> =>

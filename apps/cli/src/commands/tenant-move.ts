@@ -2,6 +2,7 @@
 import { postTenantMove, type MoveProgress } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { parseGoDurationMs } from '@tocsin/settings';
+import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 
@@ -27,8 +28,7 @@ export const tenantMove: Command = {
     deadline: { default: '10m', doc: 'give up after this time; --timeout limits each request' },
   },
   run: async (args, deps) => {
-    const [tenant, ...more] = args.words;
-    if (tenant === undefined || more.length > 0) throw AppError.invalid('expected the name of one tenant');
+    const tenant = onlyWord(args, 'expected the name of one tenant');
     if (args.is('undo') === (args.text('to') !== ''))
       throw AppError.invalid('expected either --to CELL or --undo');
     const deadlineMs = parseGoDurationMs(args.text('deadline')) ?? 0;

@@ -10,7 +10,8 @@ import {
 } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { cellsOf } from '@tocsin/model';
-import type { AlertmanagerClient } from '../alertmanager-client.ts';
+import { ifNotFound, type AlertmanagerClient } from '../alertmanager-client.ts';
+import { onlyWord } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 import { printable, table } from '../output/table.ts';
@@ -27,10 +28,7 @@ export const tenantList: Command = {
   ],
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
-    const list = await call(client, getCells, {}).catch((error: unknown) => {
-      if (error instanceof AppError && error.code === 'not-found') return undefined;
-      throw error;
-    });
+    const list = await call(client, getCells, {}).catch(ifNotFound);
     const { cells, tenants } = list ?? {
       cells: [],
       tenants: await tenantsWithoutCells(client, args.text('tenant')),
@@ -61,8 +59,7 @@ export const cellRemove: Command = {
   ],
   flags: { 'if-exists': { type: 'boolean', doc: 'succeed if the cell is not in the table' } },
   run: async (args, deps) => {
-    const [name, ...more] = args.words;
-    if (name === undefined || more.length > 0) throw AppError.invalid('expected the name of one cell');
+    const name = onlyWord(args, 'expected the name of one cell');
     const client = deps.client(args.text('url'));
     // A 404 could also come from a wrong URL, and must not let Helm delete a cell that has tenants.
     if (args.is('if-exists')) {

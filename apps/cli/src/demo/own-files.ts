@@ -3,7 +3,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@tocsin/kernel';
 import { readTextFile, readYaml } from '@tocsin/runtime';
-import { jsonOf, type JsonValue } from '@tocsin/settings';
+import { isRecord, jsonOf, type JsonValue } from '@tocsin/settings';
 
 export const OWN_RULES = 'my-rules.yml';
 export const OWN_ROUTES = 'my-routes.yml';
@@ -112,8 +112,6 @@ export async function harmlessRouting(file: string, shopUrl: string): Promise<Js
 }
 
 const objectOf = (value: JsonValue | undefined): Readonly<Record<string, JsonValue>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Readonly<Record<string, JsonValue>>)
-    : {};
+  isRecord(value) ? value : {};
 const listOf = (value: JsonValue | undefined): readonly JsonValue[] =>
   Array.isArray(value) ? (value as readonly JsonValue[]) : [];

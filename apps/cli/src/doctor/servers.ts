@@ -3,7 +3,7 @@ import { AlertDigest } from '@tocsin/alertmanager';
 import { answerIfValid, checkedAnswer, getBackends, getCluster, getSchedulerStatus } from '@tocsin/api';
 import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
-import { listOf, withoutPassword } from '../alertmanager-client.ts';
+import { isNotFound, listOf, withoutPassword } from '../alertmanager-client.ts';
 import type { CommandDeps } from '../command.ts';
 
 type Deps = Pick<CommandDeps, 'client' | 'wall'>;
@@ -15,8 +15,6 @@ interface Backend {
   readonly kind: 'alertmanager' | 'scheduler';
   readonly address: string;
 }
-
-const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'not-found';
 
 /** Each of `urls` is that of an alertmanager or of a console service, which stands for all of its backends. */
 export async function findServers(

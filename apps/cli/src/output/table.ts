@@ -1,6 +1,7 @@
 /** Tables, dates and safe texts for terminals. */
 import { AppError } from '@tocsin/kernel';
-import { parseInstant, type Instant } from '@tocsin/model';
+import { formatMillis, instantOf, parseInstant, type Instant } from '@tocsin/model';
+import { parsePrometheusDurationMs } from '@tocsin/settings';
 import { timeOf } from '@tocsin/templating';
 
 const GAP = '  ';
@@ -47,4 +48,11 @@ export function dateOf(flag: string, text: string): Instant {
       `--${flag} ${text}: expected a time like 2026-01-31T15:04:05Z or 2026-01-31T15:04:05+01:00`,
     );
   return instant;
+}
+
+/** Reads the flag `--since`, and returns that time for a query. Throws AppError `invalid`. */
+export function sinceOf(text: string, now: number): string {
+  const since = parsePrometheusDurationMs(text);
+  if (since === undefined) throw AppError.invalid(`--since: expected a duration such as 2h, found ${text}`);
+  return formatMillis(instantOf(now - since));
 }
