@@ -47,6 +47,7 @@ interface HttpRoute extends Route {
 }
 
 const GET = ['GET', 'HEAD'] as const;
+const READING = { method: GET, right: 'view', scope: 'unrelated' } as const;
 
 export const httpRoutes: readonly HttpRoute[] = [
   // Mimir has the prefix.
@@ -61,24 +62,18 @@ export const httpRoutes: readonly HttpRoute[] = [
     },
   ]),
   {
-    method: GET,
+    ...READING,
     path: '/api/v1/alertmanagers',
-    right: 'view',
-    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, alertmanagersJson(alertmanagers)),
   },
   {
-    method: GET,
+    ...READING,
     path: '/api/v1/ngalert',
-    right: 'view',
-    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, alertingStatusJson(alertmanagers)),
   },
   {
-    method: GET,
+    ...READING,
     path: '/api/v1/ngalert/alertmanagers',
-    right: 'view',
-    scope: 'unrelated',
     answer: (_, { alertmanagers }) => json(200, externalAlertmanagersJson(alertmanagers)),
   },
   { ...getOwnership, method: GET, answer: (_, source) => json(200, source.ownership()) },
@@ -97,10 +92,8 @@ export const httpRoutes: readonly HttpRoute[] = [
   { method: GET, path: '/-/ready', right: 'public', answer: ready },
   { method: ['POST', 'PUT'], path: '/-/reload', right: 'administer', action: 'reload', answer: reload },
   {
-    method: GET,
+    ...READING,
     path: '/alerting/grafana/{uid:[\\w-]+}/view',
-    right: 'view',
-    scope: 'unrelated',
     answer: ruleHistory,
   },
 ];

@@ -58,8 +58,9 @@ export function shownRule(deps: RuleApiDeps, uid: string): ShownDefinition {
 export function checkNotProvisioned(
   { ruleSet }: RuleApiDeps,
   group: Pick<GrafanaGroup, 'folderUid' | 'name'>,
-  uids: readonly string[],
+  rules: readonly { readonly uid: string }[] = [],
 ): void {
+  const uids = rules.map(({ uid }) => uid);
   for (const { file, groups } of ruleSet().files.values()) {
     for (const loaded of groups) {
       if (loaded.kind !== 'grafana') continue;

@@ -8,7 +8,7 @@ import { bodyText } from '@tocsin/wire';
 import { requireOwnSources } from '../access/testable-sources.ts';
 import { trialSourceOf } from '../sources/trial-source.ts';
 import { defaultSource } from './prometheus-api.ts';
-import { TextAnswer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
+import { READING, TextAnswer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 const ROOT = '/prometheus/api/v1';
 const QUERIES = {
@@ -22,13 +22,10 @@ const QUERIES = {
 
 export const dataSourceRoutes: readonly ApiRoute[] = [
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/status/buildinfo`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getBuildInfo',
     summary: 'The version, and the features of Mimir that Tocsin has',
-    status: 200,
     answer: (_, { settings }) => ({
       status: 'success',
       data: {

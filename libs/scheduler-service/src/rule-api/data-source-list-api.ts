@@ -4,7 +4,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { sha256Hex } from '@tocsin/wire';
-import type { ApiRoute, RuleApiDeps } from './route.ts';
+import { READING, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 interface ShownSource {
   readonly id: number;
@@ -43,13 +43,10 @@ function find(deps: RuleApiDeps, field: keyof ShownSource, wanted: string): Show
 }
 
 const reading = (path: string, id: string, summary: string, answer: ApiRoute['answer']): ApiRoute => ({
-  method: 'GET',
+  ...READING,
   path: `/api/datasources${path}`,
-  right: 'view',
-  scope: 'unrelated',
   id,
   summary,
-  status: 200,
   answer,
 });
 

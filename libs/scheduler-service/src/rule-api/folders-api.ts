@@ -7,10 +7,9 @@ import { folderKey, keyOf, textOf, type EditedFolder } from '../edited-rules/def
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { foldersOf, lineOf, type Folder } from './folders.ts';
 import { currentFolders, newUid } from './grafana-rules-body.ts';
-import { changing, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
+import { changing, READING, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/folders';
-const READING = { method: 'GET', right: 'view', scope: 'unrelated', status: 200 } as const;
 const PAGES = { limit: 'Folders on a page. Default 1000.', page: 'The first page is 1.' };
 /** These are the limits of Grafana. */
 const DEPTH_MAX = 8;
@@ -160,8 +159,7 @@ function editableTree(
   const inside = new Set(
     [...folders.keys()].filter((each) => lineOf(each, folders).some((above) => above.uid === uid)),
   );
-  for (const group of grafanaGroups(deps))
-    if (inside.has(group.folderUid)) checkNotProvisioned(deps, group, []);
+  for (const group of grafanaGroups(deps)) if (inside.has(group.folderUid)) checkNotProvisioned(deps, group);
   return inside;
 }
 

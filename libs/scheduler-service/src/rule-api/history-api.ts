@@ -1,13 +1,12 @@
 /** State history and the last evaluations: docs/reference/state-history.md. */
 import { getEvaluations } from '@tocsin/api';
-import { handle, TextAnswer } from './route.ts';
+import { handle, READING, TextAnswer } from './route.ts';
 import type { ApiRoute } from './route.ts';
 
 export const historyRoutes: readonly ApiRoute[] = [
   {
-    method: 'GET',
+    ...READING,
     path: '/api/v1/rules/history',
-    right: 'view',
     scope: 'checked',
     id: 'getRuleHistory',
     summary: "Changes of alert states, the newest first, as Grafana's data frame",
@@ -23,7 +22,6 @@ export const historyRoutes: readonly ApiRoute[] = [
       panelID: 'Only rules of this panel.',
       limit: 'Default 1000, at most 5000.',
     },
-    status: 200,
     answer: async ({ parameters }, { history, isVisible }) =>
       new TextAnswer('application/json', await history.recorded(parameters, isVisible)),
   },

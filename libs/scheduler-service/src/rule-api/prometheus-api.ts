@@ -27,7 +27,7 @@ import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
 import { checkRouting } from './check-routing.ts';
 import { folderOf } from './grafana-rules-body.ts';
 import { isSyncTool, readOnlyGroups, type ReadOnlyGroup } from './read-only-groups.ts';
-import { changing, TextAnswer } from './route.ts';
+import { changing, READING, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 import { checkRuleSize, RULE_LABELS_MAX } from '../edited-rules/rule-size.ts';
 
@@ -129,11 +129,7 @@ const converted = (root: string, id: string): GroupStorage => ({
     const folder = `${parentOf(call, deps)}${namespace}`;
     const imported = importPrometheusGroup(group, document, importOf(call, folder, source, deps));
     const { folderUid, name } = imported;
-    checkNotProvisioned(
-      deps,
-      imported,
-      imported.rules.map(({ uid }) => uid),
-    );
+    checkNotProvisioned(deps, imported, imported.rules);
     await checkRouting(imported.rules, deps);
     for (const message of lostInImport(group))
       deps.warnings?.add(document, `group ${JSON.stringify(name)}`, message);
@@ -149,7 +145,7 @@ const converted = (root: string, id: string): GroupStorage => ({
     };
   },
   remove: ({ folderUid, name }, deps) => {
-    checkNotProvisioned(deps, { folderUid, name }, []);
+    checkNotProvisioned(deps, { folderUid, name });
     return (book) => deleteRules(book.rulesOf(folderUid, name), { channel: 'import' });
   },
 });
@@ -198,36 +194,27 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
   };
   return [
     {
-      method: 'GET',
+      ...READING,
       path: `${root}/{namespace}/{group}`,
-      right: 'view',
-      scope: 'unrelated',
       id: `get${id}Group`,
       summary: 'One group, as it was written',
-      status: 200,
       answer: (call, deps) => {
         const [first] = asked(call, deps);
         return TextAnswer.yaml(first?.group() ?? null);
       },
     },
     {
-      method: 'GET',
+      ...READING,
       path: `${root}/{namespace}`,
-      right: 'view',
-      scope: 'unrelated',
       id: `get${id}Namespace`,
       summary: 'The groups of a namespace',
-      status: 200,
       answer: list,
     },
     {
-      method: 'GET',
+      ...READING,
       path: root,
-      right: 'view',
-      scope: 'unrelated',
       id: `get${id}Rules`,
       summary: 'All groups by namespace',
-      status: 200,
       answer: list,
     },
     {

@@ -11,7 +11,7 @@ import { checkNotProvisioned, grafanaGroups, ruleJson, shownRule, shownRules } f
 import { checkRouting } from './check-routing.ts';
 import { folderOf, readGroup, readRule } from './grafana-rules-body.ts';
 import type { RuleBody } from './grafana-rules-body.ts';
-import { changing, TextAnswer } from './route.ts';
+import { changing, READING, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/v1/provisioning';
@@ -27,20 +27,15 @@ const NEW_GROUP_INTERVAL_MS = 60_000;
 
 export const provisioningRoutes: readonly ApiRoute[] = [
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/alert-rules`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getAlertRules',
     summary: 'All rules',
-    status: 200,
     answer: (_, deps) => shownRules(deps).map((each) => ruleJson(each, 'provisioning', deps.settings.orgId)),
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/alert-rules/export`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'exportAlertRules',
     summary: 'Rules as a provisioning file',
     query: {
@@ -49,7 +44,6 @@ export const provisioningRoutes: readonly ApiRoute[] = [
       group: 'Only of this group.',
       ruleUid: 'Only this rule.',
     },
-    status: 200,
     answer: (call, deps) => {
       const folders = call.queries('folderUid');
       const name = call.query('group');
@@ -79,24 +73,18 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     },
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/alert-rules/{uid}/export`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'exportAlertRule',
     summary: 'One rule as a provisioning file',
     query: EXPORT,
-    status: 200,
     answer: (call, deps) => exported(call, deps, (group) => only(group, call.part('uid'))),
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/alert-rules/{uid}`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getAlertRule',
     summary: 'One rule',
-    status: 200,
     answer: (call, deps) => ruleJson(shownRule(deps, call.part('uid')), 'provisioning', deps.settings.orgId),
   },
   {
@@ -123,7 +111,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     status: 204,
     answer: async (call, deps) => {
       const uid = call.part('uid');
-      checkNotProvisioned(deps, NO_GROUP, [uid]);
+      checkNotProvisioned(deps, NO_GROUP, [{ uid }]);
       await deps.edited.edit(call.user, (book) => {
         const rule = book.rule(uid);
         return deleteRules(rule === undefined ? [] : [rule], { channel: 'provisioning' });
@@ -132,24 +120,18 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     },
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${GROUP}/export`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'exportRuleGroup',
     summary: 'A group as a provisioning file',
     query: EXPORT,
-    status: 200,
     answer: (call, deps) => exported(call, deps, (group) => (isAsked(call, group) ? group : undefined)),
   },
   {
-    method: 'GET',
+    ...READING,
     path: GROUP,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRuleGroup',
     summary: 'A group with its rules',
-    status: 200,
     answer: groupAnswer,
   },
   {
@@ -164,11 +146,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     answer: async (call, deps) => {
       const read = readGroup(call.body(), call.part('folderUID'), 'provisioning', deps);
       const group = { ...read.group, name: call.part('group') };
-      checkNotProvisioned(
-        deps,
-        group,
-        group.rules.map(({ uid }) => uid),
-      );
+      checkNotProvisioned(deps, group, group.rules);
       await checkRouting(group.rules, deps);
       await deps.edited.edit(call.user, (book) =>
         replaceGroup(book, group, editorOf(call, group.rules, deps), read.known),
@@ -184,7 +162,7 @@ export const provisioningRoutes: readonly ApiRoute[] = [
     summary: 'Deletes a group',
     status: 204,
     answer: async (call, deps) => {
-      checkNotProvisioned(deps, { folderUid: call.part('folderUID'), name: call.part('group') }, []);
+      checkNotProvisioned(deps, { folderUid: call.part('folderUID'), name: call.part('group') });
       await deps.edited.edit(call.user, (book) =>
         deleteRules(book.rulesOf(call.part('folderUID'), call.part('group')), { channel: 'provisioning' }),
       );
@@ -209,7 +187,7 @@ async function putRule(
   deps: RuleApiDeps,
 ): Promise<Answer> {
   const { folderUid, uid } = rule;
-  checkNotProvisioned(deps, { folderUid, name: groupName }, [uid]);
+  checkNotProvisioned(deps, { folderUid, name: groupName }, [{ uid }]);
   await checkRouting([rule], deps);
   await deps.edited.edit(call.user, (book) => {
     const group = book.grafanaGroup(folderUid, groupName) ?? {

@@ -85,6 +85,9 @@ export function handle<E extends Endpoint & { readonly output: object }>(
   return { ...route, endpoint, isQuery: route.isAdminApi === true, status: 200, answer };
 }
 
+/** Most routes that read show nothing about alerts. */
+export const READING = { method: 'GET', right: 'view', scope: 'unrelated', status: 200 } as const;
+
 /** Routes that change rules do it through `edited`, which checks the scope and describes the change. */
 export const changing = (action: string): RouteAccess => ({
   right: 'edit',

@@ -13,16 +13,15 @@ import type { ShownAlert, ShownRule } from '../rules/rule-runner.ts';
 import { alertsJson, rulesJson } from '../rules-json.ts';
 import type { PageGroup, RulesPage } from '../rules-query.ts';
 import { shownRules } from './catalogue.ts';
-import { TextAnswer } from './route.ts';
+import { READING, TextAnswer } from './route.ts';
 import type { ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/prometheus/grafana/api/v1';
 
 export const listRoutes: readonly ApiRoute[] = [
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rules`,
-    right: 'view',
     scope: 'checked',
     id: 'getGrafanaRules',
     summary: "Rules of Grafana's model with their states and alerts",
@@ -41,17 +40,14 @@ export const listRoutes: readonly ApiRoute[] = [
       group_limit: 'Groups per page; -1 for all.',
       group_next_token: 'Token from the previous page.',
     },
-    status: 200,
     answer: (call, deps) => new TextAnswer('application/json', listOf(call, deps)),
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/alerts`,
-    right: 'view',
     scope: 'checked',
     id: 'getGrafanaAlerts',
     summary: "Alerts of rules of Grafana's model",
-    status: 200,
     answer: (_, { groups }) =>
       new TextAnswer(
         'application/json',

@@ -2,14 +2,15 @@
 import { encodeGrafanaGroup } from '@tocsin/evaluation';
 import { append, AppError } from '@tocsin/kernel';
 import type { JsonValue } from '@tocsin/settings';
-import { definitionOf, grafanaKey } from '../edited-rules/definition.ts';
+import { definitionOf, grafanaKey, type Definition } from '../edited-rules/definition.ts';
+import type { Versioned } from '../edited-rules/rule-book.ts';
 import { deleteRules, replaceGroup } from '../edited-rules/rule-edits.ts';
 import { checkNotProvisioned, ruleJson, shownRule, shownRules } from './catalogue.ts';
 import type { ShownDefinition } from './catalogue.ts';
 import { checkRouting } from './check-routing.ts';
 import { readGroup } from './grafana-rules-body.ts';
 import { exported, exportOf } from './provisioning-api.ts';
-import { changing, type Answer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
+import { changing, READING, type Answer, type ApiCall, type ApiRoute, type RuleApiDeps } from './route.ts';
 
 const ROOT = '/api/ruler/grafana/api/v1';
 /** Maximum number of versions in an answer. */
@@ -17,10 +18,8 @@ export const VERSIONS_MAX = 1_000;
 
 export const rulerRoutes: readonly ApiRoute[] = [
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rules`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRulerRules',
     summary: 'All groups, by folder',
     query: {
@@ -28,7 +27,6 @@ export const rulerRoutes: readonly ApiRoute[] = [
       panel_id: 'Only rules of this panel; needs dashboard_uid.',
       deleted: 'true: rules that were deleted within the last 30 days.',
     },
-    status: 200,
     answer: (call, deps) => {
       if (call.query('deleted') === 'true') return deletedRules(deps);
       const dashboardUid = call.query('dashboard_uid');
@@ -42,14 +40,11 @@ export const rulerRoutes: readonly ApiRoute[] = [
     },
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/export/rules`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'exportRulerRules',
     summary: 'All rules as a provisioning file',
     query: { format: 'yaml (the default) or json.', download: 'true: as a file.' },
-    status: 200,
     answer: (call, deps) => exported(call, deps, (group) => group),
   },
   {
@@ -65,40 +60,28 @@ export const rulerRoutes: readonly ApiRoute[] = [
       exportOf(call, [readGroup(call.body(), call.part('folderUID'), 'ruler', deps).group]),
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rule/{uid}/versions`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRulerRuleVersions',
     summary: 'All versions of a rule, the newest first',
-    status: 200,
     answer: async (call, deps) => {
       const versions = await deps.edited.versions(grafanaKey(call.part('uid')), VERSIONS_MAX);
       if (versions.length === 0) shownRule(deps, call.part('uid'));
-      return versions.flatMap(({ at, by, text, version }) => {
-        const definition = definitionOf(text);
-        if (definition.kind !== 'grafana') return [];
-        const { folder, group: name, intervalMs, provenance, rule } = definition;
-        const group = { folder, folderUid: rule.folderUid, name, intervalMs, rules: [rule] };
-        return [ruleJson({ rule, group, provenance, version, at, by }, 'ruler', deps.settings.orgId)];
-      });
+      return versions.flatMap(({ text, ...row }) =>
+        versionJson({ ...row, definition: definitionOf(text) }, deps),
+      );
     },
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rule/{uid}`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRulerRule',
     summary: 'One rule',
-    status: 200,
     answer: (call, deps) => ruleJson(shownRule(deps, call.part('uid')), 'ruler', deps.settings.orgId),
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rules/{folderUID}/{group}`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRulerGroup',
     summary: 'One group',
     status: 202,
@@ -110,10 +93,8 @@ export const rulerRoutes: readonly ApiRoute[] = [
     },
   },
   {
-    method: 'GET',
+    ...READING,
     path: `${ROOT}/rules/{folderUID}`,
-    right: 'view',
-    scope: 'unrelated',
     id: 'getRulerFolder',
     summary: 'The groups of a folder',
     status: 202,
@@ -129,8 +110,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
     status: 202,
     answer: async (call, deps) => {
       const { group, known } = readGroup(call.body(), call.part('folderUID'), 'ruler', deps);
-      const uids = group.rules.map(({ uid }) => uid);
-      checkNotProvisioned(deps, group, uids);
+      checkNotProvisioned(deps, group, group.rules);
       await checkRouting(group.rules, deps);
       const { groupRulesMax } = deps.settings;
       const { changes, created, deleted, updated } = await deps.edited.edit(call.user, (book) =>
@@ -154,7 +134,7 @@ export const rulerRoutes: readonly ApiRoute[] = [
 async function deleteGroups(call: ApiCall, deps: RuleApiDeps): Promise<Answer> {
   const asked = shownRules(deps).filter((shown) => isAsked(call, shown));
   if (asked.length === 0) throw new AppError('not-found', 'there are no such rules');
-  for (const { group } of asked) checkNotProvisioned(deps, group, []);
+  for (const { group } of asked) checkNotProvisioned(deps, group);
   await deps.edited.edit(call.user, (book) =>
     deleteRules(
       book.rules.filter(({ definition }) =>
@@ -190,12 +170,17 @@ function foldersOf(deps: RuleApiDeps, isWanted: (shown: ShownDefinition) => bool
 }
 
 /** Like in Grafana, deleted rules are in one group without a name, in a folder without a name. */
-function deletedRules({ edited, settings }: RuleApiDeps): Folders {
-  const rules = edited.book.deleted.flatMap(({ at, by, definition, version }) => {
-    if (definition.kind !== 'grafana') return [];
-    const { folder, group: name, intervalMs, provenance, rule } = definition;
-    const group = { folder, folderUid: rule.folderUid, name, intervalMs, rules: [rule] };
-    return [ruleJson({ rule, group, provenance, version, at, by }, 'ruler', settings.orgId)];
-  });
-  return { '': [{ name: '', rules }] };
+const deletedRules = (deps: RuleApiDeps): Folders => ({
+  '': [{ name: '', rules: deps.edited.book.deleted.flatMap((each) => versionJson(each, deps)) }],
+});
+
+/** Formats a stored version on its own, because its group may no longer exist. Other definitions are left out. */
+function versionJson(
+  { at, by, definition, version }: Versioned<Definition>,
+  { settings }: RuleApiDeps,
+): Folders[string] {
+  if (definition.kind !== 'grafana') return [];
+  const { folder, group: name, intervalMs, provenance, rule } = definition;
+  const group = { folder, folderUid: rule.folderUid, name, intervalMs, rules: [rule] };
+  return [ruleJson({ rule, group, provenance, version, at, by }, 'ruler', settings.orgId)];
 }

@@ -24,31 +24,30 @@ import { handle, type Answer, type ApiCall, type ApiRoute, type RuleApiDeps } fr
 /** The labels and annotations of all alerts in the answer, which is built at once. */
 const ANSWER_LENGTH_MAX = 16_000_000;
 
+const TRIAL = {
+  method: 'POST',
+  right: 'edit',
+  scope: 'checked',
+  bodyBytesMax: BODY_BYTES.form,
+  action: 'rule.test',
+  status: 200,
+} as const;
+
 export const trialRoutes: readonly ApiRoute[] = [
   {
-    method: 'POST',
+    ...TRIAL,
     path: '/api/v1/rule/test/grafana',
-    right: 'edit',
-    scope: 'checked',
-    bodyBytesMax: BODY_BYTES.form,
-    action: 'rule.test',
     id: 'testGrafanaRule',
     summary: 'Returns the alerts that a rule would send now, without its pending period',
     body: 'rule as in the ruler API, folderUid, folderTitle.',
-    status: 200,
     answer: (call, deps) => trial(call, grafanaTrial(call.body(), deps), deps),
   },
   {
-    method: 'POST',
+    ...TRIAL,
     path: '/api/v1/rule/test/prometheus',
-    right: 'edit',
-    scope: 'checked',
-    bodyBytesMax: BODY_BYTES.form,
-    action: 'rule.test',
     id: 'testPrometheusRule',
     summary: 'The same for a rule as in a rule file',
     body: 'The rule. It uses the default data source.',
-    status: 200,
     answer: (call, deps) => trial(call, prometheusTrial(call.body(), deps), deps),
   },
   handle(evaluateGroup, evaluateNow),

@@ -91,7 +91,7 @@ async function versionsOf(uid: string, deps: RuleApiDeps): Promise<readonly Vers
 async function restore(definition: EditedRule, by: string, deps: RuleApiDeps): Restored {
   const { folder, group: name, intervalMs, position, provenance, rule } = definition;
   const { folderUid, uid } = rule;
-  checkNotProvisioned(deps, { folderUid, name }, [uid]);
+  checkNotProvisioned(deps, { folderUid, name }, [{ uid }]);
   await checkRouting([rule], deps);
   const channel = provenance === 'converted_prometheus' ? 'import' : 'provisioning';
   await deps.edited.edit(by, (book) => {
