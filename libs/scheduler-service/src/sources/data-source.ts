@@ -24,6 +24,7 @@ export interface QueryResult {
 export interface Span {
   readonly from: WallMs;
   readonly to: WallMs;
+  /** Time between two points. */
   readonly stepMs: number;
 }
 

@@ -105,7 +105,6 @@ class Pages {
     const request = {
       method: 'GET',
       path: '',
-      fields: () => [],
       accept: 'text/plain;version=0.0.4,*/*;q=0.1',
     } as const;
     const { status, text } = await this.#http.send(request, options);

@@ -6,6 +6,7 @@
  * A field is only read if the type of the data source has a setting for it, because all others are reported.
  */
 import { fieldAt, HARMLESS_FIELDS, interpolated } from '@tocsin/evaluation';
+import { append } from '@tocsin/kernel';
 import { DocumentErrors, Field, isBlank } from '@tocsin/settings';
 import type { DocEntry, DocNode, DocScalar, DocumentError, VariableLookup } from '@tocsin/settings';
 import { sha256Hex } from '@tocsin/wire';
@@ -252,10 +253,7 @@ function nested(pairs: readonly Pair[]): readonly DocEntry[] {
   for (const [name, value] of pairs) {
     const dot = name.indexOf('.');
     if (dot === -1) flat.set(name, value);
-    else {
-      const level = name.slice(0, dot);
-      levels.set(level, [...(levels.get(level) ?? []), [name.slice(dot + 1), value]]);
-    }
+    else append(levels, name.slice(0, dot), [name.slice(dot + 1), value]);
   }
   for (const [level, inner] of levels) {
     const [first] = inner;

@@ -6,10 +6,10 @@ import { formEscape } from '@tocsin/http-client';
 import type { WallMs } from '@tocsin/kernel';
 import type { GrafanaQuery } from '@tocsin/evaluation';
 import { formatDuration } from '@tocsin/settings';
-import type { DataSource, QueryOptions } from './data-source.ts';
+import type { DataSource, QueryOptions, Span } from './data-source.ts';
 import { durationIn, queryWindow, requiredText, textIn, withVariables } from './query-window.ts';
 import { samplesByTime, SeriesAnswer } from './series-answer.ts';
-import { httpSettings, linkBase, SourceHttp } from './source-http.ts';
+import { httpSettings, linkBase, SourceHttp, type Fields } from './source-http.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 
@@ -18,22 +18,23 @@ export const loki: SourceType = sourceType({
   settings: httpSettings,
   open(values, { concurrentMax, name, samplesMax }, deps): DataSource {
     const http = new SourceHttp(name, concurrentMax, values, deps);
-    const ask = async (
-      path: string,
-      fields: readonly (readonly [string, string])[],
-      options: QueryOptions,
-    ): Promise<SeriesAnswer> => {
+    const ask = async (path: string, fields: Fields, options: QueryOptions): Promise<SeriesAnswer> => {
       const request = {
         method: 'GET',
         path: `/loki/api/v1/${path}`,
-        fields: () => fields,
-        accept: 'application/json',
+        fields: () => Object.entries(fields),
       } as const;
       const { status, text } = await http.send(request, options);
       return new SeriesAnswer(status, text, http.what, samplesMax);
     };
     const instant = (expr: string, at: WallMs, options: QueryOptions): Promise<SeriesAnswer> =>
-      ask('query', Object.entries({ query: expr, time: nanos(at) }), options);
+      ask('query', { query: expr, time: nanos(at) }, options);
+    const range = (expr: string, { from, stepMs, to }: Span, options: QueryOptions): Promise<SeriesAnswer> =>
+      ask(
+        'query_range',
+        { query: expr, start: nanos(from), end: nanos(to), step: `${stepMs / 1000}s` },
+        options,
+      );
     return {
       expressionError: (expr) => (expr.trim() === '' ? 'expected a LogQL expression' : undefined),
       link: (expr) => `${linkBase(values)}/loki/api/v1/query?query=${formEscape(expr)}`,
@@ -41,10 +42,7 @@ export const loki: SourceType = sourceType({
         const answer = await instant(expr, at, options);
         return { samples: answer.samples(), warnings: answer.warnings };
       },
-      async range(expr, { from, stepMs, to }, options) {
-        const range = { query: expr, start: nanos(from), end: nanos(to), step: `${stepMs / 1000}s` };
-        return samplesByTime((await ask('query_range', Object.entries(range), options)).values());
-      },
+      range: async (expr, span, options) => samplesByTime((await range(expr, span, options)).values()),
       // Streams in Loki appear and disappear all the time. The only thing we can check cheaply is whether it
       // answers.
       size: async (at, options) => (await instant('vector(1)', at, options)).samples().length,
@@ -54,15 +52,9 @@ export const loki: SourceType = sourceType({
         const auto = isInstant(query) ? '$__range' : formatDuration(stepMs);
         const text = requiredText(query, 'expr', 'a LogQL expression').replaceAll('$__auto', () => auto);
         const expr = withVariables(text, window);
-        const range = {
-          query: expr,
-          start: nanos(window.from),
-          end: nanos(window.to),
-          step: `${stepMs / 1000}s`,
-        };
         const answer = isInstant(query)
           ? await instant(expr, window.to, options)
-          : await ask('query_range', Object.entries(range), options);
+          : await range(expr, { ...window, stepMs }, options);
         return answer.values();
       },
     };

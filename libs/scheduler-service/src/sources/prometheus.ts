@@ -4,12 +4,12 @@ import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { expressionError } from '@tocsin/evaluation';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
-import type { DataSource, QueryOptions } from './data-source.ts';
+import type { DataSource, QueryOptions, Span } from './data-source.ts';
 import { numberIn, queryWindow, rateIntervalMs, requiredText, withVariables } from './query-window.ts';
 import { encodeWriteRequest } from './remote-write.ts';
 import type { WrittenSample } from './remote-write.ts';
 import { labelValues, samplesByTime, SeriesAnswer } from './series-answer.ts';
-import { httpSettings, linkBase, methodSetting, SourceHttp } from './source-http.ts';
+import { httpSettings, linkBase, methodSetting, SourceHttp, type Fields } from './source-http.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 
@@ -63,12 +63,8 @@ export const prometheus: SourceType = sourceType({
      * they share the answer.
      */
     const underWay = new Map<string, Promise<SeriesAnswer>>();
-    const ask = (
-      path: string,
-      fields: readonly (readonly [string, string])[],
-      options: QueryOptions,
-    ): Promise<SeriesAnswer> => {
-      const key = [path, ...fields.map(([, value]) => value), JSON.stringify(options.request)].join('\n');
+    const ask = (path: string, fields: Fields, options: QueryOptions): Promise<SeriesAnswer> => {
+      const key = [path, ...Object.values(fields), JSON.stringify(options.request)].join('\n');
       let answer = underWay.get(key);
       if (answer === undefined) {
         answer = send(path, fields, options).finally(() => void underWay.delete(key));
@@ -76,30 +72,25 @@ export const prometheus: SourceType = sourceType({
       }
       return answer;
     };
-    const send = async (
-      path: string,
-      fields: readonly (readonly [string, string])[],
-      options: QueryOptions,
-    ): Promise<SeriesAnswer> => {
+    const send = async (path: string, fields: Fields, options: QueryOptions): Promise<SeriesAnswer> => {
       const { status, text } = await http.send(
         {
           method,
           path: `/api/v1/${path}`,
           query: parameters,
-          fields: (timeoutMs) => [...fields, ['timeout', `${timeoutMs}ms`]],
-          accept: 'application/json',
+          fields: (timeoutMs) => Object.entries({ ...fields, timeout: `${timeoutMs}ms` }),
         },
         options,
       );
       return new SeriesAnswer(status, text, http.what, samplesMax);
     };
     const instant = (expr: string, at: WallMs, options: QueryOptions): Promise<SeriesAnswer> =>
+      ask('query', { query: expr, time: seconds(at) }, options);
+
+    const range = (expr: string, { from, stepMs, to }: Span, options: QueryOptions): Promise<SeriesAnswer> =>
       ask(
-        'query',
-        [
-          ['query', expr],
-          ['time', seconds(at)],
-        ],
+        'query_range',
+        { query: expr, start: seconds(from), end: seconds(to), step: seconds(stepMs) },
         options,
       );
     const write = async (
@@ -113,7 +104,6 @@ export const prometheus: SourceType = sourceType({
           {
             method: 'POST',
             path: values.remoteWrite,
-            fields: () => [],
             accept: '*/*',
             content: { bytes, type: 'application/x-protobuf', headers: REMOTE_WRITE_HEADERS },
           },
@@ -134,32 +124,17 @@ export const prometheus: SourceType = sourceType({
         const answer = await instant(expr, at, options);
         return { samples: answer.samples(), warnings: answer.warnings };
       },
-      async range(expr, { from, stepMs, to }, options) {
-        const fields = [
-          ['query', expr],
-          ['start', seconds(from)],
-          ['end', seconds(to)],
-          ['step', seconds(stepMs)],
-        ] as const;
-        return samplesByTime((await ask('query_range', fields, options)).values());
-      },
+      range: async (expr, span, options) => samplesByTime((await range(expr, span, options)).values()),
       async metricNames(options) {
         const path = '/api/v1/label/__name__/values';
-        const request = {
-          method: 'GET',
-          path,
-          query: parameters,
-          fields: () => [],
-          accept: 'application/json',
-        } as const;
-        const { status, text } = await http.send(request, options);
+        const { status, text } = await http.send({ method: 'GET', path, query: parameters }, options);
         return new Set(labelValues(status, text, http.what));
       },
       passOn({ fields, form, path }, options) {
         // The operator's parameters may limit the data to that of a tenant, so the caller cannot add other values.
         const fixed = new Set(parameters.map(([key]) => withoutBrackets(key)));
         const given = [...parametersIn(form), ...fields].filter(([key]) => !fixed.has(withoutBrackets(key)));
-        const request = { path, query: parameters, fields: () => given, accept: 'application/json' };
+        const request = { path, query: parameters, fields: () => given };
         return http.send({ ...request, method: form === '' ? 'GET' : 'POST' }, options);
       },
       async size(at, options) {
@@ -176,22 +151,11 @@ export const prometheus: SourceType = sourceType({
         const { isInstant, isRange } = kindsOf(query);
         const { stepMs } = window;
         // Aligned to the step, so that each evaluation gets the same points.
-        const align = (time: WallMs): string => seconds(Math.floor(time / stepMs) * stepMs);
+        const align = (time: WallMs): WallMs => Math.floor(time / stepMs) * stepMs;
         const answers = await Promise.all([
           ...(isInstant ? [instant(expr, window.to, options)] : []),
           ...(isRange
-            ? [
-                ask(
-                  'query_range',
-                  [
-                    ['query', expr],
-                    ['start', align(window.from)],
-                    ['end', align(window.to)],
-                    ['step', seconds(stepMs)],
-                  ],
-                  options,
-                ),
-              ]
+            ? [range(expr, { from: align(window.from), to: align(window.to), stepMs }, options)]
             : []),
         ]);
         return answers.flatMap((answer): readonly Value[] => answer.values());

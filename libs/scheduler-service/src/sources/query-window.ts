@@ -6,13 +6,7 @@ import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import type { GrafanaQuery } from '@tocsin/evaluation';
 import { formatDuration, parseDuration } from '@tocsin/settings';
-
-export interface QueryWindow {
-  readonly from: WallMs;
-  readonly to: WallMs;
-  /** Time between two points. */
-  readonly stepMs: number;
-}
+import type { Span } from './data-source.ts';
 
 /** Grafana's defaults for queries that do not set them. */
 const INTERVAL_MS = 1_000;
@@ -62,7 +56,7 @@ const ROUND_STEPS: readonly (readonly [limitMs: number, stepMs: number])[] = [
 const roundStep = (ms: number): number => ROUND_STEPS.find(([limit]) => ms <= limit)?.[1] ?? 365 * D;
 
 /** `factor` multiplies the step. Throws AppError `invalid` if the `interval` of the query is invalid. */
-export function queryWindow(query: GrafanaQuery, at: WallMs, factor = 1): QueryWindow {
+export function queryWindow(query: GrafanaQuery, at: WallMs, factor = 1): Span {
   const from = at - query.range.fromMs;
   const to = at - query.range.toMs;
   const points = numberIn(query, 'maxDataPoints', DATA_POINTS_MAX);
@@ -93,7 +87,7 @@ export function rateIntervalMs(query: GrafanaQuery, scrapeMs: number): number {
 /** Replaces `$__interval`, `$__range`, `$__rate_interval` and similar variables, with or without braces. */
 export function withVariables(
   text: string,
-  { from, stepMs, to }: QueryWindow,
+  { from, stepMs, to }: Span,
   rateMs: number = Math.max(stepMs + DEFAULT_SCRAPE_MS, 4 * DEFAULT_SCRAPE_MS),
 ): string {
   const rangeMs = to - from;

@@ -10,6 +10,7 @@ import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import { isRecord } from '@tocsin/settings';
 import type { RangeResult } from './data-source.ts';
+import { itemsIn } from './query-window.ts';
 
 const EXCERPT_LENGTH = 200;
 const REASON_LENGTH = 2_000;
@@ -25,7 +26,7 @@ export class SeriesAnswer {
   /** Throws AppError if the data source rejected the query or the answer is invalid. */
   constructor(status: number, text: string, what: string, samplesMax: number) {
     const answer = parse(status, text, what);
-    this.warnings = stringsOf(answer['warnings']);
+    this.warnings = stringsOf(answer['warnings']).slice(0, 10);
     this.#data = isRecord(answer['data']) ? answer['data'] : {};
     this.#what = what;
     this.#samplesMax = samplesMax;
@@ -58,7 +59,7 @@ export class SeriesAnswer {
   }
 
   #series(each: Facts): Series {
-    const points = Array.isArray(each['values']) ? (each['values'] as readonly unknown[]) : [];
+    const points = itemsIn(each['values']);
     return {
       kind: 'series',
       labels: this.#labels(each['metric']),
@@ -83,7 +84,7 @@ export class SeriesAnswer {
 
   /** Parses `[seconds, "value"]`. */
   #pair(pair: unknown): { readonly at: number; readonly value: number } {
-    const [seconds, text] = Array.isArray(pair) ? (pair as readonly unknown[]) : [];
+    const [seconds, text] = itemsIn(pair);
     const value = typeof text === 'string' ? parseFloatText(text) : undefined;
     if (value === undefined || typeof seconds !== 'number') {
       const found = JSON.stringify(pair)?.slice(0, EXCERPT_LENGTH);
@@ -110,8 +111,7 @@ export class SeriesAnswer {
 
 /** The answer of `/api/v1/label/NAME/values`. Throws AppError if the data source rejected the request. */
 export function labelValues(status: number, text: string, what: string): readonly string[] {
-  const { data } = parse(status, text, what);
-  return Array.isArray(data) ? (data as readonly unknown[]).filter((each) => typeof each === 'string') : [];
+  return stringsOf(parse(status, text, what)['data']);
 }
 
 /** The result of a range query as the results of instant queries. */
@@ -151,6 +151,4 @@ function parse(status: number, text: string, what: string): Facts {
 const textOf = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 const stringsOf = (value: unknown): readonly string[] =>
-  Array.isArray(value)
-    ? (value as readonly unknown[]).filter((each) => typeof each === 'string').slice(0, 10)
-    : [];
+  itemsIn(value).filter((each) => typeof each === 'string');

@@ -143,6 +143,8 @@ export interface HttpDeps {
 const REASON_LENGTH = 200;
 const FORM_TYPE = 'application/x-www-form-urlencoded';
 
+export type Fields = Readonly<Record<string, string>>;
+
 interface SourceRequest {
   readonly method: 'GET' | 'POST';
   /** Appended to the URL of the data source. */
@@ -150,8 +152,9 @@ interface SourceRequest {
   /** Sent in the URL, also with POST. */
   readonly query?: readonly (readonly [name: string, value: string])[];
   /** Sent as a form with POST, and in the URL with GET. The function gets the remaining time. */
-  readonly fields: (timeoutMs: number) => readonly (readonly [name: string, value: string])[];
-  readonly accept: string;
+  readonly fields?: (timeoutMs: number) => readonly (readonly [name: string, value: string])[];
+  /** The default is JSON. */
+  readonly accept?: string;
   /** Sent with POST instead of the fields. By default, its type is that of a form. */
   readonly content?: {
     readonly bytes: Uint8Array;
@@ -185,7 +188,7 @@ export class SourceHttp {
    * `limit`.
    */
   async send(
-    { accept, content, fields, method, path, query = [] }: SourceRequest,
+    { accept = 'application/json', content, fields, method, path, query = [] }: SourceRequest,
     options: QueryOptions,
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { clock, http, timers, variables } = this.#deps;
@@ -194,7 +197,7 @@ export class SourceHttp {
     try {
       const timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
       const isPost = method === 'POST';
-      const all = [...fields(timeoutMs), ...(options.request?.params ?? [])];
+      const all = [...(fields?.(timeoutMs) ?? []), ...(options.request?.params ?? [])];
       // In a URL, a plus sign for a space would be ambiguous in a signature.
       const search = encoded(isPost ? query : [...all, ...query], uriEscape);
       // A header that the client also sets would be sent twice if its name were spelled differently.
@@ -244,10 +247,14 @@ export class SourceHttp {
     }
   }
 
-  /** Rejects with AppError `unavailable` if the server does not answer, or only a proxy in front of it. */
-  async probe(path: string, options: QueryOptions): Promise<void> {
-    const { status } = await this.send({ method: 'GET', path, fields: () => [], accept: '*/*' }, options);
+  /**
+   * Replaces `DataSource.size` if we can only check whether the server answers. Rejects with AppError `unavailable` if it
+   * does not, or only a proxy in front of it.
+   */
+  async probe(path: string, options: QueryOptions): Promise<1> {
+    const { status } = await this.send({ method: 'GET', path, accept: '*/*' }, options);
     if (status >= 500) throw new AppError('unavailable', `${this.what}: HTTP ${status}`);
+    return 1;
   }
 }
 

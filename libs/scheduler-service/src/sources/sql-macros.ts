@@ -1,7 +1,7 @@
 /** Expands the macros in Grafana's SQL queries. */
 import { AppError } from '@tocsin/kernel';
 import { parseDuration } from '@tocsin/settings';
-import type { QueryWindow } from './query-window.ts';
+import type { Span } from './data-source.ts';
 
 /** How to fill gaps in a series. */
 export interface GapFill {
@@ -16,7 +16,7 @@ interface ExpandedSql {
 }
 
 /** `$__interval` must already be replaced in `sql`. Throws AppError `invalid`, which names the macro. */
-export function expandSqlMacros(sql: string, window: QueryWindow, macros: SqlMacros): ExpandedSql {
+export function expandSqlMacros(sql: string, window: Span, macros: SqlMacros): ExpandedSql {
   let fill: GapFill | undefined;
   // In queries from before Grafana 5.3, `$__timeGroup` also names its column.
   const current = sql.replace(/(\bselect\s+\$__timeGroup)(?=\([^)]*\),)/gi, '$1Alias');
@@ -39,18 +39,18 @@ export function expandSqlMacros(sql: string, window: QueryWindow, macros: SqlMac
 interface Macro {
   readonly needsColumn: boolean;
   readonly isGroup: boolean;
-  readonly sql: (column: string, window: QueryWindow, intervalMs: number) => string;
+  readonly sql: (column: string, window: Span, intervalMs: number) => string;
 }
 
 /** The macros of a database, by their names without `$__`. */
 export type SqlMacros = ReadonlyMap<string, Macro>;
 
-export const ofWindow = (sql: (window: QueryWindow) => string): Macro => ({
+export const ofWindow = (sql: (window: Span) => string): Macro => ({
   needsColumn: false,
   isGroup: false,
   sql: (_column, window) => sql(window),
 });
-export const ofColumn = (sql: (column: string, window: QueryWindow) => string): Macro => ({
+export const ofColumn = (sql: (column: string, window: Span) => string): Macro => ({
   needsColumn: true,
   isGroup: false,
   sql,

@@ -2,10 +2,9 @@
 import { AppError, withTimeout } from '@tocsin/kernel';
 import type { SqlColumn, SqlServer, SqlTls, WallMs } from '@tocsin/kernel';
 import type { GrafanaQuery, Point, Sample, Series, Value } from '@tocsin/evaluation';
-import type { DataSource, QueryOptions } from './data-source.ts';
+import type { DataSource, QueryOptions, Span } from './data-source.ts';
 import { Semaphore } from './semaphore.ts';
 import { queryWindow, requiredText, textIn, withVariables } from './query-window.ts';
-import type { QueryWindow } from './query-window.ts';
 import { requireReadingSql } from './reading-sql.ts';
 import { expandSqlMacros } from './sql-macros.ts';
 import type { GapFill, SqlMacros } from './sql-macros.ts';
@@ -103,7 +102,7 @@ export function openSqlSource(
   };
   const query = async (
     text: string,
-    window: QueryWindow,
+    window: Span,
     isSeries: boolean,
     options: QueryOptions,
   ): Promise<readonly Value[]> => {
@@ -180,7 +179,7 @@ function epochMs(value: number): WallMs {
   return value < 1e15 ? value : Math.floor(value / 1e6);
 }
 
-function withoutGaps(series: Series, fill: GapFill, { from, to }: QueryWindow): Series {
+function withoutGaps(series: Series, fill: GapFill, { from, to }: Span): Series {
   const known = new Map(series.points.map(({ at, value }) => [at, value]));
   const points: Point[] = [];
   let previous: number | null = null;

@@ -73,3 +73,7 @@ const labelsAt = (texts: readonly TextColumn[], row: number): LabelSet =>
       return value === null || value === undefined || value === '' ? [] : [[name, value]];
     }),
   );
+
+/** An empty value stands for a missing label. */
+export const labelSetOf = (labels: Readonly<Record<string, string>>): LabelSet =>
+  LabelSet.of(Object.entries(labels).filter(([, value]) => value !== ''));

@@ -7,9 +7,8 @@ import type { SqlColumn, Timers } from '@tocsin/kernel';
 import type { GrafanaQuery, Point, Series, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
-import type { DataSource } from './data-source.ts';
+import type { DataSource, Span } from './data-source.ts';
 import { error, numberIn, queryWindow, textIn } from './query-window.ts';
-import type { QueryWindow } from './query-window.ts';
 import { sourceType } from './source-type.ts';
 import type { SourceType } from './source-type.ts';
 import { tableValues } from './table.ts';
@@ -47,7 +46,7 @@ export const testdata: SourceType = sourceType({
 
 type Scenario = (
   query: GrafanaQuery,
-  window: QueryWindow,
+  window: Span,
   timers: Timers,
 ) => readonly Value[] | Promise<readonly Value[]>;
 
@@ -71,7 +70,7 @@ const SCENARIOS: ReadonlyMap<string, Scenario> = new Map<string, Scenario>([
   ],
 ]);
 
-function windowOf(query: GrafanaQuery, at: number): QueryWindow {
+function windowOf(query: GrafanaQuery, at: number): Span {
   const window = queryWindow(query, at);
   return { ...window, stepMs: Math.max(window.stepMs, Math.ceil((window.to - window.from) / POINTS_MAX)) };
 }
@@ -80,7 +79,7 @@ function windowOf(query: GrafanaQuery, at: number): QueryWindow {
  * Uses the fields `seed`, `seriesCount`, `startValue`, `spread`, `min` and `max`. The same seed always gives
  * the same values.
  */
-function randomWalk(query: GrafanaQuery, window: QueryWindow): readonly Series[] {
+function randomWalk(query: GrafanaQuery, window: Span): readonly Series[] {
   const count = numberIn(query, 'seriesCount', 1);
   const { max, min, seed, startValue } = query.model;
   const spread = numberIn(query, 'spread', 1);
@@ -101,7 +100,7 @@ function randomWalk(query: GrafanaQuery, window: QueryWindow): readonly Series[]
  * `pulseWave` defines `onCount` points with `onValue`, followed by `offCount` points with `offValue`, one
  * every `timeStep` seconds of Unix time.
  */
-function predictablePulse(query: GrafanaQuery, { from, to }: QueryWindow): readonly Series[] {
+function predictablePulse(query: GrafanaQuery, { from, to }: Span): readonly Series[] {
   const wave = query.model['pulseWave'];
   const given = (typeof wave === 'object' && wave !== null ? wave : {}) as Readonly<Record<string, unknown>>;
   const number = (name: string, otherwise: number): number => {
@@ -121,7 +120,7 @@ function predictablePulse(query: GrafanaQuery, { from, to }: QueryWindow): reado
 }
 
 /** `stringInput` contains comma-separated values, which are distributed evenly over the time range. */
-function csvMetricValues(query: GrafanaQuery, { from, to }: QueryWindow): readonly Value[] {
+function csvMetricValues(query: GrafanaQuery, { from, to }: Span): readonly Value[] {
   const words = textIn(query, 'stringInput')
     .split(',')
     .map((word) => word.trim())
@@ -166,7 +165,7 @@ function timeOf(text: string | null): number | null {
   return Number.isNaN(at) ? null : at;
 }
 
-function times({ from, stepMs, to }: QueryWindow): readonly number[] {
+function times({ from, stepMs, to }: Span): readonly number[] {
   const first = Math.ceil(from / stepMs) * stepMs;
   return Array.from(
     { length: Math.max(0, Math.floor((to - first) / stepMs) + 1) },

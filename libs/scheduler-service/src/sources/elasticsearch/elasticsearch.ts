@@ -42,11 +42,7 @@ export const elasticsearch: SourceType = sourceType({
     const http = new SourceHttp(name, concurrentMax, { ...values, sigv4 }, deps);
     return {
       ...grafanaRulesOnly,
-      // The only thing we can check is whether the server answers.
-      size: async (_at, options) => {
-        await http.probe('/', options);
-        return 1;
-      },
+      size: (_at, options) => http.probe('/', options),
       async query(query, at, options) {
         const window = queryWindow(query, at);
         const search = searchOf(query);
@@ -55,8 +51,6 @@ export const elasticsearch: SourceType = sourceType({
           {
             method: 'POST',
             path: `/${indices}/_search?ignore_unavailable=true&allow_partial_search_results=false`,
-            fields: () => [],
-            accept: 'application/json',
             content: {
               bytes: encodeUtf8(searchBody(query, search, window, values.timeField)),
               type: 'application/json',

@@ -1,4 +1,4 @@
-import type { QueryWindow } from '../query-window.ts';
+import type { Span } from '../data-source.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -7,7 +7,7 @@ const DAY = 24 * HOUR;
  * Returns the indices that contain a time range. `pattern` is a name or, with an interval, a name with a date:
  * `[logs-]YYYY.MM.DD`. Text in brackets is used unchanged.
  */
-export function indexNames(pattern: string, interval: string, { from, to }: QueryWindow): string {
+export function indexNames(pattern: string, interval: string, { from, to }: Span): string {
   // Grafana's files may leave the name empty.
   if (interval === '') return pattern || '*';
   const step = interval.toLowerCase() === 'hourly' ? HOUR : DAY;

@@ -2,9 +2,8 @@
 import { AppError } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { Point, Value } from '@tocsin/evaluation';
-import { LabelSet } from '@tocsin/model';
 import { itemsIn } from '../query-window.ts';
-import { tableValues, withoutNames } from '../table.ts';
+import { labelSetOf, tableValues, withoutNames } from '../table.ts';
 import { factsOf } from './search-request.ts';
 import type { Aggregation, Facts, Search } from './search-request.ts';
 
@@ -177,6 +176,3 @@ function numbersIn(
 }
 
 const numberOf = (value: unknown): number | null => (typeof value === 'number' ? value : null);
-
-const labelSetOf = (labels: Labels): LabelSet =>
-  LabelSet.of(Object.entries(labels).filter(([, value]) => value !== ''));

@@ -1,8 +1,8 @@
 /** Builds a search with aggregations from the fields of Grafana's query editor. */
 import type { GrafanaQuery } from '@tocsin/evaluation';
 import { isRecord } from '@tocsin/settings';
+import type { Span } from '../data-source.ts';
 import { itemsIn, error, textIn, withVariables } from '../query-window.ts';
-import type { QueryWindow } from '../query-window.ts';
 
 export type Facts = Readonly<Record<string, unknown>>;
 
@@ -66,12 +66,7 @@ function withNumbers(value: unknown): unknown {
 }
 
 /** The body of the request, as JSON. */
-export function searchBody(
-  query: GrafanaQuery,
-  search: Search,
-  window: QueryWindow,
-  timeField: string,
-): string {
+export function searchBody(query: GrafanaQuery, search: Search, window: Span, timeField: string): string {
   const { from, to } = window;
   const text = textIn(query, 'query');
   const filter = [
@@ -87,7 +82,7 @@ const queryString = (query: string): Facts => ({ query_string: { analyze_wildcar
 function aggregations(
   [group, ...inner]: readonly Aggregation[],
   metrics: readonly Aggregation[],
-  window: QueryWindow,
+  window: Span,
   timeField: string,
 ): Facts {
   if (group === undefined) return Object.fromEntries(metrics.flatMap((metric) => metricOf(metric, metrics)));
@@ -109,7 +104,7 @@ const TERMS_MAX = 500;
 function groupSettings(
   group: Aggregation,
   metrics: readonly Aggregation[],
-  { from, stepMs, to }: QueryWindow,
+  { from, stepMs, to }: Span,
   timeField: string,
 ): Facts {
   const { field, settings, type } = group;

@@ -4,8 +4,8 @@ import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
+import type { Span } from '../data-source.ts';
 import { requiredText } from '../query-window.ts';
-import type { QueryWindow } from '../query-window.ts';
 import { tableValues, withoutNames } from '../table.ts';
 
 interface FluxNames {
@@ -14,7 +14,7 @@ interface FluxNames {
 }
 
 /** Throws AppError `invalid` if the query is missing. */
-export function fluxQuery(query: GrafanaQuery, { from, stepMs, to }: QueryWindow, names: FluxNames): string {
+export function fluxQuery(query: GrafanaQuery, { from, stepMs, to }: Span, names: FluxNames): string {
   const variables: Readonly<Record<string, string>> = {
     timeRangeStart: new Date(from).toISOString(),
     timeRangeStop: new Date(to).toISOString(),

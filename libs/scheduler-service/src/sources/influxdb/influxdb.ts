@@ -57,7 +57,7 @@ export const influxdb: SourceType = sourceType({
         values.method.toUpperCase() === 'POST'
           ? ({ method: 'POST', query: target, fields: () => [['q', text]] as const } as const)
           : ({ method: 'GET', fields: () => [...target, ['q', text]] as const } as const);
-      const answer = await http.send({ path: '/query', accept: 'application/json', ...request }, options);
+      const answer = await http.send({ path: '/query', ...request }, options);
       return influxQlValues(answer.status, answer.text, http.what, samplesMax, query);
     };
     const flux = async (text: string, options: QueryOptions): Promise<readonly Value[]> => {
@@ -67,7 +67,6 @@ export const influxdb: SourceType = sourceType({
         {
           method: 'POST',
           path: `/api/v2/query?org=${formEscape(values.organization)}`,
-          fields: () => [],
           accept: 'application/csv',
           content: {
             bytes: encodeUtf8(JSON.stringify({ query: text, type: 'flux', dialect })),
@@ -82,10 +81,7 @@ export const influxdb: SourceType = sourceType({
     const writeRights = async (options: QueryOptions): Promise<readonly string[]> => {
       const fields = () => [['q', 'SHOW USERS'] as const];
       try {
-        const { text } = await http.send(
-          { method: 'GET', path: '/query', fields, accept: 'application/json' },
-          options,
-        );
+        const { text } = await http.send({ method: 'GET', path: '/query', fields }, options);
         return text.includes('"admin"') ? ['administrator, or authentication is off'] : [];
       } catch (error) {
         if (messageOf(error).includes('HTTP 403')) return [];
@@ -94,11 +90,7 @@ export const influxdb: SourceType = sourceType({
     };
     return {
       ...grafanaRulesOnly,
-      // The only thing we can check is whether the server answers.
-      size: async (_at, options) => {
-        await http.probe('/ping', options);
-        return 1;
-      },
+      size: (_at, options) => http.probe('/ping', options),
       ...(values.language === 'influxql' && { writeRights }),
       async query(query, at, options) {
         const window = queryWindow(query, at);

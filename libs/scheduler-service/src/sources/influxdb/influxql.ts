@@ -2,16 +2,15 @@
 import { AppError } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Point, Value } from '@tocsin/evaluation';
-import { LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
+import type { Span } from '../data-source.ts';
 import { itemsIn, error, requiredText, textIn } from '../query-window.ts';
-import type { QueryWindow } from '../query-window.ts';
-import { tableValues, withoutNames } from '../table.ts';
+import { labelSetOf, tableValues, withoutNames } from '../table.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
 /** Throws AppError `invalid` if the query is incomplete. */
-export function influxQl(query: GrafanaQuery, window: QueryWindow): string {
+export function influxQl(query: GrafanaQuery, window: Span): string {
   const text =
     query.model['rawQuery'] === true ? requiredText(query, 'query', 'an InfluxQL query') : built(query);
   const interval = formatDuration(window.stepMs);
@@ -21,7 +20,7 @@ export function influxQl(query: GrafanaQuery, window: QueryWindow): string {
     .replaceAll(/\$(__)?interval/g, interval);
 }
 
-const timeFilter = ({ from, to }: QueryWindow): string => `time >= ${from}ms and time <= ${to}ms`;
+const timeFilter = ({ from, to }: Span): string => `time >= ${from}ms and time <= ${to}ms`;
 
 function built(query: GrafanaQuery): string {
   const selected = itemsIn(query.model['select']).map((parts) =>
@@ -150,7 +149,7 @@ function seriesOf({ columns, name, tags, values }: Row, alias: string): readonly
   return columns.flatMap((column, index): readonly Value[] => {
     if (index === time || values.some((row) => typeof row[index] === 'string')) return [];
     const points = values.map((row): Point => ({ at: Number(row[time]), value: numberOf(row[index]) }));
-    const labels = labelsOf({ __name__: nameOf(name, column, alias), ...tags });
+    const labels = labelSetOf({ __name__: nameOf(name, column, alias), ...tags });
     return [{ kind: 'series', labels, points: points.sort((left, right) => left.at - right.at) }];
   });
 }
@@ -169,9 +168,6 @@ function tableOf({ columns, tags, values }: Row): readonly SqlColumn[] {
   }));
   return [...given, ...own];
 }
-
-const labelsOf = (tags: Readonly<Record<string, string>>): LabelSet =>
-  LabelSet.of(Object.entries(tags).filter(([, value]) => value !== ''));
 
 const numberOf = (cell: Cell | undefined): number | null =>
   cell === null || cell === undefined ? null : Number(cell);
