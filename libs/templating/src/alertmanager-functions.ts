@@ -22,17 +22,14 @@ import {
   listOfStrings,
   MAP_OF_ANY,
   STRING,
+  tableOf,
+  textFunction,
   textOf,
   URL_TEXT,
   type CallContext,
   type GoFunction,
   type Value,
 } from './values.ts';
-
-const text = (make: (text: string) => Value): GoFunction => ({
-  params: [STRING],
-  call: ([value]) => make(textOf(value) ?? ''),
-});
 
 export function join(separator: string, list: Value, { budget }: CallContext): string {
   const items = list instanceof GoList ? list.items.map((item) => textOf(item) ?? '') : [];
@@ -79,71 +76,55 @@ function toDateOrZero(layout: string, value: string): GoTime {
 
 const decode = (encoded: string): string => decodeUtf8(decodeBase64(encoded, 'url'));
 
-const table: readonly (readonly [name: string, target: GoFunction])[] = [
-  ...REGEX_FUNCTIONS,
-  ['toUpper', { ...text(toUpper), isSlow: true }],
-  ['toLower', { ...text(toLower), isSlow: true }],
-  ['title', { ...text(titleWords), isSlow: true }],
-  ['trimSpace', text(trimSpace)],
-  [
-    'join',
-    {
-      params: [STRING, LIST_OF_STRING],
-      call: ([separator, list], context) => join(textOf(separator) ?? '', list, context),
-    },
-  ],
-  ['safeHtml', text((value) => new GoText(HTML, value))],
-  ['safeUrl', text((value) => new GoText(URL_TEXT, value))],
-  ['urlUnescape', { ...text(queryUnescape), isSlow: true }],
-  [
-    'stringSlice',
-    { params: [], variadic: STRING, call: (args) => listOfStrings(args.map((arg) => textOf(arg) ?? '')) },
-  ],
-  ['list', { params: [], variadic: ANY, call: (args) => listOf(args) }],
-  ['append', { params: [LIST_OF_ANY], variadic: ANY, call: append }],
-  ['dict', { params: [], variadic: ANY, call: dict }],
-  [
-    'date',
-    {
-      params: [STRING, TIME],
-      isSlow: true,
-      call: ([layout, time]) => (time instanceof GoTime ? time.format(textOf(layout) ?? '') : ''),
-    },
-  ],
-  ['tz', { params: [STRING, TIME], steps: 50, call: ([zone, time]) => timeIn(textOf(zone) ?? '', time) }],
-  ['now', { params: [], call: (_, { now }) => timeOfMs(now) }],
-  [
-    'since',
-    {
-      params: [TIME],
-      call: ([time], { now }) =>
-        time instanceof GoTime ? duration(timeOfMs(now).nanos - time.nanos) : undefined,
-    },
-  ],
-  ['humanizeDuration', { params: [ANY], steps: 20, call: ([value]) => humanizeDuration(toFloat(value)) }],
-  ['toJson', { params: [ANY], call: ([value], { budget }) => toJson(value, budget) }],
-  [
-    'toDate',
-    {
-      params: [STRING, STRING],
-      isSlow: true,
-      steps: 150,
-      call: ([layout, value]) => toDateOrZero(textOf(layout) ?? '', textOf(value) ?? ''),
-    },
-  ],
-  [
-    'mustToDate',
-    {
-      params: [STRING, STRING],
-      isSlow: true,
-      steps: 30,
-      call: ([layout, value]) => toDate(textOf(layout) ?? '', textOf(value) ?? ''),
-    },
-  ],
-  ['base64encode', { ...text((value) => encodeBase64(encodeUtf8(value), 'url')), isSlow: true }],
-  ['base64decode', { ...text(decode), isSlow: true }],
-  ['routeLabels', text(() => '')],
-];
-
 /** `routeLabels` returns an empty string here. `routeLabelFunctions` replaces it when a route has labels. */
-export const ALERTMANAGER_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map(table);
+export const ALERTMANAGER_FUNCTIONS: ReadonlyMap<string, GoFunction> = tableOf<GoFunction>({
+  ...REGEX_FUNCTIONS,
+  toUpper: { ...textFunction(toUpper), isSlow: true },
+  toLower: { ...textFunction(toLower), isSlow: true },
+  title: { ...textFunction(titleWords), isSlow: true },
+  trimSpace: textFunction(trimSpace),
+  join: {
+    params: [STRING, LIST_OF_STRING],
+    call: ([separator, list], context) => join(textOf(separator) ?? '', list, context),
+  },
+  safeHtml: textFunction((value) => new GoText(HTML, value)),
+  safeUrl: textFunction((value) => new GoText(URL_TEXT, value)),
+  urlUnescape: { ...textFunction(queryUnescape), isSlow: true },
+  stringSlice: {
+    params: [],
+    variadic: STRING,
+    call: (args) => listOfStrings(args.map((arg) => textOf(arg) ?? '')),
+  },
+  list: { params: [], variadic: ANY, call: (args) => listOf(args) },
+  append: { params: [LIST_OF_ANY], variadic: ANY, call: append },
+  dict: { params: [], variadic: ANY, call: dict },
+  date: {
+    params: [STRING, TIME],
+    isSlow: true,
+    call: ([layout, time]) => (time instanceof GoTime ? time.format(textOf(layout) ?? '') : ''),
+  },
+  tz: { params: [STRING, TIME], steps: 50, call: ([zone, time]) => timeIn(textOf(zone) ?? '', time) },
+  now: { params: [], call: (_, { now }) => timeOfMs(now) },
+  since: {
+    params: [TIME],
+    call: ([time], { now }) =>
+      time instanceof GoTime ? duration(timeOfMs(now).nanos - time.nanos) : undefined,
+  },
+  humanizeDuration: { params: [ANY], steps: 20, call: ([value]) => humanizeDuration(toFloat(value)) },
+  toJson: { params: [ANY], call: ([value], { budget }) => toJson(value, budget) },
+  toDate: {
+    params: [STRING, STRING],
+    isSlow: true,
+    steps: 150,
+    call: ([layout, value]) => toDateOrZero(textOf(layout) ?? '', textOf(value) ?? ''),
+  },
+  mustToDate: {
+    params: [STRING, STRING],
+    isSlow: true,
+    steps: 30,
+    call: ([layout, value]) => toDate(textOf(layout) ?? '', textOf(value) ?? ''),
+  },
+  base64encode: { ...textFunction((value) => encodeBase64(encodeUtf8(value), 'url')), isSlow: true },
+  base64decode: { ...textFunction(decode), isSlow: true },
+  routeLabels: textFunction(() => ''),
+});

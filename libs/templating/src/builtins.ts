@@ -14,6 +14,7 @@ import {
   GoText,
   REFLECTED,
   STRING,
+  tableOf,
   UINT8,
   intOf,
   isTrue,
@@ -172,41 +173,32 @@ const onlyByName: GoFunction['call'] = () => {
   throw AppError.invalid('can only be called by name');
 };
 
-export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
+export const BUILTINS: ReadonlyMap<string, GoFunction> = tableOf<GoFunction>({
   ...COMPARISONS,
-  ['and', { params: [REFLECTED], variadic: REFLECTED, call: onlyByName }],
-  ['or', { params: [REFLECTED], variadic: REFLECTED, call: onlyByName }],
-  ['call', { params: [REFLECTED], variadic: REFLECTED, call: onlyByName }],
-  ['not', { params: [REFLECTED], call: ([value]) => !isTrue(value) }],
-  ['len', { params: [REFLECTED], call: ([item]) => length(item) }],
-  [
-    'index',
-    {
-      params: [REFLECTED],
-      variadic: REFLECTED,
-      call: ([item, ...keys], { budget }) => index(item, keys, budget),
-    },
-  ],
-  [
-    'slice',
-    {
-      params: [REFLECTED],
-      variadic: REFLECTED,
-      call: ([item, ...keys], { budget }) => slice(item, keys, budget),
-    },
-  ],
-  ['print', { params: [], variadic: ANY, call: (args, { budget }) => sprint(args, budget) }],
-  ['println', { params: [], variadic: ANY, call: (args, { budget }) => sprintln(args, budget) }],
-  [
-    'printf',
-    {
-      params: [STRING],
-      variadic: ANY,
-      steps: 5,
-      call: ([format, ...args], { budget }) => sprintf(textOf(format) ?? '', args, budget),
-    },
-  ],
-  ['html', texts(escapeHtml)],
-  ['js', texts(escapeJs)],
-  ['urlquery', texts(queryEscape)],
-]);
+  and: { params: [REFLECTED], variadic: REFLECTED, call: onlyByName },
+  or: { params: [REFLECTED], variadic: REFLECTED, call: onlyByName },
+  call: { params: [REFLECTED], variadic: REFLECTED, call: onlyByName },
+  not: { params: [REFLECTED], call: ([value]) => !isTrue(value) },
+  len: { params: [REFLECTED], call: ([item]) => length(item) },
+  index: {
+    params: [REFLECTED],
+    variadic: REFLECTED,
+    call: ([item, ...keys], { budget }) => index(item, keys, budget),
+  },
+  slice: {
+    params: [REFLECTED],
+    variadic: REFLECTED,
+    call: ([item, ...keys], { budget }) => slice(item, keys, budget),
+  },
+  print: { params: [], variadic: ANY, call: (args, { budget }) => sprint(args, budget) },
+  println: { params: [], variadic: ANY, call: (args, { budget }) => sprintln(args, budget) },
+  printf: {
+    params: [STRING],
+    variadic: ANY,
+    steps: 5,
+    call: ([format, ...args], { budget }) => sprintf(textOf(format) ?? '', args, budget),
+  },
+  html: texts(escapeHtml),
+  js: texts(escapeJs),
+  urlquery: texts(queryEscape),
+});

@@ -125,11 +125,11 @@ const equal: GoFunction = {
   },
 };
 
-export const COMPARISONS: readonly (readonly [name: string, target: GoFunction])[] = [
-  ['eq', equal],
-  ['ne', binary((left, right, budget) => !areEqual(left, right, budget))],
-  ['lt', binary(isLess)],
-  ['le', binary(isLessOrEqual)],
-  ['gt', binary((left, right, budget) => !isLessOrEqual(left, right, budget))],
-  ['ge', binary((left, right) => !isLess(left, right))],
-];
+export const COMPARISONS: Readonly<Record<string, GoFunction>> = {
+  eq: equal,
+  ne: binary((left, right, budget) => !areEqual(left, right, budget)),
+  lt: binary(isLess),
+  le: binary(isLessOrEqual),
+  gt: binary((left, right, budget) => !isLessOrEqual(left, right, budget)),
+  ge: binary((left, right) => !isLess(left, right)),
+};

@@ -16,6 +16,7 @@ import {
   listOf,
   MAP_OF_ANY,
   STRING,
+  tableOf,
   textOf,
   typeName,
   type CallContext,
@@ -95,57 +96,41 @@ function expressionOf(generatorUrl: string): string {
 
 const textsOf = (args: readonly Value[]): readonly string[] => args.map((arg) => textOf(arg) ?? '');
 
-export const GRAFANA_NOTIFICATION_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
-  ...ALERTMANAGER_FUNCTIONS,
-  [
-    'coll',
-    namespaceOf('coll', {
-      Dict: { ...anything, call: dict },
-      Slice: { ...anything, call: (items) => listOf(items) },
-      Append: { params: [ANY, ANY], call: append },
-    }),
-  ],
-  [
-    'data',
-    namespaceOf('data', {
-      JSON: { params: [STRING], call: ([text], context) => readJson(textOf(text) ?? '', context) },
-      ToJSON: { params: [ANY], call: ([value], { budget }) => toJson(value, budget) },
-      ToJSONPretty: {
-        params: [STRING, ANY],
-        call: ([indent, value], { budget }) =>
-          indentJson(toJson(value, budget), textOf(indent) ?? '', budget),
-      },
-    }),
-  ],
-  [
-    'tmpl',
-    namespaceOf('tmpl', {
-      Exec: {
-        params: [STRING],
-        variadic: ANY,
-        call: ([name, dot], { render }) => render({ name: textOf(name) ?? '' }, dot),
-      },
-      Inline: {
-        params: [STRING],
-        variadic: ANY,
-        call: ([text, dot], { render }) => render({ text: textOf(text) ?? '' }, dot),
-      },
-    }),
-  ],
-  ['time', namespaceOf('time', { Now: { params: [], call: (_, { now }) => timeOfMs(now) } })],
-  // Grafana Cloud has several tenants. Here there is always one.
-  ['tenantID', { params: [], call: () => '1' }],
-  [
-    'grafanaExploreURL',
-    {
-      params: [STRING, STRING, STRING, STRING, STRING],
-      isSlow: true,
-      steps: 50,
-      call: (args) => exploreUrl(textsOf(args)),
+export const GRAFANA_NOTIFICATION_FUNCTIONS: ReadonlyMap<string, GoFunction> = tableOf<GoFunction>({
+  ...Object.fromEntries(ALERTMANAGER_FUNCTIONS),
+  coll: namespaceOf('coll', {
+    Dict: { ...anything, call: dict },
+    Slice: { ...anything, call: (items) => listOf(items) },
+    Append: { params: [ANY, ANY], call: append },
+  }),
+  data: namespaceOf('data', {
+    JSON: { params: [STRING], call: ([text], context) => readJson(textOf(text) ?? '', context) },
+    ToJSON: { params: [ANY], call: ([value], { budget }) => toJson(value, budget) },
+    ToJSONPretty: {
+      params: [STRING, ANY],
+      call: ([indent, value], { budget }) => indentJson(toJson(value, budget), textOf(indent) ?? '', budget),
     },
-  ],
-  [
-    'queryFromGeneratorURL',
-    { params: [STRING], isSlow: true, call: ([url]) => expressionOf(textOf(url) ?? '') },
-  ],
-]);
+  }),
+  tmpl: namespaceOf('tmpl', {
+    Exec: {
+      params: [STRING],
+      variadic: ANY,
+      call: ([name, dot], { render }) => render({ name: textOf(name) ?? '' }, dot),
+    },
+    Inline: {
+      params: [STRING],
+      variadic: ANY,
+      call: ([text, dot], { render }) => render({ text: textOf(text) ?? '' }, dot),
+    },
+  }),
+  time: namespaceOf('time', { Now: { params: [], call: (_, { now }) => timeOfMs(now) } }),
+  // Grafana Cloud has several tenants. Here there is always one.
+  tenantID: { params: [], call: () => '1' },
+  grafanaExploreURL: {
+    params: [STRING, STRING, STRING, STRING, STRING],
+    isSlow: true,
+    steps: 50,
+    call: (args) => exploreUrl(textsOf(args)),
+  },
+  queryFromGeneratorURL: { params: [STRING], isSlow: true, call: ([url]) => expressionOf(textOf(url) ?? '') },
+});

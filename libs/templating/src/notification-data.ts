@@ -12,6 +12,7 @@ import {
   MAP_OF_STRING,
   PartialList,
   STRING,
+  tableOf,
   textOf,
   type GoObject,
   type GoType,
@@ -68,34 +69,41 @@ const STRINGS: GoType = {
   kind: 'slice',
   elem: STRING,
   underlying: LIST_OF_STRING,
-  methods: new Map<string, Method>([
-    [
-      'Join',
-      {
-        params: [STRING],
-        call: (self, [separator], context) => join(textOf(separator) ?? '', self, context),
-      },
-    ],
-  ]),
+  methods: tableOf<Method>({
+    Join: {
+      params: [STRING],
+      call: (self, [separator], context) => join(textOf(separator) ?? '', self, context),
+    },
+  }),
 };
 
-const pairMethods = new Map<string, Method>();
+const plain = (call: (self: GoObject) => Value): Method => ({ params: [], call });
+
 const PAIRS: GoType = {
   name: 'template.Pairs',
   kind: 'slice',
   elem: PAIR,
-  methods: pairMethods,
+  methods: tableOf({
+    Names: plain((self) => strings(column(self, 'Name'))),
+    Values: plain((self) => strings(column(self, 'Value'))),
+    String: plain(pairsText),
+  }),
   text: pairsText,
 };
 
-const kvMethods = new Map<string, Method>();
 /** The type of labels and annotations. */
 const KV: GoType = {
   name: 'template.KV',
   kind: 'map',
   elem: STRING,
   underlying: MAP_OF_STRING,
-  methods: kvMethods,
+  methods: tableOf<Method>({
+    SortedPairs: plain(sortedPairs),
+    Names: plain((self) => strings(sortedNames(self))),
+    Values: plain((self) => strings(column(sortedPairs(self), 'Value'))),
+    String: plain((self) => pairsText(sortedPairs(self))),
+    Remove: { params: [LIST_OF_STRING], call: (self, [names]) => remove(self, names) },
+  }),
   text: (self) => pairsText(sortedPairs(self)),
 };
 
@@ -142,28 +150,6 @@ function remove(self: GoObject, names: Value): Value {
 }
 
 const strings = (items: readonly string[]): GoList => new GoList(STRINGS, items);
-const plain = (call: (self: GoObject) => Value): Method => ({ params: [], call });
-
-for (const [name, method] of [
-  ['Names', plain((self) => strings(column(self, 'Name')))],
-  ['Values', plain((self) => strings(column(self, 'Value')))],
-  ['String', plain(pairsText)],
-] as const) {
-  pairMethods.set(name, method);
-}
-
-for (const [name, method] of [
-  ['SortedPairs', plain(sortedPairs)],
-  ['Names', plain((self) => strings(sortedNames(self)))],
-  ['Values', plain((self) => strings(column(sortedPairs(self), 'Value')))],
-  ['String', plain((self) => pairsText(sortedPairs(self)))],
-  [
-    'Remove',
-    { params: [LIST_OF_STRING], call: (self: GoObject, [names]: readonly Value[]) => remove(self, names) },
-  ],
-] as const) {
-  kvMethods.set(name, method);
-}
 
 const ALERT: GoType = {
   name: 'template.Alert',

@@ -26,6 +26,8 @@ import {
   MAP_OF_ANY,
   MAP_OF_STRING,
   STRING,
+  tableOf,
+  textFunction,
   textOf,
   type CallContext,
   type GoFunction,
@@ -67,12 +69,8 @@ const labelOf = (sample: Value, name: string): string => {
   return (labels instanceof GoMap ? textOf(labels.entries.get(name)) : undefined) ?? '';
 };
 
-const string = (make: (text: string) => Value): GoFunction => ({
-  params: [STRING],
-  call: ([text]) => make(textOf(text) ?? ''),
-});
 const link = (tab: 0 | 1): GoFunction => ({
-  ...string((expression) => `/graph?g0.expr=${queryEscape(expression)}&g0.tab=${tab}`),
+  ...textFunction((expression) => `/graph?g0.expr=${queryEscape(expression)}&g0.tab=${tab}`),
   isSlow: true,
 });
 const number = (make: (value: number) => Value): GoFunction => ({
@@ -149,62 +147,56 @@ function pathOf(url: string): string {
 /** The functions that depend on the host. */
 export function hostFunctions(host: RuleHost): ReadonlyMap<string, GoFunction> {
   return new Map<string, GoFunction>([
-    ['query', { ...string((expression) => query(host, expression)), steps: 50 }],
+    ['query', { ...textFunction((expression) => query(host, expression)), steps: 50 }],
     ['pathPrefix', { params: [], call: () => pathOf(host.externalURL) }],
     ['externalURL', { params: [], call: () => host.externalURL }],
   ]);
 }
 
-export const PROMETHEUS_FUNCTIONS: ReadonlyMap<string, GoFunction> = new Map<string, GoFunction>([
-  ...hostFunctions({ externalURL: '' }),
+export const PROMETHEUS_FUNCTIONS: ReadonlyMap<string, GoFunction> = tableOf<GoFunction>({
+  ...Object.fromEntries(hostFunctions({ externalURL: '' })),
   ...REGEX_FUNCTIONS,
-  ['first', { params: [VECTOR], isLookup: true, call: ([vector]) => first(vector) }],
-  ['label', { params: [STRING, SAMPLE], call: ([name, sample]) => labelOf(sample, textOf(name) ?? '') }],
-  [
-    'value',
-    { params: [SAMPLE], call: ([sample]) => (sample instanceof GoStruct ? sample.fields.get('Value') : 0) },
-  ],
-  ['strvalue', { params: [SAMPLE], call: ([sample]) => labelOf(sample, '__value__') }],
-  [
-    'sortByLabel',
-    {
-      params: [STRING, VECTOR],
-      call: ([name, vector], context) => sortByLabel(textOf(name) ?? '', vector, context),
-    },
-  ],
-  ['args', { params: [], variadic: ANY, call: argumentMap }],
-  ['safeHtml', string((text) => new GoText(HTML, text))],
-  ['title', { ...string(titleFirstLetters), isSlow: true }],
-  ['toUpper', { ...string(toUpper), isSlow: true }],
-  ['toLower', { ...string(toLower), isSlow: true }],
-  ['graphLink', link(0)],
-  ['tableLink', link(1)],
-  ['stripPort', string((address) => splitHostPort(address)?.[0] ?? address)],
-  ['stripDomain', string(stripDomain)],
-  ['humanize', number(humanize)],
-  ['humanize1024', number(humanize1024)],
-  ['humanizeDuration', number(humanizeDuration)],
-  ['humanizePercentage', number(humanizePercentage)],
-  [
-    'humanizeTimestamp',
-    { params: [ANY], call: ([value], context) => humanizeTimestamp(toFloat(value), context) },
-  ],
-  ['toTime', number(toTime)],
-  ['parseDuration', string((text) => parseDuration(text) / 1000)],
+  first: { params: [VECTOR], isLookup: true, call: ([vector]) => first(vector) },
+  label: { params: [STRING, SAMPLE], call: ([name, sample]) => labelOf(sample, textOf(name) ?? '') },
+  value: {
+    params: [SAMPLE],
+    call: ([sample]) => (sample instanceof GoStruct ? sample.fields.get('Value') : 0),
+  },
+  strvalue: { params: [SAMPLE], call: ([sample]) => labelOf(sample, '__value__') },
+  sortByLabel: {
+    params: [STRING, VECTOR],
+    call: ([name, vector], context) => sortByLabel(textOf(name) ?? '', vector, context),
+  },
+  args: { params: [], variadic: ANY, call: argumentMap },
+  safeHtml: textFunction((text) => new GoText(HTML, text)),
+  title: { ...textFunction(titleFirstLetters), isSlow: true },
+  toUpper: { ...textFunction(toUpper), isSlow: true },
+  toLower: { ...textFunction(toLower), isSlow: true },
+  graphLink: link(0),
+  tableLink: link(1),
+  stripPort: textFunction((address) => splitHostPort(address)?.[0] ?? address),
+  stripDomain: textFunction(stripDomain),
+  humanize: number(humanize),
+  humanize1024: number(humanize1024),
+  humanizeDuration: number(humanizeDuration),
+  humanizePercentage: number(humanizePercentage),
+  humanizeTimestamp: {
+    params: [ANY],
+    call: ([value], context) => humanizeTimestamp(toFloat(value), context),
+  },
+  toTime: number(toTime),
+  parseDuration: textFunction((text) => parseDuration(text) / 1000),
   // Only in vmalert:
-  ['queryEscape', { ...string(queryEscape), isSlow: true }],
-  ['pathEscape', { ...string(pathEscape), isSlow: true }],
-  ['crlfEscape', string((text) => text.replaceAll('\n', '\\n').replaceAll('\r', '\\r'))],
-  ['quotesEscape', string((text) => text.replaceAll('"', '\\"'))],
-  ['jsonEscape', { ...string(goQuote), isSlow: true }],
-  ['htmlEscape', { ...string(escapeHtml), isSlow: true }],
-  ['parseDurationTime', string((text) => duration(BigInt(parseDuration(text)) * 1_000_000n))],
-  [
-    'formatTime',
-    {
-      params: [STRING, ANY],
-      call: ([layout, value]) => toTime(toFloat(value)).format(textOf(layout) ?? ''),
-      isSlow: true,
-    },
-  ],
-]);
+  queryEscape: { ...textFunction(queryEscape), isSlow: true },
+  pathEscape: { ...textFunction(pathEscape), isSlow: true },
+  crlfEscape: textFunction((text) => text.replaceAll('\n', '\\n').replaceAll('\r', '\\r')),
+  quotesEscape: textFunction((text) => text.replaceAll('"', '\\"')),
+  jsonEscape: { ...textFunction(goQuote), isSlow: true },
+  htmlEscape: { ...textFunction(escapeHtml), isSlow: true },
+  parseDurationTime: textFunction((text) => duration(BigInt(parseDuration(text)) * 1_000_000n)),
+  formatTime: {
+    params: [STRING, ANY],
+    call: ([layout, value]) => toTime(toFloat(value)).format(textOf(layout) ?? ''),
+    isSlow: true,
+  },
+});

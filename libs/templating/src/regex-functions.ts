@@ -18,10 +18,10 @@ const UNCHECKED_LENGTH = 16_384;
 const searchSteps = ({ matchCost }: Regex, { length }: string): number =>
   STEPS_PER_PATTERN + length * Math.max(STEPS_PER_UNIT, matchCost * STEPS_PER_INSTRUCTION);
 
-export const REGEX_FUNCTIONS: readonly (readonly [name: string, target: GoFunction])[] = [
-  ['match', { params: [STRING, STRING], call: match }],
-  ['reReplaceAll', { params: [STRING, STRING, STRING], call: replaceAll }],
-];
+export const REGEX_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
+  match: { params: [STRING, STRING], call: match },
+  reReplaceAll: { params: [STRING, STRING, STRING], call: replaceAll },
+};
 
 function match([pattern, text]: readonly Value[], { budget }: CallContext): boolean {
   const subject = textOf(text) ?? '';

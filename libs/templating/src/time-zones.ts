@@ -88,8 +88,8 @@ function parseOffset(text: string): number {
 function abbreviate(short: string, offset: number, names: ZoneNames | undefined): string {
   // This is local mean time, from before there were time zones. The end of a firing alert is in the year 1.
   if (offset % 60 !== 0) return 'LMT';
-  const listed = names?.find(([listedOffset]) => listedOffset * 60 === offset);
-  if (listed !== undefined) return listed[1];
+  const listed = Object.entries(names ?? {}).find(([, minutes]) => minutes * 60 === offset);
+  if (listed !== undefined) return listed[0];
   return /^GMT[+\-\u2212]/.test(short) ? offsetName(offset) : short;
 }
 
@@ -101,149 +101,67 @@ function offsetName(offset: number): string {
   return `${offset < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}${rest === 0 ? '' : two(rest)}`;
 }
 
-/** Abbreviations by offset in minutes. */
-type ZoneNames = readonly (readonly [minutes: number, abbreviation: string])[];
-
-const CENTRAL_EUROPE: ZoneNames = [
-  [60, 'CET'],
-  [120, 'CEST'],
-];
-const EASTERN_EUROPE: ZoneNames = [
-  [120, 'EET'],
-  [180, 'EEST'],
-];
-const WESTERN_EUROPE: ZoneNames = [
-  [0, 'WET'],
-  [60, 'WEST'],
-];
-const BRITAIN: ZoneNames = [
-  [0, 'GMT'],
-  [60, 'BST'],
-];
-const AUSTRALIA_EAST: ZoneNames = [
-  [600, 'AEST'],
-  [660, 'AEDT'],
-];
-const AUSTRALIA_CENTRE: ZoneNames = [
-  [570, 'ACST'],
-  [630, 'ACDT'],
-];
+/** Offsets in minutes, by abbreviation. */
+type ZoneNames = Readonly<Record<string, number>>;
 
 const GROUPS: readonly (readonly [names: ZoneNames, zones: string])[] = [
   [
-    CENTRAL_EUROPE,
+    { CET: 60, CEST: 120 },
     'CET MET Africa/Algiers Africa/Ceuta Africa/Tunis Arctic/Longyearbyen Europe/Amsterdam Europe/Andorra Europe/Belgrade Europe/Berlin Europe/Bratislava Europe/Brussels Europe/Budapest Europe/Busingen Europe/Copenhagen Europe/Gibraltar Europe/Ljubljana Europe/Luxembourg Europe/Madrid Europe/Malta Europe/Monaco Europe/Oslo Europe/Paris Europe/Podgorica Europe/Prague Europe/Rome Europe/San_Marino Europe/Sarajevo Europe/Skopje Europe/Stockholm Europe/Tirane Europe/Vaduz Europe/Vatican Europe/Vienna Europe/Warsaw Europe/Zagreb Europe/Zurich Poland',
   ],
   [
-    EASTERN_EUROPE,
+    { EET: 120, EEST: 180 },
     'EET Africa/Cairo Africa/Tripoli Asia/Beirut Asia/Famagusta Asia/Gaza Asia/Hebron Asia/Nicosia Egypt Europe/Athens Europe/Bucharest Europe/Chisinau Europe/Helsinki Europe/Kaliningrad Europe/Kiev Europe/Kyiv Europe/Mariehamn Europe/Nicosia Europe/Riga Europe/Sofia Europe/Tallinn Europe/Vilnius',
   ],
-  [WESTERN_EUROPE, 'WET Atlantic/Canary Atlantic/Faroe Atlantic/Madeira Europe/Lisbon Portugal'],
-  [BRITAIN, 'Europe/Belfast Europe/Guernsey Europe/Isle_of_Man Europe/Jersey Europe/London GB'],
+  [{ WET: 0, WEST: 60 }, 'WET Atlantic/Canary Atlantic/Faroe Atlantic/Madeira Europe/Lisbon Portugal'],
+  [{ GMT: 0, BST: 60 }, 'Europe/Belfast Europe/Guernsey Europe/Isle_of_Man Europe/Jersey Europe/London GB'],
+  [{ GMT: 0, IST: 60 }, 'Eire Europe/Dublin'],
+  [{ MSK: 180, MSD: 240 }, 'Europe/Moscow Europe/Simferopol W-SU'],
+  [{ IST: 330 }, 'Asia/Calcutta Asia/Kolkata'],
+  [{ IST: 120, IDT: 180 }, 'Asia/Jerusalem Asia/Tel_Aviv Israel'],
+  [{ JST: 540 }, 'Asia/Tokyo Japan'],
+  [{ KST: 540 }, 'Asia/Pyongyang Asia/Seoul ROK'],
+  [{ CST: 480 }, 'Asia/Chongqing Asia/Macau Asia/Shanghai Asia/Taipei PRC ROC'],
+  [{ HKT: 480 }, 'Asia/Hong_Kong Hongkong'],
+  [{ PST: 480 }, 'Asia/Manila'],
+  [{ PKT: 300 }, 'Asia/Karachi'],
+  [{ WIB: 420 }, 'Asia/Jakarta Asia/Pontianak'],
+  [{ WITA: 480 }, 'Asia/Makassar'],
+  [{ WIT: 540 }, 'Asia/Jayapura'],
   [
-    [
-      [0, 'GMT'],
-      [60, 'IST'],
-    ],
-    'Eire Europe/Dublin',
-  ],
-  [
-    [
-      [180, 'MSK'],
-      [240, 'MSD'],
-    ],
-    'Europe/Moscow Europe/Simferopol W-SU',
-  ],
-  [[[330, 'IST']], 'Asia/Calcutta Asia/Kolkata'],
-  [
-    [
-      [120, 'IST'],
-      [180, 'IDT'],
-    ],
-    'Asia/Jerusalem Asia/Tel_Aviv Israel',
-  ],
-  [[[540, 'JST']], 'Asia/Tokyo Japan'],
-  [[[540, 'KST']], 'Asia/Pyongyang Asia/Seoul ROK'],
-  [[[480, 'CST']], 'Asia/Chongqing Asia/Macau Asia/Shanghai Asia/Taipei PRC ROC'],
-  [[[480, 'HKT']], 'Asia/Hong_Kong Hongkong'],
-  [[[480, 'PST']], 'Asia/Manila'],
-  [[[300, 'PKT']], 'Asia/Karachi'],
-  [[[420, 'WIB']], 'Asia/Jakarta Asia/Pontianak'],
-  [[[480, 'WITA']], 'Asia/Makassar'],
-  [[[540, 'WIT']], 'Asia/Jayapura'],
-  [
-    AUSTRALIA_EAST,
+    { AEST: 600, AEDT: 660 },
     'Australia/ACT Australia/Brisbane Australia/Canberra Australia/Hobart Australia/Lindeman Australia/Melbourne Australia/NSW Australia/Queensland Australia/Sydney Australia/Tasmania Australia/Victoria',
   ],
   [
-    AUSTRALIA_CENTRE,
+    { ACST: 570, ACDT: 630 },
     'Australia/Adelaide Australia/Broken_Hill Australia/Darwin Australia/North Australia/South',
   ],
-  [[[480, 'AWST']], 'Australia/Perth Australia/West'],
+  [{ AWST: 480 }, 'Australia/Perth Australia/West'],
+  [{ NZST: 720, NZDT: 780 }, 'Antarctica/McMurdo NZ Pacific/Auckland'],
+  [{ SAST: 120 }, 'Africa/Johannesburg Africa/Maseru Africa/Mbabane'],
   [
-    [
-      [720, 'NZST'],
-      [780, 'NZDT'],
-    ],
-    'Antarctica/McMurdo NZ Pacific/Auckland',
-  ],
-  [[[120, 'SAST']], 'Africa/Johannesburg Africa/Maseru Africa/Mbabane'],
-  [
-    [[180, 'EAT']],
+    { EAT: 180 },
     'Africa/Addis_Ababa Africa/Asmara Africa/Dar_es_Salaam Africa/Djibouti Africa/Kampala Africa/Mogadishu Africa/Nairobi',
   ],
   [
-    [[120, 'CAT']],
+    { CAT: 120 },
     'Africa/Blantyre Africa/Bujumbura Africa/Gaborone Africa/Harare Africa/Juba Africa/Khartoum Africa/Kigali Africa/Lubumbashi Africa/Lusaka Africa/Maputo Africa/Windhoek',
   ],
   [
-    [[60, 'WAT']],
+    { WAT: 60 },
     'Africa/Bangui Africa/Brazzaville Africa/Douala Africa/Kinshasa Africa/Lagos Africa/Libreville Africa/Luanda Africa/Malabo Africa/Ndjamena Africa/Niamey Africa/Porto-Novo',
   ],
+  [{ NST: -210, NDT: -150 }, 'America/St_Johns Canada/Newfoundland'],
+  [{ EST: -300, EDT: -240 }, 'America/Cancun America/Jamaica America/Panama America/Toronto Canada/Eastern'],
+  [{ AST: -240, ADT: -180 }, 'America/Halifax America/Puerto_Rico Canada/Atlantic'],
   [
-    [
-      [-210, 'NST'],
-      [-150, 'NDT'],
-    ],
-    'America/St_Johns Canada/Newfoundland',
-  ],
-  [
-    [
-      [-300, 'EST'],
-      [-240, 'EDT'],
-    ],
-    'America/Cancun America/Jamaica America/Panama America/Toronto Canada/Eastern',
-  ],
-  [
-    [
-      [-240, 'AST'],
-      [-180, 'ADT'],
-    ],
-    'America/Halifax America/Puerto_Rico Canada/Atlantic',
-  ],
-  [
-    [
-      [-360, 'CST'],
-      [-300, 'CDT'],
-    ],
+    { CST: -360, CDT: -300 },
     'America/Costa_Rica America/Guatemala America/Havana America/Mexico_City America/Regina America/Winnipeg Canada/Central',
   ],
-  [
-    [
-      [-420, 'MST'],
-      [-360, 'MDT'],
-    ],
-    'America/Edmonton America/Hermosillo Canada/Mountain',
-  ],
-  [
-    [
-      [-480, 'PST'],
-      [-420, 'PDT'],
-    ],
-    'America/Tijuana America/Vancouver Canada/Pacific',
-  ],
-  [[[-660, 'SST']], 'Pacific/Midway Pacific/Pago_Pago'],
-  [[[600, 'ChST']], 'Pacific/Guam Pacific/Saipan'],
+  [{ MST: -420, MDT: -360 }, 'America/Edmonton America/Hermosillo Canada/Mountain'],
+  [{ PST: -480, PDT: -420 }, 'America/Tijuana America/Vancouver Canada/Pacific'],
+  [{ SST: -660 }, 'Pacific/Midway Pacific/Pago_Pago'],
+  [{ ChST: 600 }, 'Pacific/Guam Pacific/Saipan'],
 ];
 
 const STANDARD_NAMES: ReadonlyMap<string, ZoneNames> = new Map(

@@ -68,6 +68,16 @@ export interface GoFunction extends Signature {
   call(args: readonly Value[], context: CallContext): Value;
 }
 
+/** Builds a table in which templates look up names. Unlike an object, it has no inherited entries. */
+export const tableOf = <T>(entries: Readonly<Record<string, T>>): ReadonlyMap<string, T> =>
+  new Map(Object.entries(entries));
+
+/** A function with one parameter of type string. */
+export const textFunction = (make: (text: string) => Value): GoFunction => ({
+  params: [STRING],
+  call: ([text]) => make(textOf(text) ?? ''),
+});
+
 export interface Method extends Signature {
   call(self: GoObject, args: readonly Value[], context: CallContext): Value;
 }
