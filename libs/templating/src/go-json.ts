@@ -128,7 +128,7 @@ class Writer {
     let isFirst = true;
     for (const [name, field] of struct.fields) {
       if (struct.type.omitEmpty?.has(name) === true && isEmpty(field)) continue;
-      this.#write(`${isFirst ? '' : ','}${quote(struct.type.jsonNames?.get(name) ?? name)}:`);
+      this.#write(`${isFirst ? '' : ','}${quote(struct.type.jsonName?.(name) ?? name)}:`);
       isFirst = false;
       this.value(field, depth + 1);
     }

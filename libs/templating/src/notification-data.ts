@@ -62,6 +62,12 @@ export interface NotificationData {
 /** Escapes all characters in the name of a receiver that have a meaning in regular expressions. */
 export const quoteReceiver = (name: string): string => name.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
+/** In JSON, fields begin with a lower-case letter. `others` has the names that differ in another way. */
+export const jsonNames =
+  (others: Readonly<Record<string, string>> = {}) =>
+  (field: string): string =>
+    others[field] ?? field.charAt(0).toLowerCase() + field.slice(1);
+
 const PAIR: GoType = { name: 'template.Pair', kind: 'struct' };
 
 const STRINGS: GoType = {
@@ -154,15 +160,7 @@ const strings = (items: readonly string[]): GoList => new GoList(STRINGS, items)
 const ALERT: GoType = {
   name: 'template.Alert',
   kind: 'struct',
-  jsonNames: new Map([
-    ['Status', 'status'],
-    ['Labels', 'labels'],
-    ['Annotations', 'annotations'],
-    ['StartsAt', 'startsAt'],
-    ['EndsAt', 'endsAt'],
-    ['GeneratorURL', 'generatorURL'],
-    ['Fingerprint', 'fingerprint'],
-  ]),
+  jsonName: jsonNames(),
 };
 
 /** The type of a list of alerts with the methods `Firing` and `Resolved`. */
@@ -223,17 +221,7 @@ const DATA: GoType = {
   name: 'template.Data',
   methods: NOTIFICATION_METHODS,
   kind: 'struct',
-  jsonNames: new Map([
-    ['Receiver', 'receiver'],
-    ['Status', 'status'],
-    ['Alerts', 'alerts'],
-    ['NotificationReason', 'notification_reason'],
-    ['GroupLabels', 'groupLabels'],
-    ['CommonLabels', 'commonLabels'],
-    ['CommonAnnotations', 'commonAnnotations'],
-    ['RouteLabels', 'routeLabels'],
-    ['ExternalURL', 'externalURL'],
-  ]),
+  jsonName: jsonNames({ NotificationReason: 'notification_reason' }),
 };
 
 /** The fields of an alert that all kinds of templates have. */

@@ -36,8 +36,8 @@ export interface GoType {
   readonly text?: (self: GoObject) => string;
   /** Returns JSON text that replaces the default form in `encoding/json`. */
   readonly json?: (self: GoObject) => string;
-  /** JSON names of struct fields. Others use the name of the field. */
-  readonly jsonNames?: ReadonlyMap<string, string>;
+  /** Returns the JSON name of a struct field. By default, that is the name of the field. */
+  readonly jsonName?: (field: string) => string;
   /** Fields that are left out of JSON if they are empty. */
   readonly omitEmpty?: ReadonlySet<string>;
 }
