@@ -8,6 +8,7 @@
 import { AppError } from '@tocsin/kernel';
 import { compileAnchored, isUndecided, sharePatternBudget } from '@tocsin/model';
 import type { MatchType } from '@tocsin/model';
+import { COMPARE, type Comparison } from './comparisons.ts';
 import type { Sample } from './expand.ts';
 
 export interface LabelTest {
@@ -15,8 +16,6 @@ export interface LabelTest {
   /** A missing label is passed as an empty string. Throws AppError `limit` when the test would need too much work. */
   matches(value: string): boolean;
 }
-
-type Comparison = '==' | '!=' | '>' | '>=' | '<' | '<=';
 
 export interface Selector {
   /** The metric name, if it is given in front or as `__name__="…"`. It speeds up the search. */
@@ -52,26 +51,9 @@ export function select(selector: Selector, samples: readonly Sample[]): readonly
   const { comparison, tests } = selector;
   return samples.filter(
     ({ labels, value }) =>
-      (comparison === undefined || compare(value, comparison.operator, comparison.bound)) &&
+      (comparison === undefined || COMPARE[comparison.operator](value, comparison.bound)) &&
       tests.every((test) => test.matches(labels.get(test.name) ?? '')),
   );
-}
-
-function compare(value: number, operator: Comparison, bound: number): boolean {
-  switch (operator) {
-    case '==':
-      return value === bound;
-    case '!=':
-      return value !== bound;
-    case '>':
-      return value > bound;
-    case '>=':
-      return value >= bound;
-    case '<':
-      return value < bound;
-    case '<=':
-      return value <= bound;
-  }
 }
 
 /** Parses `5`, `-1.5e3`, `+Inf`, `NaN` and `0x1f`. Undefined for anything else. */

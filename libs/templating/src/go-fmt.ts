@@ -27,6 +27,14 @@ export function sprintf(format: string, args: readonly Value[], budget: Budget):
   return new Formatter(format, args, new Printer(budget)).run();
 }
 
+const FLAGS: Readonly<Record<string, 'sharp' | 'zero' | 'plus' | 'minus' | 'space'>> = {
+  '#': 'sharp',
+  '0': 'zero',
+  '+': 'plus',
+  '-': 'minus',
+  ' ': 'space',
+};
+
 class Formatter {
   readonly #format: string;
   readonly #args: readonly Value[];
@@ -88,25 +96,9 @@ class Formatter {
 
   #readFlags(flags: Flags): void {
     for (; ; this.#at++) {
-      switch (this.#format[this.#at]) {
-        case '#':
-          flags.sharp = true;
-          break;
-        case '0':
-          flags.zero = true;
-          break;
-        case '+':
-          flags.plus = true;
-          break;
-        case '-':
-          flags.minus = true;
-          break;
-        case ' ':
-          flags.space = true;
-          break;
-        default:
-          return;
-      }
+      const flag = FLAGS[this.#format.charAt(this.#at)];
+      if (flag === undefined) return;
+      flags[flag] = true;
     }
   }
 

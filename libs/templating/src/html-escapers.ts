@@ -18,20 +18,9 @@ const isHtml = (value: Value): boolean => value instanceof GoText && value.type 
 const textOf = (value: Value, budget: Budget): string =>
   value === undefined || value === null ? '' : typeof value === 'string' ? value : sprint([value], budget);
 
-const entity = (character: string): string => {
-  switch (character) {
-    case '\0':
-      return '\ufffd';
-    case '&':
-      return '&amp;';
-    case '<':
-      return '&lt;';
-    case '>':
-      return '&gt;';
-    default:
-      return `&#${character.charCodeAt(0)};`;
-  }
-};
+const ENTITIES: Readonly<Record<string, string>> = { '\0': '\ufffd', '&': '&amp;', '<': '&lt;', '>': '&gt;' };
+
+const entity = (character: string): string => ENTITIES[character] ?? `&#${character.charCodeAt(0)};`;
 
 /** Escapes text between tags and in quoted attributes. */
 export const escapeHtmlText = (text: string): string => text.replaceAll(/[\0&<>"'+]/g, entity);

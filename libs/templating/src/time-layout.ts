@@ -112,67 +112,37 @@ export function formatTime(civil: Civil, abbreviation: string, offset: number, l
 const pad = (value: number, width: number, filler = '0'): string =>
   (value < 0 ? '-' : '') + String(Math.abs(value)).padStart(width, filler);
 
-function formatElement(element: string, civil: Civil, abbreviation: string, offset: number): string {
-  switch (element) {
-    case 'January':
-      return MONTHS[civil.month - 1] ?? '';
-    case 'Jan':
-      return (MONTHS[civil.month - 1] ?? '').slice(0, 3);
-    case 'Monday':
-      return WEEKDAYS[civil.weekday] ?? '';
-    case 'Mon':
-      return (WEEKDAYS[civil.weekday] ?? '').slice(0, 3);
-    case 'MST':
-      return abbreviation === '' ? formatOffset('-0700', offset) : abbreviation;
-    case '2006':
-      return pad(civil.year, 4);
-    case '06':
-      return pad(((civil.year % 100) + 100) % 100, 2);
-    case '01':
-      return pad(civil.month, 2);
-    case '1':
-      return String(civil.month);
-    case '02':
-      return pad(civil.day, 2);
-    case '_2':
-      return pad(civil.day, 2, ' ');
-    case '2':
-      return String(civil.day);
-    case '002':
-      return pad(civil.yearDay, 3);
-    case '__2':
-      return pad(civil.yearDay, 3, ' ');
-    default:
-      return formatClock(element, civil, offset);
-  }
-}
+const hour12 = ({ hour }: Civil): number => hour % 12 || 12;
 
-function formatClock(element: string, civil: Civil, offset: number): string {
-  const hour = civil.hour % 12 === 0 ? 12 : civil.hour % 12;
-  switch (element) {
-    case '15':
-      return pad(civil.hour, 2);
-    case '03':
-      return pad(hour, 2);
-    case '3':
-      return String(hour);
-    case '04':
-      return pad(civil.minute, 2);
-    case '4':
-      return String(civil.minute);
-    case '05':
-      return pad(civil.second, 2);
-    case '5':
-      return String(civil.second);
-    case 'PM':
-      return civil.hour >= 12 ? 'PM' : 'AM';
-    case 'pm':
-      return civil.hour >= 12 ? 'pm' : 'am';
-    default:
-      return /^[.,]/.test(element)
-        ? formatFraction(element, civil.nanosecond)
-        : formatOffset(element, offset);
-  }
+const CIVIL_FORMATS: Readonly<Record<string, (civil: Civil) => string>> = {
+  January: ({ month }) => MONTHS[month - 1] ?? '',
+  Jan: ({ month }) => (MONTHS[month - 1] ?? '').slice(0, 3),
+  Monday: ({ weekday }) => WEEKDAYS[weekday] ?? '',
+  Mon: ({ weekday }) => (WEEKDAYS[weekday] ?? '').slice(0, 3),
+  '2006': ({ year }) => pad(year, 4),
+  '06': ({ year }) => pad(((year % 100) + 100) % 100, 2),
+  '01': ({ month }) => pad(month, 2),
+  '1': ({ month }) => String(month),
+  '02': ({ day }) => pad(day, 2),
+  _2: ({ day }) => pad(day, 2, ' '),
+  '2': ({ day }) => String(day),
+  '002': ({ yearDay }) => pad(yearDay, 3),
+  __2: ({ yearDay }) => pad(yearDay, 3, ' '),
+  '15': ({ hour }) => pad(hour, 2),
+  '03': (civil) => pad(hour12(civil), 2),
+  '3': (civil) => String(hour12(civil)),
+  '04': ({ minute }) => pad(minute, 2),
+  '4': ({ minute }) => String(minute),
+  '05': ({ second }) => pad(second, 2),
+  '5': ({ second }) => String(second),
+  PM: ({ hour }) => (hour >= 12 ? 'PM' : 'AM'),
+  pm: ({ hour }) => (hour >= 12 ? 'pm' : 'am'),
+};
+
+function formatElement(element: string, civil: Civil, abbreviation: string, offset: number): string {
+  if (element === 'MST') return abbreviation === '' ? formatOffset('-0700', offset) : abbreviation;
+  if (/^[.,]/.test(element)) return formatFraction(element, civil.nanosecond);
+  return CIVIL_FORMATS[element]?.(civil) ?? formatOffset(element, offset);
 }
 
 function formatFraction(element: string, nanosecond: number): string {

@@ -3,7 +3,7 @@
  * give one result for all series.
  */
 import { LabelSet } from '@tocsin/model';
-import { median } from './reduce.ts';
+import { reduceNumbers } from './reduce.ts';
 import { meets } from './threshold.ts';
 import type { Evaluator } from './threshold.ts';
 import type { LabelledNumber, Value } from './value.ts';
@@ -103,23 +103,12 @@ function reducePoints(points: readonly (number | null)[], reducer: ClassicReduce
   const [oldest] = valid;
   const newest = valid.at(-1);
   if (oldest === undefined || newest === undefined) return null;
-  const total = valid.reduce((sum, point) => sum + point, 0);
   const difference = newest - oldest;
   switch (reducer) {
     case 'avg':
-      return total / valid.length;
-    case 'sum':
-      return total;
-    case 'min':
-      return valid.reduce((least, point) => Math.min(least, point));
-    case 'max':
-      return valid.reduce((most, point) => Math.max(most, point));
+      return reduceNumbers(valid, 'mean');
     case 'count':
       return points.length;
-    case 'last':
-      return newest;
-    case 'median':
-      return median(valid);
     case 'diff':
       return difference;
     case 'diff_abs':
@@ -130,5 +119,7 @@ function reducePoints(points: readonly (number | null)[], reducer: ClassicReduce
       return difference === 0 ? 0 : Math.abs(difference / oldest) * 100;
     case 'count_non_null':
       return valid.length;
+    default:
+      return reduceNumbers(valid, reducer);
   }
 }

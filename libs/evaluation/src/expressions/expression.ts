@@ -20,8 +20,8 @@ import { REDUCERS, reduceValues } from './reduce.ts';
 import type { NonNumbers, Reduction } from './reduce.ts';
 import { DOWNSAMPLERS, resampleValues, UPSAMPLERS } from './resample.ts';
 import type { Resampling, TimeRange } from './resample.ts';
-import { applyThreshold, EVALUATORS } from './threshold.ts';
-import type { Evaluator, EvaluatorType, Threshold } from './threshold.ts';
+import { applyThreshold, EVALUATOR_TYPES } from './threshold.ts';
+import type { Evaluator, Threshold } from './threshold.ts';
 import type { LabelledNumber, Value } from './value.ts';
 
 export type Expression =
@@ -160,14 +160,13 @@ function thresholdOf(fields: ModelReader): Threshold {
   };
 }
 
-const EVALUATOR_TYPES = Object.keys(EVALUATORS) as readonly EvaluatorType[];
-
 function evaluatorOf(fields: ModelReader): Evaluator {
   const type = fields.oneOf('type', EVALUATOR_TYPES);
   const params = fields.numbers('params');
   const [first, second = 0] = params;
-  if (first === undefined || params.length < EVALUATORS[type])
-    return fields.fail('params', `${EVALUATORS[type]} of them for ${type}`);
+  const count = type.includes('_range') ? 2 : 1;
+  if (first === undefined || params.length < count)
+    return fields.fail('params', `${count} of them for ${type}`);
   return { type, first, second };
 }
 

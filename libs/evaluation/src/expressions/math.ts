@@ -1,6 +1,7 @@
 /** Evaluates `math` expressions of Grafana for lists of values (docs/spec/rules.md 3.5). */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
+import { COMPARE } from '../comparisons.ts';
 import { LabelIndex } from './label-index.ts';
 import type { BinaryOperator, MathFunction, MathNode, UnaryOperator } from './math-parser.ts';
 import type { Point, Value } from './value.ts';
@@ -121,18 +122,6 @@ function applyBinary(operator: BinaryOperator, a: number | null, b: number | nul
     case '||':
     case '&&':
       return Number(b !== 0);
-    case '==':
-      return Number(a === b);
-    case '!=':
-      return Number(a !== b);
-    case '>':
-      return Number(a > b);
-    case '<':
-      return Number(a < b);
-    case '>=':
-      return Number(a >= b);
-    case '<=':
-      return Number(a <= b);
     case '+':
       return a + b;
     case '-':
@@ -145,6 +134,8 @@ function applyBinary(operator: BinaryOperator, a: number | null, b: number | nul
       return a % b;
     case '**':
       return a ** b;
+    default:
+      return Number(COMPARE[operator](a, b));
   }
 }
 
@@ -152,21 +143,16 @@ function applyFunction(name: MathFunction, number: number | null): number {
   if (name === 'is_null') return Number(number === null);
   if (name === 'is_number') return Number(Number.isFinite(number));
   if (number === null) return Number.NaN;
-  switch (name) {
-    case 'abs':
-      return Math.abs(number);
-    case 'log':
-      return Math.log(number);
-    case 'round':
-      // Halves are rounded away from zero.
-      return Math.sign(number) * Math.round(Math.abs(number));
-    case 'ceil':
-      return Math.ceil(number);
-    case 'floor':
-      return Math.floor(number);
-    case 'is_nan':
-      return Number(Number.isNaN(number));
-    case 'is_inf':
-      return Number(Math.abs(number) === Infinity);
-  }
+  return FUNCTIONS[name](number);
 }
+
+const FUNCTIONS = {
+  abs: Math.abs,
+  log: Math.log,
+  // Halves are rounded away from zero.
+  round: (number: number) => Math.sign(number) * Math.round(Math.abs(number)),
+  ceil: Math.ceil,
+  floor: Math.floor,
+  is_nan: (number: number) => Number(Number.isNaN(number)),
+  is_inf: (number: number) => Number(Math.abs(number) === Infinity),
+};

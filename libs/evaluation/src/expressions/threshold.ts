@@ -1,21 +1,28 @@
 /** Compares values with fixed numbers, and optionally with others for the recovery (docs/spec/rules.md 3.6). */
 import type { Fingerprint } from '@tocsin/model';
+import { COMPARE } from '../comparisons.ts';
 import type { Value } from './value.ts';
 
-/** How many numbers each evaluator needs. */
-export const EVALUATORS = {
-  gt: 1,
-  lt: 1,
-  eq: 1,
-  ne: 1,
-  gte: 1,
-  lte: 1,
-  within_range: 2,
-  outside_range: 2,
-  within_range_included: 2,
-  outside_range_included: 2,
-} as const;
-export type EvaluatorType = keyof typeof EVALUATORS;
+type Test = (value: number, first: number, second: number) => boolean;
+
+/** NaN meets only `ne`. Those with `_range` in their name need two numbers. */
+const TESTS: Readonly<Record<EvaluatorType, Test>> = {
+  gt: COMPARE['>'],
+  lt: COMPARE['<'],
+  eq: COMPARE['=='],
+  ne: COMPARE['!='],
+  gte: COMPARE['>='],
+  lte: COMPARE['<='],
+  within_range: (value, first, second) => value > first && value < second,
+  outside_range: (value, first, second) => value < first || value > second,
+  within_range_included: (value, first, second) => value >= first && value <= second,
+  outside_range_included: (value, first, second) => value <= first || value >= second,
+};
+
+type EvaluatorType =
+  'gt' | 'lt' | 'eq' | 'ne' | 'gte' | 'lte' | `${'within' | 'outside'}_range${'' | '_included'}`;
+
+export const EVALUATOR_TYPES = Object.keys(TESTS) as readonly EvaluatorType[];
 
 export interface Evaluator {
   readonly type: EvaluatorType;
@@ -30,31 +37,8 @@ export interface Threshold {
   readonly unload: Evaluator | undefined;
 }
 
-/** NaN meets only `ne`. */
-export function meets(value: number, { first, second, type }: Evaluator): boolean {
-  switch (type) {
-    case 'gt':
-      return value > first;
-    case 'lt':
-      return value < first;
-    case 'eq':
-      return value === first;
-    case 'ne':
-      return value !== first;
-    case 'gte':
-      return value >= first;
-    case 'lte':
-      return value <= first;
-    case 'within_range':
-      return value > first && value < second;
-    case 'outside_range':
-      return value < first || value > second;
-    case 'within_range_included':
-      return value >= first && value <= second;
-    case 'outside_range_included':
-      return value <= first || value >= second;
-  }
-}
+export const meets = (value: number, { first, second, type }: Evaluator): boolean =>
+  TESTS[type](value, first, second);
 
 /**
  * Returns 1 or 0 for each number and point. Null stays null. `loaded` has the labels that were active at the last

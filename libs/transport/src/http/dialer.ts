@@ -60,16 +60,11 @@ export function countedConnector(
   return counted;
 }
 
-function reasonOf(error: Error): (typeof dialerMetrics.failed.initial)[number]['reason'] {
-  switch ('code' in error ? error.code : '') {
-    case 'ECONNREFUSED':
-      return 'refused';
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return 'resolution';
-    case 'ETIMEDOUT':
-      return 'timeout';
-    default:
-      return 'unknown';
-  }
-}
+const REASONS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'refused',
+  ENOTFOUND: 'resolution',
+  EAI_AGAIN: 'resolution',
+  ETIMEDOUT: 'timeout',
+};
+
+const reasonOf = ({ code = '' }: NodeJS.ErrnoException): string => REASONS[code] ?? 'unknown';
