@@ -1,5 +1,5 @@
 /** The interface of all `tocsin` commands. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught, onAppError } from '@tocsin/kernel';
 import type { MatcherMode } from '@tocsin/model';
 import type { AlertmanagerClient } from './alertmanager-client.ts';
 import type { Arguments, FlagSpec, FlagSpecs } from './arguments.ts';
@@ -88,14 +88,16 @@ export class DifferencesFound extends Error {
 }
 
 /** Turns an AppError into a CommandFailure, because an error in a file or template gives exit code 1, not 2. */
-export function asFailure<T>(run: () => T): T {
-  try {
-    return run();
-  } catch (cause) {
-    if (!(cause instanceof AppError)) throw cause;
-    throw new CommandFailure(cause.message, { cause });
-  }
+export function asFailure<T>(run: () => T, prefix = ''): T {
+  const result = caught(run);
+  return result instanceof AppError ? failWith(prefix)(result) : result;
 }
+
+/** Like `asFailure`, for `catch` of a promise. `prefix` comes before the message. */
+export const failWith = (prefix: string): ((thrown: unknown) => never) =>
+  onAppError((cause) => {
+    throw new CommandFailure(prefix + cause.message, { cause });
+  });
 
 export const url: FlagSpec = {
   default: 'http://127.0.0.1:9093',

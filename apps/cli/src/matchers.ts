@@ -1,5 +1,5 @@
 /** Matchers and labels as words of a command line. */
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, caught, orUndefined } from '@tocsin/kernel';
 import { goQuote, parseMatcher, type Matcher, type MatcherMode } from '@tocsin/model';
 
 /**
@@ -10,12 +10,9 @@ import { goQuote, parseMatcher, type Matcher, type MatcherMode } from '@tocsin/m
 export function matcherWords(words: readonly string[], mode: MatcherMode): readonly Matcher[] {
   return words.map((word, index) => {
     const text = index === 0 && !/[=~]/.test(word) ? `alertname=${goQuote(word)}` : word;
-    try {
-      return parseMatcher(text, mode).matcher;
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      throw AppError.invalid(`${word}: ${messageOf(error)}`);
-    }
+    const parsed = caught(() => parseMatcher(text, mode));
+    if (parsed instanceof AppError) throw AppError.invalid(`${word}: ${parsed.message}`);
+    return parsed.matcher;
   });
 }
 
@@ -26,12 +23,7 @@ export function labelWords(
   what: string,
 ): readonly (readonly [name: string, value: string])[] {
   return words.map((word) => {
-    let matcher: Matcher | undefined;
-    try {
-      matcher = parseMatcher(word, mode).matcher;
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-    }
+    const matcher = orUndefined(() => parseMatcher(word, mode).matcher);
     if (matcher?.type !== '=') throw AppError.invalid(`${word}: ${what} are written name=value`);
     return [matcher.name, matcher.value] as const;
   });

@@ -44,6 +44,30 @@ export class AppError extends Error {
   }
 }
 
+/** Returns the result of `run`, or the AppError that it has thrown. Any other error is a bug, and is not caught. */
+export function caught<T>(run: () => T): T | AppError {
+  try {
+    return run();
+  } catch (thrown) {
+    if (thrown instanceof AppError) return thrown;
+    throw thrown;
+  }
+}
+
+/** Like `caught`, for callers that do not need the reason. */
+export function orUndefined<T>(run: () => T): T | undefined {
+  const result = caught(run);
+  return result instanceof AppError ? undefined : result;
+}
+
+/** Returns a handler for `catch` of a promise, which only handles an AppError. */
+export const onAppError =
+  <T>(handle: (error: AppError) => T) =>
+  (thrown: unknown): T => {
+    if (thrown instanceof AppError) return handle(thrown);
+    throw thrown;
+  };
+
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

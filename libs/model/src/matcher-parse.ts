@@ -7,7 +7,7 @@
  * The fallback mode uses both grammars and warns when the results differ. In that case the classic one wins, so
  * that old configurations keep their meaning.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught, orUndefined } from '@tocsin/kernel';
 import { utf8Length } from '@tocsin/wire';
 import { goQuote } from './go-quote.ts';
 import type { MatcherMode } from './label-name.ts';
@@ -78,31 +78,16 @@ function onlyOne(text: string): Matcher {
 type Parse = (text: string) => readonly Matcher[];
 
 function fallback(text: string, parseUtf8: Parse, parseClassic: Parse): ParsedMatchers {
-  const utf8 = attempt(parseUtf8, text);
-  const classic = attempt(parseClassic, text);
-  if (classic.matchers === undefined) {
-    if (utf8.matchers === undefined) throw classic.error;
-    return { matchers: utf8.matchers };
+  const utf8 = orUndefined(() => parseUtf8(text));
+  const classic = caught(() => parseClassic(text));
+  if (classic instanceof AppError) {
+    if (utf8 === undefined) throw classic;
+    return { matchers: utf8 };
   }
-  if (utf8.matchers === undefined)
-    return { matchers: classic.matchers, warning: onlyClassicWarning(text, classic.matchers) };
+  if (utf8 === undefined) return { matchers: classic, warning: onlyClassicWarning(text, classic) };
   // Alertmanager also warns about an empty list. We do the same, so that the warnings can be compared.
-  if (classic.matchers.length > 0 && areEqual(utf8.matchers, classic.matchers))
-    return { matchers: utf8.matchers };
-  return { matchers: classic.matchers, warning: disagreementWarning(text, utf8.matchers, classic.matchers) };
-}
-
-type Attempt =
-  | { readonly matchers: readonly Matcher[]; readonly error?: never }
-  | { readonly matchers?: never; readonly error: AppError };
-
-function attempt(parse: Parse, text: string): Attempt {
-  try {
-    return { matchers: parse(text) };
-  } catch (thrown) {
-    if (thrown instanceof AppError) return { error: thrown };
-    throw thrown;
-  }
+  if (classic.length > 0 && areEqual(utf8, classic)) return { matchers: utf8 };
+  return { matchers: classic, warning: disagreementWarning(text, utf8, classic) };
 }
 
 const areEqual = (left: readonly Matcher[], right: readonly Matcher[]): boolean =>

@@ -2,7 +2,7 @@
  * Parses matchers with the new grammar, which allows any text in names (docs/spec/alertmanager.md 2.2). As in
  * amtool, columns in error texts count code points from 0.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8, isUtf8, isWellFormed } from '@tocsin/wire';
 import { createMatcher, type Matcher, type MatchType } from './matcher.ts';
 
@@ -56,12 +56,9 @@ function parseOne(lexer: Lexer): Matcher {
   const name = unquote(lexer.expect(['quoted', 'unquoted'], NO_NAME));
   const operator = lexer.expect(['operator'], NO_OPERATOR).text;
   const value = unquote(lexer.expect(['quoted', 'unquoted'], NO_VALUE));
-  try {
-    return createMatcher(name, operator as MatchType, value);
-  } catch (thrown) {
-    if (thrown instanceof AppError) throw AppError.invalid(`failed to create matcher: ${thrown.message}`);
-    throw thrown;
-  }
+  const matcher = caught(() => createMatcher(name, operator as MatchType, value));
+  if (matcher instanceof AppError) throw AppError.invalid(`failed to create matcher: ${matcher.message}`);
+  return matcher;
 }
 
 function closeBrace(lexer: Lexer, isOpen: boolean): void {

@@ -1,5 +1,5 @@
 /** Reads `relabel_configs` and `alert_relabel_configs` of a Prometheus configuration. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import type { Field } from '@tocsin/settings';
 import { relabelActions, relabelDefaults, relabelRule } from './relabel.ts';
 import type { RelabelAction, RelabelRule } from './relabel.ts';
@@ -40,12 +40,9 @@ function readRule(field: Field): RelabelRule | undefined {
     replacement: replacement?.string() ?? relabelDefaults.replacement,
   };
   if (read.action === undefined) return undefined;
-  try {
-    return relabelRule({ ...read, action: read.action });
-  } catch (cause) {
-    if (!(cause instanceof AppError)) throw cause;
-    return field.fail(cause.message);
-  }
+  const settings = { ...read, action: read.action };
+  const rule = caught(() => relabelRule(settings));
+  return rule instanceof AppError ? field.fail(rule.message) : rule;
 }
 
 /** Like in Prometheus, upper and lower case do not matter. */

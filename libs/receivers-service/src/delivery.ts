@@ -4,7 +4,7 @@
  */
 import type { FailureReason } from '@tocsin/contracts';
 import { isSuccess, isTemporary, statusError, type HttpAnswer } from '@tocsin/http-client';
-import { AppError, type WallMs } from '@tocsin/kernel';
+import { AppError, onAppError, type WallMs } from '@tocsin/kernel';
 import type { Delivery, Failure } from './integration.ts';
 
 /** Upper limit for `Retry-After`. The deadline of the notification usually ends the wait much earlier. */
@@ -68,14 +68,8 @@ function parseHttpDate(text: string): WallMs | undefined {
  * Returns the error of a request that follows the actual message. Its failure must not cause the notification to be
  * sent again.
  */
-export async function errorAfterDelivery(sending: Promise<Delivery>): Promise<string | undefined> {
-  try {
-    return (await sending).error;
-  } catch (error) {
-    if (error instanceof AppError) return error.message;
-    throw error;
-  }
-}
+export const errorAfterDelivery = async (sending: Promise<Delivery>): Promise<string | undefined> =>
+  (await sending.catch(onAppError(failureOf))).error;
 
 /** Thrown when one of several requests for a notification fails and the rest cannot be sent. */
 export class FailedStep extends Error {

@@ -4,7 +4,7 @@
  * All texts share a budget. Addresses and keys have a second one, because the message cannot be sent without them.
  * Default texts need none, since there are few of them and each is rendered only once.
  */
-import { AppError, type WallMs } from '@tocsin/kernel';
+import { AppError, caught, type WallMs } from '@tocsin/kernel';
 import {
   escapeHtmlText,
   stepsForAlerts,
@@ -110,12 +110,9 @@ export class Rendering {
     render: (rendering: Rendering) => T,
     fallback: (rendering: Rendering, error: string) => T,
   ): T {
-    try {
-      return render(this);
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      if (this.#failures.size < FAILURES_MAX) this.#failures.set(setting, error.message);
-      return fallback(this, error.message);
-    }
+    const result = caught(() => render(this));
+    if (!(result instanceof AppError)) return result;
+    if (this.#failures.size < FAILURES_MAX) this.#failures.set(setting, result.message);
+    return fallback(this, result.message);
   }
 }

@@ -1,4 +1,4 @@
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import type { ReadDeps } from './integration.ts';
 import { integrations } from './integrations.ts';
 
@@ -10,11 +10,6 @@ export function settingsError(integration: string, settingsJson: string, deps: R
   const definition = integrations.get(integration);
   if (definition === undefined)
     return `integration ${integration} is not supported: expected one of ${[...integrations.keys()].join(', ')}`;
-  try {
-    definition.read(settingsJson, { ...deps, isOnlyChecked: true });
-    return undefined;
-  } catch (error) {
-    if (error instanceof AppError) return error.message;
-    throw error;
-  }
+  const read = caught(() => definition.read(settingsJson, { ...deps, isOnlyChecked: true }));
+  return read instanceof AppError ? read.message : undefined;
 }

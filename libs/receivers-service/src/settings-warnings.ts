@@ -10,10 +10,9 @@
  */
 import { isTextRow, type SettingRows } from '@tocsin/alerting';
 import { emptyNotifyRequest, type Label, type NotifiedAlert, type NotifyRequest } from '@tocsin/contracts';
-import { AppError } from '@tocsin/kernel';
+import { onAppError, orUndefined } from '@tocsin/kernel';
 import type { JsonValue } from '@tocsin/settings';
 import { encodeUtf8 } from '@tocsin/wire';
-import type { IntegrationDefinition } from './define-integration.ts';
 import type { Integration, ReadDeps, SendContext } from './integration.ts';
 import { NO_MAIL_SERVER } from './integrations/grafana/email/email.ts';
 import { integrations } from './integrations.ts';
@@ -48,27 +47,14 @@ export function settingsWarnings({ hasMailServer = true, ...deps }: WarningDeps)
     const known = verdicts.get(key);
     if (known !== undefined) return known;
     const requests = sendResolved ? SAMPLES : SAMPLES.filter(hasOnlyFiring);
-    const sender = readOrUndefined(definition, settingsJson, deps);
+    // `settingsError` reports invalid settings.
+    const sender = orUndefined(() => definition.read(settingsJson, deps));
     const verdict =
       sender === undefined ? Promise.resolve([]) : judge(sender, settings, { requests, context });
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     verdicts.set(key, verdict);
     return verdict;
   };
-}
-
-/** Undefined for invalid settings. `settingsError` reports them. */
-function readOrUndefined(
-  definition: IntegrationDefinition,
-  settingsJson: string,
-  deps: ReadDeps,
-): Integration | undefined {
-  try {
-    return definition.read(settingsJson, deps);
-  } catch (error) {
-    if (error instanceof AppError) return undefined;
-    throw error;
-  }
 }
 
 type Settings = Readonly<Record<string, JsonValue>>;
@@ -93,22 +79,12 @@ async function judge(
   { context, requests }: { readonly requests: readonly NotifyRequest[]; readonly context: SendContext },
 ): Promise<readonly string[]> {
   const problems = new Set<string>();
-  for (const request of requests)
-    for (const problem of await problemsWith(sender, request, context)) problems.add(problem);
-  return [...problems].filter((problem) => !dependsOnAlerts(problem, settings));
-}
-
-async function problemsWith(
-  sender: Integration,
-  request: NotifyRequest,
-  context: SendContext,
-): Promise<readonly string[]> {
-  try {
-    return (await sender.notify(request, context)).templateFailures ?? [];
-  } catch (error) {
-    if (error instanceof AppError) return [error.message];
-    throw error;
+  for (const request of requests) {
+    const failed = onAppError(({ message }) => ({ templateFailures: [message] }));
+    const { templateFailures = [] } = await sender.notify(request, context).catch(failed);
+    for (const problem of templateFailures) problems.add(problem);
   }
+  return [...problems].filter((problem) => !dependsOnAlerts(problem, settings));
 }
 
 /** Most problems that do not depend on alerts begin with the name of the setting. */

@@ -2,7 +2,7 @@
  * Decides whether a text is a YAML 1.1 value as Go's yaml.v2 understands it, for constant texts in payloads
  * (docs/spec/integrations.md 1.6). A port parses the document; this module interprets the scalars.
  */
-import { AppError } from '@tocsin/kernel';
+import { orUndefined } from '@tocsin/kernel';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
 
 type YamlValue =
@@ -21,15 +21,8 @@ export function yamlValueOf(text: string, readDocument: ReadDocument): YamlValue
   return typeof value === 'string' ? undefined : value;
 }
 
-function parse(text: string | undefined, readDocument: ReadDocument): DocNode | undefined {
-  if (text === undefined) return undefined;
-  try {
-    return readDocument(text);
-  } catch (error) {
-    if (error instanceof AppError) return undefined;
-    throw error;
-  }
-}
+const parse = (text: string | undefined, readDocument: ReadDocument): DocNode | undefined =>
+  text === undefined ? undefined : orUndefined(() => readDocument(text));
 
 /** The Go parser stops after the first value, so `[FIRING:2] X` is just the list. */
 function firstFlow(text: string): string | undefined {

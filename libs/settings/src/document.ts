@@ -7,7 +7,7 @@
  *
  * Why: docs/adr/0006-documents-as-nodes.md
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 
 /**
@@ -222,12 +222,8 @@ export class Field {
   parsed<T>(parse: (text: string) => T): T | undefined {
     const text = this.string();
     if (text === undefined) return undefined;
-    try {
-      return parse(text);
-    } catch (thrown) {
-      if (thrown instanceof AppError) return this.fail(thrown.message);
-      throw thrown;
-    }
+    const parsed = caught(() => parse(text));
+    return parsed instanceof AppError ? this.fail(parsed.message) : parsed;
   }
 
   boolean(): boolean | undefined {

@@ -5,7 +5,7 @@
  *   unit first (docs/spec/alertmanager.md 1.2).
  * - Flags use the notation of Go: `1h30m`, `1.5s` or `200us`, without units above the hour.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orUndefined } from '@tocsin/kernel';
 
 interface Unit {
   readonly name: string;
@@ -56,13 +56,8 @@ export function parseDuration(text: string): number {
 }
 
 /** Like `parseDuration`, but returns undefined if the text is invalid. */
-export function parsePrometheusDurationMs(text: string): number | undefined {
-  try {
-    return parseDuration(text);
-  } catch {
-    return undefined;
-  }
-}
+export const parsePrometheusDurationMs = (text: string): number | undefined =>
+  orUndefined(() => parseDuration(text));
 
 /** Formats a duration for a configuration file. Fractions of a millisecond are cut off. */
 export function formatDuration(ms: number): string {

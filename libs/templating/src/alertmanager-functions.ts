@@ -1,5 +1,5 @@
 /** Functions for notification templates in Alertmanager 0.34. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orUndefined } from '@tocsin/kernel';
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from '@tocsin/wire';
 import { duration } from './go-duration.ts';
 import { toJson } from './go-json.ts';
@@ -65,15 +65,6 @@ function toDate(layout: string, value: string): GoTime {
   return new GoTime(BigInt(seconds) * 1_000_000_000n + BigInt(nanosecond), zone);
 }
 
-function toDateOrZero(layout: string, value: string): GoTime {
-  try {
-    return toDate(layout, value);
-  } catch (thrown) {
-    if (!(thrown instanceof AppError)) throw thrown;
-    return ZERO_TIME;
-  }
-}
-
 const decode = (encoded: string): string => decodeUtf8(decodeBase64(encoded, 'url'));
 
 /** `routeLabels` returns an empty string here. `routeLabelFunctions` replaces it when a route has labels. */
@@ -116,7 +107,8 @@ export const ALERTMANAGER_FUNCTIONS: ReadonlyMap<string, GoFunction> = tableOf<G
     params: [STRING, STRING],
     isSlow: true,
     steps: 150,
-    call: ([layout, value]) => toDateOrZero(textOf(layout) ?? '', textOf(value) ?? ''),
+    call: ([layout, value]) =>
+      orUndefined(() => toDate(textOf(layout) ?? '', textOf(value) ?? '')) ?? ZERO_TIME,
   },
   mustToDate: {
     params: [STRING, STRING],

@@ -3,7 +3,7 @@
  * and images. Rules send these in special labels and annotations (`__values__`, `__dashboardUid__`, …), which
  * templates do not see.
  */
-import { AppError } from '@tocsin/kernel';
+import { orUndefined } from '@tocsin/kernel';
 import {
   alertList,
   alertsType,
@@ -123,14 +123,8 @@ function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: numb
 type Parameter = readonly [name: string, value: string];
 
 // An invalid URL must not prevent a message.
-function linkOr(fallback: string, base: string, path: string, parameters: readonly Parameter[]): string {
-  try {
-    return extendUrl(base, path, parameters);
-  } catch (error) {
-    if (error instanceof AppError) return fallback;
-    throw error;
-  }
-}
+const linkOr = (fallback: string, base: string, path: string, parameters: readonly Parameter[]): string =>
+  orUndefined(() => extendUrl(base, path, parameters)) ?? fallback;
 
 const HOUR_MS = 3_600_000;
 const ZERO_SECONDS = -62_135_596_800;

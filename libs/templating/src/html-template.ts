@@ -3,7 +3,7 @@
  * an action determines that context, so the tree is analysed once, and each action gets its escaper. A definition
  * that is called in several contexts is copied for each of them.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import type { ActionNode, BranchNode, CommandNode, Definition, Statement, TemplateNode } from './ast.ts';
 import { beforeAction, contextKey, joinContexts, readText, TEXT, type Context } from './html-context.ts';
 import { escaperFor, replaces, type Predefined } from './html-escapers.ts';
@@ -86,8 +86,9 @@ class Escaper {
     switch (node.kind) {
       case 'text': {
         this.#budget.spend(1 + (node.text.length >> 2));
-        const { context: end, text } = this.#at(node, () => readText(context, node.text));
-        return { statement: { ...node, text }, end };
+        const read = caught(() => readText(context, node.text));
+        if (read instanceof AppError) return this.#fail(node, read.message);
+        return { statement: { ...node, text: read.text }, end: read.context };
       }
       case 'action':
         return node.pipe.declared.length > 0
@@ -173,15 +174,6 @@ class Escaper {
       );
     this.definitions.set(name, definition);
     return { statement, end };
-  }
-
-  #at<T>(node: Statement, run: () => T): T {
-    try {
-      return run();
-    } catch (error) {
-      if (error instanceof AppError) return this.#fail(node, error.message);
-      throw error;
-    }
   }
 
   #fail(node: Statement, message: string): never {

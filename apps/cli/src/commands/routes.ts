@@ -14,6 +14,7 @@ import type { DocNode, DocMap } from '@tocsin/settings';
 import { dirname } from 'node:path';
 import type { Arguments, FlagSpec } from '../arguments.ts';
 import {
+  asFailure,
   CommandFailure,
   matcherModeOf,
   outputOf,
@@ -168,14 +169,8 @@ async function routing(args: Arguments, deps: CommandDeps): Promise<Configuratio
       readonly config?: { readonly original?: string };
     };
     const text = status.config?.original ?? '';
-    try {
-      return loadConfiguration(routingPart(readYaml(text)), text, { mode });
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      throw new CommandFailure(`cannot read the server's configuration: ${error.message}`, {
-        cause: error,
-      });
-    }
+    const load = (): Configuration => loadConfiguration(routingPart(readYaml(text)), text, { mode });
+    return asFailure(load, "cannot read the server's configuration: ");
   }
   try {
     const text = await deps.files.readText(file);

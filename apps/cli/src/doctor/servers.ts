@@ -2,7 +2,7 @@
 import { AlertDigest } from '@tocsin/alertmanager';
 import { answerIfValid, checkedAnswer, getBackends, getCluster, getSchedulerStatus } from '@tocsin/api';
 import type { ClusterReport, FreshReport, SchedulerReport, Server, Servers } from '@tocsin/cluster';
-import { AppError } from '@tocsin/kernel';
+import { AppError, onAppError } from '@tocsin/kernel';
 import { isNotFound, listOf, withoutPassword } from '../alertmanager-client.ts';
 import type { CommandDeps } from '../command.ts';
 
@@ -36,9 +36,7 @@ export async function findServers(
   const behind = async (url: string): Promise<readonly ReturnType<typeof direct>[]> => {
     const client = deps.client(url);
     // If the server fails, the request for its report says so.
-    const answer = await client.get(`tocsin/${getBackends.path}`).catch((error: unknown) => {
-      if (!(error instanceof AppError)) throw error;
-    });
+    const answer = await client.get(`tocsin/${getBackends.path}`).catch(onAppError(() => undefined));
     return (
       answerIfValid(getBackends, answer)?.backends.map(({ address, kind }) => ({
         kind,

@@ -1,7 +1,7 @@
 /** Checks an `alertmanager.yml` by loading it as the server does. */
 import type { Configuration } from '@tocsin/alerting';
 import { outputSettings } from '@tocsin/alertmanager';
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { DocNode } from '@tocsin/settings';
 import type { ServerFeatures } from '../command.ts';
@@ -61,11 +61,8 @@ function sectionFindings(document: DocNode, file: string): readonly Finding[] {
 
 /** The server ignores this section until the feature is enabled, so we check it here. */
 function recorderFindings(configuration: Configuration | undefined, file: string): readonly Finding[] {
-  try {
-    outputSettings(configuration?.eventRecorder);
-    return [];
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-    return [{ kind: 'unsupported', file, line: 0, key: '', message: error.message }];
-  }
+  const outputs = caught(() => outputSettings(configuration?.eventRecorder));
+  return outputs instanceof AppError
+    ? [{ kind: 'unsupported', file, line: 0, key: '', message: outputs.message }]
+    : [];
 }

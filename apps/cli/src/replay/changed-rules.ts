@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { asSent, withBacktested, type Recording, type SentLabels } from '@tocsin/alerting';
 import type { ComparisonOptions } from '@tocsin/alertmanager';
 import type { AlertingRule } from '@tocsin/evaluation';
-import { append, AppError, messageOf } from '@tocsin/kernel';
+import { append, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import {
   backtest,
@@ -12,7 +12,7 @@ import {
   type LoadedSource,
 } from '@tocsin/scheduler-service';
 import { isRecord, parsePrometheusDurationMs } from '@tocsin/settings';
-import { CommandFailure, type CommandDeps } from '../command.ts';
+import { CommandFailure, failWith, type CommandDeps } from '../command.ts';
 import { loadRuleFiles, missingMetricWarnings, replayDeps, ruleFileDeps } from '../rules/rule-source.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
 import { listed } from './report-text.ts';
@@ -70,10 +70,7 @@ export async function withChangedRules(
     // An alert that fires at the beginning was pending before it.
     const from = begin - Math.max(...loaded.group.rules.map((rule) => ('forMs' in rule ? rule.forMs : 0)));
     results.push(
-      ...(await backtest(loaded, { from, to: recording.to }, replayDeps(deps)).catch((cause: unknown) => {
-        if (!(cause instanceof AppError)) throw cause;
-        throw new CommandFailure(`--rules: ${cause.message}`, { cause });
-      })),
+      ...(await backtest(loaded, { from, to: recording.to }, replayDeps(deps)).catch(failWith('--rules: '))),
     );
   }
   const backtested = results

@@ -10,7 +10,7 @@ import {
 } from '@tocsin/alerting';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import type { SeriesAnswer } from '@tocsin/scheduler-service';
-import { CommandFailure } from '../command.ts';
+import { failWith } from '../command.ts';
 import type { PrometheusApi } from './prometheus-api.ts';
 import { listed } from './report-text.ts';
 
@@ -48,12 +48,7 @@ export async function prometheusRecording(api: PrometheusApi, period: Prometheus
   const begin = floor(period.from - period.leadMs, SLICE_MIN_MS);
   for (let from = begin; from < to; from = floor(from, SLICE_MS) + SLICE_MS) {
     const span = { from, to: Math.min(to, floor(from, SLICE_MS) + SLICE_MS) };
-    await reader.read(span).catch((cause: unknown) => {
-      if (!(cause instanceof AppError)) throw cause;
-      throw new CommandFailure(`cannot read ALERTS ${spanText(span)} at ${source}: ${cause.message}`, {
-        cause,
-      });
-    });
+    await reader.read(span).catch(failWith(`cannot read ALERTS ${spanText(span)} at ${source}: `));
     period.onProgress?.((span.to - begin) / (to - begin));
   }
   const { doubtful, episodes: found } = reader.samples.episodes(to);

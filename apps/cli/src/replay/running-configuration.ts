@@ -6,7 +6,7 @@ import { AppError } from '@tocsin/kernel';
 import { withoutPassword } from '../alertmanager-client.ts';
 import type { Arguments } from '../arguments.ts';
 import { call } from '../call-endpoint.ts';
-import { CommandFailure, type CommandDeps } from '../command.ts';
+import { failWith, type CommandDeps } from '../command.ts';
 import { loadingOf } from './configuration.ts';
 
 /** Without `changed`, all secrets stay masked. Rejects with AppError or CommandFailure. */
@@ -34,11 +34,8 @@ export async function readRunningConfiguration(
     readTemplates: () => Promise.resolve([]),
     substitutes,
   };
-  const masked = await loadForReplay(input).catch((cause: unknown) => {
-    if (!(cause instanceof AppError)) throw cause;
-    const what = `cannot load the configuration of ${withoutPassword(url)}; name its file${changed ? ' with --against' : ''}`;
-    throw new CommandFailure(`${what}\n${cause.message}`, { cause });
-  });
+  const what = `cannot load the configuration of ${withoutPassword(url)}; name its file${changed ? ' with --against' : ''}`;
+  const masked = await loadForReplay(input).catch(failWith(`${what}\n`));
   const { unmasking, ...body } = secretsQuestion(
     masked.configuration,
     (changed ?? masked).configuration,

@@ -1,5 +1,5 @@
 /** Data sources and rule files for the `rules` commands. */
-import { AppError, seededRandom } from '@tocsin/kernel';
+import { AppError, onAppError, seededRandom } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import {
   decodeDataSources,
@@ -57,10 +57,7 @@ export async function loadRuleFiles(
   );
   return Promise.all(
     [...new Set(found.flat())].map(async (file) => {
-      const text = await files.readText(file).catch((cause: unknown) => {
-        if (!(cause instanceof AppError)) throw cause;
-        return { problem: cause.message };
-      });
+      const text = await files.readText(file).catch(onAppError(({ message }) => ({ problem: message })));
       return loadFileFor(source, { file, text }, fileDeps);
     }),
   );

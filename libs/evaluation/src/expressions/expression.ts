@@ -7,7 +7,7 @@
  * We have no SQL engine. An `sql` expression can be parsed, because a rule works if its condition does not depend on
  * it, but its evaluation fails.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orUndefined } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { isRecord, parseDuration } from '@tocsin/settings';
 import type { QueryModel } from '../grafana/rule.ts';
@@ -140,12 +140,7 @@ function nonNumbersOf(fields: ModelReader): NonNumbers {
 
 function windowOf(fields: ModelReader): number {
   const text = fields.text('window');
-  let windowMs = 0;
-  try {
-    windowMs = parseDuration(text);
-  } catch (thrown) {
-    if (!(thrown instanceof AppError)) throw thrown;
-  }
+  const windowMs = orUndefined(() => parseDuration(text)) ?? 0;
   return windowMs > 0 ? windowMs : fields.fail('window', 'a duration above 0, such as 30s');
 }
 

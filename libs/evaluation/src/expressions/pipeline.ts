@@ -8,7 +8,7 @@
  *  - Every pipeline can be run: all refIds exist, and no expression depends on itself.
  *  - If an input fails, only the expressions that depend on it fail, with the same error.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, caught } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { EXPRESSION_SOURCE } from '../grafana/rule.ts';
@@ -127,13 +127,11 @@ export class Pipeline {
       if (input !== undefined && 'error' in input) return input;
       inputs.set(refId, input?.values ?? []);
     }
-    try {
-      const valuesOf = (refId: string): readonly Value[] => inputs.get(refId) ?? [];
-      return runExpression(expression, { valuesOf, range: this.#rangeOf(query, at), loaded });
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-      return failureOf(query.refId, query.dataSourceUid, thrown);
-    }
+    const valuesOf = (refId: string): readonly Value[] => inputs.get(refId) ?? [];
+    const result = caught(() =>
+      runExpression(expression, { valuesOf, range: this.#rangeOf(query, at), loaded }),
+    );
+    return result instanceof AppError ? failureOf(query.refId, query.dataSourceUid, result) : result;
   }
 
   /** Returns the time range of an expression. If it has none, that is the range that covers all queries. */
@@ -153,12 +151,9 @@ export const failureOf = (refId: string, dataSourceUid: string, error: AppError)
 });
 
 function expressionOf({ model, refId }: GrafanaQuery): Expression {
-  try {
-    return readExpression(model);
-  } catch (thrown) {
-    if (!(thrown instanceof AppError)) throw thrown;
-    throw AppError.invalid(`${refId}: ${thrown.message}`);
-  }
+  const expression = caught(() => readExpression(model));
+  if (expression instanceof AppError) throw AppError.invalid(`${refId}: ${expression.message}`);
+  return expression;
 }
 
 function inOrder(nodes: readonly ExpressionNode[]): readonly ExpressionNode[] {

@@ -3,7 +3,7 @@
  * credentials file, a web identity (Kubernetes), the container, the machine. They may then be used to assume
  * a role.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, onAppError } from '@tocsin/kernel';
 import { parseIni } from '@tocsin/settings';
 import { decodeUtf8 } from '@tocsin/wire';
 import { fieldsIn, isSuccess, isTemporary, statusError, type HttpAnswer } from '../answer.ts';
@@ -167,13 +167,9 @@ async function fetchMetadata(
   url: string,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  try {
-    const limits = { timeoutMs: METADATA_TIMEOUT_MS, maxBytes: METADATA_BYTES_MAX };
-    const { status, body } = await http.send({ method, url, headers, ...limits });
-    if (status === 200) return decodeUtf8(body);
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-  }
+  const limits = { timeoutMs: METADATA_TIMEOUT_MS, maxBytes: METADATA_BYTES_MAX };
+  const answer = await http.send({ method, url, headers, ...limits }).catch(onAppError(() => undefined));
+  if (answer?.status === 200) return decodeUtf8(answer.body);
   throw noCredentials();
 }
 

@@ -5,9 +5,9 @@
  * line of the body. Templates cannot inject additional headers.
  */
 import { contentHash } from '@tocsin/alerting';
-import { AppError, type WallMs } from '@tocsin/kernel';
+import { orUndefined, type WallMs } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { parseMailboxes, type Mailbox } from './mailboxes.ts';
+import { parseMailboxes } from './mailboxes.ts';
 
 export interface MailPart {
   readonly contentType: 'text/plain' | 'text/html';
@@ -52,23 +52,15 @@ const MAILBOXES: ReadonlySet<string> = new Set(['to', 'from', 'cc', 'reply-to', 
 function headerValue(name: string, value: string): string {
   const line = value.replace(/[\r\n]+/g, ' ').trim();
   if (/^[\t -~]*$/.test(line) && line.length <= LINE_CHARS_MAX) return line;
-  const mailboxes = MAILBOXES.has(name.toLowerCase()) ? mailboxesIn(line) : undefined;
+  const mailboxes = MAILBOXES.has(name.toLowerCase())
+    ? orUndefined(() => parseMailboxes(line, ''))
+    : undefined;
   if (mailboxes === undefined) return encodedWords(line);
   return mailboxes
     .map((mailbox) =>
       mailbox.name === '' ? mailbox.address : `${encodedWords(mailbox.name)} <${mailbox.address}>`,
     )
     .join(',\r\n ');
-}
-
-/** Returns undefined if the text contains anything that is not an address. */
-function mailboxesIn(line: string): readonly Mailbox[] | undefined {
-  try {
-    return parseMailboxes(line, '');
-  } catch (error) {
-    if (error instanceof AppError) return undefined;
-    throw error;
-  }
 }
 
 /** Leaves room for the name of the header, which precedes the first word. */

@@ -3,9 +3,9 @@
  * peers by IPv4 and IPv6.
  */
 import { outsider, type DiagnoseDeps } from '@tocsin/cluster';
-import { AppError, type Clock, type PacketLink, type StreamLink, type Timers } from '@tocsin/kernel';
+import { onAppError, type Clock, type PacketLink, type StreamLink, type Timers } from '@tocsin/kernel';
 import { systemResolver } from './resolver.ts';
-import { bindGossipSockets, type GossipSockets } from './sockets.ts';
+import { bindGossipSockets } from './sockets.ts';
 
 export interface OutsiderPorts {
   readonly examine: DiagnoseDeps['examine'];
@@ -18,7 +18,7 @@ export async function openOutsider(seams: {
   readonly timers: Timers;
 }): Promise<OutsiderPorts> {
   const four = await bindGossipSockets('0.0.0.0:0');
-  const six = await bindSix();
+  const six = await bindGossipSockets('[::]:0').catch(onAppError(() => undefined));
   const packets = six === undefined ? four.packets : both(four.packets, six.packets);
   const links: readonly (PacketLink | StreamLink)[] = [four, six].flatMap((sockets) =>
     sockets === undefined ? [] : [sockets.packets, sockets.streams],
@@ -27,15 +27,6 @@ export async function openOutsider(seams: {
     examine: outsider({ ...seams, resolver: systemResolver(), packets, streams: four.streams }),
     close: async () => void (await Promise.all(links.map((link) => link.close()))),
   };
-}
-
-async function bindSix(): Promise<GossipSockets | undefined> {
-  try {
-    return await bindGossipSockets('[::]:0');
-  } catch (error) {
-    if (error instanceof AppError) return undefined;
-    throw error;
-  }
 }
 
 const both = (four: PacketLink, six: PacketLink): PacketLink => ({

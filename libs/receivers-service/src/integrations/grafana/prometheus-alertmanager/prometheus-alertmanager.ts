@@ -6,7 +6,7 @@
  * resolved after five minutes.
  */
 import { alertmanagerUrls, grafana } from '@tocsin/alerting';
-import { AppError } from '@tocsin/kernel';
+import { AppError, onAppError } from '@tocsin/kernel';
 import { formatNanos, instantOf, LabelSet } from '@tocsin/model';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf, failureOf } from '../../../delivery.ts';
@@ -23,17 +23,11 @@ export const prometheusAlertmanager: IntegrationDefinition = defineIntegration(
     const now = job.context.clock.wall();
     const body = goJson(job.notification.alerts.map((alert) => postable(alert, now)));
     const headers = { 'Content-Type': 'application/json' };
-    const post = async (url: string): Promise<Delivery> => {
-      try {
-        return deliveryOf(
-          await job.send({ method: 'POST', url: `${url}/api/v2/alerts`, headers, body }),
-          now,
-        );
-      } catch (error) {
-        if (error instanceof AppError) return failureOf(error);
-        throw error;
-      }
-    };
+    const post = (url: string): Promise<Delivery> =>
+      job
+        .send({ method: 'POST', url: `${url}/api/v2/alerts`, headers, body })
+        .then((answer) => deliveryOf(answer, now))
+        .catch(onAppError(failureOf));
     const urls = alertmanagerUrls(job.settings.url);
     if (urls.length === 0) return failureOf(AppError.invalid('url contains no address'));
     const targets = new Targets(job.request);
