@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import { HttpSender, readHttpConfig } from '@tocsin/http-client';
-import { AppError, errorTextOf, type Clock, type OutboundHttp } from '@tocsin/kernel';
+import { AppError, errorTextOf, parseJson, type Clock, type OutboundHttp } from '@tocsin/kernel';
 import { build } from '@tocsin/runtime';
 import { decodeUtf8 } from '@tocsin/wire';
 import { CommandFailure, type Connection } from './command.ts';
@@ -90,12 +90,10 @@ export class HttpAlertmanagerClient implements AlertmanagerClient {
       );
     }
     if (text === '' || method === 'DELETE') return undefined;
-    try {
-      return JSON.parse(text) as unknown;
-    } catch (cause) {
-      const why = 'the answer is not JSON; is this the URL of an alertmanager?';
-      throw new AppError('unavailable', `${place}: ${why}`, { facts: { isAnswer: true }, cause });
-    }
+    const json = parseJson(text);
+    if (json !== undefined) return json;
+    const why = 'the answer is not JSON; is this the URL of an alertmanager?';
+    throw new AppError('unavailable', `${place}: ${why}`, { facts: { isAnswer: true } });
   }
 
   async #send(

@@ -4,7 +4,7 @@
  * `tocsin sink`: a webhook receiver that records notifications and marks duplicates by notification ID
  * (the Idempotency-Key header). The examples in `deploy/` and the end-to-end tests use it.
  */
-import type { HttpHandler, HttpRequest, HttpResponse } from '@tocsin/kernel';
+import { parseJson, type HttpHandler, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
 
 export interface SinkNotification {
@@ -63,7 +63,7 @@ export function notificationSink(
   let alarm = 0;
 
   const keep = (request: HttpRequest): void => {
-    const payload = readPayload(request);
+    const payload = (parseJson(decodeUtf8(request.body)) ?? {}) as Payload;
     const notificationId = request.headers['idempotency-key'] ?? '';
     const named = (status: string): string[] =>
       (payload.alerts ?? [])
@@ -106,14 +106,6 @@ export function notificationSink(
     return answer(200, 'text/plain; charset=utf-8', 'OK\n');
   };
   return { handler, notifications };
-}
-
-function readPayload(request: HttpRequest): Payload {
-  try {
-    return JSON.parse(decodeUtf8(request.body)) as Payload;
-  } catch {
-    return {};
-  }
 }
 
 function nameOf(labels: Readonly<Record<string, string>>): string {

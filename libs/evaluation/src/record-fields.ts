@@ -1,4 +1,5 @@
 /** Reads the JSON in which instances of all kinds of rules are stored. */
+import { parseJson } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import { isRecord } from '@tocsin/settings';
@@ -12,12 +13,8 @@ const RECORD_BYTES_MAX = 1024 * 1024;
 /** Undefined unless the bytes are a JSON object with this `version`. */
 export function readRecord(bytes: Uint8Array, version: number): JsonRecord | undefined {
   if (bytes.length > RECORD_BYTES_MAX) return undefined;
-  try {
-    const record: unknown = JSON.parse(decodeUtf8(bytes));
-    return isRecord(record) && record['version'] === version ? record : undefined;
-  } catch {
-    return undefined;
-  }
+  const record = parseJson(decodeUtf8(bytes));
+  return isRecord(record) && record['version'] === version ? record : undefined;
 }
 
 /** Reads a list of pairs. Undefined for anything else. */

@@ -1,4 +1,5 @@
 /** Reads the answers of servers, and quotes them in errors without our secrets. */
+import { parseJson } from '@tocsin/kernel';
 import { decodeUtf8 } from '@tocsin/wire';
 
 /** How much of an answer's body an error quotes. */
@@ -43,10 +44,6 @@ export function masked(text: string, secrets: readonly string[]): string {
 
 /** Returns undefined unless the text is a JSON object. */
 export function fieldsIn(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
 }

@@ -2,7 +2,7 @@
  * Chooses the proxy for a request (docs/spec/integrations.md 3). With `proxy_url` alone, all requests use it.
  * With `no_proxy` or a proxy from the environment, some targets can be excluded, and localhost always is.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, commaSeparated } from '@tocsin/kernel';
 import type { JsonSettings } from '@tocsin/settings';
 import { parseIp } from '@tocsin/wire';
 import type { HttpUrl } from './http-url.ts';
@@ -59,11 +59,7 @@ function readConnectHeaders(settings: JsonSettings): Proxy['connectHeaders'] {
   return Object.fromEntries(headers.keys.map((name) => [name, headers.strings(name)]));
 }
 
-const entriesOf = (list: string): readonly string[] =>
-  list
-    .split(',')
-    .map((entry) => entry.trim().toLowerCase())
-    .filter((entry) => entry !== '');
+const entriesOf = (list: string): readonly string[] => commaSeparated(list.toLowerCase());
 
 /** Returns the URL of the proxy for this target, or undefined if it needs none. */
 export function proxyFor(proxy: Proxy | undefined, url: HttpUrl): string | undefined {

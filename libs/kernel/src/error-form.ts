@@ -7,6 +7,7 @@
  */
 import { AppError, messageOf } from './errors.ts';
 import type { HttpResponse } from './http.ts';
+import { parseJson } from './texts.ts';
 
 export const OWN_API_ROOT = '/api/v2/tocsin/';
 export const ERROR_MEDIA_TYPE = 'application/problem+json';
@@ -113,13 +114,8 @@ export function inErrorForm<R extends HttpResponse>(response: R, facts: AppError
 
 /** Reads the body of an error: problem details, a JSON string, an object with a `message`, or plain text. */
 export function errorTextOf(body: string): string {
-  try {
-    const error = JSON.parse(body) as
-      string | { readonly detail?: unknown; readonly message?: unknown } | null;
-    const text = typeof error === 'string' ? error : (error?.detail ?? error?.message);
-    if (typeof text === 'string') return text;
-  } catch {
-    // A proxy may answer with a page.
-  }
-  return body.trim();
+  const error = parseJson(body) as string | { readonly detail?: unknown; readonly message?: unknown } | null;
+  const text = typeof error === 'string' ? error : (error?.detail ?? error?.message);
+  // A proxy may answer with a page.
+  return typeof text === 'string' ? text : body.trim();
 }

@@ -32,6 +32,7 @@ export * from './edited-texts.ts';
 export * from './within.ts';
 export * from './back-off.ts';
 export * from './maps.ts';
+export * from './texts.ts';
 export * from './work-order.ts';
 export type * from './entries.ts';
 export * from './append-only-store.ts';

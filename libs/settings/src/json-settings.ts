@@ -2,7 +2,7 @@
  * Reads settings that arrive as JSON, such as those of an integration, field by field. Errors name the field, the
  * value found and the value expected. Unknown fields are an error, so that no setting is ignored silently.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import { isRecord, type JsonValue } from './document.ts';
 
 export class JsonSettings {
@@ -22,12 +22,8 @@ export class JsonSettings {
 
   /** Throws AppError `invalid`. */
   static parse(json: string): JsonSettings {
-    let value: JsonValue;
-    try {
-      value = JSON.parse(json) as JsonValue;
-    } catch {
-      throw AppError.invalid('settings: expected a JSON object, found invalid JSON');
-    }
+    const value = parseJson(json) as JsonValue | undefined;
+    if (value === undefined) throw AppError.invalid('settings: expected a JSON object, found invalid JSON');
     return new JsonSettings(value, '');
   }
 

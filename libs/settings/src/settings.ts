@@ -25,7 +25,7 @@
  * variables and files, `${VAR}`, `$__env{VAR}` and `$__file{path}` are replaced (ini.ts), and the items of
  * lists are separated by commas.
  */
-import { AppError, assert, messageOf } from '@tocsin/kernel';
+import { AppError, assert, commaSeparated, messageOf } from '@tocsin/kernel';
 import { parseGoDurationMs } from './duration.ts';
 import { nearest, parseFlags, type FlagSyntax } from './flags.ts';
 import { expandVariables } from './ini.ts';
@@ -220,7 +220,7 @@ function findGiven<T extends SettingsTable>(
     return {
       from: 'flag',
       name: `--${spec.flag}`,
-      texts: spec.type === 'list' && spec.isSplit === true ? flag.flatMap(split) : flag,
+      texts: spec.type === 'list' && spec.isSplit === true ? flag.flatMap(commaSeparated) : flag,
     };
   return (
     pickOne(fromEnvironment(spec, inputs, errors), errors) ?? pickOne(fromFile(spec, inputs, errors), errors)
@@ -290,7 +290,7 @@ function expandGiven<T extends SettingsTable>(
         return readFile(path);
       },
     });
-    return [{ ...source, texts: spec.type === 'list' ? split(text) : [text] }];
+    return [{ ...source, texts: spec.type === 'list' ? commaSeparated(text) : [text] }];
   } catch (cause) {
     errors.push(`${source.name}: ${messageOf(cause)}`);
     return [];
@@ -321,12 +321,6 @@ function withOtherKeys<T extends SettingsTable>(
       all,
   );
 }
-
-const split = (text: string): readonly string[] =>
-  text
-    .split(',')
-    .map((item) => item.trim())
-    .filter((item) => item !== '');
 
 /** The flags that all programs have. */
 export const commonFlags = { help: 'help', version: 'version', settingsFile: 'settings.file' } as const;

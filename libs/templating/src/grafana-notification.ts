@@ -3,7 +3,7 @@
  * and images. Rules send these in special labels and annotations (`__values__`, `__dashboardUid__`, …), which
  * templates do not see.
  */
-import { orUndefined } from '@tocsin/kernel';
+import { orUndefined, parseJson } from '@tocsin/kernel';
 import {
   alertList,
   alertsType,
@@ -155,15 +155,11 @@ function silenceMatchers(labels: Labels, ruleUID: string): readonly Parameter[] 
 
 function valuesOf(json: string | undefined): ReadonlyMap<string, number> | undefined {
   if (json === undefined) return undefined;
-  try {
-    const values: unknown = JSON.parse(json);
-    if (typeof values !== 'object' || values === null) return undefined;
-    return new Map(
-      Object.entries(values).filter((entry): entry is [string, number] => typeof entry[1] === 'number'),
-    );
-  } catch {
-    return undefined;
-  }
+  const values = parseJson(json);
+  if (typeof values !== 'object' || values === null) return undefined;
+  return new Map(
+    Object.entries(values).filter((entry): entry is [string, number] => typeof entry[1] === 'number'),
+  );
 }
 
 const ALERT: GoType = {

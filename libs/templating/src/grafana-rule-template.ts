@@ -3,7 +3,7 @@
  * more, and the values of all queries of the rule in `$values`. A missing value is printed as `[no value]`. If a
  * template fails, its text is used unchanged.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import { compileRegex } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { formatFloat } from './go-float.ts';
@@ -121,12 +121,7 @@ const exploreLink = (isInstant: boolean): GoFunction => ({
   isSlow: true,
   steps: 100,
   call: ([text]) => {
-    let query: unknown;
-    try {
-      query = JSON.parse(textOf(text) ?? '');
-    } catch {
-      return '';
-    }
+    const query = parseJson(textOf(text) ?? '');
     if (typeof query !== 'object' || query === null) return '';
     const escaped = (name: string): string => {
       const value = (query as Readonly<Record<string, unknown>>)[name];

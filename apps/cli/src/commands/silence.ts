@@ -1,6 +1,6 @@
 /** `tocsin silence …`, as amtool has it. */
 import { postSilenceExtension, postSilences, type ChangedSilences, type ShownSilence } from '@tocsin/api';
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import {
   addMs,
   compareInstants,
@@ -397,12 +397,9 @@ async function importOne(client: AlertmanagerClient, silence: PostableSilence): 
 }
 
 function readSilences(text: string, name: string): readonly PostableSilence[] {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new CommandFailure(`${name}: not JSON; expected the output of silence query -o json`, { cause });
-  }
+  const value = parseJson(text);
+  if (value === undefined)
+    throw new CommandFailure(`${name}: not JSON; expected the output of silence query -o json`);
   if (!Array.isArray(value) || value.length > IMPORTED_MAX)
     throw new CommandFailure(`${name}: expected a list of at most ${IMPORTED_MAX} silences`);
   return value.map((item: unknown, index) => {

@@ -1,6 +1,6 @@
 /** `tocsin template render`: renders a template with alerts. */
 import type { ShownAlert } from '@tocsin/api';
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import { parseInstant, zeroInstant } from '@tocsin/model';
 import {
   DEFAULT_TEMPLATE_SET,
@@ -87,12 +87,8 @@ type Fields = ReadonlyMap<string, unknown>;
 
 /** JSON in the format of webhooks. As in Go, upper and lower case do not matter, and unknown keys are ignored. */
 function readData(text: string, file: string): NotificationData {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new CommandFailure(`${file}: no JSON`, { cause });
-  }
+  const value = parseJson(text);
+  if (value === undefined) throw new CommandFailure(`${file}: no JSON`);
   const fields = fieldsOf(value, file);
   const alerts = fields.get('alerts') ?? [];
   if (!Array.isArray(alerts)) throw new CommandFailure(`${file}: alerts: expected a list`);

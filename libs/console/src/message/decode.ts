@@ -1,4 +1,5 @@
 /** Turns the stored text of a request into data: JSON, a form or an email. Its end may be cut off. */
+import { parseJson } from '@tocsin/kernel';
 
 interface Decoded {
   readonly data: unknown;
@@ -8,8 +9,8 @@ interface Decoded {
 
 export function decode(text: string): Decoded {
   if (/^\s*[[{]/.test(text)) {
-    const whole = parsed(text);
-    const data = whole ?? parsed(closed(text));
+    const whole = parseJson(text);
+    const data = whole ?? parseJson(closed(text));
     if (data !== undefined) return { data, isCut: whole === undefined };
   }
   const boundary = /^--(\S+)\r?\nContent-Disposition:/i.exec(text)?.[1];
@@ -17,14 +18,6 @@ export function decode(text: string): Decoded {
   if (/^[\w-]+:/.test(text) && headerOf(text, 'mime-version') !== '') return mailOf(text);
   const isForm = /^[\w.]+=\S*&[\w.]+=\S*$/.test(text);
   return { data: isForm ? Object.fromEntries(new URLSearchParams(text)) : text, isCut: false };
-}
-
-function parsed(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Makes valid JSON of its beginning. It keeps a text value that was cut, and drops any other incomplete value. */

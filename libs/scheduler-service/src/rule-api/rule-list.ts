@@ -5,7 +5,7 @@
  * is that of Prometheus with additional fields and filters.
  */
 import type { GrafanaRule } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import { createMatcher } from '@tocsin/model';
 import type { Matcher } from '@tocsin/model';
 import { compareUtf8, encodeBase64, encodeUtf8 } from '@tocsin/wire';
@@ -186,20 +186,10 @@ function matcherOf(text: string): Matcher {
     AppError.invalid(
       `matcher: expected {"name":…,"value":…,"isRegex":…,"isEqual":…}, found ${JSON.stringify(text)}`,
     );
-  let given: {
-    readonly name?: unknown;
-    readonly value?: unknown;
-    readonly isRegex?: unknown;
-    readonly isEqual?: unknown;
-  } | null;
-  try {
-    given = JSON.parse(text) as typeof given;
-  } catch {
-    throw bad();
-  }
-  if (typeof given?.name !== 'string' || typeof given.value !== 'string') throw bad();
-  const type = MATCH_TYPES[given.isEqual === false ? 1 : 0][given.isRegex === true ? 1 : 0];
-  return createMatcher(given.name, type, given.value);
+  const given = parseJson(text) as Readonly<Record<string, unknown>> | null | undefined;
+  const { name, value, isRegex, isEqual } = given ?? {};
+  if (typeof name !== 'string' || typeof value !== 'string') throw bad();
+  return createMatcher(name, MATCH_TYPES[isEqual === false ? 1 : 0][isRegex === true ? 1 : 0], value);
 }
 
 /** The first index is 1 for negated matchers, the second for regular expressions. */

@@ -2,7 +2,7 @@
  * Parses answers in the format of the Prometheus HTTP API, which Loki also uses. The data comes from outside,
  * so its structure and size are checked. Errors are passed on unchanged.
  */
-import { append, AppError } from '@tocsin/kernel';
+import { append, AppError, parseJson } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { parseFloatText } from '@tocsin/evaluation';
 import type { LabelledNumber, Point, Sample, Series, Value } from '@tocsin/evaluation';
@@ -129,10 +129,8 @@ export function samplesByTime(values: readonly Value[]): RangeResult {
 }
 
 function parse(status: number, text: string, what: string): Facts {
-  let answer: unknown;
-  try {
-    answer = JSON.parse(text);
-  } catch {
+  const answer = parseJson(text);
+  if (answer === undefined) {
     const excerpt = JSON.stringify(text.slice(0, EXCERPT_LENGTH));
     // Loki reports invalid queries in plain text.
     if (status === 400) throw AppError.invalid(`${what}: ${text.slice(0, REASON_LENGTH).trim()}`);

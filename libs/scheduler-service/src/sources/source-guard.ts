@@ -16,7 +16,7 @@
  */
 import { isHeldAt, readsSeries, unwatched, watchSource } from '@tocsin/evaluation';
 import type { OutageChange, SourceOutage, SourceSize, SourceWatch } from '@tocsin/evaluation';
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, messageOf, parseJson } from '@tocsin/kernel';
 import type { Cancel, Seams, WallMs } from '@tocsin/kernel';
 import { INHIBITS_UNTIL_ANNOTATION, isMarkedAsHeartbeat, LabelSet } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
@@ -400,10 +400,5 @@ class WatchedSource {
 }
 
 /** Returns undefined for invalid bytes, because starting without this state is better than not starting. */
-function watchOf(bytes: Uint8Array): SourceWatch | undefined {
-  try {
-    return JSON.parse(decodeUtf8(bytes)) as SourceWatch;
-  } catch {
-    return undefined;
-  }
-}
+const watchOf = (bytes: Uint8Array): SourceWatch | undefined =>
+  parseJson(decodeUtf8(bytes)) as SourceWatch | undefined;

@@ -18,6 +18,7 @@ import { isIP } from 'node:net';
 import {
   AppError,
   BODY_BYTES,
+  commaSeparated,
   isSignedIn,
   unnamed,
   type AuditRecord,
@@ -294,10 +295,8 @@ function userOfProxy({ proxy }: Policy, headers: Arrival['headers']): Identity |
   // Proxies send UTF-8, but Node.js reads headers as Latin-1.
   const read = (header = ''): string => Buffer.from(headers[header] ?? '', 'latin1').toString();
   const name = read(proxy?.userHeader);
-  const groups = read(proxy?.groupsHeader)
-    .split(',')
-    .map((group) => group.trim());
-  return name === '' ? undefined : { name, method: 'proxy', groups: groups.filter((group) => group !== '') };
+  const groups = commaSeparated(read(proxy?.groupsHeader));
+  return name === '' ? undefined : { name, method: 'proxy', groups };
 }
 
 /** Where there are other ways in, a browser is only asked for a password at `/?password`. */

@@ -9,7 +9,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIPv6, SocketAddress } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
 import { createSecureContext, type SecureContextOptions, type TLSSocket, type TlsOptions } from 'node:tls';
-import { messageOf } from '@tocsin/kernel';
+import { messageOf, parseJson } from '@tocsin/kernel';
 import { readTextFile } from '@tocsin/runtime';
 import { DocumentErrors } from '@tocsin/settings';
 import { peerCertificateOf } from '../tls/peer-certificate.ts';
@@ -145,10 +145,4 @@ export function alternativeNames(text: string): readonly string[] {
 const normalizeAddress = (name: string): string =>
   isIPv6(name) ? new SocketAddress({ address: name, family: 'ipv6' }).address : name;
 
-function unquote(text: string): string {
-  try {
-    return String(JSON.parse(text));
-  } catch {
-    return text;
-  }
-}
+const unquote = (text: string): string => String(parseJson(text) ?? text);

@@ -1,5 +1,5 @@
 /** Converts the aggregations of an answer to series, or to a table if there are no times. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { Point, Value } from '@tocsin/evaluation';
 import { itemsIn } from '../query-window.ts';
@@ -31,12 +31,10 @@ export function searchValues(
 }
 
 function answerOf(status: number, text: string, what: string): Facts {
-  let answer: Facts;
-  try {
-    answer = factsOf(JSON.parse(text));
-  } catch {
+  const parsed = parseJson(text);
+  if (parsed === undefined)
     throw new AppError('unavailable', `${what}: HTTP ${status}, expected JSON: ${text.slice(0, 200)}`);
-  }
+  const answer = factsOf(parsed);
   if (status < 300) {
     // The numbers would be too small, which can resolve alerts.
     if (answer['timed_out'] === true || Number(factsOf(answer['_shards'])['failed'] ?? 0) > 0)

@@ -1,5 +1,5 @@
 /** Replaces the variables of Grafana in Flux queries, and reads answers in annotated CSV. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Value } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
@@ -74,11 +74,8 @@ const refusal = (status: number, reason: string, what: string): AppError =>
   );
 
 function reasonIn(text: string): string {
-  try {
-    return String((JSON.parse(text) as { readonly message?: unknown }).message);
-  } catch {
-    return text.trim().slice(0, 200);
-  }
+  const answer = parseJson(text) as { readonly message?: unknown } | null | undefined;
+  return answer === undefined || answer === null ? text.trim().slice(0, 200) : String(answer.message);
 }
 
 interface Table {

@@ -1,5 +1,5 @@
 /** Builds InfluxQL from the fields of Grafana's query editor, and reads the answers of InfluxDB. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, parseJson } from '@tocsin/kernel';
 import type { SqlColumn } from '@tocsin/kernel';
 import type { GrafanaQuery, Point, Value } from '@tocsin/evaluation';
 import { formatDuration } from '@tocsin/settings';
@@ -115,12 +115,9 @@ export function influxQlValues(
 }
 
 function rowsOf(status: number, text: string, what: string): readonly Row[] {
-  let answer: Facts;
-  try {
-    answer = JSON.parse(text) as Facts;
-  } catch {
+  const answer = parseJson(text) as Facts | undefined;
+  if (answer === undefined)
     throw new AppError('unavailable', `${what}: HTTP ${status}, expected JSON: ${text.slice(0, 200)}`);
-  }
   const [result] = itemsIn(answer['results']) as readonly (Facts | undefined)[];
   const problem = answer['error'] ?? answer['message'] ?? result?.['error'];
   if (problem !== undefined || status >= 300)

@@ -1,4 +1,5 @@
 import { grafana } from '@tocsin/alerting';
+import { commaSeparated } from '@tocsin/kernel';
 import { CHAT_ANSWER_BYTES_MAX } from '../../../http/chat-answer.ts';
 import {
   defineIntegration,
@@ -61,12 +62,6 @@ function messageOf(job: SlackJob): GoJson {
 const mentionsOf = ({ mentionChannel, mentionGroups, mentionUsers }: SlackJob['settings']): string =>
   [
     ...(mentionChannel === undefined ? [] : [`<!${mentionChannel}|${mentionChannel}>`]),
-    ...idsIn(mentionGroups).map((id) => `<!subteam^${id}>`),
-    ...idsIn(mentionUsers).map((id) => `<@${id}>`),
+    ...commaSeparated(mentionGroups).map((id) => `<!subteam^${id}>`),
+    ...commaSeparated(mentionUsers).map((id) => `<@${id}>`),
   ].join(' ');
-
-const idsIn = (list: string): readonly string[] =>
-  list
-    .split(',')
-    .map((id) => id.trim())
-    .filter((id) => id !== '');
