@@ -15,3 +15,6 @@ export const ruleListUrl = ({ externalURL }: Pick<GrafanaNotificationData, 'exte
 
 export const GRAFANA_COLOURS = { firing: '#D63232', resolved: '#36a64f' } as const;
 export const GRAFANA_ICON = 'https://grafana.com/static/assets/img/fav32.png';
+
+export const imageUrlsOf = ({ alerts }: Pick<GrafanaNotificationData, 'alerts'>): readonly string[] =>
+  alerts.map(({ imageURL }) => imageURL).filter((url) => url !== '');

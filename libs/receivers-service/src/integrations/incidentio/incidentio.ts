@@ -8,6 +8,7 @@ import { LabelSet } from '@tocsin/model';
 import { defineIntegration, type IntegrationDefinition, type Message } from '../../define-integration.ts';
 import { deliveryOf } from '../../delivery.ts';
 import { errorTexts } from '../../http/error-texts.ts';
+import { postText } from '../../http/post-json.ts';
 import { noticeOf } from '../../settings-values.ts';
 import { alertJson, webhookPayload } from '../webhook/payload.ts';
 import {
@@ -24,14 +25,10 @@ const BODY_BYTES_MAX = 512 * 1024;
 const LARGE_ALERTS_MAX = 10;
 
 export const incidentio: IntegrationDefinition = defineIntegration(schema, async (job) => {
-  const { settings, send, context } = job;
+  const { settings, context } = job;
   const token = settings.alert_source_token;
-  const answer = await send({
-    method: 'POST',
-    url: settings.url,
-    headers: { 'Content-Type': 'application/json' },
+  const answer = await postText(job, settings.url, `${bodyOf(job)}\n`, {
     secretHeaders: token === '' ? {} : { Authorization: `Bearer ${token}` },
-    body: `${bodyOf(job)}\n`,
   });
   return deliveryOf(answer, context.clock.wall(), errorTexts);
 });

@@ -2,7 +2,8 @@
 import type { OutgoingRequest } from '@tocsin/http-client';
 import type { SendJob } from '../../define-integration.ts';
 import { deliveryOf } from '../../delivery.ts';
-import { goJson, omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts';
+import { omitEmpty, omitEmptyList, type GoJson } from '../../go-json.ts';
+import { postJson } from '../../http/post-json.ts';
 import type { Delivery } from '../../integration.ts';
 import { truncateCodePoints } from '../../truncate.ts';
 import { codePoints, textWithin } from '../../message-size.ts';
@@ -16,21 +17,18 @@ export type Call = readonly [method: OutgoingRequest['method'], path: string, bo
 
 /** Sends the calls in order, and stops after the first failure. Rejects with AppError. */
 export async function callOpsgenie(
-  { send, context }: SendJob,
+  job: SendJob,
   alertsUrl: string,
   apiKey: string,
   calls: readonly Call[],
 ): Promise<Delivery> {
   let delivery: Delivery = { status: 'delivered', statusCode: 0 };
   for (const [method, path, body] of calls) {
-    const answer = await send({
+    const answer = await postJson(job, `${alertsUrl}${path}`, body, {
       method,
-      url: `${alertsUrl}${path}`,
-      headers: { 'Content-Type': 'application/json' },
       secretHeaders: { Authorization: `GenieKey ${apiKey}` },
-      body: `${goJson(body)}\n`,
     });
-    delivery = deliveryOf(answer, context.clock.wall());
+    delivery = deliveryOf(answer, job.context.clock.wall());
     if (delivery.status !== 'delivered') break;
   }
   return delivery;

@@ -7,13 +7,13 @@ import { victorops as schema } from '@tocsin/alerting';
 import { escapePath, withSlash } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../define-integration.ts';
 import { deliveryOf } from '../../delivery.ts';
-import { goJson } from '../../go-json.ts';
+import { postJson } from '../../http/post-json.ts';
 import { codePoints, textWithin } from '../../message-size.ts';
 
 const STATE_MESSAGE_CODE_POINTS_MAX = 20_480;
 
 export const victorops: IntegrationDefinition = defineIntegration(schema, async (job) => {
-  const { settings, notification, dedupKey, send, context } = job;
+  const { settings, notification, dedupKey, context } = job;
   const incident = new Map([
     ...settings.custom_fields,
     ['message_type', notification.status === 'firing' ? settings.message_type : 'RECOVERY'],
@@ -22,11 +22,7 @@ export const victorops: IntegrationDefinition = defineIntegration(schema, async 
     ['state_message', textWithin(job, codePoints(STATE_MESSAGE_CODE_POINTS_MAX), settings.state_message)],
     ['monitoring_tool', settings.monitoring_tool],
   ]);
-  const answer = await send({
-    method: 'POST',
-    url: `${withSlash(settings.api_url)}${escapePath(`${settings.api_key}/${settings.routing_key}`)}`,
-    headers: { 'Content-Type': 'application/json' },
-    body: `${goJson(incident)}\n`,
-  });
+  const url = `${withSlash(settings.api_url)}${escapePath(`${settings.api_key}/${settings.routing_key}`)}`;
+  const answer = await postJson(job, url, incident);
   return deliveryOf(answer, context.clock.wall());
 });

@@ -3,6 +3,7 @@ import { formatForm } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { errcodeDelivery } from '../../../http/errcode-answer.ts';
 import { ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
 import { bytes, jsonWithin } from '../../../message-size.ts';
 
@@ -20,15 +21,11 @@ export const dingding: IntegrationDefinition = defineIntegration(grafana.dingdin
     ['url', ruleListUrl(notification)],
   ]);
   const url = `dingtalk://dingtalkclient/page/link?${query}`;
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.url,
-    headers: { 'Content-Type': 'application/json' },
-    body: jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (text) =>
-      settings.msgType === 'actionCard'
-        ? { actionCard: { singleTitle: 'More', singleURL: url, text, title }, msgtype: 'actionCard' }
-        : { link: { messageUrl: url, text, title }, msgtype: 'link' },
-    ).text,
-  });
+  const body = jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (text) =>
+    settings.msgType === 'actionCard'
+      ? { actionCard: { singleTitle: 'More', singleURL: url, text, title }, msgtype: 'actionCard' }
+      : { link: { messageUrl: url, text, title }, msgtype: 'link' },
+  ).text;
+  const answer = await postText(job, settings.url, body);
   return errcodeDelivery(answer, context.clock.wall());
 });

@@ -3,6 +3,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson, omitEmpty } from '../../../go-json.ts';
 import { GRAFANA_COLOURS, GRAFANA_ICON, grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
 import { codePoints, textWithin } from '../../../message-size.ts';
 
@@ -22,28 +23,24 @@ export const discord: IntegrationDefinition = defineIntegration(grafana.discord,
       imageURL === '' ? [] : [[new Map(labels).get('alertname') ?? '', imageURL] as const],
     ),
   );
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.url,
-    headers: { 'Content-Type': 'application/json' },
-    body: goJson({
-      username: settings.use_discord_username ? undefined : 'Grafana',
-      content: isInside ? '' : textWithin(job, codePoints(CONTENT_CODE_POINTS_MAX), settings.message),
-      avatar_url: omitEmpty(settings.avatar_url),
-      embeds: [
-        {
-          title: truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX),
-          type: 'rich',
-          description: isInside
-            ? textWithin(job, codePoints(DESCRIPTION_CODE_POINTS_MAX), settings.message)
-            : undefined,
-          url: ruleListUrl(data),
-          color,
-          footer: { text: `Grafana v${data.appVersion}`, icon_url: GRAFANA_ICON },
-        },
-        ...[...images].slice(0, IMAGES_MAX).map(([title, url]) => ({ title, image: { url }, color })),
-      ],
-    }),
+  const body = goJson({
+    username: settings.use_discord_username ? undefined : 'Grafana',
+    content: isInside ? '' : textWithin(job, codePoints(CONTENT_CODE_POINTS_MAX), settings.message),
+    avatar_url: omitEmpty(settings.avatar_url),
+    embeds: [
+      {
+        title: truncateCodePoints(settings.title, TITLE_CODE_POINTS_MAX),
+        type: 'rich',
+        description: isInside
+          ? textWithin(job, codePoints(DESCRIPTION_CODE_POINTS_MAX), settings.message)
+          : undefined,
+        url: ruleListUrl(data),
+        color,
+        footer: { text: `Grafana v${data.appVersion}`, icon_url: GRAFANA_ICON },
+      },
+      ...[...images].slice(0, IMAGES_MAX).map(([title, url]) => ({ title, image: { url }, color })),
+    ],
   });
+  const answer = await postText(job, settings.url, body);
   return deliveryOf(answer, context.clock.wall());
 });

@@ -3,6 +3,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import type { GoJson } from '../../../go-json.ts';
 import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
 import { bytes, jsonWithin } from '../../../message-size.ts';
 
@@ -35,20 +36,18 @@ export const googlechat: IntegrationDefinition = defineIntegration(grafana.googl
           },
         ],
   );
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.url,
+  const body = jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (message, imagesMax) => ({
+    previewText: title,
+    fallbackText: title,
+    cards: [
+      { header: { title }, sections: [{ widgets: widgetsWith(message) }] },
+      ...(screenshots.length === 0
+        ? []
+        : [{ header: { title: 'Screenshots' }, sections: screenshots.slice(0, imagesMax) }]),
+    ],
+  })).text;
+  const answer = await postText(job, settings.url, body, {
     headers: { 'Content-Type': 'application/json; charset=UTF-8' },
-    body: jsonWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message, (message, imagesMax) => ({
-      previewText: title,
-      fallbackText: title,
-      cards: [
-        { header: { title }, sections: [{ widgets: widgetsWith(message) }] },
-        ...(screenshots.length === 0
-          ? []
-          : [{ header: { title: 'Screenshots' }, sections: screenshots.slice(0, imagesMax) }]),
-      ],
-    })).text,
   });
   return deliveryOf(answer, now);
 });

@@ -10,7 +10,7 @@ import { decodeUtf8 } from '@tocsin/wire';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson, type GoJson } from '../../../go-json.ts';
-import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
 import { bytes, jsonWithin } from '../../../message-size.ts';
 
 /** By default, brokers refuse a batch of records above 1 MiB. */
@@ -19,9 +19,7 @@ const RECORD_BYTES_MAX = 1_000_000;
 export const kafka: IntegrationDefinition = defineIntegration(grafana.kafka, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
-  const images = data.alerts.flatMap(({ imageURL }) =>
-    imageURL === '' ? [] : [{ type: 'image', src: imageURL }],
-  );
+  const images = imageUrlsOf(data).map((src) => ({ type: 'image', src }));
   const recordWith = (details: string, imagesMax: number): GoJson => ({
     description: settings.description,
     client: 'Grafana',

@@ -6,7 +6,7 @@ import {
   type SendJobFor,
 } from '../../../define-integration.ts';
 import { omitEmptyList, type GoJson } from '../../../go-json.ts';
-import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
 import {
   callOpsgenie,
   descriptionOf,
@@ -31,11 +31,10 @@ function callsOf(job: SendJobFor<typeof grafana.opsgenie>): readonly Call[] {
     return settings.autoClose ? [['POST', `/${alias}/close?identifierType=alias`, { source }]] : [];
   const labels = [...data.commonLabels];
   const priority = settings.overridePriority ? new Map(labels).get('og_priority') : undefined;
-  const images = data.alerts.flatMap(({ imageURL }) => (imageURL === '' ? [] : [imageURL]));
   const details = new Map<string, GoJson>([
     ...(settings.sendTagsAs === 'tags' ? [] : labels),
     ['url', ruleListUrl(data)],
-    ['image_urls', omitEmptyList(images)],
+    ['image_urls', omitEmptyList(imageUrlsOf(data))],
   ]);
   const tags = labels.map(([name, value]) => `${name}:${value}`).toSorted(compareUtf8);
   const alert = {

@@ -1,6 +1,6 @@
 import { grafana } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
-import { grafanaDataOf } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf } from '../../../grafana-message.ts';
 import { postIncident } from '../../pagerduty/event.ts';
 
 export const pagerduty: IntegrationDefinition = defineIntegration(grafana.pagerduty, (job) => {
@@ -11,7 +11,7 @@ export const pagerduty: IntegrationDefinition = defineIntegration(grafana.pagerd
     routingKey: settings.integrationKey,
     source: settings.source || externalURL.replace(/^\w+:\/\//, '').replace(/[:/].*$/, ''),
     clientUrl: settings.client_url,
-    images: alerts.flatMap(({ imageURL }) => (imageURL === '' ? [] : [{ src: imageURL }])),
+    images: imageUrlsOf({ alerts }).map((src) => ({ src })),
     links: [{ href: externalURL, text: 'External URL' }],
   };
   return postIncident(job, settings.url, incident, settings.details);

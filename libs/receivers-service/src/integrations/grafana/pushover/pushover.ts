@@ -3,6 +3,7 @@ import { defineIntegration, type IntegrationDefinition } from '../../../define-i
 import { deliveryOf } from '../../../delivery.ts';
 import { ruleListUrl } from '../../../grafana-message.ts';
 import { multipartForm } from '../../../http/multipart.ts';
+import { postText } from '../../../http/post-json.ts';
 import { PUSHOVER_URL, repetitionOf, withinLimits } from '../../pushover/message.ts';
 
 /** Messages with this priority are repeated until somebody acknowledges them. */
@@ -30,11 +31,6 @@ export const pushover: IntegrationDefinition = defineIntegration(grafana.pushove
     ['html', '1'],
   ];
   const { contentType, body } = multipartForm(fields.filter(([, value]) => value !== ''));
-  const answer = await job.send({
-    method: 'POST',
-    url: PUSHOVER_URL,
-    headers: { 'Content-Type': contentType },
-    body,
-  });
+  const answer = await postText(job, PUSHOVER_URL, body, { headers: { 'Content-Type': contentType } });
   return deliveryOf(answer, context.clock.wall());
 });

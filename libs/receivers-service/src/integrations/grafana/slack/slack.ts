@@ -7,7 +7,8 @@ import {
   type SendJobFor,
 } from '../../../define-integration.ts';
 import { goJson, omitEmpty, type GoJson } from '../../../go-json.ts';
-import { GRAFANA_ICON, grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { GRAFANA_ICON, grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { truncateCodePoints } from '../../../truncate.ts';
 import { slackDelivery } from '../../slack/answer.ts';
 import { attachmentText } from '../../slack/attachment-text.ts';
@@ -19,12 +20,10 @@ type SlackJob = SendJobFor<typeof grafana.slack>;
 
 export const slack: IntegrationDefinition = defineIntegration(grafana.slack, async (job) => {
   const { settings, context } = job;
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.url || settings.endpointUrl,
+  const url = settings.url || settings.endpointUrl;
+  const answer = await postText(job, url, goJson(messageOf(job)), {
     headers: { 'Content-Type': 'application/json; charset=utf-8' },
     secretHeaders: settings.token === '' ? {} : { Authorization: `Bearer ${settings.token}` },
-    body: goJson(messageOf(job)),
     answerBytesMax: CHAT_ANSWER_BYTES_MAX,
   });
   return slackDelivery(answer, settings.recipient, context.clock.wall());
@@ -47,7 +46,7 @@ function messageOf(job: SlackJob): GoJson {
         title_link: sources.size === 1 && source !== '' ? source : ruleListUrl(data),
         text: attachmentText(job, settings.text),
         fallback: title,
-        image_url: data.alerts.find(({ imageURL }) => imageURL !== '')?.imageURL,
+        image_url: imageUrlsOf(data)[0],
         footer: truncateCodePoints(settings.footer, FOOTER_CODE_POINTS_MAX),
         footer_icon: GRAFANA_ICON,
         color: settings.color,

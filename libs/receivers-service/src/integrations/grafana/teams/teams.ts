@@ -1,6 +1,7 @@
 import { grafana } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
-import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { teamsDelivery, teamsMessage, teamsTitle } from '../../msteams/teams-message.ts';
 
 export const teams: IntegrationDefinition = defineIntegration(grafana.teams, async (job) => {
@@ -15,9 +16,7 @@ export const teams: IntegrationDefinition = defineIntegration(grafana.teams, asy
     weight: 'bolder',
     wrap: true,
   };
-  const images = data.alerts.flatMap(({ imageURL }) =>
-    imageURL === '' ? [] : [{ type: 'Image', url: imageURL }],
-  );
+  const images = imageUrlsOf(data).map((url) => ({ type: 'Image', url }));
   const button = { type: 'Action.OpenUrl', title: 'View URL', url: ruleListUrl(data) };
   const message = teamsMessage(job, settings.message, (text, imagesMax) => ({
     attachments: [
@@ -40,11 +39,6 @@ export const teams: IntegrationDefinition = defineIntegration(grafana.teams, asy
     summary: title,
     type: 'message',
   }));
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.url,
-    headers: { 'Content-Type': 'application/json' },
-    body: message.text,
-  });
+  const answer = await postText(job, settings.url, message.text);
   return teamsDelivery(answer, settings.url, context.clock.wall());
 });

@@ -2,7 +2,8 @@ import { grafana } from '@tocsin/alerting';
 import { formatForm } from '@tocsin/http-client';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
-import { grafanaDataOf, ruleListUrl } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf, ruleListUrl } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { truncateBytes } from '../../../truncate.ts';
 import { bytes, textWithin } from '../../../message-size.ts';
 
@@ -14,22 +15,20 @@ const API_URL = 'https://msgapi.threema.ch/send_simple';
 export const threema: IntegrationDefinition = defineIntegration(grafana.threema, async (job) => {
   const { settings, context } = job;
   const data = grafanaDataOf(job);
-  const images = data.alerts.flatMap(({ imageURL }) => (imageURL === '' ? [] : [`*Image:* ${imageURL}\n`]));
+  const images = imageUrlsOf(data).map((url) => `*Image:* ${url}\n`);
   const build = (description: string, imagesMax: number): string =>
     `${data.status === 'firing' ? '⚠️' : '✅'} ${truncateBytes(settings.title, TITLE_BYTES_MAX)}\n\n` +
     `*Message:*\n${description}\n*URL:* ${ruleListUrl(data)}\n${images.slice(0, imagesMax).join('')}`;
   const text = textWithin(job, bytes(TEXT_BYTES_MAX), settings.description, { build });
-  const answer = await job.send({
-    method: 'POST',
-    url: API_URL,
+  const body = formatForm([
+    ['from', settings.gateway_id],
+    ['to', settings.recipient_id],
+    ['secret', settings.api_secret],
+    // The addresses of a few images can be too long by themselves.
+    ['text', truncateBytes(text, TEXT_BYTES_MAX)],
+  ]);
+  const answer = await postText(job, API_URL, body, {
     headers: { 'Content-Type': 'application/x-www-form-urlencoded' },
-    body: formatForm([
-      ['from', settings.gateway_id],
-      ['to', settings.recipient_id],
-      ['secret', settings.api_secret],
-      // The addresses of a few images can be too long by themselves.
-      ['text', truncateBytes(text, TEXT_BYTES_MAX)],
-    ]),
   });
   return deliveryOf(answer, context.clock.wall());
 });

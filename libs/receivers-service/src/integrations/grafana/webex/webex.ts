@@ -2,7 +2,8 @@ import { grafana } from '@tocsin/alerting';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import { goJson, omitEmpty } from '../../../go-json.ts';
-import { grafanaDataOf } from '../../../grafana-message.ts';
+import { grafanaDataOf, imageUrlsOf } from '../../../grafana-message.ts';
+import { postText } from '../../../http/post-json.ts';
 import { bytes, textWithin } from '../../../message-size.ts';
 
 const MESSAGE_BYTES_MAX = 4096;
@@ -10,17 +11,14 @@ const MESSAGE_BYTES_MAX = 4096;
 export const webex: IntegrationDefinition = defineIntegration(grafana.webex, async (job) => {
   const { settings, context } = job;
   // A message can contain only one file.
-  const image = grafanaDataOf(job).alerts.find(({ imageURL }) => imageURL !== '')?.imageURL;
-  const answer = await job.send({
-    method: 'POST',
-    url: settings.api_url,
-    headers: { 'Content-Type': 'application/json' },
+  const [image] = imageUrlsOf(grafanaDataOf(job));
+  const body = goJson({
+    roomId: omitEmpty(settings.room_id),
+    markdown: textWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message),
+    files: image === undefined ? undefined : [image],
+  });
+  const answer = await postText(job, settings.api_url, body, {
     secretHeaders: settings.bot_token === '' ? {} : { Authorization: `Bearer ${settings.bot_token}` },
-    body: goJson({
-      roomId: omitEmpty(settings.room_id),
-      markdown: textWithin(job, bytes(MESSAGE_BYTES_MAX), settings.message),
-      files: image === undefined ? undefined : [image],
-    }),
   });
   return deliveryOf(answer, context.clock.wall());
 });
