@@ -11,7 +11,7 @@
  * Compiled patterns are cached in both forms, and the least recently used one is removed first. Code that holds a
  * compiled pattern can still use it after that. Its memory is then limited in regex-engine.ts.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, setNewest } from '@tocsin/kernel';
 import { utf8Length } from '@tocsin/wire';
 import type { RE2JS } from 're2js';
 import { engineCost, MeteredText, patternBudget, type PatternWork } from './regex-cost.ts';
@@ -101,15 +101,7 @@ class PatternCache<T extends PatternWork> {
   get(pattern: string, build: (pattern: string) => T): T {
     const known = this.#compiled.get(pattern);
     const value = known ?? build(pattern);
-    if (known === undefined && this.#compiled.size >= MAX_CACHED_PATTERNS) {
-      for (const oldest of this.#compiled.keys()) {
-        this.#compiled.delete(oldest);
-        break;
-      }
-    }
-    // A Map keeps the order of insertion, so adding the pattern again makes it the most recent one.
-    this.#compiled.delete(pattern);
-    this.#compiled.set(pattern, value);
+    setNewest(this.#compiled, pattern, value, MAX_CACHED_PATTERNS);
     // Cached patterns are charged, too. Otherwise it would depend on the replica whether a silence is accepted.
     patternBudget().spend(pattern, value.compileCost);
     return value;

@@ -4,6 +4,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
+import { quoteJson } from '@tocsin/templating';
 import { compareUtf8 } from '@tocsin/wire';
 
 /** JSON text that is inserted unchanged. */
@@ -65,18 +66,8 @@ function goJsonNumber(value: number): string {
 
 /** Matches texts that need no escaping, which are most. */
 const PLAIN = /^[ !#-%'-;=?-[\]-\u2027\u202a-\ud7ff\ue000-\uffff]*$/;
-const SURROGATE = /[\ud800-\udfff]/;
-const ESCAPED = /[<>&\u2028\u2029]/g;
 
-export function goJsonString(text: string): string {
-  if (PLAIN.test(text)) return `"${text}"`;
-  // Encoding as UTF-8 replaces a lone surrogate with U+FFFD. JSON.stringify would escape it instead.
-  const sendable = SURROGATE.test(text) ? text.replace(/\p{Surrogate}/gu, '\ufffd') : text;
-  return JSON.stringify(sendable).replace(
-    ESCAPED,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-}
+export const goJsonString = (text: string): string => (PLAIN.test(text) ? `"${text}"` : quoteJson(text));
 
 /**
  * Characters that Go writes differently from the cached JSON of a label set: HTML special characters and lone

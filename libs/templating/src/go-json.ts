@@ -37,7 +37,9 @@ const ESCAPED: ReadonlyMap<string, string> = new Map([
 export const escapeJson = (json: string): string =>
   json.replaceAll(/[<>&\u2028\u2029]/g, (character) => ESCAPED.get(character) ?? character);
 
-function quote(text: string): string {
+/** Returns the text as a JSON string. */
+export function quoteJson(text: string): string {
+  // Encoding as UTF-8 replaces a lone surrogate with U+FFFD. JSON.stringify would escape it instead.
   const whole = isWellFormed(text) ? text : text.replaceAll(/\p{Surrogate}/gu, '\ufffd');
   return escapeJson(JSON.stringify(whole));
 }
@@ -82,7 +84,7 @@ class Writer {
       throw new AppError('limit', `value is nested deeper than ${MAX_VALUE_DEPTH} levels`);
     this.#budget.spend(STEPS_PER_VALUE + (value instanceof GoObject && value.type.json ? value.steps : 0));
     const text = textOf(value);
-    if (text !== undefined) this.#write(quote(text));
+    if (text !== undefined) this.#write(quoteJson(text));
     else if (value === undefined || value === null) this.#write('null');
     else if (typeof value === 'boolean') this.#write(String(value));
     else if (typeof value === 'number') this.#write(numberText(value));
@@ -97,7 +99,7 @@ class Writer {
   #list(list: GoList, depth: number): void {
     if (list.type === BYTES) {
       this.#write(
-        quote(
+        quoteJson(
           encodeBase64(
             Uint8Array.from(list.items, (item) => Number(intOf(item) ?? 0n)),
             'standard',
@@ -117,7 +119,7 @@ class Writer {
   #map(map: GoMap, depth: number): void {
     this.#write('{');
     for (const [index, key] of map.keys.entries()) {
-      this.#write(`${index > 0 ? ',' : ''}${quote(key)}:`);
+      this.#write(`${index > 0 ? ',' : ''}${quoteJson(key)}:`);
       this.value(map.entries.get(key), depth + 1);
     }
     this.#write('}');
@@ -128,7 +130,7 @@ class Writer {
     let isFirst = true;
     for (const [name, field] of struct.fields) {
       if (struct.type.omitEmpty?.has(name) === true && isEmpty(field)) continue;
-      this.#write(`${isFirst ? '' : ','}${quote(struct.type.jsonName?.(name) ?? name)}:`);
+      this.#write(`${isFirst ? '' : ','}${quoteJson(struct.type.jsonName?.(name) ?? name)}:`);
       isFirst = false;
       this.value(field, depth + 1);
     }

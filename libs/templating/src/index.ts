@@ -37,5 +37,6 @@ export {
 export { GRAFANA_TEMPLATE_SET } from './grafana-templates.ts';
 export { escapeHtmlText } from './html-escapers.ts';
 export { unquote } from './literals.ts';
+export { quoteJson } from './go-json.ts';
 export { formatFloat } from './go-float.ts';
 export { GrafanaRuleTemplate, type GrafanaTemplateData } from './grafana-rule-template.ts';

@@ -56,14 +56,14 @@ export class Firewall {
   static of({ blocksPrivateAddresses, blockedNetworks }: FirewallOptions): Firewall | undefined {
     const networks = [...(blocksPrivateAddresses ? PRIVATE : []), ...blockedNetworks];
     if (networks.length === 0) return undefined;
-    return new Firewall(matcherOf(networks, BLOCK_FLAG), 'receivers (--receivers.firewall…)');
+    return new Firewall(networkMatcher(networks, BLOCK_FLAG), 'receivers (--receivers.firewall…)');
   }
 
   /** For receivers that tenants have written. It blocks at least what the one for all receivers blocks. */
   static forTenants(options: TenantFirewallOptions): Firewall {
-    const isPrivate = matcherOf(PRIVATE, BLOCK_FLAG);
-    const isBlocked = matcherOf(options.blockedNetworks, BLOCK_FLAG);
-    const isAllowed = matcherOf(options.tenantNetworks, TENANT_FLAG);
+    const isPrivate = networkMatcher(PRIVATE, BLOCK_FLAG);
+    const isBlocked = networkMatcher(options.blockedNetworks, BLOCK_FLAG);
+    const isAllowed = networkMatcher(options.tenantNetworks, TENANT_FLAG);
     return new Firewall(
       (address) =>
         isBlocked(address) || (isPrivate(address) && (options.blocksPrivateAddresses || !isAllowed(address))),
@@ -112,7 +112,8 @@ export class Firewall {
   };
 }
 
-function matcherOf(networks: readonly string[], flag: string): (address: string) => boolean {
+/** Returns a function that tells whether an IP address is in one of the networks. `flag` names them in errors. */
+export function networkMatcher(networks: readonly string[], flag: string): (address: string) => boolean {
   const list = new BlockList();
   for (const network of networks) {
     const [address = '', bits = ''] = network.split('/');

@@ -104,13 +104,5 @@ function quotedLine(line: string): string {
   return quoted;
 }
 
-const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
-const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
-
 /** `Sun, 22 Nov 2026 00:47:10 +0000` */
-export function mailDate(now: WallMs): string {
-  const date = new Date(now);
-  const time = date.toISOString().slice(11, 19);
-  const day = String(date.getUTCDate()).padStart(2, '0');
-  return `${DAYS[date.getUTCDay()]}, ${day} ${MONTHS[date.getUTCMonth()]} ${date.getUTCFullYear()} ${time} +0000`;
-}
+export const mailDate = (now: WallMs): string => new Date(now).toUTCString().replace('GMT', '+0000');

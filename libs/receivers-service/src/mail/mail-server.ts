@@ -49,16 +49,7 @@ export function mailAddressOf(smarthost: string): Pick<SmtpServer, 'host' | 'por
 }
 
 /** Rejects with AppError if a file cannot be read. */
-export async function smtpServerOf(
-  { tls, hello, encryption, login, host, port }: MailServer,
+export const smtpServerOf = async (
+  { tls, from: _, ...server }: MailServer,
   context: SendContext,
-): Promise<SmtpServer> {
-  return {
-    hello,
-    encryption,
-    ...(login === undefined ? {} : { login }),
-    host,
-    port,
-    ...(tls === undefined ? {} : { tls: await tlsOf(tls, context) }),
-  };
-}
+): Promise<SmtpServer> => (tls === undefined ? server : { ...server, tls: await tlsOf(tls, context) });

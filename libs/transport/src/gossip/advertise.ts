@@ -11,11 +11,12 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { formatHostPort, parseHostPort, resolvePeer, type Resolver } from '@tocsin/cluster';
 import { AppError, messageOf, withTimeout, type HostPort, type Timers } from '@tocsin/kernel';
 import { formatIp, parseIp } from '@tocsin/wire';
+import { networkMatcher } from '../firewall.ts';
 import { isLoopbackHost } from '../listen-address.ts';
 
 export interface InterfaceAddress {
@@ -174,13 +175,7 @@ const PRIVATE_RANGES = [
   'fc00::/7',
 ];
 
-function isPrivate(address: string): boolean {
-  const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIP(ip) === 4 ? 'ipv4' : 'ipv6');
-  const ranges = new BlockList();
-  for (const [network = '', bits] of PRIVATE_RANGES.map((range) => range.split('/')))
-    ranges.addSubnet(network, Number(bits), familyOf(network));
-  return ranges.check(address, familyOf(address));
-}
+const isPrivate = (address: string): boolean => networkMatcher(PRIVATE_RANGES, 'private ranges')(address);
 
 // Prefer the interface of the default route, then IPv4, then the smaller network.
 const rank = (all: readonly InterfaceAddress[], defaultInterface: string): InterfaceAddress[] =>

@@ -41,11 +41,12 @@ import { openTransport, type GossipTransport, type OpenTransport, type Transport
 /**
  * When replicas exchange alerts. With `if-private`, only when nobody else can read or send gossip messages.
  */
-export type AlertExchangeRule = 'if-private' | 'always';
+type AlertExchangeRule = 'if-private' | 'always';
 
 /** The data that the main thread passes to the worker. */
 export interface GossipThreadData {
   readonly config: GossipConfig;
+  /** `--cluster.allow-insecure-public-advertise-address-discovery` */
   readonly allowsPublicAdvertise: boolean;
   /** If given, members communicate through this server instead of gossip. */
   readonly bus?: BusSettings;

@@ -5,30 +5,14 @@
  * a worker thread, and the main thread has a client for it (docs/architecture.md).
  */
 import { MessageChannel, Worker, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
-import {
-  clusterClient,
-  type ClusterPort,
-  type FromWorker,
-  type GossipConfig,
-  type MainPort,
-} from '@tocsin/cluster';
+import { clusterClient, type ClusterPort, type FromWorker, type MainPort } from '@tocsin/cluster';
 import type { Logger, Meter, Timers } from '@tocsin/kernel';
-import type { BusSettings } from '../bus/bus-settings.ts';
-import type { AlertExchangeRule, GossipThreadData } from './gossip-thread.ts';
+import type { GossipThreadData } from './gossip-thread.ts';
 import { Stamps, sharedClock } from './stamps.ts';
-import type { GossipTransport } from './wire.ts';
 
-interface MemberlistClusterOptions {
-  readonly config: GossipConfig;
+interface MemberlistClusterOptions extends Omit<GossipThreadData, 'stamps' | 'port'> {
   /** The bundled entry file of the worker thread. */
   readonly workerUrl: URL;
-  /** `--cluster.allow-insecure-public-advertise-address-discovery` */
-  readonly allowsPublicAdvertise: boolean;
-  /** If given, members communicate through this server instead of gossip. */
-  readonly bus?: BusSettings;
-  readonly transport: GossipTransport;
-  /** If missing, replicas never exchange alerts. */
-  readonly alertExchange?: AlertExchangeRule;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly meter: Meter;
