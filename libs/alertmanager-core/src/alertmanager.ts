@@ -8,7 +8,7 @@
 import { clusterMetrics, type ClusterView } from '@tocsin/cluster';
 import {
   AppError,
-  groupCommitter,
+  GroupCommitter,
   Lifecycle,
   messageOf,
   runInOrder,
@@ -149,7 +149,7 @@ export async function startCore<Feature extends CoreFeature>(
     });
 
   life.onStop('close the store', 5_000, () => store.close());
-  const committer = groupCommitter(store, { timers, random, logger, meter });
+  const committer = new GroupCommitter(store, { timers, random, logger, meter });
   life.onStop('write the last state', 10_000, () => committer.close(9_000));
 
   const receivers = new ReceiversClient(parts.receivers, parts);

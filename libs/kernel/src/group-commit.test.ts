@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AppError } from './errors.ts';
-import { groupCommitter, groupCommitMetrics } from './group-commit.ts';
-import type { GroupCommitDeps, GroupCommitLimits, GroupCommitter } from './group-commit.ts';
+import { GroupCommitter, groupCommitMetrics } from './group-commit.ts';
+import type { GroupCommitDeps, GroupCommitLimits } from './group-commit.ts';
 import type { Meter, MetricSpec } from './metrics.ts';
 import type { Logger, Random } from './seams.ts';
 import type { StateKind, StateRow } from './state-store.ts';
@@ -90,7 +90,7 @@ function setUp(limits: Partial<GroupCommitLimits> = {}): {
   const timers = handTimers();
   const meter = countingMeter();
   return {
-    committer: groupCommitter(store, { timers, random, logger, meter }, limits),
+    committer: new GroupCommitter(store, { timers, random, logger, meter }, limits),
     store,
     timers,
     meter,
@@ -104,7 +104,7 @@ const keysOf = (rows: readonly StateRow[] | undefined): readonly string[] =>
   (rows ?? []).map(({ key }) => key);
 const outage = new AppError('unavailable', 'the database is unreachable');
 
-describe('groupCommitter', () => {
+describe('GroupCommitter', () => {
   it('stores a single row at once, and resolves after the store has acknowledged it', async () => {
     const { committer, store } = setUp();
     let isStored = false;
@@ -243,7 +243,7 @@ describe('groupCommitter', () => {
       },
     };
     const { timers, meter } = setUp();
-    const committer = groupCommitter(picky, { timers, random, logger, meter });
+    const committer = new GroupCommitter(picky, { timers, random, logger, meter });
     const outcomes = await Promise.allSettled(
       ['a', 'b', 'bad', 'c', 'd'].map((key) => committer.write('alert', row(key))),
     );

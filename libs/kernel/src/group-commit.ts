@@ -86,48 +86,24 @@ export interface RowWaiter {
   readonly reject: (cause: unknown, row: StateRow) => void;
 }
 
-export interface GroupCommitter {
-  /**
-   * Resolves when this version of the row, or a newer one of the same key, is durable. While the store is
-   * unreachable this waits without a limit, so callers that cannot wait need their own timeout. Rejects with
-   * AppError `limit` (queue full), `invalid` (the store rejects this row) or `unavailable` (closed before the
-   * row was stored).
-   */
-  write(kind: StateKind, row: StateRow): Promise<void>;
-  /**
-   * Like `write`, but without a promise for each row, which costs more than storing it. A row that is written `later` may
-   * wait a second for others. A crash in that time loses it.
-   */
-  enqueue(kind: StateKind, row: StateRow, waiter: RowWaiter, when?: 'now' | 'later'): void;
-  /** The number of rows that are not yet acknowledged. */
-  readonly queuedRows: number;
-  /** Resolves when all rows that are queued now have been acknowledged or rejected. Never rejects. */
-  flush(): Promise<void>;
-  /** Rejects new rows, tries to store the queued ones for at most `budgetMs`, and then rejects the rest. */
-  close(budgetMs: number): Promise<void>;
-}
-
-export function groupCommitter(
-  store: Pick<StateStore, 'merge'>,
-  deps: GroupCommitDeps,
-  limits: Partial<GroupCommitLimits> = {},
-): GroupCommitter {
-  return new Committer(store, deps, { ...groupCommitLimits, ...limits });
-}
-
 interface Queued {
   row: StateRow;
   readonly waiters: RowWaiter[];
 }
 
-class Committer implements GroupCommitter {
+export class GroupCommitter {
   readonly #store: Pick<StateStore, 'merge'>;
   readonly #deps: GroupCommitDeps;
   readonly #limits: GroupCommitLimits;
   readonly #queues = new Map<StateKind, KindQueue>();
   #closing: Promise<void> | undefined;
 
-  constructor(store: Pick<StateStore, 'merge'>, deps: GroupCommitDeps, limits: GroupCommitLimits) {
+  constructor(
+    store: Pick<StateStore, 'merge'>,
+    deps: GroupCommitDeps,
+    given: Partial<GroupCommitLimits> = {},
+  ) {
+    const limits = { ...groupCommitLimits, ...given };
     assert(
       limits.batchRowsMax >= 1 && limits.queuedRowsMax >= 1,
       'group commit needs capacity for at least one row',
@@ -143,10 +119,20 @@ class Committer implements GroupCommitter {
     });
   }
 
+  /**
+   * Resolves when this version of the row, or a newer one of the same key, is durable. While the store is
+   * unreachable this waits without a limit, so callers that cannot wait need their own timeout. Rejects with
+   * AppError `limit` (queue full), `invalid` (the store rejects this row) or `unavailable` (closed before the
+   * row was stored).
+   */
   write(kind: StateKind, row: StateRow): Promise<void> {
     return new Promise((resolve, reject) => this.enqueue(kind, row, { resolve, reject }));
   }
 
+  /**
+   * Like `write`, but without a promise for each row, which costs more than storing it. A row that is written `later` may
+   * wait a second for others. A crash in that time loses it.
+   */
   enqueue(kind: StateKind, row: StateRow, waiter: RowWaiter, when: 'now' | 'later' = 'now'): void {
     if (this.#closing !== undefined)
       return waiter.reject(new AppError('unavailable', `state row "${kind}": the committer is closed`), row);
@@ -158,16 +144,19 @@ class Committer implements GroupCommitter {
     queue.add(row, waiter, when === 'later');
   }
 
+  /** The number of rows that are not yet acknowledged. */
   get queuedRows(): number {
     let rows = 0;
     for (const queue of this.#queues.values()) rows += queue.length;
     return rows;
   }
 
+  /** Resolves when all rows that are queued now have been acknowledged or rejected. Never rejects. */
   async flush(): Promise<void> {
     await Promise.all([...this.#queues.values()].map((queue) => queue.settled()));
   }
 
+  /** Rejects new rows, tries to store the queued ones for at most `budgetMs`, and then rejects the rest. */
   close(budgetMs: number): Promise<void> {
     return (this.#closing ??= this.#close(budgetMs));
   }

@@ -5,8 +5,8 @@
  * instance has one row, whose version is the evaluation time. All replicas write the same rows at the same
  * times, and the store keeps the newest. Each kind of rule has its own encoding.
  */
-import { append, delay, groupCommitter, messageOf } from '@tocsin/kernel';
-import type { GroupCommitter, Logger, Meter, Random, StateStore, Timers, WallMs } from '@tocsin/kernel';
+import { append, delay, GroupCommitter, messageOf } from '@tocsin/kernel';
+import type { Logger, Meter, Random, StateStore, Timers, WallMs } from '@tocsin/kernel';
 import type { GrafanaRule, Rule, RuleGroup } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import type { Tenant } from '@tocsin/model';
@@ -75,7 +75,7 @@ export class InstanceStore {
     this.#deps = deps;
     this.#tenant = tenant;
     this.#outageToleranceMs = outageToleranceMs;
-    this.#committer = groupCommitter(deps.store, deps);
+    this.#committer = new GroupCommitter(deps.store, deps);
     deps.meter.declare({ ...restoreMetrics });
   }
 

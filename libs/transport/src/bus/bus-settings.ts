@@ -26,10 +26,10 @@ export function hasBusLogin(settings: BusSettings): boolean {
 export async function makeBus(settings: BusSettings): Promise<Bus> {
   const tls = settings.tls === undefined ? {} : { tls: await readBusTls(settings.tls) };
   if ('redis' in settings) {
-    const { redisBus } = await import('../redis/redis-bus.ts');
-    return redisBus({ ...settings.redis, ...tls });
+    const { RedisBus } = await import('../redis/redis-bus.ts');
+    return new RedisBus({ ...settings.redis, ...tls });
   }
-  const { natsBus } = await import('./nats-bus.ts');
+  const { NatsBus } = await import('./nats-bus.ts');
   const credentials = (await readPem(settings.nats.credentialsPath)) ?? '';
-  return natsBus({ ...settings.nats, credentials, ...tls });
+  return new NatsBus({ ...settings.nats, credentials, ...tls });
 }

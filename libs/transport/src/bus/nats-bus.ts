@@ -33,11 +33,7 @@ const RETRY_MS = 250;
 const PING_MS = 2000;
 const FIRST_RETRY_MS = { first: 100, last: 1000 };
 
-export function natsBus(options: NatsBusOptions): Bus {
-  return new NatsBus(options);
-}
-
-class NatsBus implements Bus {
+export class NatsBus implements Bus {
   readonly kind = 'nats';
   readonly #options: NatsBusOptions;
   readonly #prefix: string;

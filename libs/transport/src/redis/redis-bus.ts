@@ -44,11 +44,7 @@ const CONNECT_TIMEOUT_MS = 3000;
 const DEAD_SOCKET_MS = 5000;
 const RETRY_MS = { first: 50, last: 1000 };
 
-export function redisBus(options: RedisBusOptions): Bus {
-  return new RedisBus(options);
-}
-
-class RedisBus implements Bus {
+export class RedisBus implements Bus {
   readonly kind = 'redis';
   readonly #options: RedisBusOptions;
   readonly #prefix: string;
