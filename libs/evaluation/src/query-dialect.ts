@@ -6,8 +6,6 @@ import { withoutStrings } from './without-strings.ts';
 
 export interface QueryDialect {
   readonly name: 'MetricsQL' | 'LogQL';
-  /** The data source that understands it. */
-  readonly source: 'VictoriaMetrics' | 'Loki';
 }
 
 /** Undefined if there is no sign of another language than PromQL. */
@@ -15,10 +13,10 @@ export function dialectOf(expr: string): QueryDialect | undefined {
   const code = withoutStrings(expr);
   // PromQL has no pipes, no comparison of a selector with a text, and none of these functions.
   if (/\||\}\s*!(?:=|~)\s*""|\b(?:bytes_rate|bytes_over_time|rate_counter)\s*\(/.test(code))
-    return { name: 'LogQL', source: 'Loki' };
+    return { name: 'LogQL' };
   const calls = [...code.matchAll(/\b([a-z_]\w*)\s*\(/gi)].map(([, name = '']) => name.toLowerCase());
   const isMetricsQl = calls.some((name) => METRICSQL_FUNCTIONS.has(name)) || METRICSQL_SYNTAX.test(code);
-  return isMetricsQl ? { name: 'MetricsQL', source: 'VictoriaMetrics' } : undefined;
+  return isMetricsQl ? { name: 'MetricsQL' } : undefined;
 }
 
 const METRICSQL_SYNTAX = new RegExp(

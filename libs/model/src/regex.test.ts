@@ -140,17 +140,6 @@ describe('compileRegex', () => {
     }
   });
 
-  it('splits like Go', () => {
-    expect(compileRegex('a').split('banana')).toEqual(['b', 'n', 'n', '']);
-    expect(compileRegex('a').split('banana', 2)).toEqual(['b', 'nana']);
-    expect(compileRegex('a').split('banana', 0)).toEqual([]);
-    expect(compileRegex('z+').split('pizza')).toEqual(['pi', 'a']);
-    expect(compileRegex('a*').split('abaabaccadaaae', 5)).toEqual(['', 'b', 'b', 'c', 'cadaaae']);
-    expect(compileRegex('').split('ab')).toEqual(['a', 'b']);
-    expect(compileRegex('a').split('')).toEqual(['']);
-    expect(compileRegex('').split('')).toEqual([]);
-  });
-
   it('finds matches that do not overlap, and keeps the text between them', () => {
     fc.assert(
       fc.property(pattern, value, (source, text) => {
@@ -168,7 +157,6 @@ describe('compileRegex', () => {
         }
         expect(regex.replaceAll(text, '${0}')).toBe(text);
         expect(regex.findAll(text).length > 0).toBe(regex.test(text));
-        expect(regex.findAll(text, 1)).toEqual(regex.findAll(text).slice(0, 1));
       }),
     );
   });

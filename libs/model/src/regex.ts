@@ -43,19 +43,14 @@ interface RegexMatch {
   readonly groups: readonly (string | undefined)[];
 }
 
-/** Searches in a text. Replacing and splitting work like in Go's regexp package. */
+/** Searches in a text. Replacing works like in Go's regexp package. */
 export interface Regex extends Readonly<PatternWork> {
   readonly pattern: string;
   test(text: string): boolean;
-  /**
-   * Returns matches from left to right that do not overlap, and no empty match directly after another one. At most
-   * `limit` matches, or all if it is negative.
-   */
-  findAll(text: string, limit?: number): readonly RegexMatch[];
+  /** Returns matches from left to right that do not overlap, and no empty match directly after another one. */
+  findAll(text: string): readonly RegexMatch[];
   /** Replaces `$1`, `${1}`, `$name`, `${name}` and `$$` in `template`. An unknown group is empty. */
   replaceAll(text: string, template: string): string;
-  /** Returns at most `limit` parts: none if it is 0, all if it is negative. */
-  split(text: string, limit?: number): readonly string[];
 }
 
 /**
@@ -145,7 +140,7 @@ function buildRegex(pattern: string): Regex {
   checkLength(pattern);
   const compileCost = searchCompileCost(pattern);
   const { engine, names } = patternBudget().compile(pattern, compileCost, () => compileEngine(pattern));
-  const findAll = (text: string, limit = -1): readonly RegexMatch[] => findMatches(engine, text, limit);
+  const findAll = (text: string): readonly RegexMatch[] => findMatches(engine, text);
   return {
     pattern,
     compileCost,
@@ -162,17 +157,15 @@ function buildRegex(pattern: string): Regex {
       }
       return result + text.slice(at);
     },
-    split: (text, limit = -1) =>
-      text === '' && pattern !== '' && limit !== 0 ? [''] : splitText(findAll, text, limit),
   };
 }
 
-function findMatches(engine: RE2JS, text: string, limit: number): readonly RegexMatch[] {
+function findMatches(engine: RE2JS, text: string): readonly RegexMatch[] {
   const found: RegexMatch[] = [];
   const matcher = engine.matcher(new MeteredText(text) as unknown as string);
   let from = 0;
   let lastEnd = -1;
-  while (from <= text.length && (limit < 0 || found.length < limit) && matcher.find(from)) {
+  while (from <= text.length && matcher.find(from)) {
     const start = matcher.start();
     const end = matcher.end();
     if (end > start || start !== lastEnd) {
@@ -187,25 +180,6 @@ function findMatches(engine: RE2JS, text: string, limit: number): readonly Regex
     from = end > start ? end : end + ((text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1);
   }
   return found;
-}
-
-function splitText(
-  findAll: (text: string, limit?: number) => readonly RegexMatch[],
-  text: string,
-  limit: number,
-): readonly string[] {
-  if (limit === 0) return [];
-  const parts: string[] = [];
-  let begin = 0;
-  let end = 0;
-  for (const match of findAll(text, limit)) {
-    if (limit > 0 && parts.length === limit - 1) break;
-    end = match.start;
-    if (match.end !== 0) parts.push(text.slice(begin, end));
-    begin = match.end;
-  }
-  if (end !== text.length) parts.push(text.slice(begin));
-  return parts;
 }
 
 type TemplatePart = string | { readonly group: string };

@@ -22,8 +22,7 @@ const falses: ReadonlySet<string> = new Set(['0', 'f', 'false', 'no', 'n', 'off'
 /** `texts` contains exactly one item, except for lists. */
 export function parseSetting(spec: SettingSpec, texts: readonly string[]): ReadSetting {
   if (spec.type === 'list') {
-    if (texts.length > (spec.itemsMax ?? settingItemsMax))
-      return { isValid: false, invalidText: `${texts.length} items` };
+    if (texts.length > settingItemsMax) return { isValid: false, invalidText: `${texts.length} items` };
     const invalid = texts.find((text) => !isItem(spec.of ?? 'string', text));
     return invalid === undefined ? valid(texts) : { isValid: false, invalidText: invalid };
   }
@@ -132,7 +131,7 @@ export function expectedOf(spec: SettingSpec): string {
     case 'enum':
       return `one of ${spec.values.join(', ')}`;
     case 'list':
-      return `a list of at most ${spec.itemsMax ?? settingItemsMax} items, each ${listItem[spec.of ?? 'string']}`;
+      return `a list of at most ${settingItemsMax} items, each ${listItem[spec.of ?? 'string']}`;
     default:
       return unreachable(spec);
   }

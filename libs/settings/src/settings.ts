@@ -103,7 +103,6 @@ export type SettingSpec = Common &
         readonly of?: 'string' | 'path' | 'address' | 'url';
         readonly default: readonly string[];
         readonly isSplit?: boolean;
-        readonly itemsMax?: number;
       }
   );
 

@@ -19,12 +19,11 @@ export const loadingOf = (
   readDocument: readYaml,
 });
 
-/** Loads a file, or else `text` under that name. Its secrets may be absent. An error in it gives exit code 1. */
+/** Loads a file. Its secrets may be absent. An error in it gives exit code 1. */
 export async function readForReplay(
   file: string,
   args: Arguments,
   deps: CommandDeps,
-  text?: string,
 ): Promise<ReplayConfiguration> {
   const { readTemplates, readText } = deps.files;
   const loading = loadingOf(args);
@@ -32,7 +31,7 @@ export async function readForReplay(
   try {
     return await loadForReplay({
       name: file,
-      written: text ?? (await readText(file)),
+      written: await readText(file),
       ...loading,
       environment: deps.sources.variables.env,
       readTemplates: (globs) => readTemplates(globs, folder),

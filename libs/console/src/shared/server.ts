@@ -91,12 +91,10 @@ const ERROR_CHARS_MAX = 1_000;
 /** The server has answered with an error. */
 export class RequestError extends Error {
   readonly status: number;
-  readonly body: string;
 
   constructor(status: number, body: string) {
     super(errorTextOf(body).slice(0, ERROR_CHARS_MAX) || `HTTP status ${status}`);
     this.status = status;
-    this.body = body;
   }
 }
 
