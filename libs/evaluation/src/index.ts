@@ -21,23 +21,9 @@ export * from './selector.ts';
 export * from './exposition-format.ts';
 export * from './expressions/value.ts';
 export * from './grafana/rule.ts';
-export {
-  checkUid,
-  decodeGrafanaGroup,
-  decodeGrafanaRule,
-  fieldAt,
-  folderUidOf,
-  notificationSettingsOf,
-} from './grafana/rule-decoder.ts';
+export * from './grafana/rule-decoder.ts';
 export { encodeGrafanaGroup, encodeGrafanaRule } from './grafana/rule-encoder.ts';
-export {
-  decodeProvisioningFile,
-  encodeProvisioningFile,
-  interpolated,
-  orgIdOf,
-  unknownSections,
-} from './grafana/provisioning-file.ts';
-export type { ProvisionedRules } from './grafana/provisioning-file.ts';
+export * from './grafana/provisioning-file.ts';
 export { MODEL_FIELDS } from './grafana/rule-formats.ts';
 export type { RuleFormat } from './grafana/rule-formats.ts';
 export * from './expressions/pipeline.ts';
@@ -47,11 +33,4 @@ export * from './grafana/alert.ts';
 export * from './grafana/instance-record.ts';
 export { stateFingerprint } from './grafana/state-fingerprint.ts';
 export * from './grafana/expand.ts';
-export {
-  exportPrometheusGroup,
-  importPrometheusGroup,
-  lostInExport,
-  lostInImport,
-  ruleFileJson,
-} from './grafana/prometheus-import.ts';
-export type { PrometheusImport } from './grafana/prometheus-import.ts';
+export * from './grafana/prometheus-import.ts';

@@ -1,8 +1,7 @@
 export * from './settings.ts';
 export * from './scheduler.ts';
 export * from './metrics.ts';
-export { startTenants } from './tenants/tenants.ts';
-export type { TenantList } from './tenants/tenants.ts';
+export * from './tenants/tenants.ts';
 export { schedulerRouteOf } from './scheduler-http.ts';
 export { parseRulesFlag } from './rules/rules-flag.ts';
 export { commonSettings, decodeDataSources, openDataSource } from './sources/source-file.ts';
@@ -13,14 +12,7 @@ export { sourceTypes } from './sources/source-types.ts';
 export { SeriesAnswer } from './sources/series-answer.ts';
 export { RuleBook } from './edited-rules/rule-book.ts';
 export { loadRuleSet } from './rules/rule-set.ts';
-export {
-  invalidTemplates,
-  promqlProblem,
-  rulesOf,
-  ruleWarnings,
-  unreducedQueries,
-} from './rules/rule-queries.ts';
-export type { RuleQuery, RuleWithQueries } from './rules/rule-queries.ts';
+export * from './rules/rule-queries.ts';
 export { missingMetrics } from './rules/missing-metrics.ts';
 export type {
   ConfigurationFiles,
@@ -32,19 +24,16 @@ export type {
 } from './rules/rule-set.ts';
 export { rowHistoryStore } from './history/row-history-store.ts';
 export { fixedAlertmanagers } from './alertmanagers/alertmanager-link.ts';
-export { discoverAlertmanagers } from './alertmanagers/alertmanager-discovery.ts';
-export type { AlertmanagerDiscovery, ConfigurationText } from './alertmanagers/alertmanager-discovery.ts';
+export * from './alertmanagers/alertmanager-discovery.ts';
 export { documentsIn, lineOf } from './rules/loaded-file.ts';
 export type { FileDeps, FileText, LoadedFile } from './rules/loaded-file.ts';
 export type { SchedulerDirectory } from './ownership/peer-schedulers.ts';
 export { replicationFactorOf } from './ownership/owners.ts';
 export type { Sharing } from './ownership/ownership.ts';
-export { backtest } from './replay/backtest.ts';
-export type { BacktestedRule, Firing } from './replay/backtest.ts';
+export * from './replay/backtest.ts';
 export { TestSource } from './replay/test-source.ts';
 export { isProvisioning, loadFileFor } from './replay/rule-files.ts';
-export { runRuleTest } from './replay/run-test.ts';
-export type { Message, TestDeps, TestResult } from './replay/run-test.ts';
+export * from './replay/run-test.ts';
 export { decodeTestFile } from './replay/test-file.ts';
 export type { RuleTest, TestFile } from './replay/test-file.ts';
 export type { ReplayDeps } from './replay/replay.ts';

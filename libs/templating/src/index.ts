@@ -1,20 +1,9 @@
 export { TemplateSet, type ExecuteOptions, type FunctionTable, type Template } from './template.ts';
-export {
-  checkRuleTemplate,
-  RuleTemplate,
-  type KnownQueries,
-  type RuleTemplateData,
-} from './rule-template.ts';
+export * from './rule-template.ts';
 export { PROMETHEUS_FUNCTIONS, type TemplateSample } from './prometheus-functions.ts';
 export { nodeText } from './ast.ts';
 export { watchTemplateWork } from './limits.ts';
-export {
-  BUDGET_SPENT,
-  lengthOfPairs,
-  stepsForAlerts,
-  TemplateBudget,
-  TemplateReserve,
-} from './template-budget.ts';
+export * from './template-budget.ts';
 export * from './values.ts';
 export { timeOf } from './go-time.ts';
 export { duration } from './go-duration.ts';
@@ -28,12 +17,7 @@ export {
 } from './notification-data.ts';
 export { routeLabelFunctions } from './route-labels.ts';
 export { DEFAULT_TEMPLATE_SET } from './default-templates.ts';
-export {
-  grafanaNotificationOf,
-  grafanaNotificationValue,
-  type GrafanaAlert,
-  type GrafanaNotificationData,
-} from './grafana-notification.ts';
+export * from './grafana-notification.ts';
 export { GRAFANA_TEMPLATE_SET } from './grafana-templates.ts';
 export { escapeHtmlText } from './html-escapers.ts';
 export { unquote } from './literals.ts';
