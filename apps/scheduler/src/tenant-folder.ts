@@ -8,7 +8,7 @@ import { fieldAt, orgIdOf } from '@tocsin/evaluation';
 import { append, AppError, messageOf, withTimeout, type Timers } from '@tocsin/kernel';
 import { dataSourceFilesIn, isFolder, provisioningFilesIn, readTextFile, readYaml } from '@tocsin/runtime';
 import type { ConfigurationFiles, ConfigurationSource, TenantList } from '@tocsin/scheduler-service';
-import { DocumentErrors, Field, type VariableLookup } from '@tocsin/settings';
+import { Field, type VariableLookup } from '@tocsin/settings';
 import { configurationFiles, textOf } from './rule-files.ts';
 
 /** Hidden files are ignored, because editors and Kubernetes create them. */
@@ -108,14 +108,13 @@ export class TenantFolder {
   }
 
   #organisationsIn(text: string): ReadonlySet<string> {
-    const errors = new DocumentErrors();
-    const root = Field.root(readYaml(text), errors);
+    const root = Field.root(readYaml(text));
     const items = ['datasources', 'groups', 'deleteRules'].flatMap((name) => {
       const section = root.isNull ? undefined : fieldAt(root, name);
       return section === undefined || section.isNull ? [] : (section.items() ?? []);
     });
     const names = new Set(items.map((item) => String(orgIdOf(item, this.#variables))));
-    if (names.size === 0) errors.throwIfAny();
+    if (names.size === 0) root.errors.throwIfAny();
     return names;
   }
 }

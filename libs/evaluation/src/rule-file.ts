@@ -279,16 +279,8 @@ function evaluationOffsetOf(fields: GroupFields, intervalMs: number): Pick<RuleG
   return aligned ? { evaluationOffsetMs: 0 } : {};
 }
 
-function durationOf(field: Field | undefined): number | undefined {
-  if (field === undefined || field.isNull) return undefined;
-  const text = field.string();
-  if (text === undefined) return undefined;
-  try {
-    return parseDuration(text);
-  } catch (cause) {
-    return field.fail(messageOf(cause));
-  }
-}
+const durationOf = (field: Field | undefined): number | undefined =>
+  field === undefined || field.isNull ? undefined : field.parsed(parseDuration);
 
 function labelsOf(field: Field | undefined): LabelSet {
   const pairs: LabelPair[] = [];

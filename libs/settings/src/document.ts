@@ -199,7 +199,7 @@ export class Field {
     this.errors = errors;
   }
 
-  static root(node: DocNode, errors: DocumentErrors): Field {
+  static root(node: DocNode, errors: DocumentErrors = new DocumentErrors()): Field {
     return new Field(node, '', errors);
   }
 

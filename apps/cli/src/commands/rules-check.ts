@@ -10,7 +10,7 @@ import {
   type LoadedFile,
   type LoadedGroup,
 } from '@tocsin/scheduler-service';
-import { DocumentErrors, Field } from '@tocsin/settings';
+import { Field } from '@tocsin/settings';
 import { CommandFailure, outputOf, printJson, type Command } from '../command.ts';
 import { printable } from '../output/table.ts';
 import { checkQuery, LANGUAGES, type QueryFinding } from '../rules/query-check.ts';
@@ -137,7 +137,7 @@ function dataSourcesIn(
   if (typeof text !== 'string' || !text.includes('datasources')) return undefined;
   let root: Field;
   try {
-    root = Field.root(readDocument(text), new DocumentErrors());
+    root = Field.root(readDocument(text));
   } catch {
     // The error is already among the problems of the file.
     return undefined;

@@ -97,7 +97,7 @@ async function importedGroups(
   const { groups, errors, warnings } = decoded(document, file);
   refuse(file, errors);
   for (const warning of warnings) warn(lineOf(file, warning), deps);
-  const written = fieldAt(Field.root(document, new DocumentErrors()), 'groups')?.items() ?? [];
+  const written = fieldAt(Field.root(document), 'groups')?.items() ?? [];
   const folder = args.text('folder') || (file.split('/').at(-1) ?? file).replace(/\.\w+$/, '');
   return groups.flatMap((group) => {
     // Positions differ, because groups of unsupported types are left out.

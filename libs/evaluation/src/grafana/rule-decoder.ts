@@ -396,7 +396,7 @@ export function notificationSettingsOf(field: Field | undefined): NotificationSe
 
 function writtenTimingsOf(settings: Field | undefined): Pick<GrafanaAlertRule, 'writtenTimings'> {
   // `notificationSettingsOf` reports the errors.
-  const quiet = settings && Field.root(settings.node, new DocumentErrors());
+  const quiet = settings && Field.root(settings.node);
   const entries = ['group_wait', 'group_interval', 'repeat_interval'].flatMap((name) => {
     const field = quiet && fieldAt(quiet, name);
     const [ms, text = ''] = [durationOf(field), field?.string()];

@@ -1,7 +1,7 @@
 /** Implements the part of Grafana's API for folders that Terraform uses. Folders contain rules and other folders. */
 import { checkUid, fieldAt } from '@tocsin/evaluation';
 import { AppError, type RuleChange } from '@tocsin/kernel';
-import { Field, DocumentErrors } from '@tocsin/settings';
+import { Field } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { folderKey, keyOf, textOf, type EditedFolder } from '../edited-rules/definition.ts';
 import { checkNotProvisioned, grafanaGroups } from './catalogue.ts';
@@ -195,8 +195,7 @@ function page(call: ApiCall, deps: RuleApiDeps, isWanted: (folder: Folder) => bo
 
 /** Throws AppError `invalid`. */
 function readFolder(call: ApiCall): EditedFolder {
-  const errors = new DocumentErrors();
-  const root = Field.root(call.body(), errors);
+  const root = Field.root(call.body());
   const textAt = (name: string): string => fieldAt(root, name)?.string()?.trim() ?? '';
   const folder = {
     kind: 'folder',
@@ -204,7 +203,7 @@ function readFolder(call: ApiCall): EditedFolder {
     title: textAt('title'),
     parentUid: textAt('parentUid'),
   } as const;
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   const { length } = folder.title;
   if (length === 0 || length > TITLE_CHARS_MAX)
     throw AppError.invalid(`title: expected 1 to ${TITLE_CHARS_MAX} characters, found ${length}`);

@@ -2,7 +2,7 @@
 import { decodeGrafanaGroup, decodeGrafanaRule, fieldAt, checkUid } from '@tocsin/evaluation';
 import type { GrafanaGroup, GrafanaRule, RuleFormat } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
-import { Field, DocumentErrors } from '@tocsin/settings';
+import { Field } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { grafanaGroups } from './catalogue.ts';
 import { foldersOf, type Folder } from './folders.ts';
@@ -34,11 +34,10 @@ export function readGroup(
   format: RuleFormat,
   deps: RuleApiDeps,
 ): GroupBody {
-  const errors = new DocumentErrors();
-  const field = Field.root(body, errors);
+  const field = Field.root(body);
   const known = new Map<string, number>();
   const group = decodeGrafanaGroup(field, folderOf(deps, folderUid), decodingOf(folderUid, format, deps));
-  errors.throwIfAny();
+  field.errors.throwIfAny();
   if (group === undefined) throw AppError.invalid('expected a group');
   for (const [index, each] of (fieldAt(field, 'rules')?.items() ?? []).entries()) {
     const version = versionOf(each, format);
@@ -59,8 +58,7 @@ export interface RuleBody {
  * Reads a rule in the format of the provisioning API. If `uid` is not empty, it replaces the one in the body.
  */
 export function readRule(body: DocNode, uid: string, deps: RuleApiDeps): RuleBody {
-  const errors = new DocumentErrors();
-  const field = Field.root(body, errors);
+  const field = Field.root(body);
   const textAt = (name: string): string => fieldAt(field, name)?.string() ?? '';
   const folderUid = textAt('folderUID');
   const groupName = textAt('ruleGroup');
@@ -68,7 +66,7 @@ export function readRule(body: DocNode, uid: string, deps: RuleApiDeps): RuleBod
   if (groupName === '') (fieldAt(field, 'ruleGroup') ?? field).fail('expected a ruleGroup');
   const decoding = decodingOf(folderUid, 'provisioning', deps);
   const rule = decodeGrafanaRule(field, uid === '' ? decoding : { ...decoding, newUid: () => uid }, 'rule');
-  errors.throwIfAny();
+  field.errors.throwIfAny();
   if (rule === undefined) throw AppError.invalid('expected a rule');
   const version = versionOf(field, 'provisioning');
   const named = uid === '' ? rule : { ...rule, uid };

@@ -8,7 +8,7 @@ import type { GrafanaGroup } from '@tocsin/evaluation';
 import { AppError, BODY_BYTES } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { formatMillis, formatNanos, instantOf } from '@tocsin/model';
-import { Field, DocumentErrors } from '@tocsin/settings';
+import { Field } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { requireTestableSources } from '../access/testable-sources.ts';
 import { checkRuleSize } from '../edited-rules/rule-size.ts';
@@ -77,13 +77,12 @@ function isolated(loaded: LoadedGroup, deps: RuleApiDeps): LoadedGroup {
 }
 
 function grafanaTrial(body: DocNode, deps: RuleApiDeps): LoadedGroup {
-  const errors = new DocumentErrors();
-  const field = Field.root(body, errors);
+  const field = Field.root(body);
   const folder = fieldAt(field, 'folderTitle')?.string() ?? '';
   const folderUid = fieldAt(field, 'folderUid')?.string() || folderUidOf(folder);
   const decoding = decodingOf(folderUid, 'ruler', deps);
   const rule = decodeGrafanaRule(fieldAt(field, 'rule') ?? field, decoding, 'rule');
-  errors.throwIfAny();
+  field.errors.throwIfAny();
   if (rule?.kind !== 'grafana-alerting') throw AppError.invalid('rule: expected an alerting rule');
   checkRuleSize(rule);
   const group: GrafanaGroup = {

@@ -9,7 +9,7 @@ import { decodeRuleFile, EXPRESSION_SOURCE, fieldAt, orgIdOf, Pipeline } from '@
 import type { DecodedRuleFile, GrafanaGroup, GrafanaRule, RuleGroup } from '@tocsin/evaluation';
 import { AppError, messageOf, noTracer, type Tracer } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, inFile, DocumentErrors } from '@tocsin/settings';
+import { documentOf, Field, inFile } from '@tocsin/settings';
 import type { DocNode, DocumentError } from '@tocsin/settings';
 import { grafanaKey, keyOf, type EditedGroup } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
@@ -458,7 +458,7 @@ function joinedSources(
   const [only] = documents;
   if (only !== undefined && files.length === 1) {
     // A single file counts as a whole, unless it has data sources both of this organisation and of others.
-    const root = Field.root(only.document, new DocumentErrors());
+    const root = Field.root(only.document);
     const orgIds = new Set(
       root
         .at('datasources')
@@ -471,14 +471,13 @@ function joinedSources(
   /** By name. Those without a valid name are kept, so that their errors are reported. */
   const sources = new Map<string | DocNode, DocNode>();
   for (const { document, file } of documents) {
-    const errors = new DocumentErrors();
-    const root = Field.root(inFile(document, file), errors);
+    const root = Field.root(inFile(document, file));
     for (const source of sourcesIn(root, warnings)) {
       if (orgIdOf(source, variables) !== settings.orgId) continue;
       const name = fieldAt(source, 'name')?.node;
       sources.set(name?.kind === 'scalar' ? name.text : source.node, source.node);
     }
-    problems.push(...errors.list.map((error) => lineOf(file, error)));
+    problems.push(...root.errors.list.map((error) => lineOf(file, error)));
   }
   const at = { line: 1, column: 1 };
   const version: DocNode = { kind: 'scalar', text: '1', isPlain: true, ...at };

@@ -12,7 +12,7 @@
  * `${NAME}` for environment variables and `$__file{path}` for the content of a file.
  */
 import { assert, messageOf } from '@tocsin/kernel';
-import { Field, DocumentErrors } from '@tocsin/settings';
+import { Field } from '@tocsin/settings';
 import type { DocNode, DocumentError, VariableLookup } from '@tocsin/settings';
 import type { DataSource } from './data-source.ts';
 import { derivedUid, fromGrafana, sourcesIn } from './grafana-data-sources.ts';
@@ -96,8 +96,7 @@ interface DecodedDataSources {
 
 /** Never throws. */
 export function decodeDataSources(root: DocNode, variables: VariableLookup): DecodedDataSources {
-  const errors = new DocumentErrors();
-  const file = Field.root(root, errors);
+  const file = Field.root(root);
   const isGrafana = root.kind === 'map' && root.entries.some(({ key }) => key === 'apiVersion');
   const dataSources: DataSourceConfig[] = [];
   const unsupported = new Map<string, string>();
@@ -119,7 +118,7 @@ export function decodeDataSources(root: DocNode, variables: VariableLookup): Dec
   }
   const [only] = dataSources;
   if (only !== undefined && dataSources.length === 1) dataSources[0] = { ...only, isDefault: true };
-  return { dataSources, unsupported, errors: errors.list, warnings };
+  return { dataSources, unsupported, errors: file.errors.list, warnings };
 }
 
 function sourceOf(field: Field, variables: VariableLookup, isGrafana: boolean): DataSourceConfig | undefined {

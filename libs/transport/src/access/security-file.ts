@@ -2,7 +2,7 @@
 import { BlockList, isIP } from 'node:net';
 import { AppError, ROLES, type Grant, type Role } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
-import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
+import { Field, type DocNode } from '@tocsin/settings';
 import { isLoopbackHost } from '../listen-address.ts';
 
 export interface OidcSettings {
@@ -43,8 +43,7 @@ export interface SecurityFile {
 
 /** Throws AppError `invalid`, which lists all errors with their lines. */
 export function readSecurityFile(document: DocNode): SecurityFile {
-  const errors = new DocumentErrors();
-  const root = Field.root(document, errors);
+  const root = Field.root(document);
   // A file is empty for a moment while it is overwritten, which must not lock everybody out.
   if (root.isNull) root.fail('the file is empty; expected oidc, proxy, tokens or anonymous');
   const fields = root.object(['oidc', 'proxy', 'tokens', 'anonymous', 'grants', 'hosts']) ?? {};
@@ -56,7 +55,7 @@ export function readSecurityFile(document: DocNode): SecurityFile {
     grants: (fields.grants?.items() ?? []).map(personalGrantOf),
     hosts: listOf(fields.hosts, hostOf),
   };
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   return file;
 }
 

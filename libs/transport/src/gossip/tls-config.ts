@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 import { AppError, type Logger } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
-import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
+import { Field, type DocNode } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
 import { tlsVersions } from '../web/tls-names.ts';
 import { named, pem, readServerTls, type WebTls } from '../web/web-config.ts';
@@ -73,17 +73,16 @@ interface ClientConfig {
 
 /** Throws AppError `invalid` with all errors, one per line. */
 function readTlsConfig(document: DocNode): { readonly server: WebTls; readonly client: ClientConfig } {
-  const errors = new DocumentErrors();
-  const root = Field.root(document, errors);
+  const root = Field.root(document);
   const sections = root.object(['tls_server_config', 'tls_client_config']);
   const server = sections?.tls_server_config && readServerTls(sections.tls_server_config);
   const client = sections?.tls_client_config && readClient(sections.tls_client_config);
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   if (server === undefined)
     root.fail('tls_server_config is missing: it contains the certificate and key for incoming connections');
   if (client === undefined)
     root.fail('tls_client_config is missing: it contains the certificates for outgoing connections');
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   if (server === undefined || client === undefined) throw AppError.invalid('expected two sections');
   return { server, client };
 }

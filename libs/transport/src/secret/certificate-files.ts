@@ -9,7 +9,7 @@ import { X509Certificate } from 'node:crypto';
 import { serviceNames, type ServiceName } from '@tocsin/contracts';
 import { AppError, type Logger } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
-import { Field, DocumentErrors, type DocNode } from '@tocsin/settings';
+import { Field, type DocNode } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
 import { pem } from '../web/web-config.ts';
 import { pemFiles, readPems, type PemFields } from '../web/web-tls.ts';
@@ -36,8 +36,7 @@ export function openCertificateFiles(
 }
 
 function readFields(document: DocNode): { readonly pems: PemFields; readonly uriPrefix: string } {
-  const errors = new DocumentErrors();
-  const root = Field.root(document, errors);
+  const root = Field.root(document);
   const given = root.object(['cert', 'cert_file', 'key', 'key_file', 'ca', 'ca_file', 'uri_prefix']);
   const pems = {
     cert: pem('cert', given?.cert, given?.cert_file),
@@ -45,13 +44,13 @@ function readFields(document: DocNode): { readonly pems: PemFields; readonly uri
     ca: pem('ca', given?.ca, given?.ca_file),
   };
   const uriPrefix = given?.uri_prefix?.string() ?? '';
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   for (const [name, value] of Object.entries(pems))
     if (value === undefined) root.fail(`${name}_file is missing`);
   if (!/^[a-z][a-z0-9+.-]*:.*\/$/.test(uriPrefix))
     root.fail(
       `uri_prefix is missing or does not end with a slash: expected a text like spiffe://example.org/tocsin/, which one of ${serviceNames.join(', ')} follows in each certificate`,
     );
-  errors.throwIfAny();
+  root.errors.throwIfAny();
   return { pems, uriPrefix };
 }
