@@ -99,11 +99,11 @@ export function notificationSink(
 
   const handler: HttpHandler = async (request) => {
     if (request.method === 'GET') return show(request, notifications, { count, alarm });
-    if (control(request.path)) return answer(200, 'text/plain; charset=utf-8', 'OK\n');
+    if (control(request.path)) return answer(200, 'OK\n');
     if (delayMs > 0) await wait(delayMs);
-    if (failWith !== 0) return answer(failWith, 'text/plain; charset=utf-8', 'failing as requested\n');
+    if (failWith !== 0) return answer(failWith, 'failing as requested\n');
     keep(request);
-    return answer(200, 'text/plain; charset=utf-8', 'OK\n');
+    return answer(200, 'OK\n');
   };
   return { handler, notifications };
 }
@@ -122,17 +122,13 @@ function show(
   if (request.path === '/notifications') {
     const after = Number(request.query.find(([name]) => name === 'after')?.[1] ?? 0);
     const shown = notifications.filter((each) => each.number > after);
-    return answer(200, 'application/json', `${JSON.stringify(shown)}\n`);
+    return answer(200, `${JSON.stringify(shown)}\n`, 'application/json');
   }
   if (request.path === '/metrics') {
     const duplicates = notifications.filter((each) => each.isDuplicate).length;
-    return answer(200, 'text/plain; version=0.0.4', metricsText({ count, duplicates, alarm }));
+    return answer(200, metricsText({ count, duplicates, alarm }), 'text/plain; version=0.0.4');
   }
-  return answer(
-    200,
-    'text/plain; charset=utf-8',
-    `${count} notifications so far; GET /notifications lists them\n`,
-  );
+  return answer(200, `${count} notifications so far; GET /notifications lists them\n`);
 }
 
 const metricsText = ({
@@ -151,7 +147,7 @@ tocsin_sink_duplicates ${duplicates}
 tocsin_sink_alarm ${alarm}
 `;
 
-const answer = (status: number, type: string, body: string): HttpResponse => ({
+const answer = (status: number, body: string, type = 'text/plain; charset=utf-8'): HttpResponse => ({
   status,
   headers: { 'Content-Type': type },
   body,

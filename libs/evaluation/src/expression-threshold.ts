@@ -2,8 +2,8 @@
  * Finds the threshold of a PromQL expression, for charts. `errors > 5` returns nothing while all is well, so a chart
  * has to show `errors`, and 5 as a line.
  */
+import { STRINGS_AND_COMMENTS } from './without-strings.ts';
 
-const STRING_OR_COMMENT = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\n]*/gs;
 const LAST_COMPARISON = /([<>]=?|[=!]=)[^<>=]*$/;
 /** The whole is in brackets, or only gets labels from another metric: `(a > 1) * on (b) group_left (c) d`. */
 const BRACKETED = /^\s*\(_*\)\s*(?:$|[*+]\s*(?:on|ignoring)\b[^<>=]*$)/i;
@@ -55,7 +55,7 @@ function valueOf(text: string): number {
 
 /** A string leaves a mark, so that it is not taken for a part of a constant. */
 const blanked = (expr: string): string =>
-  expr.replace(STRING_OR_COMMENT, (found) => (found.startsWith('#') ? ' ' : '"').repeat(found.length));
+  expr.replace(STRINGS_AND_COMMENTS, (found) => (found.startsWith('#') ? ' ' : '"').repeat(found.length));
 
 /** Hides strings, comments and the content of brackets. All other characters keep their position. */
 function outlineOf(expr: string): string {

@@ -15,11 +15,10 @@ import { receiversMetrics as metrics } from './metrics.ts';
 export const CONFIGURATIONS_MAX = 10_000;
 const SETTINGS_BYTES_MAX: number = 1024 * 1024;
 
-interface ConfigurationsDeps {
+interface ConfigurationsDeps extends ReadDeps {
   readonly integrations: ReadonlyMap<string, IntegrationDefinition>;
   readonly sha256Hex: (text: string) => string;
   readonly meter: Meter;
-  readonly readDeps: ReadDeps;
 }
 
 export class Configurations {
@@ -71,6 +70,6 @@ export class Configurations {
         `settings_json of ${bytes} bytes: at most ${SETTINGS_BYTES_MAX} are allowed`,
       );
     }
-    return definition.read(settingsJson, this.#deps.readDeps);
+    return definition.read(settingsJson, this.#deps);
   }
 }

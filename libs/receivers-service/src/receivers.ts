@@ -151,11 +151,7 @@ class Service {
     this.descriptionsJson = JSON.stringify(
       [...integrations.values()].map(({ schema }) => describeIntegration(schema)),
     );
-    this.configurations = new Configurations({
-      ...parts,
-      integrations,
-      readDeps: parts,
-    });
+    this.configurations = new Configurations({ ...parts, integrations });
     this.#outcomes = new Outcomes(parts);
     this.#pauses = new PauseWatch(parts, () => this.#inFlight > 0);
     parts.meter.declare(metrics);
@@ -412,15 +408,8 @@ const refusal = (
   status: 'retry' | 'failed' | 'configuration-unknown' | 'outdated',
   error: string,
 ): NotifyOutcome => ({
-  notificationId: request.notificationId,
-  attempt: request.attempt,
+  ...outcomeOf(request, { status: 'failed', reason: 'other', error, statusCode: 0, retryAfterMs: 0 }),
   status,
-  reason: 'other',
-  error,
-  retryAfterMs: 0,
-  statusCode: 0,
-  receiverData: noData,
-  askedAtMs: request.askedAtMs,
 });
 
 function testNotification(integration: string, clock: Clock): NotifyRequest {

@@ -25,17 +25,11 @@ export function toJson(value: Value, budget: Budget): string {
 
 const STEPS_PER_VALUE = 4;
 
-const ESCAPED: ReadonlyMap<string, string> = new Map([
-  ['<', '\\u003c'],
-  ['>', '\\u003e'],
-  ['&', '\\u0026'],
-  ['\u2028', '\\u2028'],
-  ['\u2029', '\\u2029'],
-]);
+export const unicodeEscape = (character: string): string =>
+  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 /** Escapes the characters of a JSON text that have a meaning in HTML. */
-export const escapeJson = (json: string): string =>
-  json.replaceAll(/[<>&\u2028\u2029]/g, (character) => ESCAPED.get(character) ?? character);
+export const escapeJson = (json: string): string => json.replaceAll(/[<>&\u2028\u2029]/g, unicodeEscape);
 
 /** Returns the text as a JSON string. */
 export function quoteJson(text: string): string {

@@ -1,7 +1,7 @@
 /** Times like Go's time.Time: an instant with nanoseconds, shown in a time zone. */
 import { AppError } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { civilOf, secondsOf, type Civil } from '@tocsin/model';
+import { civilOf, secondsOf, type Civil, type Instant } from '@tocsin/model';
 import { Comparable } from './comparison.ts';
 import { DURATION, SECOND, duration } from './go-duration.ts';
 import { formatTime, MONTHS, WEEKDAYS } from './time-layout.ts';
@@ -92,11 +92,7 @@ export const ZERO_TIME: GoTime = new GoTime(ZERO_SECONDS * SECOND);
 export const timeOfMs = (ms: number): GoTime => new GoTime(BigInt(Math.trunc(ms)) * 1_000_000n);
 
 /** Converts an instant of the model. `offsetMinutes` only affects how it is shown. */
-export function timeOf(instant: {
-  readonly seconds: number;
-  readonly nanos: number;
-  readonly offsetMinutes: number;
-}): GoTime {
+export function timeOf(instant: Instant): GoTime {
   return new GoTime(
     BigInt(instant.seconds) * SECOND + BigInt(instant.nanos),
     fixedZone(instant.offsetMinutes * 60),

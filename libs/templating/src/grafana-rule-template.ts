@@ -8,6 +8,7 @@ import { compileRegex } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { formatFloat } from './go-float.ts';
 import { STEPS_PER_PATTERN_UNIT, type Budget } from './limits.ts';
+import type { Labels } from './notification-data.ts';
 import { spendPattern } from './pattern-cost.ts';
 import { hostFunctions, PROMETHEUS_FUNCTIONS } from './prometheus-functions.ts';
 import { RULE_TEMPLATE_LIMITS, type Expansion } from './rule-template.ts';
@@ -26,8 +27,6 @@ import {
   type Method,
   type Value,
 } from './values.ts';
-
-type Labels = Iterable<readonly [name: string, value: string]>;
 
 /** The result of a query or expression for an alert. */
 interface GrafanaTemplateValue {

@@ -4,7 +4,7 @@ import { encodeUtf8 } from '@tocsin/wire';
 import type { Escape } from './ast.ts';
 import { escapeHtml } from './builtins.ts';
 import { sprint } from './go-fmt.ts';
-import { toJson } from './go-json.ts';
+import { toJson, unicodeEscape } from './go-json.ts';
 import { attributeOf, type Context } from './html-context.ts';
 import type { Budget } from './limits.ts';
 import { queryEscape } from './url-text.ts';
@@ -186,9 +186,6 @@ const SCRIPT_ESCAPES: ReadonlyMap<string, string> = new Map([
   ['/', '\\/'],
   ['\\', '\\\\'],
 ]);
-
-const unicodeEscape = (character: string): string =>
-  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 const scriptText = (text: string): string =>
   text.replaceAll(

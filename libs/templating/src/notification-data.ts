@@ -2,6 +2,7 @@
  * The data of notification templates in Alertmanager: `Data`, `Alert`, `KV` and `Pairs` with their methods, types
  * and JSON names.
  */
+import type { Instant } from '@tocsin/model';
 import { join } from './alertmanager-functions.ts';
 import { timeOf } from './go-time.ts';
 import {
@@ -22,21 +23,14 @@ import {
 
 export type Labels = Iterable<readonly [name: string, value: string]>;
 
-/** Has the structure of an instant in the model lib. */
-interface Moment {
-  readonly seconds: number;
-  readonly nanos: number;
-  readonly offsetMinutes: number;
-}
-
 export interface NotificationAlert {
   /** `firing` or `resolved`. Data from other sources may contain any text. */
   readonly status: string;
   readonly labels: Labels;
   readonly annotations: Labels;
-  readonly startsAt: Moment;
+  readonly startsAt: Instant;
   /** The zero instant while the alert is firing. */
-  readonly endsAt: Moment;
+  readonly endsAt: Instant;
   readonly generatorURL: string;
   readonly fingerprint: string;
 }

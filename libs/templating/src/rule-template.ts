@@ -7,6 +7,7 @@ import { AppError } from '@tocsin/kernel';
 import { duration } from './go-duration.ts';
 import { timeOfMs } from './go-time.ts';
 import type { TemplateLimits } from './limits.ts';
+import type { Labels } from './notification-data.ts';
 import {
   hostFunctions,
   mapOfStrings,
@@ -16,8 +17,6 @@ import {
 import { BUDGET_SPENT, type TemplateBudget } from './template-budget.ts';
 import { parseTemplate, type Template } from './template.ts';
 import { GoInt, GoStruct, UINT64, type GoType, type Value } from './values.ts';
-
-type Labels = Iterable<readonly [name: string, value: string]>;
 
 export interface RuleTemplateData {
   /** Labels of the series, without those of the rule and `alertname`. */

@@ -73,8 +73,8 @@ export function demoPlan(options: DemoOptions): DemoPlan {
   const shopPort = port(9080, 0);
   const shopUrl = `http://${HOST}:${shopPort}`;
   const receivers = Array.from({ length: RECEIVERS }, (_, index) => receiversProcess(options, index, port));
-  const alertmanagers = numbers.map((index) => alertmanagerProcess(options, index, port, numbers.length));
-  const schedulers = numbers.map((index) => schedulerProcess(options, index, port, numbers.length));
+  const alertmanagers = numbers.map((index) => alertmanagerProcess(options, index, port));
+  const schedulers = numbers.map((index) => schedulerProcess(options, index, port));
   const backends = [...alertmanagers, ...schedulers];
   const processes = [...receivers, ...backends, consoleProcess(options, backends)];
   const sources = [
@@ -137,15 +137,10 @@ function receiversProcess(options: DemoOptions, index: number, port: PortOf): Pl
   };
 }
 
-function alertmanagerProcess(
-  options: DemoOptions,
-  index: number,
-  port: PortOf,
-  count: number,
-): PlannedProcess {
+function alertmanagerProcess(options: DemoOptions, index: number, port: PortOf): PlannedProcess {
   const name = `alertmanager-${index + 1}`;
   const [http, cluster, grpc] = [port(9093, index), port(9094, index), port(9095, index)];
-  const peers = Array.from({ length: count }, (_, peer) => port(9094, peer)).filter(
+  const peers = Array.from({ length: options.replicas }, (_, peer) => port(9094, peer)).filter(
     (peer) => peer !== cluster,
   );
   return {
@@ -181,7 +176,7 @@ function alertmanagerProcess(
   };
 }
 
-function schedulerProcess(options: DemoOptions, index: number, port: PortOf, count: number): PlannedProcess {
+function schedulerProcess(options: DemoOptions, index: number, port: PortOf): PlannedProcess {
   const name = `scheduler-${index + 1}`;
   const http = port(9096, index);
   return {
@@ -196,7 +191,10 @@ function schedulerProcess(options: DemoOptions, index: number, port: PortOf, cou
       `--datasource.file=${options.folder}/datasources.yml`,
       `--storage.path=${options.folder}/${name}`,
       '--rules.alert.resend-delay=15s',
-      ...Array.from({ length: count }, (_, each) => `--alertmanager.address=${HOST}:${port(9095, each)}`),
+      ...Array.from(
+        { length: options.replicas },
+        (_, each) => `--alertmanager.address=${HOST}:${port(9095, each)}`,
+      ),
       ...['shop-rules.yml', OWN_RULES].map((file) => `--rules=shop=${options.folder}/${file}`),
       ...options.rules.map((rules) => `--rules=prometheus=${rules}`),
     ],

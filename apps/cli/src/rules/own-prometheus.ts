@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { AppError, type OutboundHttp } from '@tocsin/kernel';
+import { AppError, messageOf, type OutboundHttp } from '@tocsin/kernel';
 
 export interface OwnPrometheus {
   readonly url: string;
@@ -122,7 +122,7 @@ async function serve(answerRead: AnswerRead): Promise<Server> {
         response.end(body);
       } catch (cause) {
         response.statusCode = 400;
-        response.end(cause instanceof Error ? cause.message : String(cause));
+        response.end(messageOf(cause));
       }
     });
   });

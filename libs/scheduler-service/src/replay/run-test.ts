@@ -150,13 +150,7 @@ function alertDifference(
   found: readonly ShownAlert[],
   test: RuleTest,
 ): Difference | undefined {
-  const line = ({
-    annotations,
-    labels,
-  }: {
-    readonly labels: LabelSet;
-    readonly annotations: LabelSet;
-  }): string =>
+  const line = ({ annotations, labels }: AlertTest['expected'][number]): string =>
     `${braces(shown(labels))}${annotations.size === 0 ? '' : ` annotations ${braces(shown(annotations))}`}`;
   return difference(`alert ${alertname} at ${span(at, test)}`, expected.map(line), found.map(line));
 }

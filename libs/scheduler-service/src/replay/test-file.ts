@@ -12,7 +12,7 @@
  *         silences: [{matchers: ['job="b"'], from: 0m, to: 1h}]
  *         notification_test: [{eval_time: 10m, exp_notifications: [{receiver: team, firing: [{job: a}]}]}]
  */
-import { parseFloatText } from '@tocsin/evaluation';
+import { parseFloatText, type Sample } from '@tocsin/evaluation';
 import { AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
@@ -65,7 +65,7 @@ export interface AlertTest {
 export interface ExpressionTest {
   readonly at: WallMs;
   readonly expr: string;
-  readonly expected: readonly { readonly labels: LabelSet; readonly value: number }[];
+  readonly expected: readonly Sample[];
 }
 
 interface TestSilence {
