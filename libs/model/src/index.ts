@@ -1,6 +1,8 @@
 export * from './instant.ts';
 export { civilOf, daysInMonth, isLeapYear, secondsOf, type Civil } from './calendar.ts';
 export * from './go-quote.ts';
+export * from './go-text.ts';
+export * from './go-unquote.ts';
 export { ownCopy, sharedText } from './shared-text.ts';
 export * from './label-set.ts';
 export * from './label-name.ts';

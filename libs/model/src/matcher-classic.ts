@@ -1,6 +1,7 @@
 /** Parses matchers with the grammar of old Alertmanagers (docs/spec/alertmanager.md 2.3). */
 import { AppError } from '@tocsin/kernel';
 import { isWellFormed } from '@tocsin/wire';
+import { trimSpace } from './go-text.ts';
 import { createMatcher, type Matcher, type MatchType } from './matcher.ts';
 
 /** Parses any number of matchers, with or without braces, even if one brace is missing. Throws AppError `invalid`. */
@@ -30,17 +31,6 @@ function splitAtCommas(text: string): readonly string[] {
   const last = trimSpace(text.slice(start));
   if (last !== '') parts.push(last);
   return parts;
-}
-
-const SPACE = '[\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000]';
-const LEADING_SPACE = new RegExp(`^${SPACE}+`);
-const isSpace = new RegExp(SPACE);
-
-// Trims Unicode white space like Go. The end is trimmed in a loop, because the time of `\s+$` is quadratic.
-function trimSpace(text: string): string {
-  let end = text.length;
-  while (end > 0 && isSpace.test(text[end - 1] ?? '')) end--;
-  return text.slice(0, end).replace(LEADING_SPACE, '');
 }
 
 const HEAD = /^[\t\n\f\r ]*([a-zA-Z_:][a-zA-Z0-9_:]*)[\t\n\f\r ]*(=~|=|!=|!~)[\t\n\f\r ]*/;

@@ -3,7 +3,9 @@
  * amtool, columns in error texts count code points from 0.
  */
 import { AppError, caught } from '@tocsin/kernel';
-import { decodeUtf8, encodeUtf8, isUtf8, isWellFormed } from '@tocsin/wire';
+import { decodeUtf8, isUtf8, isWellFormed } from '@tocsin/wire';
+import { countCodePoints } from './go-text.ts';
+import { unquotedBytes } from './go-unquote.ts';
 import { createMatcher, type Matcher, type MatchType } from './matcher.ts';
 
 type TokenKind = '{' | '}' | ',' | 'operator' | 'quoted' | 'unquoted';
@@ -152,12 +154,6 @@ class Lexer {
   }
 }
 
-function countCodePoints(text: string): number {
-  let count = 0;
-  for (const _ of text) count++;
-  return count;
-}
-
 function unquote(token: Token): string {
   const value = token.kind === 'quoted' ? goUnquote(token.text) : token.text;
   if (value === undefined || !isWellFormed(value)) {
@@ -166,54 +162,11 @@ function unquote(token: Token): string {
   return value;
 }
 
-const ESCAPE = /\\(?:([abfnrtv\\"])|([0-7]{3})|x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8}))/y;
-const SHORT: Readonly<Record<string, number>> = {
-  a: 7,
-  b: 8,
-  f: 12,
-  n: 10,
-  r: 13,
-  t: 9,
-  v: 11,
-  '\\': 92,
-  '"': 34,
-};
-
 // Parses a Go string in double quotes. Undefined if it is malformed or not valid UTF-8.
 function goUnquote(quoted: string): string | undefined {
   const inner = quoted.slice(1, -1);
   if (inner.includes('\n')) return undefined;
   if (!inner.includes('\\')) return inner;
-  const bytes: number[] = [];
-  let at = 0;
-  while (at < inner.length) {
-    const next = inner.indexOf('\\', at);
-    const plain = inner.slice(at, next < 0 ? inner.length : next);
-    for (const byte of encodeUtf8(plain)) bytes.push(byte);
-    at += plain.length;
-    if (next < 0) break;
-    ESCAPE.lastIndex = at;
-    const escape = ESCAPE.exec(inner);
-    if (escape === null || !pushEscape(escape, bytes)) return undefined;
-    at += escape[0].length;
-  }
-  const all = Uint8Array.from(bytes);
-  return isUtf8(all) ? decodeUtf8(all) : undefined;
-}
-
-// `\x` and octal escapes stand for a byte, `\u` and `\U` for a character.
-function pushEscape(escape: RegExpExecArray, bytes: number[]): boolean {
-  const [, short, octal, hex, unicode, wide] = escape;
-  if (short !== undefined) bytes.push(SHORT[short] ?? 0);
-  else if (hex !== undefined) bytes.push(Number.parseInt(hex, 16));
-  else if (octal !== undefined) {
-    const byte = Number.parseInt(octal, 8);
-    if (byte > 255) return false;
-    bytes.push(byte);
-  } else {
-    const code = Number.parseInt(unicode ?? wide ?? '', 16);
-    if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) return false;
-    for (const byte of encodeUtf8(String.fromCodePoint(code))) bytes.push(byte);
-  }
-  return true;
+  const bytes = unquotedBytes(inner, '"');
+  return bytes !== undefined && isUtf8(bytes) ? decodeUtf8(bytes) : undefined;
 }

@@ -1,12 +1,13 @@
 /** Functions for notification templates in Alertmanager 0.34. */
 import { AppError, orUndefined } from '@tocsin/kernel';
+import { trimSpace } from '@tocsin/model';
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from '@tocsin/wire';
 import { duration } from './go-duration.ts';
 import { toJson } from './go-json.ts';
 import { GoTime, timeOfMs, TIME, ZERO_TIME } from './go-time.ts';
 import { humanizeDuration, toFloat } from './humanize.ts';
 import { REGEX_FUNCTIONS } from './regex-functions.ts';
-import { titleWords, toLower, toUpper, trimSpace } from './text-functions.ts';
+import { titleWords, toLower, toUpper } from './text-functions.ts';
 import { parseTime } from './time-parse.ts';
 import { fixedZone, loadZone, namedOffset } from './time-zones.ts';
 import { queryUnescape } from './url-text.ts';

@@ -3,7 +3,7 @@
  * since one value can contain another many times.
  */
 import { AppError } from '@tocsin/kernel';
-import { goQuote } from '@tocsin/model';
+import { countCodePoints, goQuote } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { formatFloat } from './go-float.ts';
 import { binaryFloat, hexFloat, keepPoint } from './go-float-bits.ts';
@@ -343,12 +343,6 @@ export class Printer {
     if (missing <= 0) this.write(text);
     else this.write(minus ? text + ' '.repeat(missing) : filler.repeat(missing) + text);
   }
-}
-
-function countCodePoints(text: string): number {
-  let count = 0;
-  for (let at = 0; at < text.length; count++) at += (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;
-  return count;
 }
 
 function codePoint(int: bigint): string {

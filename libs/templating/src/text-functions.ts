@@ -99,14 +99,3 @@ function fullTitle(letter: string): string {
   const [first = '', ...rest] = letter.toUpperCase();
   return TITLE_FORMS.get(letter) ?? first + rest.join('').toLowerCase();
 }
-
-// Like Go's unicode.IsSpace, this includes NEL, which JavaScript's trim does not remove, and excludes the BOM.
-const SPACES =
-  ' \t\n\v\f\r\u0085\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000';
-
-export function trimSpace(text: string): string {
-  let [start, end] = [0, text.length];
-  while (start < end && SPACES.includes(text.charAt(start))) start++;
-  while (end > start && SPACES.includes(text.charAt(end - 1))) end--;
-  return text.slice(start, end);
-}
