@@ -2,7 +2,7 @@
  * Reads `tls_config` (docs/spec/integrations.md 3). Files are read for each request, so that renewed
  * certificates work without a reload.
  */
-import { AppError, type HttpTls, type TlsVersion } from '@tocsin/kernel';
+import { AppError, tlsVersions, type HttpTls, type TlsVersion } from '@tocsin/kernel';
 import type { JsonSettings } from '@tocsin/settings';
 import type { HttpContext } from './context.ts';
 import { readSecretSource, secretOf, type SecretSource } from './secret-source.ts';
@@ -16,13 +16,6 @@ export interface TlsConfig {
   readonly minVersion: TlsVersion | undefined;
   readonly maxVersion: TlsVersion | undefined;
 }
-
-const VERSIONS: ReadonlyMap<string, TlsVersion> = new Map([
-  ['TLS10', 'TLSv1'],
-  ['TLS11', 'TLSv1.1'],
-  ['TLS12', 'TLSv1.2'],
-  ['TLS13', 'TLSv1.3'],
-]);
 
 /** Returns undefined if all settings have their default values. Throws AppError `invalid`. */
 export function readTlsConfig(settings: JsonSettings | undefined): TlsConfig | undefined {
@@ -46,10 +39,10 @@ export function readTlsConfig(settings: JsonSettings | undefined): TlsConfig | u
 function readVersion(settings: JsonSettings, key: string): TlsVersion | undefined {
   const name = settings.string(key);
   if (name === undefined) return undefined;
-  const version = VERSIONS.get(name);
+  const version = tlsVersions.get(name);
   if (version !== undefined) return version;
   throw AppError.invalid(
-    `${settings.at(key)}: expected one of ${[...VERSIONS.keys()].join(', ')}, found ${name}`,
+    `${settings.at(key)}: expected one of ${[...tlsVersions.keys()].join(', ')}, found ${name}`,
   );
 }
 

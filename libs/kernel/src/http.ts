@@ -82,6 +82,14 @@ export interface HttpTls {
 }
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3';
 
+/** By the names that Go uses. */
+export const tlsVersions: ReadonlyMap<string, TlsVersion> = new Map([
+  ['TLS10', 'TLSv1'],
+  ['TLS11', 'TLSv1.1'],
+  ['TLS12', 'TLSv1.2'],
+  ['TLS13', 'TLSv1.3'],
+]);
+
 /** Tells whether a message that was decided some time ago may still be sent. */
 export type MaySend = () => boolean;
 

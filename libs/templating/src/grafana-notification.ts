@@ -4,6 +4,7 @@
  * templates do not see.
  */
 import { orUndefined, parseJson } from '@tocsin/kernel';
+import { msOf, zeroInstant } from '@tocsin/model';
 import {
   alertList,
   alertsType,
@@ -127,13 +128,10 @@ const linkOr = (fallback: string, base: string, path: string, parameters: readon
   orUndefined(() => extendUrl(base, path, parameters)) ?? fallback;
 
 const HOUR_MS = 3_600_000;
-const ZERO_SECONDS = -62_135_596_800;
 
 function timeRange({ startsAt, endsAt }: NotificationAlert, now: number): readonly Parameter[] {
-  if (startsAt.seconds === ZERO_SECONDS) return [];
-  const msOf = ({ seconds, nanos }: NotificationAlert['startsAt']): number =>
-    seconds * 1000 + Math.floor(nanos / 1e6);
-  const to = endsAt.seconds === ZERO_SECONDS ? now : msOf(endsAt);
+  if (startsAt.seconds === zeroInstant.seconds) return [];
+  const to = endsAt.seconds === zeroInstant.seconds ? now : msOf(endsAt);
   return [
     ['from', String(msOf(startsAt) - HOUR_MS)],
     ['to', String(to)],

@@ -15,7 +15,7 @@ import { errorsOf } from '../configuration-check.ts';
 import { checkAlertmanager } from '../migrate/check-alertmanager.ts';
 import { checkProvisioning, isProvisioning } from '../migrate/check-provisioning.ts';
 import { checkGrafana } from '../migrate/check-grafana.ts';
-import { isBlocking, isBroken, LABELS, type Finding } from '../migrate/finding.ts';
+import { aboutFile, isBlocking, isBroken, LABELS, type Finding } from '../migrate/finding.ts';
 import { printable } from '../output/table.ts';
 
 export const migrateCheck: Command = {
@@ -78,9 +78,7 @@ function emptyFindings(
   provisioning: readonly ProvisioningFile[],
   findings: readonly Finding[],
 ): readonly Finding[] {
-  const empty = (file: string, message: string): readonly Finding[] => [
-    { kind: 'empty', file, line: 0, key: '', message },
-  ];
+  const empty = (file: string, message: string): readonly Finding[] => [aboutFile('empty', file, message)];
   const has = (sections: readonly string[]): boolean =>
     provisioning.some(
       ({ document }) =>

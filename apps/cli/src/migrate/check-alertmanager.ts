@@ -6,7 +6,7 @@ import { readYaml } from '@tocsin/runtime';
 import type { DocNode } from '@tocsin/settings';
 import type { ServerFeatures } from '../command.ts';
 import { checkText, type CheckDeps, type PlacedError } from '../configuration-check.ts';
-import type { Finding } from './finding.ts';
+import { aboutFile, type Finding } from './finding.ts';
 
 /** Sections that are valid but work differently than in Alertmanager, or need more than the file. */
 const SECTIONS: ReadonlyMap<string, string> = new Map([
@@ -27,19 +27,13 @@ export async function checkAlertmanager(
     document = readYaml(text);
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return [{ kind: 'error', file, line: 0, key: '', message: error.message }];
+    return [aboutFile('error', file, error.message)];
   }
   return [
     ...checked.errors.map(findingOf),
     ...sectionFindings(document, file),
     ...recorderFindings(checked.configuration, file),
-    ...(checked.configuration?.warnings ?? []).map((message): Finding => ({
-      kind: 'differs',
-      file,
-      line: 0,
-      key: '',
-      message,
-    })),
+    ...(checked.configuration?.warnings ?? []).map((message) => aboutFile('differs', file, message)),
   ];
 }
 
@@ -62,7 +56,5 @@ function sectionFindings(document: DocNode, file: string): readonly Finding[] {
 /** The server ignores this section until the feature is enabled, so we check it here. */
 function recorderFindings(configuration: Configuration | undefined, file: string): readonly Finding[] {
   const outputs = caught(() => outputSettings(configuration?.eventRecorder));
-  return outputs instanceof AppError
-    ? [{ kind: 'unsupported', file, line: 0, key: '', message: outputs.message }]
-    : [];
+  return outputs instanceof AppError ? [aboutFile('unsupported', file, outputs.message)] : [];
 }

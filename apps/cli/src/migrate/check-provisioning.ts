@@ -19,7 +19,7 @@ import type { DocNode, VariableLookup } from '@tocsin/settings';
 import type { CommandDeps, ServerFeatures } from '../command.ts';
 import { errorsOf } from '../configuration-check.ts';
 import { checkQuery, LANGUAGES } from '../rules/query-check.ts';
-import type { Finding, FindingKind } from './finding.ts';
+import { aboutFile, type Finding, type FindingKind } from './finding.ts';
 
 /** These keys do not exist in an Alertmanager configuration. Our own files of data sources have no `apiVersion`. */
 export const isProvisioning = (document: DocNode): boolean =>
@@ -66,13 +66,13 @@ export async function checkProvisioning(
   const findings: Finding[] = [];
   const queried = queriedUids(alerting, variables);
   if (queried.length > 0 && !files.some(hasDataSources))
-    findings.push({
-      kind: 'error',
-      file: folder,
-      line: 0,
-      key: '',
-      message: `no data sources, so the scheduler does not start; Grafana does not export those that were created on its web pages. List them in a file, name it with the scheduler's --datasource.file, and check it together with this folder. The rules use these UIDs: ${queried.join(', ')}`,
-    });
+    findings.push(
+      aboutFile(
+        'error',
+        folder,
+        `no data sources, so the scheduler does not start; Grafana does not export those that were created on its web pages. List them in a file, name it with the scheduler's --datasource.file, and check it together with this folder. The rules use these UIDs: ${queried.join(', ')}`,
+      ),
+    );
   for (const orgId of provisionedOrganisations(alerting, variables))
     findings.push(
       ...(await routingFindings(
@@ -89,13 +89,13 @@ export async function checkProvisioning(
       ...ruleFindings(files, orgId, folder, LANGUAGES[language] ?? 'PromQL', { ...sources, variables }),
     );
   if (missing.size > 0)
-    findings.push({
-      kind: 'differs',
-      file: folder,
-      line: 0,
-      key: '',
-      message: `these environment variables are not set here, so values were made up for this check; set them for the alertmanager and the scheduler: ${[...missing].join(', ')}`,
-    });
+    findings.push(
+      aboutFile(
+        'differs',
+        folder,
+        `these environment variables are not set here, so values were made up for this check; set them for the alertmanager and the scheduler: ${[...missing].join(', ')}`,
+      ),
+    );
   // Both services read the same files, and report some things alike.
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }

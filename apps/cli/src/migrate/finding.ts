@@ -38,3 +38,12 @@ export const LABELS: Readonly<Record<FindingKind, string>> = {
   error: 'ERROR',
   empty: 'EMPTY',
 };
+
+/** A finding that concerns the whole file or folder. */
+export const aboutFile = (kind: FindingKind, file: string, message: string): Finding => ({
+  kind,
+  file,
+  line: 0,
+  key: '',
+  message,
+});

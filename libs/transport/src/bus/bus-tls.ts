@@ -1,8 +1,8 @@
 /** TLS settings for Redis and NATS. They correspond to those of Grafana. */
 import { readFile } from 'node:fs/promises';
 import type { SecureVersion } from 'node:tls';
-import { AppError, messageOf } from '@tocsin/kernel';
-import { cipherSuites, tls13Suites, tlsVersions } from '../web/tls-names.ts';
+import { AppError, messageOf, tlsVersions } from '@tocsin/kernel';
+import { cipherSuites, tls13Suites } from '../web/tls-names.ts';
 
 /** Settings that are not given are empty. */
 export interface BusTls {

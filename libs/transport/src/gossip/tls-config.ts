@@ -8,11 +8,10 @@
  */
 import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
-import { AppError, type Logger } from '@tocsin/kernel';
+import { AppError, tlsVersions, type Logger } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import { Field, type DocNode } from '@tocsin/settings';
 import { FreshFiles } from '../fresh-files.ts';
-import { tlsVersions } from '../web/tls-names.ts';
 import { named, pem, readServerTls, type WebTls } from '../web/web-config.ts';
 import { pemFiles, readPems, readTls, tlsFiles, type PemFields, type ReadTls } from '../web/web-tls.ts';
 import { hostOf } from './advertise.ts';

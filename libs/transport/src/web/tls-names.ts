@@ -1,15 +1,7 @@
 /**
- * Maps the names of TLS versions, ciphers and curves in the web configuration file, which come from Go, to
+ * Maps the names of ciphers and curves in the web configuration file, which come from Go, to
  * those of OpenSSL.
  */
-import type { TlsVersion } from '@tocsin/kernel';
-
-export const tlsVersions: ReadonlyMap<string, TlsVersion> = new Map([
-  ['TLS10', 'TLSv1'],
-  ['TLS11', 'TLSv1.1'],
-  ['TLS12', 'TLSv1.2'],
-  ['TLS13', 'TLSv1.3'],
-]);
 
 /**
  * When TLS 1.3 is allowed, Go always offers all of these. A configured list only restricts older cipher

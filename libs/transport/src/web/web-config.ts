@@ -8,9 +8,9 @@
  * Unknown fields are errors, because each field protects something and a typo must not be ignored. Error
  * messages never contain a key or a hash.
  */
-import { AppError, type TlsVersion } from '@tocsin/kernel';
+import { AppError, tlsVersions, type TlsVersion } from '@tocsin/kernel';
 import { Field, DocumentErrors, parseGoDurationMs, type DocNode } from '@tocsin/settings';
-import { clientAuths, cipherSuites, curves, tlsVersions, type ClientAuth } from './tls-names.ts';
+import { clientAuths, cipherSuites, curves, type ClientAuth } from './tls-names.ts';
 
 /**
  * A certificate or key: either the PEM text itself or the path of its file. `field` is its place in the
