@@ -1,7 +1,7 @@
 /** Parses lists of mail addresses such as `ops@example.com, "B, C" <bc@example.com>`. */
 import { AppError } from '@tocsin/kernel';
 
-export interface Mailbox {
+interface Mailbox {
   /** '' if there is none. */
   readonly name: string;
   readonly address: string;
