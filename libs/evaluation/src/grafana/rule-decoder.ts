@@ -10,7 +10,7 @@
 import { AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
-import { DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@tocsin/settings';
+import { type DocumentErrors, Field, formatDuration, jsonOf, parseDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import { Pipeline } from '../expressions/pipeline.ts';
 import { HARMLESS_FIELDS } from '../harmless-fields.ts';

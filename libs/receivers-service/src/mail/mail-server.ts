@@ -49,7 +49,10 @@ export function mailAddressOf(smarthost: string): Pick<SmtpServer, 'host' | 'por
 }
 
 /** Rejects with AppError if a file cannot be read. */
-export const smtpServerOf = async (
-  { tls, from: _, ...server }: MailServer,
+export async function smtpServerOf(
+  { tls, hello, encryption, login, host, port }: MailServer,
   context: SendContext,
-): Promise<SmtpServer> => (tls === undefined ? server : { ...server, tls: await tlsOf(tls, context) });
+): Promise<SmtpServer> {
+  const server = { hello, encryption, ...(login === undefined ? {} : { login }), host, port };
+  return tls === undefined ? server : { ...server, tls: await tlsOf(tls, context) };
+}

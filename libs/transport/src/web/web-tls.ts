@@ -145,4 +145,4 @@ export function alternativeNames(text: string): readonly string[] {
 const normalizeAddress = (name: string): string =>
   isIPv6(name) ? new SocketAddress({ address: name, family: 'ipv6' }).address : name;
 
-const unquote = (text: string): string => String(parseJson(text) ?? text);
+const unquote = (text: string): string => String((parseJson(text) as string | number | undefined) ?? text);
