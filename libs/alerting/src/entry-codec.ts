@@ -2,6 +2,7 @@
 import { AppError } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { ProtoReader, type ProtoWriter } from '@tocsin/wire';
+import type { ReplicatedEntry } from './channel-entry.ts';
 
 /** Size limit for data from a peer, a snapshot file or a database row. */
 const BLOB_MAX_BYTES = 268_435_456;
@@ -50,3 +51,18 @@ function readTimestamp(fields: ProtoReader): Instant {
   if (nanos < 0 || nanos > 999_999_999) throw fields.fail('nanos from 0 to 999999999', String(nanos));
   return { seconds, nanos, offsetMinutes: 0 };
 }
+
+/** Returns an entry in the form that the cluster and the state store use. */
+export const replicatedEntry = (
+  key: string,
+  at: Instant,
+  expiresAt: Instant,
+  bytes: Uint8Array,
+): ReplicatedEntry => ({
+  key,
+  seconds: at.seconds,
+  nanos: at.nanos,
+  expirySeconds: expiresAt.seconds,
+  expiryNanos: expiresAt.nanos,
+  bytes,
+});

@@ -9,7 +9,7 @@ import { AppError } from '@tocsin/kernel';
 import { zeroInstant, type AlertHash, type Instant, type ReceiverRef } from '@tocsin/model';
 import { compareUtf8, joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
 import type { ReplicatedEntry } from './channel-entry.ts';
-import { readInstant, splitEntries, writeInstant } from './entry-codec.ts';
+import { readInstant, replicatedEntry, splitEntries, writeInstant } from './entry-codec.ts';
 import { nflogKey, type NflogEntry, type ReceiverDataValue } from './nflog-entry.ts';
 
 /** Encodes the known fields of an entry. Unknown fields are lost. */
@@ -129,14 +129,8 @@ function readDataValue(fields: ProtoReader): ReceiverDataValue | undefined {
 }
 
 /** The entry in the form that the cluster and the state store use. */
-export const replicatedNflogEntry = (entry: NflogEntry): ReplicatedEntry => ({
-  key: nflogKey(entry.groupKey, entry.receiver),
-  seconds: entry.at.seconds,
-  nanos: entry.at.nanos,
-  expirySeconds: entry.expiresAt.seconds,
-  expiryNanos: entry.expiresAt.nanos,
-  bytes: entry.bytes,
-});
+export const replicatedNflogEntry = (entry: NflogEntry): ReplicatedEntry =>
+  replicatedEntry(nflogKey(entry.groupKey, entry.receiver), entry.at, entry.expiresAt, entry.bytes);
 
 /** Splits gossip, a full state or a snapshot file into entries. Throws AppError `invalid` if any entry is invalid. */
 export const splitNflog = (blob: Uint8Array): ReplicatedEntry[] =>

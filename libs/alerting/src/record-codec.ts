@@ -3,7 +3,7 @@ import { AppError } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { decodeUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
 import type { ReplicatedEntry } from './channel-entry.ts';
-import { readInstant, splitEntries, writeInstant } from './entry-codec.ts';
+import { readInstant, replicatedEntry, splitEntries, writeInstant } from './entry-codec.ts';
 
 /** One version of a piece of state that only Tocsin replicas know. */
 export interface ReplicatedRecord {
@@ -46,14 +46,5 @@ export function decodeRecordEntry(bytes: Uint8Array): ReplicatedRecord {
 export const splitRecords = (blob: Uint8Array): ReplicatedEntry[] =>
   splitEntries('records', blob).map((bytes) => entryOf(decodeRecordEntry(bytes), bytes));
 
-const entryOf = (
-  { kind, key, updatedAt, expiresAt }: ReplicatedRecord,
-  bytes: Uint8Array,
-): ReplicatedEntry => ({
-  key: `${kind}/${key}`,
-  seconds: updatedAt.seconds,
-  nanos: updatedAt.nanos,
-  expirySeconds: expiresAt.seconds,
-  expiryNanos: expiresAt.nanos,
-  bytes,
-});
+const entryOf = ({ kind, key, updatedAt, expiresAt }: ReplicatedRecord, bytes: Uint8Array): ReplicatedEntry =>
+  replicatedEntry(`${kind}/${key}`, updatedAt, expiresAt, bytes);

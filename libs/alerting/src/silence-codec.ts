@@ -7,12 +7,20 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, zeroInstant, type Instant, type LabelPair, type MatchType } from '@tocsin/model';
-import { concatBytes, joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import {
+  concatBytes,
+  joinDelimited,
+  listField,
+  NO_BYTES,
+  protoField,
+  protoMessage,
+  ProtoReader,
+  ProtoWriter,
+  stringField,
+} from '@tocsin/wire';
 import type { ReplicatedEntry } from './channel-entry.ts';
-import { readInstant, splitEntries, writeInstant } from './entry-codec.ts';
+import { readInstant, replicatedEntry, splitEntries, writeInstant } from './entry-codec.ts';
 import type { MatcherSet, Silence, SilenceMatcher } from './silence.ts';
-
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** The index is the number in the protocol. */
 const TYPES: readonly MatchType[] = ['=', '=~', '!=', '!~'];
@@ -90,8 +98,8 @@ type WireMatcher = SilenceMatcher | undefined;
 interface SilenceFields {
   id: string;
   readonly legacyMatchers: WireMatcher[];
-  readonly sets: WireMatcher[][];
-  readonly receiverMatcherSets: WireMatcher[][];
+  readonly sets: (readonly WireMatcher[])[];
+  readonly receiverMatcherSets: (readonly WireMatcher[])[];
   startsAt: Instant;
   endsAt: Instant;
   updatedAt: Instant;
@@ -118,60 +126,43 @@ function readSilence(fields: ProtoReader, into: SilenceFields): SilenceFields {
     else if (fields.field === 5) into.updatedAt = readInstant(fields);
     else if (fields.field === 7) {
       if (hasLegacyComment) fields.skip();
-      else fields.message(() => readLegacyComment(fields, into));
+      else Object.assign(into, fields.message(readLegacyComment));
       hasLegacyComment = true;
     } else if (fields.field === 8) into.createdBy = fields.string();
     else if (fields.field === 9) into.comment = fields.string();
     else if (fields.field === 10) into.annotations.push(fields.message(readAnnotation));
-    else if (fields.field === 11) into.sets.push(fields.message(readMatcherSet));
-    else if (fields.field === 12) into.receiverMatcherSets.push(fields.message(readMatcherSet));
+    else if (fields.field === 11) into.sets.push(fields.message(readMatchers).matchers);
+    else if (fields.field === 12) into.receiverMatcherSets.push(fields.message(readMatchers).matchers);
     else into.unknown.push(fields.skipped());
   }
   return into;
 }
 
-function readMatcherSet(fields: ProtoReader): WireMatcher[] {
-  const set: WireMatcher[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) set.push(fields.message(readMatcher));
-    else fields.skip();
-  }
-  return set;
-}
+const readMatchers = protoMessage({
+  matchers: listField<WireMatcher>(1, (fields, set) => set.push(fields.message(readMatcher))),
+});
+
+const readMatcherFields = protoMessage({
+  type: protoField(1, 0, (fields) => fields.uint32()),
+  name: stringField(2),
+  value: stringField(3),
+});
 
 function readMatcher(fields: ProtoReader): WireMatcher {
-  let [type, name, value] = [0, '', ''];
-  while (fields.next()) {
-    if (fields.field === 1) type = fields.uint32();
-    else if (fields.field === 2) name = fields.string();
-    else if (fields.field === 3) value = fields.string();
-    else fields.skip();
-  }
+  const { type, name, value } = readMatcherFields(fields);
   const known = TYPES[type];
   return known === undefined ? undefined : { name, type: known, value };
 }
 
+const readPair = protoMessage({ key: stringField(1), value: stringField(2) });
+
 function readAnnotation(fields: ProtoReader): LabelPair {
-  let [key, value] = ['', ''];
-  while (fields.next()) {
-    if (fields.field === 1) key = fields.string();
-    else if (fields.field === 2) value = fields.string();
-    else fields.skip();
-  }
+  const { key, value } = readPair(fields);
   return [key, value];
 }
 
 // Old records have a list of comments with authors. Only the first one is used.
-function readLegacyComment(fields: ProtoReader, into: SilenceFields): void {
-  let [author, comment] = ['', ''];
-  while (fields.next()) {
-    if (fields.field === 1) author = fields.string();
-    else if (fields.field === 2) comment = fields.string();
-    else fields.skip();
-  }
-  into.createdBy = author;
-  into.comment = comment;
-}
+const readLegacyComment = protoMessage({ createdBy: stringField(1), comment: stringField(2) });
 
 const emptyFields = (): SilenceFields => ({
   id: '',
@@ -188,14 +179,8 @@ const emptyFields = (): SilenceFields => ({
 });
 
 /** The silence in the form that the cluster and the state store use. */
-export const replicatedSilence = (silence: Silence): ReplicatedEntry => ({
-  key: silence.id,
-  seconds: silence.updatedAt.seconds,
-  nanos: silence.updatedAt.nanos,
-  expirySeconds: silence.expiresAt.seconds,
-  expiryNanos: silence.expiresAt.nanos,
-  bytes: silence.bytes,
-});
+export const replicatedSilence = ({ id, updatedAt, expiresAt, bytes }: Silence): ReplicatedEntry =>
+  replicatedEntry(id, updatedAt, expiresAt, bytes);
 
 /** Splits gossip, a full state or a snapshot file into entries. Throws AppError `invalid` if any entry is invalid. */
 export const splitSilences = (blob: Uint8Array): ReplicatedEntry[] =>

@@ -5,5 +5,6 @@ export * from './http-text.ts';
 export * from './hash64.ts';
 export * from './hashes.ts';
 export * from './ip-address.ts';
+export * from './proto-message.ts';
 export * from './proto-reader.ts';
 export * from './proto-writer.ts';

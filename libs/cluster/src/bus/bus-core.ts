@@ -16,7 +16,7 @@
  */
 import { AppError, delay, messageOf, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';
-import { compareUtf8, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { compareUtf8, decodeUtf8, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import type { TcpPing } from '../channel/peer-presence.ts';
 import type { GossipConfig } from '../config.ts';
@@ -67,7 +67,6 @@ const MAX_ARRIVING = 1024;
 const MAX_ANSWERS_DUE = 256;
 const MAX_IN_FLIGHT = 4096;
 const MAX_CHANNELS = 65_536;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 type BusConfig = Pick<
   GossipConfig,

@@ -5,7 +5,15 @@
  * subscribers with too much data waiting. Each message is a complete `FullState`, so Grafana merges them one
  * by one. Three additional fields, which only Tocsin reads, say who sent the state and which part this is.
  */
-import { concatBytes, decodeUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import {
+  concatBytes,
+  decodeUtf8,
+  protoField,
+  protoMessage,
+  ProtoReader,
+  ProtoWriter,
+  uintField,
+} from '@tocsin/wire';
 import { decodeFullState, encodeFullState } from '../peer/part.ts';
 import type { Part } from '../peer/part.ts';
 
@@ -58,16 +66,11 @@ export interface StateTrailer {
 }
 
 /** Throws AppError `invalid`. */
-export function readStateTrailer(message: Uint8Array): StateTrailer {
-  let from: string | undefined;
-  let preceding = 0;
-  let following = 0;
-  const fields = new ProtoReader('full state', message);
-  while (fields.next()) {
-    if (fields.field === FROM) from = decodeUtf8(fields.view());
-    else if (fields.field === FOLLOWING) following = fields.uint();
-    else if (fields.field === PRECEDING) preceding = fields.uint();
-    else fields.skip();
-  }
-  return { from, preceding, following };
-}
+export const readStateTrailer = (message: Uint8Array): StateTrailer =>
+  readTrailer(new ProtoReader('full state', message));
+
+const readTrailer = protoMessage<StateTrailer>({
+  from: protoField<string | undefined>(FROM, undefined, (fields) => decodeUtf8(fields.view())),
+  following: uintField(FOLLOWING),
+  preceding: uintField(PRECEDING),
+});

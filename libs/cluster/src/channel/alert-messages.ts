@@ -5,7 +5,17 @@
  * interpret the alerts themselves. Everything is limited, since the cluster port may be open to strangers.
  */
 import { AppError } from '@tocsin/kernel';
-import { decodeUtf8, isUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import {
+  decodeUtf8,
+  isUtf8,
+  listField,
+  protoField,
+  protoMessage,
+  ProtoReader,
+  ProtoWriter,
+  uintField,
+  type ProtoField,
+} from '@tocsin/wire';
 
 /** A range is all alerts whose fingerprints start with the same byte. */
 export const ALERT_RANGES = 256;
@@ -153,15 +163,16 @@ export function decodeAlertMessage(bytes: Uint8Array): AlertMessage | undefined 
   while (fields.next()) {
     if (fields.field === 1) time = fields.uint();
     else if (fields.field === FIELDS.held) body = fields.message(readHeld);
-    else if (fields.field === FIELDS['ask-ranges']) body = fields.message(readAskRanges);
+    else if (fields.field === FIELDS['ask-ranges'])
+      body = { type: 'ask-ranges', ...fields.message(readAskRanges) };
     else if (fields.field === FIELDS['ask-records'])
-      body = fields.message(() => readAsk('ask-records', fields));
-    else if (fields.field === FIELDS['ask-copies'])
-      body = fields.message(() => readAsk('ask-copies', fields));
-    else if (fields.field === FIELDS.copies) body = fields.message(readCopies);
-    else if (fields.field === FIELDS.checksums) body = fields.message(readChecksums);
-    else if (fields.field === FIELDS.request) body = fields.message(readRequest);
-    else if (fields.field === FIELDS.response) body = fields.message(readResponse);
+      body = { type: 'ask-records', ...fields.message(readAsk) };
+    else if (fields.field === FIELDS['ask-copies']) body = { type: 'ask-copies', ...fields.message(readAsk) };
+    else if (fields.field === FIELDS.copies) body = { type: 'copies', ...fields.message(readCopies) };
+    else if (fields.field === FIELDS.checksums)
+      body = { type: 'checksums', ...fields.message(readChecksums) };
+    else if (fields.field === FIELDS.request) body = { type: 'request', ...fields.message(readRequest) };
+    else if (fields.field === FIELDS.response) body = { type: 'response', ...fields.message(readResponse) };
     else fields.skip();
   }
   return body && { time, body };
@@ -185,13 +196,13 @@ function readHeld(fields: ProtoReader): AlertMessageBody {
   return { type: 'held', answerTo, answered, tenants };
 }
 
-function readRecords(fields: ProtoReader): TenantRecords {
-  let tenant = '';
-  const records: AlertRecord[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) tenant = tenantOf(fields.view());
-    else if (fields.field !== 2) fields.skip();
-    if (fields.field !== 2) continue;
+const textField = (number: number, bytesMax: number, what: string): ProtoField<string> =>
+  protoField(number, '', (fields) => textOf(fields.view(), bytesMax, what));
+const tenantField = (number: number): ProtoField<string> => textField(number, MAX_TENANT_BYTES, 'tenant');
+
+const readRecords = protoMessage<TenantRecords>({
+  tenant: tenantField(1),
+  records: listField<AlertRecord>(2, (fields, records) => {
     const packed = pieces(fields.view(), RECORD_BYTES, MAX_RECORDS_READ, 'records');
     const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
     for (let at = 0; at < packed.length; at += RECORD_BYTES) {
@@ -203,89 +214,51 @@ function readRecords(fields: ProtoReader): TenantRecords {
         leftMs: view.getUint32(at + 12),
       });
     }
-  }
-  return { tenant, records };
-}
+  }),
+});
 
-function readAskRanges(fields: ProtoReader): AlertMessageBody {
-  let id = 0;
-  let ranges: number[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) id = fields.uint();
-    else if (fields.field === 2) ranges = [...pieces(fields.view(), 1, ALERT_RANGES, 'ranges')];
-    else fields.skip();
-  }
-  return { type: 'ask-ranges', id, ranges };
-}
+const readAskRanges = protoMessage({
+  id: uintField(1),
+  ranges: protoField<number[]>(2, [], (fields) => [...pieces(fields.view(), 1, ALERT_RANGES, 'ranges')]),
+});
 
-function readAsk(type: 'ask-records' | 'ask-copies', fields: ProtoReader): AlertMessageBody {
-  let id = 0;
-  let tenant = '';
-  const fingerprints: string[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) id = fields.uint();
-    else if (fields.field === 2) tenant = tenantOf(fields.view());
-    else if (fields.field === 3) {
-      const packed = pieces(fields.view(), FINGERPRINT_BYTES, MAX_ALERT_RECORDS, 'fingerprints');
-      for (let at = 0; at < packed.length; at += FINGERPRINT_BYTES)
-        fingerprints.push(readFingerprint(packed, at));
-    } else fields.skip();
-  }
-  return { type, id, tenant, fingerprints };
-}
+const readAsk = protoMessage({
+  id: uintField(1),
+  tenant: tenantField(2),
+  fingerprints: listField<string>(3, (fields, fingerprints) => {
+    const packed = pieces(fields.view(), FINGERPRINT_BYTES, MAX_ALERT_RECORDS, 'fingerprints');
+    for (let at = 0; at < packed.length; at += FINGERPRINT_BYTES)
+      fingerprints.push(readFingerprint(packed, at));
+  }),
+});
 
-function readCopies(fields: ProtoReader): AlertMessageBody {
-  let answerTo = 0;
-  let answered = 0;
-  let tenant = '';
-  const alerts: Uint8Array[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) answerTo = fields.uint();
-    else if (fields.field === 2) answered = fields.uint();
-    else if (fields.field === 3) tenant = tenantOf(fields.view());
-    else if (fields.field === 4) checkCount(alerts.push(fields.view()), MAX_ALERT_RECORDS, 'alerts');
-    else fields.skip();
-  }
-  return { type: 'copies', answerTo, answered, tenant, alerts };
-}
+const readCopies = protoMessage({
+  answerTo: uintField(1),
+  answered: uintField(2),
+  tenant: tenantField(3),
+  alerts: listField<Uint8Array>(4, (fields, alerts) =>
+    checkCount(alerts.push(fields.view()), MAX_ALERT_RECORDS, 'alerts'),
+  ),
+});
 
-function readChecksums(fields: ProtoReader): AlertMessageBody {
-  let round = 0;
-  const sums: number[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) round = fields.uint();
-    else if (fields.field !== 2) fields.skip();
-    if (fields.field !== 2) continue;
+const readChecksums = protoMessage({
+  round: uintField(1),
+  sums: listField<number>(2, (fields, sums) => {
     const packed = pieces(fields.view(), 4, ALERT_RANGES, 'checksums');
     const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
     for (let at = 0; at < packed.length; at += 4) sums.push(view.getUint32(at));
-  }
-  return { type: 'checksums', round, sums };
-}
+  }),
+});
 
-function readRequest(fields: ProtoReader): AlertMessageBody {
-  let id = 0;
-  let tenant = '';
-  let request = '';
-  while (fields.next()) {
-    if (fields.field === 1) id = fields.uint();
-    else if (fields.field === 2) tenant = tenantOf(fields.view());
-    else if (fields.field === 3) request = textOf(fields.view(), MAX_REQUEST_BYTES, 'request');
-    else fields.skip();
-  }
-  return { type: 'request', id, tenant, request };
-}
-
-function readResponse(fields: ProtoReader): AlertMessageBody {
-  let answerTo = 0;
-  let text = '';
-  while (fields.next()) {
-    if (fields.field === 1) answerTo = fields.uint();
-    else if (fields.field === 2) text = textOf(fields.view(), MAX_RESPONSE_BYTES, 'response');
-    else fields.skip();
-  }
-  return { type: 'response', answerTo, text };
-}
+const readRequest = protoMessage({
+  id: uintField(1),
+  tenant: tenantField(2),
+  request: textField(3, MAX_REQUEST_BYTES, 'request'),
+});
+const readResponse = protoMessage({
+  answerTo: uintField(1),
+  text: textField(2, MAX_RESPONSE_BYTES, 'response'),
+});
 
 function pieces(bytes: Uint8Array, size: number, limit: number, what: string): Uint8Array {
   if (bytes.length % size !== 0)
@@ -297,8 +270,6 @@ function pieces(bytes: Uint8Array, size: number, limit: number, what: string): U
 function checkCount(count: number, limit: number, what: string): void {
   if (count > limit) throw AppError.invalid(`alert message: more than ${limit} ${what}`);
 }
-
-const tenantOf = (bytes: Uint8Array): string => textOf(bytes, MAX_TENANT_BYTES, 'tenant');
 
 function textOf(bytes: Uint8Array, bytesMax: number, what: string): string {
   if (bytes.length > bytesMax || !isUtf8(bytes))

@@ -5,7 +5,19 @@
  * hand, like the memberlist codec, so that everything is limited and the engine needs no generated code.
  */
 import { AppError } from '@tocsin/kernel';
-import { decodeUtf8, isUtf8, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import {
+  decodeUtf8,
+  flagField,
+  isUtf8,
+  listField,
+  protoField,
+  protoMessage,
+  ProtoReader,
+  ProtoWriter,
+  uintField,
+  viewField,
+  type ProtoField,
+} from '@tocsin/wire';
 
 /** Key of the cluster messages that carry an envelope. */
 export const OWN_CHANNEL = 'tocsin/1';
@@ -250,15 +262,16 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
   const fields = new ProtoReader('envelope', bytes);
   while (fields.next()) {
     if (fields.field === 1) version = fields.uint();
-    else if (fields.field === 2) from = text(fields.view(), 'from');
+    else if (fields.field === 2) from = readText(fields, 'from');
     else if (fields.field === 3) seq = fields.uint();
-    else if (fields.field === FIELDS.hello) body = fields.message(readHello);
+    else if (fields.field === FIELDS.hello) body = { type: 'hello', ...fields.message(readHello) };
     else if (fields.field === FIELDS.heartbeat) body = fields.message(readHeartbeat);
-    else if (fields.field === FIELDS.entries) body = fields.message(readEntries);
-    else if (fields.field === FIELDS.receipt) body = fields.message(readReceipt);
-    else if (fields.field === FIELDS.claim) body = fields.message(readClaim);
-    else if (fields.field === FIELDS['claim-answer']) body = fields.message(readClaimAnswer);
-    else if (fields.field === FIELDS.claims) body = fields.message(readClaims);
+    else if (fields.field === FIELDS.entries) body = { type: 'entries', ...fields.message(readEntries) };
+    else if (fields.field === FIELDS.receipt) body = { type: 'receipt', ...fields.message(readReceipt) };
+    else if (fields.field === FIELDS.claim) body = { type: 'claim', ...fields.message(readQuestion) };
+    else if (fields.field === FIELDS['claim-answer'])
+      body = { type: 'claim-answer', ...fields.message(readAnswer) };
+    else if (fields.field === FIELDS.claims) body = { type: 'claims', ...fields.message(readClaims) };
     else if (fields.field === FIELDS.alerts) body = { type: 'alerts', message: fields.view() };
     else {
       if (fields.field === FIELDS.stalled) body = { type: 'stalled' };
@@ -268,54 +281,70 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | undefined {
   return version === VERSION && body !== undefined ? { from, seq, body } : undefined;
 }
 
-function text(bytes: Uint8Array, field: string): string {
+function readText(fields: ProtoReader, what: string): string {
+  const bytes = fields.view();
   if (bytes.length > MAX_TEXT_BYTES)
-    throw AppError.invalid(`envelope ${field}: ${bytes.length} bytes, at most ${MAX_TEXT_BYTES} are allowed`);
-  if (!isUtf8(bytes)) throw AppError.invalid(`envelope ${field}: must be UTF-8`);
+    throw AppError.invalid(`envelope ${what}: ${bytes.length} bytes, at most ${MAX_TEXT_BYTES} are allowed`);
+  if (!isUtf8(bytes)) throw AppError.invalid(`envelope ${what}: must be UTF-8`);
   return decodeUtf8(bytes);
 }
 
-function readHello(fields: ProtoReader): Hello {
-  const capabilities: string[] = [];
-  let configurationHash = '';
-  let wallMs = 0;
-  let monoMs = 0;
-  let isAnswer = false;
-  while (fields.next()) {
-    if (fields.field === 1) {
-      checkCount(capabilities.length, MAX_CAPABILITIES, 'capabilities');
-      capabilities.push(text(fields.view(), 'capability'));
-    } else if (fields.field === 2) configurationHash = text(fields.view(), 'configuration hash');
-    else if (fields.field === 3) wallMs = fields.uint();
-    else if (fields.field === 4) monoMs = fields.uint();
-    else if (fields.field === 5) isAnswer = fields.uint() !== 0;
-    else fields.skip();
-  }
-  return { type: 'hello', capabilities, configurationHash, wallMs, monoMs, isAnswer };
+const textField = (number: number, what: string): ProtoField<string> =>
+  protoField(number, '', (fields) => readText(fields, what));
+
+function checkCount(count: number, limit: number, what: string): void {
+  if (count >= limit) throw AppError.invalid(`envelope: more than ${limit} ${what}`);
 }
 
+const limitedList = <T,>(
+  number: number,
+  limit: number,
+  what: string,
+  read: (fields: ProtoReader) => T,
+): ProtoField<readonly T[]> =>
+  listField<T>(number, (fields, list) => {
+    checkCount(list.length, limit, what);
+    list.push(read(fields));
+  });
+
+const readHello = protoMessage({
+  capabilities: limitedList(1, MAX_CAPABILITIES, 'capabilities', (fields) => readText(fields, 'capability')),
+  configurationHash: textField(2, 'configuration hash'),
+  wallMs: uintField(3),
+  monoMs: uintField(4),
+  isAnswer: flagField(5),
+});
+
+const readLease = protoMessage<LeaseReport>({
+  key: textField(1, 'lease key'),
+  hasFailed: flagField(2),
+  ageMs: uintField(3),
+  pauseMs: uintField(4),
+});
+
+const readStatus = protoMessage<ReplicaStatus>({
+  configurationHash: textField(1, 'configuration hash'),
+  alerts: uintField(2),
+  alertsHash: textField(3, 'hash of the alerts'),
+  alertsMinute: uintField(4),
+  tenantsHash: textField(5, 'hash of the tenants'),
+  peersHash: textField(6, 'hash of the peers'),
+});
+
+const readHeartbeatFields = protoMessage({
+  wallMs: uintField(1),
+  leases: limitedList(2, MAX_LEASES, 'leases', (fields) => fields.message(readLease)),
+  delivered: limitedList(3, MAX_DELIVERED, 'delivered notifications', (fields) =>
+    readText(fields, 'delivered notification'),
+  ),
+  status: protoField<ReplicaStatus | undefined>(4, undefined, (fields) => fields.message(readStatus)),
+  gapMs: uintField(5),
+  isSign: flagField(6),
+  pausedMs: uintField(7),
+});
+
 function readHeartbeat(fields: ProtoReader): Heartbeat {
-  let wallMs = 0;
-  let gapMs = 0;
-  let pausedMs = 0;
-  let isSign = false;
-  let status: ReplicaStatus | undefined;
-  const leases: LeaseReport[] = [];
-  const delivered: string[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) wallMs = fields.uint();
-    else if (fields.field === 2) {
-      checkCount(leases.length, MAX_LEASES, 'leases');
-      leases.push(fields.message(readLease));
-    } else if (fields.field === 3) {
-      checkCount(delivered.length, MAX_DELIVERED, 'delivered notifications');
-      delivered.push(text(fields.view(), 'delivered notification'));
-    } else if (fields.field === 4) status = fields.message(readStatus);
-    else if (fields.field === 5) gapMs = fields.uint();
-    else if (fields.field === 6) isSign = fields.uint() !== 0;
-    else if (fields.field === 7) pausedMs = fields.uint();
-    else fields.skip();
-  }
+  const { wallMs, leases, delivered, status, gapMs, isSign, pausedMs } = readHeartbeatFields(fields);
   return {
     type: 'heartbeat',
     wallMs,
@@ -327,116 +356,23 @@ function readHeartbeat(fields: ProtoReader): Heartbeat {
   };
 }
 
-function readLease(fields: ProtoReader): LeaseReport {
-  let key = '';
-  let hasFailed = false;
-  let ageMs = 0;
-  let pauseMs = 0;
-  while (fields.next()) {
-    if (fields.field === 1) key = text(fields.view(), 'lease key');
-    else if (fields.field === 2) hasFailed = fields.uint() !== 0;
-    else if (fields.field === 3) ageMs = fields.uint();
-    else if (fields.field === 4) pauseMs = fields.uint();
-    else fields.skip();
-  }
-  return { key, hasFailed, ageMs, pauseMs };
-}
+const readQuestion = protoMessage<Question>({ key: textField(1, 'claim key'), id: uintField(2) });
+const readAnswer = protoMessage<Answer>({ id: uintField(1), isHeld: flagField(2) });
+const readClaims = protoMessage({
+  questions: limitedList(1, MAX_LIST, 'claims', (fields) => fields.message(readQuestion)),
+  answers: limitedList(2, MAX_LIST, 'answers', (fields) => fields.message(readAnswer)),
+});
 
-function readStatus(fields: ProtoReader): ReplicaStatus {
-  let configurationHash = '';
-  let alerts = 0;
-  let alertsHash = '';
-  let alertsMinute = 0;
-  let tenantsHash = '';
-  let peersHash = '';
-  while (fields.next()) {
-    if (fields.field === 1) configurationHash = text(fields.view(), 'configuration hash');
-    else if (fields.field === 2) alerts = fields.uint();
-    else if (fields.field === 3) alertsHash = text(fields.view(), 'hash of the alerts');
-    else if (fields.field === 4) alertsMinute = fields.uint();
-    else if (fields.field === 5) tenantsHash = text(fields.view(), 'hash of the tenants');
-    else if (fields.field === 6) peersHash = text(fields.view(), 'hash of the peers');
-    else fields.skip();
-  }
-  return { configurationHash, alerts, alertsHash, alertsMinute, tenantsHash, peersHash };
-}
+const readBatch = protoMessage<BlobBatch>({ channel: textField(1, 'channel'), blob: viewField(2) });
+const readEntries = protoMessage({
+  batches: limitedList(1, MAX_BATCHES, 'batches', (fields) => fields.message(readBatch)),
+});
 
-function readClaim(fields: ProtoReader): Claim {
-  let key = '';
-  let id = 0;
-  while (fields.next()) {
-    if (fields.field === 1) key = text(fields.view(), 'claim key');
-    else if (fields.field === 2) id = fields.uint();
-    else fields.skip();
-  }
-  return { type: 'claim', key, id };
-}
-
-function readClaimAnswer(fields: ProtoReader): ClaimAnswer {
-  let id = 0;
-  let isHeld = false;
-  while (fields.next()) {
-    if (fields.field === 1) id = fields.uint();
-    else if (fields.field === 2) isHeld = fields.uint() !== 0;
-    else fields.skip();
-  }
-  return { type: 'claim-answer', id, isHeld };
-}
-
-function readClaims(fields: ProtoReader): ClaimBatch {
-  const questions: Question[] = [];
-  const answers: Answer[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) {
-      checkCount(questions.length, MAX_LIST, 'claims');
-      questions.push(fields.message(readClaim));
-    } else if (fields.field === 2) {
-      checkCount(answers.length, MAX_LIST, 'answers');
-      answers.push(fields.message(readClaimAnswer));
-    } else fields.skip();
-  }
-  return { type: 'claims', questions, answers };
-}
-
-function readEntries(fields: ProtoReader): Entries {
-  const batches: BlobBatch[] = [];
-  while (fields.next()) {
-    if (fields.field !== 1) {
-      fields.skip();
-      continue;
-    }
-    checkCount(batches.length, MAX_BATCHES, 'batches');
-    batches.push(fields.message(readBatch));
-  }
-  return { type: 'entries', batches };
-}
-
-function readBatch(fields: ProtoReader): BlobBatch {
-  let channel = '';
-  let blob: Uint8Array = new Uint8Array(0);
-  while (fields.next()) {
-    if (fields.field === 1) channel = text(fields.view(), 'channel');
-    else if (fields.field === 2) blob = fields.view();
-    else fields.skip();
-  }
-  return { channel, blob };
-}
-
-function readReceipt(fields: ProtoReader): Receipt {
-  const seqs: number[] = [];
-  while (fields.next()) {
-    if (fields.field !== 1) {
-      fields.skip();
-      continue;
-    }
+const readReceipt = protoMessage({
+  seqs: listField<number>(1, (fields, seqs) =>
     fields.packed((numbers) => {
       checkCount(seqs.length, MAX_LIST, 'receipts');
       seqs.push(numbers.uint());
-    });
-  }
-  return { type: 'receipt', seqs };
-}
-
-function checkCount(count: number, limit: number, what: string): void {
-  if (count >= limit) throw AppError.invalid(`envelope: more than ${limit} ${what}`);
-}
+    }),
+  ),
+});

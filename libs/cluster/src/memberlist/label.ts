@@ -7,13 +7,12 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
-import { concatBytes, encodeUtf8 } from '@tocsin/wire';
+import { concatBytes, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { sameBytes } from './address.ts';
 import { messageType } from './messages.ts';
 import type { OnRefused } from './refusals.ts';
 
 const LABEL_HEADER_BYTES = 2;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** Bytes that the label adds to every packet. */
 export function labelOverhead(label: string): number {

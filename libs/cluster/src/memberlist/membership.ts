@@ -10,6 +10,7 @@
  *  - What others say about this member is never accepted, only refuted.
  */
 import type { MonoMs } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import { sameBytes } from './address.ts';
 import type { Alive, Dead, PushNode, Suspect, WireState } from './messages.ts';
 
@@ -30,7 +31,6 @@ interface Me {
   readonly isLeaving: boolean;
 }
 
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 const MAX_INCARNATION = 0xffff_ffff;
 /** The versions that Alertmanager sends: protocol 1 to 5, currently 2; delegate 0. */
 export const PROTOCOL_VERSIONS: Uint8Array = Uint8Array.of(1, 5, 2, 0, 0, 0);

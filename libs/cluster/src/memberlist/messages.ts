@@ -5,6 +5,7 @@
  * are written in alphabetical order and read in any order. Unknown fields are skipped.
  */
 import { AppError } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import {
   MAX_ERROR_BYTES,
   MAX_META_BYTES,
@@ -152,7 +153,6 @@ interface Compressed {
 const U32 = 0xffff_ffff;
 const U16 = 0xffff;
 const ADDRESS_BYTES = 16;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 // ---- reading ------------------------------------------------------------------------------------
 

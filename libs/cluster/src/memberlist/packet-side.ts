@@ -6,6 +6,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { HostPort, PacketLink } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import { hostPortOf } from './address.ts';
 import type { AwaitedReplies } from './awaited-replies.ts';
 import { PACKET_BYTES } from './limits.ts';
@@ -43,7 +44,6 @@ const USER_OVERHEAD_BYTES = COMPOUND_PART_BYTES + 1;
 const CRC_PROTOCOL = 5;
 /** Smaller packets are not compressed, because that would save too little. */
 const MIN_COMPRESSED_BYTES = 256;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 export class PacketSide {
   readonly #deps: PacketSideDeps;

@@ -6,7 +6,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
-import { parseIp } from '@tocsin/wire';
+import { NO_BYTES, parseIp } from '@tocsin/wire';
 import { hostPortOf, parseHostPort, sameBytes } from './address.ts';
 import { BroadcastQueue } from './broadcast-queue.ts';
 import type { ThrottledWarnings } from './throttled-warnings.ts';
@@ -59,7 +59,6 @@ export interface RosterEvents {
 const RETRANSMIT_MULT = 4;
 /** One message for each node can wait, so this is also the highest number of nodes. */
 const MAX_QUEUED = MAX_KNOWN_NODES;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 export class Roster {
   readonly self: NodeRecord;

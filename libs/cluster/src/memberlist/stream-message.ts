@@ -9,6 +9,7 @@
  * more, or to an AppError `invalid` or `limit`.
  */
 import { AppError } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import { FREE_PLAIN_BYTES, MAX_COMPRESSION_RATIO, MAX_STREAM_BYTES } from './limits.ts';
 import { decompressLzw } from './lzw.ts';
 import {
@@ -52,7 +53,6 @@ const SECRETS: ReadonlyMap<number, string> = new Map([
  */
 const MAX_COMPRESSED_PLAIN_BYTES = 1024 * 1024;
 const FIRST_CAPACITY = 2048;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** Encodes a message. The result must be sent in a single write. */
 export function encodeStreamMessage(message: StreamMessage, ints: SignedInts = 'v05'): Uint8Array {

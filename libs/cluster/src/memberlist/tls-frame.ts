@@ -7,7 +7,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { HostPort } from '@tocsin/kernel';
-import { ProtoReader, ProtoWriter } from '@tocsin/wire';
+import { protoField, protoMessage, ProtoReader, ProtoWriter, uintField, viewField } from '@tocsin/wire';
 
 interface TlsFrame {
   readonly kind: 'stream' | 'packet';
@@ -86,19 +86,15 @@ export class TlsFrameReader {
 }
 
 function readFrame(body: Uint8Array): TlsFrame {
-  let version = '';
-  let kind = 0;
-  let from = '';
-  let packet: Uint8Array = new Uint8Array(0);
-  const fields = new ProtoReader('TLS frame', body);
-  while (fields.next()) {
-    if (fields.field === 1) version = fields.text();
-    else if (fields.field === 2) kind = fields.uint();
-    else if (fields.field === 3) from = fields.text();
-    else if (fields.field === 4) packet = fields.view();
-    else fields.skip();
-  }
+  const { version, kind, from, packet } = readFields(new ProtoReader('TLS frame', body));
   if (version !== VERSION) throw AppError.invalid(`TLS frame: version "${version}", expected "${VERSION}"`);
   if (kind > PACKET_KIND) throw AppError.invalid(`TLS frame: kind ${kind}, expected 0 or 1`);
   return { kind: kind === PACKET_KIND ? 'packet' : 'stream', from, bytes: packet };
 }
+
+const readFields = protoMessage({
+  version: protoField(1, '', (fields) => fields.text()),
+  kind: uintField(2),
+  from: protoField(3, '', (fields) => fields.text()),
+  packet: viewField(4),
+});

@@ -410,10 +410,8 @@ describe('cluster messages', () => {
     fc.record({ type: fc.constant('claim-answer' as const), id: fc.maxSafeNat(), isHeld: fc.boolean() }),
     fc.record({
       type: fc.constant('claims' as const),
-      questions: fc.array(fc.record({ type: fc.constant('claim'), key: name, id: fc.maxSafeNat() })),
-      answers: fc.array(
-        fc.record({ type: fc.constant('claim-answer'), id: fc.maxSafeNat(), isHeld: fc.boolean() }),
-      ),
+      questions: fc.array(fc.record({ key: name, id: fc.maxSafeNat() })),
+      answers: fc.array(fc.record({ id: fc.maxSafeNat(), isHeld: fc.boolean() })),
     }),
     fc.constant({ type: 'stalled' as const }),
     fc.record({ type: fc.constant('alerts' as const), message: bytes(500) }),

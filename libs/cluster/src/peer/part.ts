@@ -6,7 +6,16 @@
  * entries.
  */
 import { AppError } from '@tocsin/kernel';
-import { decodeUtf8, isUtf8, ProtoReader, ProtoWriter, varintLength } from '@tocsin/wire';
+import {
+  decodeUtf8,
+  isUtf8,
+  protoField,
+  protoMessage,
+  ProtoReader,
+  ProtoWriter,
+  varintLength,
+  viewField,
+} from '@tocsin/wire';
 import { isRecordsChannel } from '../port.ts';
 
 export interface Part {
@@ -22,7 +31,6 @@ const RECORDS_FIELD = 17;
 /** Three channels for each tenant, and some reserve. */
 const MAX_PARTS = 65_536;
 const MAX_KEY_BYTES = 512;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 export function encodePart(part: Part): Uint8Array {
   const writer = new ProtoWriter();
@@ -38,16 +46,10 @@ function writePart(writer: ProtoWriter, { data, key }: Part): void {
 /** The returned data is a view. Throws AppError `invalid`. */
 export const decodePart = (bytes: Uint8Array): Part => readPart(new ProtoReader('cluster message', bytes));
 
-function readPart(fields: ProtoReader): Part {
-  let key = '';
-  let data = NO_BYTES;
-  while (fields.next()) {
-    if (fields.field === 1) key = keyOf(fields.view());
-    else if (fields.field === 2) data = fields.view();
-    else fields.skip();
-  }
-  return { key, data };
-}
+const readPart = protoMessage<Part>({
+  key: protoField(1, '', (fields) => keyOf(fields.view())),
+  data: viewField(2),
+});
 
 function keyOf(bytes: Uint8Array): string {
   if (bytes.length > MAX_KEY_BYTES)
