@@ -186,7 +186,7 @@ function checkEncoding(name: string, bytes: Uint8Array, decoded: Json, ints: Sig
     writePushPullHeader(writer, header, ints);
     same('bytes', hex(writer.done()), hex(bytes));
   } else if (name.startsWith('usermsg_header')) {
-    const length = readUserHeader(new RawReader(bytes, 1));
+    const length = readUserHeader(new RawReader(bytes, 1)).length;
     same('length', length, decoded['UserMsgLen']);
     writeUserHeader(writer, length, ints);
     same('bytes', hex(writer.done()), hex(bytes));

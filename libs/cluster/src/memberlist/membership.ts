@@ -12,16 +12,11 @@
 import type { MonoMs } from '@tocsin/kernel';
 import { NO_BYTES } from '@tocsin/wire';
 import { sameBytes } from './address.ts';
-import type { Alive, Dead, PushNode, Suspect, WireState } from './messages.ts';
+import type { Alive, Dead, PushNode, Suspect } from './messages.ts';
 
-export interface KnownNode {
-  readonly name: string;
-  readonly addr: Uint8Array;
-  readonly port: number;
+export interface KnownNode extends PushNode {
   readonly meta: Uint8Array;
   readonly vsn: Uint8Array;
-  readonly incarnation: number;
-  readonly state: WireState;
   readonly stateChangedAt: MonoMs;
 }
 

@@ -19,23 +19,7 @@ import { RawWriter, SMALL_BYTES } from './raw-msgpack.ts';
 import type { RawReader, SignedInts } from './raw-msgpack.ts';
 
 /** The first byte of a message. */
-export const messageType: {
-  readonly ping: 0;
-  readonly indirectPing: 1;
-  readonly ack: 2;
-  readonly suspect: 3;
-  readonly alive: 4;
-  readonly dead: 5;
-  readonly pushPull: 6;
-  readonly compound: 7;
-  readonly user: 8;
-  readonly compress: 9;
-  readonly encrypt: 10;
-  readonly nack: 11;
-  readonly hasCrc: 12;
-  readonly err: 13;
-  readonly label: 244;
-} = {
+export const messageType = {
   ping: 0,
   indirectPing: 1,
   ack: 2,
@@ -51,7 +35,7 @@ export const messageType: {
   hasCrc: 12,
   err: 13,
   label: 244,
-};
+} as const;
 
 export interface Ping {
   readonly type: 'ping';
@@ -63,16 +47,11 @@ export interface Ping {
   readonly sourceNode: string;
 }
 
-export interface IndirectPing {
+export interface IndirectPing extends Omit<Ping, 'type'> {
   readonly type: 'indirect-ping';
   readonly nack: boolean;
-  readonly node: string;
   readonly port: number;
-  readonly seqNo: number;
   readonly target: Uint8Array;
-  readonly sourceAddr: Uint8Array;
-  readonly sourcePort: number;
-  readonly sourceNode: string;
 }
 
 export interface PingReply {
@@ -156,173 +135,132 @@ const ADDRESS_BYTES = 16;
 
 // ---- reading ------------------------------------------------------------------------------------
 
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
-/** Functions that read a field of the message and set it in the object. */
-type FieldReaders<T> = Readonly<Record<string, (into: Mutable<T>, reader: RawReader) => void>>;
-
-function readStruct<T>(reader: RawReader, into: Mutable<T>, fields: FieldReaders<T>): T {
-  for (let left = reader.mapHeader(); left > 0; left--) {
-    const key = reader.text('field name', MAX_NODE_NAME_BYTES);
-    const read = Object.hasOwn(fields, key) ? fields[key] : undefined;
-    if (read === undefined) reader.skip();
-    else read(into, reader);
-  }
-  return into;
+interface Field<T> {
+  /** The name on the wire. */
+  readonly key: string;
+  readonly empty: T;
+  readonly read: (reader: RawReader) => T;
 }
 
-const name = (reader: RawReader, field: string): string => reader.text(field, MAX_NODE_NAME_BYTES);
+/** Returns the reader of a Go struct. As in Go, fields may come in any order, be absent or be unknown. */
+function struct<T>(table: { readonly [K in keyof T]: Field<T[K]> }): (reader: RawReader) => T {
+  const rows = Object.entries(table as Readonly<Record<string, Field<unknown>>>);
+  const byKey = new Map(rows.map(([property, { key, read }]) => [key, { property, read }]));
+  const empty = Object.fromEntries(rows.map(([property, field]) => [property, field.empty]));
+  return (reader) => {
+    const message = { ...empty };
+    for (let left = reader.mapHeader(); left > 0; left--) {
+      const row = byKey.get(reader.text('field name', MAX_NODE_NAME_BYTES));
+      if (row === undefined) reader.skip();
+      else message[row.property] = row.read(reader);
+    }
+    return message as T;
+  };
+}
+
+const field = <T,>(key: string, empty: T, read: Field<T>['read']): Field<T> => ({ key, empty, read });
+const text = (key: string, max = MAX_NODE_NAME_BYTES): Field<string> =>
+  field(key, '', (reader) => reader.text(key, max));
+const integer = (key: string, max: number): Field<number> =>
+  field(key, 0, (reader) => reader.integer(key, max));
+const flag = (key: string): Field<boolean> => field(key, false, (reader) => reader.boolean(key));
+
 // Copies, because they are kept longer than the packet, whose buffer should be freed.
-const copied = (reader: RawReader, field: string, max: number): Uint8Array | undefined => {
-  const bytes = reader.bytes(field, max);
-  return bytes === undefined ? undefined : new Uint8Array(bytes);
-};
-const address = (reader: RawReader, field: string): Uint8Array =>
-  copied(reader, field, ADDRESS_BYTES) ?? NO_BYTES;
+const copied = <Empty,>(key: string, max: number, empty: Empty): Field<Uint8Array | Empty> =>
+  field<Uint8Array | Empty>(key, empty, (reader) => {
+    const bytes = reader.bytes(key, max);
+    return bytes === undefined ? empty : new Uint8Array(bytes);
+  });
+const address = (key: string): Field<Uint8Array> => copied(key, ADDRESS_BYTES, NO_BYTES);
 
 /** Reads a message after its first byte, `type`. Throws AppError `invalid`. */
 export function readStructMessage(type: number, reader: RawReader): StructMessage {
   switch (type) {
     case messageType.ping:
-      return readPing(reader);
+      return { type: 'ping', ...readPing(reader) };
     case messageType.indirectPing:
-      return readIndirectPing(reader);
+      return { type: 'indirect-ping', ...readIndirectPing(reader) };
     case messageType.ack:
-      return readPingReply(reader);
+      return { type: 'ack', ...readPingReply(reader) };
     case messageType.nack:
-      return readNack(reader);
+      return { type: 'nack', ...readNack(reader) };
     case messageType.suspect:
       return { type: 'suspect', ...readAccusation(reader) };
     case messageType.dead:
       return { type: 'dead', ...readAccusation(reader) };
     case messageType.alive:
-      return readAlive(reader);
+      return { type: 'alive', ...readAlive(reader) };
     case messageType.err:
-      return readErr(reader);
+      return { type: 'err', ...readErr(reader) };
     default:
       throw AppError.invalid(`message type: ${type} is not expected here`);
   }
 }
 
-const sourceReaders: FieldReaders<Source> = {
-  SourceAddr: (into, r) => (into.sourceAddr = address(r, 'SourceAddr')),
-  SourcePort: (into, r) => (into.sourcePort = r.integer('SourcePort', U16)),
-  SourceNode: (into, r) => (into.sourceNode = name(r, 'SourceNode')),
+const seqNo = integer('SeqNo', U32);
+const incarnation = integer('Incarnation', U32);
+const pingFields = {
+  node: text('Node'),
+  seqNo,
+  sourceAddr: address('SourceAddr'),
+  sourcePort: integer('SourcePort', U16),
+  sourceNode: text('SourceNode'),
+};
+const nodeFields = {
+  addr: address('Addr'),
+  incarnation,
+  meta: copied('Meta', MAX_META_BYTES, undefined),
+  port: integer('Port', U16),
+  vsn: copied('Vsn', MAX_VERSION_BYTES, undefined),
 };
 
-const pingReaders: FieldReaders<Ping> = {
-  ...sourceReaders,
-  Node: (into, r) => (into.node = name(r, 'Node')),
-  SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)),
-};
+const readPing = struct(pingFields);
+const readIndirectPing = struct({
+  ...pingFields,
+  nack: flag('Nack'),
+  port: integer('Port', U16),
+  target: address('Target'),
+});
+const readPingReply = struct({
+  payload: field('Payload', undefined, (reader) => reader.bytes('Payload', MAX_STREAM_BYTES)),
+  seqNo,
+});
+const readNack = struct({ seqNo });
+const readErr = struct({ error: text('Error', MAX_ERROR_BYTES) });
+const readAccusation = struct({ from: text('From'), incarnation, node: text('Node') });
+const readAlive = struct({ node: text('Node'), ...nodeFields });
+const readNodeState = struct<PushNode>({
+  name: text('Name'),
+  state: field<WireState>(
+    'State',
+    'alive',
+    (reader) => wireStates[reader.integer('State', wireStates.length - 1)] ?? 'dead',
+  ),
+  ...nodeFields,
+});
 
-const readPing = (reader: RawReader): Ping =>
-  readStruct(
-    reader,
-    { type: 'ping', node: '', seqNo: 0, sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' },
-    pingReaders,
-  );
-
-const indirectPingReaders: FieldReaders<IndirectPing> = {
-  ...sourceReaders,
-  Nack: (into, r) => (into.nack = r.boolean('Nack')),
-  Node: (into, r) => (into.node = name(r, 'Node')),
-  Port: (into, r) => (into.port = r.integer('Port', U16)),
-  SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)),
-  Target: (into, r) => (into.target = address(r, 'Target')),
-};
-
-const readIndirectPing = (reader: RawReader): IndirectPing =>
-  readStruct(
-    reader,
-    {
-      type: 'indirect-ping',
-      nack: false,
-      node: '',
-      port: 0,
-      seqNo: 0,
-      target: NO_BYTES,
-      sourceAddr: NO_BYTES,
-      sourcePort: 0,
-      sourceNode: '',
-    },
-    indirectPingReaders,
-  );
-
-const pingReplyReaders: FieldReaders<PingReply> = {
-  Payload: (into, r) => (into.payload = r.bytes('Payload', MAX_STREAM_BYTES)),
-  SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)),
-};
-const readPingReply = (reader: RawReader): PingReply =>
-  readStruct(reader, { type: 'ack', payload: undefined, seqNo: 0 }, pingReplyReaders);
-
-const npingReplyReaders: FieldReaders<Nack> = { SeqNo: (into, r) => (into.seqNo = r.integer('SeqNo', U32)) };
-const readNack = (reader: RawReader): Nack =>
-  readStruct(reader, { type: 'nack', seqNo: 0 }, npingReplyReaders);
-
-const errReaders: FieldReaders<Err> = {
-  Error: (into, r) => (into.error = r.text('Error', MAX_ERROR_BYTES)),
-};
-const readErr = (reader: RawReader): Err => readStruct(reader, { type: 'err', error: '' }, errReaders);
-
-type Accusation = Omit<Suspect, 'type'>;
-const accusationReaders: FieldReaders<Accusation> = {
-  From: (into, r) => (into.from = name(r, 'From')),
-  Incarnation: (into, r) => (into.incarnation = r.integer('Incarnation', U32)),
-  Node: (into, r) => (into.node = name(r, 'Node')),
-};
-const readAccusation = (reader: RawReader): Accusation =>
-  readStruct(reader, { from: '', incarnation: 0, node: '' }, accusationReaders);
-
-type NodeFields = Pick<Alive, 'addr' | 'incarnation' | 'meta' | 'port' | 'vsn'>;
-const nodeReaders: FieldReaders<NodeFields> = {
-  Addr: (into, r) => (into.addr = address(r, 'Addr')),
-  Incarnation: (into, r) => (into.incarnation = r.integer('Incarnation', U32)),
-  Meta: (into, r) => (into.meta = copied(r, 'Meta', MAX_META_BYTES)),
-  Port: (into, r) => (into.port = r.integer('Port', U16)),
-  Vsn: (into, r) => (into.vsn = copied(r, 'Vsn', MAX_VERSION_BYTES)),
-};
-const emptyNode: NodeFields = { addr: NO_BYTES, incarnation: 0, meta: undefined, port: 0, vsn: undefined };
-
-const aliveReaders: FieldReaders<Alive> = {
-  ...nodeReaders,
-  Node: (into, r) => (into.node = name(r, 'Node')),
-};
-const readAlive = (reader: RawReader): Alive =>
-  readStruct(reader, { type: 'alive', node: '', ...emptyNode }, aliveReaders);
-
-const pushNodeReaders: FieldReaders<PushNode> = {
-  ...nodeReaders,
-  Name: (into, r) => (into.name = name(r, 'Name')),
-  State: (into, r) => (into.state = wireStates[r.integer('State', wireStates.length - 1)] ?? 'dead'),
-};
 export function readPushNode(reader: RawReader): PushNode {
-  const node = readStruct(reader, { name: '', state: 'alive', ...emptyNode }, pushNodeReaders);
+  const node = readNodeState(reader);
   if (node.name === '') throw AppError.invalid('Name: a node of a push/pull must have one');
   return node;
 }
 
-const pushPullReaders: FieldReaders<PushPullHeader> = {
-  Join: (into, r) => (into.join = r.boolean('Join')),
-  Nodes: (into, r) => (into.nodes = r.integer('Nodes', MAX_NODES_PER_PUSH_PULL)),
-  UserStateLen: (into, r) => (into.userStateLength = r.integer('UserStateLen', MAX_USER_STATE_BYTES)),
-};
-export const readPushPullHeader = (reader: RawReader): PushPullHeader =>
-  readStruct(reader, { join: false, nodes: 0, userStateLength: 0 }, pushPullReaders);
+export const readPushPullHeader: (reader: RawReader) => PushPullHeader = struct({
+  join: flag('Join'),
+  nodes: integer('Nodes', MAX_NODES_PER_PUSH_PULL),
+  userStateLength: integer('UserStateLen', MAX_USER_STATE_BYTES),
+});
 
-const userReaders: FieldReaders<{ length: number }> = {
-  UserMsgLen: (into, r) => (into.length = r.integer('UserMsgLen', MAX_USER_STATE_BYTES)),
-};
-/** Returns the length of the payload that follows. */
-export const readUserHeader = (reader: RawReader): number =>
-  readStruct(reader, { length: 0 }, userReaders).length;
+/** `length` is that of the payload that follows. */
+export const readUserHeader: (reader: RawReader) => { readonly length: number } = struct({
+  length: integer('UserMsgLen', MAX_USER_STATE_BYTES),
+});
 
-const compressedReaders: FieldReaders<Compressed> = {
-  Algo: (into, r) => (into.algorithm = r.integer('Algo', 0xff)),
-  Buf: (into, r) => (into.buffer = r.bytes('Buf', MAX_STREAM_BYTES) ?? NO_BYTES),
-};
 /** The returned buffer is a view. */
-export const readCompressed = (reader: RawReader): Compressed =>
-  readStruct(reader, { algorithm: 0, buffer: NO_BYTES }, compressedReaders);
+export const readCompressed: (reader: RawReader) => Compressed = struct({
+  algorithm: integer('Algo', 0xff),
+  buffer: field('Buf', NO_BYTES, (reader) => reader.bytes('Buf', MAX_STREAM_BYTES) ?? NO_BYTES),
+});
 
 // ---- writing ------------------------------------------------------------------------------------
 
@@ -353,16 +291,10 @@ export function encodeMessage(message: StructMessage | User): Uint8Array {
   }
 }
 
-interface Source {
-  readonly sourceAddr: Uint8Array;
-  readonly sourcePort: number;
-  readonly sourceNode: string;
-}
-
-const sourceFields = (source: Source): number =>
+const sourceFields = (source: Omit<Ping, 'type'>): number =>
   Number(source.sourceAddr.length > 0) + Number(source.sourceNode !== '') + Number(source.sourcePort !== 0);
 
-function writeSource(writer: RawWriter, source: Source): void {
+function writeSource(writer: RawWriter, source: Omit<Ping, 'type'>): void {
   if (source.sourceAddr.length > 0) writer.text('SourceAddr').bytes(source.sourceAddr);
   if (source.sourceNode !== '') writer.text('SourceNode').text(source.sourceNode);
   if (source.sourcePort !== 0) writer.text('SourcePort').unsigned(source.sourcePort);

@@ -168,7 +168,7 @@ function readPlain(bytes: Uint8Array, pushPull: PushPullReader): StreamMessage {
   const type = reader.byte();
   if (type === messageType.pushPull) return pushPull.read(bytes);
   if (type === messageType.user) {
-    const length = readUserHeader(reader);
+    const { length } = readUserHeader(reader);
     return { type: 'user', payload: reader.take(length) };
   }
   const message = readStructMessage(type, reader);
