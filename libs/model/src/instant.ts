@@ -190,3 +190,7 @@ function formatOffset(minutes: number): string {
   const size = Math.abs(minutes);
   return `${minutes < 0 ? '-' : '+'}${two(Math.floor(size / 60))}:${two(size % 60)}`;
 }
+
+/** Writes a time as the API does: RFC 3339 in UTC, with milliseconds. */
+export const iso = (at: WallMs): string => formatMillis(instantOf(at));
+export const isoOrNull = (at: WallMs | undefined): string | null => (at === undefined ? null : iso(at));

@@ -68,6 +68,10 @@ export class LabelSet {
     return set;
   }
 
+  toObject(): Readonly<Record<string, string>> {
+    return Object.fromEntries(this.pairs);
+  }
+
   get size(): number {
     return this.#names.length;
   }

@@ -20,9 +20,8 @@ import {
   unexpected,
   type LabelScope,
 } from '@tocsin/kernel';
-import type { Alert } from '@tocsin/model';
+import { iso, type Alert } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
-import { iso, plain } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
 import { parseFilter } from '../http/query.ts';
 import type { AckRequest } from './acks.ts';
@@ -57,7 +56,7 @@ export function commonLabelsOf(alerts: readonly Alert[]): ShownAck['labels'] {
   const common = alerts[0]?.labels.filter((name, value) =>
     alerts.every(({ labels }) => labels.get(name) === value),
   );
-  return common === undefined ? {} : plain(common);
+  return common === undefined ? {} : common.toObject();
 }
 
 export const shownAck = (tenant: TenantAlertmanager, ack: Ack, alerts: readonly Alert[]): ShownAck => ({

@@ -12,7 +12,7 @@ import {
   type Output,
 } from '@tocsin/api';
 import { BODY_BYTES, callerKeyOf, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
-import { formatMillis, instantOf, type Decision } from '@tocsin/model';
+import { iso, type Decision } from '@tocsin/model';
 import { decisionTest } from '../access/visible.ts';
 import type { Feature } from '../feature.ts';
 import { eventStream, ok } from '../http/answer.ts';
@@ -115,7 +115,7 @@ function getReceivers(
 ): HttpResponse {
   const matchers = receiverMatchers(request, mode);
   const found = tenant.configuration.receivers.filter(({ labels }) => matchesAll(matchers, labels));
-  return ok(found.map(({ name, labels }) => ({ labels: Object.fromEntries(labels.pairs), name })));
+  return ok(found.map(({ name, labels }) => ({ labels: labels.toObject(), name })));
 }
 
 /** Event ids are shorter; anything longer is cut before the lookup. */
@@ -145,7 +145,7 @@ function status({ parts, startedAt }: HttpApiDeps, tenant: TenantAlertmanager): 
       status: view.status,
     },
     config: { original: tenant.configuration.rendered },
-    uptime: formatMillis(instantOf(startedAt)),
+    uptime: iso(startedAt),
     versionInfo: parts.settings.version,
   };
 }

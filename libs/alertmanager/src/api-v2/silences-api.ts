@@ -9,14 +9,7 @@ import type {
   SilencePage,
 } from '@tocsin/api';
 import { areMatchersInScope, BODY_BYTES, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
-import {
-  LabelSet,
-  formatMatcher,
-  formatMillis,
-  instantOf,
-  isResolvedAt,
-  type MatchType,
-} from '@tocsin/model';
+import { iso, LabelSet, formatMatcher, formatMillis, isResolvedAt, type MatchType } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { empty, malformed, ok, okJson } from '../http/answer.ts';
 import { jsonList } from '../http/json-slices.ts';
@@ -113,7 +106,7 @@ export async function silencePage(
   const { items, next, total } = collector.page();
   const hidden = input.usage ? await hiddenBySilence(call, timers) : undefined;
   const silences = items.map((silence) => shownSilence(silence, now, detailsOf(call, silence, hidden)));
-  return { next, silences, total, usageSince: hidden && formatMillis(instantOf(startedAt)) };
+  return { next, silences, total, usageSince: hidden && iso(startedAt) };
 }
 
 const WORDS_MAX = 20;
@@ -190,7 +183,7 @@ function shownSilence(silence: Silence, now: WallMs, details?: SilenceDetails): 
     id: silence.id,
     status: { state: silenceState(silence, now) },
     updatedAt: formatMillis(silence.updatedAt),
-    ...(silence.annotations.size === 0 ? {} : { annotations: Object.fromEntries(silence.annotations.pairs) }),
+    ...(silence.annotations.size === 0 ? {} : { annotations: silence.annotations.toObject() }),
     comment: silence.comment,
     createdBy: silence.createdBy,
     endsAt: formatMillis(silence.endsAt),

@@ -7,6 +7,7 @@ import {
   compareInstants,
   formatMillis,
   instantOf,
+  iso,
   type Alert,
   type Decision,
   type DecisionEvent,
@@ -93,7 +94,7 @@ export class WatchView {
 
   /** Returns '' if the watcher does not want this event. */
   ofEvent(tenant: TenantAlertmanager, { id, at, decision }: DecisionEvent): string {
-    const time = formatMillis(instantOf(at));
+    const time = iso(at);
     switch (decision.type) {
       case 'alert-received':
         return this.#ofAlert(tenant, decision.fingerprint, decision.change, time, id);

@@ -12,7 +12,7 @@ import type {
   ResendOutcome,
 } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
+import { formatMillis, iso } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { ClusterLetters, plainLabels, type LetterDeps } from './cluster-letters.ts';
 import type { Letter } from './dead-letter.ts';
@@ -119,6 +119,5 @@ function summary(letter: Letter): DeadLetterSummary {
   };
 }
 
-const iso = (at: number): string => formatMillis(instantOf(at));
 const time = (at: { readonly seconds: number; readonly nanos: number } | undefined): string | null =>
   at === undefined ? null : formatMillis({ ...at, offsetMinutes: 0 });

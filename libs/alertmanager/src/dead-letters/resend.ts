@@ -22,8 +22,8 @@ import type { NotifiedAlert, NotifyOutcome } from '@tocsin/contracts';
 import { AppError } from '@tocsin/kernel';
 import {
   compareInstants,
-  formatMillis,
   instantOf,
+  iso,
   isResolvedAt,
   isSameReceiver,
   type ReceiverRef,
@@ -116,7 +116,7 @@ function replayOf(
     routeLabels: payload.routeLabels,
     alerts,
     reason: 'replay',
-    notice: `This is a replay: the message could not be delivered at ${formatMillis(instantOf(since))}, and these alerts have ended.${more}`,
+    notice: `This is a replay: the message could not be delivered at ${iso(since)}, and these alerts have ended.${more}`,
     since,
     lastAt,
     keptMs: LETTER_KEPT_MS,

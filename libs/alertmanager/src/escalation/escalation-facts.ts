@@ -1,12 +1,12 @@
 /** What an explanation says about the escalations of an alert. */
 import type { Group } from '@tocsin/alertmanager-core';
 import type { EscalationFacts, FeatureFacts } from '@tocsin/api';
-import { isResolvedAt, msOf } from '@tocsin/model';
+import { iso, isoOrNull, isResolvedAt, msOf } from '@tocsin/model';
 import type { Acks } from '../acks/acks.ts';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
 import type { ExplainContext } from '../explain/context.ts';
 import { suppressionAt } from '../explain/suppression.ts';
-import { duration, iso, isoOrNull } from '../explain/words.ts';
+import { duration } from '../explain/words.ts';
 import type { Escalations, EscalationState } from './escalations.ts';
 
 interface Deps {

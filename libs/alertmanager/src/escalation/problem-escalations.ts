@@ -2,8 +2,7 @@
 import { isListed, timeMute } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ProblemEscalation } from '@tocsin/api';
-import { msOf } from '@tocsin/model';
-import { iso } from '../explain/words.ts';
+import { iso, msOf } from '@tocsin/model';
 import type { ProblemContext, ProblemFacts } from '../problems/sources.ts';
 import type { Escalations } from './escalations.ts';
 

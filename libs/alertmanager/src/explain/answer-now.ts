@@ -8,11 +8,11 @@
 import { isUnconfirmedEntry, type IntegrationConfig, type NflogEntry } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Alert, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import { iso, isResolvedAt, msOf, type Alert, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { failedWords, firingWords, heldWords, isFailure, partlyWords, type Answer } from './answer-words.ts';
 import { destinationWords, latest } from './history.ts';
 import { suppressionWords, type Suppression } from './suppression.ts';
-import { deliveredWords, duration, iso, named } from './words.ts';
+import { deliveredWords, duration, named } from './words.ts';
 
 interface Case {
   readonly tenant: TenantAlertmanager;

@@ -1,8 +1,8 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
+import { iso, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { failedWords, firingWords, heldWords, partlyWords, sentWords, type Answer } from './answer-words.ts';
 import { isEvent, latest, sendsResolved, type EventOf } from './history.ts';
-import { deliveredWords, iso, named } from './words.ts';
+import { deliveredWords, named } from './words.ts';
 
 interface PastCase {
   readonly tenant: TenantAlertmanager;

@@ -2,9 +2,9 @@
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Verdict } from '@tocsin/api';
 import { partialDeliveryNotice } from '@tocsin/contracts';
-import type { DecisionEvent, ReceiverRef } from '@tocsin/model';
+import { iso, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { latest, type EventOf } from './history.ts';
-import { deliveredWords, failureWords, iso, list, named, silenceWords } from './words.ts';
+import { deliveredWords, failureWords, list, named, silenceWords } from './words.ts';
 
 export interface Answer {
   readonly verdict: Verdict;

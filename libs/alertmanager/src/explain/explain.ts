@@ -16,7 +16,7 @@ import type {
   RouteFacts,
 } from '@tocsin/api';
 import { requireInScope, unexpected } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
+import { iso, isoOrNull, isResolvedAt, msOf, type DecisionEvent, type ReceiverRef } from '@tocsin/model';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
 import type { Call } from '../http/handle.ts';
 import { urgencyName } from '../http/urgency.ts';
@@ -29,7 +29,6 @@ import { inhibitionOf, silenceFacts, silencesOf, silenceItems } from './silence-
 import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
 import { summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
-import { iso, isoOrNull, plain } from './words.ts';
 
 export interface ExplainDeps {
   readonly parts: AlertmanagerParts;
@@ -143,7 +142,7 @@ function isLogIncomplete({ history, target, at }: ExplainContext): boolean {
 function alertFacts({ target, isPast, history, at }: ExplainContext): AlertFacts {
   const { labels, alert } = target;
   const urgency = urgencyName(labels.get('severity') ?? '');
-  const head = { fingerprint: labels.fingerprint, labels: plain(labels), urgency, source: null };
+  const head = { fingerprint: labels.fingerprint, labels: labels.toObject(), urgency, source: null };
   if (alert !== undefined && !isPast) {
     return {
       ...head,
@@ -153,7 +152,7 @@ function alertFacts({ target, isPast, history, at }: ExplainContext): AlertFacts
       isTimeout: alert.isTimeout,
       updatedAt: iso(msOf(alert.updatedAt)),
       source: alert.generatorUrl || null,
-      annotations: plain(alert.annotations),
+      annotations: alert.annotations.toObject(),
     };
   }
   const received = latest(history.events, ['alert-received']);

@@ -9,14 +9,13 @@ import {
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { EntryFacts, GroupFacts, IntegrationFacts, MuteFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type Alert, type ReceiverRef } from '@tocsin/model';
+import { iso, isoOrNull, msOf, type Alert, type ReceiverRef } from '@tocsin/model';
 import { answerNow } from './answer-now.ts';
 import type { ExplainContext } from './context.ts';
 import { ofIntegration } from './history.ts';
 import { nextOf } from './next.ts';
 import { othersOf } from './outlook.ts';
 import { suppressionAt } from './suppression.ts';
-import { iso, isoOrNull, plain } from './words.ts';
 
 /** The current groups of an alert, with what each integration has done and will do. */
 export function groupsNow(context: ExplainContext, alert: Alert): readonly GroupFacts[] {
@@ -34,7 +33,7 @@ function groupFacts(context: ExplainContext, group: Group, alert: Alert): GroupF
     groupKey: group.key,
     routeId: route.id,
     receiver: route.receiver,
-    labels: plain(group.labels),
+    labels: group.labels.toObject(),
     alerts: group.alerts.size,
     groupWait: { ms: route.groupWaitMs, setBy: timingSetBy?.groupWait ?? null },
     groupInterval: { ms: route.groupIntervalMs, setBy: timingSetBy?.groupInterval ?? null },

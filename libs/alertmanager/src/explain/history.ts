@@ -4,6 +4,7 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { StoryItem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import {
+  iso,
   isSameReceiver,
   type Decision,
   type DecisionEvent,
@@ -18,7 +19,6 @@ import {
   duration,
   failureWords,
   groupWords,
-  iso,
   list,
   named,
   problemWords,

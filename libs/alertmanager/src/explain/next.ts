@@ -6,11 +6,11 @@ import { isListed, type IntegrationConfig } from '@tocsin/alerting';
 import type { Group } from '@tocsin/alertmanager-core';
 import type { NextFacts } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Alert } from '@tocsin/model';
+import { iso, isoOrNull, isResolvedAt, msOf, type Alert } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
 import { outlook, type Others } from './outlook.ts';
 import { suppressionWords } from './suppression.ts';
-import { iso, isoOrNull, named } from './words.ts';
+import { named } from './words.ts';
 
 /** The search for the next notification gives up after this many changes of mutes. */
 const ITEMS_MAX = 20;

@@ -14,13 +14,13 @@ import {
 import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getPreview, Preview, PreviewedItem, PreviewedRoute } from '@tocsin/api';
 import { parseField, requireInScope, unexpected, type WallMs } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import { iso, type LabelSet } from '@tocsin/model';
 import { parseDuration } from '@tocsin/settings';
 import type { Call } from '../http/handle.ts';
 import { outlook } from './outlook.ts';
 import { suppressionWords, type Suppression } from './suppression.ts';
 import { labelsOf } from './target.ts';
-import { duration, iso, named, plain } from './words.ts';
+import { duration, named } from './words.ts';
 
 const SPAN_DEFAULT_MS = 24 * 3_600_000;
 
@@ -64,7 +64,7 @@ export function preview(
     at: iso(now),
     until: iso(context.until),
     fingerprint: labels.fingerprint,
-    labels: plain(labels),
+    labels: labels.toObject(),
     routes: previewed,
     assumes: assumptions(context),
   };

@@ -3,9 +3,8 @@ import { silenceState, type Silence } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { InhibitionFacts, SilenceFacts, StoryItem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type LabelSet } from '@tocsin/model';
+import { iso, msOf, type LabelSet } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
-import { iso, plain } from './words.ts';
 
 export function inhibitionOf(
   tenant: TenantAlertmanager,
@@ -18,7 +17,7 @@ export function inhibitionOf(
   return {
     rule: inhibition.rule,
     source: inhibition.by,
-    sourceLabels: source === undefined ? {} : plain(source.labels),
+    sourceLabels: source === undefined ? {} : source.labels.toObject(),
     sourceStartsAt: source === undefined ? null : iso(msOf(source.startsAt)),
   };
 }

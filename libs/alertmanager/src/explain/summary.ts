@@ -1,6 +1,6 @@
 /** Writes the short answer. The first sentence answers the question, the last says what happens next. */
 import { replayKey, type Silence } from '@tocsin/alerting';
-import { isHeldInOutage, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
+import { isHeldInOutage, iso, isResolvedAt, isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
 import type {
   Explanation,
@@ -13,7 +13,7 @@ import type {
 import { deadLetterWords, isEvent, latest } from './history.ts';
 import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
-import { duration, groupWords, iso, list, named, silenceWords } from './words.ts';
+import { duration, groupWords, list, named, silenceWords } from './words.ts';
 
 export type IntegrationAnswer = Pick<IntegrationFacts, 'receiver' | 'verdict' | 'answer'>;
 

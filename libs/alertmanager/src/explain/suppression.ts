@@ -4,8 +4,8 @@
 import { muteEnd, timeMute, type RouteNode, type TimelineSuppression } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
-import { isResolvedAt, msOf, type Fingerprint, type LabelSet } from '@tocsin/model';
-import { iso, list, silenceWords } from './words.ts';
+import { iso, isResolvedAt, msOf, type Fingerprint, type LabelSet } from '@tocsin/model';
+import { list, silenceWords } from './words.ts';
 
 /** The parts of a tenant that decide whether an alert is suppressed. */
 export interface Suppressors extends Pick<TenantAlertmanager, 'alerts' | 'hooks' | 'log'> {

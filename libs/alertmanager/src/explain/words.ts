@@ -1,13 +1,10 @@
 /** Phrases that several explanations use. */
 import type { Ack } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, msOf, type LabelSet, type ReceiverRef } from '@tocsin/model';
+import { iso, msOf, type ReceiverRef } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { sources } from './sources.ts';
 
-export const iso = (at: WallMs): string => formatMillis(instantOf(at));
-export const isoOrNull = (at: WallMs | undefined): string | null => (at === undefined ? null : iso(at));
 export const duration = (ms: number): string => formatDuration(ms);
 /** Nobody needs the milliseconds of a measured time above a second. */
 export const roughDuration = (ms: number): string =>
@@ -22,9 +19,6 @@ export function groupWords(groupKey: string): string {
 /** `team by webhook`, `team by webhook[1]`. */
 export const named = ({ groupName, integration, index }: ReceiverRef): string =>
   `${groupName} by ${integration}${index === 0 ? '' : `[${index}]`}`;
-
-/** Converts labels to an object that can be printed as JSON. */
-export const plain = (labels: LabelSet): Readonly<Record<string, string>> => Object.fromEntries(labels.pairs);
 
 /** `3f2… (alice: maintenance) until …`. */
 export function silenceWords(tenant: Pick<TenantAlertmanager, 'hooks' | 'log'>, id: string): string {

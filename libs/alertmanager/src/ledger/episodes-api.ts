@@ -18,9 +18,8 @@ import {
 import { ANSWER_CHARS_MAX, type AlertmanagerParts, type PeerRequests } from '@tocsin/alertmanager-core';
 import { getEpisodes, type EpisodePage, type EpisodesOfName } from '@tocsin/api';
 import { isInScope, unexpected, type WallMs } from '@tocsin/kernel';
-import type { Fingerprint, LabelSet } from '@tocsin/model';
+import { iso, type Fingerprint, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { iso } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer } from '../http/peers.ts';
 import { parseFilter } from '../http/query.ts';

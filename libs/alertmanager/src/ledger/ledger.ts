@@ -22,7 +22,7 @@ import {
   type LedgerMessage,
   type Seams,
 } from '@tocsin/kernel';
-import { LazyEvent, type DecisionEvent, type LabelSet, type Tenant } from '@tocsin/model';
+import { LazyEvent, type DecisionEvent, type Tenant } from '@tocsin/model';
 import { DecisionHistory } from './decision-history.ts';
 import { EpisodeHistory } from './episode-history.ts';
 import { ledgerMetrics as metrics } from './ledger-metrics.ts';
@@ -166,7 +166,7 @@ export class Ledger {
       integration: receiver.integration,
       index: receiver.index,
       groupKey,
-      groupLabels: textsOf(groupLabels),
+      groupLabels: groupLabels.toObject(),
       reason,
       status: outcome.status === 'delivered' ? 'delivered' : outcome.status === 'retry' ? 'retry' : 'failed',
       statusCode: outcome.statusCode,
@@ -213,5 +213,3 @@ export class Ledger {
     await this.#deps.store?.append('attempts', batch);
   }
 }
-
-const textsOf = ({ pairs }: LabelSet): Readonly<Record<string, string>> => Object.fromEntries(pairs);

@@ -6,8 +6,7 @@
 import { sentTo, type NflogEntry } from '@tocsin/alerting';
 import type { getNotifications, LoggedNotification, NotificationPage, SentNotification } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { msOf } from '@tocsin/model';
-import { iso } from '../explain/words.ts';
+import { iso, msOf } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 
 const LISTED_MAX = 40;

@@ -2,8 +2,7 @@
 import type { PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getMessagesByHour, MessagesByHour } from '@tocsin/api';
 import { isInScope, nextSlice, unexpected, type PlainMatcher, type WallMs } from '@tocsin/kernel';
-import { createMatcher, type Fingerprint } from '@tocsin/model';
-import { iso } from '../explain/words.ts';
+import { createMatcher, iso, type Fingerprint } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
 import { parseFilter, withinWork } from '../http/query.ts';

@@ -14,7 +14,7 @@ import {
   type SentNotification,
 } from '@tocsin/api';
 import { AppError, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, isResolvedAt, LabelSet, type Tenant } from '@tocsin/model';
+import { iso, isResolvedAt, LabelSet, type Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
@@ -152,8 +152,7 @@ async function visiblePage(
   const visible = await visibleNotifications(tenant, scope, found.notifications);
   const last = visible[limit - 1]?.at ?? '';
   const notifications = visible.filter(({ at }) => at >= last);
-  const next =
-    notifications.length < visible.length ? formatMillis(instantOf(Date.parse(last) - 1)) : found.next;
+  const next = notifications.length < visible.length ? iso(Date.parse(last) - 1) : found.next;
   return { ...found, notifications, next };
 }
 
@@ -183,7 +182,7 @@ async function page(deps: Deps, tenant: Tenant, input: Wanted): Promise<Notifica
     notifications: shown.map((each) =>
       shortened(each, fingerprint === undefined ? ATTEMPTS_LISTED : ATTEMPTS_SHOWN_MAX),
     ),
-    next: next === -Infinity ? null : formatMillis(instantOf(next)),
+    next: next === -Infinity ? null : iso(next),
     missingReplicas: others.missing,
   };
 }
@@ -239,7 +238,7 @@ async function details(
   if (found === undefined) throw unknown;
   if (second !== undefined) throw AppError.invalid(`id: several notifications begin with ${quoted}`);
   const own = messages.slice(0, MESSAGES_SHOWN_MAX).map(({ at, replica, text }) => ({
-    at: formatMillis(instantOf(at)),
+    at: iso(at),
     replica,
     text,
   }));

@@ -3,8 +3,7 @@ import { episodeOf, joinedEpisodes, matchesAll, type Episode } from '@tocsin/ale
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ShownEpisode } from '@tocsin/api';
 import { unexpected, type Timers, type WallMs } from '@tocsin/kernel';
-import { LabelSet, type Fingerprint } from '@tocsin/model';
-import { iso, plain } from '../explain/words.ts';
+import { iso, LabelSet, type Fingerprint } from '@tocsin/model';
 import { timeOf } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { shortAnnotations, type EpisodeSearch } from './episode-history.ts';
@@ -96,8 +95,8 @@ export const shownTimes = ({
 
 export const shownEpisode = (episode: Episode, flaps: number): ShownEpisode => ({
   fingerprint: episode.fingerprint,
-  labels: plain(episode.labels),
-  ...(episode.annotations && { annotations: plain(episode.annotations) }),
+  labels: episode.labels.toObject(),
+  ...(episode.annotations && { annotations: episode.annotations.toObject() }),
   ...shownTimes(episode),
   flaps,
 });

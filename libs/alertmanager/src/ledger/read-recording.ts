@@ -11,9 +11,8 @@ import type { Episode, RecordedSilence, Recording } from '@tocsin/alerting';
 import { ANSWER_CHARS_MAX, type PeerRequests, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getRecording, ShownEpisode, ShownRecording } from '@tocsin/api';
 import { AppError, areMatchersInScope, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
-import { createMatcher, type LabelSet } from '@tocsin/model';
+import { createMatcher, iso, type LabelSet } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
-import { iso, plain } from '../explain/words.ts';
 import type { Call } from '../http/handle.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
 import { inSlices } from '../http/slices.ts';
@@ -227,7 +226,7 @@ export async function shownRecording(
   const indexes = new Map<string, number>();
   const indexOf = (labels: LabelSet): number => {
     const text = labels.toJsonText();
-    const index = indexes.get(text) ?? labelSets.push(plain(labels)) - 1;
+    const index = indexes.get(text) ?? labelSets.push(labels.toObject()) - 1;
     indexes.set(text, index);
     return index;
   };

@@ -5,7 +5,7 @@
 import type { IntegrationHealth, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
 import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
+import { iso } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers } from '../http/peers.ts';
@@ -124,4 +124,4 @@ function combined(left: ReceiverHealth, right: ReceiverHealth): ReceiverHealth {
 const latest = (left: string | null, right: string | null): string | null =>
   (right ?? '') > (left ?? '') ? right : left;
 
-const isoOrNull = (at: WallMs): string | null => (at === 0 ? null : formatMillis(instantOf(at)));
+const isoOrNull = (at: WallMs): string | null => (at === 0 ? null : iso(at));

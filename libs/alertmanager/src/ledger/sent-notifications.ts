@@ -4,7 +4,7 @@
  */
 import type { SentNotification } from '@tocsin/api';
 import type { LedgerAttempt } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
+import { iso } from '@tocsin/model';
 
 /** Returns the notifications, newest first. */
 export function sentNotifications(attempts: readonly LedgerAttempt[]): readonly SentNotification[] {
@@ -127,5 +127,4 @@ function summarised(part: Part): SentNotification {
   };
 }
 
-const iso = (at: number): string => formatMillis(instantOf(at));
 const timeOf = ({ at }: { readonly at: string }): number => Date.parse(at);

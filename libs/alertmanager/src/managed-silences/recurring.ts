@@ -2,7 +2,7 @@
 import { occurrenceId, sampleOccurrence, windowsOf, type RecurringSilence } from '@tocsin/alerting';
 import type { Input, postRecurringSilence, ShownRecurringSilence } from '@tocsin/api';
 import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope, type Timers } from '@tocsin/kernel';
-import { formatMillis, instantOf } from '@tocsin/model';
+import { iso } from '@tocsin/model';
 import { checkSilence, silenceSettings, withAuthor, type SilenceCall } from '../api-v2/silence-changes.ts';
 import { shownMatcher } from '../api-v2/silences-api.ts';
 import { descriptionOf, matcherSetsOf } from './fields.ts';
@@ -40,7 +40,7 @@ export async function saveRecurring(
     createdAt: Math.floor(now),
     createdBy,
     comment,
-    annotations: Object.fromEntries(annotations.pairs),
+    annotations: annotations.toObject(),
     skippedDays: replaced === undefined ? [] : managedSilencesOf(tenant).skippedDays(replaced, now),
   };
   checkSilence(call, sampleOccurrence(recurring, silenceSettings(call).policy));
@@ -77,8 +77,8 @@ function shownRecurring(
     if (skipped.includes(day)) continue;
     upcoming.push({
       silenceID: occurrenceId(id, day),
-      startsAt: formatMillis(instantOf(startsAt)),
-      endsAt: formatMillis(instantOf(endsAt)),
+      startsAt: iso(startsAt),
+      endsAt: iso(endsAt),
     });
   }
   const tickets = ticketsOf(comment, settings);

@@ -2,7 +2,7 @@
 import type { Silence } from '@tocsin/alerting';
 import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import type { SilenceDetails, Ticket } from '@tocsin/api';
-import { formatMillis, instantOf } from '@tocsin/model';
+import { iso } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { isWellFormed } from '@tocsin/wire';
 import type { SilenceCall } from '../api-v2/silence-changes.ts';
@@ -29,8 +29,7 @@ export function detailsOf(
   };
 }
 
-const timeOf = (at: number | undefined): string | undefined =>
-  at === undefined ? undefined : formatMillis(instantOf(at));
+const timeOf = (at: number | undefined): string | undefined => (at === undefined ? undefined : iso(at));
 
 /** Anybody can write a comment, so the work of the pattern is limited. */
 const SEARCHED_CHARS = 1_000;

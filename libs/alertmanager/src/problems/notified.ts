@@ -16,8 +16,7 @@ import {
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { worseVerdict, type NotifiedReceiver } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type LabelSet } from '@tocsin/model';
-import { isoOrNull } from '../explain/words.ts';
+import { isoOrNull, msOf, type LabelSet } from '@tocsin/model';
 import { failureStates } from './failures.ts';
 
 /** A fold can stand for 100,000 problems. Of the rest, only those with failures are examined. */

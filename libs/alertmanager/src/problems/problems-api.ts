@@ -26,7 +26,7 @@ import type {
   ShownProblem,
 } from '@tocsin/api';
 import { areMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
-import { formatMillis, instantOf, msOf, type Alert } from '@tocsin/model';
+import { iso, msOf, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { AckSource } from '../acks/per-problem.ts';
 import { ackOfProblem, isUnacknowledged } from '../acks/problem-acks.ts';
@@ -230,7 +230,7 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
   );
   return {
     key,
-    labels: Object.fromEntries(labels.pairs),
+    labels: labels.toObject(),
     severity: counts.severity,
     urgency: urgencyName(counts.severity),
     firing: counts.firing,
@@ -250,5 +250,3 @@ function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now
     ...facts.ofFeatures({ problem, isTaken: acknowledgement?.uncovered === 0, now }),
   };
 }
-
-const iso = (at: WallMs): string => formatMillis(instantOf(at));

@@ -12,11 +12,10 @@ import {
 } from '@tocsin/alerting';
 import type { Tile } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import type { Alert } from '@tocsin/model';
+import { iso, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { perProblem, type AckSource } from '../acks/per-problem.ts';
 import { rankOf, urgencyName } from '../http/urgency.ts';
-import { iso } from '../explain/words.ts';
 
 const TILES_MAX = 200;
 

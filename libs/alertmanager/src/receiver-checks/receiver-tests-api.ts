@@ -7,7 +7,7 @@ import type { IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
 import type { AlertmanagerParts, ConfigurationLoader, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Output, TestedReceiver, testReceivers } from '@tocsin/api';
 import { AppError, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
-import { formatMillis, instantOf, type LabelPair } from '@tocsin/model';
+import { instantOf, iso, type LabelPair } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { Malformed, ok } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
@@ -62,7 +62,7 @@ export async function testAsGrafana(
         ...(error === '' ? {} : { error }),
       })),
     })),
-    notified_at: formatMillis(instantOf(deps.parts.clock.wall())),
+    notified_at: iso(deps.parts.clock.wall()),
   });
   return { ...answer, status: isFine ? 200 : 207 };
 }

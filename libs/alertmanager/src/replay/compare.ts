@@ -15,10 +15,9 @@ import {
 } from '@tocsin/alerting';
 import { urgencyOf } from '@tocsin/alertmanager-core';
 import { AppError, append } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import { iso, type LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
-import { iso, plain } from '../explain/words.ts';
 import { incomparable } from './changed-settings.ts';
 import type { ReplayConfiguration } from './configuration.ts';
 import { compareMessages, type Side } from './message-counts.ts';
@@ -329,7 +328,7 @@ const aboutOf = ({ episode: { labels, startsAt } }: ReplayedEpisode): ChangedAle
   alertname: labels.get('alertname') ?? '',
   severity: labels.get('severity') ?? '',
   episodes: 0,
-  example: { labels: plain(labels), startsAt: iso(startsAt) },
+  example: { labels: labels.toObject(), startsAt: iso(startsAt) },
 });
 
 export function count<Facts extends object>(

@@ -18,8 +18,7 @@ import {
   type ShownReplay,
 } from '@tocsin/api';
 import { AppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
-import { checkLocation } from '@tocsin/model';
-import { iso } from '../explain/words.ts';
+import { checkLocation, iso } from '@tocsin/model';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { handle, type Call } from '../http/handle.ts';
 import { inSlices } from '../http/slices.ts';

@@ -8,8 +8,8 @@
 import type { RouteNode } from '@tocsin/alerting';
 import type { NotificationPage, SentNotification } from '@tocsin/api';
 import { append, type WallMs } from '@tocsin/kernel';
+import { iso } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { iso } from '../explain/words.ts';
 import type { Trust, TrustCounts } from './report.ts';
 import type { Replay, ReplayedMessage } from './result.ts';
 

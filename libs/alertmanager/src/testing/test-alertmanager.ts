@@ -18,8 +18,7 @@ import {
 import { captureLogger, captureMeter, type CaptureLogger, type CaptureMeter } from '@tocsin/kernel/testing';
 import {
   eventMatches,
-  formatMillis,
-  instantOf,
+  iso,
   type Decision,
   type DecisionEvent,
   type EventAnswer,
@@ -243,7 +242,7 @@ export class TestAlertmanager {
   }
 
   time(fromNowMs = 0): string {
-    return formatMillis(instantOf(this.world.clock.wall() + this.skewMs + fromNowMs));
+    return iso(this.world.clock.wall() + this.skewMs + fromNowMs);
   }
 
   async #request(

@@ -4,7 +4,6 @@ import type { ComparedRouting } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { plain } from '../explain/words.ts';
 
 const ROWS_MAX = 100;
 
@@ -53,7 +52,13 @@ export class RoutingComparison {
     const row = this.#rows.get(from + to);
     if (row !== undefined) row.alerts++;
     else
-      this.#rows.set(from + to, { before, after, isChanged: from !== to, example: plain(labels), alerts: 1 });
+      this.#rows.set(from + to, {
+        before,
+        after,
+        isChanged: from !== to,
+        example: labels.toObject(),
+        alerts: 1,
+      });
   }
 
   get result(): ComparedRouting {

@@ -6,12 +6,11 @@ import { explainRoutes, groupLabels, type RouteNode } from '@tocsin/alerting';
 import { previewMessage, type AlertmanagerParts, type CheckedConfiguration } from '@tocsin/alertmanager-core';
 import type { TakenRoute, TriedAlert } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
-import { msOf, type Alert } from '@tocsin/model';
+import { iso, msOf, type Alert } from '@tocsin/model';
 import { watchTemplateWork } from '@tocsin/templating';
 import { routeFacts } from '../explain/explain.ts';
 import { outlookOfNewGroup } from '../explain/outlook.ts';
 import { suppressionWords, type Suppression, type Suppressors } from '../explain/suppression.ts';
-import { iso, plain } from '../explain/words.ts';
 
 const SPAN_MS = 24 * 3_600_000;
 const STEPS_MAX = 50;
@@ -37,7 +36,7 @@ export async function tryAlert(trial: Trial): Promise<TriedAlert> {
   const isSpent = watchTemplateWork(TEMPLATE_STEPS);
   const routes: TakenRoute[] = [];
   for (const route of matched.slice(0, ROUTES_MAX)) routes.push(await takenRoute(trial, route, isSpent));
-  return { labels: plain(labels), routing: tried.map(routeFacts), routes };
+  return { labels: labels.toObject(), routing: tried.map(routeFacts), routes };
 }
 
 async function takenRoute(trial: Trial, route: RouteNode, isSpent: () => boolean): Promise<TakenRoute> {
@@ -54,7 +53,7 @@ async function takenRoute(trial: Trial, route: RouteNode, isSpent: () => boolean
   return {
     routeId: route.id,
     receiver: route.receiver,
-    groupLabels: plain(groupLabels(route, alert.labels)),
+    groupLabels: groupLabels(route, alert.labels).toObject(),
     steps: integrations.length === 0 ? [] : stepsOf(trial, route),
     messages,
   };

@@ -23,10 +23,9 @@ import {
   type LabelScope,
   type WallMs,
 } from '@tocsin/kernel';
-import { LabelSet, addMs, instantOf, isResolvedAt, type Alert } from '@tocsin/model';
+import { iso, LabelSet, addMs, instantOf, isResolvedAt, type Alert } from '@tocsin/model';
 import { errorsOf } from '../api-v2/config-validate.ts';
 import type { Suppressors } from '../explain/suppression.ts';
-import { iso } from '../explain/words.ts';
 import { empty } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
 import { inSlices } from '../http/slices.ts';

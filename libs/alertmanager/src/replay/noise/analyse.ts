@@ -9,9 +9,8 @@
  */
 import { alertNameOf, isHeartbeatAlert, matchesAll, type Recording } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import { iso, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { iso } from '../../explain/words.ts';
 import {
   compareReplays,
   count,
