@@ -12,7 +12,7 @@
  *  - `barrier()` delivers all messages of the worker before it checks for a stall.
  *  - There is one catch-up at a time, and `barrier()` returns undefined only if it began after the last stall.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { Cancel, HostPort, MetricSpec, MonoMs, Seams } from '@tocsin/kernel';
 import { decodeAlertMessage, encodeAlertMessage } from './channel/alert-messages.ts';
 import type { AlertMessage } from './channel/alert-messages.ts';
@@ -298,14 +298,10 @@ class ClusterClient implements ClusterPort {
   }
 
   #onAlerts(peer: string, bytes: Uint8Array): void {
-    let message: AlertMessage | undefined;
-    try {
-      message = decodeAlertMessage(bytes);
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-      this.#deps.logger.debug('Dropped an invalid message about alerts', { peer, err: thrown.message });
-    }
-    if (message !== undefined) this.#handlers?.onAlerts?.(peer, message);
+    const message = orAppError(() => decodeAlertMessage(bytes));
+    if (message instanceof AppError)
+      this.#deps.logger.debug('Dropped an invalid message about alerts', { peer, err: message.message });
+    else if (message !== undefined) this.#handlers?.onAlerts?.(peer, message);
   }
 
   #apply({ kind, metric, value, labels }: MetricSample): void {

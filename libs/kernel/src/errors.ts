@@ -89,3 +89,18 @@ export function unreachable(value: never): never {
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
+
+/** For `catch`: ignores an operational error, and throws a bug again. */
+export function ignoreAppError(thrown: unknown): undefined {
+  if (!(thrown instanceof AppError)) throw thrown;
+}
+
+/** Returns what `run` returns, or the operational error that it throws. */
+export function orAppError<T>(run: () => T): T | AppError {
+  try {
+    return run();
+  } catch (thrown) {
+    if (thrown instanceof AppError) return thrown;
+    throw thrown;
+  }
+}

@@ -18,7 +18,7 @@ import {
   ROUTE_LABELS,
   unknownSections,
 } from '@tocsin/evaluation';
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import { createMatcher, goQuote } from '@tocsin/model';
 import type { MatchType } from '@tocsin/model';
 import { Field, inFile, isBlank, DocumentErrors } from '@tocsin/settings';
@@ -307,12 +307,8 @@ function objectMatcher(field: Field): DocNode | undefined {
   if (!MATCH_TYPES.has(type))
     return field.fail(`unsupported match type ${goQuote(type)} in matcher; expected [label, =, value]`);
   const bare = /^"(.*)"$/s.exec(value)?.[1] ?? value;
-  try {
-    return scalarAt(field.node, createMatcher(name, type as MatchType, bare).toString());
-  } catch (thrown) {
-    if (thrown instanceof AppError) return field.fail(thrown.message);
-    throw thrown;
-  }
+  const matcher = orAppError(() => createMatcher(name, type as MatchType, bare));
+  return matcher instanceof AppError ? field.fail(matcher.message) : scalarAt(field.node, matcher.toString());
 }
 
 const readMuteTime = (field: Field): DocNode =>

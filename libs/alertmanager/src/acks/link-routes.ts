@@ -4,7 +4,7 @@
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { ackDetails, readFields } from '@tocsin/api';
-import { AppError, authorOf, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import { AppError, authorOf, orAppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { NEVER_KEPT } from '../http/answer.ts';
 import { encode, queryOf } from '../http/links.ts';
@@ -53,18 +53,9 @@ function open(deps: HttpApiDeps, request: HttpRequest, token: string): Opened {
 /** Only the link chooses the tenant, even for a user who is signed in. Strangers do not learn which tenants exist. */
 function tenantOfLink({ tenantOf }: HttpApiDeps, request: HttpRequest): TenantAlertmanager | undefined {
   const { method, path, body } = request;
-  try {
-    return tenantOf({
-      method,
-      path,
-      body,
-      query: [],
-      headers: { 'x-scope-orgid': last(request, 'tenant') ?? '' },
-    });
-  } catch (error) {
-    if (error instanceof AppError) return undefined;
-    throw error;
-  }
+  const headers = { 'x-scope-orgid': last(request, 'tenant') ?? '' };
+  const tenant = orAppError(() => tenantOf({ method, path, body, query: [], headers }));
+  return tenant instanceof AppError ? undefined : tenant;
 }
 
 function show(deps: HttpApiDeps, request: HttpRequest, token: string): HttpResponse {

@@ -10,7 +10,14 @@
 import type { Episode, RecordedSilence, Recording } from '@tocsin/alerting';
 import { ANSWER_CHARS_MAX, type PeerRequests, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getRecording, ShownEpisode, ShownRecording } from '@tocsin/api';
-import { AppError, areMatchersInScope, isInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  areMatchersInScope,
+  isInScope,
+  orAppError,
+  type LabelScope,
+  type WallMs,
+} from '@tocsin/kernel';
 import { createMatcher, iso, type LabelSet } from '@tocsin/model';
 import { compareUtf8, encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
@@ -205,14 +212,9 @@ export async function readRecording(
 
 /** A matcher set that cannot be compiled has silenced nothing. */
 function compiled(silence: PastSilence): readonly RecordedSilence[] {
-  const matcherSets = silence.matcherSets.flatMap((set) => {
-    try {
-      return [set.map(({ name, type, value }) => createMatcher(name, type, value))];
-    } catch (error) {
-      if (error instanceof AppError) return [];
-      throw error;
-    }
-  });
+  const matcherSets = silence.matcherSets
+    .map((set) => orAppError(() => set.map(({ name, type, value }) => createMatcher(name, type, value))))
+    .filter((set) => Array.isArray(set));
   return matcherSets.length === 0 ? [] : [{ ...silence, matcherSets }];
 }
 

@@ -13,7 +13,7 @@ import {
   type CheckedConfiguration,
   type WrittenConfiguration,
 } from '@tocsin/alertmanager-core';
-import { AppError } from '@tocsin/kernel';
+import { ignoreAppError } from '@tocsin/kernel';
 import type { MatcherMode } from '@tocsin/model';
 
 /** The default of `--data.retention`. No log entry is kept longer. */
@@ -69,9 +69,7 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
   );
   const files = new Map<string, string>();
   for (const file of new Set(named.map((each) => each.file))) {
-    const content = await readSecret?.(file).catch((error: unknown) => {
-      if (!(error instanceof AppError)) throw error;
-    });
+    const content = await readSecret?.(file).catch(ignoreAppError);
     if (typeof content === 'string') files.set(file, content);
   }
   const absentTemplates: string[] = [];

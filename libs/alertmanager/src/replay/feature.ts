@@ -17,7 +17,7 @@ import {
   type ShownNoise,
   type ShownReplay,
 } from '@tocsin/api';
-import { AppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
+import { AppError, ignoreAppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
 import { checkLocation, iso } from '@tocsin/model';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { handle, type Call } from '../http/handle.ts';
@@ -96,16 +96,13 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
     }
   }
 
+  // If the ledger cannot be read, the report says that it is not known how far it can be trusted.
   const sentIn = (deps: RouteDeps, caller: Caller, period: Period): Promise<SentMessages | undefined> =>
     latestSent(period, PAGES_MAX, (to) => {
       const query = Object.entries({ from: iso(period.from), to, limit: String(NOTIFICATIONS_MAX) });
       const input = readInput(getNotifications, { query, inPath: {}, body: undefined });
       return notificationPage({ ...deps, ledger }, { ...caller, input, headers: {} });
-    }).catch((error: unknown) => {
-      // The report then says that it is not known how far it can be trusted.
-      if (error instanceof AppError) return undefined;
-      throw error;
-    });
+    }).catch(ignoreAppError);
 
   return {
     name: 'replays',

@@ -26,6 +26,7 @@ import {
 import {
   AppError,
   EditedTexts,
+  orAppError,
   type LocalCopy,
   type SharedEdits,
   type RuleChange,
@@ -156,12 +157,9 @@ export class ContactPoints {
 
   /** Returns the settings that have no effect. Empty if the contact point is invalid. */
   warningsOf(point: ContactPoint): readonly string[] {
-    try {
-      return this.#loadAlone(point).warnings.map((line) => line.replace(/^.*?_configs\[0\](?:\.|: )?/, ''));
-    } catch (thrown) {
-      if (thrown instanceof AppError) return [];
-      throw thrown;
-    }
+    const loaded = orAppError(() => this.#loadAlone(point));
+    if (loaded instanceof AppError) return [];
+    return loaded.warnings.map((line) => line.replace(/^.*?_configs\[0\](?:\.|: )?/, ''));
   }
 
   #loadAlone(point: ContactPoint): Configuration {

@@ -20,7 +20,7 @@ import {
   type LoadOptions,
 } from '@tocsin/alerting';
 import type { AlertmanagerParts, AlertmanagerSettings } from '@tocsin/alertmanager-core';
-import { AppError, withTimeout } from '@tocsin/kernel';
+import { AppError, orAppError, withTimeout } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { jsonOf, type DocNode } from '@tocsin/settings';
 
@@ -125,14 +125,8 @@ function integrationsIn(
   onError?: (error: AppError) => void,
 ): readonly (Placed & { readonly key: string })[] {
   if (document === undefined) return [];
-  const load = (options: Partial<LoadOptions>): readonly Placed[] | AppError => {
-    try {
-      return placed(loadConfiguration(document, '', { mode: settings.matcherMode, ...options }));
-    } catch (error) {
-      if (error instanceof AppError) return error;
-      throw error;
-    }
-  };
+  const load = (options: Partial<LoadOptions>): readonly Placed[] | AppError =>
+    orAppError(() => placed(loadConfiguration(document, '', { mode: settings.matcherMode, ...options })));
   const variables: string[] = [];
   const expanded = load({
     environment: (name) => {

@@ -16,7 +16,7 @@ import {
   type AlertmanagerParts,
   type TemplateFile,
 } from '@tocsin/alertmanager-core';
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { DocNode, ReadDocument } from '@tocsin/settings';
 import type { Exemptions } from './restricted-receivers.ts';
 
@@ -122,13 +122,8 @@ function loaded(
     variables.push(notAllowed(`the environment variable ${name}`));
     return environment?.(name);
   };
-  try {
-    return {
-      configuration: loadConfiguration(document, '', { ...options, environment: recording }),
-      variables,
-    };
-  } catch (error) {
-    if (error instanceof AppError) return { variables };
-    throw error;
-  }
+  const configuration = orAppError(() =>
+    loadConfiguration(document, '', { ...options, environment: recording }),
+  );
+  return configuration instanceof AppError ? { variables } : { configuration, variables };
 }

@@ -14,7 +14,7 @@
  *
  * Why: docs/adr/0028-redis-or-nats-instead-of-gossip.md
  */
-import { AppError, delay, messageOf, uuidV4 } from '@tocsin/kernel';
+import { AppError, delay, ignoreAppError, messageOf, orAppError, uuidV4 } from '@tocsin/kernel';
 import type { Cancel, MonoMs } from '@tocsin/kernel';
 import { compareUtf8, decodeUtf8, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
@@ -78,6 +78,7 @@ export function startBusCore(deps: CoreDeps, config: BusConfig, bus: Bus, port: 
   return startWorkerCore(deps, config, port, (context) => new BusMembership(bus, config, context));
 }
 
+// Echoes, heartbeats and states are sent again regularly, so their failures are ignored.
 class BusMembership implements Membership {
   /** Always empty: members are reached by name. */
   readonly address = '';
@@ -188,7 +189,7 @@ class BusMembership implements Membership {
   // ---- messages -------------------------------------------------------------------------------------
 
   send(peer: string, payload: Uint8Array): void {
-    this.sendReliably(peer, payload).catch(ignoreFailure);
+    this.sendReliably(peer, payload).catch(ignoreAppError);
   }
 
   async sendReliably(peer: string, payload: Uint8Array): Promise<void> {
@@ -272,7 +273,7 @@ class BusMembership implements Membership {
       await this.#bus.forget(this.#name);
       await this.#bus.publish(CHANGE, encodeUtf8(this.#name));
     } catch (thrown) {
-      ignoreFailure(thrown);
+      ignoreAppError(thrown);
     }
   }
 
@@ -318,18 +319,13 @@ class BusMembership implements Membership {
   }
 
   #announceName(): void {
-    this.#bus.publish(usersOf(this.#name), encodeUtf8(this.#processId)).catch(ignoreFailure);
+    this.#bus.publish(usersOf(this.#name), encodeUtf8(this.#processId)).catch(ignoreAppError);
   }
 
   #onState(message: Uint8Array): void {
-    let trailer: StateTrailer;
-    try {
-      trailer = readStateTrailer(message);
-    } catch (thrown) {
-      ignoreFailure(thrown);
-      // This call logs and counts what is wrong with the message.
-      return this.#context.onState(message);
-    }
+    const trailer = orAppError(() => readStateTrailer(message));
+    // This call logs and counts what is wrong with the message.
+    if (trailer instanceof AppError) return this.#context.onState(message);
     if (trailer.from === this.#name) return;
     this.#context.onState(message);
     if (!this.#isWhole(trailer)) return;
@@ -393,7 +389,7 @@ class BusMembership implements Membership {
   }
 
   #echo(): void {
-    this.#bus.publish(ownChannelOf(this.#name), NO_BYTES).catch(ignoreFailure);
+    this.#bus.publish(ownChannelOf(this.#name), NO_BYTES).catch(ignoreAppError);
   }
 
   // ---- members --------------------------------------------------------------------------------------
@@ -411,7 +407,7 @@ class BusMembership implements Membership {
       this.#heartbeatError = undefined;
       if (isNewcomer) await this.#bus.publish(CHANGE, NO_BYTES);
     } catch (thrown) {
-      ignoreFailure(thrown);
+      ignoreAppError(thrown);
       this.#heartbeatError = messageOf(thrown);
       meter.add(clusterMetrics.pingsFailed, 1, {});
     }
@@ -428,7 +424,7 @@ class BusMembership implements Membership {
       try {
         this.#presence.onRead(await this.#bus.beats(), clock.wall(), clock.mono());
       } catch (thrown) {
-        ignoreFailure(thrown);
+        ignoreAppError(thrown);
         this.#heartbeatError = messageOf(thrown);
         this.#presence.onFailure(clock.mono());
       }
@@ -467,7 +463,7 @@ class BusMembership implements Membership {
     try {
       await this.#bus.publish(REQUEST, encodeUtf8(this.#name), answersOf(this.#name));
     } catch (thrown) {
-      ignoreFailure(thrown);
+      ignoreAppError(thrown);
     }
   }
 
@@ -527,8 +523,3 @@ class BusMembership implements Membership {
 const peerOf = (name: string): Peer => ({ name, address: '' });
 
 const isText = (bytes: Uint8Array, text: string): boolean => sameBytes(bytes, encodeUtf8(text));
-
-/** Echoes, heartbeats and states are sent again regularly, so a failure needs no other handling. */
-function ignoreFailure(thrown: unknown): void {
-  if (!(thrown instanceof AppError)) throw thrown;
-}

@@ -8,8 +8,9 @@
  * A missing answer alone says nothing about the network, because either process may have been paused. So the
  * results distinguish these cases (docs/adr/0114-pauses-are-not-network-faults.md).
  */
-import { AppError, withTimeout } from '@tocsin/kernel';
-import type { ByteStream, Cancel, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
+import { AppError, ignoreAppError, messageOf, withTimeout } from '@tocsin/kernel';
+import type { Cancel, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import { hostPortOf } from '../memberlist/address.ts';
 import { sendRequest } from '../memberlist/exchange.ts';
 import { PACKET_BYTES } from '../memberlist/limits.ts';
@@ -80,7 +81,7 @@ async function lookUp(resolver: Resolver, peer: string): Promise<PeerLookup> {
   try {
     return { peer, addresses: await resolvePeer(resolver, peer) };
   } catch (thrown) {
-    return { peer, addresses: [], error: thrown instanceof Error ? thrown.message : String(thrown) };
+    return { peer, addresses: [], error: messageOf(thrown) };
   }
 }
 
@@ -154,7 +155,6 @@ async function roundTrip(
 
 type StreamResult = Omit<PeerProbe, 'address' | 'packetMs' | 'carriesLarge'>;
 
-const nothing: Uint8Array = new Uint8Array(0);
 /**
  * Members answer this with their state, Tocsin replicas without their entries. It names no node, so the sender
  * does not become a member.
@@ -164,7 +164,7 @@ const pingOf = (node: string): StreamMessage => ({
   type: 'ping',
   node,
   seqNo: 1,
-  sourceAddr: nothing,
+  sourceAddr: NO_BYTES,
   sourcePort: 0,
   sourceNode: '',
 });
@@ -201,12 +201,7 @@ async function requestState(deps: ExamineDeps, subject: ExamineSubject, to: Host
 
 /** Whether the member there has this name. Members do not answer pings with another one. */
 async function isNamed(deps: ExamineDeps, to: HostPort, name: string): Promise<boolean> {
-  try {
-    return (await sendRequest(exchange(deps), to, pingOf(name))).type === 'ack';
-  } catch (thrown) {
-    if (thrown instanceof AppError) return false;
-    throw thrown;
-  }
+  return (await sendRequest(exchange(deps), to, pingOf(name)).catch(ignoreAppError))?.type === 'ack';
 }
 
 function livingMembersOf({ nodes }: PushPull): readonly ListedMember[] {
@@ -254,13 +249,8 @@ async function firstByte(
   to: HostPort,
   message: Uint8Array,
 ): Promise<number | undefined> {
-  let stream: ByteStream;
-  try {
-    stream = await plainStreams.dial(to, TCP_TIMEOUT_MS);
-  } catch (thrown) {
-    if (thrown instanceof AppError) return undefined;
-    throw thrown;
-  }
+  const stream = await plainStreams.dial(to, TCP_TIMEOUT_MS).catch(ignoreAppError);
+  if (stream === undefined) return undefined;
   return new Promise((resolve) => {
     const finish = (byte: number | undefined): void => {
       cancel();

@@ -1,5 +1,5 @@
 /** Sends pings through a socket of its own, without being a member. Everything but replies is ignored. */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { Clock, HostPort, PacketLink, Timers } from '@tocsin/kernel';
 import { AwaitedReplies } from '../memberlist/awaited-replies.ts';
 import { openPacket } from '../memberlist/packet.ts';
@@ -32,12 +32,9 @@ export function standalonePinger(
 ): PingAddress {
   const replies = new AwaitedReplies(timers);
   link.onPacket((packet) => {
-    try {
-      for (const message of openPacket(packet).messages)
-        if (message.type === 'ack') replies.ack(message.seqNo);
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-    }
+    const opened = orAppError(() => openPacket(packet));
+    if (opened instanceof AppError) return;
+    for (const message of opened.messages) if (message.type === 'ack') replies.ack(message.seqNo);
   });
   return pingerOver(link, clock, replies);
 }

@@ -10,7 +10,7 @@
  * Whatever a peer does or fails to do, its connection is closed after the deadline.
  * Only a lasting connection between Tocsin replicas is handed on after its first byte, with its own deadlines.
  */
-import { AppError, Shares } from '@tocsin/kernel';
+import { AppError, orAppError, Shares } from '@tocsin/kernel';
 import type { ByteStream, Claim, HostPort, StreamLink, Timers } from '@tocsin/kernel';
 import {
   MAX_ANSWER_BYTES,
@@ -55,7 +55,7 @@ export async function sendRequest(
     const cancel = deps.timers.after(timeoutMs, () => finish(tooLate(to, timeoutMs)));
     stream.on({
       onBytes: (bytes) => {
-        const message = readOrError(reader, bytes);
+        const message = orAppError(() => reader.push(bytes));
         if (message !== undefined) finish(message);
       },
       onEnd: (error) => {
@@ -107,15 +107,6 @@ const endedEarly = (to: HostPort, cause: unknown): AppError =>
     cause,
     facts: { cutShort: true },
   });
-
-function readOrError(reader: StreamMessageReader, bytes: Uint8Array): StreamMessage | AppError | undefined {
-  try {
-    return reader.push(bytes);
-  } catch (thrown) {
-    if (thrown instanceof AppError) return thrown;
-    throw thrown;
-  }
-}
 
 interface StreamHandlers {
   /** Returns the answer, or undefined for none. Called once for each stream. */
@@ -217,7 +208,7 @@ class Incoming {
     };
     this.#buffered ??= buffered.take(this.#host, 0, giveWay);
     if (this.#buffered?.grow(bytes.length) !== true) return void giveWay();
-    const message = readOrError(this.#reader, bytes);
+    const message = orAppError(() => this.#reader.push(bytes));
     if (message instanceof AppError) return this.#drop(reasonOf(message), message.message);
     if (message === undefined) return;
     this.#buffered.release();

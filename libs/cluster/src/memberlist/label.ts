@@ -5,7 +5,7 @@
  * connection sends; answers have none (docs/spec/gossip.md 1.8). It is added and checked here, so that the
  * engine sees neither labels nor traffic of other clusters.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
 import { concatBytes, encodeUtf8, NO_BYTES } from '@tocsin/wire';
 import { sameBytes } from './address.ts';
@@ -67,12 +67,10 @@ export function labelPackets(link: PacketLink, label: string, onRefused: OnRefus
 }
 
 function unlabelled(packet: Uint8Array, own: Uint8Array): Uint8Array | undefined {
-  try {
-    const split = splitLabel(packet);
-    return split !== undefined && sameBytes(split.label, own) ? split.rest : undefined;
-  } catch {
-    return undefined;
-  }
+  const split = orAppError(() => splitLabel(packet));
+  return split !== undefined && !(split instanceof AppError) && sameBytes(split.label, own)
+    ? split.rest
+    : undefined;
 }
 
 export function labelStreams(link: StreamLink, label: string, onRefused: OnRefused = ignored): StreamLink {
@@ -111,7 +109,6 @@ function acceptLabelled(
   { accept, onRefused }: { readonly accept: (stream: ByteStream) => void; readonly onRefused: OnRefused },
 ): void {
   let held: Uint8Array = NO_BYTES;
-  let inner: Handlers | undefined;
   let isChecked = false;
   const check = (bytes: Uint8Array): Uint8Array | undefined => {
     held = held.length === 0 ? bytes : concatBytes([held, bytes]);
@@ -127,34 +124,18 @@ function acceptLabelled(
     write: (bytes) => stream.write(bytes),
     end: () => stream.end(),
     destroy: () => stream.destroy(),
-    on: (handlers) => {
-      inner = handlers;
+    on: (inner) => {
       stream.on({
         onBytes: (bytes) => {
-          if (isChecked) return inner?.onBytes(bytes);
-          const rest = checkedOrClosed(check, bytes, () => {
+          if (isChecked) return inner.onBytes(bytes);
+          const rest = orAppError(() => check(bytes));
+          if (rest instanceof AppError) {
             onRefused('label', stream.remote, 'the connection belongs to another cluster');
             stream.destroy();
-          });
-          if (rest !== undefined && rest.length > 0) inner?.onBytes(rest);
+          } else if (rest !== undefined && rest.length > 0) inner.onBytes(rest);
         },
-        onEnd: (error) => inner?.onEnd(error),
+        onEnd: (error) => inner.onEnd(error),
       });
     },
   });
-}
-
-type Handlers = Parameters<ByteStream['on']>[0];
-
-function checkedOrClosed(
-  check: (bytes: Uint8Array) => Uint8Array | undefined,
-  bytes: Uint8Array,
-  close: () => void,
-): Uint8Array | undefined {
-  try {
-    return check(bytes);
-  } catch {
-    close();
-    return undefined;
-  }
 }

@@ -9,7 +9,7 @@
  *
  * Compared with hashicorp/memberlist 0.5 to 0.6 (`state.go`, `net.go`).
  */
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError, ignoreAppError, messageOf } from '@tocsin/kernel';
 import type {
   ByteStream,
   Cancel,
@@ -458,13 +458,8 @@ export class Memberlist {
   }
 
   async #pingByStream(target: Pinged, seqNo: number, timeoutMs: number): Promise<boolean> {
-    try {
-      const answer = await this.#askPing(target, seqNo, timeoutMs);
-      return answer.type === 'ack' && answer.seqNo === seqNo;
-    } catch (thrown) {
-      if (thrown instanceof AppError) return false;
-      throw thrown;
-    }
+    const answer = await this.#askPing(target, seqNo, timeoutMs).catch(ignoreAppError);
+    return answer?.type === 'ack' && answer.seqNo === seqNo;
   }
 
   #ownState(join: boolean, userState: Uint8Array): PushPull {

@@ -8,7 +8,7 @@
  * Any bytes lead to messages or to an AppError `invalid` or `limit`. An invalid part of a compound does not
  * affect the other parts, because they may say who is alive.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import { crc32 } from './crc32.ts';
 import { MAX_MESSAGES_PER_PACKET, MAX_NESTING, MAX_OPENED_PACKET_BYTES } from './limits.ts';
 import { compressLzw, decompressLzw } from './lzw.ts';
@@ -95,17 +95,9 @@ class Opening {
         this.badParts += count - part;
         return;
       }
-      this.#openPart(bytes.subarray(at, at + length), depth);
+      const bytesOfPart = bytes.subarray(at, at + length);
+      if (orAppError(() => this.open(bytesOfPart, depth + 1)) instanceof AppError) this.badParts++;
       at += length;
-    }
-  }
-
-  #openPart(part: Uint8Array, depth: number): void {
-    try {
-      this.open(part, depth + 1);
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-      this.badParts++;
     }
   }
 }

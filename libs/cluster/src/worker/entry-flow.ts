@@ -14,7 +14,7 @@
  *    disconnected and does not know, for example, that a silence has ended. Full states need no such answer,
  *    because their sender gets our state in return.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { joinDelimited } from '@tocsin/wire';
 import type { BlobBatch } from '../channel/envelope.ts';
@@ -233,17 +233,13 @@ export class EntryFlow {
 
   /** Returns false if the message was invalid. */
   #use(kind: string, use: () => void): boolean {
-    try {
-      use();
-      return true;
-    } catch (thrown) {
-      if (!(thrown instanceof AppError)) throw thrown;
-      this.#deps.complaints.warn('Dropped an invalid cluster message; check the versions of all members', {
-        kind,
-        why: thrown.message,
-      });
-      return false;
-    }
+    const thrown = orAppError(use);
+    if (!(thrown instanceof AppError)) return true;
+    this.#deps.complaints.warn('Dropped an invalid cluster message; check the versions of all members', {
+      kind,
+      why: thrown.message,
+    });
+    return false;
   }
 }
 

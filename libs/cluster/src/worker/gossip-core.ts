@@ -4,7 +4,7 @@
  * A cluster that is compatible with Alertmanager. It combines memberlist, the joiner that finds other
  * members, and the queues of updates to send.
  */
-import { AppError } from '@tocsin/kernel';
+import { AppError, ignoreAppError } from '@tocsin/kernel';
 import type { ByteStream, Cancel, HostPort } from '@tocsin/kernel';
 import type { TcpPing } from '../channel/peer-presence.ts';
 import type { GossipConfig } from '../config.ts';
@@ -154,9 +154,7 @@ class GossipMembership implements Membership {
   exchangeWith(peer: string): void {
     const node = this.#memberlist.node(peer);
     if (node === undefined) return;
-    this.#memberlist.pushPullWith(node).catch((thrown: unknown) => {
-      if (!(thrown instanceof AppError)) throw thrown;
-    });
+    this.#memberlist.pushPullWith(node).catch(ignoreAppError);
   }
 
   examine(): Promise<Examination> {
