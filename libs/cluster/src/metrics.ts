@@ -313,5 +313,3 @@ export const clusterMetrics = {
     initial: [{ thread: 'main' }, { thread: 'worker' }],
   },
 } as const;
-
-export type ClusterMetric = keyof typeof clusterMetrics;

@@ -1,7 +1,9 @@
 /** Sends the entries of this replica to one other, until its main thread has merged them. */
-import { append, type Cancel, type Clock, type MonoMs, type Timers, type WallMs } from '@tocsin/kernel';
+import { append, type Cancel, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { joinDelimited } from '@tocsin/wire';
+import { clusterMetrics } from '../metrics.ts';
 import type { ChannelName } from '../port.ts';
+import type { WorkerParts } from '../worker/seams.ts';
 import { MAX_MESSAGE_BYTES } from './connection.ts';
 import type { BlobBatch } from './envelope.ts';
 import { Outbox, type OutboxItem } from './outbox.ts';
@@ -11,16 +13,7 @@ import { MAX_PACKET_PART_BYTES, type PeerSender } from './peer-sender.ts';
 /** From this attempt on, an entry is sent over TCP. */
 const STREAM_ATTEMPT = 3;
 
-export interface DeliveryDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  /** The main thread of a replica has merged these entries, `tookMs` after they were first sent. */
-  onAcknowledged(peer: string, items: readonly OutboxItem[], tookMs: number): void;
-  onResent(): void;
-  onEntriesDropped(entries: number): void;
-}
-
-type Deps = DeliveryDeps & {
+type Deps = WorkerParts & {
   /** Whether this replica is short of CPU. */
   isSlow(): boolean;
   peer: string;
@@ -45,19 +38,33 @@ export class EntryDelivery {
 
   add(item: OutboxItem): void {
     const dropped = this.outbox.add(item);
-    if (dropped > 0) this.#deps.onEntriesDropped(dropped);
+    if (dropped > 0) {
+      this.#deps.meter.add(clusterMetrics.unacknowledgedDropped, dropped, {});
+      this.#deps.complaints.warn(
+        'Replica does not acknowledge entries; the oldest are no longer sent again, only by push/pull. Check whether it is overloaded',
+        { entries: dropped },
+      );
+    }
     this.arm();
   }
 
   onReceipt(seqs: readonly number[]): void {
+    const { clock, link, meter, peer, port } = this.#deps;
     for (const seq of seqs) {
       const sentAt = this.outbox.sentAt(seq);
       const items = this.outbox.acknowledge(seq);
       if (sentAt === undefined || items.length === 0) continue;
-      this.propagationMs = this.#deps.clock.mono() - sentAt;
-      this.#deps.onAcknowledged(this.#deps.peer, items, this.propagationMs);
+      this.propagationMs = clock.mono() - sentAt;
+      meter.observe(clusterMetrics.propagation, this.propagationMs / 1000, { peer });
+      const entries = items.map(({ channel, entry: { key, seconds, nanos } }) => ({
+        channel,
+        key,
+        seconds,
+        nanos,
+      }));
+      port.post({ type: 'acknowledged', peer, entries });
     }
-    if (this.#deps.link.isOpen) this.arm();
+    if (link.isOpen) this.arm();
   }
 
   resendAll(): void {
@@ -92,7 +99,7 @@ export class EntryDelivery {
       : this.outbox.takeDue(clock.mono(), expiryTime(), !this.#isStreaming);
     const batches: Uint8Array[] = [];
     for (const { seq, items, attempt } of due) {
-      if (attempt > 1) this.#deps.onResent();
+      if (attempt > 1) this.#deps.meter.add(clusterMetrics.resent, 1, {});
       const part = sender.wrap({ type: 'entries', batches: batchesOf(items) }, seq);
       if (isOpen && part.length <= MAX_MESSAGE_BYTES) batches.push(part);
       else if (isOpen) void sender.stream(part);
@@ -114,8 +121,6 @@ export class EntryDelivery {
 
 function batchesOf(items: readonly OutboxItem[]): BlobBatch[] {
   const byChannel = new Map<ChannelName, Uint8Array[]>();
-  for (const { channel, entry } of items) {
-    append(byChannel, channel, entry.bytes);
-  }
+  for (const { channel, entry } of items) append(byChannel, channel, entry.bytes);
   return [...byChannel].map(([channel, entries]) => ({ channel, blob: joinDelimited(entries) }));
 }

@@ -21,11 +21,12 @@ import { AppError, type ByteStream, type Cancel, type MonoMs, type WallMs } from
 import { compareUtf8 } from '@tocsin/wire';
 import { GOSSIP_TO_THE_DEAD_MS } from '../memberlist/node-table.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
-import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
+import { clusterMetrics } from '../metrics.ts';
 import { CLOCKS_AGREE_MS, type ChannelEntry, type ChannelName, type PeerFacts } from '../port.ts';
+import type { WorkerParts } from '../worker/seams.ts';
 import { Claims, type ClaimRequest } from './claims.ts';
 import { Connection } from './connection.ts';
-import { EntryDelivery, type DeliveryDeps } from './entry-delivery.ts';
+import { EntryDelivery } from './entry-delivery.ts';
 import { decodeEnvelope, type Envelope, type Heartbeat, type Hello } from './envelope.ts';
 import type { Activity, Answer, BlobBatch, Question, ReplicaStatus } from './envelope.ts';
 import { HeartbeatGaps } from './heartbeat-gaps.ts';
@@ -60,8 +61,7 @@ const STATUS_EVERY = 20;
 const SKEW_SAMPLES = 20;
 const NO_ACTIVITY: Activity = { leases: [], delivered: [] };
 
-interface OwnChannelDeps extends SenderDeps, DeliveryDeps, PresenceDeps {
-  readonly complaints: ThrottledWarnings;
+interface OwnChannelDeps extends WorkerParts, SenderDeps, PresenceDeps {
   /** Sequence numbers start here; any number below 2^50. */
   readonly firstSeq: number;
   readonly exchangesAlerts: boolean;
@@ -71,19 +71,10 @@ interface OwnChannelDeps extends SenderDeps, DeliveryDeps, PresenceDeps {
   onConnected(peer: string): void;
   /** Handles a `Part` from a lasting connection. An accepted `connection` must be passed on to `receive`. */
   onMessage(part: Uint8Array, connection?: Connection): void;
-  onRelayed(part: Uint8Array): void;
   /**
    * Must merge the entries, pass them to the main thread, and call `acknowledge` when that has merged them.
    */
   onEntries(peer: string, seq: number, batches: readonly BlobBatch[]): void;
-  onActivity(peer: string, seq: number, activity: Activity): void;
-  onClaim(peer: string, seq: number, id: number, key: string): void;
-  onClaimAnswer(peer: string, seq: number, id: number, isHeld: boolean): void;
-  /** A present replica did not answer. This counts as consent. */
-  onClaimUnanswered(): void;
-  onAlerts(peer: string, message: Uint8Array): void;
-  /** Called when all other members begin or cease to expect gaps between our heartbeats. */
-  onGapsExpected(areExpected: boolean): void;
 }
 
 /** The parts that talk to one member, and what it has said about itself. */
@@ -153,8 +144,8 @@ export class OwnChannel {
         sender?.urgent.questions.push(question);
         if (sender !== undefined) sender.hasRepeatedQuestion ||= isRepeated;
       },
-      onAnswer: deps.onClaimAnswer,
-      onUnanswered: deps.onClaimUnanswered,
+      onAnswer: (peer, seq, id, isHeld) => deps.port.post({ type: 'claim-answer', peer, seq, id, isHeld }),
+      onUnanswered: () => deps.meter.add(clusterMetrics.claimsUnanswered, 1, {}),
     });
   }
 
@@ -274,7 +265,7 @@ export class OwnChannel {
     for (const { name, link, presence } of this.#ring) {
       if (left === 0) return;
       if (name === from || !link.enqueue(part)) continue;
-      this.#deps.onRelayed(part);
+      this.#deps.meter.countMessages('Sent', 'update', [part]);
       if (!presence.isAbsent) left--;
     }
   }
@@ -314,7 +305,7 @@ export class OwnChannel {
     }
     // Members without flow control ignore `gapMs`, and do not wait longer for this replica.
     const areExpected = this.isSlow && this.#ring.every((peer) => peer.hasFlowControl);
-    if (areExpected !== this.#areGapsExpected) this.#deps.onGapsExpected(areExpected);
+    if (areExpected !== this.#areGapsExpected) this.#deps.port.post({ type: 'gaps-expected', areExpected });
     this.#areGapsExpected = areExpected;
   }
 
@@ -446,7 +437,9 @@ export class OwnChannel {
       case 'receipt':
         return peer.entries.onReceipt(body.seqs);
       case 'alerts':
-        if (peer.exchangesAlerts) this.#deps.onAlerts(peer.name, body.message);
+        // A copy, because posting a view would send the whole packet to the main thread.
+        if (peer.exchangesAlerts)
+          this.#deps.port.post({ type: 'alerts', peer: peer.name, message: body.message.slice() });
         return;
     }
   }
@@ -456,7 +449,7 @@ export class OwnChannel {
     markBusy(peer, seq);
     if (peer.unanswered.get(id) === key) return;
     if (peer.unanswered.size < MAX_UNANSWERED) peer.unanswered.set(id, key);
-    this.#deps.onClaim(peer.name, seq, id, key);
+    this.#deps.port.post({ type: 'claim', peer: peer.name, seq, id, key });
   }
 
   #onAnswer(peer: Peer, seq: number, { id, isHeld }: Answer): void {
@@ -563,7 +556,8 @@ export class OwnChannel {
     }
     if (isSign === true) return;
     const isIdle = isEmpty(activity);
-    if (!isIdle || peer.busySeq !== undefined) this.#deps.onActivity(peer.name, seq, aged(activity, ageMs));
+    if (!isIdle || peer.busySeq !== undefined)
+      this.#deps.port.post({ type: 'activity', peer: peer.name, seq, activity: aged(activity, ageMs) });
     if (!isIdle) markBusy(peer, seq);
     // A heartbeat that was overtaken ends no lease, so the next one must be passed on, too.
     else if (!isOlder(seq, peer.busySeq ?? seq)) peer.busySeq = undefined;

@@ -7,17 +7,17 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { Clock } from '@tocsin/kernel';
+import { clusterMetrics } from '../metrics.ts';
 import type { ChannelName } from '../port.ts';
+import type { WorkerMeter } from '../worker/worker-meter.ts';
 
 const MAX_OVERSIZE_QUEUE = 200;
 
 interface OversizeDeps<Target> {
   readonly clock: Clock;
+  readonly meter: WorkerMeter;
   targets(): readonly Target[];
   send(target: Target, payload: Uint8Array): Promise<void>;
-  onSent(channel: ChannelName, tookMs: number): void;
-  onFailed(channel: ChannelName): void;
-  onDropped(channel: ChannelName): void;
 }
 
 export class OversizeSender<Target> {
@@ -34,7 +34,8 @@ export class OversizeSender<Target> {
   }
 
   add(channel: ChannelName, payload: Uint8Array): void {
-    if (this.#queue.length >= MAX_OVERSIZE_QUEUE) return this.#deps.onDropped(channel);
+    if (this.#queue.length >= MAX_OVERSIZE_QUEUE)
+      return this.#deps.meter.add(clusterMetrics.oversizedDropped, 1, { key: channel });
     this.#queue.push({ channel, payload });
     if (!this.#isSending) void this.#run();
   }
@@ -49,14 +50,15 @@ export class OversizeSender<Target> {
   }
 
   async #sendTo(target: Target, channel: ChannelName, payload: Uint8Array): Promise<void> {
-    const { clock } = this.#deps;
+    const { clock, meter } = this.#deps;
     const startedAt = clock.mono();
     try {
       await this.#deps.send(target, payload);
-      this.#deps.onSent(channel, clock.mono() - startedAt);
+      meter.add(clusterMetrics.oversizedSent, 1, { key: channel });
+      meter.observe(clusterMetrics.oversizeDuration, (clock.mono() - startedAt) / 1000, { key: channel });
     } catch (thrown) {
       if (!(thrown instanceof AppError)) throw thrown;
-      this.#deps.onFailed(channel);
+      meter.add(clusterMetrics.oversizedFailed, 1, { key: channel });
     }
   }
 }

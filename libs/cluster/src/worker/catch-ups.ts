@@ -10,11 +10,10 @@
  * that stalls often therefore compares its log only now and then, and otherwise just reads its sockets.
  */
 import { AppError, backOffMs, delay } from '@tocsin/kernel';
-import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
+import type { MonoMs } from '@tocsin/kernel';
+import type { WorkerParts } from './seams.ts';
 
-interface CatchUpsDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface CatchUpsDeps extends WorkerParts {
   isRunning(): boolean;
   afterReading(run: () => void): void;
   isConnectedToAll(): boolean;
@@ -22,8 +21,6 @@ interface CatchUpsDeps {
   exchange(): Promise<void>;
   /** Bytes of all states that were sent and received since the start. */
   exchangedBytes(): number;
-  /** The exchange began after the request with this ID, and has succeeded or was given up. */
-  onCaughtUp(id: number): void;
 }
 
 const ATTEMPTS = 3;
@@ -70,7 +67,7 @@ export class CatchUps {
         this.#endedAt = deps.clock.mono();
       }
       this.#caughtUpAt = deps.clock.mono();
-      deps.onCaughtUp(id);
+      deps.port.post({ type: 'caught-up', id });
     }
     this.#isBusy = false;
   }

@@ -241,20 +241,13 @@ class GossipMembership implements Membership {
   }
 
   #newOversizeSender(): OversizeSender<NodeRecord> {
-    const { clock, meter } = this.#context;
     return new OversizeSender<NodeRecord>({
-      clock,
+      ...this.#context,
       targets: () =>
         this.#memberlist
           .members()
           .filter(({ name }) => name !== this.#memberlist.name && !this.#context.isConnected(name)),
       send: (node, payload) => this.#memberlist.sendReliably(node, payload),
-      onSent: (key, tookMs) => {
-        meter.add(clusterMetrics.oversizedSent, 1, { key });
-        meter.observe(clusterMetrics.oversizeDuration, tookMs / 1000, { key });
-      },
-      onFailed: (key) => meter.add(clusterMetrics.oversizedFailed, 1, { key }),
-      onDropped: (key) => meter.add(clusterMetrics.oversizedDropped, 1, { key }),
     });
   }
 

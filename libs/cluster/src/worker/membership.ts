@@ -4,14 +4,13 @@
  * A way to form a cluster: who its members are, and how messages reach them. Memberlist is the default, a
  * message bus the alternative. The worker core is the same for both.
  */
-import type { ByteStream, Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
+import type { ByteStream, HostPort } from '@tocsin/kernel';
 import type { TcpPing } from '../channel/peer-presence.ts';
 import type { Examination } from '../doctor/report.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
-import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import type { FirstJoin } from '../peer/readiness-gate.ts';
 import type { ChannelName } from '../port.ts';
-import type { WorkerMeter } from './worker-meter.ts';
+import type { WorkerParts } from './seams.ts';
 
 export interface Peer {
   readonly name: string;
@@ -70,13 +69,7 @@ export interface Membership {
 }
 
 /** What the worker core provides. All calls are synchronous and accept invalid bytes without throwing. */
-export interface MembershipContext {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly complaints: ThrottledWarnings;
-  readonly meter: WorkerMeter;
+export interface MembershipContext extends WorkerParts {
   /** The entries of this replica as an encoded `FullState`. `request` is the state that it answers. */
   localState(request?: Uint8Array): Uint8Array;
   onState(state: Uint8Array): void;

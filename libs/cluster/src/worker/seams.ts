@@ -2,9 +2,11 @@
  * What the gossip core needs from the thread it runs in, in addition to the seams of the kernel.
  * `libs/transport` provides sockets and shared memory, the simulator virtual ones.
  */
-import type { Clock, HostPort, MonoMs, PacketLink, Random, StreamLink, Timers } from '@tocsin/kernel';
+import type { Clock, HostPort, Logger, MonoMs, PacketLink, Random, StreamLink, Timers } from '@tocsin/kernel';
 import type { OnRefused } from '../memberlist/refusals.ts';
+import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import type { ChannelCodec, ChannelName } from '../port.ts';
+import type { GossipPort } from './messages.ts';
 import type { WorkerMeter } from './worker-meter.ts';
 
 export interface Resolver {
@@ -83,4 +85,12 @@ export interface GossipCore {
   readonly address: HostPort;
   /** Stops at once, without saying goodbye, and closes the links. */
   stop(): Promise<void>;
+}
+
+/** What most parts of the worker need. */
+export interface WorkerParts extends Pick<CoreDeps, 'clock' | 'timers' | 'random'> {
+  readonly port: GossipPort;
+  readonly logger: Logger;
+  readonly meter: WorkerMeter;
+  readonly complaints: ThrottledWarnings;
 }

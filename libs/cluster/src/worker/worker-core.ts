@@ -15,7 +15,6 @@ import { compareUtf8 } from '@tocsin/wire';
 import type { Connection } from '../channel/connection.ts';
 import { OWN_CHANNEL } from '../channel/envelope.ts';
 import { OwnChannel } from '../channel/own-channel.ts';
-import type { OutboxItem } from '../channel/outbox.ts';
 import type { GossipConfig } from '../config.ts';
 import { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { startLoop } from '../memberlist/loop.ts';
@@ -29,7 +28,7 @@ import type { Membership, MembershipContext, Peer } from './membership.ts';
 import type { GossipPort, ToWorker } from './messages.ts';
 import { portLogger } from './port-logger.ts';
 import { ReadProgress } from './read-progress.ts';
-import type { CoreDeps, GossipCore } from './seams.ts';
+import type { CoreDeps, GossipCore, WorkerParts } from './seams.ts';
 import { StallWatch, TICK_MS } from './stall-watch.ts';
 import { WorkerMeter } from './worker-meter.ts';
 
@@ -67,6 +66,7 @@ class WorkerCore implements GossipCore {
   readonly #logger: Logger;
   readonly #complaints: ThrottledWarnings;
   readonly #meter: WorkerMeter;
+  readonly #shared: WorkerParts;
   readonly #entries: EntryFlow;
   readonly #membership: Membership;
   readonly #channel: OwnChannel;
@@ -97,6 +97,16 @@ class WorkerCore implements GossipCore {
     this.#logger = portLogger(port);
     this.#meter = deps.meter ?? new WorkerMeter();
     this.#complaints = new ThrottledWarnings(deps.clock, this.#logger);
+    const { clock, random, timers } = deps;
+    this.#shared = {
+      clock,
+      random,
+      timers,
+      port,
+      logger: this.#logger,
+      meter: this.#meter,
+      complaints: this.#complaints,
+    };
     this.#reading = new ReadProgress(deps);
     this.#catchUps = this.#newCatchUps();
     this.#entries = this.#newEntryFlow();
@@ -120,14 +130,8 @@ class WorkerCore implements GossipCore {
   // ---- parts ----------------------------------------------------------------------------------------
 
   #context(): MembershipContext {
-    const { clock, timers, random } = this.#deps;
     return {
-      clock,
-      timers,
-      random,
-      logger: this.#logger,
-      complaints: this.#complaints,
-      meter: this.#meter,
+      ...this.#shared,
       localState: (request) => this.#entries.localState(request),
       exchangeDifferences: (peer, pushPull) => {
         const hasFlowControl = peer === undefined ? undefined : this.#channel.hasFlowControl(peer);
@@ -153,9 +157,7 @@ class WorkerCore implements GossipCore {
 
   #newEntryFlow(): EntryFlow {
     return new EntryFlow({
-      port: this.#port,
-      meter: this.#meter,
-      complaints: this.#complaints,
+      ...this.#shared,
       channels: this.#config.channels,
       now: () => this.#channel.expiryTime(),
       codecFor: (channel) => this.#deps.codecFor(channel),
@@ -175,27 +177,21 @@ class WorkerCore implements GossipCore {
 
   #newCatchUps(): CatchUps {
     return new CatchUps({
-      clock: this.#deps.clock,
-      timers: this.#deps.timers,
+      ...this.#shared,
       isRunning: () => this.#phase === 'running',
       afterReading: (run) => this.#reading.afterReading(run),
       isConnectedToAll: () => this.#channel.isConnectedToAll(),
       exchange: () => this.#membership.exchange(),
       exchangedBytes: () => this.#entries.exchangedBytes,
-      onCaughtUp: (id) => this.#port.post({ type: 'caught-up', id }),
     });
   }
 
   #newChannel(): OwnChannel {
-    const { clock, timers, random } = this.#deps;
     return new OwnChannel({
-      clock,
-      timers,
-      logger: this.#logger,
-      complaints: this.#complaints,
+      ...this.#shared,
       reading: this.#reading,
       name: () => this.#name,
-      firstSeq: random.below(2 ** 31) * 2 ** 16,
+      firstSeq: this.#deps.random.below(2 ** 31) * 2 ** 16,
       exchangesAlerts: this.#config.exchangesAlerts,
       send: (peer, payload) => this.#membership.send(peer, payload),
       sendReliably: (peer, payload) => this.#membership.sendReliably(peer, payload),
@@ -203,23 +199,8 @@ class WorkerCore implements GossipCore {
       connect: this.#membership.connect?.bind(this.#membership),
       onConnected: (peer) => this.#membership.exchangeWith?.(peer),
       onMessage: (part, connection) => this.#onMessage(part, connection),
-      onRelayed: (part) => this.#meter.countMessages('Sent', 'update', [part]),
       onEntries: (peer, seq, batches) => this.#entries.onDirect({ peer, seq }, batches),
-      onAcknowledged: (peer, items, tookMs) => {
-        this.#meter.observe(clusterMetrics.propagation, tookMs / 1000, { peer });
-        this.#onAcknowledged(peer, items);
-      },
-      onActivity: (peer, seq, activity) => this.#port.post({ type: 'activity', peer, seq, activity }),
-      onClaim: (peer, seq, id, key) => this.#port.post({ type: 'claim', peer, seq, id, key }),
-      onClaimAnswer: (peer, seq, id, isHeld) =>
-        this.#port.post({ type: 'claim-answer', peer, seq, id, isHeld }),
-      onClaimUnanswered: () => this.#meter.add(clusterMetrics.claimsUnanswered, 1, {}),
-      // A copy, because posting a view would send the whole packet to the main thread.
-      onAlerts: (peer, message) => this.#port.post({ type: 'alerts', peer, message: message.slice() }),
       onChange: () => this.#touchView(),
-      onGapsExpected: (areExpected) => this.#port.post({ type: 'gaps-expected', areExpected }),
-      onResent: () => this.#meter.add(clusterMetrics.resent, 1, {}),
-      onEntriesDropped: (entries) => this.#onEntriesDropped(entries),
     });
   }
 
@@ -311,24 +292,6 @@ class WorkerCore implements GossipCore {
         },
       );
     }
-  }
-
-  #onAcknowledged(peer: string, items: readonly OutboxItem[]): void {
-    const entries = items.map(({ channel, entry: { key, seconds, nanos } }) => ({
-      channel,
-      key,
-      seconds,
-      nanos,
-    }));
-    this.#port.post({ type: 'acknowledged', peer, entries });
-  }
-
-  #onEntriesDropped(entries: number): void {
-    this.#meter.add(clusterMetrics.unacknowledgedDropped, entries, {});
-    this.#complaints.warn(
-      'Replica does not acknowledge entries; the oldest are no longer sent again, only by push/pull. Check whether it is overloaded',
-      { entries },
-    );
   }
 
   // ---- members --------------------------------------------------------------------------------------

@@ -4,7 +4,6 @@
  */
 import type { LabelsOf, MetricSpec } from '@tocsin/kernel';
 import { clusterMetrics } from '../metrics.ts';
-import type { ClusterMetric } from '../metrics.ts';
 import type { MetricSample } from './messages.ts';
 
 /** Limit for one flush. Further observations are dropped, which hardly changes a histogram. */
@@ -12,16 +11,14 @@ const MAX_OBSERVATIONS = 1000;
 /** Limits sets of label values, because the network can choose some of them. */
 const MAX_LABEL_SETS = 2048;
 
+const metricOf = new Map<string, string>(
+  Object.entries(clusterMetrics).map(([key, { name }]) => [name, key]),
+);
+
 export class WorkerMeter {
-  readonly #metricOf = new Map<string, ClusterMetric>();
   readonly #sums = new Map<string, { sample: MetricSample; value: number }>();
   readonly #known = new Set<string>();
   #observations: MetricSample[] = [];
-
-  constructor() {
-    for (const metric of Object.keys(clusterMetrics) as ClusterMetric[])
-      this.#metricOf.set(clusterMetrics[metric].name, metric);
-  }
 
   add<L extends string>(spec: MetricSpec<L>, value: number, labels: LabelsOf<L>): void {
     const slot = this.#slot('add', spec, labels);
@@ -34,7 +31,7 @@ export class WorkerMeter {
   }
 
   observe<L extends string>(spec: MetricSpec<L>, value: number, labels: LabelsOf<L>): void {
-    const metric = this.#metricOf.get(spec.name);
+    const metric = metricOf.get(spec.name);
     if (metric === undefined || this.#observations.length >= MAX_OBSERVATIONS) return;
     if (this.#isKnown(`${spec.name}\0${Object.values(labels).join('\0')}`))
       this.#observations.push({ kind: 'observe', metric, value, labels });
@@ -69,7 +66,7 @@ export class WorkerMeter {
     const id = `${spec.name}\0${Object.values(labels).join('\0')}`;
     const held = this.#sums.get(id);
     if (held !== undefined) return held;
-    const metric = this.#metricOf.get(spec.name);
+    const metric = metricOf.get(spec.name);
     if (metric === undefined || !this.#isKnown(id)) return undefined;
     const slot = { sample: { kind, metric, value: 0, labels }, value: 0 };
     this.#sums.set(id, slot);
