@@ -87,11 +87,8 @@ export interface ClusterHandlers {
 }
 
 /** One version of one entry. */
-export interface EntryStamp {
+export interface EntryStamp extends Pick<ChannelEntry, 'key' | 'seconds' | 'nanos'> {
   readonly channel: ChannelName;
-  readonly key: string;
-  readonly seconds: number;
-  readonly nanos: number;
 }
 
 /** Wall clocks that differ by less than this count as equal. */

@@ -197,7 +197,7 @@ class BusMembership implements Membership {
   }
 
   /** A member that is not subscribed may be reconnecting to the bus, so this never reports "refused". */
-  pingOverTcp(): Promise<TcpPing['outcome']> {
+  pingOverTcp(): Promise<TcpPing> {
     return Promise.resolve('silent');
   }
 

@@ -197,14 +197,8 @@ export class Outbox {
 
   #dropOldest(): number {
     const [oldest] = this.#pending.values();
-    if (oldest === undefined) {
-      const first = this.#fresh.shift();
-      if (first === undefined) return 0;
-      this.#release(first);
-      return 1;
-    }
-    const first = oldest.items.shift();
-    if (oldest.items.length === 0) this.#pending.delete(oldest.seq);
+    const first = (oldest?.items ?? this.#fresh).shift();
+    if (oldest?.items.length === 0) this.#pending.delete(oldest.seq);
     if (first === undefined) return 0;
     this.#release(first);
     return 1;

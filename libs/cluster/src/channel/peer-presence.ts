@@ -21,15 +21,13 @@ const TCP_PING_AFTER_MS = 1200;
 const TCP_PING_ABSENT_MS = 5000;
 const ASK_AGAIN_MS = 1_000;
 
-export interface TcpPing {
-  readonly outcome: 'answered' | 'refused' | 'silent';
-}
+export type TcpPing = 'answered' | 'refused' | 'silent';
 
 export interface PresenceDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly reading: ReadProgress;
-  pingOverTcp(peer: string): Promise<TcpPing['outcome']>;
+  pingOverTcp(peer: string): Promise<TcpPing>;
   /** Which members are Tocsin replicas, which are absent, or whether the first is slow, has changed. */
   onChange(): void;
 }

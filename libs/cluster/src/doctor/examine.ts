@@ -169,16 +169,10 @@ const pingOf = (node: string): StreamMessage => ({
   sourceNode: '',
 });
 
-const exchange = ({ timers, streams }: ExamineDeps): Parameters<typeof sendRequest>[0] => ({
-  timers,
-  streams,
-  timeoutMs: TCP_TIMEOUT_MS,
-});
-
 /** Checks whether a member answers, without requesting its state. */
 async function pingOverTcp(deps: ExamineDeps, to: HostPort): Promise<StreamResult> {
   try {
-    await sendRequest(exchange(deps), to, pingOf(''));
+    await sendRequest({ ...deps, timeoutMs: TCP_TIMEOUT_MS }, to, pingOf(''));
     return { tcp: 'answered' };
   } catch (thrown) {
     return { tcp: await outcomeOf(deps, to, thrown) };
@@ -187,7 +181,7 @@ async function pingOverTcp(deps: ExamineDeps, to: HostPort): Promise<StreamResul
 
 async function requestState(deps: ExamineDeps, subject: ExamineSubject, to: HostPort): Promise<StreamResult> {
   try {
-    const answer = await sendRequest(exchange(deps), to, stateRequest);
+    const answer = await sendRequest({ ...deps, timeoutMs: TCP_TIMEOUT_MS }, to, stateRequest);
     if (answer.type !== 'push-pull') return { tcp: answer.type === 'err' ? 'closed' : 'other' };
     const listed = livingMembersOf(answer);
     const isElsewhere = subject.name !== '' && !listed.some(({ address }) => address === to);
@@ -201,7 +195,10 @@ async function requestState(deps: ExamineDeps, subject: ExamineSubject, to: Host
 
 /** Whether the member there has this name. Members do not answer pings with another one. */
 async function isNamed(deps: ExamineDeps, to: HostPort, name: string): Promise<boolean> {
-  return (await sendRequest(exchange(deps), to, pingOf(name)).catch(ignoreAppError))?.type === 'ack';
+  return (
+    (await sendRequest({ ...deps, timeoutMs: TCP_TIMEOUT_MS }, to, pingOf(name)).catch(ignoreAppError))
+      ?.type === 'ack'
+  );
 }
 
 function livingMembersOf({ nodes }: PushPull): readonly ListedMember[] {

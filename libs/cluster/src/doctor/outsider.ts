@@ -1,16 +1,12 @@
 /** Examines cluster ports without being a member, through its own sockets. `tocsin doctor` uses this. */
-import type { Clock, PacketLink, StreamLink, Timers } from '@tocsin/kernel';
+import type { PacketLink, StreamLink } from '@tocsin/kernel';
 import { labelOverhead, labelPackets, labelStreams } from '../memberlist/label.ts';
-import type { Resolver } from '../worker/seams.ts';
 import type { DiagnoseDeps } from './diagnose.ts';
 import { examine } from './examine.ts';
 import type { ExamineDeps } from './examine.ts';
 import { standalonePinger } from './pinger.ts';
 
-interface OutsiderDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly resolver: Resolver;
+interface OutsiderDeps extends Omit<ExamineDeps, 'streams' | 'plainStreams' | 'ping'> {
   /** On any port, without a label. */
   readonly packets: PacketLink;
   readonly streams: StreamLink;

@@ -25,6 +25,7 @@ import { MAX_LEASES } from '../channel/envelope.ts';
 import type { Activity, LeaseReport } from '../channel/envelope.ts';
 import { isOlder } from '../channel/sequence.ts';
 import { clusterMetrics } from '../metrics.ts';
+import { isNewer } from '../peer/entry-rules.ts';
 import type { ClusterView, EntryStamp } from '../port.ts';
 import type { ToWorker } from '../worker/messages.ts';
 import { Deliveries } from './deliveries.ts';
@@ -266,7 +267,7 @@ export class LeaseBoard implements Leases {
     for (const entry of entries) {
       const key = this.#settlingByEntry.get(entryId(entry));
       const lease = key === undefined ? undefined : this.#own.get(key);
-      if (key === undefined || lease?.state !== 'awaiting-receipts' || isBefore(entry, lease.receipts.entry))
+      if (key === undefined || lease?.state !== 'awaiting-receipts' || isNewer(lease.receipts.entry, entry))
         continue;
       lease.receipts.waitingFor.delete(peer);
       this.#countReceipts(key, lease.receipts);
@@ -432,9 +433,6 @@ const noActivity: Activity = { leases: [], delivered: [] };
 const noPeerLeases: ReadonlyMap<LeaseKey, PeerLease> = new Map();
 
 const entryId = ({ channel, key }: EntryStamp): string => `${channel}\0${key}`;
-
-const isBefore = (left: EntryStamp, right: EntryStamp): boolean =>
-  left.seconds < right.seconds || (left.seconds === right.seconds && left.nanos < right.nanos);
 
 const peerLeaseOf = ({ hasFailed, ageMs, pauseMs }: LeaseReport, seq: number, now: MonoMs): PeerLease => ({
   since: now - ageMs,

@@ -329,12 +329,10 @@ export class Memberlist {
   #newPacketSide(): PacketSide {
     const delegate = this.#delegate;
     return new PacketSide({
+      ...this.#options,
       link: this.#deps.packets,
       roster: this.#roster,
       replies: this.#replies,
-      overheadBytes: this.#options.packetOverheadBytes,
-      gossipNodes: this.#options.gossipNodes,
-      probeTimeoutMs: this.#options.probeTimeoutMs,
       onUserMessage: (payload, from) => delegate.onUserMessage(payload, from),
       takeBroadcasts: (overhead, limit) => delegate.takeBroadcasts(overhead, limit),
       queuedBroadcasts: () => delegate.queuedBroadcasts(),
@@ -349,14 +347,10 @@ export class Memberlist {
   }
 
   #newProber(): Prober {
-    const { clock, timers } = this.#deps;
-    const { probeIntervalMs, probeTimeoutMs } = this.#options;
     return new Prober({
-      clock,
-      timers,
+      ...this.#deps,
+      ...this.#options,
       replies: this.#replies,
-      probeIntervalMs,
-      probeTimeoutMs,
       nextTarget: () => this.#roster.nextToProbe(),
       helpers: (target, count) => this.#roster.sampleAlive(count, (node) => node !== target),
       ping: (target, seqNo) => this.#packets.ping(target, seqNo),
@@ -377,8 +371,7 @@ export class Memberlist {
   #newOldSelf(): OldSelf {
     const { probeIntervalMs } = this.#options;
     return new OldSelf({
-      clock: this.#deps.clock,
-      timers: this.#deps.timers,
+      ...this.#deps,
       isAlive: (address) => this.#pingByStream({ name: this.name, hostPort: address }, 0, probeIntervalMs),
       takeOver: (incarnation) => {
         this.#deps.logger.info('Other members know an old address of this one; sending them the new one');

@@ -77,12 +77,10 @@ export interface Suspect {
   readonly node: string;
 }
 
-export interface Dead {
+export interface Dead extends Omit<Suspect, 'type'> {
   readonly type: 'dead';
   /** Equal to `node` if the node itself said goodbye. */
   readonly from: string;
-  readonly incarnation: number;
-  readonly node: string;
 }
 
 export interface Alive {

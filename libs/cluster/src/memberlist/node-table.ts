@@ -28,14 +28,14 @@ export class NodeRecord implements KnownNode {
   state: WireState = 'dead';
   stateChangedAt: MonoMs;
   suspicion: Suspicion | undefined;
-  #hostPort: HostPort;
+  hostPort: HostPort;
 
   constructor(name: string, addr: Uint8Array, port: number, now: MonoMs) {
     this.name = name;
     this.addr = addr;
     this.port = port;
     this.stateChangedAt = now;
-    this.#hostPort = formatHostPort(formatIp(addr) ?? '', port);
+    this.hostPort = formatHostPort(formatIp(addr) ?? '', port);
   }
 
   get isTimed(): boolean {
@@ -47,14 +47,10 @@ export class NodeRecord implements KnownNode {
     return this.state === 'alive' || this.state === 'suspect';
   }
 
-  get hostPort(): HostPort {
-    return this.#hostPort;
-  }
-
   moveTo(addr: Uint8Array, port: number): void {
     this.addr = addr;
     this.port = port;
-    this.#hostPort = formatHostPort(formatIp(addr) ?? '', port);
+    this.hostPort = formatHostPort(formatIp(addr) ?? '', port);
   }
 
   change(state: WireState, now: MonoMs): void {

@@ -30,7 +30,7 @@ interface PacketSideDeps {
   readonly roster: Roster;
   readonly replies: AwaitedReplies;
   /** Bytes that label and encryption add to each packet. */
-  readonly overheadBytes: number;
+  readonly packetOverheadBytes: number;
   readonly gossipNodes: number;
   readonly probeTimeoutMs: number;
   onUserMessage(payload: Uint8Array, from: HostPort): void;
@@ -102,7 +102,7 @@ export class PacketSide {
   gossip(): void {
     const targets = this.#deps.roster.sampleForGossip(this.#deps.gossipNodes);
     for (const target of targets) {
-      const freeBytes = PACKET_BYTES - COMPOUND_HEADER_BYTES - this.#deps.overheadBytes;
+      const freeBytes = PACKET_BYTES - COMPOUND_HEADER_BYTES - this.#deps.packetOverheadBytes;
       const messages = this.#takeBroadcasts(freeBytes);
       if (messages.length === 0) return;
       this.#sendPacket(target.hostPort, messages, target);
@@ -111,7 +111,7 @@ export class PacketSide {
 
   /** Sends a message together with gossip that fits into the same packet. */
   #sendWithGossip(to: HostPort, message: Uint8Array): void {
-    const freeBytes = PACKET_BYTES - message.length - COMPOUND_HEADER_BYTES - this.#deps.overheadBytes;
+    const freeBytes = PACKET_BYTES - message.length - COMPOUND_HEADER_BYTES - this.#deps.packetOverheadBytes;
     this.#sendPacket(to, [message, ...this.#takeBroadcasts(freeBytes)], undefined);
   }
 

@@ -115,9 +115,7 @@ function countFitting(found: readonly Found[], limitBytes: number): number {
 
 function encodeState(found: readonly Found[], comparison: Partial<Comparison>): Uint8Array {
   const byChannel = new Map<ChannelName, Uint8Array[]>();
-  for (const [channel, { bytes }] of found) {
-    append(byChannel, channel, bytes);
-  }
+  for (const [channel, { bytes }] of found) append(byChannel, channel, bytes);
   const parts = [...byChannel].map(([key, entries]) => ({ key, data: joinDelimited(entries) }));
   const writer = new ProtoWriter().raw(encodeFullState(parts));
   const start = writer.open(COMPARISON_FIELD);

@@ -125,7 +125,7 @@ class GossipMembership implements Membership {
     return this.#memberlist.connect(node);
   }
 
-  async pingOverTcp(peer: string): Promise<TcpPing['outcome']> {
+  async pingOverTcp(peer: string): Promise<TcpPing> {
     const node = this.#memberlist.node(peer);
     return node === undefined ? 'silent' : this.#memberlist.pingOverTcp(node);
   }

@@ -39,7 +39,7 @@ export interface Membership {
   /** Dials a lasting connection to a Tocsin replica. Rejects with an AppError. Absent on a message bus. */
   connect?(peer: string): Promise<ByteStream>;
   /** Whether the member still answers connections. Never rejects. */
-  pingOverTcp(peer: string): Promise<TcpPing['outcome']>;
+  pingOverTcp(peer: string): Promise<TcpPing>;
   /** This replica uses the channel from now on. */
   follow(channel: ChannelName): void;
   /** Sends an update of this replica to every member. */
