@@ -74,10 +74,7 @@ const visibleOf = (tenant: TenantAlertmanager, ack: Ack, scope: LabelScope): rea
     .firingOf(ack)
     .filter(({ labels }) => isInScope(scope, labels));
 
-export function listAcks(
-  parts: AlertmanagerParts,
-  { input: { fingerprint }, request, tenant }: Call<typeof getAcks>,
-): AckList {
+export function listAcks({ input: { fingerprint }, request, tenant }: Call<typeof getAcks>): AckList {
   const acks = acksOf(tenant)
     .list()
     .flatMap((ack) => {
@@ -87,7 +84,7 @@ export function listAcks(
       );
       return isWanted ? [shownAck(tenant, ack, alerts)] : [];
     });
-  return { acks, foreignMembers: foreignMembersOf(parts) };
+  return { acks, foreignMembers: foreignMembersOf(tenant.parts) };
 }
 
 /** Throws AppError `invalid`, which names the field. */
@@ -104,18 +101,19 @@ export function detailsOf(
   return { createdBy: fields.createdBy.trim(), note: fields.note.trim(), durationMs };
 }
 
-export async function createAck(
-  { clock, settings }: AlertmanagerParts,
-  { input: { body }, request, tenant }: Call<typeof postAck>,
-): Promise<ShownAck> {
+export async function createAck({
+  input: { body },
+  request,
+  tenant,
+}: Call<typeof postAck>): Promise<ShownAck> {
   const { filter, fingerprints, problem } = body;
-  const matchers = parseFilter(filter, settings.matcherMode);
+  const matchers = parseFilter(filter, tenant.parts.settings.matcherMode);
   if (problem === undefined && fingerprints === undefined && matchers.length === 0)
     throw AppError.invalid('expected one of problem, fingerprints, filter to select alerts, found none');
   const { createdBy, note, durationMs } = detailsOf(body);
   const author = authorOf(request.identity, createdBy);
   if (author.createdBy === '') throw unexpected('createdBy', 'your name', undefined);
-  const alerts = selectedAlerts(tenant, request, body, settings.matcherMode, clock.wall());
+  const alerts = selectedAlerts(tenant, request, body);
   if (alerts.length === 0)
     throw new AppError(
       'not-found',

@@ -26,11 +26,7 @@ interface Deps {
 
 export const acks = ({ deadLettersOf }: Deps): Feature => ({
   name: 'acks',
-  routes: ({ parts }) => [
-    handle(getAcks, (call) => listAcks(parts, call)),
-    handle(postAck, (call) => createAck(parts, call)),
-    handle(deleteAck, withdrawAck),
-  ],
+  routes: () => [handle(getAcks, listAcks), handle(postAck, createAck), handle(deleteAck, withdrawAck)],
   otherRoutes: ackLinkRoutes,
   facts: ackFacts,
   start(tenant) {

@@ -1,8 +1,8 @@
 /** Finds the alerts that a request wants to acknowledge, in the same way as the list of problems finds those of a row. */
 import { formerKeyOf, hasProblemKey, isHeartbeatAlert, matchesAll, ProblemIndex } from '@tocsin/alerting';
-import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Input, postAck } from '@tocsin/api';
-import type { HttpRequest, WallMs } from '@tocsin/kernel';
+import type { HttpRequest } from '@tocsin/kernel';
 import { isResolvedAt, type Alert } from '@tocsin/model';
 import { memberOf, queryAlerts } from '../api-v2/alert-query.ts';
 import { parseFilter } from '../http/query.ts';
@@ -14,9 +14,8 @@ export function selectedAlerts(
   tenant: TenantAlertmanager,
   request: HttpRequest,
   { filter, fingerprints, inhibitedBy, only, problem, q, receiver, urgency }: Input<typeof postAck>['body'],
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
 ): readonly Alert[] {
+  const now = tenant.parts.clock.wall();
   const pairs = Object.entries({
     filter,
     inhibitedBy,
@@ -24,8 +23,8 @@ export function selectedAlerts(
     q: q ?? [],
     receiver: receiver ?? [],
   }).flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const));
-  const query = queryAlerts(tenant, { ...request, query: pairs }, mode, now);
-  const matchers = parseFilter(filter, mode);
+  const query = queryAlerts(tenant, { ...request, query: pairs }, now);
+  const matchers = parseFilter(filter, tenant.parts.settings.matcherMode);
   const candidates =
     fingerprints?.flatMap((each) => tenant.alerts.get(each) ?? []) ??
     tenant.alerts.candidates(matchers).map(({ alert }) => alert);

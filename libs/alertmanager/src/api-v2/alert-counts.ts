@@ -3,9 +3,8 @@
  * shows 100,000 alerts needs these numbers, not the alerts.
  */
 import { mostFrequent, noCounts, type AlertTally, type StateCounts as Counts } from '@tocsin/alerting';
-import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import { COUNT_BUCKETS_MAX, type AlertCounts, type getAlertCounts } from '@tocsin/api';
-import { unexpected, type Meter, type Timers, type WallMs } from '@tocsin/kernel';
+import { unexpected, type Meter } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
@@ -23,16 +22,14 @@ interface Bucket extends Counts {
 }
 
 export async function alertCounts(
+  deps: { readonly meter: Meter; readonly views: LiveViews },
   { input: { by: labels, facets, limit }, request, tenant }: Call<typeof getAlertCounts>,
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
-  deps: { readonly timers: Timers; readonly meter: Meter; readonly views: LiveViews },
 ): Promise<AlertCounts> {
   if (facets !== undefined) {
     if (labels.length > 0) throw unexpected('facets', 'nothing if `by` is given', facets);
     return facetCounts(facets, (await deps.views.of(tenant, request)).tallyOfAll, limit);
   }
-  const query = queryAlerts(tenant, request, mode, now);
+  const query = queryAlerts(tenant, request, tenant.parts.clock.wall());
   const total = noCounts();
   const uncounted = noCounts();
   const buckets = new Map<string, Bucket>();
@@ -46,7 +43,7 @@ export async function alertCounts(
     buckets.set(id, fresh);
     return fresh;
   };
-  await inSlices(query.alerts, deps.timers, (alert) => {
+  await inSlices(query.alerts, tenant.parts.timers, (alert) => {
     if (!query.isSelected(alert)) return;
     const status = query.statusOf(alert);
     add(total, status);

@@ -1,7 +1,6 @@
 /** `/api/v2/tocsin/alerts` returns the same alerts as `/api/v2/alerts`, sorted and in pages, with their total number. */
-import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import { LABEL_NAME_LENGTH_MAX, type getAlertPage } from '@tocsin/api';
-import type { HttpResponse, Timers, WallMs } from '@tocsin/kernel';
+import type { HttpResponse } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { queryAlerts } from './alert-query.ts';
@@ -29,21 +28,20 @@ const isField = (field: string): boolean =>
     field.length > BY_LABEL.length &&
     field.length <= BY_LABEL.length + LABEL_NAME_LENGTH_MAX);
 
-export async function alertPage(
-  { input, request, tenant }: Call<typeof getAlertPage>,
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
-  timers: Timers,
-): Promise<HttpResponse> {
+export async function alertPage({
+  input,
+  request,
+  tenant,
+}: Call<typeof getAlertPage>): Promise<HttpResponse> {
   const wanted = readPageRequest(input, {
     isField,
     fields: `${[...KEYS.keys()].join(', ')} or ${BY_LABEL}NAME`,
     byDefault: 'fingerprint',
   });
-  const query = queryAlerts(tenant, request, mode, now);
+  const query = queryAlerts(tenant, request, tenant.parts.clock.wall());
   const key = keyOf(wanted.field);
   const collector = new PageCollector<Alert>(wanted);
-  await inSlices(query.alerts, timers, (alert) => {
+  await inSlices(query.alerts, tenant.parts.timers, (alert) => {
     if (query.isSelected(alert)) collector.add(alert, key(alert), alert.labels.fingerprint);
   });
   const { items, next, total } = collector.page();

@@ -1,6 +1,6 @@
 /** The parameters that select alerts are the same for lists, pages and counts. */
 import { hasProblemKey, matchRoutes, type ProblemMember } from '@tocsin/alerting';
-import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { isInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { alertJson } from './alert-json.ts';
@@ -38,12 +38,8 @@ export interface AlertQuery {
 }
 
 /** Reads `problem`, `q`, and the parameters of `alertSelection` and `suppressionSelection`; throws AppError `invalid`. */
-export function queryAlerts(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
-): AlertQuery {
+export function queryAlerts(tenant: TenantAlertmanager, request: HttpRequest, now: WallMs): AlertQuery {
+  const mode = tenant.parts.settings.matcherMode;
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
   const words = wordsOf(request);

@@ -1,6 +1,6 @@
 /** `/api/v2/alerts` and `/api/v2/alerts/groups`. Silences and inhibition are evaluated as of now, not as of the last flush. */
 import type { ReceiverConfig, RouteNode } from '@tocsin/alerting';
-import type { AlertmanagerSettings, Group, PostedAlert, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Group, PostedAlert, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {
   callerKeyOf,
   isInScope,
@@ -10,7 +10,6 @@ import {
   type HttpRequest,
   type HttpResponse,
   type Timers,
-  type WallMs,
 } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { LabelSet, type Alert, type Fingerprint } from '@tocsin/model';
@@ -18,7 +17,7 @@ import { alertJson, receiverJson } from './alert-json.ts';
 import type { AlertReader } from './alert-reader.ts';
 import { empty, okJson, refusedAlerts } from '../http/answer.ts';
 import { jsonList, jsonLists } from '../http/json-slices.ts';
-import { isSuppressed, liveCandidates, liveTest, membersFor, statusOf, type Status } from './live-alerts.ts';
+import { isSuppressed, liveTest, membersFor, statusOf, type Status } from './live-alerts.ts';
 import { filters, flag, receiverFilter, type ReceiverFilter } from '../http/query.ts';
 
 /** The work for a request is estimated from its size. */
@@ -78,21 +77,18 @@ export function stateFilter(request: HttpRequest): (status: Status) => boolean {
     (inhibited || status.inhibitedBy.length === 0);
 }
 
-export function getAlerts(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
-  timers: Timers,
-): HttpResponse {
+export function getAlerts(request: HttpRequest, tenant: TenantAlertmanager): HttpResponse {
+  const { clock, settings, timers } = tenant.parts;
+  const [mode, now] = [settings.matcherMode, clock.wall()];
+
   const matchers = filters(request, mode);
   const receivers = receiverFilter(request, mode);
   const passes = stateFilter(request);
   const isReceiver = receiverTest(tenant, receivers);
-  const { candidates, isLive } = liveCandidates(tenant, matchers, now);
+  const isLive = liveTest(matchers, now);
   const { dispatcher } = tenant;
   return okJson(
-    jsonList(candidates, timers, (held) => {
+    jsonList(tenant.alerts.candidates(matchers), timers, (held) => {
       const { alert } = held;
       if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return undefined;
       if (held.receivers?.key !== dispatcher.identity) held.receivers = dispatcher.receiversOf(alert);
@@ -104,13 +100,10 @@ export function getAlerts(
   );
 }
 
-export function getGroups(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  mode: AlertmanagerSettings['matcherMode'],
-  now: WallMs,
-  timers: Timers,
-): HttpResponse {
+export function getGroups(request: HttpRequest, tenant: TenantAlertmanager): HttpResponse {
+  const { clock, settings, timers } = tenant.parts;
+  const [mode, now] = [settings.matcherMode, clock.wall()];
+
   const matchers = filters(request, mode);
   const isLive = liveTest(matchers, now);
   const receivers = receiverFilter(request, mode);

@@ -1,6 +1,6 @@
 /** API v2 as upstream answers it (docs/spec/alertmanager.md 7), and Tocsin's other views of alerts and events. */
 import { describeIntegrations, matchesAll } from '@tocsin/alerting';
-import type { AlertmanagerParts, AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {
   getAlertCounts,
   getAlertPage,
@@ -44,9 +44,8 @@ export const apiV2 = (own: Deps): Feature => ({
 
 function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[] {
   const { parts, turns } = deps;
-  const { clock, timers, meter, settings } = parts;
-  const mode = settings.matcherMode;
-  const reader = new AlertReader(mode);
+  const { timers, meter, settings } = parts;
+  const reader = new AlertReader(settings.matcherMode);
   return [
     {
       method: 'GET',
@@ -60,14 +59,14 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       path: '/api/v2/receivers',
       right: 'view',
       scope: 'unrelated',
-      answer: (request, tenant) => getReceivers(tenant, request, mode),
+      answer: getReceivers,
     },
     {
       method: 'GET',
       path: '/api/v2/alerts',
       right: 'view',
       scope: 'checked',
-      answer: (request, tenant) => getAlerts(tenant, request, mode, clock.wall(), timers),
+      answer: getAlerts,
     },
     {
       method: 'POST',
@@ -82,7 +81,7 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       path: '/api/v2/alerts/groups',
       right: 'view',
       scope: 'checked',
-      answer: (request, tenant) => getGroups(tenant, request, mode, clock.wall(), timers),
+      answer: getGroups,
     },
     {
       method: 'POST',
@@ -93,10 +92,10 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       answer: (request) => validateConfiguration(turns, deps.judgeConfiguration, request),
     },
     ...silenceRoutes(deps),
-    handleAsText(getAlertPage, (call) => alertPage(call, mode, clock.wall(), timers)),
-    handle(getAlertCounts, (call) => alertCounts(call, mode, clock.wall(), { timers, meter, views })),
-    handleAsText(getWatch, (call) => watch(watches, views, call, parts)),
-    handle(getEvents, (call) => events(deps, call)),
+    handleAsText(getAlertPage, alertPage),
+    handle(getAlertCounts, (call) => alertCounts({ meter, views }, call)),
+    handleAsText(getWatch, (call) => watch(watches, views, call)),
+    handle(getEvents, events),
     handle(getIntegrations, describeIntegrations),
     handle(getOwnStatus, ({ tenant }) => ownStatus(deps, tenant)),
     handle(getConfiguration, ({ tenant: { configuration, tenant } }) => ({
@@ -108,12 +107,8 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
   ];
 }
 
-function getReceivers(
-  tenant: TenantAlertmanager,
-  request: HttpRequest,
-  mode: AlertmanagerSettings['matcherMode'],
-): HttpResponse {
-  const matchers = receiverMatchers(request, mode);
+function getReceivers(request: HttpRequest, tenant: TenantAlertmanager): HttpResponse {
+  const matchers = receiverMatchers(request, tenant.parts.settings.matcherMode);
   const found = tenant.configuration.receivers.filter(({ labels }) => matchesAll(matchers, labels));
   return ok(found.map(({ name, labels }) => ({ labels: labels.toObject(), name })));
 }
@@ -125,9 +120,8 @@ function watch(
   watches: WatchHub,
   views: LiveViews,
   { input, request, tenant }: Call<typeof getWatch>,
-  { clock, settings }: AlertmanagerParts,
 ): HttpResponse {
-  const view = new WatchView(input, request.scope, { clock, settings });
+  const view = new WatchView(input, request.scope, tenant.parts);
   const seen = request.headers['last-event-id'] ?? input.lastEventId ?? '';
   const after = seen === '' ? undefined : seen.slice(0, EVENT_ID_LENGTH_MAX);
   const problems = view.wantsProblems ? new ProblemFeed(views, tenant, request) : undefined;
@@ -166,14 +160,11 @@ function ownStatus(
   };
 }
 
-function events(
-  { parts }: HttpApiDeps,
-  { input, request, tenant }: Call<typeof getEvents>,
-): Output<typeof getEvents> {
+function events({ input, request, tenant }: Call<typeof getEvents>): Output<typeof getEvents> {
   const { after: afterId, fingerprint, group_key: groupKey, limit, notification_id: notificationId } = input;
   // This compiles only while the endpoint lists all types of the model.
   const type: Decision['type'] extends typeof input.type ? typeof input.type : never = input.type;
-  return parts.events.query({
+  return tenant.parts.events.query({
     limit,
     tenant: tenant.tenant,
     ...(request.scope === undefined ? {} : { isWanted: decisionTest(tenant, request.scope) }),

@@ -1,6 +1,6 @@
 /** Which alerts a list shows, and what suppresses each of them now (not at the last flush). */
 import { alertsInOrder, compareForFlush, matchesAll } from '@tocsin/alerting';
-import type { Group, HeldAlert, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type Alert, type Fingerprint, type Matcher } from '@tocsin/model';
 
@@ -14,15 +14,6 @@ export function liveAlerts(
   const alerts: Alert[] = [];
   for (const { alert } of tenant.alerts.candidates(matchers)) if (isLive(alert)) alerts.push(alert);
   return alerts;
-}
-
-/** A superset of the same alerts. Callers that work in slices filter it with `isLive` themselves. */
-export function liveCandidates(
-  tenant: TenantAlertmanager,
-  matchers: readonly Matcher[],
-  now: WallMs,
-): { readonly candidates: readonly HeldAlert[]; readonly isLive: (alert: Alert) => boolean } {
-  return { candidates: tenant.alerts.candidates(matchers), isLive: liveTest(matchers, now) };
 }
 
 /** Whether an alert still fires and matches. Results are cached per matcher and value. */

@@ -8,13 +8,13 @@ import type {
   SilenceDetails,
   SilencePage,
 } from '@tocsin/api';
-import { areMatchersInScope, BODY_BYTES, type HttpResponse, type Timers, type WallMs } from '@tocsin/kernel';
-import { iso, LabelSet, formatMatcher, formatMillis, isResolvedAt, type MatchType } from '@tocsin/model';
+import { areMatchersInScope, BODY_BYTES, type HttpResponse, type WallMs } from '@tocsin/kernel';
+import { iso, formatMatcher, formatMillis, isResolvedAt } from '@tocsin/model';
 import { bodyText } from '@tocsin/wire';
 import { empty, malformed, ok, okJson } from '../http/answer.ts';
 import { jsonList } from '../http/json-slices.ts';
 import { PageCollector, instantKey, readPageRequest } from '../http/paging.ts';
-import { readSilence, type PostedMatcher } from '../http/post-body.ts';
+import { readSilence } from '../http/post-body.ts';
 import { filters, flag } from '../http/query.ts';
 import { endSilences, storeSilence, type SilenceCall } from './silence-changes.ts';
 import type { Answer, HttpApiDeps, V2Route } from '../http/route.ts';
@@ -51,16 +51,16 @@ export function silenceRoutes(deps: HttpApiDeps): readonly V2Route[] {
     answer: (request, tenant, { silenceID = '' }) => answer(callOf({ tenant, request }), silenceID),
   });
   return [
-    route('GET', 'silences', (call) => getSilences(call, deps.parts.timers)),
+    route('GET', 'silences', getSilences),
     route('POST', 'silences', postSilence, 'silence.save'),
     route('GET', 'silence/{silenceID}', withSilence),
     route('DELETE', 'silence/{silenceID}', withSilence, 'silence.expire'),
   ];
 }
 
-function getSilences(call: SilenceCall, timers: Timers): HttpResponse {
+function getSilences(call: SilenceCall): HttpResponse {
   const found = querySilences(call);
-  return okJson(jsonList(found, timers, (silence) => silenceJson(silence, call.now)));
+  return okJson(jsonList(found, call.tenant.parts.timers, (silence) => silenceJson(silence, call.now)));
 }
 
 const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
@@ -72,7 +72,6 @@ const SORT_KEYS: ReadonlyMap<string, (silence: Silence) => string> = new Map([
 ]);
 
 interface PageDeps {
-  readonly timers: Timers;
   readonly startedAt: WallMs;
   readonly detailsOf: (
     call: SilenceCall,
@@ -85,7 +84,7 @@ interface PageDeps {
 export async function silencePage(
   call: SilenceCall,
   input: Input<typeof getSilencePage>,
-  { detailsOf, startedAt, timers }: PageDeps,
+  { detailsOf, startedAt }: PageDeps,
 ): Promise<SilencePage> {
   const { now } = call;
   const wanted = readPageRequest(input, {
@@ -100,11 +99,11 @@ export async function silencePage(
   const words = searchable(input.q ?? '')
     .split(/\s+/, WORDS_MAX)
     .filter(Boolean);
-  await inSlices(found, timers, (silence) => {
+  await inSlices(found, call.tenant.parts.timers, (silence) => {
     if (words.length === 0 || hasWords(silence, words)) collector.add(silence, key(silence), silence.id);
   });
   const { items, next, total } = collector.page();
-  const hidden = input.usage ? await hiddenBySilence(call, timers) : undefined;
+  const hidden = input.usage ? await hiddenBySilence(call) : undefined;
   const silences = items.map((silence) => shownSilence(silence, now, detailsOf(call, silence, hidden)));
   return { next, silences, total, usageSince: hidden && iso(startedAt) };
 }
@@ -119,9 +118,9 @@ function hasWords({ comment, createdBy, id, matcherSets }: Silence, words: reado
 }
 
 /** Counts the firing alerts that each active silence hides. */
-async function hiddenBySilence({ now, tenant }: SilenceCall, timers: Timers): Promise<Map<string, number>> {
+async function hiddenBySilence({ now, tenant }: SilenceCall): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
-  await inSlices([...tenant.alerts.alerts()], timers, (alert) => {
+  await inSlices([...tenant.alerts.alerts()], tenant.parts.timers, (alert) => {
     if (isResolvedAt(alert, now)) return;
     for (const id of tenant.log.silences.mutedBy(alert.labels, alert.labels.fingerprint, now))
       counts.set(id, (counts.get(id) ?? 0) + 1);
@@ -138,19 +137,7 @@ function querySilences({ tenant, request, settings, now }: SilenceCall): readonl
 }
 
 async function postSilence(call: SilenceCall): Promise<HttpResponse> {
-  const posted = readSilence(bodyText(call.request));
-  const wish = {
-    id: posted.id,
-    matcherSets: [
-      posted.matchers.map((matcher) => ({ name: matcher.name, type: typeOf(matcher), value: matcher.value })),
-    ],
-    startsAt: posted.startsAt,
-    endsAt: posted.endsAt,
-    createdBy: posted.createdBy,
-    comment: posted.comment,
-    annotations: LabelSet.of(posted.annotations),
-  };
-  return ok({ silenceID: await storeSilence(call, wish) });
+  return ok({ silenceID: await storeSilence(call, readSilence(bodyText(call.request))) });
 }
 
 async function withSilence(call: SilenceCall, id: string): Promise<HttpResponse> {
@@ -166,9 +153,6 @@ async function withSilence(call: SilenceCall, id: string): Promise<HttpResponse>
   await endSilences(call, [silence]);
   return empty(200);
 }
-
-const typeOf = ({ isRegex, isEqual }: PostedMatcher): MatchType =>
-  isRegex ? (isEqual ? '=~' : '!~') : isEqual ? '=' : '!=';
 
 export const silenceJson = (silence: Silence, now: WallMs): string =>
   JSON.stringify(shownSilence(silence, now));

@@ -1,18 +1,14 @@
 /** Selects the alerts behind numbers like "401 inhibited" and "inhibits 160 other alerts". */
 import { matchesAll } from '@tocsin/alerting';
-import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import { isInScope, type HttpRequest } from '@tocsin/kernel';
-import type { LabelSet } from '@tocsin/model';
+import type { LabelSet, MatcherMode } from '@tocsin/model';
 import { all, last, parseFilter } from '../http/query.ts';
 
 /** `inhibitor` has the labels of the alert that inhibits the one in question. */
 type SuppressionTest = (inhibitor: LabelSet | undefined, isSilenced: boolean) => boolean;
 
 /** Reads `only` and `inhibitedBy`. Returns undefined if neither is given. Throws AppError `invalid`. */
-export function suppressionFilter(
-  request: HttpRequest,
-  mode: AlertmanagerSettings['matcherMode'],
-): SuppressionTest | undefined {
+export function suppressionFilter(request: HttpRequest, mode: MatcherMode): SuppressionTest | undefined {
   const only = last(request, 'only') || undefined;
   const matchers = parseFilter(all(request, 'inhibitedBy'), mode, 'inhibitedBy');
   if (only === undefined && matchers.length === 0) return undefined;

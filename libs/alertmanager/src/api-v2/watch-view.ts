@@ -1,6 +1,6 @@
 /** Selects what one watcher wants to see, and prints it as server-sent events. */
 import { matchRoutes, matchesAll, type Silence } from '@tocsin/alerting';
-import type { AlertmanagerSettings, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getWatch, Input, WatchKind } from '@tocsin/api';
 import { AppError, type Clock, type LabelScope, type WallMs } from '@tocsin/kernel';
 import {
@@ -12,6 +12,7 @@ import {
   type Decision,
   type DecisionEvent,
   type Fingerprint,
+  type Instant,
   type LabelSet,
   type Matcher,
 } from '@tocsin/model';
@@ -33,7 +34,7 @@ export type Change =
 export function changesByTime(tenant: TenantAlertmanager, since: WallMs, now: WallMs): readonly Change[] {
   const from = instantOf(since);
   const to = instantOf(now);
-  const isBetween = (instant: Parameters<typeof compareInstants>[0]): boolean =>
+  const isBetween = (instant: Instant): boolean =>
     compareInstants(instant, from) > 0 && compareInstants(instant, to) <= 0;
   const changes: Change[] = [];
   for (const alert of tenant.alerts.alerts()) {
@@ -42,8 +43,7 @@ export function changesByTime(tenant: TenantAlertmanager, since: WallMs, now: Wa
       changes.push({ kind: 'alert', alert });
   }
   for (const silence of tenant.log.silences.entries()) {
-    const hasEvent = (instant: Parameters<typeof compareInstants>[0]): boolean =>
-      compareInstants(instant, silence.updatedAt) <= 0;
+    const hasEvent = (instant: Instant): boolean => compareInstants(instant, silence.updatedAt) <= 0;
     if (isBetween(silence.endsAt) && !hasEvent(silence.endsAt))
       changes.push({ kind: 'silence', silence, change: 'ended' });
     else if (isBetween(silence.startsAt) && !hasEvent(silence.startsAt))
@@ -63,10 +63,7 @@ export class WatchView {
   constructor(
     { filter, kind }: Input<typeof getWatch>,
     scope: LabelScope,
-    deps: {
-      readonly clock: Clock;
-      readonly settings: Pick<AlertmanagerSettings, 'matcherMode' | 'replica'>;
-    },
+    deps: Pick<AlertmanagerParts, 'clock' | 'settings'>,
   ) {
     this.#kinds = new Set(kind.length === 0 ? DEFAULT_KINDS : kind);
     this.#matchers = parseFilter(filter, deps.settings.matcherMode);

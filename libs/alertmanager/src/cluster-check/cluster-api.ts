@@ -46,7 +46,7 @@ export const describeReplica: PeerMethod<
             clusterCheck.report(false),
           )
         : clusterCheck.report(false),
-      messageCounts(deps, tenant),
+      messageCounts(deps.ledger, tenant),
     ]);
     const { configurationHash, databaseTrouble, name, status, version } = report;
     const now = parts.clock.wall();

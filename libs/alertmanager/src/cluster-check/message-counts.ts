@@ -1,7 +1,7 @@
 /** Counts the delivered messages of the last 24 hours in the ledger, by replica and hour. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { MessageCounts } from '@tocsin/api';
-import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
+import { withTimeout, type WallMs } from '@tocsin/kernel';
 import type { Ledger } from '../ledger/ledger.ts';
 
 const HOUR_MS = 3_600_000;
@@ -11,21 +11,14 @@ const FRESH_MS = 30_000;
 /** A slow store must not make the whole replica look unreachable. */
 const WAIT_MS = 500;
 
-interface Deps {
-  readonly parts: Pick<Seams, 'clock' | 'timers'>;
-  readonly ledger: Ledger;
-}
-
 const counted = new WeakMap<
   TenantAlertmanager,
   { readonly at: number; readonly counts: Promise<MessageCounts> }
 >();
 
 /** Returns null while the ledger cannot be read. */
-export function messageCounts(
-  { ledger, parts: { clock, timers } }: Deps,
-  tenant: TenantAlertmanager,
-): Promise<MessageCounts | null> {
+export function messageCounts(ledger: Ledger, tenant: TenantAlertmanager): Promise<MessageCounts | null> {
+  const { clock, timers } = tenant.parts;
   let known = counted.get(tenant);
   if (known === undefined || clock.mono() - known.at > FRESH_MS)
     counted.set(

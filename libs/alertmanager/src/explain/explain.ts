@@ -41,7 +41,7 @@ export async function explain(
 ): Promise<Explanation> {
   const now = parts.clock.wall();
   const at = instantOfRequest(input.at, now);
-  const target = await targetOf(tenant, parts.events, input, request.scope, parts.settings.matcherMode, now);
+  const target = await targetOf(tenant, input, request.scope, now);
   requireInScope(request.scope, target.labels, 'this alert');
   const { receiver } = input;
   if (receiver !== undefined) checkReceiver(tenant, receiver);
@@ -53,11 +53,7 @@ export async function explain(
     silences.map(({ id }) => id),
     at,
   );
-  const history = await withNamedInhibitors(
-    parts,
-    tenant,
-    await withStoredDecisions(parts, tenant, recent, at),
-  );
+  const history = await withNamedInhibitors(tenant, await withStoredDecisions(tenant, recent, at));
   const routing = explainRoutes(tenant.configuration.route, target.labels);
   const context: ExplainContext = {
     tenant,

@@ -27,7 +27,7 @@ export const explain = ({ historyOf, managedSilencesOf }: Deps): Feature => ({
   },
   routes: (deps) => [
     handle(getExplanation, (call) => explainWithPeers(deps, call)),
-    handle(getPreview, (call) => withHiddenInhibitors(call.request.scope, preview(deps.parts, call))),
+    handle(getPreview, (call) => withHiddenInhibitors(call.request.scope, preview(call))),
   ],
   peerMethods: (_, http) => [bound(methodOf(getExplanation), http)],
 });

@@ -18,7 +18,7 @@ const ITEMS_MAX = 20;
 const AHEAD_MAX_MS = 8 * 24 * 3_600_000;
 
 export function nextOf(
-  { tenant, parts, at }: ExplainContext,
+  { tenant, at }: ExplainContext,
   group: Group,
   alert: Alert,
   config: IntegrationConfig,
@@ -36,7 +36,6 @@ export function nextOf(
       now: at,
       until: at + AHEAD_MAX_MS,
       itemsMax: ITEMS_MAX,
-      settings: parts.settings,
       others,
     },
     (name, place) => name === integration && place === index,

@@ -38,7 +38,6 @@ interface OutlookQuestion {
   readonly now: WallMs;
   readonly until: WallMs;
   readonly itemsMax: number;
-  readonly settings: AlertmanagerSettings;
   /** The result of `othersOf`, if the caller has it already. It is expensive for a large group. */
   readonly others?: Others;
 }
@@ -49,7 +48,8 @@ export function outlook(
   question: OutlookQuestion,
   isWanted: (integration: string, index: number) => boolean = () => true,
 ): Timeline<Suppression> {
-  const { route, group, labels, now, settings } = question;
+  const { route, group, labels, now } = question;
+  const { settings } = tenant.parts;
   const key = group?.key ?? groupKey(route, groupLabels(route, labels));
   const receiver = tenant.configuration.receivers.find(({ name }) => name === route.receiver);
   const integrations = (receiver?.integrations ?? [])
@@ -134,7 +134,8 @@ function acknowledgedUntil(
 /** Predicts the notifications of any one integration if the alert is alone in a group that begins at `startsAt`. */
 export function outlookOfNewGroup(
   suppressors: Suppressors,
-  { itemsMax, labels, now, route, settings, until }: Omit<OutlookQuestion, 'group' | 'others' | 'resolvesAt'>,
+  settings: AlertmanagerSettings,
+  { itemsMax, labels, now, route, until }: Omit<OutlookQuestion, 'group' | 'others' | 'resolvesAt'>,
   startsAt: WallMs,
 ): Timeline<Suppression> {
   const receiver = { groupName: route.receiver, integration: '', index: 0 };

@@ -11,7 +11,7 @@ import {
   type RouteNode,
   type TimelineItem,
 } from '@tocsin/alerting';
-import type { AlertmanagerParts, Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getPreview, Preview, PreviewedItem, PreviewedRoute } from '@tocsin/api';
 import { parseField, requireInScope, unexpected, type WallMs } from '@tocsin/kernel';
 import { iso, type LabelSet } from '@tocsin/model';
@@ -26,17 +26,14 @@ const SPAN_DEFAULT_MS = 24 * 3_600_000;
 
 interface PreviewContext {
   readonly tenant: TenantAlertmanager;
-  readonly parts: AlertmanagerParts;
   readonly labels: LabelSet;
   readonly now: WallMs;
   readonly until: WallMs;
   readonly resolvesAt: WallMs | undefined;
 }
 
-export function preview(
-  parts: AlertmanagerParts,
-  { input, request, tenant }: Call<typeof getPreview>,
-): Preview {
+export function preview({ input, request, tenant }: Call<typeof getPreview>): Preview {
+  const { parts } = tenant;
   const now = parts.clock.wall();
   const labels = labelsOf(input.labels, parts.settings.matcherMode);
   requireInScope(request.scope, labels, 'an alert with these labels');
@@ -44,7 +41,6 @@ export function preview(
   const span = durationOf('for', input.for) ?? SPAN_DEFAULT_MS;
   const context: PreviewContext = {
     tenant,
-    parts,
     labels,
     now,
     until: now + span,
@@ -71,7 +67,7 @@ export function preview(
 }
 
 function previewRoute(
-  { tenant, parts, labels, now, until, resolvesAt }: PreviewContext,
+  { tenant, labels, now, until, resolvesAt }: PreviewContext,
   route: RouteNode,
   groups: ReadonlyMap<string, Group>,
   itemsMax: number,
@@ -86,7 +82,6 @@ function previewRoute(
     now,
     until,
     itemsMax,
-    settings: parts.settings,
   });
   return {
     routeId: route.id,

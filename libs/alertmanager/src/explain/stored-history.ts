@@ -2,7 +2,7 @@
  * Adds stored decisions to the events in memory, which end at a restart and reach back only minutes in an incident.
  * An explanation never fails because of the store: it then says that earlier decisions are unknown.
  */
-import type { AlertmanagerParts, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { withTimeout, type WallMs } from '@tocsin/kernel';
 import type { DecisionEvent } from '@tocsin/model';
 import { SHARED_RECORD_MS } from '../ledger/decision-history.ts';
@@ -25,15 +25,17 @@ interface ReadStory {
 const readStories = new WeakMap<TenantAlertmanager, Map<string, ReadStory>>();
 
 export async function withStoredDecisions(
-  { timers }: Pick<AlertmanagerParts, 'timers'>,
   tenant: TenantAlertmanager,
   recent: History,
   until: WallMs,
 ): Promise<History> {
   if (recent.events.some(isFirstArrival)) return recent;
-  const stored = await withTimeout(timers, STORE_MS, 'reading decisions', read(tenant, recent, until)).catch(
-    () => [],
-  );
+  const stored = await withTimeout(
+    tenant.parts.timers,
+    STORE_MS,
+    'reading decisions',
+    read(tenant, recent, until),
+  ).catch(() => []);
   const [first] = stored;
   if (first === undefined) return recent;
   const events = [...notInMemory(tenant, stored, recent.events, until), ...recent.events];
@@ -46,11 +48,7 @@ export async function withStoredDecisions(
 }
 
 /** An inhibiting alert is shown by its fingerprint once it is deleted, so this puts its labels in that place. */
-export async function withNamedInhibitors(
-  { timers }: Pick<AlertmanagerParts, 'timers'>,
-  tenant: TenantAlertmanager,
-  history: History,
-): Promise<History> {
+export async function withNamedInhibitors(tenant: TenantAlertmanager, history: History): Promise<History> {
   const { alerts } = tenant;
   const stored = sources.of(tenant).history();
   const inhibitors = history.events.flatMap(({ decision }) =>
@@ -64,7 +62,9 @@ export async function withNamedInhibitors(
   const reading = Promise.all(
     deleted.map((fingerprint) => stored.episodes.search({ fingerprint, ...search })),
   );
-  const episodes = await withTimeout(timers, STORE_MS, 'reading episodes', reading).catch(() => []);
+  const episodes = await withTimeout(tenant.parts.timers, STORE_MS, 'reading episodes', reading).catch(
+    () => [],
+  );
   const names = new Map(episodes.flat().map(({ fingerprint, labels }) => [fingerprint, labels.toString()]));
   const named = ({ decision, ...event }: CountedEvent): CountedEvent => ({
     decision:

@@ -11,7 +11,6 @@ import {
   msOf,
   parseMatchers,
   type Alert,
-  type EventLog,
   type Matcher,
   type MatcherMode,
 } from '@tocsin/model';
@@ -45,13 +44,12 @@ export interface Target {
  */
 export async function targetOf(
   tenant: TenantAlertmanager,
-  log: EventLog,
   { filter, fingerprint, labels, matches }: Input<typeof getExplanation>,
   scope: LabelScope,
-  mode: MatcherMode,
   now: WallMs,
 ): Promise<Target> {
-  if (fingerprint !== undefined) return byFingerprint(tenant, log, fingerprint);
+  const mode = tenant.parts.settings.matcherMode;
+  if (fingerprint !== undefined) return byFingerprint(tenant, fingerprint);
   if (labels.length > 0) return held(tenant, labelsOf(labels, mode));
   const matchers = parseFilter(filter, mode);
   if (matchers.length === 0) {
@@ -59,7 +57,7 @@ export async function targetOf(
       'labels, fingerprint or filter is needed: labels={alertname="X",instance="y"} names one alert, filter=alertname="X" finds one',
     );
   }
-  const found = await byFilter(tenant, log, matchers, scope, now);
+  const found = await byFilter(tenant, matchers, scope, now);
   const [first] = found;
   if (first === undefined) return described(matchers);
   if (found.length === 1) return first;
@@ -96,14 +94,10 @@ export function labelsOf(written: readonly string[], mode: MatcherMode): LabelSe
   return labels;
 }
 
-async function byFingerprint(
-  tenant: TenantAlertmanager,
-  log: EventLog,
-  fingerprint: string,
-): Promise<Target> {
+async function byFingerprint(tenant: TenantAlertmanager, fingerprint: string): Promise<Target> {
   const alert = tenant.alerts.get(fingerprint);
   if (alert !== undefined) return { labels: alert.labels, alert };
-  const labels = receivedLabels(tenant, log).get(fingerprint);
+  const labels = receivedLabels(tenant).get(fingerprint);
   if (labels !== undefined) return { labels, alert: undefined };
   const [ended] = await endedAlerts(tenant, fingerprint, []);
   if (ended !== undefined) return ended;
@@ -129,9 +123,13 @@ async function endedAlerts(
 }
 
 /** Labels of the alerts in the event log, by fingerprint. */
-function receivedLabels(tenant: TenantAlertmanager, log: EventLog): ReadonlyMap<string, LabelSet> {
+function receivedLabels(tenant: TenantAlertmanager): ReadonlyMap<string, LabelSet> {
   const found = new Map<string, LabelSet>();
-  const { events } = log.query({ tenant: tenant.tenant, type: 'alert-received', limit: 1_000 });
+  const { events } = tenant.parts.events.query({
+    tenant: tenant.tenant,
+    type: 'alert-received',
+    limit: 1_000,
+  });
   for (const event of events) {
     if (!isEvent(event, 'alert-received') || event.decision.labels === undefined) continue;
     found.set(event.decision.fingerprint, LabelSet.of(event.decision.labels));
@@ -142,7 +140,6 @@ function receivedLabels(tenant: TenantAlertmanager, log: EventLog): ReadonlyMap<
 /** Returns the firing alerts that match, or else the ended ones. Suppressed alerts come last, and new ones first. */
 async function byFilter(
   tenant: TenantAlertmanager,
-  log: EventLog,
   matchers: readonly Matcher[],
   scope: LabelScope,
   now: WallMs,
@@ -155,7 +152,7 @@ async function byFilter(
       .map((alert) => ({ alert, rank: Number(isSuppressed(statusOf(tenant, alert, [], now))) }))
       .sort((left, right) => left.rank - right.rank || msOf(right.alert.startsAt) - msOf(left.alert.startsAt))
       .map(({ alert }) => ({ labels: alert.labels, alert }));
-  const recent = [...receivedLabels(tenant, log).values()].filter(isWanted);
+  const recent = [...receivedLabels(tenant).values()].filter(isWanted);
   const gone =
     recent.length > 0
       ? recent.map((labels) => held(tenant, labels))

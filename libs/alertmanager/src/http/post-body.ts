@@ -2,9 +2,10 @@
  * Reading of posted bodies: JSON first, then the shape, with upstream's codes and texts
  * (docs/spec/alertmanager.md 7.1, 7.2). Unknown fields are ignored.
  */
-import type { RawAlert } from '@tocsin/alerting';
+import type { RawAlert, SilenceMatcher, SilenceRequest } from '@tocsin/alerting';
 import { messageOf, unexpected, type AppError } from '@tocsin/kernel';
-import { parseInstant, type Instant, type LabelPair } from '@tocsin/model';
+import { LabelSet, parseInstant, type Instant, type LabelPair } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import { Malformed } from './answer.ts';
 
 const unparsable = (what: string, why: string, own?: AppError): Malformed =>
@@ -23,7 +24,6 @@ export function parseJson(what: string, text: string): unknown {
 
 const kindOf = (value: unknown): string =>
   Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value;
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => kindOf(value) === 'object';
 
 /** The alerts of a POST; `null` counts as an empty list. Each one's trace is the request's. */
 export function readAlerts(text: string, traceparent: string): RawAlert[] {
@@ -34,7 +34,7 @@ export function readAlerts(text: string, traceparent: string): RawAlert[] {
 }
 
 function readAlert(item: unknown, index: number, traceparent: string): RawAlert {
-  if (!isObject(item))
+  if (!isRecord(item))
     throw unparsable('alerts', `alert ${index}: expected an object, found ${kindOf(item)}`);
   const { labels, annotations, startsAt, endsAt, generatorURL } = item;
   if (labels === undefined || labels === null) throw required(`${index}.labels`);
@@ -50,7 +50,7 @@ function readAlert(item: unknown, index: number, traceparent: string): RawAlert 
 }
 
 export function readLabels(field: string, value: unknown): LabelPair[] {
-  if (!isObject(value))
+  if (!isRecord(value))
     throw unparsable(
       'alerts',
       `${field}: expected an object, found ${kindOf(value)}`,
@@ -100,25 +100,9 @@ export function readUri(value: unknown, index: number): string {
   return value;
 }
 
-export interface PostedMatcher {
-  readonly name: string;
-  readonly value: string;
-  readonly isRegex: boolean;
-  readonly isEqual: boolean;
-}
-interface PostedSilence {
-  readonly id: string;
-  readonly matchers: readonly PostedMatcher[];
-  readonly startsAt: Instant;
-  readonly endsAt: Instant;
-  readonly createdBy: string;
-  readonly comment: string;
-  readonly annotations: readonly LabelPair[];
-}
-
-export function readSilence(text: string): PostedSilence {
+export function readSilence(text: string): SilenceRequest {
   const value = parseJson('silence', text) ?? {};
-  if (!isObject(value)) throw unparsable('silence', `expected an object, found ${kindOf(value)}`);
+  if (!isRecord(value)) throw unparsable('silence', `expected an object, found ${kindOf(value)}`);
   const startsAt = readTime('silence', 'startsAt', value['startsAt']);
   const endsAt = readTime('silence', 'endsAt', value['endsAt']);
   const comment = optionalString(value, 'comment');
@@ -136,38 +120,29 @@ export function readSilence(text: string): PostedSilence {
   if (startsAt === undefined) throw required('startsAt');
   return {
     id: id ?? '',
-    matchers: read,
+    matcherSets: [read],
     startsAt,
     endsAt,
     createdBy,
     comment,
-    annotations:
-      annotations === undefined || annotations === null ? [] : readLabels('annotations', annotations),
+    annotations: LabelSet.of(readLabels('annotations', annotations ?? {})),
   };
 }
 
-function readMatcher(value: unknown, index: number): PostedMatcher {
-  if (!isObject(value))
+function readMatcher(value: unknown, index: number): SilenceMatcher {
+  if (!isRecord(value))
     throw unparsable('silence', `matchers.${index}: expected an object, found ${kindOf(value)}`);
   const name = optionalString(value, 'name');
   const text = optionalString(value, 'value');
-  const { isRegex, isEqual } = value;
-  if (isRegex !== undefined && isRegex !== null && typeof isRegex !== 'boolean') {
-    throw unparsable(
-      'silence',
-      `matchers.${index}.isRegex: expected true or false, found ${kindOf(isRegex)}`,
-    );
-  }
-  if (isEqual !== undefined && isEqual !== null && typeof isEqual !== 'boolean') {
-    throw unparsable(
-      'silence',
-      `matchers.${index}.isEqual: expected true or false, found ${kindOf(isEqual)}`,
-    );
-  }
-  if (typeof isRegex !== 'boolean') throw required(`matchers.${index}.isRegex`);
+  const [isRegex, isEqual] = ['isRegex', 'isEqual'].map((field) => {
+    const flag = value[field] ?? undefined;
+    if (flag === undefined || typeof flag === 'boolean') return flag;
+    throw unparsable('silence', `matchers.${index}.${field}: expected true or false, found ${kindOf(flag)}`);
+  });
+  if (isRegex === undefined) throw required(`matchers.${index}.isRegex`);
   if (name === undefined) throw required(`matchers.${index}.name`);
   if (text === undefined) throw required(`matchers.${index}.value`);
-  return { name, value: text, isRegex, isEqual: isEqual ?? true };
+  return { name, type: isEqual === false ? (isRegex ? '!~' : '!=') : isRegex ? '=~' : '=', value: text };
 }
 
 function optionalString(from: Readonly<Record<string, unknown>>, field: string): string | undefined {

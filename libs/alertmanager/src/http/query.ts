@@ -1,6 +1,5 @@
 /** Reads query parameters. Unknown ones are ignored. */
 import { matchesAll } from '@tocsin/alerting';
-import type { AlertmanagerSettings } from '@tocsin/alertmanager-core';
 import { isTrueWord } from '@tocsin/api';
 import { AppError, parseField, unexpected, type HttpRequest, type WallMs } from '@tocsin/kernel';
 import {
@@ -11,9 +10,10 @@ import {
   parseMatcher,
   type LabelSet,
   type Matcher,
+  type MatcherMode,
 } from '@tocsin/model';
 
-type Mode = AlertmanagerSettings['matcherMode'];
+type Mode = MatcherMode;
 
 /** Upstream's words in any case; empty or absent gives the default, anything else is false. */
 export function flag(request: HttpRequest, name: string, byDefault: boolean): boolean {

@@ -15,7 +15,7 @@ import {
   type RouteNode,
   type Episode,
 } from '@tocsin/alerting';
-import { ANSWER_CHARS_MAX, type AlertmanagerParts, type PeerRequests } from '@tocsin/alertmanager-core';
+import { ANSWER_CHARS_MAX, type PeerRequests } from '@tocsin/alertmanager-core';
 import { getEpisodes, type EpisodePage, type EpisodesOfName } from '@tocsin/api';
 import { isInScope, unexpected, type WallMs } from '@tocsin/kernel';
 import { iso, type Fingerprint, type LabelSet } from '@tocsin/model';
@@ -27,11 +27,6 @@ import { histories } from './ledger.ts';
 import { episodeOfShown, joinedByAlert, ownEpisodes, periodOf, shownEpisode } from './own-episodes.ts';
 
 const NAMES_MAX = 50;
-
-interface Deps {
-  readonly parts: Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings' | 'isStoreShared'>;
-  readonly peerRequests: PeerRequests;
-}
 
 type ByAlert = ReadonlyMap<Fingerprint, readonly Episode[]>;
 
@@ -53,9 +48,10 @@ function readCursor(cursor: string): Position {
 }
 
 export async function episodePage(
-  { parts, peerRequests }: Deps,
+  peerRequests: PeerRequests,
   { input, request, tenant }: Call<typeof getEpisodes>,
 ): Promise<EpisodePage> {
+  const { parts } = tenant;
   const { cursor = '', details, fingerprint, fold, heartbeats, limit, problem, sort, state } = input;
   if (cursor !== '' && sort !== 'newest') throw unexpected('sort', 'newest, because there is a cursor', sort);
   const after = cursor === '' ? undefined : readCursor(cursor);

@@ -49,8 +49,8 @@ export const ledger = (attempts: Ledger): Feature => ({
     };
   },
   routes: (deps) => [
-    handle(getEpisodes, (call) => episodePage(deps, call)),
-    handle(getReceiversHealth, (call) => receiversHealth(deps, call)),
+    handle(getEpisodes, (call) => episodePage(deps.peerRequests, call)),
+    handle(getReceiversHealth, (call) => receiversHealth(deps.peerRequests, call)),
     handle(getNotifications, (call) => notificationPage({ ...deps, ledger: attempts }, call)),
     handle(getMessagesByHour, (call) => messagesByHour(deps.peerRequests, attempts, call)),
     handle(getRecording, (call) => shownRecording(deps.peerRequests, call)),

@@ -4,7 +4,7 @@
  */
 import type { IntegrationHealth, PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { getReceiversHealth, type ReceiverHealth, type ReceiversHealth } from '@tocsin/api';
-import { withTimeout, type Seams, type WallMs } from '@tocsin/kernel';
+import { withTimeout, type WallMs } from '@tocsin/kernel';
 import { iso } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
@@ -13,17 +13,14 @@ import { lastDeliveries, lastUnconfirmed } from '../receiver-checks/last-deliver
 import { histories } from './ledger.ts';
 
 export async function receiversHealth(
-  {
-    parts: { clock, timers },
-    peerRequests,
-  }: { readonly parts: Pick<Seams, 'clock' | 'timers'>; readonly peerRequests: PeerRequests },
+  peerRequests: PeerRequests,
   { input, tenant }: Pick<Call<typeof getReceiversHealth>, 'input' | 'tenant'>,
 ): Promise<ReceiversHealth> {
   const { answers, missing } = await askOthers(peerRequests, tenant.tenant, getReceiversHealth, input);
-  const integrations = await withStoredHealth(tenant, timers);
+  const integrations = await withStoredHealth(tenant);
   const others = answers.map(({ receivers }) => new Map(receivers.map((each) => [keyOf(each), each])));
   return {
-    receivers: ownHealth(tenant, integrations, clock.wall()).map((own) =>
+    receivers: ownHealth(tenant, integrations).map((own) =>
       others.flatMap((other) => other.get(keyOf(own)) ?? []).reduce(combined, own),
     ),
     missingReplicas: missing,
@@ -39,10 +36,11 @@ type Integrations = readonly IntegrationHealth[];
 const STORE_MS = 400;
 
 /** Adds what happened before the last restart to integrations that have delivered nothing since. */
-async function withStoredHealth(tenant: TenantAlertmanager, timers: Seams['timers']): Promise<Integrations> {
+async function withStoredHealth(tenant: TenantAlertmanager): Promise<Integrations> {
   const reading = histories.of(tenant)?.receivers.read();
   const storedOf =
-    reading && (await withTimeout(timers, STORE_MS, 'reading the ledger', reading).catch(() => undefined));
+    reading &&
+    (await withTimeout(tenant.parts.timers, STORE_MS, 'reading the ledger', reading).catch(() => undefined));
   const configs = new Map(
     tenant.configuration.receivers.map(({ name, integrations }) => [name, integrations]),
   );
@@ -60,11 +58,7 @@ async function withStoredHealth(tenant: TenantAlertmanager, timers: Seams['timer
   });
 }
 
-function ownHealth(
-  tenant: TenantAlertmanager,
-  integrations: Integrations,
-  now: WallMs,
-): readonly ReceiverHealth[] {
+function ownHealth(tenant: TenantAlertmanager, integrations: Integrations): readonly ReceiverHealth[] {
   const notifiedAt = lastDeliveries(tenant);
   const unconfirmedAt = lastUnconfirmed(tenant);
   return integrations.map((each): ReceiverHealth => {
@@ -97,7 +91,7 @@ function ownHealth(
       error: failure?.error ?? '',
       statusCode: failure?.statusCode ?? 0,
       waiting,
-      pausedUntil: isoOrNull(pausedForMs > 0 ? now + pausedForMs : 0),
+      pausedUntil: isoOrNull(pausedForMs > 0 ? tenant.parts.clock.wall() + pausedForMs : 0),
     };
   });
 }

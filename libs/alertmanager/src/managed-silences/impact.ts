@@ -1,10 +1,10 @@
 /** `GET /api/v2/tocsin/silences/impact`: what a silence would hide, before it is created. */
 import { matchesAll, setSilence } from '@tocsin/alerting';
 import type { getSilenceImpact, Input, SilenceImpact } from '@tocsin/api';
-import { isInScope, messageOf, type Timers } from '@tocsin/kernel';
+import { isInScope, messageOf } from '@tocsin/kernel';
 import { instantOf, LabelSet, type Alert, type Matcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
-import { liveCandidates } from '../api-v2/live-alerts.ts';
+import { liveTest } from '../api-v2/live-alerts.ts';
 import { withinWork } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
 import { rankOf } from '../http/urgency.ts';
@@ -16,14 +16,14 @@ const LISTED_MAX = 20;
 export async function silenceImpact(
   call: SilenceCall,
   { fingerprint, matchers }: Input<typeof getSilenceImpact>,
-  timers: Timers,
 ): Promise<SilenceImpact> {
   const { tenant, request, now } = call;
   const sets = readSets(call, matchers);
-  const { candidates, isLive } = liveCandidates(tenant, [], now);
+  const { timers } = tenant.parts;
+  const isLive = liveTest([], now);
   const firing: Alert[] = [];
   const tally = new Tally(call, fingerprint);
-  await inSlices(candidates, timers, ({ alert }) => {
+  await inSlices(tenant.alerts.candidates([]), timers, ({ alert }) => {
     if (!isLive(alert) || !isInScope(request.scope, alert.labels)) return;
     firing.push(alert);
     if (sets.some((set) => set.length > 0 && matchesAll(set, alert.labels))) tally.add(alert);

@@ -1,7 +1,7 @@
 /** `/api/v2/tocsin/silences/recurring`. */
 import { occurrenceId, sampleOccurrence, windowsOf, type RecurringSilence } from '@tocsin/alerting';
 import type { Input, postRecurringSilence, ShownRecurringSilence } from '@tocsin/api';
-import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope, type Timers } from '@tocsin/kernel';
+import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope } from '@tocsin/kernel';
 import { iso } from '@tocsin/model';
 import { checkSilence, silenceSettings, withAuthor, type SilenceCall } from '../api-v2/silence-changes.ts';
 import { shownMatcher } from '../api-v2/silences-api.ts';
@@ -11,17 +11,14 @@ import { ticketsOf } from './shown.ts';
 
 const UPCOMING_MS = 14 * 86_400_000;
 
-export async function listRecurring(
-  call: SilenceCall,
-  timers: Timers,
-): Promise<readonly ShownRecurringSilence[]> {
+export async function listRecurring(call: SilenceCall): Promise<readonly ShownRecurringSilence[]> {
   const shown: ShownRecurringSilence[] = [];
   for (const each of managedSilencesOf(call.tenant)
     .recurring()
     .toSorted((a, b) => a.createdAt - b.createdAt)) {
     if (areMatchersInScope(call.request.scope, [each.matchers])) shown.push(shownRecurring(call, each));
     // Calculations with time zones are slow, and notifications must not wait for them.
-    await nextSlice(timers, 'history');
+    await nextSlice(call.tenant.parts.timers, 'history');
   }
   return shown;
 }

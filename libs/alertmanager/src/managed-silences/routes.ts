@@ -18,18 +18,15 @@ import { expireSilences, extendSilences, saveSilences } from './save.ts';
 import { detailsOf } from './shown.ts';
 
 export function silenceRoutes(deps: HttpApiDeps): readonly V2Route[] {
-  const {
-    parts: { timers },
-    startedAt,
-  } = deps;
+  const { startedAt } = deps;
   const callOf = silenceCalls(deps);
   return [
-    handle(getSilencePage, (call) => silencePage(callOf(call), call.input, { timers, startedAt, detailsOf })),
+    handle(getSilencePage, (call) => silencePage(callOf(call), call.input, { startedAt, detailsOf })),
     handle(postSilences, (call) => saveSilences(callOf(call), call.input.body)),
     handle(postSilenceExtension, (call) => extendSilences(callOf(call), call.input.body)),
     handle(postSilenceExpiry, (call) => expireSilences(callOf(call), call.input.body.ids)),
-    handle(getSilenceImpact, (call) => silenceImpact(callOf(call), call.input, timers)),
-    handle(getRecurringSilences, (call) => listRecurring(callOf(call), timers)),
+    handle(getSilenceImpact, (call) => silenceImpact(callOf(call), call.input)),
+    handle(getRecurringSilences, (call) => listRecurring(callOf(call))),
     handle(postRecurringSilence, (call) => saveRecurring(callOf(call), call.input.body)),
     handle(deleteRecurringSilence, (call) => deleteRecurring(callOf(call), call.input.id)),
   ];

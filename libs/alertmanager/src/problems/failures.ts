@@ -134,7 +134,7 @@ export class Failures {
     const tenant = this.#tenant;
     // Replicas of the previous release report only their health, so that answer must not wait for the other.
     await Promise.all([
-      receiversHealth(cluster, { input: {}, tenant }).then(({ receivers }) => {
+      receiversHealth(cluster.peerRequests, { input: {}, tenant }).then(({ receivers }) => {
         this.#failing = receivers.filter(({ state }) => state === 'failing' || state === 'paused');
       }),
       callOthers(cluster.peerRequests, tenant.tenant, listFailures, null).then(({ answers }) => {

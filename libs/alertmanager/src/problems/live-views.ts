@@ -25,7 +25,7 @@ const VIEW_ONLY: ReadonlySet<string> = new Set([
   'tenant',
 ]);
 
-type Parts = Pick<AlertmanagerParts, 'clock' | 'timers' | 'settings'>;
+type Parts = Pick<AlertmanagerParts, 'clock' | 'timers'>;
 
 interface Shared {
   readonly view: LiveView;
@@ -46,9 +46,9 @@ export class LiveViews {
 
   /** Returns the view of the alerts that a request selects and may see. Rejects with AppError `invalid` or `limit`. */
   async of(tenant: TenantAlertmanager, request: HttpRequest, groupBy = ''): Promise<LiveView> {
-    const { clock, settings, timers } = this.#parts;
+    const { clock, timers } = this.#parts;
     const now = clock.wall();
-    const query = queryAlerts(tenant, request, settings.matcherMode, now);
+    const query = queryAlerts(tenant, request, now);
     const key = JSON.stringify([
       formatScope(request.scope),
       groupBy,

@@ -33,9 +33,7 @@ export const receiverChecks: Feature = {
   },
   routes: (deps) => [
     handle(testReceivers, (call) => sendTests(deps, call)),
-    handle(renderTemplate, (call) =>
-      deps.turns.take(() => Promise.resolve(previewTemplate(deps.parts, call))),
-    ),
+    handle(renderTemplate, (call) => deps.turns.take(() => Promise.resolve(previewTemplate(call)))),
   ],
   otherRoutes: (deps) => [
     {

@@ -3,7 +3,7 @@
  * can use the templates of the running configuration.
  */
 import { flushSnapshot, matchesAll } from '@tocsin/alerting';
-import { dataOf, type AlertmanagerParts, type TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { dataOf, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Output, renderTemplate } from '@tocsin/api';
 import { AppError } from '@tocsin/kernel';
 import { LabelSet, addMs, instantOf, type Alert } from '@tocsin/model';
@@ -17,13 +17,14 @@ const ALERTS_MAX = 100;
 const TEXT_LENGTH_MAX = 4 * 1024 * 1024;
 const STEPS_MAX = 1_000_000;
 
-export function previewTemplate(
-  { clock, settings }: Pick<AlertmanagerParts, 'clock' | 'settings'>,
-  { input, tenant }: Call<typeof renderTemplate>,
-): Output<typeof renderTemplate> {
+export function previewTemplate({
+  input,
+  tenant,
+}: Call<typeof renderTemplate>): Output<typeof renderTemplate> {
   const { template, filter, receiver = tenant.configuration.route.receiver } = input.body;
+  const { clock, settings } = tenant.parts;
   const now = clock.wall();
-  const alerts = filter === undefined ? [sample(now)] : held(tenant, filter, settings.matcherMode);
+  const alerts = filter === undefined ? [sample(now)] : held(tenant, filter);
   const shown = flushSnapshot(alerts.slice(0, ALERTS_MAX), now);
   const data = dataOf({ route: { receiver }, labels: LabelSet.empty }, shown, settings.externalUrl);
   const steps = stepsForAlerts(shown.map(({ alert }) => alert));
@@ -34,12 +35,8 @@ export function previewTemplate(
   return { text, alerts: shown.length };
 }
 
-function held(
-  { alerts }: TenantAlertmanager,
-  filter: readonly string[],
-  mode: AlertmanagerParts['settings']['matcherMode'],
-): readonly Alert[] {
-  const matchers = parseFilter(filter, mode);
+function held({ alerts, parts }: TenantAlertmanager, filter: readonly string[]): readonly Alert[] {
+  const matchers = parseFilter(filter, parts.settings.matcherMode);
   const found = alerts
     .candidates(matchers)
     .flatMap(({ alert }) => (matchesAll(matchers, alert.labels) ? alert : []));

@@ -60,18 +60,10 @@ async function takenRoute(trial: Trial, route: RouteNode, isSpent: () => boolean
 }
 
 function stepsOf(trial: Trial, route: RouteNode): TakenRoute['steps'] {
-  const {
-    alert: { labels, startsAt },
-    now,
-    parts: { settings },
-    suppressors,
-  } = trial;
-  const from = msOf(startsAt);
-  const { items } = outlookOfNewGroup(
-    suppressors,
-    { route, labels, now, settings, until: from + SPAN_MS, itemsMax: STEPS_MAX },
-    from,
-  );
+  const { alert, now, parts, suppressors } = trial;
+  const from = msOf(alert.startsAt);
+  const question = { route, labels: alert.labels, now, until: from + SPAN_MS, itemsMax: STEPS_MAX };
+  const { items } = outlookOfNewGroup(suppressors, parts.settings, question, from);
   return items.flatMap((item) => {
     if (item.kind === 'unsuppressed') return [];
     const reason = item.kind === 'notification' ? item.reason : wordsOf(trial, route, item.by, item.at);
