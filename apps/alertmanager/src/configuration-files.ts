@@ -1,6 +1,6 @@
 /** Reads the configurations of all tenants, including Grafana's provisioning files. */
 import { composeConfiguration, provisionedOrganisations, type ProvisioningFile } from '@tocsin/alerting';
-import type { TenantSource, WrittenConfiguration } from '@tocsin/alertmanager-core';
+import type { AlertmanagerParts, TenantSource, WrittenConfiguration } from '@tocsin/alertmanager-core';
 import { AppError, messageOf } from '@tocsin/kernel';
 import {
   provisioningFilesIn,
@@ -11,13 +11,6 @@ import {
 } from '@tocsin/runtime';
 import type { VariableLookup } from '@tocsin/settings';
 import { tenantFolder } from './tenant-folder.ts';
-
-interface ConfigurationFiles {
-  /** The configuration of the default tenant. */
-  readonly readConfiguration: () => Promise<WrittenConfiguration>;
-  /** Absent without `tenantsPath`. */
-  readonly tenants?: TenantSource;
-}
 
 const variables: VariableLookup = {
   env: (name) => process.env[name],
@@ -36,7 +29,7 @@ export function configurationFiles(
     readonly tenantsLimitsFile: string;
   },
   watched: WatchedFiles,
-): ConfigurationFiles {
+): Pick<AlertmanagerParts, 'readConfiguration' | 'tenants'> {
   const { configFile, provisioningPath, tenantsLimitsFile, tenantsPath } = flags;
   const { tenants } = tenantFolder(tenantsPath, tenantsLimitsFile, watched);
   const readFile = (): Promise<string> => watched.read('configuration', () => readTextFile(configFile));

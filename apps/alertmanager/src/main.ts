@@ -189,7 +189,7 @@ async function main(): Promise<void> {
       ...links,
       serviceLinks: security,
       events,
-      ...(await recorderPorts(values.enableFeature, { environment, life, meter })),
+      ...(await recorderPorts(values.enableFeature, { life, meter }, environment)),
       ...configurationFiles(values, files),
       readDocument: readYaml,
       environment,

@@ -9,15 +9,8 @@ import { outboundHttp } from '@tocsin/transport';
 /** Undefined without `--enable-feature=event-recorder`. The section is then ignored. */
 export async function recorderPorts(
   features: readonly string[],
-  {
-    environment,
-    life,
-    meter,
-  }: {
-    readonly environment: (name: string) => string | undefined;
-    readonly life: Lifecycle;
-    readonly meter: Meter;
-  },
+  { life, meter }: { readonly life: Lifecycle; readonly meter: Meter },
+  environment: (name: string) => string | undefined,
 ): Promise<{ readonly recorder?: RecorderPorts }> {
   if (!features.includes('event-recorder')) return {};
   const { jetStreamPublisher } = await import('./lazy/jetstream.ts');

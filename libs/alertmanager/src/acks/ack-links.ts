@@ -16,18 +16,21 @@ import {
   signAckToken,
   type FlushAlert,
 } from '@tocsin/alerting';
-import type { CheckedConfiguration, Group, RecordTable, ReplicatedRecords } from '@tocsin/alertmanager-core';
-import { uuidV4, type Clock, type Random, type WallMs } from '@tocsin/kernel';
-import type { Alert, Tenant } from '@tocsin/model';
+import type {
+  CheckedConfiguration,
+  Group,
+  RecordTable,
+  ReplicatedRecords,
+  TenantAlertmanager,
+} from '@tocsin/alertmanager-core';
+import { uuidV4, type WallMs } from '@tocsin/kernel';
+import type { Alert } from '@tocsin/model';
 import type { EpisodeMarks } from './episode-marks.ts';
 
 const LINK_VALID_MS = 24 * 3_600_000;
 const SECRET_SIGNS_MS = 30 * LINK_VALID_MS;
 
-interface Deps {
-  readonly tenant: Tenant;
-  readonly clock: Clock;
-  readonly random: Random;
+interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'random'> {
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
   readonly isOpen: (alert: Alert) => boolean;

@@ -2,13 +2,13 @@
 import { isAck, isCoveredBy, latestStartOf, type Ack, type FlushAlert } from '@tocsin/alerting';
 import {
   bytesOfRecords,
-  type Emit,
   type RecordTable,
   type ReplicatedRecords,
   type RequireMemory,
+  type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
-import { AppError, uuidV4, type Clock, type Meter, type Random } from '@tocsin/kernel';
-import type { Alert, Fingerprint, Tenant } from '@tocsin/model';
+import { AppError, uuidV4 } from '@tocsin/kernel';
+import type { Alert, Fingerprint } from '@tocsin/model';
 import { ackMetrics as metrics } from './ack-metrics.ts';
 import type { EpisodeMarks } from './episode-marks.ts';
 
@@ -16,12 +16,7 @@ import type { EpisodeMarks } from './episode-marks.ts';
 const ALERTS_MAX = 25_000;
 const ACKS_MAX = 10_000;
 
-interface Deps {
-  readonly tenant: Tenant;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly meter: Meter;
-  readonly emit: Emit;
+interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'random' | 'meter' | 'emit'> {
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
   readonly isOpen: (alert: Alert) => boolean;

@@ -9,27 +9,22 @@ import type { Configuration, RouteNode } from '@tocsin/alerting';
 import type { ConfigurationLoader, TemplateFile } from '@tocsin/alertmanager-core';
 import { readFields, validationRequest } from '@tocsin/api';
 import { AppError, inErrorForm, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import type { DocumentError } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { malformed, ok } from '../http/answer.ts';
 import { mediaTypeOf } from '../http/negotiation.ts';
 import { parseJson } from '../http/post-body.ts';
-import type { ValidationTurns } from '../http/validation-turns.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 
 /** Maximum size of the body in bytes. The server itself loads larger files, too. */
 export const validateBytesMax: number = 256 * 1024;
 
-interface ShownError {
-  readonly line?: number;
-  readonly column?: number;
-  readonly path?: string;
+interface ShownError extends Partial<DocumentError> {
   readonly message: string;
-  /** The template that line and column are of. */
-  readonly file?: string;
 }
 
 export async function validateConfiguration(
-  turns: ValidationTurns,
-  judge: ConfigurationLoader['judge'],
+  { judgeConfiguration: judge, turns }: HttpApiDeps,
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const { length } = request.body;

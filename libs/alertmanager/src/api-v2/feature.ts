@@ -43,8 +43,7 @@ export const apiV2 = (own: Deps): Feature => ({
 });
 
 function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[] {
-  const { parts, turns } = deps;
-  const { timers, meter, settings } = parts;
+  const { timers, meter, settings } = deps.parts;
   const reader = new AlertReader(settings.matcherMode);
   return [
     {
@@ -89,7 +88,7 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       right: 'edit',
       bodyBytesMax: BODY_BYTES.form,
       consumes: ['application/yaml', 'application/x-yaml', 'text/yaml', 'text/plain', 'application/json'],
-      answer: (request) => validateConfiguration(turns, deps.judgeConfiguration, request),
+      answer: (request) => validateConfiguration(deps, request),
     },
     ...silenceRoutes(deps),
     handleAsText(getAlertPage, alertPage),

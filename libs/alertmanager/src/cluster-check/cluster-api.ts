@@ -2,30 +2,21 @@
  * `GET /api/v2/tocsin/cluster` reports the cluster as this replica sees it. With `replicas=all` it adds what each
  * replica knows about itself, and the checks compare their reports, as `tocsin doctor` does.
  */
-import type {
-  AlertmanagerCore,
-  AlertmanagerParts,
-  ReplicaNames,
-  PeerRequests,
-} from '@tocsin/alertmanager-core';
+import type { ReplicaNames } from '@tocsin/alertmanager-core';
 import { replicaDescription, type getCluster, type ReplicaDetails, type ShownCluster } from '@tocsin/api';
 import { findingsOf, type ClusterReport } from '@tocsin/cluster';
-import { hasEverywhere, withTimeout, type WallMs } from '@tocsin/kernel';
+import { hasEverywhere, withTimeout } from '@tocsin/kernel';
 import { isResolvedAt } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { ClusterCheck } from './cluster-check.ts';
 import { messageCounts } from './message-counts.ts';
 
-interface ClusterDeps {
-  readonly core: Pick<AlertmanagerCore, 'replicaNames'>;
-  readonly parts: AlertmanagerParts;
-  readonly startedAt: WallMs;
+interface ClusterDeps extends HttpApiDeps {
   readonly clusterCheck: ClusterCheck;
   readonly ledger: Ledger;
-  readonly tenantNames: () => readonly string[];
-  readonly peerRequests: PeerRequests;
 }
 
 /** The replica that asks waits one second. If the examination takes longer than this, it gets the last one. */

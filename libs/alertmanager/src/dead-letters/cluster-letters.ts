@@ -3,27 +3,18 @@
  * so a letter may be on one replica or, with the same ID, on several. A replica that is unreachable when a letter is
  * deleted keeps its copy: the letter may then be sent twice, but it is never lost.
  */
-import {
-  ANSWER_CHARS_MAX,
-  type AlertmanagerParts,
-  type PeerRequests,
-  type TenantAlertmanager,
-} from '@tocsin/alertmanager-core';
+import { ANSWER_CHARS_MAX, type PeerRequests, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { storedLetters } from '@tocsin/api';
 import { AppError, isInScope, type LabelScope, type HttpRequest } from '@tocsin/kernel';
 import { parseMatcher } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 import type { Letter } from './dead-letter.ts';
 import { deadLettersOf } from './dead-letters.ts';
 
 /** The rest of an answer is left for its envelope. */
 const PAGE_CHARS_MAX = ANSWER_CHARS_MAX - 10_000;
-
-export interface LetterDeps {
-  readonly parts: Pick<AlertmanagerParts, 'isStoreShared'>;
-  readonly peerRequests: PeerRequests;
-}
 
 interface Search {
   /** The beginning of the IDs. Without it, all letters are listed, but without their alerts. */
@@ -122,7 +113,7 @@ export class ClusterLetters {
   readonly #scope: LabelScope;
   readonly #peers: PeerRequests | undefined;
 
-  constructor({ parts, peerRequests }: LetterDeps, { input, request, tenant }: LetterCall) {
+  constructor({ parts, peerRequests }: HttpApiDeps, { input, request, tenant }: LetterCall) {
     this.#tenant = tenant;
     this.#scope = request.scope;
     this.#peers = input.replicas === 'all' && parts.isStoreShared !== true ? peerRequests : undefined;

@@ -14,12 +14,13 @@ import type {
 import { AppError } from '@tocsin/kernel';
 import { formatMillis, iso } from '@tocsin/model';
 import type { Call } from '../http/handle.ts';
-import { ClusterLetters, plainLabels, type LetterDeps } from './cluster-letters.ts';
+import type { HttpApiDeps } from '../http/route.ts';
+import { ClusterLetters, plainLabels } from './cluster-letters.ts';
 import type { Letter } from './dead-letter.ts';
 import { resend, withOtherVersions } from './resend.ts';
 
 export async function listLetters(
-  deps: LetterDeps,
+  deps: HttpApiDeps,
   call: Call<typeof getDeadLetters>,
 ): Promise<Output<typeof getDeadLetters>> {
   const letters = new ClusterLetters(deps, call);
@@ -46,7 +47,7 @@ function details(letter: Letter): Output<typeof getDeadLetters>[number] {
   };
 }
 
-export async function deleteLetter(deps: LetterDeps, call: Call<typeof deleteDeadLetter>): Promise<void> {
+export async function deleteLetter(deps: HttpApiDeps, call: Call<typeof deleteDeadLetter>): Promise<void> {
   const letters = new ClusterLetters(deps, call);
   const letter = await letters.get(call.input.id);
   await letters.drop(letter);
@@ -75,7 +76,7 @@ function sharedReplay(tenant: TenantAlertmanager, { id }: Letter, start: () => R
  * who asks for the same letter meanwhile gets the same result, and causes no second message.
  */
 export async function replayLetter(
-  deps: LetterDeps,
+  deps: HttpApiDeps,
   call: Call<typeof replayDeadLetter>,
 ): Promise<ResendOutcome> {
   const { input, request, tenant } = call;

@@ -10,37 +10,19 @@ import { stampAfter, type NflogEntry } from '@tocsin/alerting';
 import {
   TenantStates,
   type DraftedNotification,
-  type Emit,
   type Group,
-  type ReplicatedLog,
+  type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
 import type { NotifyOutcome } from '@tocsin/contracts';
-import {
-  messageOf,
-  type Clock,
-  type GroupCommitter,
-  type Logger,
-  type Meter,
-  type StateRow,
-  type StateStore,
-} from '@tocsin/kernel';
-import { isSameReceiver, type AlertHash, type Instant, type Tenant } from '@tocsin/model';
+import { messageOf, type StateRow } from '@tocsin/kernel';
+import { isSameReceiver, type AlertHash, type Instant } from '@tocsin/model';
 import { deadLetterMetrics as metrics } from './dead-letter-metrics.ts';
 import { fateOf, letterAlertsMax, letterOfRow, letterRow, type Letter } from './dead-letter.ts';
 
 /** Limit for each tenant, both in memory and in the store. */
 const lettersMax = 1_000;
 
-interface Deps {
-  readonly tenant: Tenant;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly meter: Meter;
-  readonly emit: Emit;
-  readonly store: Pick<StateStore, 'load'>;
-  readonly committer: GroupCommitter;
-  readonly log: ReplicatedLog;
-}
+type Deps = TenantAlertmanager['parts'] & Pick<TenantAlertmanager, 'log'>;
 
 /** A letter with its version in the store. */
 interface Kept {

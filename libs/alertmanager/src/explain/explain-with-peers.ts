@@ -1,25 +1,23 @@
 /** Adds to an explanation what the other replicas have done, since each replica only records its own decisions. */
-import type { AlertmanagerCore, PeerRequests } from '@tocsin/alertmanager-core';
 import { getExplanation, type Explanation } from '@tocsin/api';
 import { AppError, isInScope } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
+import type { RouteDeps } from '../feature.ts';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer } from '../http/peers.ts';
-import { explain, type ExplainDeps } from './explain.ts';
+import { explain } from './explain.ts';
 import { withReplicaNames } from './with-replica-names.ts';
 
-interface Deps extends ExplainDeps {
-  readonly core: Pick<AlertmanagerCore, 'replicaNames'>;
-  readonly peerRequests: PeerRequests;
-}
-
-export async function explainWithPeers(deps: Deps, call: Call<typeof getExplanation>): Promise<Explanation> {
+export async function explainWithPeers(
+  deps: RouteDeps,
+  call: Call<typeof getExplanation>,
+): Promise<Explanation> {
   const explanation = await (call.input.replicas === 'all' ? merged : explain)(deps, call);
   return isFromPeer(call.input) ? explanation : withReplicaNames(explanation, deps.core.replicaNames);
 }
 
-async function merged(deps: Deps, call: Call<typeof getExplanation>): Promise<Explanation> {
+async function merged(deps: RouteDeps, call: Call<typeof getExplanation>): Promise<Explanation> {
   const { input, request, tenant } = call;
   const own = await explain(deps, call).catch(async (error: unknown) => {
     if (!(error instanceof AppError) || error.code !== 'not-found') throw error;

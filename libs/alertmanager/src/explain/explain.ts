@@ -30,7 +30,7 @@ import { withNamedInhibitors, withStoredDecisions } from './stored-history.ts';
 import { summaryOf, type IntegrationAnswer } from './summary.ts';
 import { instantOfRequest, targetOf } from './target.ts';
 
-export interface ExplainDeps {
+interface ExplainDeps {
   readonly parts: AlertmanagerParts;
   readonly factsOf: FactsOf;
 }

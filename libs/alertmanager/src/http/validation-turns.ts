@@ -1,4 +1,4 @@
-import { AppError, type Clock, type Meter, type Timers } from '@tocsin/kernel';
+import { AppError, type Seams } from '@tocsin/kernel';
 import { apiMetrics } from './api-metrics.ts';
 
 /** Requests that wait for their turn. */
@@ -6,11 +6,11 @@ const WAITING_MAX = 8;
 
 /** Runs one check at a time, for at most half of the time. */
 export class ValidationTurns {
-  readonly #deps: { readonly clock: Clock; readonly timers: Timers; readonly meter: Meter };
+  readonly #deps: Seams;
   #queue: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  constructor(deps: { readonly clock: Clock; readonly timers: Timers; readonly meter: Meter }) {
+  constructor(deps: Seams) {
     this.#deps = deps;
   }
 

@@ -1,11 +1,6 @@
 /** `GET /api/v2/tocsin/notifications` lists what was sent, newest first. With `id`, it adds the messages. */
 import { alertNameOf, isHeartbeatAlert } from '@tocsin/alerting';
-import type {
-  AlertmanagerCore,
-  AlertmanagerParts,
-  PeerRequests,
-  TenantAlertmanager,
-} from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import {
   getNotifications,
   NOTIFICATIONS_MAX,
@@ -19,6 +14,7 @@ import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import { askOthers, isFromPeer, type OtherReplicas } from '../http/peers.ts';
 import { timeOf } from '../http/query.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 import type { Ledger } from './ledger.ts';
 import { onlyLogged, wantedEntries } from './logged-notifications.ts';
 import { filtered, NO_FILTERS } from './notification-filter.ts';
@@ -42,11 +38,8 @@ const RETRIES_LAST_MS = 10 * 60_000;
 
 type Wanted = Input<typeof getNotifications>;
 
-interface Deps {
-  readonly core: Pick<AlertmanagerCore, 'replicaNames'>;
-  readonly parts: Pick<AlertmanagerParts, 'clock' | 'isStoreShared' | 'settings'>;
+interface Deps extends HttpApiDeps {
   readonly ledger: Ledger;
-  readonly peerRequests: PeerRequests;
 }
 
 export async function notificationPage(

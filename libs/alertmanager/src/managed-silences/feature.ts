@@ -20,7 +20,7 @@ function remind({ alerts, configuration, parts }: TenantAlertmanager, silences: 
 export const managedSilences: Feature = {
   name: 'managed-silences',
   start(tenant) {
-    const silences = managedSilenceStates.set(tenant, new ManagedSilences(tenant.parts, tenant));
+    const silences = managedSilenceStates.set(tenant, new ManagedSilences(tenant));
     return { memoryUsage: () => silences.usage };
   },
   afterStart(core) {

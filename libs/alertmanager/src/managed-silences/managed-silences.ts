@@ -29,11 +29,10 @@ import {
   bytesOfRecords,
   TenantStates,
   type AlertmanagerParts,
-  type AlertStore,
   type ReplicatedLog,
-  type ReplicatedRecords,
   type RequireMemory,
   type SilenceUsage,
+  type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { msOf } from '@tocsin/model';
@@ -52,13 +51,6 @@ const KEPT_MS = 30 * DAY_MS;
 const FOR_EVER_MS = 100 * 365 * DAY_MS;
 const RECURRING_MAX = 200;
 
-interface Tenant {
-  readonly log: ReplicatedLog;
-  readonly records: ReplicatedRecords;
-  readonly alerts: AlertStore;
-  readonly requireMemory: RequireMemory;
-}
-
 export const managedSilenceStates: TenantStates<ManagedSilences> = new TenantStates();
 export const managedSilencesOf: TenantStates<ManagedSilences>['of'] = managedSilenceStates.of;
 
@@ -71,7 +63,7 @@ export class ManagedSilences {
   readonly #plannedAt = new WeakMap<RecurringSilence, WallMs>();
   #isMaintaining = false;
 
-  constructor(parts: AlertmanagerParts, { log, records, alerts, requireMemory }: Tenant) {
+  constructor({ parts, log, records, alerts, requireMemory }: TenantAlertmanager) {
     this.#requireMemory = requireMemory;
     this.#parts = parts;
     this.#log = log;

@@ -4,14 +4,16 @@
  * they need `--web.test-given-receivers`, and no files or environment variables of this machine are read for them.
  */
 import type { IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
-import type { AlertmanagerParts, ConfigurationLoader, TenantAlertmanager } from '@tocsin/alertmanager-core';
+import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Output, TestedReceiver, testReceivers } from '@tocsin/api';
 import { AppError, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { instantOf, iso, type LabelPair } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { Malformed, ok } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
 import { parseJson, readLabels } from '../http/post-body.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 import { isRestrictedTenant, restrictedForTest } from '../routing/restricted-receivers.ts';
 import { recordOnDemand } from './last-deliveries.ts';
 import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
@@ -19,16 +21,10 @@ import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
 /** Maximum number of messages per request. */
 const MESSAGES_MAX = 20;
 
-interface TestDeps {
-  readonly parts: AlertmanagerParts;
-  readonly judgeConfiguration: ConfigurationLoader['judge'];
-  readonly newId: () => string;
-}
-
 type Body = Readonly<Record<string, unknown>>;
 
 export async function sendTests(
-  deps: TestDeps,
+  deps: HttpApiDeps,
   { input: { body }, request, tenant }: Call<typeof testReceivers>,
 ): Promise<Output<typeof testReceivers>> {
   const receivers =
@@ -38,7 +34,7 @@ export async function sendTests(
 
 /** Grafana's answer and statuses (docs/spec/alertmanager.md 10.2). */
 export async function testAsGrafana(
-  deps: TestDeps,
+  deps: HttpApiDeps,
   tenant: TenantAlertmanager,
   request: HttpRequest,
 ): Promise<HttpResponse> {
@@ -75,7 +71,7 @@ function namesOf({ receivers }: Body, receiver: number, index: number): object {
 
 function readBody(request: HttpRequest): Body {
   const body = parseJson('test', bodyText(request));
-  if (typeof body === 'object' && body !== null && !Array.isArray(body)) return body as Body;
+  if (isRecord(body)) return body;
   throw new Malformed(422, 601, 'test in body must be of type object');
 }
 
@@ -100,7 +96,7 @@ function chosen({ configuration }: TenantAlertmanager, body: Body): ReceiverConf
 }
 
 async function givenReceivers(
-  { parts, judgeConfiguration }: TestDeps,
+  { parts, judgeConfiguration }: HttpApiDeps,
   { tenant }: TenantAlertmanager,
   { receivers, global }: Body,
 ): Promise<readonly ReceiverConfig[]> {
@@ -122,7 +118,7 @@ async function givenReceivers(
 }
 
 async function tested(
-  { parts, newId }: TestDeps,
+  { parts, newId }: HttpApiDeps,
   { request, tenant }: Pick<Call<typeof testReceivers>, 'request' | 'tenant'>,
   receivers: readonly ReceiverConfig[],
   alert: unknown,

@@ -10,11 +10,11 @@
  */
 import type { JsonValue } from '@tocsin/alerting';
 import type { ClusterPort } from '@tocsin/cluster';
-import { messageOf, type Cancel, type WallMs } from '@tocsin/kernel';
+import { messageOf, type Cancel, type Seams, type WallMs } from '@tocsin/kernel';
 import { formatNanos, instantOf } from '@tocsin/model';
 import { utf8Length } from '@tocsin/wire';
 import { LineOutput, type LineSink } from './line-output.ts';
-import { metricType, type EventOutput, type OutputDeps, type RecordedEvent } from './output.ts';
+import { metricType, type EventOutput, type RecordedEvent } from './output.ts';
 import type { EventData, RecordedType, Recorder } from './recorder.ts';
 import { recorderMetrics as metrics } from './recorder-metrics.ts';
 import { outputSettings, type NatsSettings, type OutputSettings } from './recorder-settings.ts';
@@ -62,7 +62,7 @@ interface Active {
   readonly output: EventOutput;
 }
 
-interface Deps extends OutputDeps {
+interface Deps extends Seams {
   readonly ports: RecorderPorts;
   /** The default is `eventsQueuedMax`. */
   readonly queuedMax?: number;

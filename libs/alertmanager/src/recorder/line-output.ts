@@ -5,15 +5,8 @@
  * written together afterwards. So a slow disk gets fewer and larger writes, and a disk that hangs costs
  * limited memory.
  */
-import { messageOf } from '@tocsin/kernel';
-import {
-  FailureLog,
-  countDelivered,
-  countFailed,
-  type EventOutput,
-  type OutputDeps,
-  type RecordedEvent,
-} from './output.ts';
+import { messageOf, type Seams } from '@tocsin/kernel';
+import { FailureLog, countDelivered, countFailed, type EventOutput, type RecordedEvent } from './output.ts';
 import { recorderMetrics as metrics } from './recorder-metrics.ts';
 import { withinBudget } from './within-budget.ts';
 
@@ -32,14 +25,14 @@ const lineBytesWaitingMax: number = 32 * 1024 * 1024;
 export class LineOutput implements EventOutput {
   readonly name: string;
   readonly #sink: LineSink;
-  readonly #deps: OutputDeps;
+  readonly #deps: Seams;
   readonly #failures: FailureLog;
   #pending: RecordedEvent[] = [];
   #pendingBytes = 0;
   #inWrite = 0;
   #writing: Promise<void> | undefined;
 
-  constructor(name: string, sink: LineSink, deps: OutputDeps) {
+  constructor(name: string, sink: LineSink, deps: Seams) {
     this.name = name;
     this.#sink = sink;
     this.#deps = deps;

@@ -1,4 +1,4 @@
-import type { Logger, Meter, Seams } from '@tocsin/kernel';
+import type { Logger, Meter } from '@tocsin/kernel';
 import { recordedTypes, type RecordedType } from './recorder.ts';
 import { recorderMetrics as metrics } from './recorder-metrics.ts';
 
@@ -23,8 +23,6 @@ export interface EventOutput {
   /** Delivers waiting events within the time limit, then closes the output. Never rejects. */
   close(budgetMs: number): Promise<void>;
 }
-
-export interface OutputDeps extends Seams {}
 
 const METRIC_TYPES: ReadonlyMap<RecordedType, string> = new Map(
   recordedTypes.map((type) => [type, type.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)]),

@@ -7,15 +7,8 @@
  *
  * Several workers can deliver events in a different order. `@timestamp` shows the original one.
  */
-import { backOffMs, inBackground, messageOf, type Cancel } from '@tocsin/kernel';
-import {
-  FailureLog,
-  countDelivered,
-  countFailed,
-  type EventOutput,
-  type OutputDeps,
-  type RecordedEvent,
-} from './output.ts';
+import { backOffMs, inBackground, messageOf, type Cancel, type Seams } from '@tocsin/kernel';
+import { FailureLog, countDelivered, countFailed, type EventOutput, type RecordedEvent } from './output.ts';
 import type { RecordedType } from './recorder.ts';
 import { recorderMetrics as metrics } from './recorder-metrics.ts';
 import type { RequestSettings } from './recorder-settings.ts';
@@ -44,7 +37,7 @@ export class WebhookOutput implements EventOutput {
   readonly name: string;
   readonly #settings: RequestSettings;
   readonly #post: PostEvents;
-  readonly #deps: OutputDeps;
+  readonly #deps: Seams;
   readonly #closeConnection: () => Promise<void>;
   readonly #failures: FailureLog;
   readonly #queue: RecordedEvent[] = [];
@@ -60,7 +53,7 @@ export class WebhookOutput implements EventOutput {
   constructor(
     settings: RequestSettings,
     post: PostEvents,
-    deps: OutputDeps,
+    deps: Seams,
     closeConnection: () => Promise<void> = () => Promise.resolve(),
   ) {
     this.#closeConnection = closeConnection;

@@ -8,7 +8,7 @@ import { whatIf } from './whatif.ts';
 export const whatif: Feature = {
   name: 'whatif',
   routes: (deps) => [
-    handle(postWhatIf, (call) => whatIf(deps, deps.turns, call)),
+    handle(postWhatIf, (call) => whatIf(deps, call)),
     handle(compareSecrets, comparedSecrets),
   ],
 };

@@ -10,7 +10,6 @@ import {
   adminApiPolicy,
   type AlertmanagerParts,
   type CheckedConfiguration,
-  type ConfigurationLoader,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
 import type { postWhatIf, WhatIf, ComparedRouting, TriedAlert } from '@tocsin/api';
@@ -28,16 +27,11 @@ import { errorsOf } from '../api-v2/config-validate.ts';
 import type { Suppressors } from '../explain/suppression.ts';
 import { empty } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
+import type { HttpApiDeps } from '../http/route.ts';
 import { inSlices } from '../http/slices.ts';
-import type { ValidationTurns } from '../http/validation-turns.ts';
 import { RoutingComparison } from './compared-routing.ts';
 import { readQuestion, type Question } from './question.ts';
 import { tryAlert } from './tried-alert.ts';
-
-interface Deps {
-  readonly parts: AlertmanagerParts;
-  readonly judgeConfiguration: ConfigurationLoader['judge'];
-}
 
 interface Context extends Question {
   readonly parts: AlertmanagerParts;
@@ -55,8 +49,7 @@ interface Trial {
 }
 
 export async function whatIf(
-  { judgeConfiguration, parts }: Deps,
-  turns: ValidationTurns,
+  { judgeConfiguration, parts, turns }: HttpApiDeps,
   call: Call<typeof postWhatIf>,
 ): Promise<WhatIf> {
   const { request, tenant } = call;
