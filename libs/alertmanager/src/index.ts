@@ -18,10 +18,15 @@ export { recorderMetrics } from './recorder/recorder-metrics.ts';
 export { replayChange, type ComparisonOptions } from './replay/compare.ts';
 export { loadForReplay, type ReplayConfiguration, type ReplayInput } from './replay/configuration.ts';
 export { analyseNoise, noiseWarmUpMs } from './replay/noise/analyse.ts';
-export type { NoiseFigures, NoiseReport, Remedy } from './replay/noise/report.ts';
 export { replay, type ReplayOptions } from './replay/replay.ts';
 export type { Replay } from './replay/result.ts';
-export { DIFFERENCES, type ReplayReport } from './replay/report.ts';
+export {
+  DIFFERENCES,
+  type NoiseFigures,
+  type NoiseReport,
+  type Remedy,
+  type ReplayReport,
+} from './replay/report.ts';
 export type { ReplayJob, ReplayThread } from './replay/job.ts';
 export { runReplayJob } from './replay/run-job.ts';
 export { latestSent, type SentMessages } from './replay/trust.ts';

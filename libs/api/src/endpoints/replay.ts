@@ -1,4 +1,7 @@
-/** Replays the history of a tenant. Nothing is stored or sent. `docs/reference/replay.md` explains the reports. */
+/**
+ * Replays the history of a tenant. Nothing is stored or sent. `docs/reference/replay.md` explains the reports, which
+ * `tocsin replay -o json` and `tocsin noise -o json` print, too.
+ */
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
@@ -25,26 +28,48 @@ const errors = {
   503: 'Another replay is running, there is too little memory, or the history cannot be read.',
 };
 
+/** The episodes of one rule that have changed in the same way. */
 const changedAlerts = {
   alertname: text,
   severity: text,
   episodes: count,
+  /** The first of them, or the one with the longest delay. */
   example: v.object({ labels, startsAt: time }),
 };
-const shifted = v.array(v.object({ ...changedAlerts, medianMs: number, maxMs: number, isOpenEnded: flag }));
-const messageCounts = v.object({ messages: count, nightInterruptions: count, isUnknown: flag });
+const shifted = v.array(
+  v.object({
+    ...changedAlerts,
+    medianMs: number,
+    maxMs: number,
+    /** Some had not arrived at the end of the period, so the delays are at least this long. */
+    isOpenEnded: flag,
+  }),
+);
+const messageCounts = v.object({
+  messages: count,
+  /** Messages with a firing alert between 22:00 and 08:00. */
+  nightInterruptions: count,
+  /** The counts include escalations, but the source does not say which alerts were acknowledged in time. */
+  isUnknown: flag,
+});
+/** `sent` counts the messages that the ledger has as delivered, and `matched` those that were also replayed. */
 const trustCounts = { sent: count, replayed: count, matched: count };
 const everyReport = {
   source: text,
   from: time,
   to: time,
   timeZone: text,
+  /** What the source does not know. */
   unknown: texts,
+  /** How well the replay of the running configuration matches the ledger. It covers all alerts, whatever the filter. */
   trust: v.exactOptional(
     v.object({
       ...trustCounts,
+      /** This is later than the start of the period if that has too many messages. */
       from: time,
+      /** Only those with a message that does not match, the worst first. */
       receivers: v.array(v.object({ ...trustCounts, receiver: text })),
+      /** Their messages are not in `sent`. */
       missingReplicas: texts,
     }),
   ),
@@ -67,12 +92,16 @@ export const postReplay = {
     ...period,
   }),
   output: v.object({
+    /** The names of the configurations. */
     before: text,
     after: text,
     ...everyReport,
     episodes: count,
+    /** Empty if the replay has found no difference and has left no change unchecked. */
     differences: v.array(word(['lost', 'moved', 'later', 'earlier', 'messages', 'unchecked'])),
+    /** `before` has destinations, each as `receiver (integration address)`. */
     lost: v.array(v.object({ ...changedAlerts, before: texts, reason: text })),
+    /** If an integration was replaced by one of the same type, `settings` are those that differ. */
     moved: v.array(
       v.object({ ...changedAlerts, removed: texts, added: texts, kept: texts, settings: texts }),
     ),
@@ -81,6 +110,7 @@ export const postReplay = {
     receivers: v.array(
       v.object({
         receiver: text,
+        /** The former name, if the same destinations have got a new one. */
         renamedFrom: v.exactOptional(text),
         before: messageCounts,
         after: messageCounts,
@@ -99,14 +129,21 @@ export const postReplay = {
 } satisfies Endpoint;
 export type ShownReplay = TypeOf<typeof postReplay.output>;
 
+/** An interruption is a message with a firing alert. A message counts for each rule and team that it names. */
 const figures = v.object({
+  /** The rule, receiver or team. It is empty for alerts without that label, and for the total. */
   name: text,
   ...messageCounts.entries,
+  /** Monday to Friday, 08:00 to 18:00. */
   workingInterruptions: count,
+  /** Evenings, and weekends by day. */
   betweenInterruptions: count,
   episodes: count,
+  /** Episodes that began at most one hour after the same alert had ended. */
   flaps: count,
+  /** Episodes that ended within 5 minutes without an acknowledgement. */
   shortEpisodes: count,
+  /** It covers the episodes that were in a message or were acknowledged. Times count from their start. */
   acknowledgements: v.nullable(
     v.object({ episodes: count, never: count, ...optionalFields({ medianMs: number, p90Ms: number }) }),
   ),
@@ -125,17 +162,22 @@ export const postNoise = {
   body: v.strictObject(period),
   output: v.object({
     ...everyReport,
+    /** The name of the configuration. All messages are replayed with it; none is taken from a ledger. */
     configuration: text,
     teamLabel: text,
     total: figures,
+    /** These have the noisiest first. `teams` is empty if no alert has the label. */
     rules: v.array(figures),
     receivers: v.array(figures),
     teams: v.array(figures),
+    /** Each is one change, measured against the unchanged configuration, on all alerts whatever the filter. */
     remedies: v.array(
       v.object({
+        /** It is empty if the remedy is for all alerts of the receiver. */
         rule: text,
         receiver: text,
         setting: text,
+        /** These sentences say what it saves, what it costs, and where the YAML belongs. */
         summary: text,
         price: text,
         instruction: text,
@@ -143,17 +185,22 @@ export const postNoise = {
         savedMessages: number,
         savedNightInterruptions: number,
         isUnknown: flag,
+        /** Episodes of which nobody would be notified any more. */
         lost: count,
+        /** Episodes that would reach fewer destinations, but still some. */
         narrowed: count,
+        /** Episodes whose first message would come later, and the longest of these delays. */
         later: count,
         laterMaxMs: number,
       }),
     ),
     unnotified: v.array(v.object({ ...changedAlerts, reason: text })),
+    /** Both are null if unknown, and also with a filter, because they would tell about the other alerts. */
     unusedSilences: v.nullable(
       v.array(v.object({ id: text, matchers: text, createdBy: text, comment: text })),
     ),
     unusedInhibitionRules: v.nullable(v.array(v.object({ name: text, rule: text, reason: text }))),
+    /** The names of the heartbeats, which are left out of all figures. */
     heartbeats: texts,
   }),
   errors,

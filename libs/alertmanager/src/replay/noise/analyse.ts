@@ -22,6 +22,7 @@ import {
 } from '../compare.ts';
 import { loadForReplay, type ReplayConfiguration } from '../configuration.ts';
 import { replay, type ReplayOptions } from '../replay.ts';
+import type { NoiseFigures, NoiseReport, Remedy, UnnotifiedAlerts } from '../report.ts';
 import type { Replay } from '../result.ts';
 import { trustOf } from '../trust.ts';
 import { childRoute, stormDigest, withDistinctDestinations, type Change } from './changes.ts';
@@ -36,7 +37,6 @@ import {
   stormMessagesOf,
   type Candidate,
 } from './remedies.ts';
-import type { NoiseFigures, NoiseReport, Remedy, UnnotifiedAlerts } from './report.ts';
 import { unusedInhibitionRules, unusedSilences } from './unused.ts';
 
 /** The first replay has this share of the progress if remedies follow. */

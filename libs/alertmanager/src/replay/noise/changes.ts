@@ -16,7 +16,7 @@ import type { WrittenConfiguration } from '@tocsin/alertmanager-core';
 import { formatMatcher, formatMatchers, type LabelSet, type MatchType } from '@tocsin/model';
 import { documentOf, type DocMap, type DocNode } from '@tocsin/settings';
 import { loadForReplay, type ReplayConfiguration, type ReplayInput } from '../configuration.ts';
-import type { Remedy } from './report.ts';
+import type { Remedy } from '../report.ts';
 
 export type SettingValue = string | readonly string[];
 

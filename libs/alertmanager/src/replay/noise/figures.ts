@@ -3,8 +3,8 @@ import type { RecordedEpisode } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 import { hoursIn, type Hours } from '../message-counts.ts';
+import type { AcknowledgementTimes, NoiseFigures } from '../report.ts';
 import type { Replay, ReplayedEpisode, ReplayedMessage } from '../result.ts';
-import type { AcknowledgementTimes, NoiseFigures } from './report.ts';
 
 const SHORT_MS = 5 * 60_000;
 /** This is also the longest `resolve_delay`. */

@@ -3,10 +3,9 @@ import { schemaOfType, type ReceiverConfig, type RouteNode } from '@tocsin/alert
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { roughDuration } from '../../explain/words.ts';
-import type { ChangedAlerts, ReplayReport } from '../report.ts';
+import type { ChangedAlerts, Remedy, ReplayReport } from '../report.ts';
 import type { SettingValue } from './changes.ts';
 import { isShort, percentile, weightOf, type Part } from './figures.ts';
-import type { Remedy } from './report.ts';
 
 const MINUTE_MS = 60_000;
 export const REPEAT_INTERVAL_MAX_MS: number = 24 * 60 * MINUTE_MS;

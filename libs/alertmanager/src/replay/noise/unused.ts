@@ -4,8 +4,8 @@
  */
 import { matchesAll, type InhibitRule, type RecordedEpisode, type Recording } from '@tocsin/alerting';
 import { formatMatchers } from '@tocsin/model';
+import type { UnusedInhibitionRule, UnusedSilence } from '../report.ts';
 import { ruleText } from '../unchecked.ts';
-import type { UnusedInhibitionRule, UnusedSilence } from './report.ts';
 
 const between = ({ episodes }: Recording, from: number, to: number): readonly RecordedEpisode[] =>
   episodes.filter(({ endsAt = Infinity, startsAt }) => startsAt <= to && endsAt > from);
