@@ -5,7 +5,7 @@
  *
  * Alerts are added and removed one by one, and only the problems that have changed are summarised again.
  */
-import type { WallMs } from '@tocsin/kernel';
+import { append, type WallMs } from '@tocsin/kernel';
 import { msOf, type Alert, type Fingerprint, type LabelPair, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { problemOf, type AlertGroups, type ProblemGroup } from './problem-key.ts';
@@ -133,10 +133,6 @@ export class ProblemIndex<G extends ProblemGroup> {
     }
     return found;
   }
-}
-
-function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  if (lists.get(key)?.push(value) === undefined) lists.set(key, [value]);
 }
 
 /** Removes a key whose count becomes 0. */

@@ -26,6 +26,7 @@ import {
 } from '@tocsin/model';
 import { isWellFormed } from '@tocsin/wire';
 import {
+  plainMatcher,
   sameMatcherSets,
   silenceState,
   type MatcherSet,
@@ -127,20 +128,13 @@ interface TimedRequest extends SilenceRequest {
 
 type Content = Pick<Silence, 'matcherSets' | 'startsAt' | 'endsAt' | 'createdBy' | 'comment' | 'annotations'>;
 
-const contentOf = ({
-  matcherSets,
-  startsAt,
-  endsAt,
-  createdBy,
-  comment,
-  annotations,
-}: TimedRequest): Content => ({
-  matcherSets: matcherSets.map((set) => set.map(({ name, type, value }) => ({ name, type, value }))),
-  startsAt: inUtc(startsAt),
-  endsAt: inUtc(endsAt),
-  createdBy,
-  comment,
-  annotations,
+const contentOf = (request: TimedRequest): Content => ({
+  matcherSets: request.matcherSets.map((set) => set.map(plainMatcher)),
+  startsAt: inUtc(request.startsAt),
+  endsAt: inUtc(request.endsAt),
+  createdBy: request.createdBy,
+  comment: request.comment,
+  annotations: request.annotations,
 });
 
 // Peers do not store a time zone, so no replica shows one.

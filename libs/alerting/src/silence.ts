@@ -58,18 +58,13 @@ export const formatMatcherSets = (sets: readonly MatcherSet[]): string =>
 
 /** True for the same matchers in the same order. An update in place requires that. */
 export const sameMatcherSets = (left: readonly MatcherSet[], right: readonly MatcherSet[]): boolean =>
-  left.length === right.length &&
-  left.every((set, index) => {
-    const other = right[index];
-    return other !== undefined && sameMatcherSet(set, other);
-  });
+  sameItems(left, right, (one, other) => sameItems(one, other, sameMatcher));
 
-const sameMatcherSet = (left: MatcherSet, right: MatcherSet): boolean =>
-  left.length === right.length &&
-  left.every((matcher, index) => {
-    const other = right[index];
-    return other !== undefined && sameMatcher(matcher, other);
-  });
+const sameItems = <T,>(
+  left: readonly T[],
+  right: readonly T[],
+  isSame: (one: T, other: T) => boolean,
+): boolean => left.length === right.length && left.every((item, index) => isSame(item, right[index] as T));
 
 /** Compares the text: `a=~"b"` and `a="b"` differ although they match the same values. */
 export const sameMatcher = (left: SilenceMatcher, right: SilenceMatcher): boolean =>
@@ -78,3 +73,10 @@ export const sameMatcher = (left: SilenceMatcher, right: SilenceMatcher): boolea
 /** Estimates the memory that a held silence needs. Its texts are also kept encoded, for the store and for peers. */
 export const bytesOfSilence = ({ annotations, bytes, matcherSets }: Silence): number =>
   matcherSets.reduce((sum, set) => sum + 400 * set.length, 1_500 + 4 * bytes.length + 100 * annotations.size);
+
+/** Returns a matcher without its compiled parts, so that it can be stored or sent. */
+export const plainMatcher = ({ name, type, value }: SilenceMatcher): SilenceMatcher => ({
+  name,
+  type,
+  value,
+});

@@ -74,8 +74,6 @@ export async function withDefaultContactPoint(
     textOf(entryOf(route, 'receiver')) === DEFAULT_CONTACT_POINT ||
     itemsOf(entryOf(route, 'routes')).some(isNamedIn);
   if (!isNamedIn(entryOf(document, 'route'))) return { document, warnings: [] };
-  const receiverOf = (within: DocNode, name: string): DocNode | undefined =>
-    itemsOf(entryOf(within, 'receivers')).find((each) => nameOf(each) === name);
   const integrationsOf = (receiver: DocNode | undefined): readonly (readonly [string, DocNode])[] =>
     (receiver?.kind === 'map' ? receiver.entries : [])
       .filter(({ value }) => itemsOf(value).length > 0)
@@ -214,8 +212,6 @@ const uidOf = (integration: DocNode): string => textOf(entryOf(integration, 'uid
  * another name, routes follow it, as in Grafana, and a new receiver keeps settings such as `fallback`.
  */
 export function withContactPoint(document: DocNode, uid: string, point: ContactPoint | undefined): DocNode {
-  const receiverOf = (within: DocNode, name: string): DocNode | undefined =>
-    itemsOf(entryOf(within, 'receivers')).find((each) => nameOf(each) === name);
   const put = (
     within: DocNode,
     name: string,
@@ -300,3 +296,6 @@ function asTexts(node: DocNode): JsonValue {
       ]),
   );
 }
+
+const receiverOf = (document: DocNode, name: string): DocNode | undefined =>
+  itemsOf(entryOf(document, 'receivers')).find((each) => nameOf(each) === name);

@@ -2,6 +2,7 @@
 import type { Matcher } from '@tocsin/model';
 import type { DocMap, DocNode, Position } from '@tocsin/settings';
 import type { Configuration, InhibitRule, RouteNode } from '../configuration.ts';
+import { entryOf, itemsOf, textOf } from '../grafana/nodes.ts';
 
 /** A setting that is valid but does not do what its author wanted. */
 export interface LintFinding {
@@ -62,19 +63,10 @@ export const allMatchers = ({
   })),
 ];
 
-export function valueAt(node: DocNode | undefined, key: string): DocNode | undefined {
-  return node?.kind === 'map' ? node.entries.find((entry) => entry.key === key)?.value : undefined;
-}
+export const itemsAt = (node: DocNode | undefined, key: string): readonly DocNode[] =>
+  itemsOf(entryOf(node, key));
 
-export const itemsAt = (node: DocNode | undefined, key: string): readonly DocNode[] => {
-  const list = valueAt(node, key);
-  return list?.kind === 'list' ? list.items : [];
-};
-
-export const textAt = (node: DocNode | undefined, key: string): string => {
-  const value = valueAt(node, key);
-  return value?.kind === 'scalar' ? value.text : '';
-};
+export const textAt = (node: DocNode | undefined, key: string): string => textOf(entryOf(node, key));
 
 export const mapsIn = (nodes: readonly DocNode[]): readonly DocMap[] =>
   nodes.filter((node) => node.kind === 'map');

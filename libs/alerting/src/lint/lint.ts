@@ -7,10 +7,10 @@
  */
 import type { DocNode } from '@tocsin/settings';
 import type { Configuration, RouteNode } from '../configuration.ts';
+import { entryOf } from '../grafana/nodes.ts';
 import { inhibitionRules } from './inhibition-rules.ts';
 import {
   itemsAt,
-  valueAt,
   type LintContext,
   type LintFinding,
   type LintRule,
@@ -33,7 +33,7 @@ export const lintRules: Readonly<Record<string, LintRule>> = {
 
 /** `configuration` was loaded from `document`. Findings are sorted by position. */
 export function lintConfiguration(configuration: Configuration, document: DocNode): readonly LintFinding[] {
-  const root = written(configuration.route, valueAt(document, 'route') ?? document, 'route', [], [], {
+  const root = written(configuration.route, entryOf(document, 'route') ?? document, 'route', [], [], {
     left: COMPARISONS_MAX,
   });
   const context: LintContext = {

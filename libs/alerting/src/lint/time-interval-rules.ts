@@ -1,6 +1,7 @@
 /** Lint rules about time intervals. */
 import type { DocMap, DocNode } from '@tocsin/settings';
-import { itemsAt, mapsIn, textAt, valueAt, type LintRule } from './lint-rule.ts';
+import { entryOf } from '../grafana/nodes.ts';
+import { itemsAt, mapsIn, textAt, type LintRule } from './lint-rule.ts';
 
 /** The beginning of the examples. */
 const NIGHT = `time_intervals:
@@ -51,7 +52,7 @@ export const timeIntervalRules: Readonly<Record<string, LintRule>> = {
             textAt(time, 'end_time') === '23:59'
               ? [
                   {
-                    at: valueAt(time, 'end_time') ?? time,
+                    at: entryOf(time, 'end_time') ?? time,
                     path: `${path}.time_intervals[${index}].times[${nth}].end_time`,
                     message:
                       'the range ends at the beginning of this minute, so the last minute of the day is left out. Write 24:00 for the end of the day',

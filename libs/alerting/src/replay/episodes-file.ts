@@ -4,6 +4,7 @@
  */
 import { AppError, append, messageOf, type WallMs } from '@tocsin/kernel';
 import { createMatcher, isZeroInstant, LabelSet, msOf, parseInstant, type Matcher } from '@tocsin/model';
+import { plainMatcher } from '../silence.ts';
 import type { RecordedEpisode, RecordedFact, RecordedSilence, Recording } from './recording.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -31,9 +32,7 @@ export function formatEpisodes({ episodes, from, knows, silences, to, warnings }
     warnings,
     silences: silences.map((silence) => ({
       ...silence,
-      matcherSets: silence.matcherSets.map((set) =>
-        set.map(({ name, type, value }) => ({ name, type, value })),
-      ),
+      matcherSets: silence.matcherSets.map((set) => set.map(plainMatcher)),
       startsAt: timeText(silence.startsAt),
       endsAt: timeText(silence.endsAt),
     })),

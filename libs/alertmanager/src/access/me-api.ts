@@ -1,4 +1,5 @@
 /** `GET /api/v2/tocsin/me` says who the caller is and what they may do. It needs no login. */
+import { plainMatcher } from '@tocsin/alerting';
 import type { Me } from '@tocsin/api';
 import {
   grantsWith,
@@ -36,7 +37,7 @@ function rightsIn(tenant: string, grants: readonly Grant[]): Me['rights'] {
   return Object.fromEntries(
     RIGHTS_OF.admin.flatMap((right) => {
       const lists = scopeOf(grantsWith(grants, right, tenant)) ?? [[]];
-      const plain = lists.map((list) => list.map(({ name, type, value }) => ({ name, type, value })));
+      const plain = lists.map((list) => list.map(plainMatcher));
       return plain.length === 0 ? [] : [[right, plain] as const];
     }),
   );

@@ -1,7 +1,7 @@
 /** Which alerts a list shows, and what suppresses each of them now (not at the last flush). */
 import { alertsInOrder, compareForFlush, matchesAll } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import type { WallMs } from '@tocsin/kernel';
+import { append, type WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, type Alert, type Fingerprint, type Matcher } from '@tocsin/model';
 
 /** Firing alerts that match all of `matchers`, sorted by fingerprint. */
@@ -58,11 +58,7 @@ export function membersFor(
   if (candidates.length * 4 > alerts.size) return all;
   const few = new Map<Group, Alert[]>();
   for (const { alert } of candidates) {
-    for (const { group } of dispatcher.sharedGroupsOf(alert.labels.fingerprint)) {
-      const members = few.get(group);
-      if (members === undefined) few.set(group, [alert]);
-      else members.push(alert);
-    }
+    for (const { group } of dispatcher.sharedGroupsOf(alert.labels.fingerprint)) append(few, group, alert);
   }
   return {
     isAny: (group) => few.has(group),

@@ -1,5 +1,5 @@
 /** Remembers which schedulers have sent alerts over gRPC. */
-import type { WallMs } from '@tocsin/kernel';
+import { setNewest, type WallMs } from '@tocsin/kernel';
 
 const KEPT_MS = 3_600_000;
 const SCHEDULERS_MAX = 100;
@@ -9,9 +9,7 @@ export class SeenSchedulers {
   readonly #lastAt = new Map<string, WallMs>();
 
   add(name: string, now: WallMs): void {
-    this.#lastAt.delete(name);
-    this.#lastAt.set(name, now);
-    if (this.#lastAt.size > SCHEDULERS_MAX) this.#lastAt.delete(this.#lastAt.keys().next().value ?? '');
+    setNewest(this.#lastAt, name, now, SCHEDULERS_MAX);
   }
 
   /** Returns those of the last hour. */

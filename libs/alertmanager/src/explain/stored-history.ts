@@ -3,7 +3,7 @@
  * An explanation never fails because of the store: it then says that earlier decisions are unknown.
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { withTimeout, type WallMs } from '@tocsin/kernel';
+import { append, withTimeout, type WallMs } from '@tocsin/kernel';
 import type { DecisionEvent } from '@tocsin/model';
 import { SHARED_RECORD_MS } from '../ledger/decision-history.ts';
 import { isFirstArrival } from '../ledger/read-story.ts';
@@ -98,12 +98,9 @@ function notInMemory(
   until: WallMs,
 ): readonly CountedEvent[] {
   const timesByKey = new Map<string, WallMs[]>();
-  for (const event of recent) {
-    // These events list all alerts of a group, and are never stored.
-    if (event.decision.type === 'flush-due') continue;
-    const key = keyOf(event);
-    timesByKey.set(key, [...(timesByKey.get(key) ?? []), event.at]);
-  }
+  // Events of a due flush list all alerts of a group, and are never stored.
+  for (const event of recent)
+    if (event.decision.type !== 'flush-due') append(timesByKey, keyOf(event), event.at);
   return stored.flatMap((record) => {
     // It is unknown how many of the repeats were before `until`.
     const { at, lastAt = at, times = 1 } = (record.lastAt ?? until) <= until ? record : { at: record.at };

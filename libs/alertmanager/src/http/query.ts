@@ -13,33 +13,30 @@ import {
   type MatcherMode,
 } from '@tocsin/model';
 
-type Mode = MatcherMode;
-
 /** Upstream's words in any case; empty or absent gives the default, anything else is false. */
 export function flag(request: HttpRequest, name: string, byDefault: boolean): boolean {
   const value = last(request, name);
   return value === undefined || value === '' ? byDefault : isTrueWord(value);
 }
 
-export function last(request: HttpRequest, name: string): string | undefined {
-  let found: string | undefined;
-  for (const [key, value] of request.query) if (key === name) found = value;
-  return found;
-}
+export const last = (request: HttpRequest, name: string): string | undefined =>
+  request.query.findLast(([key]) => key === name)?.[1];
 
 export const all = (request: HttpRequest, name: string): string[] =>
   request.query.filter(([key]) => key === name).map(([, value]) => value);
 
 /** Reads the time in the parameter `name`, which may be absent or empty. Throws AppError `invalid`. */
-export function timeOf(name: string, written = ''): WallMs | undefined {
-  if (written === '') return undefined;
+export const timeOf = (name: string, written = ''): WallMs | undefined =>
+  written === '' ? undefined : requiredTime(name, written);
+
+export function requiredTime(name: string, written: string): WallMs {
   const instant = parseInstant(written);
   if (instant !== undefined) return msOf(instant);
   throw unexpected(name, 'RFC 3339 like 2026-11-22T14:05:30Z', written);
 }
 
 /** Each `filter=` holds exactly one matcher. Throws AppError `invalid` with upstream's text. */
-export const filters = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
+export const filters = (request: HttpRequest, mode: MatcherMode): readonly Matcher[] =>
   parseFilter(all(request, 'filter'), mode, 'filter', '');
 
 /** Each matcher of a filter may have to be compared with every alert. */
@@ -48,7 +45,7 @@ const FILTER_MATCHERS_MAX = 100;
 /** Throws AppError `invalid`. The matchers throw like those of `withinWork`. */
 export function parseFilter(
   texts: readonly string[],
-  mode: Mode,
+  mode: MatcherMode,
   field = 'filter',
   prefix?: string,
 ): readonly Matcher[] {
@@ -93,7 +90,7 @@ export interface ReceiverFilter {
   passes(receiver: { readonly name: string; readonly labels: LabelSet }): boolean;
 }
 
-export function receiverFilter(request: HttpRequest, mode: Mode): ReceiverFilter {
+export function receiverFilter(request: HttpRequest, mode: MatcherMode): ReceiverFilter {
   const pattern = last(request, 'receiver') ?? '';
   const regex =
     pattern === ''
@@ -113,12 +110,12 @@ export function receiverFilter(request: HttpRequest, mode: Mode): ReceiverFilter
   };
 }
 
-export const receiverMatchers = (request: HttpRequest, mode: Mode): readonly Matcher[] =>
+export const receiverMatchers = (request: HttpRequest, mode: MatcherMode): readonly Matcher[] =>
   all(request, 'receiver_matchers').map((text) =>
     matcherIn('receiver_matchers', text, mode, 'failed to parse receiver_matchers param: '),
   );
 
 /** Throws like `parseField`. */
-export const matcherIn = (field: string, text: string, mode: Mode, prefix?: string): Matcher =>
+export const matcherIn = (field: string, text: string, mode: MatcherMode, prefix?: string): Matcher =>
   parseField(field, 'a matcher such as severity="critical"', text, () => parseMatcher(text, mode), prefix)
     .matcher;

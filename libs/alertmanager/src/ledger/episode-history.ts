@@ -13,9 +13,11 @@ import {
   episodeOf,
   isReplacedPeriod,
   matchesAll,
+  plainMatcher,
   ROUTE_ANNOTATION,
   type Episode,
   type MatcherSet,
+  type RecordedSilence,
   type Silence,
 } from '@tocsin/alerting';
 import { EPISODES_CUT, type WallMs } from '@tocsin/kernel';
@@ -35,14 +37,9 @@ const SILENCE_LEAD_MS = 24 * 3_600_000;
 
 type Texts = Readonly<Record<string, string>>;
 
-export interface PastSilence {
-  readonly id: string;
+export interface PastSilence extends Omit<RecordedSilence, 'matcherSets'> {
   readonly matcherSets: readonly MatcherSet[];
-  readonly startsAt: WallMs;
-  readonly endsAt: WallMs;
   readonly updatedAt: WallMs;
-  readonly createdBy: string;
-  readonly comment: string;
 }
 
 interface Details {
@@ -244,7 +241,7 @@ function sharingAnnotations(): (stored: Texts) => LabelSet | undefined {
 
 export const pastSilenceOf = (silence: Silence): PastSilence => ({
   id: silence.id,
-  matcherSets: silence.matcherSets.map((set) => set.map(({ name, type, value }) => ({ name, type, value }))),
+  matcherSets: silence.matcherSets.map((set) => set.map(plainMatcher)),
   startsAt: msOf(silence.startsAt),
   endsAt: msOf(silence.endsAt),
   updatedAt: msOf(silence.updatedAt),

@@ -1,4 +1,5 @@
 /** `GET /api/v2/tocsin/notifications/counts`: how many messages people got in each hour. */
+import { plainMatcher } from '@tocsin/alerting';
 import type { PeerRequests, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getMessagesByHour, MessagesByHour } from '@tocsin/api';
 import { isInScope, nextSlice, unexpected, type PlainMatcher, type WallMs } from '@tocsin/kernel';
@@ -89,9 +90,7 @@ export async function messagesByHour(
   const selection =
     scope === undefined && filter.length === 0
       ? null
-      : (scope ?? [[]]).map((list) =>
-          [...list, ...filter].map(({ name, type, value }) => ({ name, type, value })),
-        );
+      : (scope ?? [[]]).map((list) => [...list, ...filter].map(plainMatcher));
   const question = { ...period, selection };
   const [own, others] = await Promise.all([
     ownMessagesByHour.answer(tenant, question, ledger),

@@ -2,7 +2,7 @@
 import { episodeOf, joinedEpisodes, matchesAll, type Episode } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ShownEpisode } from '@tocsin/api';
-import { unexpected, type Timers, type WallMs } from '@tocsin/kernel';
+import { append, unexpected, type Timers, type WallMs } from '@tocsin/kernel';
 import { iso, LabelSet, type Fingerprint } from '@tocsin/model';
 import { timeOf } from '../http/query.ts';
 import { inSlices } from '../http/slices.ts';
@@ -68,10 +68,7 @@ export async function joinedByAlert(
   const byAlert = new Map<Fingerprint, Episode[]>();
   await inSlices(episodes, timers, (episode) => {
     // An end that is posted without a start looks like an episode without length.
-    if (episode.endsAt <= episode.startsAt) return;
-    const known = byAlert.get(episode.fingerprint);
-    if (known === undefined) byAlert.set(episode.fingerprint, [episode]);
-    else known.push(episode);
+    if (episode.endsAt > episode.startsAt) append(byAlert, episode.fingerprint, episode);
   });
   for (const [fingerprint, found] of byAlert)
     if (found.length > 1) byAlert.set(fingerprint, [...joinedEpisodes(found)]);

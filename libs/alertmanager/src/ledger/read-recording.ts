@@ -7,7 +7,7 @@
  * answers. But their histories are nearly equal. So the replica that asks sends a checksum for each hour, and the others
  * answer only for the hours in which they know something else.
  */
-import type { Episode, RecordedSilence, Recording } from '@tocsin/alerting';
+import { plainMatcher, type Episode, type RecordedSilence, type Recording } from '@tocsin/alerting';
 import { ANSWER_CHARS_MAX, type PeerRequests, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { getRecording, ShownEpisode, ShownRecording } from '@tocsin/api';
 import {
@@ -245,7 +245,7 @@ export async function shownRecording(
     episodes: shown,
     silences: silences.map(({ comment, createdBy, endsAt, id, matcherSets, startsAt }) => ({
       id,
-      matcherSets: matcherSets.map((set) => set.map(({ name, type, value }) => ({ name, type, value }))),
+      matcherSets: matcherSets.map((set) => set.map(plainMatcher)),
       startsAt: iso(startsAt),
       endsAt: iso(endsAt),
       createdBy,

@@ -10,30 +10,8 @@ import { iso } from '@tocsin/model';
 export function sentNotifications(attempts: readonly LedgerAttempt[]): readonly SentNotification[] {
   return mergedNotifications(
     attempts.map((one) => {
-      const {
-        at,
-        attempt,
-        error,
-        failure,
-        isRepeat = false,
-        latencyMs,
-        replica,
-        status,
-        statusCode,
-        traceId,
-      } = one;
-      const shown = {
-        at: iso(at),
-        replica,
-        attempt,
-        status,
-        statusCode,
-        latencyMs,
-        failure,
-        error,
-        traceId,
-        isRepeat,
-      };
+      const { at, attempt, error, failure, latencyMs, replica, status, statusCode, traceId } = one;
+      const shown = { at: iso(at), replica, attempt, status, statusCode, latencyMs, failure, error, traceId };
       return {
         id: one.notificationId,
         receiver: one.receiver,
@@ -46,7 +24,7 @@ export function sentNotifications(attempts: readonly LedgerAttempt[]): readonly 
         resolved: one.resolved,
         fingerprints: one.fingerprints,
         digestOf: one.digestOf ?? null,
-        attempts: [shown],
+        attempts: [{ ...shown, isRepeat: one.isRepeat ?? false }],
       };
     }),
   );

@@ -1,5 +1,5 @@
 /** Parses the texts in the bodies of Tocsin's own routes for silences. Every error names the field. */
-import type { MatcherSet, SilenceRequest } from '@tocsin/alerting';
+import { plainMatcher, type MatcherSet, type SilenceRequest } from '@tocsin/alerting';
 import type { Input, postSilences } from '@tocsin/api';
 import { parseField, unexpected } from '@tocsin/kernel';
 import {
@@ -41,9 +41,7 @@ export function matcherSetsOf(
   const texts = [matchers].flat();
   if (texts.length === 0 || texts.length > max)
     throw unexpected('matchers', `a list of 1 to ${max} texts`, texts);
-  return texts.map((text) =>
-    matcherSetOf(text, mode).map(({ name, type, value }) => ({ name, type, value })),
-  );
+  return texts.map((text) => matcherSetOf(text, mode).map(plainMatcher));
 }
 
 /** Throws AppError `invalid`, which names the field `matchers`. */

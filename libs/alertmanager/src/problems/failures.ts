@@ -9,7 +9,7 @@
 import type { NflogEntry } from '@tocsin/alerting';
 import { TenantStates, type Group, type Hooks, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ReceiverHealth } from '@tocsin/api';
-import { dropOldest, withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
+import { append, dropOldest, withTimeout, type MonoMs, type WallMs } from '@tocsin/kernel';
 import { isSameReceiver, msOf, type ReceiverRef } from '@tocsin/model';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
 import { callOthers, type PeerMethod } from '../http/peers.ts';
@@ -35,7 +35,7 @@ interface FailedAttempt extends Failure {
   readonly at: WallMs;
 }
 
-type ByGroup = Map<string, readonly FailedAttempt[]>;
+type ByGroup = Map<string, FailedAttempt[]>;
 type Cluster = Pick<HttpApiDeps, 'parts' | 'peerRequests'>;
 
 export const failureStates: TenantStates<Failures> = new TenantStates();
@@ -139,8 +139,7 @@ export class Failures {
       }),
       callOthers(cluster.peerRequests, tenant.tenant, listFailures, null).then(({ answers }) => {
         this.#ofOthers = new Map();
-        for (const each of answers.flat())
-          this.#ofOthers.set(each.groupKey, [...(this.#ofOthers.get(each.groupKey) ?? []), each]);
+        for (const each of answers.flat()) append(this.#ofOthers, each.groupKey, each);
       }),
     ]);
   }

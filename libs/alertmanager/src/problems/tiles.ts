@@ -11,7 +11,7 @@ import {
   type Problem,
 } from '@tocsin/alerting';
 import type { Tile } from '@tocsin/api';
-import type { WallMs } from '@tocsin/kernel';
+import { append, type WallMs } from '@tocsin/kernel';
 import { iso, type Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { perProblem, type AckSource } from '../acks/per-problem.ts';
@@ -48,13 +48,8 @@ export function tilesOf(
   now: WallMs,
 ): readonly Tile[] {
   const byValue = new Map<string, Part[]>();
-  for (const problem of problems) {
-    for (const [value, part] of partsOf(tenant, problem, now, label)) {
-      const parts = byValue.get(value) ?? [];
-      byValue.set(value, parts);
-      parts.push(part);
-    }
-  }
+  for (const problem of problems)
+    for (const [value, part] of partsOf(tenant, problem, now, label)) append(byValue, value, part);
   const orderOf = ({ worst }: Tile): number =>
     ['critical', 'warning', 'info', undefined].indexOf(worst?.urgency);
   return Array.from(byValue, ([value, parts]) => tileOf(value, parts))

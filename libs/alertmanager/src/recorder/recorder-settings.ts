@@ -4,7 +4,7 @@
  */
 import type { JsonValue } from '@tocsin/alerting';
 import { AppError } from '@tocsin/kernel';
-import { parseDuration } from '@tocsin/settings';
+import { isRecord, parseDuration } from '@tocsin/settings';
 
 export type OutputSettings = StdoutSettings | FileSettings | WebhookSettings | NatsSettings;
 
@@ -107,11 +107,8 @@ function webhookSettings(output: JsonValue, index: number): WebhookSettings {
   };
 }
 
-const isObject = (value: JsonValue): value is { readonly [key: string]: JsonValue } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const fieldOf = (value: JsonValue, key: string): JsonValue | undefined =>
-  isObject(value) ? value[key] : undefined;
+  isRecord(value) ? value[key] : undefined;
 
 function listOf(value: JsonValue, key: string): readonly JsonValue[] {
   const list = fieldOf(value, key);

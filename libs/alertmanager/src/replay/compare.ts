@@ -13,11 +13,11 @@ import {
   type ReplayDestination,
   type Sameness,
 } from '@tocsin/alerting';
-import { urgencyOf } from '@tocsin/alertmanager-core';
 import { AppError, append } from '@tocsin/kernel';
 import { iso, type LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
+import { rankOf } from '../http/urgency.ts';
 import { incomparable } from './changed-settings.ts';
 import type { ReplayConfiguration } from './configuration.ts';
 import { compareMessages, type Side } from './message-counts.ts';
@@ -36,7 +36,6 @@ import { trustOf, type SentMessages } from './trust.ts';
 import { uncheckedChanges, type ChangedEpisode, type RuleChange } from './unchecked.ts';
 
 export const FACTS: readonly RecordedFact[] = ['annotations', 'silences', 'acknowledgements'];
-const URGENCIES = ['severe', 'worth', ''];
 
 export interface ComparisonOptions extends ReplayOptions {
   readonly before: ReplayConfiguration;
@@ -346,9 +345,11 @@ export function worstFirst<Row extends ChangedAlerts>(
   rows: readonly Row[],
   sizeOf: (row: Row) => number,
 ): readonly Row[] {
-  const rankOf = ({ severity }: Row): number => URGENCIES.indexOf(urgencyOf(severity));
   return rows.toSorted(
-    (a, b) => rankOf(a) - rankOf(b) || sizeOf(b) - sizeOf(a) || compareUtf8(a.alertname, b.alertname),
+    (a, b) =>
+      rankOf(a.severity) - rankOf(b.severity) ||
+      sizeOf(b) - sizeOf(a) ||
+      compareUtf8(a.alertname, b.alertname),
   );
 }
 

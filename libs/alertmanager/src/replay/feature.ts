@@ -6,7 +6,7 @@
  *
  * Why: docs/adr/0177-the-console-replays-in-a-thread.md
  */
-import { settingNumbersOf, type Recording } from '@tocsin/alerting';
+import { plainMatcher, settingNumbersOf, type Recording } from '@tocsin/alerting';
 import {
   getNotifications,
   NOTIFICATIONS_MAX,
@@ -27,7 +27,7 @@ import { notificationPage } from '../ledger/notifications-api.ts';
 import type { Period } from '../ledger/own-episodes.ts';
 import { readRecording } from '../ledger/read-recording.ts';
 import { warmUpOf } from './configuration.ts';
-import type { ChangeTask, PlainMatchers, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
+import type { ChangeTask, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
 import { REPEAT_INTERVAL_MAX_MS } from './noise/remedies.ts';
 import { latestSent, type SentMessages } from './trust.ts';
 
@@ -121,9 +121,6 @@ function checkTimeZone(name: string): void {
   }
 }
 
-const plainMatchers = (sets: PlainMatchers): PlainMatchers =>
-  sets.map((set) => set.map(({ name, type, value }) => ({ name, type, value })));
-
 async function plainRecording(recording: Recording, timers: Timers): Promise<PlainRecording> {
   const episodes: PlainRecording['episodes'][number][] = [];
   await inSlices(recording.episodes, timers, (each) => {
@@ -133,7 +130,7 @@ async function plainRecording(recording: Recording, timers: Timers): Promise<Pla
   });
   const silences = recording.silences.map((each) => ({
     ...each,
-    matcherSets: plainMatchers(each.matcherSets),
+    matcherSets: each.matcherSets.map((set) => set.map(plainMatcher)),
   }));
   return { ...recording, episodes, silences };
 }

@@ -1,12 +1,17 @@
 /** What a replica hands to the thread that replays. It is plain data, and contains no secret. */
-import type { RecordedEpisode, RecordedSilence, Recording, SettingNumbers } from '@tocsin/alerting';
+import type {
+  MatcherSet,
+  RecordedEpisode,
+  RecordedSilence,
+  Recording,
+  SettingNumbers,
+} from '@tocsin/alerting';
 import type { TemplateFile } from '@tocsin/alertmanager-core';
 import type { Input, postReplay } from '@tocsin/api';
-import type { LabelSet, Matcher, MatcherMode } from '@tocsin/model';
+import type { LabelSet, MatcherMode } from '@tocsin/model';
 import type { SentMessages } from './trust.ts';
 
 type Pairs = LabelSet['pairs'];
-export type PlainMatchers = readonly (readonly Pick<Matcher, 'name' | 'type' | 'value'>[])[];
 
 export interface PlainRecording extends Omit<Recording, 'episodes' | 'silences'> {
   readonly episodes: readonly (Omit<RecordedEpisode, 'labels' | 'annotations'> & {
@@ -14,7 +19,7 @@ export interface PlainRecording extends Omit<Recording, 'episodes' | 'silences'>
     readonly annotations: Pairs | undefined;
   })[];
   readonly silences: readonly (Omit<RecordedSilence, 'matcherSets'> & {
-    readonly matcherSets: PlainMatchers;
+    readonly matcherSets: readonly MatcherSet[];
   })[];
 }
 

@@ -4,6 +4,7 @@ import {
   withMuteTiming,
   withNumberedSecrets,
   type Configuration,
+  type MatcherSet,
   type Recording,
 } from '@tocsin/alerting';
 import { checkApiLimits } from '@tocsin/alertmanager-core';
@@ -14,7 +15,7 @@ import type { DocNode, ReadDocument } from '@tocsin/settings';
 import { withTemplate, withWrittenPart } from '../routing/parts.ts';
 import { replayChange } from './compare.ts';
 import { loadForReplay, type ReplayConfiguration } from './configuration.ts';
-import type { ChangeTask, PlainMatchers, PlainRecording, ReplayJob } from './job.ts';
+import type { ChangeTask, PlainRecording, ReplayJob } from './job.ts';
 import { analyseNoise } from './noise/analyse.ts';
 import type { ReplayOptions } from './replay.ts';
 
@@ -111,7 +112,7 @@ function changedIn(
   };
 }
 
-const matchersOf = (sets: PlainMatchers): readonly (readonly Matcher[])[] =>
+const matchersOf = (sets: readonly MatcherSet[]): readonly (readonly Matcher[])[] =>
   sets.map((set) => set.map(({ name, type, value }) => createMatcher(name, type, value)));
 
 const recordingOf = ({ episodes, silences, ...rest }: PlainRecording): Recording => ({

@@ -35,10 +35,6 @@ export class ContactPointBook implements Book {
     return this.#unreadable;
   }
 
-  point(uid: string): ContactPoint | undefined {
-    return this.#points.get(uid);
-  }
-
   /** Returns the text for the store. */
   textOf({ uid, settings, ...point }: ContactPoint): string {
     const stored: StoredPoint = { ...point, settings: this.#box.seal(JSON.stringify(settings), uid) };

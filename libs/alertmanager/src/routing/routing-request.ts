@@ -15,7 +15,7 @@ import {
   type HttpResponse,
   type RouteAccess,
 } from '@tocsin/kernel';
-import { documentOf, formatDocument, type DocNode, type DocumentError } from '@tocsin/settings';
+import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError } from '@tocsin/settings';
 import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
 import type { Answer, HttpApiDeps, OtherRoute } from '../http/route.ts';
 import type { ContactPoints } from './contact-points.ts';
@@ -286,6 +286,6 @@ function requireShortTexts(fields: object, path: readonly string[]): void {
 }
 
 function objectOf(name: string, value: unknown): Fields {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
+  if (isRecord(value)) return value;
   throw unexpected(name, 'an object', value);
 }

@@ -1,3 +1,5 @@
+import { isRecord } from '@tocsin/settings';
+
 /**
  * Checks a value against the part of JSON Schema that the OpenAPI document uses. An unknown keyword is
  * reported as an error.
@@ -30,16 +32,13 @@ const FORMATS: ReadonlyMap<string, RegExp> = new Map([
   ['uuid', /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/],
 ]);
 
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Returns all errors with their paths. `components` are the schemas that `$ref` refers to. */
 export function schemaErrors(schema: Json, value: unknown, components: Json, at = '$'): readonly string[] {
   const unknown = Object.keys(schema).filter((key) => !KNOWN.has(key));
   if (unknown.length > 0) return [`${at}: the schema uses ${unknown.join(', ')}`];
   if (typeof schema['$ref'] === 'string') {
     const target = components[schema['$ref'].replace('#/components/schemas/', '')];
-    return isObject(target)
+    return isRecord(target)
       ? schemaErrors(target, value, components, at)
       : [`${at}: ${schema['$ref']} leads nowhere`];
   }
@@ -52,7 +51,7 @@ export function schemaErrors(schema: Json, value: unknown, components: Json, at 
     case undefined:
       return [];
     case 'object':
-      return isObject(value) ? objectErrors(schema, value, components, at) : [`${at}: expected an object`];
+      return isRecord(value) ? objectErrors(schema, value, components, at) : [`${at}: expected an object`];
     case 'array':
       return Array.isArray(value) ? arrayErrors(schema, value, components, at) : [`${at}: expected a list`];
     case 'string':
@@ -73,14 +72,14 @@ export function schemaErrors(schema: Json, value: unknown, components: Json, at 
 }
 
 function objectErrors(schema: Json, value: Json, components: Json, at: string): readonly string[] {
-  const properties = isObject(schema['properties']) ? schema['properties'] : {};
+  const properties = isRecord(schema['properties']) ? schema['properties'] : {};
   const required = Array.isArray(schema['required']) ? (schema['required'] as string[]) : [];
   const rest = schema['additionalProperties'];
   return [
     ...required.filter((name) => !Object.hasOwn(value, name)).map((name) => `${at}.${name}: missing`),
     ...Object.entries(value).flatMap(([name, each]) => {
       const own = Object.hasOwn(properties, name) ? properties[name] : rest;
-      return isObject(own) ? schemaErrors(own, each, components, `${at}.${name}`) : [];
+      return isRecord(own) ? schemaErrors(own, each, components, `${at}.${name}`) : [];
     }),
   ];
 }
@@ -95,7 +94,7 @@ function arrayErrors(
   return [
     ...(value.length < Number(minItems) ? [`${at}: fewer than ${String(minItems)} items`] : []),
     ...(value.length > Number(maxItems) ? [`${at}: more than ${String(maxItems)} items`] : []),
-    ...(isObject(items)
+    ...(isRecord(items)
       ? value.flatMap((each, index) => schemaErrors(items, each, components, `${at}[${index}]`))
       : [`${at}: the schema has no items`]),
   ];

@@ -1,10 +1,11 @@
 /** Reads the body of `POST /api/v2/tocsin/whatif`. */
 import type { postWhatIf } from '@tocsin/api';
 import { unexpected, type WallMs } from '@tocsin/kernel';
-import { LabelSet, goQuote, msOf, parseInstant, type Matcher, type MatcherMode } from '@tocsin/model';
+import { LabelSet, goQuote, type Matcher, type MatcherMode } from '@tocsin/model';
+import { isRecord } from '@tocsin/settings';
 import { validateBytesMax } from '../api-v2/config-validate.ts';
 import type { Call } from '../http/handle.ts';
-import { parseFilter } from '../http/query.ts';
+import { parseFilter, requiredTime } from '../http/query.ts';
 import { labelsOf } from '../explain/target.ts';
 
 export interface Question {
@@ -14,9 +15,6 @@ export interface Question {
   readonly filter: readonly Matcher[] | undefined;
   readonly at: WallMs | undefined;
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Throws AppError `invalid`, which names the field. */
 export function readQuestion(
@@ -33,12 +31,12 @@ export function readQuestion(
     labels: labels === undefined ? undefined : readLabels(labels, mode),
     annotations: annotations === undefined ? undefined : LabelSet.of(readPairs('annotations', annotations)),
     filter: filter === undefined ? undefined : parseFilter(filter, mode),
-    at: at === undefined ? undefined : readTime(at),
+    at: at === undefined ? undefined : requiredTime('at', at),
   };
 }
 
 function readPairs(field: string, value: unknown): readonly (readonly [string, string])[] {
-  if (!isObject(value)) throw unexpected(field, 'an object like {"team": "search"}', value);
+  if (!isRecord(value)) throw unexpected(field, 'an object like {"team": "search"}', value);
   return Object.entries(value).map(([name, text]) => {
     if (typeof text !== 'string') throw unexpected(`${field}.${name}`, 'a string', text);
     return [name, text];
@@ -51,10 +49,4 @@ function readLabels(value: unknown, mode: MatcherMode): LabelSet {
     ([name, text]) => `${/^\w+$/.test(name) ? name : goQuote(name)}=${goQuote(text)}`,
   );
   return labelsOf(written, mode);
-}
-
-function readTime(value: string): WallMs {
-  const instant = parseInstant(value);
-  if (instant === undefined) throw unexpected('at', 'RFC 3339 like 2026-11-22T14:05:30Z', value);
-  return msOf(instant);
 }

@@ -1,5 +1,6 @@
 /** Guesses which settings could calm a rule, and describes what the replay of such a change has found. */
 import { schemaOfType, type ReceiverConfig, type RouteNode } from '@tocsin/alerting';
+import { counted } from '@tocsin/cluster';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { roughDuration } from '../../explain/words.ts';
@@ -112,7 +113,6 @@ function coarserGroups({ episodes }: Part, { groupBy }: RouteNode): readonly (re
     .map((dropped) => names.filter((name) => !varying.slice(0, dropped).includes(name)));
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 const episodesIn = (rows: readonly ChangedAlerts[]): number =>
   rows.reduce((sum, { episodes }) => sum + episodes, 0);
 
