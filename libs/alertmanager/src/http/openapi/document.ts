@@ -10,12 +10,10 @@ import {
 } from '@tocsin/kernel';
 import type { V2Route } from '../route.ts';
 import { ref } from './building-blocks.ts';
-import { operations } from './operations.ts';
+import { operations, type Operation } from './operations.ts';
 import { schemas } from './schemas.ts';
 
-interface Described {
-  readonly responses: Readonly<Record<string, object>>;
-}
+type Described = Pick<Operation, 'responses'>;
 
 /** The errors of our own endpoints have one form, whichever the description of an operation names. */
 function withOwnErrors(operation: Described): Described {

@@ -16,7 +16,6 @@ import {
   ref,
   refused,
 } from './building-blocks.ts';
-import type { Operation } from './types.ts';
 
 const alertParameters = parametersOf(alertSelection);
 const flag = (name: string, description: string): object => ({
@@ -31,6 +30,11 @@ const silenceId = {
   required: true,
   schema: { type: 'string', format: 'uuid' },
 };
+
+export interface Operation {
+  readonly responses: Readonly<Record<string, object>>;
+  readonly [field: string]: unknown;
+}
 
 /** By path below `/api/v2/`, then by method. */
 export const operations: Readonly<Record<string, Readonly<Record<string, Operation>>>> = {

@@ -1,8 +1,7 @@
 /** Schemas of API v2 (docs/spec/alertmanager.md 7.1) that `libs/api` does not declare. */
 import { count, flag, listOf, object, ref, text, texts, time } from './building-blocks.ts';
-import type { Schema } from './types.ts';
 
-export const schemas: Readonly<Record<string, Schema>> = {
+export const schemas: Readonly<Record<string, object>> = {
   LabelSet: { type: 'object', additionalProperties: text },
   Refusal: { type: 'string', description: 'What the handler refuses, in words.' },
   Malformed: object(
