@@ -6,7 +6,7 @@ import parser from '@typescript-eslint/parser';
 const below = {
   kernel: ['layer:kernel'],
   contract: ['layer:kernel', 'layer:contract'],
-  domain: ['layer:kernel', 'layer:domain'],
+  domain: ['layer:kernel', 'layer:domain', 'layer:endpoint'],
   endpoint: ['layer:kernel'],
   client: ['layer:kernel', 'layer:domain'],
   service: ['layer:kernel', 'layer:contract', 'layer:domain', 'layer:endpoint', 'layer:client'],

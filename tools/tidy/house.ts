@@ -29,7 +29,7 @@ type Layer = (typeof layers)[number];
 export const mayImport: Readonly<Record<Layer, readonly Layer[]>> = {
   kernel: ['kernel'],
   contract: ['kernel', 'contract'],
-  domain: ['kernel', 'domain'],
+  domain: ['kernel', 'domain', 'endpoint'],
   endpoint: ['kernel'],
   client: ['kernel', 'domain'],
   service: ['kernel', 'contract', 'domain', 'endpoint', 'client'],

@@ -42,6 +42,12 @@ function importSin(
   const name = packageNameOf(specifier);
   const other = byName.get(name);
   if (other !== undefined) {
+    if (
+      own.layer === 'domain' &&
+      other.layer === 'endpoint' &&
+      /^import (?!type )[^;]*'@tocsin\/api'/m.test(file.text)
+    )
+      return `layer domain may only import types from ${other.name}; write "import type"`;
     if (other === own || mayImport[own.layer].includes(other.layer)) return undefined;
     return `layer ${own.layer} must not import ${other.name} of layer ${other.layer}`;
   }

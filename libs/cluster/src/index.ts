@@ -14,7 +14,6 @@ export type { ReplicaStatus } from './channel/envelope.ts';
 export { noLeases } from './lease/leases.ts';
 export type { Holder, LeaseKey, Leases } from './lease/leases.ts';
 export { checkNames, checks, findingsOf, lastingLines, shortened } from './doctor/checks.ts';
-export type { CheckName } from './doctor/check-name.ts';
 export { diagnose } from './doctor/diagnose.ts';
 export type { DiagnoseDeps, Diagnosis, FreshReport, Server, Servers } from './doctor/diagnose.ts';
 export { counted } from './doctor/scene.ts';

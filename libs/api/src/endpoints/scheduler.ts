@@ -8,7 +8,6 @@ import { getEvents } from './replica.ts';
 const likePrometheus = <E extends v.ObjectEntries>(data: E) =>
   v.object({ status: text, data: v.object(data) });
 
-/** `SchedulerReport` in `libs/cluster` explains the fields, and the compiler compares both. */
 export const getSchedulerStatus = {
   ...reading,
   id: 'getSchedulerStatus',
@@ -17,18 +16,28 @@ export const getSchedulerStatus = {
   output: v.object({
     name: text,
     isReady: flag,
+    /** Number of rules that the caller may see. */
     rules: count,
+    /** Errors in rule files, and why the last reload has failed. */
     invalidFiles: texts,
+    /** Rules whose last evaluation has failed, one line each. */
     failingRules: texts,
+    /** `isUntried` means that the protocol has no probe, and no alert was sent yet. */
     alertmanagers: v.array(
       v.object({ address: text, ...optionalFields({ error: text, isUntried: v.literal(true) }) }),
     ),
     ...optionalFields({
+      /** False if evaluation is switched off. */
       isEvaluating: flag,
+      /** Equal on schedulers with the same rules. */
       rulesHash: text,
+      /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
       unknownRouting: texts,
+      /** Data sources whose user may write, or whose rights could not be checked, one line each. */
       writableSources: texts,
+      /** Why the database accepts no writes. Absent if it does, or if there is none. */
       databaseTrouble: text,
+      /** The caller may see only some rules. */
       isLimited: v.literal(true),
     }),
   }),

@@ -16,7 +16,6 @@ import {
   observationsByCell,
   unreachableCells,
 } from './cells.ts';
-import type { CheckName } from './check-name.ts';
 import {
   differing,
   differingAlerts,
@@ -27,6 +26,7 @@ import {
   skewsOf,
 } from './comparisons.ts';
 import type {
+  CheckName,
   Examination,
   Finding,
   Observations,
@@ -637,7 +637,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
 };
 
-export const checkNames: readonly CheckName[] = Object.keys(checks) as CheckName[];
+export const checkNames: readonly CheckName[] = Object.keys(checks);
 
 /** Returns the most serious causes first, and nothing for a healthy cluster. */
 export function findingsOf(observations: Observations): readonly Finding[] {
@@ -645,8 +645,7 @@ export function findingsOf(observations: Observations): readonly Finding[] {
   const ofCells = observationsByCell(observations).map((cell) =>
     detectAll(cell === observations ? whole : new Scene(cell), whole),
   );
-  return checkNames.flatMap((check) => {
-    const { severity, fix } = checks[check];
+  return Object.entries(checks).flatMap(([check, { severity, fix }]) => {
     const seen = unique(ofCells.flatMap((lines) => lines.get(check) ?? []));
     return seen.length === 0 ? [] : [{ check, severity, seen: shortened(seen), fix }];
   });
@@ -655,8 +654,7 @@ export function findingsOf(observations: Observations): readonly Finding[] {
 function detectAll(cell: Scene, whole: Scene): ReadonlyMap<CheckName, readonly string[]> {
   const found = new Map<CheckName, readonly string[]>();
   let isExplained = false;
-  for (const check of checkNames) {
-    const { isAcrossCells, isSplitting, isSymptom, unless, detect } = checks[check];
+  for (const [check, { isAcrossCells, isSplitting, isSymptom, unless, detect }] of Object.entries(checks)) {
     if (unless?.some((cause) => found.has(cause))) continue;
     if (isSymptom === true && isExplained) continue;
     const seen = detect(isAcrossCells ? whole : cell);
@@ -685,7 +683,7 @@ export function lastingLines({ check, seen }: Finding, earlier: readonly Finding
   if (before === undefined) return [];
   const addressIn = (line: string): string | undefined => /[\w.\]-]+:\d+/.exec(line)?.[0];
   const addresses = new Set(before.map(addressIn));
-  return checks[check].isTransient === 'by-address'
+  return checks[check]?.isTransient === 'by-address'
     ? seen.filter((line) => addresses.has(addressIn(line)))
     : seen;
 }
@@ -784,7 +782,7 @@ const ofTenants = (
 const labelOf = ({ observer }: ObservedAddress): string => observer.examination.label;
 
 /** Reads a setting of each replica, by name. The machine that runs `tocsin doctor` has none. */
-const settingOf = <T>({ observers }: Scene, read: (examination: Examination) => T): ReadonlyMap<string, T> =>
+const settingOf = <T,>({ observers }: Scene, read: (examination: Examination) => T): ReadonlyMap<string, T> =>
   new Map(
     observers.filter(({ name }) => name !== '').map(({ name, examination }) => [name, read(examination)]),
   );

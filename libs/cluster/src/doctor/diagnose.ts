@@ -71,7 +71,7 @@ export interface Diagnosis extends Observations, Coverage {
 const PAUSE_MS = 1000;
 
 const isProblem = ({ severity }: Finding): boolean => severity !== 'notice';
-const isTransient = ({ check }: Finding): boolean => checks[check].isTransient !== undefined;
+const isTransient = ({ check }: Finding): boolean => checks[check]?.isTransient !== undefined;
 
 /** Rejects only if `servers` or `examine` rejects. */
 export async function diagnose(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Diagnosis> {
@@ -112,7 +112,7 @@ const lasting = (found: readonly Finding[], earlier: readonly Finding[]): readon
 async function observe(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Observations> {
   const servers = await deps.servers();
   const unanswered: Unanswered[] = [];
-  const askAll = async <T>(kind: Unanswered['kind'], all: readonly Server<T>[]): Promise<readonly T[]> => {
+  const askAll = async <T,>(kind: Unanswered['kind'], all: readonly Server<T>[]): Promise<readonly T[]> => {
     const answers = await Promise.all(
       all.map(async (server) => {
         try {
