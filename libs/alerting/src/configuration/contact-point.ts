@@ -16,7 +16,7 @@ import {
 import { readContactPointSettings, readIntegration } from '../integrations/read-integration.ts';
 import type { IntegrationConfig } from '../configuration.ts';
 import type { GlobalConfig } from './global.ts';
-import { readBoolean, readText, setField, type ReadingContext } from './reading.ts';
+import { readBoolean, readItems, readText, type ReadingContext } from './reading.ts';
 import { filesIn, REDACTED, Secret, settingMap, toJson, type SettingMap } from './setting.ts';
 
 export const CONTACT_POINT_KEY = 'grafana_managed_receiver_configs';
@@ -51,7 +51,7 @@ export function readContactPoint(
 ): ReadContactPoint {
   const integrations: IntegrationConfig[] = [];
   const rendered: SettingMap[] = [];
-  for (const [position, entry] of (setField(list)?.items() ?? []).entries()) {
+  for (const [position, entry] of readItems(list).entries()) {
     const read = readEntry(entry, global, context);
     if (read === undefined) continue;
     // Like Grafana, we count each type separately.

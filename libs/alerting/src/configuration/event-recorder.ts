@@ -8,6 +8,7 @@ import {
   readCount,
   readDurationText,
   readFile,
+  readItems,
   readSecretUrl,
   readStrings,
   readText,
@@ -122,7 +123,7 @@ function readKafkaOutput(field: Field, context: ReadingContext): SettingMap {
 function readNatsOutput(field: Field, context: ReadingContext): SettingMap {
   const keys = ['servers', 'subject', 'credentials_file', 'timeout', 'max_retries', 'retry_backoff'] as const;
   const fields = field.object(keys) ?? {};
-  const servers = setField(fields.servers)?.items() ?? [];
+  const servers = readItems(fields.servers);
   if (servers.length === 0)
     field.fail('event_recorder nats output requires servers, such as nats://host:4222');
   for (const server of servers) server.parsed(checkNatsUrl);

@@ -17,7 +17,7 @@ import type { Configuration } from '../configuration.ts';
 import { readEventRecorder } from './event-recorder.ts';
 import { readGlobal } from './global.ts';
 import { readInhibitRule } from './inhibit-rules.ts';
-import { readStrings, setField, type ReadingContext } from './reading.ts';
+import { readItems, readStrings, setField, type ReadingContext } from './reading.ts';
 import { checkFallbacks, readReceiver, type ReadReceiver } from './receivers.ts';
 import {
   checkReferences,
@@ -96,10 +96,8 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
 
   const global = readGlobal(fields.global, context);
   const route = readRoot(root, fields.route, context);
-  const rules = (setField(fields.inhibit_rules)?.items() ?? []).map((rule) => readInhibitRule(rule, context));
-  const receivers = (setField(fields.receivers)?.items() ?? []).map((receiver) =>
-    readReceiver(receiver, global, context),
-  );
+  const rules = readItems(fields.inhibit_rules).map((rule) => readInhibitRule(rule, context));
+  const receivers = readItems(fields.receivers).map((receiver) => readReceiver(receiver, global, context));
   const receiverNames = checkUniqueNames(fields.receivers, receivers);
   checkFallbacks(receivers);
   const intervalNames = new Set<string>();
@@ -108,7 +106,7 @@ function readConfiguration(document: DocNode, rawText: string, options: LoadOpti
   const templates = (readStrings(fields.templates) ?? []).filter((glob) => glob !== '');
   const tracing = readTracing(fields.tracing, context);
   const eventRecorder = readEventRecorder(fields.event_recorder, context);
-  const watchdogs = (setField(fields.watchdogs)?.items() ?? []).map((each) => readWatchdog(each, context));
+  const watchdogs = readItems(fields.watchdogs).map((each) => readWatchdog(each, context));
   if (route !== undefined) checkReferences(route, receiverNames, intervalNames);
   errors.throwIfAny();
   assert(route !== undefined, 'a missing route is an error');

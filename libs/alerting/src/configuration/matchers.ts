@@ -8,25 +8,21 @@ import {
   type Matcher,
 } from '@tocsin/model';
 import type { Field } from '@tocsin/settings';
-import { setField, type ReadingContext } from './reading.ts';
+import { readItems, setField, type ReadingContext } from './reading.ts';
 import { settingMap, type Setting } from './setting.ts';
 
 /** The three forms have different field names in routes and in rules. */
 interface MatcherFields {
   readonly matchers: Field | undefined;
-  readonly match: Field | undefined;
-  readonly matchRe: Field | undefined;
+  readonly match?: Field | undefined;
+  readonly matchRe?: Field | undefined;
 }
 
 export interface ReadMatchers {
   /** The matchers of all three forms, in canonical order. */
   readonly matchers: readonly Matcher[];
   /** Undefined for a form that is not used. */
-  readonly rendered: {
-    readonly matchers: Setting | undefined;
-    readonly match: Setting | undefined;
-    readonly matchRe: Setting | undefined;
-  };
+  readonly rendered: Readonly<Record<keyof MatcherFields, Setting | undefined>>;
   readonly isDeprecatedForm: boolean;
 }
 
@@ -50,7 +46,7 @@ export function readMatchers(fields: MatcherFields, context: ReadingContext): Re
 }
 
 function readList(field: Field | undefined, context: ReadingContext): readonly Matcher[] {
-  return (setField(field)?.items() ?? []).flatMap((item) => {
+  return readItems(field).flatMap((item) => {
     const parsed = item.parsed((text) => parseMatchers(text, context.mode));
     if (parsed?.warning !== undefined) {
       context.warnings.push(

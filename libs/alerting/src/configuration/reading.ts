@@ -32,10 +32,11 @@ export const readBoolean = (field: Field | undefined): boolean | undefined => se
 export const readDuration = (field: Field | undefined): number | undefined =>
   setField(field)?.parsed(parseDuration);
 /** In canonical text, which is used for rendering and for receivers. */
-export function readDurationText(field: Field | undefined): string | undefined {
-  const ms = readDuration(field);
-  return ms === undefined ? undefined : formatDuration(ms);
-}
+export const readDurationText = (field: Field | undefined): string | undefined =>
+  durationText(readDuration(field));
+
+export const durationText = (ms: number | undefined): string | undefined =>
+  ms === undefined ? undefined : formatDuration(ms);
 
 /** Reads a whole number and checks its limits. */
 export function readCount(
@@ -124,3 +125,6 @@ export function checkAtMostOne(field: Field, names: string, settings: readonly u
     field.fail(`at most one of ${names} must be configured`);
   }
 }
+
+/** An absent list is empty. */
+export const readItems = (field: Field | undefined): readonly Field[] => setField(field)?.items() ?? [];

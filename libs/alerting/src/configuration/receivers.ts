@@ -11,6 +11,7 @@ import {
   readBoolean,
   readCount,
   readDuration,
+  readItems,
   readStringMap,
   readText,
   setField,
@@ -159,10 +160,7 @@ function readStormDigest(
     return field.fail('needs messages_per_minute, the number of messages that are sent at once, such as 10');
   const perMinute = readCount(fields.messages_per_minute, 1, STORM_MESSAGES_MAX);
   const given = setField(fields.critical_matchers);
-  const { matchers, rendered } = readMatchers(
-    { matchers: given, match: undefined, matchRe: undefined },
-    context,
-  );
+  const { matchers, rendered } = readMatchers({ matchers: given }, context);
   if (matchers.length === 0)
     given?.fail(
       'expected at least one matcher, such as severity="critical"; without any, every alert is critical',
@@ -252,7 +250,7 @@ function readIntegrations(
   context: ReadingContext,
 ): readonly ReadIntegration[] {
   const schema = integrationSchemas.get(integration);
-  const items = setField(list)?.items() ?? [];
+  const items = readItems(list);
   assert(schema !== undefined, 'every list belongs to an integration');
   return items.flatMap((item) => {
     if (!item.isNull) return [readIntegration(schema, item, global, context)];

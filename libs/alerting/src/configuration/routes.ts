@@ -11,12 +11,13 @@ import type { Field } from '@tocsin/settings';
 import type { DedupMode, RouteNode } from '../configuration.ts';
 import { readMatchers, type ReadMatchers } from './matchers.ts';
 import {
+  durationText,
   readBoolean,
   readDuration,
+  readItems,
   readStringMap,
   readStrings,
   readText,
-  setField,
   type ReadingContext,
 } from './reading.ts';
 import { settingMap, type SettingMap } from './setting.ts';
@@ -91,7 +92,7 @@ export function readRoute(field: Field, context: ReadingContext): WrittenRoute {
     resolveDelayMs: readResolveDelay(fields.resolve_delay),
     dedup: readDedup(fields.dedup),
     notifyAfterMute: readBoolean(fields.notify_after_mute),
-    routes: (setField(fields.routes)?.items() ?? []).flatMap((child) => {
+    routes: readItems(fields.routes).flatMap((child) => {
       if (!child.isNull) return [readRoute(child, context)];
       child.fail('expected a route, found null');
       return [];
@@ -231,8 +232,6 @@ export const hasOwnSettings = ({ dedup, notifyAfterMute, routes }: WrittenRoute)
   (dedup ?? notifyAfterMute) !== undefined || routes.some(hasOwnSettings);
 
 export function renderRoute(route: WrittenRoute, isInFull: boolean): SettingMap {
-  const duration = (ms: number | undefined): string | undefined =>
-    ms === undefined ? undefined : formatDuration(ms);
   const names = (list: readonly string[]): readonly string[] | undefined =>
     list.length === 0 ? undefined : list;
   const { matchers, match, matchRe } = route.matching.rendered;
@@ -250,10 +249,10 @@ export function renderRoute(route: WrittenRoute, isInFull: boolean): SettingMap 
       'routes',
       route.routes.length === 0 ? undefined : route.routes.map((child) => renderRoute(child, isInFull)),
     ],
-    ['group_wait', duration(route.groupWaitMs)],
-    ['group_interval', duration(route.groupIntervalMs)],
-    ['repeat_interval', duration(route.repeatIntervalMs)],
-    ['resolve_delay', duration(route.resolveDelayMs)],
+    ['group_wait', durationText(route.groupWaitMs)],
+    ['group_interval', durationText(route.groupIntervalMs)],
+    ['repeat_interval', durationText(route.repeatIntervalMs)],
+    ['resolve_delay', durationText(route.resolveDelayMs)],
     ['dedup', isInFull ? route.dedup : undefined],
     ['notify_after_mute', isInFull ? route.notifyAfterMute : undefined],
   ]);

@@ -7,12 +7,11 @@ import {
   formatWeekdays,
   goQuote,
   readTimeIntervalSpec,
-  type IntegerRange,
   type NamedTimeInterval,
   type TimeIntervalSpec,
 } from '@tocsin/model';
 import type { Field } from '@tocsin/settings';
-import { readText, setField } from './reading.ts';
+import { readItems, readText, setField } from './reading.ts';
 import { settingMap, type Setting, type SettingMap } from './setting.ts';
 
 interface ReadTimeInterval {
@@ -26,13 +25,13 @@ export function readTimeIntervals(
   kind: 'time interval' | 'mute time interval',
   known: Set<string>,
 ): readonly ReadTimeInterval[] {
-  return (setField(section)?.items() ?? []).map((field) => {
+  return readItems(section).map((field) => {
     const fields = setField(field)?.object(['name', 'time_intervals']) ?? {};
     const name = readText(fields.name) ?? '';
     if (name === '') field.fail(`missing name in ${kind}`);
     else if (known.has(name)) field.fail(`${kind} ${goQuote(name)} is not unique`);
     known.add(name);
-    const specs = (setField(fields.time_intervals)?.items() ?? []).map(readTimeIntervalSpec);
+    const specs = readItems(fields.time_intervals).map(readTimeIntervalSpec);
     const rendered = settingMap([
       ['name', name],
       ['time_intervals', specs.map(renderSpec)],
@@ -42,10 +41,6 @@ export function readTimeIntervals(
 }
 
 function renderSpec(spec: TimeIntervalSpec): Setting {
-  const ranges = (
-    list: readonly IntegerRange[] | undefined,
-    format: (range: IntegerRange) => string,
-  ): Setting | undefined => list?.map(format);
   return settingMap([
     [
       'times',
@@ -56,10 +51,10 @@ function renderSpec(spec: TimeIntervalSpec): Setting {
         ]),
       ),
     ],
-    ['weekdays', ranges(spec.weekdays, formatWeekdays)],
-    ['days_of_month', ranges(spec.daysOfMonth, formatNumbers)],
-    ['months', ranges(spec.months, formatMonths)],
-    ['years', ranges(spec.years, formatNumbers)],
+    ['weekdays', spec.weekdays?.map(formatWeekdays)],
+    ['days_of_month', spec.daysOfMonth?.map(formatNumbers)],
+    ['months', spec.months?.map(formatMonths)],
+    ['years', spec.years?.map(formatNumbers)],
     ['location', spec.location],
   ]);
 }

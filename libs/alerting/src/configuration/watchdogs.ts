@@ -16,8 +16,7 @@ interface ReadWatchdog {
 
 export function readWatchdog(field: Field, context: ReadingContext): ReadWatchdog {
   const fields = setField(field)?.object(['matchers', 'for', 'labels']) ?? {};
-  const given = { matchers: fields.matchers, match: undefined, matchRe: undefined };
-  const { matchers, rendered } = readMatchers(given, context);
+  const { matchers, rendered } = readMatchers({ matchers: fields.matchers }, context);
   if (matchers.length === 0)
     field.fail('matchers are required; without them, any alert would satisfy the watchdog');
   const forMs = readDuration(fields.for) ?? FOR_MS_DEFAULT;
