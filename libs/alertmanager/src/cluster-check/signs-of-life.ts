@@ -9,6 +9,7 @@
 import type { ClusterPort, DatabaseReplica } from '@tocsin/cluster';
 import type { StateRow, StateStore, WallMs } from '@tocsin/kernel';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { jsonOrUndefined } from '../json.ts';
 
 /** When the row of a dead replica is deleted. */
 const ROW_LIFETIME_MS = 600_000;
@@ -93,12 +94,7 @@ export class SignsOfLife {
 }
 
 function read({ key, bytes }: StateRow): { readonly name: string; readonly address: string } {
-  let stored: unknown;
-  try {
-    stored = JSON.parse(decodeUtf8(bytes));
-  } catch {
-    // Another release wrote the row. It still shows that a replica uses the database.
-  }
+  const stored = jsonOrUndefined(decodeUtf8(bytes));
   const { name, address } = (stored ?? {}) as Readonly<Record<string, unknown>>;
   return {
     name: typeof name === 'string' ? name : key,

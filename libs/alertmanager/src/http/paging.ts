@@ -8,6 +8,7 @@
 import { AppError, unexpected } from '@tocsin/kernel';
 import type { Instant } from '@tocsin/model';
 import { compareUtf8, decodeUtf8, encodeUtf8, isWellFormed } from '@tocsin/wire';
+import { jsonOrUndefined } from '../json.ts';
 import { decodeBase64Url, encodeBase64Url } from './base64url.ts';
 
 /** Maximum length of a sort key in UTF-16 units. Longer values are sorted by their beginning, so that a cursor fits into a URL. */
@@ -63,17 +64,12 @@ function readCursor(cursor: string, sort: string): Position {
 
 function partsOf(cursor: string): readonly (string | undefined)[] {
   const bytes = cursor.length > CURSOR_LENGTH_MAX ? undefined : decodeBase64Url(cursor);
-  if (bytes === undefined) return [];
-  try {
-    const parts = JSON.parse(decodeUtf8(bytes)) as unknown;
-    const isGood =
-      Array.isArray(parts) &&
-      parts.length === 3 &&
-      parts.every((part) => typeof part === 'string' && isWellFormed(part));
-    return isGood ? (parts as string[]) : [];
-  } catch {
-    return [];
-  }
+  const parts = bytes && jsonOrUndefined(decodeUtf8(bytes));
+  const isGood =
+    Array.isArray(parts) &&
+    parts.length === 3 &&
+    parts.every((part) => typeof part === 'string' && isWellFormed(part));
+  return isGood ? (parts as string[]) : [];
 }
 
 interface Page<T> {

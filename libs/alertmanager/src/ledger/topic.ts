@@ -13,6 +13,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
+import { jsonOrUndefined } from '../json.ts';
 
 /** A crash loses the records of this period. */
 const COLLECT_MS = 2_000;
@@ -96,19 +97,10 @@ export class Topic<T extends object> {
     for await (const { lines } of store.search(this.#topic, { tenant, from, texts })) {
       for (const line of lines.toReversed()) {
         if (!texts.some((text) => line.includes(text))) continue;
-        const record = parsed(line) as T | undefined;
+        const record = jsonOrUndefined(line) as T | undefined;
         if (record !== undefined && !visit(record)) return;
         if (++count % LINES_IN_TURN === 0) await nextSlice(timers, 'history');
       }
     }
-  }
-}
-
-/** Returns undefined for a line that was not completely written. */
-function parsed(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
   }
 }

@@ -5,6 +5,7 @@
  */
 import { AppError, type RuleStore } from '@tocsin/kernel';
 import { goQuote, type Tenant } from '@tocsin/model';
+import { jsonOrUndefined } from '../json.ts';
 
 export interface RoutingNames {
   readonly receivers: readonly string[];
@@ -40,7 +41,7 @@ export async function requireNamesOfRules(
   const [receivers, timeIntervals] = [lost('receivers'), lost('timeIntervals')];
   if (receivers.size + timeIntervals.size === 0) return;
   const lines = (await store.load(tenant, 0)).flatMap(({ isDeleted, text }) => {
-    const rule = isDeleted ? undefined : ruleIn(text);
+    const rule = isDeleted ? undefined : (jsonOrUndefined(text) as StoredDefinition | null | undefined)?.rule;
     if (rule?.notification_settings === undefined) return [];
     const {
       active_time_intervals: active = [],
@@ -58,13 +59,4 @@ export async function requireNamesOfRules(
   });
   const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more`] : [];
   if (lines.length > 0) throw new AppError('conflict', [...lines.slice(0, LINES_MAX), ...more].join('\n'));
-}
-
-/** Schedulers do not evaluate a row that cannot be read, so it needs nothing. */
-function ruleIn(text: string): StoredDefinition['rule'] {
-  try {
-    return (JSON.parse(text) as StoredDefinition).rule;
-  } catch {
-    return undefined;
-  }
 }

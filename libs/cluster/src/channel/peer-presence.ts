@@ -1,5 +1,5 @@
 /** Decides whether one other replica is absent, by its heartbeats and by pings over TCP when they are missing. */
-import type { Clock, Logger, MonoMs } from '@tocsin/kernel';
+import type { MonoMs, Seams } from '@tocsin/kernel';
 import type { ReadProgress } from '../worker/read-progress.ts';
 import { ABSENT_WHEN_SLOW_MS } from './heartbeat-gaps.ts';
 import type { PeerLink } from './peer-link.ts';
@@ -23,9 +23,7 @@ const ASK_AGAIN_MS = 1_000;
 
 export type TcpPing = 'answered' | 'refused' | 'silent';
 
-export interface PresenceDeps {
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface PresenceDeps extends Pick<Seams, 'clock' | 'logger'> {
   readonly reading: ReadProgress;
   pingOverTcp(peer: string): Promise<TcpPing>;
   /** Which members are Tocsin replicas, which are absent, or whether the first is slow, has changed. */

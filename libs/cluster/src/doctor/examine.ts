@@ -8,8 +8,8 @@
  * A missing answer alone says nothing about the network, because either process may have been paused. So the
  * results distinguish these cases (docs/adr/0114-pauses-are-not-network-faults.md).
  */
-import { AppError, ignoreAppError, messageOf, withTimeout } from '@tocsin/kernel';
-import type { Cancel, Clock, HostPort, StreamLink, Timers } from '@tocsin/kernel';
+import { AppError, ignoreAppError, messageOf, withTimeout, type Seams } from '@tocsin/kernel';
+import type { Cancel, HostPort, StreamLink } from '@tocsin/kernel';
 import { NO_BYTES } from '@tocsin/wire';
 import { hostPortOf } from '../memberlist/address.ts';
 import { sendRequest } from '../memberlist/exchange.ts';
@@ -22,9 +22,7 @@ import { resolvePeer } from '../peer/resolve-peer.ts';
 import type { Resolver } from '../worker/seams.ts';
 import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './report.ts';
 
-export interface ExamineDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface ExamineDeps extends Pick<Seams, 'clock' | 'timers'> {
   readonly resolver: Resolver;
   /** Connections with the label and encryption of the cluster. */
   readonly streams: StreamLink;

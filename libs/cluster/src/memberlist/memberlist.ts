@@ -9,18 +9,8 @@
  *
  * Compared with hashicorp/memberlist 0.5 to 0.6 (`state.go`, `net.go`).
  */
-import { AppError, ignoreAppError, messageOf } from '@tocsin/kernel';
-import type {
-  ByteStream,
-  Cancel,
-  Clock,
-  HostPort,
-  Logger,
-  PacketLink,
-  Random,
-  StreamLink,
-  Timers,
-} from '@tocsin/kernel';
+import { AppError, ignoreAppError, messageOf, type Seams } from '@tocsin/kernel';
+import type { ByteStream, Cancel, HostPort, PacketLink, Random, StreamLink } from '@tocsin/kernel';
 import { hostPortOf } from './address.ts';
 import { pingerOver } from '../doctor/pinger.ts';
 import type { PingAddress } from '../doctor/pinger.ts';
@@ -57,11 +47,8 @@ interface MemberlistOptions {
   readonly tcpTimeoutMs: number;
 }
 
-interface MemberlistDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface MemberlistDeps extends Pick<Seams, 'clock' | 'timers' | 'logger'> {
   readonly random: Random;
-  readonly logger: Logger;
   readonly packets: PacketLink;
   readonly streams: StreamLink;
 }

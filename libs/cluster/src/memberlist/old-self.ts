@@ -9,11 +9,9 @@
  * that has just started, because the other one may be sending notifications. So a member that has run for a
  * while asks a second time later, when the new one has usually given way.
  */
-import type { Cancel, Clock, HostPort, MonoMs, Timers } from '@tocsin/kernel';
+import type { Cancel, HostPort, MonoMs, Seams } from '@tocsin/kernel';
 
-interface OldSelfDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface OldSelfDeps extends Pick<Seams, 'clock' | 'timers'> {
   /** Whether a member with our name answers at the address. Never rejects. */
   isAlive(address: HostPort): Promise<boolean>;
   /** Says goodbye for the old address, then announces the new one. */

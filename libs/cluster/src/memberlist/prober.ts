@@ -8,7 +8,7 @@
  * A timer that fires much too late shows that this thread has stalled, so the result is ignored. Memberlist
  * is less careful: after a pause, it suspects the member that it was probing.
  */
-import type { Cancel, Clock, HostPort, MonoMs, Timers } from '@tocsin/kernel';
+import type { Cancel, HostPort, MonoMs, Seams } from '@tocsin/kernel';
 import type { AwaitedReplies } from './awaited-replies.ts';
 import { nextHealthScore } from './formulas.ts';
 import type { NodeRecord } from './node-table.ts';
@@ -22,9 +22,7 @@ const TCP_PING_PROTOCOL = 3;
 /** Says how a ping over a lasting connection has fared so far. `pending`: an answer may still be on its way. */
 export type ConnectionPing = () => 'answered' | 'pending' | 'silent';
 
-interface ProberDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface ProberDeps extends Pick<Seams, 'clock' | 'timers'> {
   readonly replies: AwaitedReplies;
   readonly probeIntervalMs: number;
   readonly probeTimeoutMs: number;

@@ -4,8 +4,8 @@
  * The known nodes and their states. It applies the decisions of `membership.ts`, runs the timers of
  * suspicions, and queues messages about changes for gossip.
  */
-import { AppError } from '@tocsin/kernel';
-import type { Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
+import { AppError, type Seams } from '@tocsin/kernel';
+import type { HostPort, Random } from '@tocsin/kernel';
 import { NO_BYTES, parseIp } from '@tocsin/wire';
 import { hostPortOf, parseHostPort, sameBytes } from './address.ts';
 import { BroadcastQueue } from './broadcast-queue.ts';
@@ -26,11 +26,8 @@ import type { Alive, Dead, PushNode, StructMessage, Suspect } from './messages.t
 import { GOSSIP_TO_THE_DEAD_MS, NodeRecord, NodeTable } from './node-table.ts';
 import { LATE_MS } from './prober.ts';
 
-interface RosterDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface RosterDeps extends Pick<Seams, 'clock' | 'timers' | 'logger'> {
   readonly random: Random;
-  readonly logger: Logger;
   readonly complaints: ThrottledWarnings;
   readonly name: string;
   /** Literal `ip:port`. */

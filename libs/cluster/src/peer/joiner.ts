@@ -9,8 +9,8 @@
  * The first join differs from Alertmanager on purpose, because the readiness gate waits for it: it contacts
  * all addresses at the same time, and again every two seconds until one has answered.
  */
-import { AppError, delay } from '@tocsin/kernel';
-import type { Cancel, Clock, HostPort, Logger, Random, Timers } from '@tocsin/kernel';
+import { AppError, delay, type Seams } from '@tocsin/kernel';
+import type { Cancel, HostPort, Random } from '@tocsin/kernel';
 import { parseIp } from '@tocsin/wire';
 import type { GossipConfig } from '../config.ts';
 import { isServiceName, normalHostPort, parseHostPort } from '../memberlist/address.ts';
@@ -22,11 +22,8 @@ import type { FirstJoin, JoinOutcome, PeerAttempts } from './readiness-gate.ts';
 import { NamedAddresses } from './named-addresses.ts';
 import { resolvePeer } from './resolve-peer.ts';
 
-interface JoinerDeps {
-  readonly clock: Clock;
-  readonly timers: Timers;
+interface JoinerDeps extends Pick<Seams, 'clock' | 'timers' | 'logger'> {
   readonly random: Random;
-  readonly logger: Logger;
   readonly resolver: Resolver;
   /** Resolves with the number of other living members in the answer. */
   join(address: HostPort): Promise<number>;
