@@ -54,6 +54,7 @@ export {
 export { hasRuleSettings, namedPolicies, ruleProblems } from './grafana/rule-routes.ts';
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';
+export { entryOf, itemsOf, nameOf } from './grafana/nodes.ts';
 export { inheritedLoginError } from './grafana/changed-destination.ts';
 export * from './grafana/edited-contact-points.ts';
 export * from './grafana/edited-routing.ts';

@@ -9,6 +9,7 @@ import {
 import type { Endpoint } from '@tocsin/api';
 import {
   adminApiRefusal,
+  AppError,
   OWN_API_ROOT,
   type HttpRequest,
   type HttpResponse,
@@ -66,4 +67,10 @@ export interface OtherRoute extends Route {
 export function refusedCaller({ parts }: HttpApiDeps, request: HttpRequest): HttpResponse | undefined {
   const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
   return refusal === undefined ? undefined : malformed(403, 403, refusal);
+}
+
+/** Throws AppError `permission` if the caller would need a login. */
+export function requireAdminApi({ parts }: Pick<HttpApiDeps, 'parts'>, request: HttpRequest): void {
+  const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
+  if (refusal !== undefined) throw new AppError('permission', refusal);
 }

@@ -80,10 +80,7 @@ export const shownTimes = ({
   endsAt,
   receivedAt,
   startsAt,
-}: Pick<Episode, 'acknowledgedAt' | 'endsAt' | 'receivedAt' | 'startsAt'>): Pick<
-  ShownEpisode,
-  'acknowledgedAt' | 'endsAt' | 'receivedAt' | 'startsAt'
-> => ({
+}: Pick<Episode, Times>): Pick<ShownEpisode, Times> => ({
   startsAt: iso(startsAt),
   endsAt: endsAt === Infinity ? null : iso(endsAt),
   ...(receivedAt !== undefined && { receivedAt: iso(receivedAt) }),
@@ -107,3 +104,5 @@ export const episodeOfShown = (shown: ShownEpisode): Episode => ({
   receivedAt: timeOf('receivedAt', shown.receivedAt),
   acknowledgedAt: timeOf('acknowledgedAt', shown.acknowledgedAt),
 });
+
+type Times = 'acknowledgedAt' | 'endsAt' | 'receivedAt' | 'startsAt';

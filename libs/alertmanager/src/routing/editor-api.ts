@@ -22,19 +22,12 @@ import {
 import { AppError, unexpected } from '@tocsin/kernel';
 import { formatDocument, inFile, type DocNode } from '@tocsin/settings';
 import { handle, type Call } from '../http/handle.ts';
-import type { V2Route } from '../http/route.ts';
+import { requireAdminApi, type V2Route } from '../http/route.ts';
 import { readQuestion } from '../whatif/question.ts';
 import { predict } from '../whatif/whatif.ts';
 import { besideFile } from './contact-points-api.ts';
 import { partIn, partsIn, withTemplate, withWrittenPart } from './parts.ts';
-import {
-  apiOwned,
-  documentIn,
-  requireAdminApi,
-  requireApiOwned,
-  routingOf,
-  type RoutingDeps,
-} from './routing-request.ts';
+import { apiOwned, documentIn, requireApiOwned, routingOf, type RoutingDeps } from './routing-request.ts';
 import { routingText, writtenRouting } from './routing.ts';
 
 /** Marks the positions in the caller's text. Other lines would refer to a text that the caller has never seen. */

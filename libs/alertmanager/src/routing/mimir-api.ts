@@ -13,13 +13,12 @@ import { AppError, hasRight, type HttpRequest, type HttpResponse, type RouteAcce
 import { Field, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
-import type { Answer, OtherRoute } from '../http/route.ts';
+import { requireAdminApi, type Answer, type OtherRoute } from '../http/route.ts';
 import { recordSecretsRead } from './reading-secrets.ts';
 import {
   apiOwned,
   changing,
   ifLoaded,
-  requireAdminApi,
   requireApiOwned,
   routingOf,
   statusOf,

@@ -1,7 +1,8 @@
 /** Terraform and mimirtool compare what they read with what they wrote, so editors get some secrets back. */
 import { maskedSettings, type ContactPoint } from '@tocsin/alerting';
 import { grantsWith, scopeOf, type HttpRequest } from '@tocsin/kernel';
-import { requireAdminApi, type RoutingDeps } from './routing-request.ts';
+import { requireAdminApi } from '../http/route.ts';
+import { type RoutingDeps } from './routing-request.ts';
 
 /** `action` is like `configuration.read`. */
 export function recordSecretsRead(

@@ -13,6 +13,7 @@
  * Why: docs/adr/0163-a-tenant-does-not-act-as-the-machine.md
  */
 import {
+  entryOf,
   loadConfiguration,
   type Configuration,
   type IntegrationConfig,
@@ -151,8 +152,8 @@ function integrationsIn(
 
 /** The status page shows most settings of `global`, even if no integration uses them. */
 function globalVariables(document: DocNode | undefined): readonly string[] {
-  const section = document?.kind === 'map' ? document.entries.find(({ key }) => key === 'global') : undefined;
-  return [...textsIn(section === undefined ? null : jsonOf(section.value))]
+  const section = entryOf(document, 'global');
+  return [...textsIn(section === undefined ? null : jsonOf(section))]
     .filter(([, text]) => typeof text === 'string' && /(?<!\$)\$\{\w+\}/.test(text))
     .map(([path, text]) => `${path}: ${JSON.stringify(text)}`);
 }

@@ -1,8 +1,6 @@
 /** What all APIs for the routing share: who may change it, how a request reads and changes it, and the errors. */
 import type { ContactPoint } from '@tocsin/alerting';
-import { adminApiPolicy } from '@tocsin/alertmanager-core';
 import {
-  adminApiRefusal,
   AppError,
   BODY_BYTES,
   messageOf,
@@ -17,7 +15,7 @@ import {
 } from '@tocsin/kernel';
 import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError } from '@tocsin/settings';
 import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
-import type { Answer, HttpApiDeps, OtherRoute } from '../http/route.ts';
+import { requireAdminApi, type Answer, type HttpApiDeps, type OtherRoute } from '../http/route.ts';
 import type { ContactPoints } from './contact-points.ts';
 import { routingDocument, type Routing } from './routing.ts';
 import type { StoredRouting } from './stored-routing.ts';
@@ -50,12 +48,6 @@ export const changing = (action: string): RouteAccess => ({
   isAuditedFirst: true,
   bodyBytesMax: BODY_BYTES.document,
 });
-
-/** Throws AppError `permission` if the caller would need a login. */
-export function requireAdminApi({ parts }: RoutingDeps, request: HttpRequest): void {
-  const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
-  if (refusal !== undefined) throw new AppError('permission', refusal);
-}
 
 /** Returns undefined if a file owns the routing of the request's tenant. */
 export const apiOwned = (

@@ -6,28 +6,15 @@
  * machine. It gets the templates of the running configuration.
  */
 import { Inhibitor, matchesAll } from '@tocsin/alerting';
-import {
-  adminApiPolicy,
-  type AlertmanagerParts,
-  type CheckedConfiguration,
-  type TenantAlertmanager,
-} from '@tocsin/alertmanager-core';
+import type { AlertmanagerParts, CheckedConfiguration, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { postWhatIf, WhatIf, ComparedRouting, TriedAlert } from '@tocsin/api';
-import {
-  AppError,
-  adminApiRefusal,
-  guarded,
-  isInScope,
-  requireInScope,
-  type LabelScope,
-  type WallMs,
-} from '@tocsin/kernel';
+import { AppError, guarded, isInScope, requireInScope, type LabelScope, type WallMs } from '@tocsin/kernel';
 import { iso, LabelSet, addMs, instantOf, isResolvedAt, type Alert } from '@tocsin/model';
 import { errorsOf } from '../api-v2/config-validate.ts';
 import type { Suppressors } from '../explain/suppression.ts';
 import { empty } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
-import type { HttpApiDeps } from '../http/route.ts';
+import { requireAdminApi, type HttpApiDeps } from '../http/route.ts';
 import { inSlices } from '../http/slices.ts';
 import { RoutingComparison } from './compared-routing.ts';
 import { readQuestion, type Question } from './question.ts';
@@ -57,8 +44,7 @@ export async function whatIf(
   const { config, labels } = question;
   if (labels !== undefined) requireInScope(request.scope, labels, 'the alert');
   if (config === undefined) return turns.take(() => predict(parts, call, question, {}));
-  const refusal = adminApiRefusal(request, adminApiPolicy(parts.settings));
-  if (refusal !== undefined) throw new AppError('permission', refusal);
+  requireAdminApi({ parts }, request);
   await guarded({ right: 'edit' }, request, () => empty(200), tenant.tenant);
   const candidate = (): Promise<CheckedConfiguration> =>
     judgeConfiguration(config, {

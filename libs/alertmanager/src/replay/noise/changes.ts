@@ -8,6 +8,9 @@
  */
 import {
   compareDestinations,
+  entryOf,
+  itemsOf,
+  nameOf,
   withDistinctSecrets,
   type ComposedConfiguration,
   type RouteNode,
@@ -36,13 +39,7 @@ const UNWRITABLE = /\p{C}|\$\{/u;
 const childrenOf = ({ routes }: RouteNode): readonly RouteNode[] =>
   routes.filter(({ id, key }) => id !== key);
 
-const entryOf = (node: DocNode, name: string): DocNode | undefined =>
-  node.kind === 'map' ? node.entries.find(({ key }) => key === name)?.value : undefined;
-
-function itemsOf(route: DocNode): readonly DocNode[] {
-  const list = entryOf(route, 'routes');
-  return list?.kind === 'list' ? list.items : [];
-}
+const routesIn = (route: DocNode): readonly DocNode[] => itemsOf(entryOf(route, 'routes'));
 
 interface Placed {
   readonly route: RouteNode;
@@ -56,7 +53,7 @@ function placedRoutes(
   path: readonly number[],
 ): readonly Placed[] {
   if (node?.kind !== 'map') return [];
-  const items = itemsOf(node);
+  const items = routesIn(node);
   return [
     { route, node, path },
     ...childrenOf(route).flatMap((child, index) => placedRoutes(child, items[index], [...path, index])),
@@ -89,13 +86,11 @@ export async function withDistinctDestinations(loaded: ReplayConfiguration): Pro
 
 export function stormDigest({ input }: ReplayConfiguration, receiver: string, perMinute: number): Change {
   const composed = composedOf(input);
-  const list = entryOf(composed.document, 'receivers');
-  const items = (list?.kind === 'list' ? list.items : []).map((each) => {
-    const name = entryOf(each, 'name');
-    return name?.kind === 'scalar' && name.text === receiver
+  const items = itemsOf(entryOf(composed.document, 'receivers')).map((each) =>
+    nameOf(each) === receiver
       ? withEntry(each, 'storm_digest', documentOf({ messages_per_minute: perMinute }))
-      : each;
-  });
+      : each,
+  );
   const document = withEntry(composed.document, 'receivers', { kind: 'list', items, line: 1, column: 1 });
   return {
     instruction: `Add this to the receiver ${receiver}:`,
@@ -203,7 +198,7 @@ function withEntry(node: DocNode, key: string, value: DocNode): DocNode {
 function withChild(route: DocNode, [next, ...rest]: readonly number[], child: DocNode): DocNode {
   const items =
     next === undefined
-      ? [...itemsOf(route), child]
-      : itemsOf(route).map((each, index) => (index === next ? withChild(each, rest, child) : each));
+      ? [...routesIn(route), child]
+      : routesIn(route).map((each, index) => (index === next ? withChild(each, rest, child) : each));
   return withEntry(route, 'routes', { kind: 'list', items, line: route.line, column: route.column });
 }
