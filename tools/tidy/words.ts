@@ -46,7 +46,7 @@ interface Replacement {
 const replacements: readonly Replacement[] = [
   { words: /\bcan not\b/i, instead: 'cannot' },
   // `told` is also a field of `GET /api/v2/tocsin/cluster`.
-  { words: /(?<!\.)\btold\b(?! apart|\??:)/i, instead: 'notified, informed or said' },
+  { words: /(?<!\.|\[')\btold\b(?! apart|\??:)/i, instead: 'notified, informed or said' },
   { words: /\bhears? of\b/i, instead: 'is notified of, or learns about' },
   { words: /\b(?:is|are|was|were|be|been) away\b/i, instead: 'is unreachable' },
   { words: /\b(?:is|are|be) at it\b/i, instead: 'is sending, or is working on it' },

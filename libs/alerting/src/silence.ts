@@ -60,7 +60,7 @@ export const formatMatcherSets = (sets: readonly MatcherSet[]): string =>
 export const sameMatcherSets = (left: readonly MatcherSet[], right: readonly MatcherSet[]): boolean =>
   sameItems(left, right, (one, other) => sameItems(one, other, sameMatcher));
 
-const sameItems = <T,>(
+const sameItems = <T>(
   left: readonly T[],
   right: readonly T[],
   isSame: (one: T, other: T) => boolean,

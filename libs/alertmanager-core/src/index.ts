@@ -5,7 +5,6 @@ export { checkApiLimits } from './configuration/api-limits.ts';
 export type { CancelSignal } from './cancel.ts';
 export { checkedConfiguration, type CheckedConfiguration } from './configuration/checked-configuration.ts';
 export type { ConfigurationLoader, ConfigurationStatus } from './configuration/configuration-loader.ts';
-export type { Emit } from './emit.ts';
 export { every } from './every.ts';
 export { FeatureErrors } from './feature-errors.ts';
 export { exchangeMetrics } from './replication/exchange-metrics.ts';
@@ -13,7 +12,6 @@ export type { MetricFeature } from './metrics/feature-meter.ts';
 export { TenantStates, type CoreFeature } from './feature.ts';
 export type { Group } from './groups/group.ts';
 export { isHeartbeat } from './alerts/heartbeat.ts';
-export type { HeldAlert } from './alerts/held-alert.ts';
 export type { Attempt, DraftedNotification, Hooks, MessageContent, Notifier } from './hooks.ts';
 export {
   integrationErrors,

@@ -28,7 +28,7 @@ export function protoMessage<T>(table: { readonly [K in keyof T]: ProtoField<T[K
   };
 }
 
-export const protoField = <T,>(number: number, empty: T, read: ProtoField<T>['read']): ProtoField<T> => ({
+export const protoField = <T>(number: number, empty: T, read: ProtoField<T>['read']): ProtoField<T> => ({
   number,
   empty,
   read,
@@ -48,7 +48,7 @@ export const viewField = (number: number): ProtoField<Uint8Array> =>
   protoField(number, NO_BYTES, (fields) => fields.view());
 
 /** `add` reads one occurrence of the field into the list. */
-export const listField = <T,>(
+export const listField = <T>(
   number: number,
   add: (fields: ProtoReader, list: T[]) => void,
 ): ProtoField<readonly T[]> =>

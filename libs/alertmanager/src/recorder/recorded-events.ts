@@ -176,7 +176,7 @@ const labelsJson = (labels: LabelSet): EventData => ({
 const decimal = (hex: AlertHash): string => BigInt(`0x${hex}`).toString();
 
 const text = (value: string): string | undefined => (value === '' ? undefined : value);
-const list = <T,>(items: readonly T[]): readonly T[] | undefined => (items.length === 0 ? undefined : items);
+const list = <T>(items: readonly T[]): readonly T[] | undefined => (items.length === 0 ? undefined : items);
 const time = (instant: Instant): string | undefined =>
   isZeroInstant(instant) ? undefined : formatNanos({ ...instant, offsetMinutes: 0 });
 

@@ -296,7 +296,7 @@ function checkCount(count: number, limit: number, what: string): void {
   if (count >= limit) throw AppError.invalid(`envelope: more than ${limit} ${what}`);
 }
 
-const limitedList = <T,>(
+const limitedList = <T>(
   number: number,
   limit: number,
   what: string,

@@ -782,7 +782,7 @@ const ofTenants = (
 const labelOf = ({ observer }: ObservedAddress): string => observer.examination.label;
 
 /** Reads a setting of each replica, by name. The machine that runs `tocsin doctor` has none. */
-const settingOf = <T,>({ observers }: Scene, read: (examination: Examination) => T): ReadonlyMap<string, T> =>
+const settingOf = <T>({ observers }: Scene, read: (examination: Examination) => T): ReadonlyMap<string, T> =>
   new Map(
     observers.filter(({ name }) => name !== '').map(({ name, examination }) => [name, read(examination)]),
   );

@@ -112,7 +112,7 @@ const lasting = (found: readonly Finding[], earlier: readonly Finding[]): readon
 async function observe(deps: DiagnoseDeps, input: DiagnoseInput): Promise<Observations> {
   const servers = await deps.servers();
   const unanswered: Unanswered[] = [];
-  const askAll = async <T,>(kind: Unanswered['kind'], all: readonly Server<T>[]): Promise<readonly T[]> => {
+  const askAll = async <T>(kind: Unanswered['kind'], all: readonly Server<T>[]): Promise<readonly T[]> => {
     const answers = await Promise.all(
       all.map(async (server) => {
         try {

@@ -156,7 +156,7 @@ function struct<T>(table: { readonly [K in keyof T]: Field<T[K]> }): (reader: Ra
   };
 }
 
-const field = <T,>(key: string, empty: T, read: Field<T>['read']): Field<T> => ({ key, empty, read });
+const field = <T>(key: string, empty: T, read: Field<T>['read']): Field<T> => ({ key, empty, read });
 const text = (key: string, max = MAX_NODE_NAME_BYTES): Field<string> =>
   field(key, '', (reader) => reader.text(key, max));
 const integer = (key: string, max: number): Field<number> =>
@@ -164,7 +164,7 @@ const integer = (key: string, max: number): Field<number> =>
 const flag = (key: string): Field<boolean> => field(key, false, (reader) => reader.boolean(key));
 
 // Copies, because they are kept longer than the packet, whose buffer should be freed.
-const copied = <Empty,>(key: string, max: number, empty: Empty): Field<Uint8Array | Empty> =>
+const copied = <Empty>(key: string, max: number, empty: Empty): Field<Uint8Array | Empty> =>
   field<Uint8Array | Empty>(key, empty, (reader) => {
     const bytes = reader.bytes(key, max);
     return bytes === undefined ? empty : new Uint8Array(bytes);
