@@ -391,7 +391,6 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'rules-differ': {
     severity: 'warning',
     isTransient: true,
-    unless: ['rule-files', 'database'],
     fix: 'Give all schedulers the same rule files and the same --database.url, and reload each. A rule that only one of them has stops when that one does.',
     detect: ({ schedulers }) =>
       differing(
