@@ -1,5 +1,5 @@
 /** The interface of all `tocsin` commands. */
-import { AppError, caught, onAppError } from '@tocsin/kernel';
+import { AppError, orAppError, onAppError } from '@tocsin/kernel';
 import type { MatcherMode } from '@tocsin/model';
 import type { AlertmanagerClient } from './alertmanager-client.ts';
 import type { Arguments, FlagSpec, FlagSpecs } from './arguments.ts';
@@ -89,7 +89,7 @@ export class DifferencesFound extends Error {
 
 /** Turns an AppError into a CommandFailure, because an error in a file or template gives exit code 1, not 2. */
 export function asFailure<T>(run: () => T, prefix = ''): T {
-  const result = caught(run);
+  const result = orAppError(run);
   return result instanceof AppError ? failWith(prefix)(result) : result;
 }
 

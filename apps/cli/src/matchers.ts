@@ -1,5 +1,5 @@
 /** Matchers and labels as words of a command line. */
-import { AppError, caught, orUndefined } from '@tocsin/kernel';
+import { AppError, orAppError, orUndefined } from '@tocsin/kernel';
 import { goQuote, parseMatcher, type Matcher, type MatcherMode } from '@tocsin/model';
 
 /**
@@ -10,7 +10,7 @@ import { goQuote, parseMatcher, type Matcher, type MatcherMode } from '@tocsin/m
 export function matcherWords(words: readonly string[], mode: MatcherMode): readonly Matcher[] {
   return words.map((word, index) => {
     const text = index === 0 && !/[=~]/.test(word) ? `alertname=${goQuote(word)}` : word;
-    const parsed = caught(() => parseMatcher(text, mode));
+    const parsed = orAppError(() => parseMatcher(text, mode));
     if (parsed instanceof AppError) throw AppError.invalid(`${word}: ${parsed.message}`);
     return parsed.matcher;
   });

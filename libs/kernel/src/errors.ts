@@ -45,7 +45,7 @@ export class AppError extends Error {
 }
 
 /** Returns the result of `run`, or the AppError that it has thrown. Any other error is a bug, and is not caught. */
-export function caught<T>(run: () => T): T | AppError {
+export function orAppError<T>(run: () => T): T | AppError {
   try {
     return run();
   } catch (thrown) {
@@ -54,9 +54,9 @@ export function caught<T>(run: () => T): T | AppError {
   }
 }
 
-/** Like `caught`, for callers that do not need the reason. */
+/** Like `orAppError`, for callers that do not need the reason. */
 export function orUndefined<T>(run: () => T): T | undefined {
-  const result = caught(run);
+  const result = orAppError(run);
   return result instanceof AppError ? undefined : result;
 }
 
@@ -93,14 +93,4 @@ export function messageOf(thrown: unknown): string {
 /** For `catch`: ignores an operational error, and throws a bug again. */
 export function ignoreAppError(thrown: unknown): undefined {
   if (!(thrown instanceof AppError)) throw thrown;
-}
-
-/** Returns what `run` returns, or the operational error that it throws. */
-export function orAppError<T>(run: () => T): T | AppError {
-  try {
-    return run();
-  } catch (thrown) {
-    if (thrown instanceof AppError) return thrown;
-    throw thrown;
-  }
 }

@@ -7,7 +7,7 @@
  * The fallback mode uses both grammars and warns when the results differ. In that case the classic one wins, so
  * that old configurations keep their meaning.
  */
-import { AppError, caught, orUndefined } from '@tocsin/kernel';
+import { AppError, orAppError, orUndefined } from '@tocsin/kernel';
 import { utf8Length } from '@tocsin/wire';
 import { goQuote } from './go-quote.ts';
 import type { MatcherMode } from './label-name.ts';
@@ -79,7 +79,7 @@ type Parse = (text: string) => readonly Matcher[];
 
 function fallback(text: string, parseUtf8: Parse, parseClassic: Parse): ParsedMatchers {
   const utf8 = orUndefined(() => parseUtf8(text));
-  const classic = caught(() => parseClassic(text));
+  const classic = orAppError(() => parseClassic(text));
   if (classic instanceof AppError) {
     if (utf8 === undefined) throw classic;
     return { matchers: utf8 };

@@ -2,7 +2,7 @@
  * Parses matchers with the new grammar, which allows any text in names (docs/spec/alertmanager.md 2.2). As in
  * amtool, columns in error texts count code points from 0.
  */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import { decodeUtf8, isUtf8, isWellFormed } from '@tocsin/wire';
 import { countCodePoints } from './go-text.ts';
 import { unquotedBytes } from './go-unquote.ts';
@@ -58,7 +58,7 @@ function parseOne(lexer: Lexer): Matcher {
   const name = unquote(lexer.expect(['quoted', 'unquoted'], NO_NAME));
   const operator = lexer.expect(['operator'], NO_OPERATOR).text;
   const value = unquote(lexer.expect(['quoted', 'unquoted'], NO_VALUE));
-  const matcher = caught(() => createMatcher(name, operator as MatchType, value));
+  const matcher = orAppError(() => createMatcher(name, operator as MatchType, value));
   if (matcher instanceof AppError) throw AppError.invalid(`failed to create matcher: ${matcher.message}`);
   return matcher;
 }

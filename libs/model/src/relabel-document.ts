@@ -1,5 +1,5 @@
 /** Reads `relabel_configs` and `alert_relabel_configs` of a Prometheus configuration. */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { Field } from '@tocsin/settings';
 import { relabelActions, relabelDefaults, relabelRule } from './relabel.ts';
 import type { RelabelAction, RelabelRule } from './relabel.ts';
@@ -41,7 +41,7 @@ function readRule(field: Field): RelabelRule | undefined {
   };
   if (read.action === undefined) return undefined;
   const settings = { ...read, action: read.action };
-  const rule = caught(() => relabelRule(settings));
+  const rule = orAppError(() => relabelRule(settings));
   return rule instanceof AppError ? field.fail(rule.message) : rule;
 }
 

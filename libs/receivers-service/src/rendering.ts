@@ -4,7 +4,7 @@
  * All texts share a budget. Addresses and keys have a second one, because the message cannot be sent without them.
  * Default texts need none, since there are few of them and each is rendered only once.
  */
-import { AppError, caught, type WallMs } from '@tocsin/kernel';
+import { AppError, orAppError, type WallMs } from '@tocsin/kernel';
 import {
   escapeHtmlText,
   stepsForAlerts,
@@ -110,7 +110,7 @@ export class Rendering {
     render: (rendering: Rendering) => T,
     fallback: (rendering: Rendering, error: string) => T,
   ): T {
-    const result = caught(() => render(this));
+    const result = orAppError(() => render(this));
     if (!(result instanceof AppError)) return result;
     if (this.#failures.size < FAILURES_MAX) this.#failures.set(setting, result.message);
     return fallback(this, result.message);

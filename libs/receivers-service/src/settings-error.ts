@@ -1,4 +1,4 @@
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { ReadDeps } from './integration.ts';
 import { integrations } from './integrations.ts';
 
@@ -10,6 +10,6 @@ export function settingsError(integration: string, settingsJson: string, deps: R
   const definition = integrations.get(integration);
   if (definition === undefined)
     return `integration ${integration} is not supported: expected one of ${[...integrations.keys()].join(', ')}`;
-  const read = caught(() => definition.read(settingsJson, { ...deps, isOnlyChecked: true }));
+  const read = orAppError(() => definition.read(settingsJson, { ...deps, isOnlyChecked: true }));
   return read instanceof AppError ? read.message : undefined;
 }

@@ -7,7 +7,7 @@
  *
  * Why: docs/adr/0006-documents-as-nodes.md
  */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 
 /**
@@ -222,7 +222,7 @@ export class Field {
   parsed<T>(parse: (text: string) => T): T | undefined {
     const text = this.string();
     if (text === undefined) return undefined;
-    const parsed = caught(() => parse(text));
+    const parsed = orAppError(() => parse(text));
     return parsed instanceof AppError ? this.fail(parsed.message) : parsed;
   }
 

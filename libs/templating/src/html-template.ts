@@ -3,7 +3,7 @@
  * an action determines that context, so the tree is analysed once, and each action gets its escaper. A definition
  * that is called in several contexts is copied for each of them.
  */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { ActionNode, BranchNode, CommandNode, Definition, Statement, TemplateNode } from './ast.ts';
 import { beforeAction, contextKey, joinContexts, readText, TEXT, type Context } from './html-context.ts';
 import { escaperFor, replaces, type Predefined } from './html-escapers.ts';
@@ -86,7 +86,7 @@ class Escaper {
     switch (node.kind) {
       case 'text': {
         this.#budget.spend(1 + (node.text.length >> 2));
-        const read = caught(() => readText(context, node.text));
+        const read = orAppError(() => readText(context, node.text));
         if (read instanceof AppError) return this.#fail(node, read.message);
         return { statement: { ...node, text: read.text }, end: read.context };
       }

@@ -1,7 +1,7 @@
 /** Checks an `alertmanager.yml` by loading it as the server does. */
 import type { Configuration } from '@tocsin/alerting';
 import { outputSettings } from '@tocsin/alertmanager';
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import { readYaml } from '@tocsin/runtime';
 import type { DocNode } from '@tocsin/settings';
 import type { ServerFeatures } from '../command.ts';
@@ -55,6 +55,6 @@ function sectionFindings(document: DocNode, file: string): readonly Finding[] {
 
 /** The server ignores this section until the feature is enabled, so we check it here. */
 function recorderFindings(configuration: Configuration | undefined, file: string): readonly Finding[] {
-  const outputs = caught(() => outputSettings(configuration?.eventRecorder));
+  const outputs = orAppError(() => outputSettings(configuration?.eventRecorder));
   return outputs instanceof AppError ? [aboutFile('unsupported', file, outputs.message)] : [];
 }

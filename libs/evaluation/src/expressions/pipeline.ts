@@ -8,7 +8,7 @@
  *  - Every pipeline can be run: all refIds exist, and no expression depends on itself.
  *  - If an input fails, only the expressions that depend on it fail, with the same error.
  */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import type { Fingerprint } from '@tocsin/model';
 import { EXPRESSION_SOURCE } from '../grafana/rule.ts';
@@ -128,7 +128,7 @@ export class Pipeline {
       inputs.set(refId, input?.values ?? []);
     }
     const valuesOf = (refId: string): readonly Value[] => inputs.get(refId) ?? [];
-    const result = caught(() =>
+    const result = orAppError(() =>
       runExpression(expression, { valuesOf, range: this.#rangeOf(query, at), loaded }),
     );
     return result instanceof AppError ? failureOf(query.refId, query.dataSourceUid, result) : result;
@@ -151,7 +151,7 @@ export const failureOf = (refId: string, dataSourceUid: string, error: AppError)
 });
 
 function expressionOf({ model, refId }: GrafanaQuery): Expression {
-  const expression = caught(() => readExpression(model));
+  const expression = orAppError(() => readExpression(model));
   if (expression instanceof AppError) throw AppError.invalid(`${refId}: ${expression.message}`);
   return expression;
 }

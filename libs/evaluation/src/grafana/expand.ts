@@ -5,7 +5,7 @@
  * those of the result, then those of the rule, then those that tell the alertmanager which rule it is. The
  * annotations come from templates.
  */
-import { AppError, caught } from '@tocsin/kernel';
+import { AppError, orAppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
 import type { Fingerprint, LabelPair } from '@tocsin/model';
@@ -148,7 +148,7 @@ const isFixed = ({ template }: NamedTemplate): boolean => template === undefined
 const templatesOf = (labels: LabelSet, ruleName: string): readonly NamedTemplate[] =>
   labels.pairs.map(([name, text]): NamedTemplate => {
     if (!text.includes('{{')) return { name, text, template: undefined };
-    const template = caught(() => new GrafanaRuleTemplate(text, ruleName));
+    const template = orAppError(() => new GrafanaRuleTemplate(text, ruleName));
     if (!(template instanceof AppError)) return { name, text, template };
     return { name, text, template: undefined, fault: `${name}: ${template.message}` };
   });

@@ -5,7 +5,7 @@
  * files are looked up regularly. If a lookup fails, its last result stays in use, because a DNS outage must
  * not stop alerts.
  */
-import { AppError, caught, messageOf } from '@tocsin/kernel';
+import { AppError, orAppError, messageOf } from '@tocsin/kernel';
 import type { Cancel, Logger, RpcLink, Timers } from '@tocsin/kernel';
 import type { RelabelRule } from '@tocsin/model';
 import { Field, DocumentErrors } from '@tocsin/settings';
@@ -293,7 +293,7 @@ function folderOf(file: string): string {
 
 /** Prepends the name of the file to errors. */
 function inFile<T>(file: string, read: () => T): T {
-  const result = caught(read);
+  const result = orAppError(read);
   if (result instanceof AppError) throw AppError.invalid(result.message.replaceAll(/^/gm, `${file}: `));
   return result;
 }
