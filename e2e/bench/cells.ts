@@ -93,6 +93,8 @@ async function resend(url: string, first: number, count: number): Promise<void> 
 export async function benchCells(_: Stage, row: RowOf): Promise<void> {
   const show: Show = (what, unit, value, goal) =>
     void row(what, unit, false, goal).values.set('tocsin', value);
+  // The image sets this, too.
+  process.env['MALLOC_ARENA_MAX'] ??= '2';
   const used: Windows[] = [];
   for (const sizes of [[3], [3, 3]]) {
     const stage = new Stage();
@@ -127,7 +129,9 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   });
   const config = configuration(`http://${hook}`, 'alertname', '0s', '30s');
   // This holds the regular load with ease, and lets the flood fill a cell in seconds.
-  const args = [`--alerts.memory-limit-bytes=${Math.round(128 * 2 ** 20 * SCALE)}`];
+  const args = [
+    `--alerts.memory-limit-bytes=${Math.round(128 * 2 ** 20 * SCALE * Math.max(1, ALERTS / 250))}`,
+  ];
   const { cells, tenantsFolder } = await startCells(stage, sizes, { config, args });
   const { url } = await startConsoleOf(stage, cells.flat());
   // A process that has just started is not idle yet.
