@@ -4,8 +4,8 @@
  * Alertmanager runs in real time, in rounds of 3 seconds. Alerts and silences change at the beginning of a round, and
  * all groups flush in its middle, so only a delay of 1.5 seconds could change a message. The test watches for delays
  * of less than half of that, and compares only the rounds before the first one. A machine that stalls therefore makes
- * the test shorter, and says so. With less than half of the rounds it counts as skipped, which CI does not allow, so
- * the file runs alone.
+ * the test shorter, and says so. With less than half of the rounds it plays the recording again, but a difference in
+ * any play fails. After four short plays it counts as skipped, which CI does not allow, so the file runs alone.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -15,11 +15,12 @@ import { seededRandom } from '@tocsin/kernel';
 import { createMatcher, LabelSet } from '@tocsin/model';
 import { nodeClock, nodeTimers, readYaml } from '@tocsin/runtime';
 import { startCapture, type Capture } from '../support/capture.ts';
-import { freePort, has, HOST, pace, programs, stageOfTest, until } from '../support/processes.ts';
+import { freePort, has, HOST, pace, programs, stageOfTest, until, type Stage } from '../support/processes.ts';
 import { startPrometheus } from '../support/prometheus.ts';
 
 const ROUND_MS = 3_000;
 const ROUNDS = 8;
+const PLAYS_MAX = 4;
 const DELAY_MAX_MS = 700;
 
 const configurationFor = (url: string): string => `
@@ -120,57 +121,61 @@ async function play(url: string, { episodes, from, silences, to }: Recording): P
 const messageText = (round: number, receiver: string, groupKey: string, alerts: readonly string[]): string =>
   `round ${round}, ${receiver}, ${groupKey}: ${alerts.toSorted().join(', ')}`;
 
+/** Fails if the messages differ in the rounds before the first stall, and returns the number of those rounds. */
+async function compareRounds(stage: Stage, number: number): Promise<number> {
+  const [capture, port] = await Promise.all([startCapture(stage), freePort()]);
+  const written = configurationFor(capture.url);
+  const url = `http://${HOST}:${port}`;
+  const flags = [
+    `--config.file=${stage.file('alertmanager.yml', written)}`,
+    `--storage.path=${stage.dir}/data-${number}`,
+    `--web.listen-address=${HOST}:${port}`,
+    '--cluster.listen-address=',
+  ];
+  await stage.run(`alertmanager-${number}`, programs.alertmanager, flags, () => fetch(`${url}/-/ready`));
+  const recording = recordingFrom(Date.now() + 1_000);
+  const playedUntil = await play(url, recording);
+
+  const roundOf = (at: number): number => Math.floor((at - recording.from) / ROUND_MS);
+  // A timer that was late once stays late, so small delays add up.
+  const late = capture.times.find(
+    (at) => Math.abs(((at - recording.from) % ROUND_MS) - ROUND_MS / 2) > DELAY_MAX_MS,
+  );
+  const rounds = Math.min(roundOf(playedUntil), late === undefined ? ROUNDS : roundOf(late - ROUND_MS / 2));
+  if (rounds < ROUNDS) console.warn(`The machine stalled; only ${rounds} of ${ROUNDS} rounds are compared.`);
+  const sent = capture.bodies.flatMap(({ alerts, groupKey, receiver }, index) => {
+    const round = roundOf(capture.times[index] ?? Infinity);
+    const names = alerts.map(({ labels, status }) => `${labels['alertname']} ${status}`);
+    return round < rounds ? messageText(round, receiver, groupKey, names) : [];
+  });
+
+  const loaded = await loadForReplay({ name: 'alertmanager.yml', written, readDocument: readYaml });
+  const { messages, warnings } = await replay(loaded, recording, {
+    clock: nodeClock(),
+    timers: nodeTimers(),
+  });
+  const predicted = messages.flatMap(({ at, firing, groupKey, receiver, resolved }) => {
+    const named = (indexes: readonly number[], status: string): readonly string[] =>
+      indexes.map((index) => `${recording.episodes[index]?.labels.get('alertname')} ${status}`);
+    const names = [...named(firing, 'firing'), ...named(resolved, 'resolved')];
+    return roundOf(at) < rounds ? messageText(roundOf(at), receiver, groupKey, names) : [];
+  });
+  expect(warnings).toEqual([]);
+  expect(messages.length).toBeGreaterThan(100);
+  expect(predicted.toSorted()).toEqual(sent.toSorted());
+  if (rounds >= ROUNDS / 2) expect(sent.length).toBeGreaterThan(10);
+  return rounds;
+}
+
 describe('the real programs as judges of a replay', () => {
   it.skipIf(!has('alertmanager')).concurrent(
     'Alertmanager sends the messages that the replay predicts',
     async (context) => {
       const stage = stageOfTest(context);
-      const [capture, port] = await Promise.all([startCapture(stage), freePort()]);
-      const written = configurationFor(capture.url);
-      const url = `http://${HOST}:${port}`;
-      const flags = [
-        `--config.file=${stage.file('alertmanager.yml', written)}`,
-        `--storage.path=${stage.dir}/data`,
-        `--web.listen-address=${HOST}:${port}`,
-        '--cluster.listen-address=',
-      ];
-      await stage.run('alertmanager', programs.alertmanager, flags, () => fetch(`${url}/-/ready`));
-      const recording = recordingFrom(Date.now() + 1_000);
-      const playedUntil = await play(url, recording);
-
-      const roundOf = (at: number): number => Math.floor((at - recording.from) / ROUND_MS);
-      // A timer that was late once stays late, so small delays add up.
-      const late = capture.times.find(
-        (at) => Math.abs(((at - recording.from) % ROUND_MS) - ROUND_MS / 2) > DELAY_MAX_MS,
-      );
-      const rounds = Math.min(
-        roundOf(playedUntil),
-        late === undefined ? ROUNDS : roundOf(late - ROUND_MS / 2),
-      );
-      if (rounds < ROUNDS)
-        console.warn(`The machine stalled; only ${rounds} of ${ROUNDS} rounds are compared.`);
-      const sent = capture.bodies.flatMap(({ alerts, groupKey, receiver }, index) => {
-        const round = roundOf(capture.times[index] ?? Infinity);
-        const names = alerts.map(({ labels, status }) => `${labels['alertname']} ${status}`);
-        return round < rounds ? messageText(round, receiver, groupKey, names) : [];
-      });
-
-      const loaded = await loadForReplay({ name: 'alertmanager.yml', written, readDocument: readYaml });
-      const { messages, warnings } = await replay(loaded, recording, {
-        clock: nodeClock(),
-        timers: nodeTimers(),
-      });
-      const predicted = messages.flatMap(({ at, firing, groupKey, receiver, resolved }) => {
-        const named = (indexes: readonly number[], status: string): readonly string[] =>
-          indexes.map((index) => `${recording.episodes[index]?.labels.get('alertname')} ${status}`);
-        const names = [...named(firing, 'firing'), ...named(resolved, 'resolved')];
-        return roundOf(at) < rounds ? messageText(roundOf(at), receiver, groupKey, names) : [];
-      });
-      expect(warnings).toEqual([]);
-      expect(messages.length).toBeGreaterThan(100);
-      expect(predicted.toSorted()).toEqual(sent.toSorted());
+      let rounds = 0;
+      for (let plays = 0; plays < PLAYS_MAX && rounds < ROUNDS / 2; plays++)
+        rounds = await compareRounds(stage, plays);
       context.skip(rounds < ROUNDS / 2, `the machine stalled after ${rounds} of ${ROUNDS} rounds`);
-      expect(sent.length).toBeGreaterThan(10);
     },
   );
 
