@@ -119,8 +119,8 @@ const SHARED_FIELDS = [
   'generatorUrl',
   'traceparent',
 ] as const;
-let lastShared:
-  { readonly fields: Pick<Alert, (typeof SHARED_FIELDS)[number]>; readonly text: string } | undefined;
+type SharedFields = Pick<Alert, (typeof SHARED_FIELDS)[number]>;
+let lastShared: { readonly fields: SharedFields; readonly text: string } | undefined;
 
 /** Alerts that arrived together have the same times and URL, so that part of their JSON is made once. */
 function sharedFieldsOf(alert: Alert): string {
@@ -149,6 +149,18 @@ const sharedStart = sharingInstants();
 const sharedEnd = sharingInstants();
 const sharedUpdate = sharingInstants();
 
+/** Builds a decoded alert, so that it needs no more memory than one that came from its sender. */
+export const withSharedFields = (labels: LabelSet, annotations: LabelSet, fields: SharedFields): Alert => ({
+  labels,
+  annotations,
+  startsAt: sharedStart(fields.startsAt),
+  endsAt: sharedEnd(fields.endsAt),
+  isTimeout: fields.isTimeout,
+  updatedAt: sharedUpdate(fields.updatedAt),
+  generatorUrl: sharedText(fields.generatorUrl),
+  traceparent: fields.traceparent,
+});
+
 export interface RestoredAlert {
   readonly alert: Alert;
   readonly resendMs: number;
@@ -165,16 +177,7 @@ export function alertOfRow(row: StateRow): RestoredAlert {
     const { resendMs, labels, annotations, changedAt = 0 } = stored;
     const { isOver = compareInstants(stored.endsAt, stored.updatedAt) <= 0 } = stored;
     return {
-      alert: {
-        labels: labelSetOf(labels).share(),
-        annotations: labelSetOf(annotations).compact(),
-        startsAt: sharedStart(stored.startsAt),
-        endsAt: sharedEnd(stored.endsAt),
-        isTimeout: stored.isTimeout,
-        updatedAt: sharedUpdate(stored.updatedAt),
-        generatorUrl: sharedText(stored.generatorUrl),
-        traceparent: stored.traceparent,
-      },
+      alert: withSharedFields(labelSetOf(labels).share(), labelSetOf(annotations).compact(), stored),
       resendMs,
       isOver,
       changedAt,

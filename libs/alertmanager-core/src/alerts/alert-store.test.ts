@@ -1,5 +1,6 @@
 import { TestAlertmanager, HOUR, MINUTE, configurationOf } from '@tocsin/alertmanager/testing';
-import { LabelSet, instantOf, type Alert } from '@tocsin/model';
+import { AppError } from '@tocsin/kernel';
+import { LabelSet, addMs, instantOf, type Alert } from '@tocsin/model';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { AlertRow, alertOfRow } from './alert-state.ts';
@@ -91,6 +92,34 @@ describe('the alerts of a tenant', () => {
     expect(writes).toBeLessThan(20);
     await alertmanager.run(1_000);
     expect(alertmanager.store.rows('alert')).toHaveLength(200);
+  });
+
+  it('are written with their next repeat if the store has refused them', async () => {
+    const alertmanager = await aWorld();
+    const alert = {
+      labels: { alertname: 'Down' },
+      startsAt: alertmanager.time(0),
+      endsAt: alertmanager.time(HOUR),
+    };
+    alertmanager.store.beforeMerge = () => Promise.reject(AppError.invalid('refused'));
+    await alertmanager.post(alert);
+    await alertmanager.run(2_000);
+    alertmanager.store.beforeMerge = () => Promise.resolve();
+    await alertmanager.post(alert);
+    await alertmanager.run(2_000);
+    expect(alertmanager.store.rows('alert')).toHaveLength(1);
+  });
+
+  it('are in memory only once if a peer was faster than their sender', async () => {
+    const alertmanager = await aWorld();
+    const { peers, texts } = alertmanager.service.tenantOf('').alerts;
+    const posted = { labels: { alertname: 'Down' }, annotations: { summary: 'no answer' } };
+    const alert = alertOf(LabelSet.fromObject(posted.labels), LabelSet.fromObject(posted.annotations));
+    peers.takeCopy({ alert, changedAt: 0, resendMs: 0 });
+    await alertmanager.post(posted);
+    const known = texts.get(JSON.stringify(posted.labels));
+    expect(known?.labels).toBe(alert.labels);
+    expect(known?.annotations).toBe(alert.annotations);
   });
 
   it('cause one warning, not one each, if a shutdown cannot store them', async () => {

@@ -11,8 +11,8 @@ import type { HeldAlert } from './held-alert.ts';
 
 export interface KnownText {
   /** The labels as the sender wrote them. */
-  readonly text: string;
-  readonly labels: LabelSet;
+  text: string;
+  labels: LabelSet;
   annotationsText: string;
   annotations: LabelSet;
   /** The alert with these labels, while it is in memory. */
@@ -31,6 +31,16 @@ export class AlertTexts {
   }
 
   keep(known: KnownText, held: HeldAlert): void {
+    const { annotations, labels } = held.alert;
+    // An alert that was restored or came from a peer has label sets already, and must not be in memory twice.
+    if (known.labels !== labels && known.labels.equals(labels)) {
+      known.labels = labels;
+      known.text = heldText(known.text, labels);
+    }
+    if (known.annotations !== annotations && known.annotations.equals(annotations)) {
+      known.annotations = annotations;
+      known.annotationsText = heldText(known.annotationsText, annotations);
+    }
     known.held = held;
     this.#byText.set(known.text, known);
   }

@@ -7,7 +7,7 @@ import { isEndedBySender, prepareAnnotations, prepareLabels, type ReplicatedAler
 import { AppError, type WallMs } from '@tocsin/kernel';
 import { addMs, LabelSet, type Alert, type Instant, type LabelPair, type MatcherMode } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
-import { AlertRow } from '../alerts/alert-state.ts';
+import { AlertRow, withSharedFields } from '../alerts/alert-state.ts';
 
 export interface AlertCopy extends ReplicatedAlert {
   /** Time between the last two times that it was sent; 0 if it was sent once. */
@@ -55,7 +55,7 @@ export function decodeCopy(bytes: Uint8Array, now: WallMs, mode: MatcherMode): A
     traceparent: textOf(given, 'traceparent'),
   };
   return {
-    alert: movedBy(alert, now),
+    alert: withSharedFields(labels, alert.annotations, movedBy(alert, now)),
     changedAt,
     resendMs,
     ...(lateForMs !== undefined && { lateForMs }),
