@@ -111,6 +111,15 @@ export function afterEndedRow(ended: Alert, alert: Alert): Alert {
   return { ...alert, updatedAt, endsAt, isTimeout: true };
 }
 
+/**
+ * Returns an ended alert with times that let its row replace the one that says it is firing. That row is newer than the
+ * end if its request has waited in a socket, while a peer or a stand-in received the end.
+ */
+export function afterFiringRow(firing: Alert, alert: Alert): Alert {
+  if (compareInstants(versionWhenOver(alert), firing.updatedAt) > 0) return alert;
+  return { ...alert, updatedAt: addMs(firing.updatedAt, 1e-6) };
+}
+
 const SHARED_FIELDS = [
   'startsAt',
   'endsAt',

@@ -110,6 +110,27 @@ describe('the alerts of a tenant', () => {
     expect(alertmanager.store.rows('alert')).toHaveLength(1);
   });
 
+  it('are stored as ended if a peer has received the end before an outdated request was read here', async () => {
+    const alertmanager = await aWorld();
+    await alertmanager.post({
+      labels: { alertname: 'Down' },
+      startsAt: alertmanager.time(-HOUR),
+      endsAt: alertmanager.time(HOUR),
+    });
+    await alertmanager.run(2_000);
+    const { peers } = alertmanager.service.tenantOf('').alerts;
+    for (const { alert, changedAt } of peers.copies()) {
+      const endsAt = addMs(alert.updatedAt, -MINUTE);
+      peers.takeCopy({
+        alert: { ...alert, endsAt, updatedAt: endsAt },
+        changedAt: changedAt + 1,
+        resendMs: 0,
+      });
+    }
+    await alertmanager.run(2_000);
+    expect(alertmanager.store.rows('alert').map((row) => alertOfRow(row).isOver)).toEqual([true]);
+  });
+
   it('are in memory only once if a peer was faster than their sender', async () => {
     const alertmanager = await aWorld();
     const { peers, texts } = alertmanager.service.tenantOf('').alerts;

@@ -10,7 +10,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import { isResolvedAt, type Tenant } from '@tocsin/model';
-import { afterEndedRow, AlertRow, worthStoring } from './alert-state.ts';
+import { afterEndedRow, afterFiringRow, AlertRow, worthStoring } from './alert-state.ts';
 import { isPostponed, statedOf } from './postponed-timeouts.ts';
 import type { Held } from './held-alert.ts';
 
@@ -173,8 +173,8 @@ export class AlertWriter {
       for (const held of piece) {
         const isOver = isResolvedAt(held.alert, now);
         const stated = statedOf(held.alert);
-        held.stored =
-          held.isStoredOver && !isOver && held.stored ? afterEndedRow(held.stored, stated) : stated;
+        if (held.stored === undefined || held.isStoredOver === isOver) held.stored = stated;
+        else held.stored = (isOver ? afterFiringRow : afterEndedRow)(held.stored, stated);
         held.isStoredOver = isOver;
         committer.enqueue(
           'alert',
