@@ -170,8 +170,11 @@ export interface Hooks {
   readonly mayAct?: (group: Group) => boolean;
   /** Returns a hold if nobody needs to be reminded of these alerts. Changes are still sent. */
   readonly holdsRepeat?: (alerts: readonly Pick<FlushAlert, 'alert' | 'isResolved'>[]) => Hold | undefined;
-  /** A flush without firing alerts waits for this, because further alerts may arrive. It must resolve within seconds. */
-  readonly beforeEnd?: () => Promise<void> | undefined;
+  /**
+   * A flush waits for this, because alerts or log entries are about to arrive. It must resolve within seconds. `isEnd`
+   * says that the flush has no firing alerts.
+   */
+  readonly beforeFlush?: (isEnd: boolean) => Promise<void> | undefined;
   /** Returns a time that replaces a longer `repeat_interval`. */
   readonly repeatsWithinMs?: (integration: IntegrationConfig) => number | undefined;
   /** Whether one of the alerts has ended since that time and fires again, which the log does not show. */
@@ -247,8 +250,8 @@ export class TenantHooks {
     return this.#ask(this.#hooks.holdsRepeat, (hook) => hook(alerts))[0];
   }
 
-  beforeEnd(): Promise<void> | undefined {
-    return this.#ask(this.#hooks.beforeEnd, (hook) => hook())[0];
+  beforeFlush(isEnd: boolean): Promise<void> | undefined {
+    return this.#ask(this.#hooks.beforeFlush, (hook) => hook(isEnd))[0];
   }
 
   repeatsWithinMs(integration: IntegrationConfig): number {

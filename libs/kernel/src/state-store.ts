@@ -79,3 +79,14 @@ export interface StateStore {
   readonly unreachable?: string | undefined;
   close(): Promise<void>;
 }
+
+/** Like `StateStore.loadPage`, but for any store. One that holds its rows in memory has a single page. */
+export function loadPageOf(
+  store: StateStore,
+  kind: StateKind,
+  nowMs: number,
+  after: StateRow | undefined,
+): Promise<readonly StateRow[]> {
+  if (store.loadPage !== undefined) return store.loadPage(kind, nowMs, after);
+  return after === undefined ? store.load(kind, nowMs) : Promise.resolve([]);
+}

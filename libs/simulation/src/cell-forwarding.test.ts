@@ -413,6 +413,37 @@ describe('a cell that cannot hand alerts over', () => {
       PAIR,
     ));
 
+  it('keeps an owner that has paused from notifying or restoring an ended alert that waited in its socket', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        const alert = { labels: { alertname: 'Brief' }, startsAt: new Date(world.now - 60_000) };
+        const send = (at: number, lastsMs: number): void =>
+          void world
+            .at(at)
+            .post('/api/v2/alerts', [{ ...alert, endsAt: new Date(world.now + lastsMs) }], 't1');
+        world.at(1).pause();
+        send(0, 3_600_000);
+        await world.run(25_000);
+        send(0, 0);
+        await world.run(25_000);
+        world.universe.database.delayMs = 400;
+        world.at(1).resume();
+        // The simulated network drops a call after its deadline, but a real socket still delivers it.
+        send(1, 3_600_000);
+        await world.run(90_000);
+        expect(messages(world)).toEqual(['a: firing Brief', 'b: resolved Brief']);
+        world.at(1).crash();
+        world.at(1).start();
+        await world.run(30_000);
+        const listed = await ask(world, world.at(1), 'GET /api/v2/alerts', {
+          headers: { 'x-scope-orgid': 't1' },
+        });
+        expect(JSON.parse(await listed.text())).toEqual([]);
+      },
+      PAIR,
+    ));
+
   it('leaves the owner an alert to resolve although it has restarted since it notified', () =>
     withCells(
       ['t1'],
@@ -462,6 +493,12 @@ receivers:
         '/chat': closed,
         '/phone': ['firing', 'firing'],
       });
+      const warnings = world.universe.trace.lines.filter(({ text }) => /^WARN .* stand-in/.test(text));
+      expect(warnings.map(({ node, text }) => `${node} ${text.slice(5, 17).trim()}`).toSorted()).toEqual([
+        'am-0 Cannot read',
+        'am-0 Cannot store',
+        'am-1 Cannot read',
+      ]);
       await world.run(10 * 60_000);
       expect([got['/chat'], got['/phone']?.length]).toEqual([[...closed, 'firing'], 2]);
     }));

@@ -17,7 +17,7 @@
  *
  * Why: docs/adr/0034-files-beside-the-database.md
  */
-import { AppError, delay, messageOf } from '@tocsin/kernel';
+import { AppError, delay, loadPageOf, messageOf } from '@tocsin/kernel';
 import type { RowCollector, RowCollectors, Seams, StateKind, StateRow, StateStore } from '@tocsin/kernel';
 import { databaseMetrics } from './database-metrics.ts';
 import { RowTable, compareVersions, rowIdText } from './rows.ts';
@@ -130,7 +130,7 @@ class DatabaseWithFiles implements StateStore {
     const { files } = this.#options;
     await this.#inTurns(inFiles, (row) => collector.put(row));
     const isCompared = await this.#compareInPages(kind, inFiles, async (after) => {
-      const page = await this.#askDatabase(() => this.#pageOf(kind, nowMs, after));
+      const page = await this.#askDatabase(() => loadPageOf(this.#options.database, kind, nowMs, after));
       for (const row of page ?? []) collector.put(row);
       return page;
     });
@@ -165,12 +165,6 @@ class DatabaseWithFiles implements StateStore {
     if (page === undefined) return false;
     await this.#inTurns(missing.all(kind), (row) => this.#addToBacklog(kind, [row]));
     return true;
-  }
-
-  #pageOf(kind: StateKind, nowMs: number, after: StateRow | undefined): Promise<readonly StateRow[]> {
-    const { database } = this.#options;
-    if (database.loadPage !== undefined) return database.loadPage(kind, nowMs, after);
-    return after === undefined ? database.load(kind, nowMs) : Promise.resolve([]);
   }
 
   async #inTurns(rows: readonly StateRow[], visit: (row: StateRow) => unknown): Promise<void> {
@@ -317,7 +311,9 @@ class DatabaseWithFiles implements StateStore {
         const inFiles = (await this.#withFiles(() => files.load(kind, now))) ?? [];
         // Rows that only the database has may not fit into memory. The next start chooses among them.
         if (this.#options.collectors?.[kind] !== undefined)
-          await this.#compareInPages(kind, inFiles, (after) => this.#pageOf(kind, now, after));
+          await this.#compareInPages(kind, inFiles, (after) =>
+            loadPageOf(this.#options.database, kind, now, after),
+          );
         else await this.#fillFiles(kind, inFiles, await database.load(kind, now));
         compared.add(kind);
       }

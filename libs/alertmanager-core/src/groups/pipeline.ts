@@ -112,9 +112,7 @@ export async function runPipeline(
         return batchOf(current, muting.left(current));
       },
     };
-    const arriving = atStart.unsuppressed.every(({ isResolved }) => isResolved)
-      ? deps.hooks.beforeEnd()
-      : undefined;
+    const arriving = deps.hooks.beforeFlush(atStart.unsuppressed.every(({ isResolved }) => isResolved));
     if (arriving !== undefined) await arriving;
     const coveredUntil = await deps.hooks.runFlush({ context, batch: atStart, notifier }, () =>
       fanOut(deps, notifier.configuration, context, atStart),

@@ -15,6 +15,7 @@ import { readCellInput } from '@tocsin/api';
 import {
   AppError,
   delay,
+  loadPageOf,
   messageOf,
   type MonoMs,
   type Seams,
@@ -28,6 +29,8 @@ import { byTenant, handedAlert, takeBack, type HandedAlert, type KnownAlert } fr
 export const ROWS_TICK_MS = 250;
 const READ_EVERY_MS = 1_000;
 const CATCH_UP_MS = 2_000;
+/** Another cell stands in when this one has not answered for 5 seconds. */
+const PAUSE_MS = 4_000;
 const RETRY_MS = 5_000;
 /** Reads and writes become rarer if they are larger than this. */
 const ROWS_PER_MS = 5;
@@ -42,6 +45,7 @@ export class StandInWriter {
   /** Describes the stored version of each alert. */
   #written: ReadonlyMap<Fingerprint, string> = new Map();
   #nextAt: MonoMs = -Infinity;
+  #isFailing = false;
 
   constructor(tenant: Tenant) {
     this.#tenant = tenant;
@@ -81,9 +85,15 @@ export class StandInWriter {
     try {
       if (rows.length > 0) await store.merge('stand-in', rows);
       this.#written = versions;
+      this.#isFailing = false;
     } catch (error) {
       pauseMs = RETRY_MS;
-      logger.debug('Cannot store the alerts of a stand-in', { tenant: this.#tenant, err: messageOf(error) });
+      if (!this.#isFailing)
+        logger.warn(
+          'Cannot store the alerts of a stand-in; their cell may report them as resolved. Check the database',
+          { tenant: this.#tenant, err: messageOf(error) },
+        );
+      this.#isFailing = true;
     }
     this.#nextAt = clock.mono() + pauseMs;
   }
@@ -94,9 +104,17 @@ export class StandInReader {
   #taken: ReadonlyMap<string, MonoMs> = new Map();
   #nextAt: MonoMs = -Infinity;
   #currentUntil: MonoMs = -Infinity;
+  #ranAt: MonoMs = Infinity;
+  #resumedAt: MonoMs = -Infinity;
+  #isFailing = false;
 
-  /** Returns undefined unless a read is overdue, as after a pause of this process. Then it resolves within 2 seconds. */
-  catchUp({ clock, timers }: Seams): Promise<void> | undefined {
+  /**
+   * Returns undefined unless a read is overdue. Then it resolves within 2 seconds. Firing alerts only wait right after a
+   * pause of this process, when a stand-in may have notified them, so that a database that hangs delays no page.
+   */
+  catchUp({ clock, timers }: Seams, isEnd: boolean): Promise<void> | undefined {
+    this.#checkForPause(clock.mono());
+    if (!isEnd && clock.mono() > this.#resumedAt + CATCH_UP_MS) return undefined;
     const isOverdue = (): boolean => clock.mono() > this.#currentUntil;
     if (!isOverdue()) return undefined;
     return (async (): Promise<void> => {
@@ -109,35 +127,53 @@ export class StandInReader {
   async read(core: AlertmanagerCore, store: StateStore): Promise<void> {
     const { clock, logger } = core.parts;
     const startedAt = clock.mono();
+    this.#checkForPause(startedAt);
     if (startedAt < this.#nextAt) return;
     this.#nextAt = Infinity;
     let pauseMs = RETRY_MS;
     try {
       pauseMs = Math.max(READ_EVERY_MS, (await this.#takeAll(core, store)) / ROWS_PER_MS) - ROWS_TICK_MS;
+      this.#isFailing = false;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      logger.debug('Cannot read the alerts of stand-ins', { err: messageOf(error) });
+      if (!this.#isFailing)
+        logger.warn('Cannot read the alerts of stand-ins; trying again. Check the database', {
+          err: messageOf(error),
+        });
+      this.#isFailing = true;
     } finally {
       this.#currentUntil = startedAt + pauseMs + READ_EVERY_MS;
       this.#nextAt = clock.mono() + pauseMs;
     }
   }
 
-  /** Returns the number of rows that it has read. */
+  #checkForPause(now: MonoMs): void {
+    if (now - this.#ranAt > PAUSE_MS) this.#resumedAt = now;
+    this.#ranAt = now;
+  }
+
+  /** Returns the number of rows that it has read. It reads page by page, because most may belong to other cells. */
   async #takeAll(core: AlertmanagerCore, store: StateStore): Promise<number> {
     const { clock } = core.parts;
-    // This includes the expired rows, which nothing else removes.
-    const rows = await store.load('stand-in', 0);
     const taken = new Map<string, MonoMs>();
-    const [fresh, done]: [StateRow[], StateRow[]] = [[], []];
-    for (const row of rows) {
-      const id = JSON.stringify([row.tenant, row.key, row.seconds, row.nanos]);
-      const at = this.#taken.get(id);
-      if (row.expiresAtMs <= clock.wall() || clock.mono() - (at ?? Infinity) > REMOVE_AFTER_MS)
-        done.push(row);
-      else if (core.tenants.find(row.tenant)?.role !== 'owner') continue;
-      else if (at === undefined) fresh.push(row);
-      taken.set(id, at ?? clock.mono());
+    const fresh: StateRow[] = [];
+    const done: Omit<StateRow, 'bytes'>[] = [];
+    let count = 0;
+    // This includes the expired rows, which nothing else removes.
+    const pageAfter = (last?: StateRow): Promise<readonly StateRow[]> =>
+      loadPageOf(store, 'stand-in', 0, last);
+    for (let page = await pageAfter(); page.length > 0; page = await pageAfter(page.at(-1))) {
+      count += page.length;
+      for (const row of page) {
+        const { expiresAtMs, key, nanos, seconds, tenant } = row;
+        const id = JSON.stringify([tenant, key, seconds, nanos]);
+        const at = this.#taken.get(id);
+        if (expiresAtMs <= clock.wall() || clock.mono() - (at ?? Infinity) > REMOVE_AFTER_MS)
+          done.push({ expiresAtMs, key, nanos, seconds, tenant });
+        else if (core.tenants.find(tenant)?.role !== 'owner') continue;
+        else if (at === undefined) fresh.push(row);
+        taken.set(id, at ?? clock.mono());
+      }
     }
     for (const [tenant, own] of byTenant(fresh))
       await takeBack(
@@ -147,7 +183,7 @@ export class StandInReader {
       );
     this.#taken = taken;
     if (done.length > 0) await store.remove('stand-in', done);
-    return rows.length;
+    return count;
   }
 }
 

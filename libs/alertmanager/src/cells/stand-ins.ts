@@ -138,7 +138,7 @@ export class StandIns {
 
   hooksOf(tenant: TenantAlertmanager): Hooks {
     if (tenant.role === 'owner' && this.#rows.ofStandIns !== undefined)
-      return { beforeEnd: () => this.#reader.catchUp(this.#parts) };
+      return { beforeFlush: (isEnd) => this.#reader.catchUp(this.#parts, isEnd) };
     const standIn = this.#active.get(tenant.tenant);
     if (tenant.role !== 'stand-in' || standIn === undefined) return {};
     standIn.tenant = tenant;
