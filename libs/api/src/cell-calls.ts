@@ -50,6 +50,7 @@ function createSchemas(): Schemas {
     ['batch', v.object(placed)],
     ['hand-back', v.object({ ...placed, value: v.array(handed) })],
     ['stand-in row', handed],
+    ['placements', count],
     ['read-body', text],
     ['close-body', text],
     [

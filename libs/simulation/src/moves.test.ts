@@ -151,6 +151,33 @@ describe('the steps', () => {
       PAIR,
     ));
 
+  it.each([
+    ['restarts', 'crash', 'start'],
+    ['wakes up', 'pause', 'resume'],
+  ] as const)('reach a cell that was left by force and %s while the database is down', (_, stop, start) =>
+    withCells(
+      TENANTS,
+      async (world) => {
+        const keepFiring = async (at: number, minutes: number): Promise<void> => {
+          for (let count = 0; count < minutes; count++) {
+            fire(world, world.at(at), 'Old', 240_000);
+            await world.run(60_000);
+          }
+        };
+        await keepFiring(0, 2);
+        world.at(0)[stop]();
+        expect(await move(world, { to: 'b', force: true }, 1)).toMatchObject({ isDone: true });
+        await keepFiring(1, 6);
+        world.universe.database.mode = 'refuses';
+        world.at(0)[start]();
+        await keepFiring(1, 20);
+        expect(messages(world)).not.toContain('am-0 resolved');
+        expect(owners(world)).toEqual(['am-1']);
+      },
+      PAIR,
+    ),
+  );
+
   it('send the ends that only a stand-in has seen, when the tenant leaves its dead cell', () =>
     withCells(
       TENANTS,

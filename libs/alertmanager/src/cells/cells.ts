@@ -7,7 +7,9 @@
  * Invariants
  *  - Only `changePlacement` changes the placement of a tenant that has one.
  *  - While the table cannot be written, new tenants live in the first cell, and they stay there afterwards.
- *  - A placement that another cell reports wins if it is newer, so cells agree even without the database.
+ *  - A placement that another cell reports wins if it is newer, so cells agree even without the database. Cells also
+ *    ask each other regularly, because one that has missed a whole move gets no call about that tenant. It would let the
+ *    alerts time out, and send a false "resolved".
  *
  * Why: docs/adr/0180-each-tenant-lives-in-one-cell.md
  */
@@ -15,7 +17,7 @@ import { placementIn, placeTenants, requireCell } from '@tocsin/alerting';
 import { every, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { inBackground, messageOf, withTimeout, type Cancel } from '@tocsin/kernel';
 import { cellsOf, type CellTable, type Placement, type Tenant } from '@tocsin/model';
-import { CellLinks } from './cell-links.ts';
+import { CellLinks, type CellMethod } from './cell-links.ts';
 import type { CellParts } from './parts.ts';
 import { cellChange, placementChange, tableSource, type TableSource } from './table-source.ts';
 
@@ -24,6 +26,9 @@ const MAINTAIN_MS = 5_000;
 const PLACE_WAIT_MS = 5_000;
 const LOOKUP_WAIT_MS = 2_000;
 const BY_CELLS = '__cells__';
+
+/** Takes the revision of the caller's table, and returns no placements if that table is not older. */
+const listPlacements: CellMethod<number, readonly (readonly [Tenant, Placement])[]> = { name: 'placements' };
 
 export class Cells {
   /** The cell of this replica. */
@@ -55,6 +60,12 @@ export class Cells {
     this.#given = given;
     this.source = tableSource(parts, given.table);
     this.links = new CellLinks({ ...parts, dial: given.dial, resolve: given.resolve }, () => this.table);
+    this.links.answer(listPlacements, (known) => {
+      const { revision, tenants } = this.table;
+      // The revision of a file is a hash.
+      const mayBeOlder = this.source.isEditable ? known < revision : known !== revision;
+      return Promise.resolve({ value: mayBeOlder ? [...tenants] : [] });
+    });
     given.rows.holds = (tenant) => this.owns(tenant);
   }
 
@@ -91,10 +102,27 @@ export class Cells {
 
   /** Takes a placement that another cell has reported, if it is newer. */
   learn(tenant: Tenant, placement: Placement): void {
-    if (placement.version <= this.placementOf(tenant).version) return;
-    this.#learned.set(tenant, placement);
+    this.#learnAll([[tenant, placement]]);
+  }
+
+  #learnAll(reported: readonly (readonly [Tenant, Placement])[]): void {
+    const newer = reported.filter(([tenant, { version }]) => version > this.placementOf(tenant).version);
+    if (newer.length === 0) return;
+    for (const [tenant, placement] of newer) this.#learned.set(tenant, placement);
     this.#apply();
     void this.source.catchUp();
+  }
+
+  /** Learns which tenants have left this cell. Never rejects; the cluster check reports cells that do not answer. */
+  async #askOtherCells(): Promise<void> {
+    const { cells, revision } = this.table;
+    const ask = async (cell: string): Promise<void> => {
+      const { value } = await this.links.callAny(cell, listPlacements, { value: revision });
+      this.#learnAll(
+        value.filter(([tenant, placement]) => this.holds(tenant) && !cellsOf(placement).includes(this.name)),
+      );
+    };
+    await Promise.allSettled([...cells.keys()].filter((cell) => cell !== this.name).map(ask));
   }
 
   /**
@@ -125,7 +153,8 @@ export class Cells {
     await this.source.start(() => this.#apply());
     if (!this.source.isEditable) for (const cell of [this.name, this.first]) requireCell(this.table, cell);
     this.#apply();
-    await withTimeout(this.#parts.timers, LOOKUP_WAIT_MS, 'DNS', this.links.refresh()).catch(() => undefined);
+    const asked = this.links.refresh().then(() => this.#askOtherCells());
+    await withTimeout(this.#parts.timers, LOOKUP_WAIT_MS, 'the other cells', asked).catch(() => undefined);
   }
 
   /** From now on, changes of the table start and stop tenants. */
@@ -135,6 +164,7 @@ export class Cells {
       Promise.all(core.tenants.names.map((name) => core.tenants.settle(name)));
     this.#cancel = every(this.#parts.timers, MAINTAIN_MS, () => {
       void this.links.refresh();
+      void this.#askOtherCells();
       void this.place(core.tenants.names);
       // This also tries again if a tenant could not be started.
       void settle();
