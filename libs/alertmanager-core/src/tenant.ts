@@ -284,6 +284,6 @@ export class TenantAlertmanager {
 
   /** Ends all waits. Waits for attempts in progress, so that deliveries are logged. */
   async stopDispatch(): Promise<void> {
-    await this.#running?.end('the alertmanager is stopping');
+    await this.#running?.end('the alertmanager is stopping, or no longer runs this tenant');
   }
 }
