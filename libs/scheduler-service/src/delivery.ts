@@ -88,6 +88,14 @@ export class Delivery {
     );
   }
 
+  /** Returns what the last attempts to send have shown. */
+  lastStates(): readonly AlertmanagerState[] {
+    return [...this.#senders].map(([address, { stuckBy: error }]) => ({
+      address,
+      ...(error !== undefined && { error }),
+    }));
+  }
+
   push(alerts: readonly OutgoingAlert[]): void {
     const relabelled = this.#relabelled(alerts);
     if (this.#held.size > 0) for (const { key } of relabelled) this.#held.delete(key);

@@ -20,7 +20,7 @@ import type { ShownGroup } from './rules/group-runner.ts';
 import type { ShownRule } from './rules/rule-runner.ts';
 import { alertsJson, rulesJson } from './rules-json.ts';
 import { parseRulesQuery, selectRules } from './rules-query.ts';
-import { statusJson, type SchedulerStatus } from './scheduler-status.ts';
+import { shownStatus, type SchedulerStatus } from './scheduler-status.ts';
 import { ruleApiPolicy, tenantParameter, type SchedulerSettings } from './settings.ts';
 
 interface HttpSource {
@@ -81,7 +81,12 @@ export const httpRoutes: readonly HttpRoute[] = [
     ...getSchedulerStatus,
     method: GET,
     answer: async (request, source) =>
-      json(200, statusJson(await source.status(), groupsFor(request, source), request.scope !== undefined)),
+      json(
+        200,
+        JSON.stringify(
+          shownStatus(await source.status(), groupsFor(request, source), request.scope !== undefined),
+        ),
+      ),
   },
   {
     method: GET,

@@ -8,7 +8,10 @@ const LINES_MAX = 1_000;
 const ERROR_CHARS_MAX = 300;
 
 export type SchedulerStatus = Required<
-  Omit<ShownScheduler, 'rules' | 'failingRules' | 'isLimited' | 'databaseTrouble'>
+  Omit<
+    ShownScheduler,
+    'rules' | 'failingRules' | 'isLimited' | 'databaseTrouble' | 'tenants' | 'omittedTenants'
+  >
 > & { readonly databaseTrouble: string | undefined };
 
 /** Paths and data sources are left out, because they may differ between machines on purpose. */
@@ -20,11 +23,11 @@ export function rulesHashOf({ provisioning, rules }: ConfigurationFiles, revisio
 }
 
 /** `groups` are those that the caller may see. */
-export function statusJson(
-  status: SchedulerStatus,
+export function shownStatus(
+  { databaseTrouble, ...status }: SchedulerStatus,
   groups: readonly ShownGroup[],
   isLimited: boolean,
-): string {
+): ShownScheduler {
   const failingRules = groups.flatMap(({ name, runners }) =>
     runners
       .filter(({ rule, status: { health } }) => health === 'err' && rule.isPaused !== true)
@@ -32,13 +35,14 @@ export function statusJson(
         ({ rule, status: { lastError } }) => `${name}/${rule.name}: ${lastError.slice(0, ERROR_CHARS_MAX)}`,
       ),
   );
-  return JSON.stringify({
+  return {
     ...status,
+    ...(databaseTrouble !== undefined && { databaseTrouble }),
     invalidFiles: status.invalidFiles.slice(0, LINES_MAX),
     unknownRouting: status.unknownRouting.slice(0, LINES_MAX),
     writableSources: isLimited ? [] : status.writableSources,
     rules: groups.reduce((sum, { runners }) => sum + runners.length, 0),
     failingRules: failingRules.slice(0, LINES_MAX),
     ...(isLimited && { isLimited }),
-  });
+  };
 }

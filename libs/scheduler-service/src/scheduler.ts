@@ -5,6 +5,7 @@
  * alertmanager. Several schedulers can run side by side with the same files. They evaluate at the same
  * timestamps, send equal alerts, and share the rows of the store.
  */
+import type { ShownScheduler } from '@tocsin/api';
 import { annotationReserve, startDelayOf } from '@tocsin/evaluation';
 import {
   AppError,
@@ -61,7 +62,7 @@ import {
   type RuleSet,
 } from './rules/rule-set.ts';
 import { schedulerHttp } from './scheduler-http.ts';
-import { rulesHashOf, type SchedulerStatus } from './scheduler-status.ts';
+import { rulesHashOf, shownStatus, type SchedulerStatus } from './scheduler-status.ts';
 import { writableSources } from './sources/write-rights.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards, type ShareProbe } from './sources/source-guard.ts';
@@ -107,6 +108,8 @@ export interface Scheduler {
   readonly edits: SharedEdits;
   /** Returns the keys of the writes that this scheduler cannot load, for its report to the console service. */
   readonly notLoaded: () => readonly string[];
+  /** Checks no rights. Without `isProbing`, it asks no alertmanager and no data source. */
+  status(isProbing: boolean): Promise<ShownScheduler>;
   /** Methods for other schedulers. */
   readonly rpc: readonly RpcHandler[];
   /** Resolves when the instances were restored and the groups have started. Never rejects. */
@@ -171,6 +174,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> 
     http: running.http,
     edits: edited,
     notLoaded: () => running.notLoaded(),
+    status: async (isProbing) => shownStatus(await running.status(isProbing), running.groups, false),
     rpc: running.rpc,
     ready: running.start(),
     reload: () => running.reload(),
@@ -278,14 +282,14 @@ class RunningScheduler {
     return ownershipJson(this.#parts.settings.replica, [...this.#runners.values()], this.#ownership);
   }
 
-  async status(): Promise<SchedulerStatus> {
+  async status(isProbing = true): Promise<SchedulerStatus> {
     const { book } = this.#edited;
     // The alertmanagers check the rules of provisioning files themselves.
     const edited = book.rules.map(({ definition }) => definition.rule);
     const [alertmanagers, unknownRouting, writable] = await Promise.all([
-      this.#delivery.probe(),
-      routingErrors(edited, this.#parts),
-      writableSources(this.#ruleSet.sources.values(), this.#parts.clock),
+      isProbing ? this.#delivery.probe() : this.#delivery.lastStates(),
+      isProbing ? routingErrors(edited, this.#parts) : [],
+      isProbing ? writableSources(this.#ruleSet.sources.values(), this.#parts.clock) : [],
     ]);
     return {
       name: this.#parts.settings.replica,

@@ -1,4 +1,4 @@
-import type { ClusterReport, Examination, PeerProbe } from '@tocsin/cluster';
+import type { ClusterReport, Diagnosis, Examination, PeerProbe } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
 import { expect, it } from 'vitest';
 import type { AlertmanagerClient } from '../alertmanager-client.ts';
@@ -205,6 +205,65 @@ it('doctor reports a rule whose contact point no longer exists', async () => {
   expect((await ran(args, { client })).printed).toEqual(
     expect.arrayContaining(['WARNING rule-routing', expect.stringContaining(line)]),
   );
+});
+
+const SCHEDULER = {
+  isReady: true,
+  rules: 1,
+  rulesHash: 'cafe',
+  invalidFiles: [],
+  failingRules: [],
+  alertmanagers: [{ address: 'a:1' }],
+};
+async function diagnosisOf(...schedulers: readonly object[]): Promise<Diagnosis> {
+  const urls = schedulers.map((_, index) => `--scheduler.url=http://s${index}`);
+  const { printed } = await ran(['doctor', '--wait=0s', '-ojson', ...urls], {
+    clientAt: (url) =>
+      answering({
+        '/api/v1/tocsin/status': { ...SCHEDULER, name: url.slice(-2), ...schedulers[Number(url.at(-1))] },
+      }),
+  });
+  return JSON.parse(printed[0] ?? '') as Diagnosis;
+}
+
+it('doctor names the tenants of schedulers that have problems', async () => {
+  const tenants = [
+    { ...SCHEDULER, name: 'b', invalidFiles: ['bad.yml'] },
+    { ...SCHEDULER, name: 'c', failingRules: ['y/Bad'] },
+    { ...SCHEDULER, name: 'g', alertmanagers: [{ address: 'a:1', error: 'refused' }] },
+  ];
+  const { checked, findings } = await diagnosisOf({ tenants }, { tenants: tenants.slice(1) });
+  expect(Object.fromEntries(findings.map((each) => [each.check, each.seen]))).toEqual({
+    'scheduler-delivery': ['s0, s1: tenant g: cannot send alerts to a:1: refused'],
+    'rules-differ': ['s0: tenant b: rules cafe', 's1: tenant b: not loaded'],
+    'rule-files': ['s0: tenant b: bad.yml'],
+    'rules-failing': ['s0, s1: tenant c: y/Bad'],
+  });
+  expect(checked[0]?.what).toContain('4 rules, delivery of alerts, in 4 tenants');
+});
+
+it('doctor keeps its findings short if 1,000 tenants have problems', async () => {
+  const failing = { failingRules: ['y/Bad'], alertmanagers: [{ address: 'a:1', error: 'refused' }] };
+  const tenants = Array.from({ length: 1000 }, (_, index) => ({
+    ...SCHEDULER,
+    ...failing,
+    name: `t${index}`,
+  }));
+  const { findings } = await diagnosisOf({ ...failing, tenants });
+  expect(findings.map((each) => each.seen.at(-1))).toEqual([
+    's0: cannot send alerts to a:1: refused',
+    'and 982 more',
+  ]);
+});
+
+it.each([
+  [{ omittedTenants: 'rights' }, /other tenants of s0: Your login/],
+  [{ omittedTenants: 'selection' }, /other tenants of s0: .*without --tenant/],
+  [{ tenants: [{ ...SCHEDULER, name: 'c', isUnprobed: true }] }, /of tenant c: .*--tenant/],
+  [{ tenants: [{ ...SCHEDULER, name: 'c', isReady: false }] }, /rules of tenant c: It is starting/],
+])('doctor lists the tenants of a scheduler that it has not checked: %#', async (report, line) => {
+  const { unchecked } = await diagnosisOf(report);
+  expect(unchecked.map(({ what, why }) => `${what}: ${why}`).join('\n')).toMatch(line);
 });
 
 it('doctor refuses an invalid --wait', async () => {

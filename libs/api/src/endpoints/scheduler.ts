@@ -8,37 +8,50 @@ import { getEvents } from './replica.ts';
 const likePrometheus = <E extends v.ObjectEntries>(data: E) =>
   v.object({ status: text, data: v.object(data) });
 
+const tenantStatus = {
+  name: text,
+  isReady: flag,
+  /** Number of rules that the caller may see. */
+  rules: count,
+  /** Errors in rule files, and why the last reload has failed. */
+  invalidFiles: texts,
+  /** Rules whose last evaluation has failed, one line each. */
+  failingRules: texts,
+  /** `isUntried` means that the protocol has no probe, and no alert was sent yet. */
+  alertmanagers: v.array(
+    v.object({ address: text, ...optionalFields({ error: text, isUntried: v.literal(true) }) }),
+  ),
+  ...optionalFields({
+    /** False if evaluation is switched off. */
+    isEvaluating: flag,
+    /** Equal on schedulers with the same rules. */
+    rulesHash: text,
+    /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
+    unknownRouting: texts,
+    /** Data sources whose user may write, or whose rights could not be checked, one line each. */
+    writableSources: texts,
+  }),
+};
+
 export const getSchedulerStatus = {
   ...reading,
   id: 'getSchedulerStatus',
   path: '/api/v1/tocsin/status',
   summary: 'What `tocsin doctor` needs to know about this scheduler',
   output: v.object({
-    name: text,
-    isReady: flag,
-    /** Number of rules that the caller may see. */
-    rules: count,
-    /** Errors in rule files, and why the last reload has failed. */
-    invalidFiles: texts,
-    /** Rules whose last evaluation has failed, one line each. */
-    failingRules: texts,
-    /** `isUntried` means that the protocol has no probe, and no alert was sent yet. */
-    alertmanagers: v.array(
-      v.object({ address: text, ...optionalFields({ error: text, isUntried: v.literal(true) }) }),
-    ),
+    ...tenantStatus,
     ...optionalFields({
-      /** False if evaluation is switched off. */
-      isEvaluating: flag,
-      /** Equal on schedulers with the same rules. */
-      rulesHash: text,
-      /** Rules that name a contact point, policy or time interval that no longer exists, one line each. */
-      unknownRouting: texts,
-      /** Data sources whose user may write, or whose rights could not be checked, one line each. */
-      writableSources: texts,
       /** Why the database accepts no writes. Absent if it does, or if there is none. */
       databaseTrouble: text,
       /** The caller may see only some rules. */
       isLimited: v.literal(true),
+      /**
+       * The tenants of `--tenants.path`, with the first line of each list. `isUnprobed` means that no time was left to
+       * ask the alertmanagers and data sources of the tenant.
+       */
+      tenants: v.array(v.object({ ...tenantStatus, ...optionalFields({ isUnprobed: v.literal(true) }) })),
+      /** Why `tenants` is absent: the caller may not view all of them, or has selected one. */
+      omittedTenants: v.picklist(['rights', 'selection']),
     }),
   }),
 } satisfies Endpoint;

@@ -31,6 +31,7 @@ import type {
   Finding,
   Observations,
   SchedulerReport,
+  SchedulerTenant,
   Severity,
   TenantReport,
   Unanswered,
@@ -369,8 +370,8 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'scheduler-delivery': {
     severity: 'error',
     isTransient: 'by-address',
-    fix: 'Start that alertmanager, or correct --alertmanager.address (the gRPC port), --tenant and --cluster.secret-file of the scheduler. It keeps its alerts and sends them then.',
-    detect: ({ schedulers }) => merged(schedulers, deliveryErrors),
+    fix: 'Start that alertmanager, or correct --alertmanager.address (the gRPC port), --tenant and --cluster.secret-file of the scheduler. If a tenant is not configured, add its file to --tenants.path of the alertmanagers. The scheduler keeps its alerts and sends them then.',
+    detect: ({ schedulers }) => ofSchedulers(schedulers, deliveryErrors),
   },
   'no-integrations': {
     severity: 'warning',
@@ -384,7 +385,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'error',
     fix: "Remove --no-evaluation.execute-alerts. If the scheduler reads Grafana's settings, check execute_alerts and disabled_orgs there. Then restart it.",
     detect: ({ schedulers }) =>
-      merged(schedulers, ({ isEvaluating, rules }) =>
+      ofSchedulers(schedulers, ({ isEvaluating, rules }) =>
         isEvaluating === false && rules > 0 ? ['evaluates none of its rules'] : [],
       ),
   },
@@ -392,30 +393,32 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'warning',
     isTransient: true,
     fix: 'Give all schedulers the same rule files and the same --database.url, and reload each. A rule that only one of them has stops when that one does.',
-    detect: ({ schedulers }) =>
-      differing(
+    detect: ({ schedulers }) => [
+      ...differing(
         new Map(
           schedulers.flatMap(({ name, rulesHash }) => (rulesHash === undefined ? [] : [[name, rulesHash]])),
         ),
         (hash) => `rules ${hash}`,
       ),
+      ...differingRulesOfTenants(schedulers),
+    ],
   },
   'rule-routing': {
     severity: 'warning',
     isTransient: true,
     fix: 'Create it again, or change the notification settings of the rule. Until then, its alerts go to the default contact point.',
-    detect: ({ schedulers }) => merged(schedulers, ({ unknownRouting = [] }) => unknownRouting),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ unknownRouting = [] }) => unknownRouting),
   },
   'rule-files': {
     severity: 'error',
     fix: 'Correct the files, check them with tocsin rules check, and reload the schedulers. Until then, the last valid version of a file is used, but only until the scheduler restarts.',
-    detect: ({ schedulers }) => merged(schedulers, ({ invalidFiles }) => invalidFiles),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ invalidFiles }) => invalidFiles),
   },
   'rules-failing': {
     severity: 'error',
     isTransient: true,
     fix: 'Repair the data source, or correct the query. Until then, these rules cannot detect anything.',
-    detect: ({ schedulers }) => merged(schedulers, ({ failingRules }) => failingRules),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ failingRules }) => failingRules),
   },
   'cells-merged': {
     severity: 'error',
@@ -569,7 +572,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'data-source-rights': {
     severity: 'warning',
     fix: 'Give the data source a user who may only read. Tocsin refuses the statements that it knows to write, but only the database can stop every editor of rules from changing data.',
-    detect: ({ schedulers }) => merged(schedulers, ({ writableSources = [] }) => writableSources),
+    detect: ({ schedulers }) => ofSchedulers(schedulers, ({ writableSources = [] }) => writableSources),
   },
   'unrestricted-receivers': {
     severity: 'notice',
@@ -750,10 +753,15 @@ const busErrors = ({ replicas }: Scene, isLogin: boolean): readonly string[] =>
 /** Removes the method and the address from the error of a gRPC call. */
 const causeOf = (error: string): string => error.replace(/^\/tocsin\S+ at \S+: (?:Error: )?/, '');
 
-function deliveryErrors({ alertmanagers, rules }: SchedulerReport): readonly string[] {
+/** An alertmanager that also fails for the default tenant is not listed again for each of the others. */
+function deliveryErrors(tenant: SchedulerTenant, scheduler: SchedulerReport): readonly string[] {
+  const { alertmanagers, rules } = tenant;
+  const isListed = (address: string): boolean =>
+    tenant !== scheduler &&
+    scheduler.alertmanagers.some((each) => each.address === address && each.error !== undefined);
   if (alertmanagers.length === 0 && rules > 0) return ['knows no alertmanager'];
   return alertmanagers.flatMap(({ address, error }) =>
-    error === undefined ? [] : [`cannot send alerts to ${address}: ${causeOf(error)}`],
+    error === undefined || isListed(address) ? [] : [`cannot send alerts to ${address}: ${causeOf(error)}`],
   );
 }
 
@@ -766,6 +774,31 @@ function merged<T extends { readonly name: string }>(
   for (const report of reports)
     for (const line of unique(linesOf(report))) names.set(line, [...(names.get(line) ?? []), report.name]);
   return [...names].map(([line, all]) => `${list(all)}: ${line.trim().replaceAll('\n', '; ')}`);
+}
+
+const ofSchedulers = (
+  schedulers: Scene['schedulers'],
+  linesOf: (tenant: SchedulerTenant, scheduler: SchedulerReport) => readonly string[],
+): readonly string[] =>
+  merged(schedulers, (scheduler) => [
+    ...linesOf(scheduler, scheduler),
+    ...(scheduler.tenants ?? []).flatMap((tenant) =>
+      linesOf(tenant, scheduler).map((line) => `tenant ${tenant.name}: ${line}`),
+    ),
+  ]);
+
+function differingRulesOfTenants(schedulers: Scene['schedulers']): readonly string[] {
+  const all = schedulers.flatMap(({ name, tenants }) =>
+    tenants === undefined
+      ? []
+      : { name, hashes: new Map(tenants.map((each) => [each.name, each.rulesHash])) },
+  );
+  return unique(all.flatMap(({ hashes }) => [...hashes.keys()])).flatMap((tenant) =>
+    differing(
+      new Map(all.map(({ hashes, name }) => [name, hashes.get(tenant) ?? ''])),
+      (hash) => `tenant ${tenant}: ${hash === '' ? 'not loaded' : `rules ${hash}`}`,
+    ),
+  );
 }
 
 const ofTenants = (

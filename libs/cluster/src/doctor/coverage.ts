@@ -52,22 +52,23 @@ export function coverageOf(
       'It appeared during the check, as in a rolling restart. Run the command again, or with a longer --wait.',
     ]),
   ];
-  const unchecked = new Map(
-    gaps.map(([what, , why]) => {
-      const names = gaps.filter((gap) => gap[0] === what && gap[2] === why).map(([, name]) => name);
-      return [what + why, { what: `${what} ${list(unique(names).toSorted(compareUtf8))}`, why }];
-    }),
-  );
-  return { checked: checkedOf(scene), unchecked: [...unchecked.values()] };
+  const kinds = new Map(gaps.map((gap) => [gap[0] + gap[2], gap]));
+  const unchecked = [...kinds.values()].map(([what, , why]) => {
+    const names = gaps.filter((gap) => gap[0] === what && gap[2] === why).map(([, name]) => name);
+    return { what: `${what} ${list(unique(names).toSorted(compareUtf8))}`, why };
+  });
+  return { checked: checkedOf(scene), unchecked };
 }
 
 const namesOf = (some: readonly { readonly name: string }[]): string =>
   list(unique(some.map(({ name }) => name)));
 
+const inTenants = (count: number): string => (count > 1 ? `, in ${counted(count, 'tenant')}` : '');
+
 function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
   const healths = replicas.flatMap(({ health }) => health ?? []);
   const tenants = Math.max(0, ...healths.map(({ tenantCount }) => tenantCount));
-  const ofTenants = tenants > 1 ? `, in ${counted(tenants, 'tenant')}` : '';
+  const ofTenants = inTenants(tenants);
   const from = (some: readonly ObservedReplica[]): string =>
     some.length === 0 ? '' : `the connection from ${namesOf(some)}`;
   const onBus = (kind: string): string =>
@@ -78,7 +79,9 @@ function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
   const cells = replicasByCell(replicas);
   let alerts = 0;
   for (const members of cells.values()) alerts += Math.max(...members.map((replica) => replica.alerts.count));
-  const rules = Math.max(0, ...schedulers.map((scheduler) => scheduler.rules));
+  const evaluated = schedulers.map((scheduler) => [scheduler, ...(scheduler.tenants ?? [])]);
+  const rules = Math.max(0, ...evaluated.map((some) => some.reduce((sum, each) => sum + each.rules, 0)));
+  const ofEvaluated = inTenants(Math.max(0, ...evaluated.map(({ length }) => length)));
   const areas: readonly (readonly [Area, string | false])[] = [
     ['alertmanagers', namesOf(replicas)],
     ['cells', list([...cells.keys()].filter((name) => name !== ''))],
@@ -99,7 +102,7 @@ function checkedOf({ all, replicas, schedulers }: Scene): Coverage['checked'] {
     [
       'schedulers',
       schedulers.length > 0 &&
-        `${namesOf(schedulers)}: rule files, ${counted(rules, 'rule')}, delivery of alerts`,
+        `${namesOf(schedulers)}: rule files, ${counted(rules, 'rule')}, delivery of alerts${ofEvaluated}`,
     ],
   ];
   return areas.flatMap(([area, what]) => (what === false || what === '' ? [] : [{ area, what }]));
@@ -113,6 +116,7 @@ const UNANSWERED = {
   refused: 'The request was refused.',
   unsupported: 'An older release does not report this. Finish the upgrade.',
 } as const;
+const STARTING = 'It is starting, and evaluates nothing yet.';
 const NO_RIGHTS = 'Your login is limited to some tenants or labels. Use one that may view everything.';
 
 function replicaGaps({ replicas, unanswered }: Scene): readonly Gap[] {
@@ -203,9 +207,25 @@ function schedulerGaps({ replicas, schedulers, unanswered }: Scene, areExpected:
       name,
       'Alertmanagers do not know its address. Add --scheduler.url, or use the console service as --url.',
     ]),
-    ...schedulers.flatMap(({ alertmanagers, isLimited, isReady, name }) => [
-      ...gapIf(!isReady, 'rules of', name, 'It is starting, and evaluates nothing yet.'),
+    ...schedulers.flatMap(({ alertmanagers, isLimited, isReady, name, omittedTenants, tenants = [] }) => [
+      ...gapIf(!isReady, 'rules of', name, STARTING),
       ...gapIf(isLimited === true, 'some rules of', name, NO_RIGHTS),
+      ...gapIf(omittedTenants === 'rights', 'other tenants of', name, NO_RIGHTS),
+      ...gapIf(omittedTenants === 'selection', 'other tenants of', name, 'Run the command without --tenant.'),
+      ...tenants.flatMap((tenant) => [
+        ...gapIf(
+          !tenant.isReady && tenant.invalidFiles.length === 0,
+          'rules of tenant',
+          tenant.name,
+          STARTING,
+        ),
+        ...gapIf(
+          tenant.isUnprobed === true,
+          'delivery, contact points and data source rights of tenant',
+          tenant.name,
+          'The scheduler ran out of time to ask. Check single tenants with --tenant.',
+        ),
+      ]),
       ...alertmanagers.flatMap(({ address, isUntried }) =>
         gapIf(isUntried === true, `delivery from ${name} to`, address, 'No alert was sent there yet.'),
       ),

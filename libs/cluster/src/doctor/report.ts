@@ -4,6 +4,7 @@ import type { ClusterView } from '../port.ts';
 
 export type ClusterReport = ShownReport & Pick<ClusterView, 'isFirstSlow'>;
 export type SchedulerReport = ShownScheduler;
+export type SchedulerTenant = NonNullable<SchedulerReport['tenants']>[number];
 export type MemberReport = ClusterReport['members'][number];
 export type MissingMember = NonNullable<ClusterReport['missingMembers']>[number];
 export type DatabaseReplica = NonNullable<ClusterReport['database']>[number];

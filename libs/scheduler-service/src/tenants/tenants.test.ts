@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { checkedAnswer, getSchedulerStatus, type ShownScheduler } from '@tocsin/api';
 import {
   AppError,
+  delay,
   RuleTable,
+  type Grant,
   type HttpRequest,
   type OutboundHttp,
   type OutboundSql,
@@ -58,6 +61,54 @@ const sent = ({ batches }: FakeAlertmanager): ReadonlySet<string> =>
   new Set(
     batches.flatMap(({ alerts, tenant }) => alerts.map((each) => `${tenant}: ${labelsOf(each)['expr']}`)),
   );
+
+describe('the status of a scheduler with tenants', () => {
+  const statusOf = async (
+    scheduler: Running,
+    tenant = '',
+    grant: Grant = { ...grantOf('viewer'), tenants: 'all' },
+  ): Promise<ShownScheduler> => {
+    const { text } = await ask(scheduler, tenant, getSchedulerStatus.path, { identity: annWith(grant) });
+    return checkedAnswer(getSchedulerStatus, JSON.parse(text));
+  };
+  const addFailing = (world: World): void => {
+    world.tenants?.set('faulty', filesOf([group('api', 'x', 'y', 'z')]));
+    // Two series with the same labels make a rule fail.
+    for (const expr of ['x', 'y', 'z']) world.sources.set(expr, { labels: {} }, { labels: {} });
+  };
+
+  it('names the problems of each tenant, but only to a viewer of all tenants', async () => {
+    const world = worldOf('red', 'green');
+    addFailing(world);
+    world.tenants?.set('broken', filesOf([], { type: 'none' }));
+    world.alertmanager('a').unknownTenant = 'green';
+    const scheduler = await world.start();
+    await world.time.pass(25_000);
+    expect((await statusOf(scheduler)).tenants).toMatchObject([
+      { name: 'red', rules: 1, invalidFiles: [], failingRules: [], alertmanagers: [{ address: 'a' }] },
+      { name: 'green', alertmanagers: [{ error: 'tenant "green" is not configured' }] },
+      { name: 'faulty', failingRules: [expect.stringMatching(/^api.Down: .*and 2 more/s)] },
+      { name: 'broken', invalidFiles: [expect.stringContaining('datasources.yml')] },
+    ]);
+    const limited = await statusOf(scheduler, '', { ...grantOf('admin'), tenants: ['', 'red'] });
+    expect(limited.omittedTenants).toBe('rights');
+    expect(JSON.stringify(limited)).not.toMatch(/green|faulty|broken/);
+    expect((await statusOf(scheduler, 'red')).omittedTenants).toBe('selection');
+  });
+
+  it('finds a failing rule among 1,000 tenants in time while an alertmanager hangs', async () => {
+    const world = worldOf(...Array.from({ length: 999 }, (_, index) => `t${index}`));
+    addFailing(world);
+    const { link } = world.alertmanager('a');
+    const scheduler = await world.start();
+    await world.time.pass(11_000);
+    expect(JSON.stringify(await statusOf(scheduler))).not.toContain('isUnprobed');
+    link.call = () =>
+      delay(world.time, 2_000).then(() => Promise.reject(new AppError('unavailable', 'no answer')));
+    const [{ tenants }] = await Promise.all([statusOf(scheduler), world.time.pass(9_000)]);
+    expect(tenants?.[999]).toMatchObject({ failingRules: [expect.any(String)], isUnprobed: true });
+  }, 60_000);
+});
 
 describe('a scheduler with tenants', () => {
   it('keeps the rules, alerts, history and metrics of tenants apart', async () => {

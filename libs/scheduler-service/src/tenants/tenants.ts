@@ -7,6 +7,7 @@
  *
  * Why: docs/adr/0167-a-scheduler-for-each-tenant.md
  */
+import { getSchedulerStatus, type ShownScheduler } from '@tocsin/api';
 import { AppError, combinedEdits, guarded, hasEverywhere, messageOf } from '@tocsin/kernel';
 import { namedTenant, tenantNameError, tenantOfRequest } from '@tocsin/kernel';
 import type { HttpRequest, HttpResponse, LocalCopy, RuleStore, SharedEdits, Timers } from '@tocsin/kernel';
@@ -26,6 +27,7 @@ import { sharedTimers } from './shared-timers.ts';
 import { readRuleLimits, type RuleLimits } from './tenant-limits.ts';
 import { alertmanagersOfTenants } from './tenant-links.ts';
 import { TenantMeters } from './tenant-meters.ts';
+import { tenantStatuses } from './tenant-statuses.ts';
 import { followTenantsHandler, schedulersOfTenants } from './tenant-streams.ts';
 import { timeSlicer } from './time-slices.ts';
 
@@ -73,6 +75,7 @@ export async function startTenants(parts: SchedulerParts, source: TenantSource):
       catchUp: () => tenants.edits.catchUp(),
     },
     notLoaded: () => tenants.notLoaded(),
+    status: (isProbing) => tenants.default.status(isProbing),
     rpc: [...tenants.default.rpc, ...(parts.sharing ? [followTenantsHandler(follow, parts.timers)] : [])],
     ready: tenants.ready,
     reload: () => tenants.reload({ withDefault: true }),
@@ -168,7 +171,12 @@ class Tenants {
       if (request.path === '/-/reload' && isForAllTenants(request)) return await this.#answerReload(request);
       const tenant = this.tenantOf(request);
       const scheduler = this.running(tenant);
-      if (scheduler !== undefined) return await scheduler.http(request);
+      if (scheduler !== undefined) {
+        const answer = await scheduler.http(request);
+        return request.path === getSchedulerStatus.path
+          ? await this.#withOtherTenants(answer, request)
+          : answer;
+      }
       // The guard comes first, so that only callers with a role in a tenant learn whether it exists.
       return await guarded(route, request, () => Promise.reject(this.#refusalOf(tenant)), tenant);
     } catch (cause) {
@@ -203,6 +211,19 @@ class Tenants {
 
   #all(): readonly Scheduler[] {
     return [this.default, ...[...this.#known.values()].flatMap(({ scheduler }) => scheduler ?? [])];
+  }
+
+  /** Adds the other tenants to the status of one, or says why they are left out. */
+  async #withOtherTenants(own: HttpResponse, request: HttpRequest): Promise<HttpResponse> {
+    if (own.status !== 200 || typeof own.body !== 'string') return own;
+    const status = JSON.parse(own.body) as ShownScheduler;
+    const adding = (more: Partial<ShownScheduler>): HttpResponse => ({
+      ...own,
+      body: JSON.stringify({ ...status, ...more }),
+    });
+    if (!hasEverywhere(request.identity?.grants, 'view')) return adding({ omittedTenants: 'rights' });
+    if (this.tenantOf(request) !== '') return adding({ omittedTenants: 'selection' });
+    return adding({ tenants: await tenantStatuses([...this.#known], this.#parts.clock) });
   }
 
   /** The viewers of the default tenant read this, so it names no tenant. */

@@ -206,6 +206,7 @@ export class FakeAlertmanager {
   mode: AlertmanagerMode = 'accepts';
   rejections: (batch: AlertBatch) => readonly Rejection[] = () => [];
   opened = 0;
+  unknownTenant: string | undefined;
   readonly #open = new Set<(error?: AppError) => void>();
 
   constructor(target: string) {
@@ -214,6 +215,7 @@ export class FakeAlertmanager {
         bidi(AlertmanagerMethods.streamAlerts, (reply: RpcStream<AlertBatchReceipt>) => ({
           onMessage: (batch: AlertBatch) => {
             if (this.mode !== 'accepts') return;
+            if (batch.tenant === this.unknownTenant) return reply.cancel();
             this.batches.push(batch);
             reply.send({ number: batch.number, rejections: this.rejections(batch) });
           },
@@ -224,7 +226,10 @@ export class FakeAlertmanager {
     );
     this.link = {
       target,
-      call: (method, request, options) => inner.call(method, request, options),
+      call: (method, request, options) =>
+        this.unknownTenant !== undefined && (request as { tenant?: string }).tenant === this.unknownTenant
+          ? Promise.reject(new AppError('not-found', `tenant "${this.unknownTenant}" is not configured`))
+          : inner.call(method, request, options),
       close: () => undefined,
       openStream: <Req, Res>(
         method: Parameters<typeof inner.openStream<Req, Res>>[0],
