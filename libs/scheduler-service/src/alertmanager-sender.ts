@@ -15,7 +15,17 @@
  * Why: docs/adr/0051-one-sender-for-grpc-and-http.md
  */
 import { AppError, backOffMs, messageOf, noSpan, serverAttributes, spans, withJitter } from '@tocsin/kernel';
-import type { Cancel, MonoMs, Random, RpcStream, Seams, Span, Tracer, WallMs } from '@tocsin/kernel';
+import type {
+  Cancel,
+  LogFacts,
+  MonoMs,
+  Random,
+  RpcStream,
+  Seams,
+  Span,
+  Tracer,
+  WallMs,
+} from '@tocsin/kernel';
 import type { AlertBatch, AlertBatchReceipt } from '@tocsin/contracts';
 import { instantOf, type Fingerprint } from '@tocsin/model';
 import { AlertQueue } from './alert-queue.ts';
@@ -67,6 +77,9 @@ interface Batch {
   /** Alerts for which a later batch with a newer version was acknowledged first. */
   readonly superseded: Set<Fingerprint>;
 }
+
+const isUnknownTenant = (cause: unknown): boolean =>
+  cause instanceof AppError && cause.code === 'not-found' && cause.message.includes('tenant');
 
 export class AlertmanagerSender {
   readonly target: string;
@@ -139,8 +152,7 @@ export class AlertmanagerSender {
       await this.#link.listRouting?.(this.#deps.settings.tenant);
     } catch (cause) {
       // An older release does not have this method.
-      const isOld =
-        cause instanceof AppError && cause.code === 'not-found' && !cause.message.includes('tenant');
+      const isOld = cause instanceof AppError && cause.code === 'not-found' && !isUnknownTenant(cause);
       if (!isOld) return { address, error: messageOf(cause) };
     }
     if (this.stuckBy !== undefined) return { address, error: this.stuckBy };
@@ -335,7 +347,10 @@ export class AlertmanagerSender {
 
   #ended(error: AppError | undefined): void {
     if (this.#unacknowledged.size > 0 || error !== undefined) {
-      this.#failed(error === undefined ? 'the alertmanager ended the stream' : error.message);
+      this.#failed(
+        error === undefined ? 'the alertmanager ended the stream' : error.message,
+        error?.code === 'cancelled',
+      );
       return;
     }
     // The alertmanager closed the stream because it restarts, and may lose its alerts.
@@ -345,7 +360,7 @@ export class AlertmanagerSender {
   }
 
   /** Puts all unacknowledged alerts back into the queue and schedules a retry. */
-  #failed(reason: string): void {
+  #failed(reason: string, isRefused = false): void {
     const { logger, meter, random, timers } = this.#deps;
     const lost = this.#abandonStream(reason);
     meter.add(notifierMetrics.errors, lost.length, this.#labels);
@@ -354,7 +369,8 @@ export class AlertmanagerSender {
     const { retryMaxMs, retryMinMs } = this.#limits;
     const delayMs = withJitter(backOffMs(this.#failures, retryMinMs, retryMaxMs), random);
     const facts = { err: reason, queued: this.#queue.size, retry_ms: Math.round(delayMs) };
-    if (this.#failures > 0) logger.debug('The alertmanager still does not accept alerts', facts);
+    if (isRefused && reason !== this.#error) void this.#logRefusal(facts);
+    else if (this.#failures > 0) logger.debug('The alertmanager still does not accept alerts', facts);
     else logger.warn('The alertmanager does not accept alerts; retrying. Check that it is running', facts);
     this.#failures++;
     this.#error = reason;
@@ -364,6 +380,23 @@ export class AlertmanagerSender {
       this.#retry = undefined;
       this.#sendBatches();
     });
+  }
+
+  /** An alertmanager cancels the stream without a reason, so another request has to find it. Never rejects. */
+  async #logRefusal(facts: LogFacts): Promise<void> {
+    const { logger, settings } = this.#deps;
+    try {
+      await this.#link.listRouting?.(settings.tenant);
+    } catch (cause) {
+      if (isUnknownTenant(cause)) {
+        logger.warn(
+          'The alertmanager does not accept alerts, because it does not know the tenant; retrying. Add the tenant to its --tenants.path and reload it',
+          { ...facts, err: messageOf(cause) },
+        );
+        return;
+      }
+    }
+    logger.warn('The alertmanager does not accept alerts; retrying. Check its log for the reason', facts);
   }
 
   /** Closes the stream and returns the alerts that were not acknowledged. */

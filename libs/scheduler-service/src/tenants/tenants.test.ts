@@ -131,6 +131,24 @@ describe('a scheduler with tenants', () => {
     expect(scheduler.meter.value('prometheus_rule_group_rules', { rule_group: 'red/rules.yml;api' })).toBe(1);
   });
 
+  it('logs once that the alertmanager does not know a tenant, and delays no alert of another', async () => {
+    const run = async (unknownTenant?: string) => {
+      const world = worldOf('green', 'red');
+      const alertmanager = world.alertmanager('a');
+      alertmanager.unknownTenant = unknownTenant;
+      await world.start();
+      await world.time.pass(300_000);
+      return {
+        sentAt: alertmanager.batches.filter(({ tenant }) => tenant === 'red').map(({ sentAt }) => sentAt),
+        warnings: world.log.at('warn'),
+      };
+    };
+    const { sentAt, warnings } = await run('green');
+    expect(sentAt.length).toBeGreaterThan(3);
+    expect(sentAt).toEqual((await run()).sentAt);
+    expect(warnings).toEqual([expect.stringContaining('does not know the tenant')]);
+  });
+
   it('checks rights in the tenant of the request, and refuses unknown tenants', async () => {
     const scheduler = await worldOf('red', 'blue').start();
     const ofRed = { identity: annWith({ ...grantOf('admin'), tenants: ['red'] }) };
