@@ -266,6 +266,21 @@ it.each([
   expect(unchecked.map(({ what, why }) => `${what}: ${why}`).join('\n')).toMatch(line);
 });
 
+it.each([
+  ['Add one with another --url', [], {}, {}],
+  ['without --tenant', ['--tenant=c'], {}, {}],
+  ['Your login is limited', [], { omitted: 'rights' }, {}],
+  ['cannot reach it', [], {}, { error: 'connection refused' }],
+])('doctor says why it has not checked a cell: %s', async (why, flags, ofHealth, ofCell) => {
+  const health = { hasDatabase: false, schedulers: [], tenants: [], tenantCount: 1, ...ofHealth };
+  const others = [{ name: 'two', tenants: 3, ...ofCell }];
+  const cell = { name: 'one', first: 'one', revision: 1, tenants: 1, others, moves: [], standIns: [] };
+  const client = answering({ '/api/v2/tocsin/cluster': { ...OLD_REPORT, cell, health } });
+  const { printed } = await ran(['doctor', '--wait=0s', '-ojson', ...flags], { client });
+  const { unchecked } = JSON.parse(printed[0] ?? '') as Diagnosis;
+  expect(unchecked.find(({ what }) => what.endsWith('cell two'))?.why).toContain(why);
+});
+
 it('doctor refuses an invalid --wait', async () => {
   const { code, errors } = await ran(['doctor', '--wait=soon']);
   expect([code, errors[0]]).toEqual([2, expect.stringContaining('--wait soon: expected a duration')]);

@@ -69,7 +69,13 @@ export const doctor: Command = {
           wait: deps.wait,
           wall: deps.wall,
         },
-        { peers, label, waitMs, expectsSchedulers: args.is('schedulers') },
+        {
+          peers,
+          label,
+          waitMs,
+          expectsSchedulers: args.is('schedulers'),
+          isForOneTenant: args.text('tenant') !== '',
+        },
       );
       if (outputOf(args) === 'json') printJson(deps, diagnosis);
       else for (const line of textOf(diagnosis)) deps.print(line);

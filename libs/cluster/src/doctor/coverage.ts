@@ -33,6 +33,7 @@ export function coverageOf(
   observations: Observations,
   changing: readonly Finding[],
   expectsSchedulers: boolean,
+  isForOneTenant = false,
 ): Coverage {
   const scene = new Scene(observations);
   const gaps = [
@@ -40,9 +41,9 @@ export function coverageOf(
     ...memberGaps(scene),
     ...observationsByCell(observations).flatMap(alertGaps),
     ...unaskedCells(scene.replicas).map((name): Gap => [
-      'cell',
+      'replicas and tenants of cell',
       name,
-      'None of its replicas was asked. Add one with another --url, or use the console service as --url.',
+      whyUnasked(scene, name, isForOneTenant),
     ]),
     ...schedulerGaps(scene, expectsSchedulers),
     ...scene.unanswered.map(({ kind, url, reason }): Gap => [kind, url, UNANSWERED[reason]]),
@@ -152,6 +153,20 @@ function replicaGaps({ replicas, unanswered }: Scene): readonly Gap[] {
       ),
     ];
   });
+}
+
+/** Every replica passes a request for a tenant on to the cell of that tenant, so further URLs would not help then. */
+function whyUnasked({ replicas, unanswered }: Scene, name: string, isForOneTenant: boolean): string {
+  if (
+    replicas.some(({ cell }) => cell?.others.some((each) => each.name === name && each.error !== undefined))
+  )
+    return 'It gave no report, and other cells cannot reach it.';
+  if (replicas.some(({ health }) => health?.omitted === 'rights')) return NO_RIGHTS;
+  if (!isForOneTenant && unanswered.some(({ kind }) => kind === 'alertmanager'))
+    return 'None of its replicas gave a report.';
+  return isForOneTenant
+    ? 'Only the cell of the tenant answers. Run the command without --tenant.'
+    : 'None of its replicas was asked. Add one with another --url, or use the console service as --url.';
 }
 
 function memberGaps({ replicas }: Scene): readonly Gap[] {

@@ -60,6 +60,8 @@ interface DiagnoseInput {
   readonly waitMs: number;
   /** False if the operator says that other programs evaluate all rules. */
   readonly expectsSchedulers: boolean;
+  /** True if the requests name a tenant. */
+  readonly isForOneTenant?: boolean;
 }
 
 export interface Diagnosis extends Observations, Coverage {
@@ -86,7 +88,7 @@ export async function diagnose(deps: DiagnoseDeps, input: DiagnoseInput): Promis
     findings = lasting(found, findings);
   }
   const changing = found.filter(({ check }) => !findings.some((each) => each.check === check));
-  const coverage = coverageOf(observations, changing, input.expectsSchedulers);
+  const coverage = coverageOf(observations, changing, input.expectsSchedulers, input.isForOneTenant);
   const isComplete = coverage.unchecked.length === 0;
   const verdict = findings.some(isProblem) ? 'unhealthy' : isComplete ? 'healthy' : 'incomplete';
   return { verdict, findings, ...coverage, ...observations };
