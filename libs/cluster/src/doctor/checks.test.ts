@@ -77,6 +77,12 @@ describe('cells', () => {
     });
   });
 
+  it('may be paused if a TLS handshake times out', () => {
+    const serviceLinks = { isInsecure: false, problems: ['b1:9095: no TLS handshake within 10000 ms'] };
+    const findings = findingsOf({ replicas: [{ ...replica('a1'), serviceLinks }], unanswered: [] });
+    expect(findings.find(({ check }) => check === 'service-links')?.fix).toContain('paused');
+  });
+
   it('report outdated tables, moves and standing in', () => {
     const more = {
       revision: 8,

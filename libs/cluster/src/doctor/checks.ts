@@ -556,7 +556,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   },
   'service-links': {
     severity: 'error',
-    fix: 'Use the same --cluster.secret-file for all schedulers, alertmanagers and receivers.',
+    fix: 'If there was no TLS handshake in time, that process may be paused or short of CPU; resume or restart it, and check the network. Otherwise, use the same --cluster.secret-file for all schedulers, alertmanagers and receivers.',
     detect: ({ replicas }) => linkProblems(replicas, false),
   },
   'grpc-insecure': {
