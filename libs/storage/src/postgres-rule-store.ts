@@ -9,21 +9,21 @@ import { ruleConflict } from '@tocsin/kernel';
 import type { Random, RuleStore, RuleWrite, StoredRule } from '@tocsin/kernel';
 import type { PostgresDatabase, SqlSession, Statement } from './postgres-database.ts';
 
-/** The caller closes the database. */
+/** The caller closes the database. Errors do not mention rules, because the table of cells is stored here, too. */
 export function postgresRuleStoreOn(database: PostgresDatabase, random: Random): RuleStore {
   return {
     revision: (tenant) =>
-      database.run('asking for the revision of the rules', async (session) => {
+      database.run('checking for changes', async (session) => {
         const { rows } = await session.query<{ revision: string }>(revisionStatement, [tenant]);
         return Number(rows[0]?.revision ?? 0);
       }),
     revisions: () =>
-      database.run('asking for the revisions of the rules', async (session) => {
+      database.run('checking for changes', async (session) => {
         const { rows } = await session.query<{ tenant: string; revision: string }>(revisionsStatement, []);
         return new Map(rows.map(({ revision, tenant }) => [tenant, Number(revision)]));
       }),
     load: (tenant, since) =>
-      database.run('loading rules', async (session) => {
+      database.run('loading changes', async (session) => {
         const { rows } = await session.query<RuleRow>(loadStatement, [tenant, since]);
         return rows.map(ruleOf);
       }),
@@ -31,15 +31,15 @@ export function postgresRuleStoreOn(database: PostgresDatabase, random: Random):
       // If the connection breaks during COMMIT, the write is repeated. This ID shows whether the first
       // attempt succeeded.
       const id = Buffer.from(random.bytes(16)).toString('hex');
-      return database.transaction('storing rules', (session) => writeOnce(session, write, id));
+      return database.transaction('storing changes', (session) => writeOnce(session, write, id));
     },
     versions: (tenant, key, limit) =>
-      database.run('loading versions of a rule', async (session) => {
+      database.run('loading versions', async (session) => {
         const { rows } = await session.query<RuleRow>(versionsStatement, [tenant, key, limit]);
         return rows.map(ruleOf);
       }),
     forget: (tenant, deletedBefore) =>
-      database.run('forgetting deleted rules', async (session) => {
+      database.run('forgetting deleted entries', async (session) => {
         const { rows } = await session.query<{ count: string }>(forgetStatement, [
           tenant,
           Math.floor(deletedBefore),
