@@ -83,13 +83,32 @@ it('sends to another cell if the owner refuses connections', async () => {
   expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('a1,a2');
 });
 
-it('replaces a cell that hangs, but not one that only misses some health checks', async () => {
+it.each([
+  ['down', 0],
+  ['hung', 12_000],
+] as const)('passes the same post on to another cell if the owner is suddenly %s', async (state, tookMs) => {
+  await start();
+  setState('b', state);
+  expect(await front.request('POST', '/api/v2/alerts', as('shop'))).toMatchObject({ status: 200, tookMs });
+});
+
+it.each<[string, TestServer['answer']]>([
+  ['slow', () => new Promise(() => undefined)],
+  ['full', () => json('full', 503)],
+])('leaves alerts with a cell whose last replica is only %s', async (_, answer) => {
+  await start();
+  front.server('b1').state = 'down';
+  front.server('b2').answer = answer;
+  expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('b2');
+});
+
+it('does not replace a cell that only misses some health checks', async () => {
   await start();
   setState('b', 'hung');
   await front.world.run(4_000);
   expect((await front.request('POST', '/api/v2/alerts', as(''))).tookMs).toBe(0);
-  expect((await front.request('POST', '/api/v2/alerts', as('shop'))).status).toBe(503);
-  expect((await front.request('POST', '/api/v2/alerts', as('shop'))).status).toBe(200);
+  front.timers.after(5_000, () => setState('b', 'up'));
+  expect(await reached('POST', '/api/v2/alerts', 'shop')).toBe('b1,b2');
 });
 
 it('uses all cells if it may not read the table, and asks for it less and less often', async () => {

@@ -89,7 +89,7 @@ export class Backend {
   /** Whether another cell has to take its place. Being slow is not enough for that. */
   get isGone(): boolean {
     return (
-      !this.isReachable && (this.#isRefusing || this.#parts.clock.mono() - this.answeredAt > GONE_AFTER_MS)
+      !this.isReachable && (this.#isRefusing || this.#parts.clock.mono() - this.answeredAt >= GONE_AFTER_MS)
     );
   }
 
