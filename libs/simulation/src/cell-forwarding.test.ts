@@ -102,6 +102,20 @@ const standingIn = (world: TestCells): number =>
     .filter(({ role }) => role === 'stand-in').length;
 
 describe('forwarding', () => {
+  it('answers 504 for a change that a paused cell may still make, and 503 for one that was not sent', () =>
+    withCells(['t1'], async (world) => {
+      const silence = async (): Promise<unknown> => {
+        const answer = await ask(world, world.at(0), 'POST /api/v2/silences?tenant=t1', {
+          json: silenceOf(world, 'Muted'),
+        });
+        return [answer.status, await answer.text()];
+      };
+      for (const replica of world.replicasOf('b')) replica.pause();
+      expect(await silence()).toEqual([504, expect.stringContaining('unknown whether the change was made')]);
+      await world.run(15_000);
+      expect(await silence()).toEqual([503, expect.stringContaining('cannot be reached')]);
+    }));
+
   it('hands alerts from HTTP and gRPC to their cell, also while one of its replicas hangs', () =>
     withCells(['t1'], async (world) => {
       world.at(2).pause();

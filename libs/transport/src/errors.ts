@@ -54,6 +54,10 @@ export function toGrpcFailure(thrown: unknown): GrpcFailure {
   return { code: TABLE[thrown.code].grpc, details: thrown.message.slice(0, DETAILS_CHARS_MAX) };
 }
 
+/** grpc-js reports a connection that broke during a call with the same status as one that was never made. */
+const CONNECTION_LOST = /^(?:Connection dropped|Write error|(?:read|write) E[A-Z]+)/;
+
+/** The error has the fact `mayHaveArrived` if the connection broke during the call. */
 export function fromGrpcFailure(
   what: string,
   failure: { readonly code?: Status | undefined; readonly details?: string | undefined },
@@ -62,6 +66,7 @@ export function fromGrpcFailure(
   const details = withoutRepetitions(failure.details ?? '');
   return new AppError(code, `${what}: ${details === '' ? Status[failure.code ?? Status.UNKNOWN] : details}`, {
     cause: failure,
+    facts: CONNECTION_LOST.test(failure.details ?? '') ? { mayHaveArrived: true } : {},
   });
 }
 

@@ -64,8 +64,8 @@ export class CellReplica {
   }
 
   /**
-   * Rejects with the AppError of the replica, with `deadline`, or with `unavailable` if the call has most likely not
-   * arrived.
+   * Rejects with the AppError of the replica, with `deadline`, or with `unavailable`. `mayHaveArrived` says whether
+   * the call may have had its effect.
    */
   async call<Input, Output>(
     { name }: CellMethod<Input, Output>,
@@ -125,6 +125,11 @@ export class CellReplica {
   }
 }
 
+/** Whether a call that has failed may still have had its effect. */
+export const mayHaveArrived = (error: unknown): boolean =>
+  error instanceof AppError &&
+  (['deadline', 'cancelled', 'internal'].includes(error.code) || error.facts['mayHaveArrived'] === true);
+
 export class CellLinks {
   readonly #deps: Deps;
   readonly #table: () => CellTable;
@@ -171,7 +176,7 @@ export class CellLinks {
         failure = error;
         if (
           !(error instanceof AppError) ||
-          !(isRepeatable ? error.isRetryable : error.code === 'unavailable')
+          !(isRepeatable ? error.isRetryable : error.code === 'unavailable' && !mayHaveArrived(error))
         )
           break;
       }

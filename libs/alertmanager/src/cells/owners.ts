@@ -8,7 +8,7 @@
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import { AppError, messageOf } from '@tocsin/kernel';
 import { cellsOf, type Placement, type Tenant } from '@tocsin/model';
-import type { CellMessage, CellMethod, CellReplica } from './cell-links.ts';
+import { mayHaveArrived, type CellMessage, type CellMethod, type CellReplica } from './cell-links.ts';
 import { cellMetrics } from './cell-metrics.ts';
 import type { Cells } from './cells.ts';
 
@@ -106,7 +106,12 @@ export class Owners {
           call.then((answer) => ({ ...this.#opened(tenant, answer), replica: answer.replica })),
         );
       } catch (error) {
-        if (!options.isRepeatable && error instanceof AppError && error.code === 'deadline') throw error;
+        if (!options.isRepeatable && error instanceof AppError && mayHaveArrived(error.cause))
+          throw new AppError(
+            'deadline',
+            `cell ${cell} did not answer (${messageOf(error.cause)}), so it is unknown whether the change was made; check before you repeat it`,
+            { facts: { isOutcomeUnknown: true } },
+          );
         failure = error;
       }
     }
@@ -141,6 +146,7 @@ export class Owners {
       throw new AppError(
         code,
         `the tenant lives in cell ${cell}, which cannot be reached: ${messageOf(error)}`,
+        { cause: error },
       );
     }
   }

@@ -25,7 +25,7 @@ export const eventStream = (body: AsyncIterable<string>): HttpResponse => ({
 });
 export const empty = (status: number): HttpResponse => ({ status, headers: always, body: '' });
 /** The error format of handlers: a JSON string. */
-export const refused = (status: 400 | 401 | 403 | 404 | 500 | 503, text: string): HttpResponse => ({
+export const refused = (status: 400 | 401 | 403 | 404 | 500 | 503 | 504, text: string): HttpResponse => ({
   status,
   headers: json,
   body: `${JSON.stringify(text)}\n`,
@@ -91,7 +91,7 @@ export function refusalOf(error: AppError): HttpResponse {
     case 'unavailable':
     case 'deadline':
     case 'cancelled':
-      return refused(503, error.message);
+      return refused(error.facts['isOutcomeUnknown'] === true ? 504 : 503, error.message);
     case 'internal':
       return refused(500, error.message);
     case 'invalid':

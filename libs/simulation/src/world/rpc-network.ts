@@ -98,7 +98,10 @@ export class RpcNetwork {
   ): Promise<Res> {
     return new Promise((resolve, reject) => {
       const fail = (error: AppError): void => from.thread.deliver(() => settle(() => reject(error)));
-      const connection = new Connection(this, from, to, (why) => fail(new AppError('unavailable', why)));
+      const connection: Connection = new Connection(this, from, to, (why) => {
+        const facts = connection.serverThread === undefined ? {} : { mayHaveArrived: true };
+        fail(new AppError('unavailable', why, { facts }));
+      });
       const cancelDeadline = from.thread.timers.after(deadlineMs, () =>
         settle(() => reject(new AppError('deadline', `${to}: no answer within ${deadlineMs} ms`))),
       );
