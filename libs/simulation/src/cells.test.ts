@@ -62,6 +62,15 @@ describe('the table', () => {
       expect((await ask(revision)).tenants).toContainEqual({ tenant: 't3', cell: 'b', version: 1 });
     }));
 
+  it('places no new tenant in a dead cell', () =>
+    withCells(['t1', 't2'], async (world) => {
+      for (const replica of world.replicasOf('b')) replica.crash();
+      await world.run(61_000);
+      world.files.set('t3', world.universe.configuration);
+      await world.settled(world.at(0).running.reload());
+      expect(world.at(0).cells.table.tenants.get('t3')).toEqual({ cell: 'a', version: 1 });
+    }));
+
   it.each(['while the old replicas run', 'long after they have stopped'])(
     'keeps the tenants of an installation without cells in the first cell if another starts %s',
     (when) =>

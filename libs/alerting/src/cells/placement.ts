@@ -26,16 +26,22 @@ interface Newcomers {
   readonly initial: readonly [string, ...string[]];
   /** Whether the first cell has state of the tenant, or may get some at any moment. */
   readonly isInFirstCell: (tenant: Tenant) => boolean;
+  /** The cells that have shown a sign of life recently. */
+  readonly running: readonly string[];
 }
 
-/** Returns a cell for each tenant that has none: the one with its state, or else the one with the fewest tenants. */
+/** Returns a cell for each tenant that has none: the one with its state, or else the running one with the fewest tenants. */
 export function placeTenants(
   table: CellTable,
-  { initial, isInFirstCell, tenants }: Newcomers,
+  { initial, isInFirstCell, running, tenants }: Newcomers,
 ): ReadonlyMap<Tenant, string> {
   const [first] = initial;
   // Without the initial cells, the cell that happens to start first would get all tenants.
-  const names = [first, ...(table.tenants.size === 0 ? initial : []), ...table.cells.keys()];
+  const candidates = [
+    ...(table.tenants.size === 0 ? initial : []),
+    ...running.filter((name) => name === first || table.cells.has(name)),
+  ];
+  const names = candidates.length > 0 ? candidates : [first];
   const counts = new Map(names.toSorted(compareUtf8).map((name) => [name, 0]));
   const count = (cell: string): void =>
     void (counts.has(cell) && counts.set(cell, (counts.get(cell) ?? 0) + 1));

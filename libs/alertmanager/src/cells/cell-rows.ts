@@ -13,6 +13,7 @@
 import type { StateKind, StateRow, StateStore, WallMs } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
+import { RECENT_MS } from '../cluster-check/signs-of-life.ts';
 
 type RowId = Pick<StateRow, 'tenant' | 'key'>;
 
@@ -126,6 +127,13 @@ export class CellRows {
   /** Whether replicas without `--cell.name` have used the database in the last minutes. */
   async hasReplicasWithoutCell(now: WallMs): Promise<boolean> {
     return (await this.ofAllCells('replica', now)).some((row) => replicaOf(row).cell === undefined);
+  }
+
+  /** Returns this cell, and the cell of each replica that has written to the database in the last minute. */
+  async runningCells(now: WallMs): Promise<readonly string[]> {
+    const rows = await this.ofAllCells('replica', now);
+    const recent = rows.filter(({ seconds }) => now - seconds * 1000 < RECENT_MS);
+    return [this.#name, ...recent.flatMap((row) => replicaOf(row).cell ?? [])];
   }
 
   /**

@@ -215,10 +215,11 @@ export class Cells {
         for (const { tenant } of await rows.ofAllCells(kind, now)) withState.add(tenant);
     const isInFirstCell = (tenant: Tenant): boolean =>
       isUpgrading || withState.has(tenant) || this.#unplaced.has(tenant);
+    const running = tenants.length > 0 ? await rows.runningCells(now) : [];
     await this.source.edit(BY_CELLS, (table) => {
       // A cell is written only once after each start, so that it stays removed while its replicas shut down.
       const isKnown = this.#isRegistered || table.cells.get(this.name)?.addresses.join() === addresses.join();
-      const placed = placeTenants(table, { tenants, initial, isInFirstCell });
+      const placed = placeTenants(table, { tenants, initial, isInFirstCell, running });
       return [
         ...(isKnown ? [] : [cellChange(this.name, addresses)]),
         ...[...placed].map(([tenant, cell]) => placementChange(tenant, { cell, version: 1 })),

@@ -14,7 +14,7 @@ import { jsonOrUndefined } from '../json.ts';
 /** When the row of a dead replica is deleted. */
 const ROW_LIFETIME_MS = 600_000;
 /** A start does not wait for replicas with older rows, because they have probably been removed. */
-const RECENT_MS = 60_000;
+export const RECENT_MS = 60_000;
 const CHANGES_WHEN_ALIVE = 2;
 
 interface Seen {
