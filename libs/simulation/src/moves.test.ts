@@ -136,6 +136,24 @@ describe('the steps', () => {
       PAIR,
     ));
 
+  it('do not begin for a tenant with an invalid configuration, and can be undone for it', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(TENANTS, PAIR);
+      world.universe.start();
+      await world.run(30_000);
+      world.files.set(TENANT, 'route: {receiver: missing}');
+      for (const replica of world.universe.alertmanagers) replica.crash();
+      world.universe.start();
+      await world.run(30_000);
+      expect
+        .soft((await step(world, { to: 'b' })).detail)
+        .toEqual(expect.stringContaining('no replica of cell a has loaded'));
+      for (const placement of [COPYING, LEADING]) {
+        await place(world, placement);
+        expect(await move(world, { to: 'a' })).toMatchObject({ isDone: true, leader: 'a' });
+      }
+    }));
+
   it('leave a dead cell only by force, while the follower notifies', () =>
     withCells(
       TENANTS,

@@ -1,5 +1,12 @@
 /** Takes one step of a move. Any replica of any cell can do that, because it asks the two cells for the evidence. */
-import { judgeMove, nextPlacement, requireCell, type CellReports, type MoveReport } from '@tocsin/alerting';
+import {
+  isWholeCell,
+  judgeMove,
+  nextPlacement,
+  requireCell,
+  type CellReports,
+  type MoveReport,
+} from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import type { Input, MoveProgress, postTenantMove } from '@tocsin/api';
 import { AppError, withTimeout, type Timers } from '@tocsin/kernel';
@@ -39,6 +46,26 @@ export async function takeStep(
     reportsOf(cells, wish, to),
     from === undefined ? undefined : reportsOf(cells, wish, from),
   ]);
+  const isUnloaded = leaving !== undefined && isUnloadedIn(leaving, placement);
+  if (isUnloaded && placement.move === undefined && !isForced)
+    throw new AppError(
+      'conflict',
+      `cannot move the tenant, because no replica of cell ${placement.cell} has loaded it. Its configuration may be invalid; see the log of that cell`,
+    );
+  // If neither cell runs the tenant, there is nothing to hand over, and the database keeps its state.
+  if (
+    isUnloaded &&
+    to === placement.move?.from &&
+    isUnloadedIn(keeping, placement) &&
+    cells.source.isEditable
+  ) {
+    const undone = await cells.changePlacement(tenant, by, ({ version }) =>
+      version <= placement.version ? { cell: to } : undefined,
+    );
+    const isDone = undone.cell === to && undone.move === undefined;
+    const replicas = keeping.reports.length;
+    return { to, isDone, waitingFor: [], confirmed: 0, replicas, ...rolesIn(undone) };
+  }
   const verdict = judgeMove({ placement, keeping, leaving, isForced });
   const isSafe = verdict.waitingFor.length === 0 && cells.placementOf(tenant).version === placement.version;
   const progress = { to, isDone: isSafe && next === undefined, ...rolesIn(placement), ...verdict };
@@ -53,6 +80,12 @@ export async function takeStep(
   });
   return { to, isDone: false, waitingFor: [], confirmed: 0, replicas: verdict.replicas, ...rolesIn(written) };
 }
+
+/** Whether all replicas of the cell know the placement, and none has loaded the tenant. */
+const isUnloadedIn = ({ reports, silent }: CellReports, placement: Placement): boolean =>
+  silent.length === 0 &&
+  isWholeCell(reports) &&
+  reports.every(({ state, version }) => state === 'absent' && version === placement.version);
 
 function targetOf({ to, undo }: Wish, { cell, move }: Placement): string {
   if (undo === (to !== undefined)) throw AppError.invalid('expected either the cell in "to", or "undo"');
