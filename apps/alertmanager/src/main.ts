@@ -108,12 +108,12 @@ const program = {
 async function main(): Promise<void> {
   guardPeerCertificates();
   const memory = fitIntoMemory();
-  limitYoungGeneration(memory);
   const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
   const allWarnings = [...warnings, ...featureWarnings(values), ...memoryWarnings(memory)];
   const { life, ...seams } = openProcess('alertmanager', values, allWarnings, versionInfo.version);
   const { clock, logger, meter, random, timers } = seams;
   const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));
+  limitYoungGeneration(memory, () => alertMemory.usedBytes);
 
   const peerName = values.clusterPeerName;
   const replica = peerName === '' ? await keptId(values.storagePath, logger) : peerName;

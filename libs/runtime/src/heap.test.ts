@@ -20,14 +20,15 @@ it('never overrides a V8 flag of the operator', () => {
   expect(flags).toContain('--no-maglev');
 });
 
-it('lets the young generation grow with the objects that live long, and not with garbage', async () => {
+it('lets the young generation grow with the alerts, and not with garbage or the work of a storm', async () => {
   const script = `
     import { once } from 'node:events';
     import { setImmediate as turn } from 'node:timers/promises';
     import { getHeapSpaceStatistics } from 'node:v8';
     import { Worker } from 'node:worker_threads';
     import { limitYoungGeneration, startWithYoungGeneration } from './heap.ts';
-    limitYoungGeneration({ processBytes: 2 ** 34, heapBytes: 2 ** 32 });
+    let heldBytes = 0;
+    limitYoungGeneration({ processBytes: 2 ** 34, heapBytes: 2 ** 32 }, () => heldBytes);
     async function youngMibAfterLoad() {
       const recent = [];
       for (let count = 0; count < 20_000; count++) {
@@ -40,9 +41,10 @@ it('lets the young generation grow with the objects that live long, and not with
       const young = spaces.find((each) => each.space_name === 'new_space');
       return 2 ** Math.round(Math.log2((young.space_used_size + young.space_available_size) / 2 ** 19));
     }
-    const small = await youngMibAfterLoad();
-    globalThis.held = new Array(10_000_000).fill(0);
+    globalThis.inFlight = new Array(10_000_000).fill(0);
     gc();
+    const small = await youngMibAfterLoad();
+    heldBytes = 80_000_000;
     const large = await youngMibAfterLoad();
     const code = "require('worker_threads').parentPort.postMessage(require('v8').getHeapSpaceStatistics())";
     const thread = startWithYoungGeneration(16, () => new Worker(code, { eval: true, execArgv: [] }));

@@ -3,7 +3,7 @@
  * 256 MiB, and prefers speed to size. Why: ADR 15 and ADR 108.
  */
 import { totalmem } from 'node:os';
-import { constants, PerformanceObserver, type NodeGCPerformanceDetail } from 'node:perf_hooks';
+import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 
@@ -24,7 +24,7 @@ const ALERT_BYTES_MIN = 2 * MIB;
 /** What a parsed value of JSON or YAML needs in the heap, with the copy that a handler makes of it. */
 const BODY_VALUE_BYTES = 128;
 const BODY_VALUES_MIN = 50_000;
-/** The young generation may grow to this share of the objects that live long, or to this size if that is more. */
+/** The young generation may grow to this share of the memory of the alerts, or to this size if that is more. */
 const YOUNG_SHARE = 0.5;
 const YOUNG_BYTES_MIN = 16 * MIB;
 const SEMI_SPACE = /semi.space/;
@@ -56,29 +56,23 @@ export function fitIntoMemory(): Memory {
 let isYoungLimited = false;
 
 /**
- * Lets the young generation grow only with the objects that live long. Otherwise any steady load doubles it until it has
- * 128 MiB on Node.js 24, however little the process holds. Its limit cannot be changed after the start, but its growth
- * can be turned off and on. That also applies to worker threads. Why: ADR 194.
+ * Lets the young generation grow only with the alerts, whose estimated size `heldBytes` returns. Otherwise any steady
+ * load doubles it until it has 128 MiB on Node.js 24, however little the process holds. Its limit cannot be changed after
+ * the start, but its growth can be turned off and on. That also applies to worker threads. Why: ADR 194.
  */
-export function limitYoungGeneration({ processBytes }: Memory): void {
+export function limitYoungGeneration({ processBytes }: Memory, heldBytes: () => number): void {
   if (processBytes <= SMALL_BYTES || SEMI_SPACE.test(givenFlags())) return;
   isYoungLimited = true;
-  let liveBytes = 0;
-  new PerformanceObserver((list) => {
+  new PerformanceObserver(() => {
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
     if (young === undefined) return;
-    if (list.getEntries().some(isFullCollection))
-      liveBytes = getHeapStatistics().used_heap_size - young.space_used_size;
     // The young generation has two halves, and V8 reports the capacity of one.
     const youngBytes = 2 * (young.space_used_size + young.space_available_size);
-    const mayDouble = 2 * youngBytes <= Math.max(YOUNG_BYTES_MIN, liveBytes * YOUNG_SHARE);
+    const mayDouble = 2 * youngBytes <= Math.max(YOUNG_BYTES_MIN, heldBytes() * YOUNG_SHARE);
     // The flag is set every time, because Node.js 20 resets it when a thread starts.
     setFlagsFromString(`--semi-space-growth-factor=${mayDouble ? 2 : 1}`);
   }).observe({ entryTypes: ['gc'] });
 }
-
-const isFullCollection = (entry: object): boolean =>
-  (entry as { readonly detail: NodeGCPerformanceDetail }).detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 
 /** Starts a busy thread with a young generation of this size, since `limitYoungGeneration` may keep it from growing. */
 export function startWithYoungGeneration(mebibytes: number, start: () => Worker): Worker {
