@@ -74,6 +74,7 @@ it.skipIf(!hasPostgres())('two cells notify each alert once, also while a tenant
   await post(first[0]?.url ?? '', 'search', ['Forwarded']);
   const names = ['Forwarded', 'Rule_search', 'Rule_shop'];
   await untilNotified(names);
+  expect(first[0]?.process.log()).not.toContain('Cannot hand alerts to their cell');
   expect(await read(`${url}/api/v2/alerts`, 'search')).toContain('Forwarded');
   const doctor = await stage.tocsin('doctor', '--wait=1m', `--url=${url}`);
   expect(front.log()).not.toMatch(/Cannot read the table.*status 4/);

@@ -229,6 +229,23 @@ receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/', text: '<{{ .A
       { alertmanagers: 3, cells: ['a', 'b', 'c'] },
     ));
 
+  it.each(['alerts', 'reads'])('finds a cell for %s that has started since the table was read', (kind) =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(['t1'], PAIR);
+      world.at(0).start();
+      await world.run(31_000);
+      world.at(1).start();
+      await world.run(1_000);
+      expect(world.at(0).cells.table.cells.has('b')).toBe(false);
+      if (kind === 'reads')
+        expect((await ask(world, world.at(0), 'GET /api/v2/alerts?tenant=t1')).status).toBe(200);
+      expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
+      expect(standingIn(world)).toBe(0);
+      await world.run(60_000);
+      expect(messages(world)).toEqual(['b: firing Old']);
+    }),
+  );
+
   it('refuses an invalid call of another cell, and learns no placement from it', () =>
     withCells(
       ['t1'],
@@ -529,6 +546,19 @@ receivers:
       },
       PAIR,
     ));
+
+  it('notifies while the owner has never started and the database hangs', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(['t1'], PAIR);
+      world.at(0).start();
+      await world.run(30_000);
+      world.universe.database.mode = 'hangs';
+      const postedAt = world.now;
+      expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
+      expect(world.now - postedAt).toBeLessThan(10_000);
+      await world.run(20_000);
+      expect(messages(world)).toEqual(['a: firing Old']);
+    }));
 
   it('takes only a part of a flood, and notifies its own tenants on time', () =>
     withCells(

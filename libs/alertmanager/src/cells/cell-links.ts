@@ -14,15 +14,17 @@ import {
   AppError,
   messageOf,
   unary,
+  withTimeout,
   type MonoMs,
   type RpcHandler,
   type RpcLink,
   type Seams,
 } from '@tocsin/kernel';
-import type { CellTable } from '@tocsin/model';
 import type { CellParts } from './parts.ts';
+import type { TableSource } from './table-source.ts';
 
 const DEADLINE_MS = 5_000;
+const FIND_WAIT_MS = 2_000;
 const PROBE_EVERY_MS = 1_000;
 /** The limit for the calls in progress to one replica. */
 const BYTES_MAX = 32 * 1024 * 1024;
@@ -108,7 +110,7 @@ export class CellReplica {
     };
     this.#send(ping.name, 'null', NO_BODY, DEADLINE_MS).then(
       () => onEnd(undefined),
-      // A refused connection costs no time, so calls may try it, and succeed as soon as the replica is back.
+      // A refused connection costs no time, so calls may try it, and succeed as soon as gRPC has connected again.
       (error: unknown) =>
         onEnd(error instanceof AppError && error.code === 'deadline' ? messageOf(error) : undefined),
     );
@@ -132,16 +134,16 @@ export const mayHaveArrived = (error: unknown): boolean =>
 
 export class CellLinks {
   readonly #deps: Deps;
-  readonly #table: () => CellTable;
+  readonly #source: TableSource;
   readonly #replicas = new Map<string, CellReplica>();
   /** The last successful lookup of each DNS name, because an outage of DNS must not stop forwarding. */
   readonly #found = new Map<string, readonly string[]>();
   readonly #lookups = new Map<string, Promise<void>>();
   readonly #handlers = new Map<string, (input: never, body: Uint8Array) => Promise<CellMessage<unknown>>>();
 
-  constructor(deps: Deps, table: () => CellTable) {
+  constructor(deps: Deps, source: TableSource) {
     this.#deps = deps;
-    this.#table = table;
+    this.#source = source;
     this.answer(ping, () => Promise.resolve({ value: null }));
   }
 
@@ -153,6 +155,22 @@ export class CellLinks {
         this.#replicas.set(address, (replica = new CellReplica(address, this.#deps)));
       return replica;
     });
+  }
+
+  /**
+   * Like `replicasOf`, but reads the table and DNS first if no replica is known. The cell may have started since the last
+   * read, and a stand-in for a cell that runs sends duplicates. Never rejects, and waits at most 2 seconds.
+   */
+  async findReplicasOf(cell: string): Promise<readonly CellReplica[]> {
+    const find = async (): Promise<void> => {
+      await this.#source.catchUp();
+      await Promise.all(
+        this.#source.table.cells.get(cell)?.addresses.map((each) => this.#lookUp(each)) ?? [],
+      );
+    };
+    if (this.#addressesOf(cell).length === 0)
+      await withTimeout(this.#deps.timers, FIND_WAIT_MS, `cell ${cell}`, find()).catch(() => undefined);
+    return this.replicasOf(cell);
   }
 
   /**
@@ -169,7 +187,7 @@ export class CellLinks {
     }: { readonly deadlineMs?: number; readonly isRepeatable?: boolean } = {},
   ): Promise<Required<CellMessage<Output>> & { readonly replica: CellReplica }> {
     let failure: unknown = new AppError('unavailable', `no replica of cell ${cell} is known`);
-    for (const replica of this.replicasOf(cell)) {
+    for (const replica of await this.findReplicasOf(cell)) {
       try {
         return { replica, ...(await replica.call(method, message, deadlineMs)) };
       } catch (error) {
@@ -203,7 +221,7 @@ export class CellLinks {
 
   /** Looks up DNS names, closes links that are no longer needed, and pings the others. Never rejects. */
   async refresh(): Promise<void> {
-    const cells = [...this.#table().cells.values()];
+    const cells = [...this.#source.table.cells.values()];
     const used = new Set(cells.flatMap(({ name }) => this.#addressesOf(name)));
     for (const [address, replica] of this.#replicas) {
       if (used.has(address)) replica.probe();
@@ -220,7 +238,7 @@ export class CellLinks {
   }
 
   #addressesOf(cell: string): readonly string[] {
-    const addresses = this.#table().cells.get(cell)?.addresses ?? [];
+    const addresses = this.#source.table.cells.get(cell)?.addresses ?? [];
     return addresses.flatMap((each) =>
       parseReceiversName(each) === undefined ? each : (this.#found.get(each) ?? []),
     );

@@ -59,7 +59,7 @@ export class Cells {
     this.#parts = parts;
     this.#given = given;
     this.source = tableSource(parts, given.table);
-    this.links = new CellLinks({ ...parts, dial: given.dial, resolve: given.resolve }, () => this.table);
+    this.links = new CellLinks({ ...parts, dial: given.dial, resolve: given.resolve }, this.source);
     this.links.answer(listPlacements, (known) => {
       const { revision, tenants } = this.table;
       // The revision of a file is a hash.

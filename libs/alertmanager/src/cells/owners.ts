@@ -61,10 +61,9 @@ export class Owners {
     const cells = this.#cells;
     const toCell = async (cell: string): Promise<CellMessage<Output>> => {
       if (cell === cells.name) return this.#core.tenants.settle(tenant).then(locally);
+      const replicas = await cells.links.findReplicasOf(cell);
       const placed = this.#placed(tenant, message);
-      const calls = cells.links
-        .replicasOf(cell)
-        .map(async (replica) => this.#opened(tenant, await replica.call(method, placed)));
+      const calls = replicas.map(async (replica) => this.#opened(tenant, await replica.call(method, placed)));
       const first = Promise.any(calls).catch(({ errors }: AggregateError) => {
         throw errors[0] ?? new AppError('unavailable', 'none of its replicas is known');
       });
