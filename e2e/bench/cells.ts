@@ -1,6 +1,7 @@
 /**
- * 200 tenants in one cell of three alertmanagers, and then in two cells of three. A replica is idle before the tenants
- * are added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
+ * 200 tenants in one cell of three alertmanagers, and in two cells of three. Both installations run at the same time,
+ * because the speed of a shared machine can change by half within minutes. A replica is idle before the tenants are
+ * added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
  * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each
  * tenant 100 alerts instead of 250.
  */
@@ -18,7 +19,7 @@ const ALERTS = Number(process.env['CELLS_ALERTS'] ?? 250);
 const GROUPS = Math.ceil(ALERTS / 20);
 /** Each of two Prometheus servers sends each alert once a minute. */
 const ROUND_MS = 30_000 * SCALE;
-const IDLE_MS = 10_000 * SCALE;
+const IDLE_MS = 30_000 * SCALE;
 const STARTS_AT = new Date().toISOString();
 const PROBES = 30 * SCALE;
 const GOAL = 0.6;
@@ -30,7 +31,6 @@ interface Usage {
 
 /** At first, V8 is still compiling, which costs the same for any number of tenants. */
 const WINDOWS = ['in the second minute', 'in the fourth minute'] as const;
-type Windows = Record<(typeof WINDOWS)[number], Usage>;
 
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, each) => sum + each, 0) / values.length;
@@ -95,30 +95,47 @@ export async function benchCells(_: Stage, row: RowOf): Promise<void> {
     void row(what, unit, false, goal).values.set('tocsin', value);
   // The image sets this, too.
   process.env['MALLOC_ARENA_MAX'] ??= '2';
-  const used: Windows[] = [];
-  for (const sizes of [[3], [3, 3]]) {
-    const stage = new Stage();
-    try {
-      used.push(await measure(stage, sizes, show));
-    } catch (error) {
-      console.error(stage.lastLines(5));
-      throw error;
-    } finally {
-      await stage.end();
+  const stages = [new Stage(), new Stage()] as const;
+  try {
+    const [one, two] = [await install(stages[0], [3]), await install(stages[1], [3, 3])];
+    const [ofOne, ofTwo] = await Promise.all([measure(one), measure(two)]);
+    showFigures('one cell', ofOne, show);
+    showFigures('two cells', ofTwo, show);
+    await Promise.all(one.cells.flat().map(({ process }) => process.kill()));
+    await Promise.all(two.cells.flat().map(untilIdle));
+    await flood(two, show);
+    for (const when of WINDOWS) {
+      const ratio = (figure: keyof Usage): number => ofTwo.above[when][figure] / ofOne.above[when][figure];
+      show(`CPU above idle ${when}, two cells against one`, 'times', ratio('millicores'), GOAL);
+      show(`memory above idle ${when}, two cells against one`, 'times', ratio('mebibytes'), GOAL);
     }
-  }
-  const [one, two] = used as [Windows, Windows];
-  for (const when of WINDOWS) {
-    const ratio = (figure: keyof Usage): number => two[when][figure] / one[when][figure];
-    show(`CPU above idle ${when}, two cells against one`, 'times', ratio('millicores'), GOAL);
-    show(`memory above idle ${when}, two cells against one`, 'times', ratio('mebibytes'), GOAL);
+  } catch (error) {
+    for (const stage of stages) console.error(stage.lastLines(5));
+    throw error;
+  } finally {
+    await Promise.all(stages.map((stage) => stage.end()));
   }
 }
 
 type Show = (what: string, unit: string, value: number, goal?: number) => void;
 
-/** Returns what a replica uses above an idle one. */
-async function measure(stage: Stage, sizes: readonly number[], show: Show): Promise<Windows> {
+interface Installation {
+  readonly cells: readonly (readonly Replica[])[];
+  /** The address of its console service. */
+  readonly url: string;
+  /** When each probe was first notified. */
+  readonly arrivals: ReadonlyMap<string, number>;
+  addTenants(): Promise<void>;
+}
+
+interface Figures {
+  readonly idle: Usage;
+  /** What a replica uses above an idle one. */
+  readonly above: Record<(typeof WINDOWS)[number], Usage>;
+  readonly youngMebibytes: number;
+}
+
+async function install(stage: Stage, sizes: readonly number[]): Promise<Installation> {
   const arrivals = new Map<string, number>();
   const hook = await serve(stage, (request, response) => {
     void textOf(request).then((text) => {
@@ -134,12 +151,20 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   ];
   const { cells, tenantsFolder } = await startCells(stage, sizes, { config, args });
   const { url } = await startConsoleOf(stage, cells.flat());
+  const addTenants = async (): Promise<void> => {
+    for (const tenant of TENANTS) stage.file(`${tenantsFolder}/${tenant}.yml`, config);
+    const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
+    if (!reloaded.ok) throw new Error(await reloaded.text());
+  };
+  return { cells, url, arrivals, addTenants };
+}
+
+async function measure(installation: Installation): Promise<Figures> {
+  const { cells, url } = installation;
   // A process that has just started is not idle yet.
   await pace(IDLE_MS);
   const idle = await usageOf(cells.flat(), () => pace(IDLE_MS));
-  for (const tenant of TENANTS) stage.file(`${tenantsFolder}/${tenant}.yml`, config);
-  const reloaded = await fetch(`${url}/-/reload`, { method: 'POST' });
-  if (!reloaded.ok) throw new Error(await reloaded.text());
+  await installation.addTenants();
   await pace(2_000);
   const aboveIdle = async (firstRound: number): Promise<Usage> => {
     const busy = await usageOf(cells.flat(), () => resend(url, firstRound, 2));
@@ -149,30 +174,20 @@ async function measure(stage: Stage, sizes: readonly number[], show: Show): Prom
   const first = await aboveIdle(2);
   await resend(url, 4, 2);
   const above = { 'in the second minute': first, 'in the fourth minute': await aboveIdle(6) };
-  const name = sizes.length === 1 ? 'one cell' : 'two cells';
+  return { idle, above, youngMebibytes: mean(await Promise.all(cells.flat().map(youngMiB))) };
+}
+
+function showFigures(name: string, { above, idle, youngMebibytes }: Figures, show: Show): void {
   show(`${name}: CPU of an idle replica`, 'millicores', idle.millicores);
   show(`${name}: memory of an idle replica`, 'MiB', idle.mebibytes);
   for (const when of WINDOWS) {
     show(`${name}: CPU above idle ${when}`, 'millicores', above[when].millicores);
     show(`${name}: memory above idle ${when}`, 'MiB', above[when].mebibytes);
   }
-  show(
-    `${name}: young generation of V8 at the end`,
-    'MiB',
-    mean(await Promise.all(cells.flat().map(youngMiB))),
-  );
-  if (cells[1] === undefined) return above;
-  await Promise.all(cells.flat().map(untilIdle));
-  await flood(url, cells[1], arrivals, show);
-  return above;
+  show(`${name}: young generation of V8 at the end`, 'MiB', youngMebibytes);
 }
 
-async function flood(
-  url: string,
-  flooded: readonly Replica[],
-  arrivals: ReadonlyMap<string, number>,
-  show: Show,
-): Promise<void> {
+async function flood({ arrivals, cells: [, flooded = []], url }: Installation, show: Show): Promise<void> {
   const table = await cellsOfTenants(url);
   const tenantIn = (cell: string): string => TENANTS.find((tenant) => table.get(tenant) === cell) ?? '';
   let probes = 0;
