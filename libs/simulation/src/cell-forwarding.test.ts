@@ -229,7 +229,7 @@ receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/', text: '<{{ .A
       { alertmanagers: 3, cells: ['a', 'b', 'c'] },
     ));
 
-  it.each(['alerts', 'reads'])('finds a cell for %s that has started since the table was read', (kind) =>
+  it.each(['alerts', 'reads'])('forwards %s to a cell that has just started', (kind) =>
     withoutRealWorld(async () => {
       const world = new TestCells(['t1'], PAIR);
       world.at(0).start();
@@ -245,6 +245,24 @@ receivers: [{name: chat, slack_configs: [{api_url: 'http://chat/', text: '<{{ .A
       expect(messages(world)).toEqual(['b: firing Old']);
     }),
   );
+
+  it('forwards alerts to a cell that has just appeared in DNS, even if the database hangs', () =>
+    withoutRealWorld(async () => {
+      const world = new TestCells(['t1'], PAIR);
+      const [sender, owner] = [world.at(0), world.at(1)];
+      const [ip = '', port = ''] = owner.address.split(':');
+      const ips: string[] = [];
+      sender.setUp = { ...sender.setUp, cell: { resolve: () => Promise.resolve([...ips]) } };
+      owner.setUp = { ...owner.setUp, cell: { addresses: [`dns:///b:${port}`] } };
+      world.universe.start();
+      await world.run(31_000);
+      world.universe.database.mode = 'hangs';
+      ips.push(ip);
+      expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
+      expect(standingIn(world)).toBe(0);
+      await world.run(60_000);
+      expect(messages(world)).toEqual(['b: firing Old']);
+    }));
 
   it('refuses an invalid call of another cell, and learns no placement from it', () =>
     withCells(
@@ -555,6 +573,7 @@ receivers:
       world.universe.database.mode = 'hangs';
       const postedAt = world.now;
       expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
+      // Prometheus gives up after 10 seconds.
       expect(world.now - postedAt).toBeLessThan(10_000);
       await world.run(20_000);
       expect(messages(world)).toEqual(['a: firing Old']);

@@ -158,16 +158,17 @@ export class CellLinks {
   }
 
   /**
-   * Like `replicasOf`, but reads the table and DNS first if no replica is known. The cell may have started since the last
+   * Like `replicasOf`, but reads the table or DNS first if no replica is known. The cell may have started since the last
    * read, and a stand-in for a cell that runs sends duplicates. Never rejects, and waits at most 2 seconds.
    */
   async findReplicasOf(cell: string): Promise<readonly CellReplica[]> {
     const find = async (): Promise<void> => {
-      await this.#source.catchUp();
+      if (!this.#source.table.cells.has(cell)) await this.#source.catchUp();
       await Promise.all(
         this.#source.table.cells.get(cell)?.addresses.map((each) => this.#lookUp(each)) ?? [],
       );
     };
+    // After a timeout there are still no replicas, and the caller reports that the cell cannot be reached.
     if (this.#addressesOf(cell).length === 0)
       await withTimeout(this.#deps.timers, FIND_WAIT_MS, `cell ${cell}`, find()).catch(() => undefined);
     return this.replicasOf(cell);
