@@ -1,6 +1,6 @@
 /**
  * 200 tenants in one cell of three alertmanagers, and in two cells of three. Both installations run at the same time,
- * because the speed of a shared machine can change by half within minutes. A replica is idle before the tenants are
+ * so that changes in the speed of the machine affect both alike. A replica is idle before the tenants are
  * added. All alerts go through the console service. Afterwards one cell is flooded, and new alerts of the other are
  * timed. `CELLS_SCALE=0.2` shortens the run and its load, to try the benchmark itself. `CELLS_ALERTS=100` gives each
  * tenant 100 alerts instead of 250.
