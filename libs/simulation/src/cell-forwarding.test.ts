@@ -25,6 +25,7 @@ const NAMES = ['Old', 'New', 'Brief', 'Muted', 'Late'];
 const nameOf = (fingerprint: string): string | undefined =>
   NAMES.find((alertname) => LabelSet.of([['alertname', alertname]]).fingerprint === fingerprint);
 const PAIR = { alertmanagers: 2 };
+const PROMETHEUS_TIMEOUT_MS = 10_000;
 
 /** Returns lines like `b: firing Old`, sorted. */
 const messages = ({ universe }: TestCells): readonly string[] =>
@@ -558,9 +559,26 @@ receivers:
       async (world) => {
         world.at(1).pause();
         world.universe.database.mode = 'hangs';
+        const postedAt = world.now;
         expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
+        expect(world.now - postedAt).toBeLessThan(PROMETHEUS_TIMEOUT_MS);
         await world.run(20_000);
         expect(messages(world)).toEqual(['a: firing Old']);
+      },
+      PAIR,
+    ));
+
+  it('obeys the silences of the owner although the database is slow', () =>
+    withCells(
+      ['t1'],
+      async (world) => {
+        await ask(world, world.at(0), 'POST /api/v2/silences?tenant=t1', { json: silenceOf(world, 'Muted') });
+        await world.run(20_000);
+        world.at(1).crash();
+        world.universe.database.delayMs = 1_800;
+        for (const name of ['Muted', 'New']) await post(world, 'a', 't1', name);
+        await world.run(20_000);
+        expect(messages(world)).toEqual(['a: firing New']);
       },
       PAIR,
     ));
@@ -573,8 +591,7 @@ receivers:
       world.universe.database.mode = 'hangs';
       const postedAt = world.now;
       expect(await post(world, 'a', 't1', 'Old')).toEqual([200]);
-      // Prometheus gives up after 10 seconds.
-      expect(world.now - postedAt).toBeLessThan(10_000);
+      expect(world.now - postedAt).toBeLessThan(PROMETHEUS_TIMEOUT_MS);
       await world.run(20_000);
       expect(messages(world)).toEqual(['a: firing Old']);
     }));

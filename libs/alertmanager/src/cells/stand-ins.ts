@@ -57,7 +57,8 @@ const ALERTS_IN_CALL = 500;
 const CHARS_IN_CALL = 2_000_000;
 /** The rows of the owners are read once for all stand-ins, and then used for this long. */
 const ROWS_KEPT_MS = 15_000;
-const ROWS_WAIT_MS = 2_000;
+/** This covers all kinds of rows. A sender may have waited 5 seconds for the owner, and Prometheus gives up after 10. */
+const ROWS_WAIT_MS = 4_000;
 const OWNERS_KINDS: readonly StateKind[] = ['nflog', 'silence', 'record'];
 
 const handBack: OwnerMethod<readonly HandedAlert[], true> = { name: 'hand-back' };
@@ -128,10 +129,12 @@ export class StandIns {
   }
 
   ownersRows(tenant: Tenant): Pick<StateStore, 'load'> {
+    const { clock } = this.#parts;
+    const deadline = clock.mono() + ROWS_WAIT_MS;
     return {
       load: async (kind) =>
         (this.has(tenant) && OWNERS_KINDS.includes(kind)
-          ? (await this.#rowsOf(kind)).get(tenant)
+          ? (await this.#rowsOf(kind, Math.max(0, deadline - clock.mono()))).get(tenant)
           : undefined) ?? [],
     };
   }
@@ -237,8 +240,8 @@ export class StandIns {
     tenant.records.restore(records.get(tenant.tenant) ?? []);
   }
 
-  /** Resolves with no rows if the database does not answer soon. */
-  #rowsOf(kind: StateKind): Promise<ReadonlyMap<Tenant, readonly StateRow[]>> {
+  /** Resolves with no rows if the database does not answer in time. */
+  #rowsOf(kind: StateKind, waitMs = ROWS_WAIT_MS): Promise<ReadonlyMap<Tenant, readonly StateRow[]>> {
     const { clock, timers } = this.#parts;
     let read = this.#read.get(kind);
     if (read === undefined) {
@@ -246,7 +249,7 @@ export class StandIns {
       this.#read.set(kind, read);
       timers.after(ROWS_KEPT_MS, () => this.#read.delete(kind));
     }
-    return withTimeout(timers, ROWS_WAIT_MS, 'the database', read).catch(() => new Map());
+    return withTimeout(timers, waitMs, 'the database', read).catch(() => new Map());
   }
 }
 
