@@ -351,7 +351,9 @@ function openStore(
 
 async function cellDialler(security: GrpcSecurity): Promise<CellParts['dial']> {
   const { dialGrpc } = await loadGrpc();
-  return (address) => dialGrpc(address, { service: { security, serviceName: 'alertmanager' } });
+  const service = { security, serviceName: 'alertmanager' } as const;
+  // Until this replica has connected to a cell that is back, it stands in for it, and both may notify.
+  return (address) => dialGrpc(address, { service, reconnectMsMax: 500 });
 }
 
 /** Rows expire in milliseconds, so we round up: an entry must not be deleted too early. */

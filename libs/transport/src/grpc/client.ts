@@ -55,6 +55,8 @@ export interface DialGrpcOptions {
    * 5,000. 'rarely' is for servers of others, which may disconnect clients that ping while no call is running.
    */
   readonly ping?: number | 'rarely';
+  /** The longest pause between two attempts to connect, in milliseconds. Calls fail during it. Default: 5,000. */
+  readonly reconnectMsMax?: number;
 }
 
 /**
@@ -69,7 +71,7 @@ export function dialGrpc(target: string, options: DialGrpcOptions = {}): RpcLink
       'grpc.max_send_message_length': GRPC_MESSAGE_BYTES_MAX,
       ...pinging(options.ping),
       'grpc.initial_reconnect_backoff_ms': RECONNECT_MS_FIRST,
-      'grpc.max_reconnect_backoff_ms': RECONNECT_MS_MAX,
+      'grpc.max_reconnect_backoff_ms': options.reconnectMsMax ?? RECONNECT_MS_MAX,
       'grpc.dns_min_time_between_resolutions_ms': RESOLVE_MS_MIN,
       // Retries inside gRPC could send a notification twice without the caller knowing.
       'grpc.enable_retries': 0,

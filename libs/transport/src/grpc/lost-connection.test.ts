@@ -41,3 +41,15 @@ it.each(['unpipe', 'destroy', 'resetAndDestroy'] as const)(
     expect([facts, await factsOfFailure(port)]).toEqual([{ mayHaveArrived: true }, {}]);
   },
 );
+
+it('keeps connecting often if the pause between attempts is limited', async () => {
+  const server = createProxy((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const link = dialGrpc(`127.0.0.1:${(server.address() as AddressInfo).port}`, { reconnectMsMax: 10 });
+  const call = link.call(method, new Uint8Array(1), { deadlineMs: 10_000 }).catch(() => 'failed');
+  // With the default limit, these attempts would take more than 3 minutes.
+  for (let attempt = 0; attempt < 50; attempt++) await once(server, 'connection');
+  link.close();
+  server.close();
+  expect(await call).toBe('failed');
+});
