@@ -575,8 +575,11 @@ receivers:
         await ask(world, world.at(0), 'POST /api/v2/silences?tenant=t1', { json: silenceOf(world, 'Muted') });
         await world.run(20_000);
         world.at(1).crash();
-        world.universe.database.delayMs = 1_800;
-        for (const name of ['Muted', 'New']) await post(world, 'a', 't1', name);
+        world.universe.database.delayMs = 3_500;
+        await post(world, 'a', 't1', 'Muted');
+        // With a short group_wait, a later read would be too late.
+        expect(world.at(0).running.tenantOf('t1').log.silences.size).toBe(1);
+        await post(world, 'a', 't1', 'New');
         await world.run(20_000);
         expect(messages(world)).toEqual(['a: firing New']);
       },
