@@ -6,15 +6,7 @@
  * after the last notification.
  */
 import { clusterMetrics, type ClusterView } from '@tocsin/cluster';
-import {
-  AppError,
-  GroupCommitter,
-  Lifecycle,
-  messageOf,
-  runInOrder,
-  type Clock,
-  type RpcHandler,
-} from '@tocsin/kernel';
+import { AppError, GroupCommitter, Lifecycle, messageOf, type Clock, type RpcHandler } from '@tocsin/kernel';
 import type { EventSink, Tenant } from '@tocsin/model';
 import { AlertRelabelling } from './alerts/alert-relabelling.ts';
 import { ClusterClock } from './clocks/cluster-clock.ts';
@@ -38,7 +30,7 @@ import type { AlertmanagerParts } from './parts.ts';
 import type { PeerRequests } from './replication/peer-requests.ts';
 import { ReplicaNames } from './replication/replica-names.ts';
 import { ReplicatedRecords } from './replication/replicated-records.ts';
-import { TIMEOUTS_TICK_MS } from './alerts/postponed-timeouts.ts';
+import { tickWithIntake } from './alerts/pauses.ts';
 import { ReadinessGate } from './readiness-gate.ts';
 import { reloads } from './configuration/reloads.ts';
 import { boundedReads } from './configuration/secret-files.ts';
@@ -312,12 +304,9 @@ export async function startCore<Feature extends CoreFeature>(
   collectMetrics(parts, tenants, figures);
   life.onStop('stop maintenance', 1_000, maintenance(parts, tenants, records));
   if (parts.isReplay !== true) {
-    // The tick waits in line with the alerts that were received, so it is late whenever they are.
-    const endTicking = every(timers, TIMEOUTS_TICK_MS, () =>
-      runInOrder(timers, 'intake', 0, () => {
-        for (const each of tenants.all()) each.alerts.timeouts.tick();
-      }),
-    );
+    const endTicking = tickWithIntake(timers, () => {
+      for (const each of tenants.all()) each.alerts.timeouts.tick();
+    });
     life.onStop('stop postponing timeouts', 1_000, () => Promise.resolve(endTicking()));
     const endComparing = every(timers, COMPARE_CLOCKS_MS, compareClocks);
     life.onStop('stop comparing clocks', 1_000, () => Promise.resolve(endComparing()));

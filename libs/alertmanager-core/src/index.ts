@@ -38,6 +38,7 @@ export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
 export { decodeCopy, encodeCopy, type HeldCopy } from './replication/alert-copy.ts';
 export { Checksums, differingRanges, factorOf, rangeOf } from './replication/checksums.ts';
 export type { OtherCell } from './replication/other-cell.ts';
+export { Pauses, tickWithIntake } from './alerts/pauses.ts';
 export { isPostponed, statedOf } from './alerts/postponed-timeouts.ts';
 export { nflogChannel, silencesChannel, type ReplicatedLog } from './replication/replicated-log.ts';
 export {

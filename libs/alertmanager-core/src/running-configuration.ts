@@ -308,6 +308,8 @@ export class RunningConfiguration {
       validMsOf: (fingerprint) => alerts.peers.copyOf(fingerprint)?.validMs ?? 0,
       isOutdated: (hash) => alerts.restored.isOutdated(hash),
       recoveryMs: () => alerts.timeouts.recoveryMs,
+      unreadSince: () => alerts.timeouts.unreadSince(0),
+      mayHaveWaited: (fingerprint) => alerts.mayHaveWaited(fingerprint),
       mayLackAlerts: () => this.mayLackAlerts,
       checkTimeouts: () => alerts.timeouts.check(),
       save: (group) => this.#state.schedules.save(group),

@@ -25,6 +25,7 @@ function createSchemas(): Schemas {
     path: text,
     rawUrl: v.optional(text),
     address: v.optional(text),
+    waitedMs: v.optional(count),
     query: v.array(v.pipe(texts, v.minLength(2))),
     headers: textMap,
     identity: v.optional(

@@ -20,6 +20,7 @@ export interface AlertBatch {
   readonly traceparent: string;
   readonly sentAt?: Timestamp | undefined;
   readonly isBehind?: boolean;
+  readonly waitedMs?: number;
 }
 
 export interface Rejection {

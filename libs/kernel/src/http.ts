@@ -21,6 +21,8 @@ export interface HttpRequest {
   readonly identity?: Identity;
   /** The IP address of the client, also behind a trusted proxy. */
   readonly address?: string;
+  /** Set by a cell that forwards the request after a pause: how long it may have waited there. */
+  readonly waitedMs?: number;
   /** The audit trail of the server that has received the request. */
   readonly trail?: AuditTrail | undefined;
   /** The alerts for which the caller has the right of the route. Undefined means all alerts. */

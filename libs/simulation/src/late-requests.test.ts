@@ -5,53 +5,12 @@
  * Method: complete services in the virtual world. Requests to a paused replica are read shortly after it resumes.
  */
 import { expect, it } from 'vitest';
+import { Sender } from './world/sender.ts';
 import { withCluster, type TestCluster } from './world/test-cluster.ts';
 import { configurationWith } from './world/universe.ts';
 
 const ALL = [0, 1, 2];
 const MINUTE = 60_000;
-
-class Sender {
-  readonly #cluster: TestCluster;
-  readonly #waiting: (() => void)[] = [];
-
-  constructor(cluster: TestCluster) {
-    this.#cluster = cluster;
-  }
-
-  post(to: readonly number[], alertname: string, start: number, end: number): void {
-    this.postAll(to, [{ labels: { alertname }, start, end }]);
-  }
-
-  postAll(to: readonly number[], alerts: readonly { labels: object; start: number; end: number }[]): void {
-    const text = (ms: number): string => new Date(ms).toISOString();
-    const body = alerts.map(({ labels, start, end }) => ({
-      labels,
-      startsAt: text(start),
-      endsAt: text(end),
-    }));
-    for (const replica of to.map((index) => this.#cluster.at(index))) {
-      const send = (): void => void replica.post('/api/v2/alerts', body);
-      if (replica.isPaused) this.#waiting.push(send);
-      else send();
-    }
-  }
-
-  /** The requests that have waited are read after `readAfterMs`. With `jitterMs`, they can overtake each other. */
-  async resume(index: number, readAfterMs = 0, jitterMs = (): number => 0): Promise<void> {
-    this.#cluster.at(index).resume();
-    const { timers } = this.#cluster.universe.world;
-    for (const send of this.#waiting.splice(0)) timers.after(readAfterMs + jitterMs(), send);
-    await this.#cluster.run(readAfterMs);
-  }
-
-  notified(alertname: string): string {
-    return this.#cluster.universe.sink.arrivals
-      .filter(({ groupKey }) => groupKey.includes(`"${alertname}"`))
-      .map(({ firing }) => (firing.length > 0 ? 'firing' : 'resolved'))
-      .join();
-  }
-}
 
 const withSender = (
   test: (sender: Sender, cluster: TestCluster) => Promise<void>,
@@ -290,3 +249,83 @@ it('notifies of a new alert whose request has waited through minutes of pauses, 
     },
     { alertmanagers: 1 },
   ));
+
+it('does not let a repeat that has waited undo the end that has overtaken it', () =>
+  withSender(
+    async (sender, cluster) => {
+      const start = cluster.now;
+      sender.post([0], 'DiskFull', start, start + 4 * MINUTE);
+      await cluster.run(15_000);
+      cluster.at(0).pause();
+      await cluster.run(20_000);
+      await sender.resume(0);
+      sender.post([0], 'DiskFull', start, start + 30_000);
+      sender.post([0], 'DiskFull', start, start + 20_000 + 4 * MINUTE);
+      await cluster.run(15_000);
+      expect(sender.notified('DiskFull')).toBe('firing,resolved');
+    },
+    { alertmanagers: 1 },
+  ));
+
+it.each([
+  ['resolves', false, 'firing,resolved'],
+  ['does not resolve', true, 'firing'],
+])(
+  '%s an alert of the peers whose end only the paused replica gets (sent again since: %s)',
+  (_, isSentAgain, expected) =>
+    withSender(async (sender, cluster) => {
+      cluster.at(0).pause();
+      await cluster.run(2_000);
+      const start = cluster.now;
+      sender.post([1, 2], 'DiskFull', start, start + 4 * MINUTE);
+      await cluster.run(20_000);
+      sender.post([0], 'DiskFull', start, cluster.now);
+      await cluster.run(10_000);
+      if (isSentAgain) sender.post([1, 2], 'DiskFull', start, cluster.now + 4 * MINUTE);
+      await sender.resume(0);
+      await cluster.run(MINUTE);
+      expect(sender.notified('DiskFull')).toBe(expected);
+    }),
+);
+
+it('does not send an end from before its pause if the alert has fired again on the peers', () =>
+  withSender(async (sender, cluster) => {
+    const start = cluster.now;
+    sender.post(ALL, 'DiskFull', start, start + 4 * MINUTE);
+    await cluster.run(16_000);
+    sender.post(ALL, 'DiskFull', start, cluster.now);
+    await cluster.run(100);
+    cluster.at(0).pause();
+    await cluster.run(20_000);
+    sender.post([1, 2], 'DiskFull', cluster.now, cluster.now + 4 * MINUTE);
+    await cluster.run(20_000);
+    await sender.resume(0);
+    await cluster.run(MINUTE);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved,firing');
+  }));
+
+it('sends an end from before its pause that the peers have missed', () =>
+  withSender(async (sender, cluster) => {
+    const post = (to: readonly number[], instance: string, start: number, end: number): void =>
+      sender.postAll(to, [{ labels: { alertname: 'DiskFull', instance }, start, end }]);
+    const start = cluster.now;
+    post(ALL, 'ended', start, start + 60 * MINUTE);
+    await cluster.run(16_000);
+    post([0], 'ended', start, cluster.now);
+    await cluster.run(1);
+    cluster.at(0).pause();
+    await cluster.run(20_000);
+    post(ALL, 'lasting', cluster.now, cluster.now + 60 * MINUTE);
+    await cluster.run(20_000);
+    await sender.resume(0);
+    await cluster.run(MINUTE);
+    const counts = cluster.universe.sink.arrivals.map(({ firing, resolved }) => [
+      firing.length,
+      resolved.length,
+    ]);
+    expect(counts).toEqual([
+      [1, 0],
+      [2, 0],
+      [1, 1],
+    ]);
+  }));

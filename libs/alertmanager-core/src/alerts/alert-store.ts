@@ -39,6 +39,7 @@ import { validMsOf, Held, type HeldAlert } from './held-alert.ts';
 import type { Report } from '../hooks.ts';
 import { alertnameOf, bytesOfAlert, type LeftOut, type MemoryAccount } from '../memory/alert-memory.ts';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import { isOvertaken } from './late-messages.ts';
 import { OutageCopies } from './outage-copies.ts';
 import { PeerCopies } from './peer-copies.ts';
 import { isPostponed, PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
@@ -58,6 +59,8 @@ const NO_MEMORY = new AppError(
 );
 /** In a flood, only this many refusals of a batch get an event and count in the log. The metric counts all. */
 const NO_MEMORY_EXPLAINED_MAX = 64;
+/** A cell that has paused for this long may still forward a repeat that was sent before the end. */
+const END_KEPT_MS = 5 * 60_000;
 /** The sender of alerts that this process creates. */
 const OWN_SENDER = 'alertmanager';
 
@@ -98,6 +101,8 @@ interface Deps extends Seams {
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
   readonly mustConfirmTimeouts?: () => boolean;
+  /** Whether other cells may forward alerts to this one. */
+  readonly hasCells?: boolean;
   readonly refused: RefusedAlerts;
   /** Applies `alert_relabel_configs`. Returns undefined if they drop the alert. */
   readonly relabel: (alert: PostedAlert) => PostedAlert | undefined;
@@ -228,15 +233,17 @@ export class AlertStore {
 
   /** Stores alerts of this process. Returns those that are invalid with their index and the reason. */
   put(batch: Iterable<PostedAlert>, now: WallMs = this.#deps.clock.wall()): readonly Rejection[] {
-    return this.#put(batch, OWN_SENDER, now, (alert) => alert);
+    return this.#put(batch, OWN_SENDER, now, (alert) => alert, 0);
   }
 
   /**
    * Relabels and stores alerts that other programs have sent. Returns the same as `put`. Each `sender` has reserves of
    * memory of its own.
+   *
+   * @param waitedMs How long the batch may have waited in the cell that has forwarded it.
    */
-  receive(batch: Iterable<PostedAlert>, sender: string): readonly Rejection[] {
-    return this.#put(batch, sender, this.#deps.clock.wall(), this.#deps.relabel);
+  receive(batch: Iterable<PostedAlert>, sender: string, waitedMs = 0): readonly Rejection[] {
+    return this.#put(batch, sender, this.#deps.clock.wall(), this.#deps.relabel, waitedMs);
   }
 
   #put(
@@ -244,6 +251,7 @@ export class AlertStore {
     sender: string,
     now: WallMs,
     relabelled: Deps['relabel'],
+    waitedMs: number,
   ): readonly Rejection[] {
     const options: IntakeOptions = {
       now,
@@ -271,7 +279,7 @@ export class AlertStore {
         continue;
       }
       try {
-        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute);
+        const alert = this.#store(intakeAlert(raw, options), raw, sender, now, dispute, waitedMs);
         if (isResolvedAt(alert, now)) resolved++;
         else firing++;
       } catch (error) {
@@ -301,14 +309,16 @@ export class AlertStore {
     sender: string,
     now: WallMs,
     dispute: ClusterClock['dispute'],
+    waitedMs: number,
   ): Alert {
+    const unreadSince = this.timeouts.unreadSince(waitedMs);
     let held = known?.held instanceof Held ? known.held : this.#held.get(written.labels.fingerprint);
     const isEndCertain = sentAt !== undefined || sender === OWN_SENDER;
     let posted = written;
     if (sentAt !== undefined) posted = sinceReceipt(written, sentAt, held);
     else if (dispute !== undefined && !isEndCertain) posted = inDispute(written, dispute, held);
-    // After a pause of this process, requests are old, which looks like a clock that is behind.
-    if (this.timeouts.unreadSince === undefined) {
+    // After a pause, requests are old, which looks like a clock that is behind.
+    if (unreadSince === undefined) {
       if (sentAt !== undefined) this.wrongSenders.onScheduler(sender, written, sentAt);
       else if (held !== undefined) this.wrongSenders.onRepeat(sender, posted, held);
     }
@@ -316,19 +326,25 @@ export class AlertStore {
     if (held !== undefined && !isEndCertain && dispute === undefined && this.restored.keep(held, posted, now))
       return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
+    const mayBeOvertaken = unreadSince !== undefined && sender !== OWN_SENDER && dispute === undefined;
+    if (
+      held !== undefined &&
+      mayBeOvertaken &&
+      isOvertaken(written, isEndedBySender(posted), held, unreadSince)
+    )
+      return held.alert;
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
-    const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, now);
+    const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, unreadSince, now);
     if (incoming === undefined) return held?.alert ?? posted;
     const isInDoubt = incoming !== posted;
     const isNewAndLate = isInDoubt && (held === undefined || isOverBefore(held.alert, incoming, now));
     const isNew = held === undefined;
-    const { unreadSince } = this.timeouts;
     let isChange = true;
     let mayPrecedeEnd = false;
     if (held === undefined) {
       held = this.#add(incoming, sender, known !== undefined);
-      if (isInDoubt) held.alert = this.timeouts.apply(incoming, now);
+      if (isInDoubt) held.alert = this.timeouts.doubt(incoming, now, waitedMs);
     } else {
       const before = held.alert;
       this.restored.confirm(before);
@@ -337,7 +353,7 @@ export class AlertStore {
       const isLateEpisode = isNewAndLate && compareInstants(incoming.endsAt, before.endsAt) > 0;
       held.alert = mergeAlert(before, isLateEpisode ? incoming : stampedAfter(before, incoming), now);
       this.#chargeChange(held, before);
-      if (isInDoubt) held.alert = this.timeouts.apply(held.alert, now);
+      if (isInDoubt) held.alert = this.timeouts.doubt(held.alert, now, waitedMs);
       // A request that has waited has lost a part of its validity.
       else if (!isEndedBySender(incoming))
         held.validMs = Math.max(validMsOf(incoming), unreadSince === undefined ? 0 : held.validMs);
@@ -351,7 +367,10 @@ export class AlertStore {
     }
     held.sentEnd = written.isTimeout || sender === OWN_SENDER ? undefined : written.endsAt;
     held.sentBetween =
-      sender === OWN_SENDER ? undefined : this.#sentBetween(incoming, held.alert, sentAt, now);
+      sender === OWN_SENDER || unreadSince === undefined
+        ? undefined
+        : this.#sentBetween(incoming, held.alert, sentAt, unreadSince, now);
+    held.doubtedEnd = isNewAndLate ? { alert: posted, sentAfter: held.sentBetween?.[0] ?? now } : undefined;
     if (isChange) {
       // A request that has waited must overrule neither what a peer has received meanwhile, nor an end that overtook it.
       const changedAt = this.#deps.changeTime() - Math.floor(now - (held.sentBetween?.[0] ?? now));
@@ -370,15 +389,13 @@ export class AlertStore {
     return held.alert;
   }
 
-  /** Returns undefined without a recent pause. */
   #sentBetween(
     incoming: Alert,
     merged: Alert,
     sentAt: Instant | undefined,
+    unreadSince: WallMs,
     now: WallMs,
   ): Held['sentBetween'] {
-    const { unreadSince } = this.timeouts;
-    if (unreadSince === undefined) return undefined;
     const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
     if (isEndedBySender(merged)) return [Math.min(now, Math.max(unreadSince, end)), now, end];
     const earliest = Math.min(now, end <= unreadSince ? start : Math.max(unreadSince, start));
@@ -389,6 +406,11 @@ export class AlertStore {
   /** See `Held.sentAt`. An alert that is not held counts as just sent. */
   sentAt(fingerprint: Fingerprint, validMs: number): WallMs {
     return this.#held.get(fingerprint)?.sentAt(validMs) ?? this.#deps.clock.wall();
+  }
+
+  /** Whether the last message about the alert was read after a pause, here or in the cell that has forwarded it. */
+  mayHaveWaited(fingerprint: Fingerprint): boolean {
+    return this.#held.get(fingerprint)?.sentBetween !== undefined;
   }
 
   /** A group needs several times the memory of an alert, so a reserve also pays for the groups of its alerts. */
@@ -567,6 +589,12 @@ export class AlertStore {
       const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
       if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
+      if (
+        this.#deps.hasCells === true &&
+        isEndedBySender(held.alert) &&
+        now < msOf(held.alert.endsAt) + END_KEPT_MS
+      )
+        continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

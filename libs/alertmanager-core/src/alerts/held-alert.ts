@@ -13,6 +13,13 @@ export interface HeldAlert {
   receivers: AlertReceivers | undefined;
 }
 
+/** A message that looks like an end, but may be a repeat that has expired in a socket. */
+export interface DoubtedEnd {
+  readonly alert: Alert;
+  /** The earliest time at which it may have been sent. */
+  readonly sentAfter: WallMs;
+}
+
 export class Held implements HeldAlert, HeldCopy {
   alert: Alert;
   readonly mark: number;
@@ -31,6 +38,8 @@ export class Held implements HeldAlert, HeldCopy {
    * the end that the alert had then, because a peer can move it.
    */
   sentBetween: readonly [earliest: WallMs, latest: WallMs, end: WallMs] | undefined = undefined;
+  /** Set if that message was an end in doubt. The copy of another replica may still confirm it. */
+  doubtedEnd: DoubtedEnd | undefined = undefined;
   isSuppressed: boolean | undefined = undefined;
   /** The text that its sender uses for its labels. */
   known: KnownText | undefined = undefined;

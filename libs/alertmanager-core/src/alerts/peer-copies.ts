@@ -1,9 +1,10 @@
 /** What a tenant offers other replicas of its alerts, and how it takes theirs. `AlertExchange` decides when. */
 import { isEndedBySender, joinCopies } from '@tocsin/alerting';
 import { AppError, type Seams, type WallMs } from '@tocsin/kernel';
-import { addMs, compareInstants, instantOf, type Alert, type Fingerprint } from '@tocsin/model';
+import { addMs, compareInstants, instantOf, msOf, type Alert, type Fingerprint } from '@tocsin/model';
 import type { AlertnameLimit } from './alertname-limit.ts';
 import type { AlertCopy, HeldCopy } from '../replication/alert-copy.ts';
+import { confirmsEnd } from './late-messages.ts';
 import { isPostponed, type PostponedTimeouts, statedOf } from './postponed-timeouts.ts';
 import type { RefusedAlerts } from './refused-alerts.ts';
 import type { Held, HeldAlert } from './held-alert.ts';
@@ -27,6 +28,7 @@ interface Deps extends Pick<Seams, 'clock'> {
   readonly explainChange: (before: Alert, after: Alert, now: WallMs) => void;
   readonly dispatch: (held: Held, isNew: boolean) => void;
   readonly onAlert: (alert: Alert) => void;
+  readonly onChange: (alert: Alert) => void;
 }
 
 export class PeerCopies {
@@ -64,8 +66,9 @@ export class PeerCopies {
    * Stores an alert that another replica has received. Returns false if it is not new. Throws AppError
    * `limit`.
    */
-  takeCopy(copy: AlertCopy): boolean {
+  takeCopy(given: AlertCopy): boolean {
     const now = this.#deps.clock.wall();
+    const copy = this.#confirmedEnd(given, now) ?? given;
     const { fingerprint } = copy.alert.labels;
     const { lateForMs } = copy;
     let held = this.#deps.held.get(fingerprint);
@@ -104,12 +107,31 @@ export class PeerCopies {
       this.#deps.chargeChange(held, before);
       held.changedAt = changedAt;
       this.#deps.explainChange(before, held.alert, now);
+      // The peers do not have this end yet, and would notify the alert again.
+      if (copy !== given) this.#deps.onChange(held.alert);
     }
     held.resendMs ||= copy.resendMs;
     held.validMs = copy.validMs || held.validMs;
     this.#deps.writer.storeIfWorth(held, now);
     this.#deps.dispatch(held, isNew);
     return true;
+  }
+
+  /** Whether the alert only fires because its end is in doubt. Then it needs the copy of a peer, not only its later end. */
+  isEndInDoubt(fingerprint: Fingerprint): boolean {
+    const held = this.#deps.held.get(fingerprint);
+    return held?.doubtedEnd !== undefined && isPostponed(held.alert);
+  }
+
+  /** Returns the end in doubt as a change that follows the copy, if the copy confirms it. */
+  #confirmedEnd(copy: AlertCopy, now: WallMs): AlertCopy | undefined {
+    const held = this.#deps.held.get(copy.alert.labels.fingerprint);
+    if (held?.doubtedEnd === undefined || !confirmsEnd(copy.alert, held.doubtedEnd, now)) return undefined;
+    const { alert } = held.doubtedEnd;
+    held.doubtedEnd = undefined;
+    const endedAt = this.#deps.changeTime() - Math.floor(Math.max(0, now - msOf(alert.endsAt)));
+    const changedAt = Math.max(endedAt, held.changedAt + 1, copy.changedAt + 1);
+    return { alert, changedAt, resendMs: copy.resendMs };
   }
 
   /** A request that has waited counts from the earliest possible time, until the end of a peer shows a later one. */

@@ -28,12 +28,9 @@ import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
 import type { MonoMs, Seams, WallMs } from '@tocsin/kernel';
 import { addMs, instantOf, msOf, type Alert, type LabelSet } from '@tocsin/model';
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import { Pauses, TICK_MS } from './pauses.ts';
 
-/** The interval in which `tick` must be called. */
-export const TIMEOUTS_TICK_MS = 1_000;
 const POSTPONED_MAX_MS = 15 * 60_000;
-/** A tick that is later than this shows that the process did not get to its input. */
-const LATE_TICK_MS = 250;
 /**
  * After a short delay, the input only has to be read. During a long one, senders give up, and their next repeat may
  * take minutes. So the time to recover grows with the delays.
@@ -43,14 +40,7 @@ const RECOVERY_MAX_MS = 5 * 60_000;
 /** A scheduler repeats its report every few seconds, but it may be too busy for that. */
 const SCHEDULER_REPORT_MS = 2 * 60_000;
 /** Alerts are postponed this long before their end, so that they need not be searched before every decision. */
-const LOOK_AHEAD_MS = 2 * TIMEOUTS_TICK_MS;
-/** A tick that is later than this shows a pause, during which requests wait in sockets. */
-const PAUSE_MS = 1_000;
-/** Such requests are read within the length of the pause, and within this time. */
-const BACKLOG_MAX_MS = 10_000;
-/** A process that keeps pausing may not get to a request for this long after a pause, and for at least this many pauses. */
-const STARVED_MS = 90_000;
-const STARVED_PAUSES = 3;
+const LOOK_AHEAD_MS = 2 * TICK_MS;
 
 const postponements = new WeakMap<Alert, { readonly stated: Alert; readonly at: WallMs }>();
 
@@ -70,8 +60,7 @@ interface Deps<Held> extends Seams {
 
 export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   readonly #deps: Deps<Held>;
-  /** Undefined before the first tick, since the start of the process is no delay. */
-  #tickedAt: MonoMs | undefined;
+  readonly #pauses: Pauses;
   #recoveredAt: MonoMs = -Infinity;
   #schedulerBehindUntil: MonoMs = -Infinity;
   #peerBehindUntil: MonoMs = -Infinity;
@@ -79,14 +68,15 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   #since: WallMs | undefined;
   #searchedAt: MonoMs = -Infinity;
   #isLogged = false;
-  /** The pauses whose requests may still be unread, oldest first. */
-  readonly #pauses: { readonly startedAt: MonoMs; readonly readAt: MonoMs }[] = [];
-  /** The start of the first of the pauses that have followed each other until now. */
-  #pausingSince: MonoMs | undefined;
   readonly #confirmedEnds = new WeakSet<Alert>();
 
   constructor(deps: Deps<Held>) {
     this.#deps = deps;
+    this.#pauses = new Pauses(deps.clock, (lateMs) => {
+      const now = deps.clock.mono();
+      const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
+      this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
+    });
     deps.meter.add(metrics.timeoutsPostponed, 0, {});
   }
 
@@ -101,10 +91,14 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     return Math.max(0, Math.ceil(until - this.#deps.clock.mono()));
   }
 
-  /** The earliest time at which a request that is read now may have been sent. Undefined without a recent pause. */
-  get unreadSince(): WallMs | undefined {
-    const first = this.#pauses[0];
-    return first && this.#deps.clock.wall() - (this.#deps.clock.mono() - first.startedAt);
+  /**
+   * The earliest time at which a request that is read now may have been sent. Undefined without a recent pause.
+   *
+   * @param waitedMs How long it may have waited in the cell that has forwarded it.
+   */
+  unreadSince(waitedMs: number): WallMs | undefined {
+    const ageMs = Math.max(this.#pauses.waitedMs, waitedMs);
+    return ageMs > 0 ? this.#deps.clock.wall() - ageMs : undefined;
   }
 
   get #mustConfirm(): boolean {
@@ -113,7 +107,7 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
 
   tick(): void {
     this.check();
-    this.#tickedAt = this.#deps.clock.mono();
+    this.#pauses.tick();
   }
 
   onSchedulerBehind(): void {
@@ -125,21 +119,10 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   check(): void {
     const { clock } = this.#deps;
     const now = clock.mono();
-    const sinceTickMs = now - (this.#tickedAt ?? now);
-    const lateMs = sinceTickMs - TIMEOUTS_TICK_MS;
-    if (lateMs > LATE_TICK_MS) {
-      this.#tickedAt = now;
-      if (lateMs > PAUSE_MS) {
-        this.#pauses.push({ startedAt: now - sinceTickMs, readAt: now + Math.min(lateMs, BACKLOG_MAX_MS) });
-        this.#pausingSince ??= now - sinceTickMs;
-      }
-      const recoveredAt = Math.max(now, this.#recoveredAt) + RECOVERY_FACTOR * lateMs;
-      this.#recoveredAt = Math.min(recoveredAt, now + RECOVERY_MAX_MS);
-    }
-    if (this.#pauses.length > 0) this.#forgetPauses(now);
+    const sinceTickMs = this.#pauses.check();
     if (this.lateForMs > 0 || this.#mustConfirm) {
       this.#since ??= clock.wall() - sinceTickMs;
-      if (now - this.#searchedAt >= TIMEOUTS_TICK_MS) this.#search();
+      if (now - this.#searchedAt >= TICK_MS) this.#search();
     } else if (this.#since !== undefined) {
       this.#since = undefined;
       this.#search();
@@ -159,6 +142,11 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
     this.#peerBehindUntil = Math.max(this.#peerBehindUntil, until);
     this.#since ??= now;
     return this.#postpone(alert, now, -Infinity);
+  }
+
+  /** Like `apply`, for a result of `asSent`. Repeats may be late because of the cell in which it has waited for `waitedMs`. */
+  doubt(alert: Alert, now: WallMs, waitedMs: number): Alert {
+    return waitedMs > 0 ? this.adopt(alert, now, RECOVERY_FACTOR * waitedMs) : this.apply(alert, now);
   }
 
   #postpone(alert: Alert, now: WallMs, since: WallMs): Alert {
@@ -189,10 +177,11 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
    * now. The store must keep such an alert after its end, or a repeated end would look like that request.
    */
   mayBeUnread({ startsAt, endsAt }: Alert): boolean {
-    if (this.#pausingSince === undefined) return false;
+    const { pausingSince } = this.#pauses;
+    if (pausingSince === undefined) return false;
     const { clock } = this.#deps;
     const [start, end, now] = [msOf(startsAt), msOf(endsAt), clock.wall()];
-    return start > now - (clock.mono() - this.#pausingSince) && start < end && end > now - POSTPONED_MAX_MS;
+    return start > now - (clock.mono() - pausingSince) && start < end && end > now - POSTPONED_MAX_MS;
   }
 
   /**
@@ -204,9 +193,9 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   asSent(
     incoming: Alert,
     held: { readonly alert: Alert; readonly validMs: number } | undefined,
+    unreadSince: WallMs | undefined,
     now: WallMs,
   ): Alert | undefined {
-    const { unreadSince } = this;
     const [start, end] = [msOf(incoming.startsAt), msOf(incoming.endsAt)];
     if (unreadSince === undefined || incoming.isTimeout || end > now + CLOCK_TOLERANCE_MS) return incoming;
     if (this.#deps.isExempt(incoming.labels)) return incoming;
@@ -219,20 +208,13 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
       // A repeat is sent after the start and would last longer. Only half of its time counts, because senders have queues.
       if (end <= Math.max(unreadSince, start < end ? start : 0) + held.validMs / 2) return incoming;
       const isEnded = isEndedBySender(statedOf(held.alert));
-      if (isEnded && (end <= heldEnd || held.validMs <= CLOCK_TOLERANCE_MS)) return incoming;
+      if (isEnded && end <= heldEnd) return incoming;
+      // An end that is a few seconds away would let the alert fire again until then.
+      if (isEnded && held.validMs <= CLOCK_TOLERANCE_MS) return undefined;
       // A request that was sent after a reported end lasts for the whole validity beyond it.
       if (end <= heldEnd + (isEnded ? held.validMs : 0)) return undefined;
     }
     return { ...incoming, isTimeout: true, updatedAt: instantOf(Math.min(now, end - 1)) };
-  }
-
-  #forgetPauses(now: MonoMs): void {
-    const pauses = this.#pauses;
-    if (pauses.every(({ readAt }) => now > readAt)) {
-      pauses.length = 0;
-      this.#pausingSince = undefined;
-    }
-    while (pauses.length > STARVED_PAUSES && now > (pauses[0]?.readAt ?? now) + STARVED_MS) pauses.shift();
   }
 
   #search(): void {

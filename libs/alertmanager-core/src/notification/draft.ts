@@ -42,6 +42,7 @@ import { contentFor, labelsOf, MESSAGE_LIMIT, noticeOfOmitted, shorten } from '.
 import {
   lackingAlerts,
   leaveEndToPeer,
+  outdatedEnds,
   withoutNotifiedEnds,
   type LateAlertDeps,
 } from './uncertain-alerts.ts';
@@ -93,7 +94,7 @@ export class Draft {
   readonly resolved: readonly AlertHash[];
   /** What people were notified of last, according to the log when this draft was created. */
   readonly entry: NflogEntry | undefined;
-  /** Alerts that the log lists as firing and that this replica may just not have got. The next entry keeps them. */
+  /** Alerts that the log lists as firing and that this replica may just not have got, or not have got again. The next entry keeps them. */
   readonly lacking: readonly AlertHash[];
   /** Alerts that keep the incident open, because they are suppressed or their end is delayed. The next entry keeps them, too. */
   readonly open: readonly AlertHash[];
@@ -112,8 +113,10 @@ export class Draft {
     const { group, now } = context;
     const entry = deps.log.entryOf(group.key, loggedAs);
     const escalation = context.escalation?.(batch, entry, integration);
-    const all =
+    const known =
       escalation?.alerts ?? withoutNotifiedEnds(deps, alertsFor(deps, pending, batch, entry), entry);
+    const outdated = outdatedEnds(deps, known, entry);
+    const all = outdated === undefined ? known : known.filter((each) => !outdated.has(each));
     const damped = group.route.resolveDelayMs === undefined ? undefined : splitDelayed(all, entry);
     const alerts = damped?.shown ?? all;
     const hold = deps.hooks.holdsRepeat(alerts);
@@ -129,6 +132,8 @@ export class Draft {
     this.entry = entry;
     // Without `send_resolved`, nobody is notified of an end, and an outdated entry would suppress a new alert.
     this.lacking = integration.sendResolved && deps.mayLackAlerts() ? lackingAlerts(batch, entry) : [];
+    if (outdated !== undefined)
+      this.lacking = this.lacking.concat([...outdated].map(({ alert }) => alert.labels.hash));
     this.open =
       integration.sendResolvedWhenSuppressed === true
         ? keepingIncidentOpen(batch, entry).map(({ alert }) => alert.labels.hash)
@@ -164,7 +169,8 @@ export class Draft {
         leaveEndToPeer(context, batch, entry, ends.size > 0 || this.isAfterPartialDelivery) ?? this.answer;
     if (isGroupEnd && this.answer.send && deps.otherCell?.awaitedCell !== undefined)
       this.answer = { send: false, reason: 'none', isEndHeld: true };
-    if (this.#isEndInDoubt || this.answer.isEndHeld === true) context.onEndWithheld?.();
+    if (this.#isEndInDoubt || outdated !== undefined || this.answer.isEndHeld === true)
+      context.onEndWithheld?.();
     this.heldBy = this.answer.isHeld === true ? hold : undefined;
   }
 

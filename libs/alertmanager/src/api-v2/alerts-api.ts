@@ -44,6 +44,7 @@ export async function postAlerts(
     for (const { index, reason } of tenant.alerts.receive(
       posted.slice(start, start + ALERTS_AT_ONCE),
       sender,
+      request.waitedMs,
     ))
       rejections.push({ index: start + index, reason });
   }

@@ -6,7 +6,7 @@
  * A cell that hangs or is flooded must cost the others neither time nor memory. So each replica has a limit for calls
  * in progress, and is pinged regularly. While it does not answer the pings, calls to it fail at once.
  */
-import { parseReceiversName } from '@tocsin/alertmanager-core';
+import { parseReceiversName, Pauses } from '@tocsin/alertmanager-core';
 import { readCellInput } from '@tocsin/api';
 import { formatHostPort } from '@tocsin/cluster';
 import { CellMethods } from '@tocsin/contracts';
@@ -54,14 +54,16 @@ type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
 export class CellReplica {
   readonly address: string;
   readonly #deps: Deps;
+  readonly #pauses: Pauses;
   #link: RpcLink | undefined;
   #bytes = 0;
   /** Why the replica has not answered. This is undefined once it does. */
   #failure: string | undefined;
   #probeAt: MonoMs = -Infinity;
 
-  constructor(address: string, deps: Deps) {
+  constructor(address: string, deps: Deps, pauses: Pauses) {
     this.address = address;
+    this.#pauses = pauses;
     this.#deps = deps;
   }
 
@@ -111,8 +113,11 @@ export class CellReplica {
     this.#send(ping.name, 'null', NO_BODY, DEADLINE_MS).then(
       () => onEnd(undefined),
       // A refused connection costs no time, so calls may try it, and succeed as soon as gRPC has connected again.
-      (error: unknown) =>
-        onEnd(error instanceof AppError && error.code === 'deadline' ? messageOf(error) : undefined),
+      (error: unknown) => {
+        if (!(error instanceof AppError) || error.code !== 'deadline') return onEnd(undefined);
+        // A deadline that has passed during a pause of this process says nothing about the replica.
+        onEnd(this.#pauses.hasJustResumed() ? this.#failure : messageOf(error));
+      },
     );
   }
 
@@ -133,6 +138,8 @@ export const mayHaveArrived = (error: unknown): boolean =>
   (['deadline', 'cancelled', 'internal'].includes(error.code) || error.facts['mayHaveArrived'] === true);
 
 export class CellLinks {
+  /** The pauses of this process. It may run none of the tenants whose alerts it forwards, so it needs its own tick. */
+  readonly pauses: Pauses;
   readonly #deps: Deps;
   readonly #source: TableSource;
   readonly #replicas = new Map<string, CellReplica>();
@@ -144,6 +151,7 @@ export class CellLinks {
   constructor(deps: Deps, source: TableSource) {
     this.#deps = deps;
     this.#source = source;
+    this.pauses = new Pauses(deps.clock);
     this.answer(ping, () => Promise.resolve({ value: null }));
   }
 
@@ -152,7 +160,7 @@ export class CellLinks {
     return this.#addressesOf(cell).map((address) => {
       let replica = this.#replicas.get(address);
       if (replica === undefined)
-        this.#replicas.set(address, (replica = new CellReplica(address, this.#deps)));
+        this.#replicas.set(address, (replica = new CellReplica(address, this.#deps, this.pauses)));
       return replica;
     });
   }

@@ -1,5 +1,5 @@
 /** Makes this replica a part of one of several cells. */
-import type { AlertmanagerCore, AlertmanagerParts } from '@tocsin/alertmanager-core';
+import { tickWithIntake, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
 import { CellMethods, type GetCellTableResponse } from '@tocsin/contracts';
 import { unary } from '@tocsin/kernel';
 import type { Feature } from '../feature.ts';
@@ -44,6 +44,8 @@ export function cellsFeature(
       const { core } = deps;
       const owners = new Owners(cells, core);
       forwarding = new Forwarding({ ...deps, cells, owners, standIns, trail: given.trail });
+      const stopTicking = tickWithIntake(parts.timers, () => cells.links.pauses.tick());
+      life.onStop('stop looking for pauses', 1_000, () => Promise.resolve(stopTicking()));
       const stopHandingBack = standIns.start(core, owners);
       life.onStop('stop handing alerts back', 1_000, () => Promise.resolve(stopHandingBack()));
       answerOtherCells(core, cells, () => forwarding?.lastAlertAt ?? -Infinity);

@@ -35,7 +35,7 @@ type SentIdentity = Omit<Identity, 'grants'> & {
 
 export type SentRequest = Pick<
   HttpRequest,
-  'method' | 'path' | 'rawUrl' | 'query' | 'headers' | 'address'
+  'method' | 'path' | 'rawUrl' | 'query' | 'headers' | 'address' | 'waitedMs'
 > & {
   readonly identity?: SentIdentity;
 };
@@ -58,6 +58,7 @@ export function sentRequest({
   path,
   query,
   rawUrl,
+  waitedMs,
 }: HttpRequest): CellMessage<SentRequest> {
   const { authorization: _, ...kept } = headers;
   const grants = identity?.grants?.map((grant) => ({
@@ -73,6 +74,7 @@ export function sentRequest({
       headers: kept,
       ...(rawUrl !== undefined && { rawUrl }),
       ...(address !== undefined && { address }),
+      ...(waitedMs !== undefined && { waitedMs }),
       ...(identity && { identity: { ...identity, grants } }),
     },
   };

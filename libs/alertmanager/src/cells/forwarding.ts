@@ -7,6 +7,7 @@
  * Invariants
  *  - Success is reported only after an owner has succeeded, or after a stand-in has taken the alerts.
  *  - What was forwarded is never forwarded again.
+ *  - Alerts are forwarded with the time for which they may have waited here, because the owner does not see that pause.
  *  - Unknown tenants, and callers without a role in the tenant, are refused here, and cost the other cell nothing.
  *
  * Why: docs/adr/0181-cells-forward-or-stand-in.md
@@ -173,8 +174,17 @@ export class Forwarding {
   }
 
   async #postAlerts(tenant: Tenant, request: HttpRequest, locally: HttpHandler): Promise<HttpResponse> {
-    const take = async (): Promise<CellMessage<SentResponse>> => this.#responses.of(await locally(request));
-    return receivedResponse(await this.#alerts(tenant, forwardPostedAlerts, sentRequest(request), take));
+    const take = async (): Promise<CellMessage<SentResponse>> =>
+      this.#responses.of(await locally(this.#withWait(request)));
+    const message = (): CellMessage<SentRequest> => sentRequest(this.#withWait(request));
+    return receivedResponse(await this.#alerts(tenant, forwardPostedAlerts, message, take));
+  }
+
+  #withWait<T extends HttpRequest | AlertBatch>(received: T): T {
+    const { pauses } = this.#deps.cells.links;
+    pauses.check();
+    const waitedMs = Math.ceil(pauses.waitedMs);
+    return waitedMs > 0 ? { ...received, waitedMs } : received;
   }
 
   /** Returns undefined if the core is to handle the batch. */
@@ -185,8 +195,13 @@ export class Forwarding {
     const { core, parts } = this.#deps;
     if (batch.alerts.length > 0) this.lastAlertAt = parts.clock.mono();
     if (this.#isOnlyHere(batch.tenant) || !core.tenants.has(batch.tenant)) return undefined;
-    const message = { value: null, body: alertBatchCodec.encode(batch) };
-    return this.#alerts(batch.tenant, forwardBatch, message, () => take(batch)).then(({ value }) => value);
+    const message = (): CellMessage<null> => ({
+      value: null,
+      body: alertBatchCodec.encode(this.#withWait(batch)),
+    });
+    return this.#alerts(batch.tenant, forwardBatch, message, () => take(this.#withWait(batch))).then(
+      ({ value }) => value,
+    );
   }
 
   /** Batches of this cell do not wait for those of another one, so receipts may overtake each other. */
@@ -222,12 +237,17 @@ export class Forwarding {
   async #alerts<Input, Output>(
     tenant: Tenant,
     method: OwnerMethod<Input, Output>,
-    message: CellMessage<Input>,
+    message: () => CellMessage<Input>,
     take: () => Promise<CellMessage<Output>>,
   ): Promise<CellMessage<Output>> {
     const { cells, core, owners, standIns } = this.#deps;
+    const forward = (): Promise<CellMessage<Output>> => owners.toAll(tenant, method, message(), take);
     try {
-      return await owners.toAll(tenant, method, message, take);
+      return await forward().catch((error: unknown) => {
+        // The owner may have answered while this process was paused, and a stand-in would send duplicates.
+        if (cells.links.pauses.hasJustResumed()) return forward();
+        throw error;
+      });
     } catch (error) {
       if (cells.holds(tenant)) throw error;
       return standIns.take(core, tenant, error, take);

@@ -86,6 +86,10 @@ export const tocsinDescriptor: object = {
                     "isBehind": {
                       "type": "bool",
                       "id": 7
+                    },
+                    "waitedMs": {
+                      "type": "int64",
+                      "id": 8
                     }
                   }
                 },

@@ -96,6 +96,7 @@ function writeAlertmanagerAlertBatch(writer: ProtoWriter, message: any): void {
   if (message.traceparent) writer.text(5, message.traceparent);
   if (message.sentAt !== undefined) { const start = writer.open(6); writeTimestamp(writer, message.sentAt); writer.close(start); }
   if (message.isBehind) writer.bool(7, message.isBehind);
+  if (message.waitedMs) writer.int(8, message.waitedMs);
 }
 function readAlertmanagerAlertBatch(reader: ProtoReader): any {
   const message = {
@@ -106,6 +107,7 @@ function readAlertmanagerAlertBatch(reader: ProtoReader): any {
     traceparent: '',
     sentAt: undefined,
     isBehind: false,
+    waitedMs: 0,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -129,6 +131,9 @@ function readAlertmanagerAlertBatch(reader: ProtoReader): any {
         break;
       case 7:
         message.isBehind = reader.bool();
+        break;
+      case 8:
+        message.waitedMs = reader.int();
         break;
       default:
         reader.skip();

@@ -190,7 +190,7 @@ export class CopiedState {
     const record = { digest, isOver: isOver === 1, leftMs };
     const need = missingFrom(statedOf(own.alert), record, askedAt);
     const endsInMs = askedAt + leftMs - parts.clock.wall();
-    if (need === 'copy') return true;
+    if (need === 'copy' || (need === 'end' && alerts.peers.isEndInDoubt(key))) return true;
     if (state === FIRING && endsInMs > 0 && (need === 'end' || alerts.restored.of(own.alert) !== undefined))
       alerts.peers.moveEnd(key, endsInMs);
     return false;
