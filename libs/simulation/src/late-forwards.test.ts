@@ -196,6 +196,26 @@ it.each([
   }),
 );
 
+it('resolves the episode of a stand-in if the owner has paused just after it sent the previous end', () =>
+  withSender(async (sender, world) => {
+    const { sink, world: time } = world.universe;
+    const first = world.now;
+    sender.post(FORWARDERS, 'DiskFull', first, first + 4 * MINUTE);
+    await world.run(15_000);
+    sender.post(FORWARDERS, 'DiskFull', first, world.now);
+    await time.runUntil(() => sink.arrivals.length === 2, MINUTE);
+    for (const replica of world.replicasOf('a')) replica.pause();
+    await world.run(30_000);
+    const second = world.now;
+    sender.post(FORWARDERS, 'DiskFull', second, second + 4 * MINUTE);
+    await world.run(30_000);
+    for (const replica of world.replicasOf('a')) replica.resume();
+    await world.run(30_000);
+    sender.post(FORWARDERS, 'DiskFull', second, world.now);
+    await world.run(30_000);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved,firing,resolved');
+  }));
+
 interface Flapping {
   readonly labels: { readonly alertname: string };
   readonly episodes: readonly { readonly start: number; readonly end: number }[];
@@ -258,7 +278,7 @@ it.each([2, 3, 5])(
     }),
 );
 
-it.each([12])(
+it.each([12, 103])(
   'loses and falsifies nothing while replicas of both cells pause at random, seed %d',
   (seed) =>
     withSender(async (sender, world) => {

@@ -25,7 +25,10 @@ export function withStandInAlerts(
   const [firing, resolved] = [new Set(entry?.firing), new Set(entry?.resolved)];
   const added = notified.filter(({ alert, message }) => {
     const isEntryLater = entry !== undefined && msOf(entry.at) >= message.at;
-    if (firing.has(alert.labels.hash)) return false;
+    // The owner may have sent the end of the listed episode without learning that. With the same entry, the next end
+    // would get the same id, and count as delivered.
+    if (entry !== undefined && firing.has(alert.labels.hash))
+      return !isEntryLater && msOf(alert.startsAt) > msOf(entry.at);
     if (isResolvedAt(alert, now)) return !(isEntryLater && resolved.has(alert.labels.hash));
     // Listing a firing alert prevents its notification, so people's last message must be about this episode.
     return !isEntryLater && msOf(alert.startsAt) <= message.at;
@@ -38,7 +41,7 @@ export function withStandInAlerts(
     receiver: message.receiver,
     // The time hardly changes, so that the repeats of the other alerts are not delayed.
     at: entry === undefined ? instantOf(message.at) : addMs(entry.at, hashes.size * 1e-6),
-    firing: [...firing, ...hashes],
+    firing: [...new Set([...firing, ...hashes])],
     resolved: [...resolved].filter((hash) => !hashes.has(hash)),
     expiresAt: laterOf(instantOf(message.expiresAt), entry?.expiresAt),
     receiverData: entry?.receiverData ?? new Map(),
