@@ -48,6 +48,15 @@ describe('tocsin tenant move', () => {
     );
   });
 
+  it('does not say that the tenant has moved if the deadline passes in step 3', async () => {
+    const { code, errors } = await move(['t1', '--to', 'b', '--deadline', '10s'], {
+      leader: 'b',
+      follower: undefined,
+    });
+    expect(code).toBe(1);
+    expect(errors.at(-1)).toMatch(/within 10s. Cell b notifies, but not all replicas have confirmed/);
+  });
+
   it('asks to undo only once, because the move is gone before the other cell has let go', async () => {
     const { posted } = await move(['t1', '--undo'], { to: 'a' }, { to: 'a', isDone: true });
     expect(posted).toMatchObject([{ tenant: 't1', undo: true }, { to: 'a' }]);

@@ -88,10 +88,14 @@ function linesOf(progress: MoveProgress): string {
   ].join('\n');
 }
 
-function unfinished({ follower, leader }: MoveProgress, deadline: string): string {
+function unfinished({ follower, leader, to }: MoveProgress, deadline: string): string {
+  const alone =
+    leader === to
+      ? `Cell ${to} notifies, but not all replicas have confirmed that the other cell has let go`
+      : `The tenant still lives in cell ${leader}`;
   const state =
     follower === undefined
-      ? `The tenant lives in cell ${leader}. Run the command again to continue`
+      ? `${alone}. Run the command again to continue`
       : `Cells ${leader} and ${follower} both hold the tenant. Run the command again to continue, or with --undo`;
   return `the move did not finish within ${deadline}. ${state}. If a replica is lost for good, add --force`;
 }
