@@ -134,8 +134,10 @@ it.each([
     sender.post([PAUSED], 'DiskFull', world.now, world.now + 8_000);
     await world.run(30_000);
     await sender.resume(PAUSED);
-    await world.run(MINUTE);
-    expect(sender.notified('DiskFull')).toMatch(/^firing/);
+    await world.run(15_000);
+    if (owner === 'down') for (const replica of world.replicasOf('a')) replica.start();
+    await world.run(5 * MINUTE);
+    expect(sender.notified('DiskFull')).toBe('firing,resolved');
   }),
 );
 
@@ -174,26 +176,30 @@ it('does not stand in because of calls whose deadline has passed during its own 
   }));
 
 it.each([
-  ['right after its pause', false],
-  ['during its pause', true],
-])('resolves an alert that only a stand-in has, if the owner gets its only end %s', (_, hasWaited) =>
-  withSender(async (sender, world) => {
-    const owners = world.replicasOf('a');
-    for (const replica of owners) replica.pause();
-    await world.run(15_000);
-    const start = world.now;
-    sender.post(FORWARDERS, 'DiskFull', start, start + 4 * MINUTE);
-    await world.run(20_000);
-    const end = world.now - 1_000;
-    if (hasWaited) await world.run(15_000);
-    world.universe.database.delayMs = 400;
-    for (const replica of owners) replica.resume();
-    sender.post([OWNER], 'DiskFull', start, end);
-    await world.run(30_000);
-    expect(sender.notified('DiskFull')).toBe('firing,resolved');
-    await world.run(5 * MINUTE);
-    expect(sender.notified('DiskFull')).toBe('firing,resolved');
-  }),
+  ['right after its pause', 0, 0],
+  ['during its pause', 15_000, 0],
+  ['during its pause, and reads it after the database', 15_000, 2_000],
+])(
+  'resolves an alert that only a stand-in has, if the owner gets its only end %s',
+  (_, waitedMs, readAfterMs) =>
+    withSender(async (sender, world) => {
+      const owners = world.replicasOf('a');
+      for (const replica of owners) replica.pause();
+      await world.run(15_000);
+      const start = world.now;
+      sender.post(FORWARDERS, 'DiskFull', start, start + 4 * MINUTE);
+      await world.run(20_000);
+      const end = world.now - 1_000;
+      await world.run(waitedMs);
+      world.universe.database.delayMs = 400;
+      for (const replica of owners) replica.resume();
+      await world.run(readAfterMs);
+      sender.post([OWNER], 'DiskFull', start, end);
+      await world.run(30_000);
+      expect(sender.notified('DiskFull')).toBe('firing,resolved');
+      await world.run(5 * MINUTE);
+      expect(sender.notified('DiskFull')).toBe('firing,resolved');
+    }),
 );
 
 it('resolves the episode of a stand-in if the owner has paused just after it sent the previous end', () =>

@@ -326,13 +326,10 @@ export class AlertStore {
     if (held !== undefined && !isEndCertain && dispute === undefined && this.restored.keep(held, posted, now))
       return held.alert;
     if (held !== undefined && this.#outageCopies.isOutdated(posted, held)) return held.alert;
-    const mayBeOvertaken = unreadSince !== undefined && sender !== OWN_SENDER && dispute === undefined;
-    if (
-      held !== undefined &&
-      mayBeOvertaken &&
-      isOvertaken(written, isEndedBySender(posted), held, unreadSince)
-    )
-      return held.alert;
+    if (held !== undefined && unreadSince !== undefined && sender !== OWN_SENDER && dispute === undefined) {
+      const message = { written, isEnd: isEndedBySender(posted), isForwarded: waitedMs > 0, unreadSince };
+      if (isOvertaken(message, held)) return held.alert;
+    }
     // The sender gets no error. To it, the alert looks accepted.
     if (!this.#deps.limit.admits(posted, held !== undefined, now)) return posted;
     const incoming = isEndCertain ? posted : this.timeouts.asSent(posted, held, unreadSince, now);
@@ -589,12 +586,8 @@ export class AlertStore {
       const { fingerprint } = held.alert.labels;
       if (!isResolvedAt(held.alert, now) || isNeeded(fingerprint)) continue;
       if (this.#outageCopies.areExpected(held, now) || this.timeouts.mayBeUnread(held.alert)) continue;
-      if (
-        this.#deps.hasCells === true &&
-        isEndedBySender(held.alert) &&
-        now < msOf(held.alert.endsAt) + END_KEPT_MS
-      )
-        continue;
+      const isRecentEnd = isEndedBySender(held.alert) && now < msOf(held.alert.endsAt) + END_KEPT_MS;
+      if (isRecentEnd && this.#deps.hasCells === true) continue;
       this.#held.delete(fingerprint);
       this.writer.forget(held);
       this.restored.confirm(held.alert);

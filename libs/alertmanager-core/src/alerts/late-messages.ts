@@ -10,16 +10,22 @@
 import { CLOCK_TOLERANCE_MS, isEndedBySender } from '@tocsin/alerting';
 import type { WallMs } from '@tocsin/kernel';
 import { msOf, type Alert } from '@tocsin/model';
-import type { DoubtedEnd, Held } from './held-alert.ts';
-import { statedOf } from './postponed-timeouts.ts';
+import { validMsOf, type DoubtedEnd, type Held } from './held-alert.ts';
+import { POSTPONED_MAX_MS, statedOf } from './postponed-timeouts.ts';
 
-/**
- * Whether the held alert comes from a later message than this one, which may have waited since `unreadSince`.
- *
- * @param written Has the times of its sender.
- * @param isEnd Whether it looks like an end.
- */
-export function isOvertaken(written: Alert, isEnd: boolean, held: Held, unreadSince: WallMs): boolean {
+interface LateMessage {
+  /** The alert with the times of its sender. */
+  readonly written: Alert;
+  /** Whether it looks like an end. */
+  readonly isEnd: boolean;
+  /** Whether it has waited in another cell, while this replica may have received others on time. */
+  readonly isForwarded: boolean;
+  /** The earliest time at which it may have been sent. */
+  readonly unreadSince: WallMs;
+}
+
+/** Whether the held alert comes from a later message than this one. */
+export function isOvertaken({ written, isEnd, isForwarded, unreadSince }: LateMessage, held: Held): boolean {
   const alert = statedOf(held.alert);
   const [start, end] = [msOf(written.startsAt), msOf(written.endsAt)];
   const [heldEnd, receivedAt] = [msOf(alert.endsAt), msOf(alert.updatedAt)];
@@ -30,7 +36,7 @@ export function isOvertaken(written: Alert, isEnd: boolean, held: Held, unreadSi
     if (isEnd || held.validMs <= CLOCK_TOLERANCE_MS) return false;
     return heldEnd > unreadSince && start < heldEnd && end <= heldEnd + held.validMs;
   }
-  if (held.sentBetween !== undefined || receivedAt <= unreadSince) return false;
+  if (!isForwarded || held.sentBetween !== undefined || receivedAt <= unreadSince) return false;
   return isEnd ? end < receivedAt - CLOCK_TOLERANCE_MS : start < receivedAt && end <= heldEnd;
 }
 
@@ -41,5 +47,7 @@ export function isOvertaken(written: Alert, isEnd: boolean, held: Held, unreadSi
 export function confirmsEnd(copy: Alert, { alert, sentAfter }: DoubtedEnd, now: WallMs): boolean {
   const end = msOf(alert.endsAt);
   if (isEndedBySender(copy) || msOf(copy.startsAt) >= end) return false;
+  // A stand-in may have postponed its copy, which then says nothing about the validity.
+  if (copy.isTimeout && validMsOf(copy) >= POSTPONED_MAX_MS) return false;
   return end <= sentAfter + (msOf(copy.endsAt) - now) / 2 && msOf(copy.updatedAt) <= end + CLOCK_TOLERANCE_MS;
 }

@@ -30,7 +30,7 @@ import { addMs, instantOf, msOf, type Alert, type LabelSet } from '@tocsin/model
 import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { Pauses, TICK_MS } from './pauses.ts';
 
-const POSTPONED_MAX_MS = 15 * 60_000;
+export const POSTPONED_MAX_MS: number = 15 * 60_000;
 /**
  * After a short delay, the input only has to be read. During a long one, senders give up, and their next repeat may
  * take minutes. So the time to recover grows with the delays.

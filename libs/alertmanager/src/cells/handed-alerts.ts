@@ -49,7 +49,8 @@ export async function takeBack(
       const copy = decodeCopy(encodeUtf8(text), Math.min(encodedAt, now), settings.matcherMode);
       const { fingerprint } = copy.alert.labels;
       // An alert may have timed out in the stand-in only because its sender has returned to the owner.
-      const hasTimedOut = isResolvedAt(copy.alert, now) && !isEndedBySender(copy.alert);
+      const hasTimedOut =
+        copy.lateForMs === undefined && isResolvedAt(copy.alert, now) && !isEndedBySender(copy.alert);
       if (!hasTimedOut || (messages.length > 0 && alerts.get(fingerprint) === undefined))
         alerts.peers.takeCopy(copy);
       listed.push([fingerprint, messages]);

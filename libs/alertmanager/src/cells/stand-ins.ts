@@ -294,7 +294,11 @@ function knownAlerts({ notified, tenant }: StandIn): readonly KnownAlert[] {
       ? [{ alert, changedAt: Math.floor(msOf(alert.updatedAt)), resendMs: 0 }]
       : [],
   );
-  return [...(peers?.copies() ?? []), ...deleted].map((copy) => ({
+  // An end in doubt must not fire in the owner for 15 minutes. Other timeouts stay postponed, as repeats may be late.
+  const held = [...(peers?.copies() ?? [])].map((copy) =>
+    peers?.isEndInDoubt(copy.alert.labels.fingerprint) === true ? (peers.offerOf(copy) ?? copy) : copy,
+  );
+  return [...held, ...deleted].map((copy) => ({
     copy,
     messages: [...(notified.get(copy.alert.labels.fingerprint)?.messages.values() ?? [])],
   }));
