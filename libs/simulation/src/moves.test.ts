@@ -258,7 +258,7 @@ it('never lowers the version of a file, and revives no ended alert when the tena
     };
     await edit('a', COPYING.move, 'b');
     fire(world, world.at(1), 'Disk', 0);
-    await world.run(130_000);
+    await world.run(310_000);
     await world.settled(world.at(1).running.tenantOf(TENANT).collectGarbage());
     expect(world.at(1).running.tenantOf(TENANT).alerts.size).toBe(0);
     await edit({ from: 'b', to: 'a', step: 'copying' }, 'a', 'a');

@@ -49,10 +49,10 @@ describe('tocsin tenant move', () => {
   });
 
   it('does not say that the tenant has moved if the deadline passes in step 3', async () => {
-    const { code, errors } = await move(['t1', '--to', 'b', '--deadline', '10s'], {
-      leader: 'b',
-      follower: undefined,
-    });
+    const { follower: _, ...alone } = usual;
+    const post = (): Promise<unknown> => Promise.resolve({ ...alone, leader: 'b' });
+    const words = ['tenant', 'move', 't1', '--to', 'b', '--deadline', '10s'];
+    const { code, errors } = await ran(words, { client: { post } });
     expect(code).toBe(1);
     expect(errors.at(-1)).toMatch(/within 10s. Cell b notifies, but not all replicas have confirmed/);
   });
