@@ -259,7 +259,7 @@ export async function startCore<Feature extends CoreFeature>(
 
   const compareClocks = (): void => {
     const wasDisputed = clock.dispute !== undefined;
-    const stepMs = clock.compare();
+    const stepMs = clock.compare(hosting?.otherTimes());
     if (stepMs === 0 && (wasDisputed || clock.dispute === undefined)) return;
     for (const each of tenants.all()) each.alerts.onClockChange(stepMs, !gate.isOpen);
   };

@@ -1,4 +1,4 @@
-import type { StateStore } from '@tocsin/kernel';
+import type { StateStore, WallMs } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 
 /** A stand-in notifies of the alerts that it is given, and does nothing that needs all of them. */
@@ -12,4 +12,6 @@ export interface Hosting {
   roleOf(tenant: Tenant): TenantRole | undefined;
   /** Returns the state with which a stand-in starts. */
   ownersRows(tenant: Tenant): Pick<StateStore, 'load'>;
+  /** Returns the time that each other cluster uses now, as far as it is known. */
+  otherTimes(): readonly WallMs[];
 }

@@ -15,10 +15,12 @@ import {
   messageOf,
   unary,
   withTimeout,
+  type Clock,
   type MonoMs,
   type RpcHandler,
   type RpcLink,
   type Seams,
+  type WallMs,
 } from '@tocsin/kernel';
 import type { CellParts } from './parts.ts';
 import type { TableSource } from './table-source.ts';
@@ -26,6 +28,8 @@ import type { TableSource } from './table-source.ts';
 const DEADLINE_MS = 5_000;
 const FIND_WAIT_MS = 2_000;
 const PROBE_EVERY_MS = 1_000;
+/** The time of a cell that no longer answers counts for this long. */
+const TIME_KEPT_MS = 3_600_000;
 /** The limit for the calls in progress to one replica. */
 const BYTES_MAX = 32 * 1024 * 1024;
 const BYTES_OF_CALL = 16 * 1024;
@@ -46,13 +50,16 @@ export interface CellMethod<Input, Output> {
   readonly types?: (input: Input) => Output;
 }
 
-export const ping: CellMethod<null, null> = { name: 'ping' };
+/** The answer is the time that the replica uses. Older releases answer null. */
+export const ping: CellMethod<null, WallMs | null> = { name: 'ping' };
 
 type Deps = Seams & Pick<CellParts, 'dial' | 'resolve'>;
 
 /** One replica of a cell. */
 export class CellReplica {
   readonly address: string;
+  /** The time that the replica used at its last ping that was answered quickly, and when that was. */
+  measured: { readonly time: WallMs; readonly at: MonoMs } | undefined;
   readonly #deps: Deps;
   readonly #pauses: Pauses;
   #link: RpcLink | undefined;
@@ -106,12 +113,17 @@ export class CellReplica {
     const { clock } = this.#deps;
     if (clock.mono() < this.#probeAt) return;
     this.#probeAt = Infinity;
+    const askedAt = clock.mono();
     const onEnd = (failure: string | undefined): void => {
       this.#failure = failure;
       this.#probeAt = clock.mono() + PROBE_EVERY_MS;
     };
     this.#send(ping.name, 'null', NO_BODY, DEADLINE_MS).then(
-      () => onEnd(undefined),
+      ({ output }) => {
+        const [time, at] = [Number(output), clock.mono()];
+        if (Number.isFinite(time) && at - askedAt < PROBE_EVERY_MS) this.measured = { time, at };
+        onEnd(undefined);
+      },
       // A refused connection costs no time, so calls may try it, and succeed as soon as gRPC has connected again.
       (error: unknown) => {
         if (!(error instanceof AppError) || error.code !== 'deadline') return onEnd(undefined);
@@ -152,7 +164,6 @@ export class CellLinks {
     this.#deps = deps;
     this.#source = source;
     this.pauses = new Pauses(deps.clock);
-    this.answer(ping, () => Promise.resolve({ value: null }));
   }
 
   /** Returns no replicas for a cell that is unknown, or whose name has not been found in DNS yet. */
@@ -209,6 +220,28 @@ export class CellLinks {
       }
     }
     throw failure;
+  }
+
+  /**
+   * Pings all replicas of a cell. Resolves with how far the time of the first that answers is ahead of `clock` at
+   * least, in milliseconds. That is negative if it is behind, and 0 if unknown. Rejects with AggregateError.
+   */
+  async compareTime(cell: string, clock: Clock): Promise<number> {
+    const askedAt = clock.wall();
+    const { value } = await Promise.any(
+      this.replicasOf(cell).map((each) => each.call(ping, { value: null })),
+    );
+    return value === null ? 0 : Math.max(0, value - clock.wall()) + Math.min(0, value - askedAt);
+  }
+
+  /** Returns the time that each other cell uses now, according to the latest ping of one of its replicas. */
+  timesOfOthers(own: string): readonly WallMs[] {
+    const now = this.#deps.clock.mono();
+    return [...this.#source.table.cells.keys()].flatMap((cell) => {
+      const all = cell === own ? [] : this.replicasOf(cell).flatMap(({ measured }) => measured ?? []);
+      const [latest] = all.toSorted((left, right) => right.at - left.at);
+      return latest !== undefined && now - latest.at < TIME_KEPT_MS ? latest.time + now - latest.at : [];
+    });
   }
 
   /** Sets what this replica answers. The handler refuses a call by throwing AppError. */

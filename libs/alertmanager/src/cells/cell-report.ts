@@ -1,41 +1,41 @@
 /** What a replica says about the cells to `tocsin doctor`, and to the console service. */
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import { getCellTable } from '@tocsin/api';
-import type { CellReport } from '@tocsin/cluster';
+import { CLOCKS_AGREE_MS, type CellReport } from '@tocsin/cluster';
 import { AppError, hasEverywhere, messageOf } from '@tocsin/kernel';
 import { cellsOf, type Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { handle } from '../http/handle.ts';
 import type { V2Route } from '../http/route.ts';
-import { ping } from './cell-links.ts';
 import type { Cells } from './cells.ts';
 
 const LINES_MAX = 100;
+
+type Ping = Pick<CellReport['others'][number], 'aheadMs' | 'error'>;
 
 const shown = (tenant: Tenant): string => (tenant === '' ? 'the default tenant' : `tenant ${tenant}`);
 
 export class CellReporter {
   readonly #cells: Cells;
-  readonly #core: Pick<AlertmanagerCore, 'tenants'>;
-  /** Why no replica of a cell has answered the last ping. */
-  #errors: ReadonlyMap<string, string | undefined> = new Map();
+  readonly #core: Pick<AlertmanagerCore, 'parts' | 'tenants'>;
+  /** The result of the last ping of each other cell. */
+  #pings: ReadonlyMap<string, Ping> = new Map();
 
-  constructor(cells: Cells, core: Pick<AlertmanagerCore, 'tenants'>) {
+  constructor(cells: Cells, core: Pick<AlertmanagerCore, 'parts' | 'tenants'>) {
     this.#cells = cells;
     this.#core = core;
   }
 
   /** Pings the other cells. Never rejects. */
   async examine(): Promise<void> {
-    const errors = this.report().others.map(async ({ name }) => {
-      const calls = this.#cells.links.replicasOf(name).map((replica) => replica.call(ping, { value: null }));
-      const error = await Promise.any(calls).then(
-        () => undefined,
-        ({ errors: [first = 'no replica is known'] }: AggregateError) => messageOf(first),
+    const pings = this.report().others.map(async ({ name }) => {
+      const result = await this.#cells.links.compareTime(name, this.#core.parts.clock).then(
+        (aheadMs): Ping => (Math.abs(aheadMs) > CLOCKS_AGREE_MS ? { aheadMs: Math.round(aheadMs) } : {}),
+        ({ errors: [first = 'no replica is known'] }: AggregateError) => ({ error: messageOf(first) }),
       );
-      return [name, error] as const;
+      return [name, result] as const;
     });
-    this.#errors = new Map(await Promise.all(errors));
+    this.#pings = new Map(await Promise.all(pings));
   }
 
   report(): CellReport {
@@ -53,10 +53,7 @@ export class CellReporter {
     const others = [...counts]
       .filter(([cell]) => cell !== name)
       .toSorted(([left], [right]) => compareUtf8(left, right))
-      .map(([cell, count]) => {
-        const error = this.#errors.get(cell);
-        return { name: cell, tenants: count, ...(error !== undefined && { error }) };
-      });
+      .map(([cell, count]) => ({ name: cell, tenants: count, ...this.#pings.get(cell) }));
     const standIns = [...tenants.all()]
       .filter(({ role }) => role === 'stand-in')
       .map(

@@ -7,7 +7,7 @@ import type { CellTable, Tenant } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { handle } from '../http/handle.ts';
 import type { V2Route } from '../http/route.ts';
-import type { CellMethod } from './cell-links.ts';
+import { ping, type CellMethod } from './cell-links.ts';
 import type { Cells } from './cells.ts';
 import { takeStep } from './move/steps.ts';
 import { cellChange, placementChange } from './table-source.ts';
@@ -29,6 +29,7 @@ const loadsOf = ({ tenants }: AlertmanagerCore): Loads =>
     ]);
 
 export function answerOtherCells(core: AlertmanagerCore, { links }: Cells, lastAlertAt: () => MonoMs): void {
+  links.answer(ping, () => Promise.resolve({ value: core.parts.clock.wall() }));
   links.answer(getLoads, () => Promise.resolve({ value: loadsOf(core) }));
   links.answer(isReceivingAlerts, () =>
     Promise.resolve({ value: core.parts.clock.mono() - lastAlertAt() < QUIET_MS }),

@@ -31,6 +31,7 @@ export function cellsFeature(
         place: (tenants) => cells.place(tenants),
         roleOf: (tenant) => (cells.owns(tenant) ? 'owner' : standIns.has(tenant) ? 'stand-in' : undefined),
         ownersRows: (tenant) => standIns.ownersRows(tenant),
+        otherTimes: () => cells.links.timesOfOthers(cells.name),
       },
     },
     cell: () => ({ name: cells.name, revision: cells.table.revision }),

@@ -187,8 +187,8 @@ const report = v.object({
       /** The revision of its table of cells. */
       revision: count,
       tenants: count,
-      /** `error` says why no replica of a cell has answered. */
-      others: v.array(v.object({ name: text, tenants: count, error })),
+      /** `error` says why no replica of a cell has answered. `aheadMs` is set if its clock differs by more than 10 seconds. */
+      others: v.array(v.object({ name: text, tenants: count, error, aheadMs: v.exactOptional(number) })),
       moves: texts,
       /** The tenants of other cells whose alerts it notifies. */
       standIns: texts,

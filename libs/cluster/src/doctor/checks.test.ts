@@ -83,6 +83,13 @@ describe('cells', () => {
     expect(findings.find(({ check }) => check === 'service-links')?.fix).toContain('paused');
   });
 
+  it('report a cell whose clock differs', () => {
+    const more = { others: [{ name: 'b', tenants: 3, aheadMs: 359_800 }] };
+    expect(found(replica('a1', more), replica('a2', more), ...cellB)).toEqual({
+      'cell-clock': ['a1, a2: the clock of cell b is 360 s ahead'],
+    });
+  });
+
   it('report outdated tables, moves and standing in', () => {
     const more = {
       revision: 8,

@@ -444,6 +444,19 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     fix: 'Open the gRPC port between the cells, and check --cell.address and --cluster.secret-file. Until then, people may be notified twice. If the cell was shut down on purpose, run tocsin cell remove.',
     detect: ({ replicas }) => unreachableCells(replicas),
   },
+  'cell-clock': {
+    severity: 'error',
+    isAcrossCells: true,
+    fix: 'Synchronise the clocks of the machines of all cells, for example with chrony or systemd-timesyncd. Until then, silences and time intervals begin and end at wrong times in the cell that is wrong, ends may be notified late, and tenants only move with --force.',
+    detect: ({ replicas }) =>
+      merged(replicas, ({ cell }) =>
+        (cell?.others ?? []).flatMap(({ aheadMs, name }) =>
+          aheadMs === undefined
+            ? []
+            : `the clock of cell ${name} is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead' : 'behind'}`,
+        ),
+      ),
+  },
   'move-cut-off': {
     severity: 'error',
     isTransient: true,

@@ -9,7 +9,8 @@ import {
 } from '@tocsin/alerting';
 import type { AlertmanagerCore } from '@tocsin/alertmanager-core';
 import type { Input, MoveProgress, postTenantMove } from '@tocsin/api';
-import { AppError, withTimeout, type Timers } from '@tocsin/kernel';
+import { CLOCKS_AGREE_MS } from '@tocsin/cluster';
+import { AppError, withTimeout, type Clock, type Timers } from '@tocsin/kernel';
 import { cellsOf, type CellTable, type Placement, type Tenant } from '@tocsin/model';
 import type { Cells } from '../cells.ts';
 import { asking, isAnswer } from './link.ts';
@@ -42,9 +43,11 @@ export async function takeStep(
   requireCell(cells.table, to);
   const next = nextPlacement(placement, to);
   const from = cellsOf(placement).find((cell) => cell !== to);
+  const isBeginning = from !== undefined && placement.move === undefined;
   const [keeping, leaving] = await Promise.all([
     reportsOf(cells, wish, to),
     from === undefined ? undefined : reportsOf(cells, wish, from),
+    isBeginning && !isForced ? requireSameTime(cells, parts.clock, from, to) : undefined,
   ]);
   const isUnloaded = leaving !== undefined && isUnloadedIn(leaving, placement);
   if (isUnloaded && placement.move === undefined && !isForced)
@@ -79,6 +82,19 @@ export async function takeStep(
     return isSafe && version === placement.version ? next : undefined;
   });
   return { to, isDone: false, waitingFor: [], confirmed: 0, replicas: verdict.replicas, ...rolesIn(written) };
+}
+
+/** Silences would begin and end at other times in the new cell. */
+async function requireSameTime({ links }: Cells, clock: Clock, from: string, to: string): Promise<void> {
+  // The move waits for a cell that does not answer, and says so.
+  const answers = await Promise.all([from, to].map((cell) => links.compareTime(cell, clock))).catch(() => []);
+  const [oldMs = 0, newMs = 0] = answers;
+  const apartMs = Math.abs(newMs - oldMs);
+  if (apartMs <= CLOCKS_AGREE_MS) return;
+  throw new AppError(
+    'conflict',
+    `cannot move the tenant, because the clocks of cells ${from} and ${to} differ by ${Math.round(apartMs / 1000)} s. Synchronise them, or add --force to leave a cell whose clock is wrong`,
+  );
 }
 
 /** Whether all replicas of the cell know the placement, and none has loaded the tenant. */
