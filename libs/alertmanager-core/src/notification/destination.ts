@@ -7,7 +7,8 @@
  * wait, based on the state at that time.
  *
  * When the destination is reachable again after an outage, one message may cover many notifications
- * (digest.ts).
+ * (digest.ts). All replicas have about the same queue, and only one gets the leases. The others must keep waiting
+ * while it sends, or they would send the rest one by one between two of its digests.
  *
  * Invariant: a waiting notification gets a slot or is refused by the deadline of its flush, or when a digest
  * that is being sent at that time has ended. While the destination accepts other notifications, the deadline
@@ -28,7 +29,7 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { FlushContext } from './flush-context.ts';
-import { DIGEST_ABOVE, type DigestCause } from './digest.ts';
+import { DIGEST_ABOVE, DIGEST_TIMEOUT_MS, type DigestCause } from './digest.ts';
 import { sendDigest, type DigestMember, type DigestResult } from './send-digest.ts';
 
 /** Limit for the notifications in one digest. */
@@ -99,6 +100,8 @@ export class Destination {
   /** Number of failed digests in a row. */
   #lostDigests = 0;
   #digestNotBefore: MonoMs = -Infinity;
+  /** The fewest notifications that were left to the digests of peers in this outage, and since when. */
+  #leftToPeers: { readonly count: number; readonly since: MonoMs } | undefined;
   /** When the destination last accepted a notification, or refused one for good. */
   #answeredAt: MonoMs = -Infinity;
   #skippedAt: MonoMs = -Infinity;
@@ -141,7 +144,7 @@ export class Destination {
     const obstacle = this.#breaker.obstacle(now, this.#deps.capacity());
     if (obstacle !== undefined) return obstacle;
     if (this.#waiting.size > 0) return { reason: 'busy', until: now };
-    if (!this.#breaker.isOpen && !this.#isSendingDigest) this.#outageSince = undefined;
+    if (!this.#breaker.isOpen && !this.#isSendingDigest) this.#endOutage();
     return this.#breaker.enter(now);
   }
 
@@ -332,7 +335,7 @@ export class Destination {
       .slice(0, DIGEST_MEMBERS_MAX)
       .map((waiting) => ({ waiting, member: waiting.applicant.joinDigest() }));
     for (const { waiting } of asked) waiting.leave();
-    const { outcome, covered } = await this.#tryDigest(
+    const { outcome, covered, leftToPeers } = await this.#tryDigest(
       asked.map(({ member }) => member),
       { waitedMs },
     );
@@ -343,7 +346,8 @@ export class Destination {
         waiting.join();
       }
     }
-    if (outcome === undefined) this.#endOutage();
+    if (leftToPeers !== undefined) this.#waitForPeers(leftToPeers);
+    else if (outcome === undefined) this.#endOutage();
     else if (outcome.status === 'delivered') this.#lostDigests = 0;
     else {
       // If a digest was refused for good, the next one would be refused, too.
@@ -352,6 +356,17 @@ export class Destination {
     }
     this.#isSendingDigest = false;
     this.leave(slot, outcome, DIGEST_PAUSE_MAX_MS);
+  }
+
+  /** Tries again later, unless the peers have delivered nothing for as long as a digest may take. */
+  #waitForPeers(count: number): void {
+    const now = this.#deps.clock.mono();
+    if (this.#leftToPeers === undefined || count < this.#leftToPeers.count) {
+      this.#leftToPeers = { count, since: now };
+      this.#answeredAt = now;
+    }
+    if (now - this.#leftToPeers.since > DIGEST_TIMEOUT_MS) this.#endOutage();
+    else this.#digestNotBefore = now + DIGEST_RETRY_MS;
   }
 
   async #tryDigest(members: readonly DigestMember[], cause: DigestCause): Promise<DigestResult> {
@@ -379,6 +394,7 @@ export class Destination {
   #endOutage(): void {
     this.#outageSince = undefined;
     this.#lostDigests = 0;
+    this.#leftToPeers = undefined;
   }
 
   /**

@@ -25,6 +25,8 @@ export interface DigestResult {
   /** Undefined if no digest was necessary. */
   readonly outcome: NotifyOutcome | undefined;
   readonly covered: ReadonlySet<DigestMember>;
+  /** Set if there would be a digest, but peers hold its leases. It is the number of notifications still due. */
+  readonly leftToPeers?: number;
 }
 
 export async function sendDigest(
@@ -41,6 +43,11 @@ export async function sendDigest(
     due.map(({ request }) => request),
     cause,
   );
+  if (digest === undefined && 'waitedMs' in cause && claimed.length < members.length) {
+    const all = members.flatMap((member) => member.request() ?? []);
+    if (digestOf(all, cause) !== undefined)
+      return { outcome: undefined, covered: new Set(), leftToPeers: all.length };
+  }
   const inDigest = digest?.members.flatMap((at) => due[at]?.member ?? []) ?? [];
   const links = digest?.members.slice(1).flatMap((at) => due[at]?.request.traceparent ?? []) ?? [];
   const outcome = digest === undefined ? undefined : await inDigest[0]?.send(digest.request, links);
