@@ -54,3 +54,16 @@ it('sends nothing one by one between the digests of a peer', async () => {
   const outage: Outage = { replicas: 2, groups: 60, mode: 'fails', answerMs: 1_000, forMs: 63_533 };
   expect(await messagesAfter(outage)).toBeLessThan(10);
 });
+
+it.each<[string, Outage]>([
+  [
+    'later replicas have queued for longer than they wait for leases',
+    { replicas: 3, groups: 200, distanceMs: 100, mode: 'hangs', answerMs: 5, forMs: 87_671 },
+  ],
+  [
+    'the first replica has queued with leases until the chat asked for a pause',
+    { replicas: 2, groups: 200, mode: 'limits', answerMs: 1_000, forMs: 37_029 },
+  ],
+])('sends no duplicate after an outage if %s', async (_, outage) => {
+  expect(await messagesAfter(outage)).toBeLessThan(40);
+});

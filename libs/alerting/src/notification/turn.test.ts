@@ -17,6 +17,7 @@ const asked = (earlier: readonly EarlierReplica[], more: Partial<TurnQuestion> =
   positionAtFlush: earlier.length,
   heldSince: undefined,
   waitingSince: FLUSH,
+  queuedMs: 0,
   peers: 2,
   peerTimeoutMs: 15 * SECOND,
   extensionMaxMs: 60 * SECOND,
@@ -27,6 +28,12 @@ describe('the turn of a replica', () => {
   it('comes although peers take the lease again and again', () => {
     const now = FLUSH + 130 * SECOND;
     expect(turnOf(asked([there], { now, heldSince: now })).at).toBe(FLUSH + (15 + 2 * 60) * SECOND);
+  });
+
+  it('waits for a fresh lease after a long time in the queue of the destination', () => {
+    const now = FLUSH + 110 * SECOND;
+    const question = asked([there], { now, heldSince: now, peers: 1, queuedMs: 95 * SECOND });
+    expect(turnOf(question)).toEqual({ at: now + 60 * SECOND, reason: 'lease' });
   });
 
   it.each([

@@ -63,8 +63,10 @@ export interface TurnQuestion {
   readonly positionAtFlush: number;
   /** Since when another replica, at any position, has been sending this notification. */
   readonly heldSince: MonoMs | undefined;
-  /** The flush or the start of a retry, plus the time spent waiting for the destination since then. */
+  /** The flush or the start of a retry. */
   readonly waitingSince: MonoMs;
+  /** The time spent waiting for the destination since then. It does not count as waiting for peers. */
+  readonly queuedMs: number;
   /** Number of other members, but at least as many as when the flush began. */
   readonly peers: number;
   readonly peerTimeoutMs: number;
@@ -94,8 +96,8 @@ export function turnOf(question: TurnQuestion): Turn {
   const ownAt = flushedAt + Math.min(turnDelayMs(position, peerTimeoutMs), Math.max(peerTimeoutMs, helperMs));
   if (heldSince !== undefined) {
     // Peers that take the lease again and again must not extend the wait without end. There is time for each once.
-    const lastLeaseAt =
-      Math.max(ownAt, question.waitingSince) + Math.max(0, question.peers - 1) * extensionMs;
+    const firstLeaseAt = Math.max(ownAt, question.waitingSince) + question.queuedMs;
+    const lastLeaseAt = firstLeaseAt + Math.max(0, question.peers - 1) * extensionMs;
     const at = Math.max(
       Math.min(Math.max(ownAt, heldSince), lastLeaseAt) + extensionMs,
       Math.min(heldSince, lastLeaseAt + extensionMs) + LAST_LEASE_MS,

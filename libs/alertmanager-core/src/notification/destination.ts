@@ -58,6 +58,8 @@ export interface DestinationDeps {
 interface Applicant {
   readonly hasTried: boolean;
   readonly flush: Pick<FlushContext, 'deadline' | 'prolong' | 'signal'>;
+  /** Called when the destination becomes unreachable or asks for a pause. */
+  readonly onOutage: () => void;
   /** Called when a digest starts. Most notifications are never part of one. */
   readonly joinDigest: () => DigestMember;
 }
@@ -272,7 +274,7 @@ export class Destination {
   #logChange(now: MonoMs, error: string): void {
     const facts = { destination: this.#name, waiting: this.#waiting.size };
     if (this.#breaker.isOpen) {
-      this.#outageSince ??= now;
+      this.#beginOutage();
       this.#deps.logger.warn(
         'Destination is unreachable; trying one notification at a time until it is reachable again',
         { ...facts, err: error },
@@ -286,7 +288,7 @@ export class Destination {
   #refuseLate(): void {
     const forMs = this.pausedForMs;
     if (forMs === 0) return;
-    this.#outageSince ??= this.#deps.clock.mono();
+    this.#beginOutage();
     const until = this.#deps.clock.wall() + forMs;
     for (const { applicant, refuse } of this.#waiting) {
       if (until < applicant.flush.deadline()) continue;
@@ -389,6 +391,12 @@ export class Destination {
       });
       return { outcome: undefined, covered: new Set() };
     }
+  }
+
+  #beginOutage(): void {
+    if (this.#outageSince !== undefined) return;
+    this.#outageSince = this.#deps.clock.mono();
+    for (const { applicant } of this.#waiting) applicant.onOutage();
   }
 
   #endOutage(): void {

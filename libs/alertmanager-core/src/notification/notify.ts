@@ -62,7 +62,7 @@ import {
 } from './receivers-client.ts';
 import type { DigestMember } from './send-digest.ts';
 import { collectMs } from './storm.ts';
-import { claimLease, isAnyoneAbsent, waitForTurn } from './turns.ts';
+import { claimLease, isAnyoneAbsent, waitForTurn, type Waited } from './turns.ts';
 
 const PAUSES_IN_ATTEMPT_MAX_MS = 60_000;
 
@@ -130,8 +130,7 @@ class NotificationRun {
   #notification: Notification;
   /** The slot at the destination for the next attempt. */
   #slot: Slot | undefined;
-  /** The limit for the leases of peers counts from here. Waiting for the destination moves it. */
-  #waitingSince: MonoMs;
+  #waited: Waited;
   #permission: Permission = 'must-claim';
   #settings: IntegrationSettings | AppError | undefined;
   /** What this replica wanted to send when it last read the log. */
@@ -148,7 +147,7 @@ class NotificationRun {
   constructor(deps: NotifyDeps, pending: PendingNotification) {
     this.#deps = deps;
     this.#pending = pending;
-    this.#waitingSince = pending.context.flushedAt;
+    this.#waited = { waitingSince: pending.context.flushedAt, queuedMs: 0 };
     this.#stormRule = deps.destinations.stormRuleOf(pending.integration);
     this.#coordination = new Coordination(deps, pending.context, pending.lease);
     this.#notification = startNotification(pending.context.flushedAt);
@@ -213,7 +212,7 @@ class NotificationRun {
   async #awaitTurn(): Promise<void> {
     const { context, destination, lease } = this.#pending;
     // Another replica may have received a `Retry-After`.
-    destination.pause(await waitForTurn(this.#deps, context, lease, this.#waitingSince));
+    destination.pause(await waitForTurn(this.#deps, context, lease, this.#waited));
     await this.#coordination.catchUp();
     // Only the alerts from the start of the flush decide whether this replica goes on. Later changes belong to the
     // next flush, which has its own turns. The message itself shows the current alerts (#decideNow).
@@ -281,7 +280,8 @@ class NotificationRun {
     this.#noteObstacle(reason);
     if (reason === 'paused') leases.giveUp(lease, destination.pausedForMs);
     // If a destination is unreachable from here, other replicas may still reach it, so the lease is not kept.
-    const isHeld = isFirstInTurn && (reason === 'busy' || reason === 'rate-limit');
+    // A lease that is kept during an outage would also use up the time for which they wait for this replica.
+    let isHeld = isFirstInTurn && (reason === 'busy' || reason === 'rate-limit');
     if (isHeld) leases.take(lease);
     let coveredUntil: CoveredUntil;
     const enteredAt = this.#deps.clock.mono();
@@ -289,6 +289,10 @@ class NotificationRun {
       const admission = await destination.wait({
         hasTried: this.#notification.attempts > 0,
         flush: context,
+        onOutage: () => {
+          if (isHeld) leases.release(lease);
+          isHeld = false;
+        },
         joinDigest: () =>
           this.#joinDigest(
             isHeld,
@@ -296,13 +300,18 @@ class NotificationRun {
             (at) => (coveredUntil = at),
           ),
       });
-      this.#waitingSince += this.#deps.clock.mono() - enteredAt;
+      this.#countQueuedTime(enteredAt);
       if (admission !== 'covered') return this.#admitted(admission, isHeld ? 'held' : 'must-claim');
     } catch (thrown) {
       return this.#refused('awaiting-destination', thrown);
     }
     assert(coveredUntil !== undefined, 'a digest that covers a notification has read its alerts');
     this.#advance('in-digest', { type: 'covered', at: coveredUntil });
+  }
+
+  #countQueuedTime(enteredAt: MonoMs): void {
+    const { waitingSince, queuedMs } = this.#waited;
+    this.#waited = { waitingSince, queuedMs: queuedMs + this.#deps.clock.mono() - enteredAt };
   }
 
   /** Counts the message, and returns whether it is to wait for a digest. */
@@ -357,7 +366,7 @@ class NotificationRun {
         hasForeignPeer: cluster.view().members.some(({ isTocsin }) => !isTocsin),
       }),
     );
-    this.#waitingSince += clock.mono() - enteredAt;
+    this.#countQueuedTime(enteredAt);
     if (!isCovered) return cluster.leases.release(lease);
     assert(coveredUntil !== undefined, 'a digest that covers a notification has read its alerts');
     this.#advance('in-digest', { type: 'covered', at: coveredUntil });
@@ -458,7 +467,7 @@ class NotificationRun {
       this.#leaveDestination(undefined);
       return this.#advance('claiming', { type: 'decide', finding: 'nothing' });
     }
-    const wait = { waitingSince: this.#waitingSince, isRetry: this.#notification.attempts > 0 };
+    const wait = { waited: this.#waited, isRetry: this.#notification.attempts > 0 };
     if (
       this.#permission === 'must-claim' &&
       !(await claimLease(this.#deps, context, lease, this.#coordination, wait))
@@ -622,7 +631,7 @@ class NotificationRun {
         return this.#refused('backing-off', thrown);
       }
     }
-    this.#waitingSince = clock.mono();
+    this.#waited = { waitingSince: clock.mono(), queuedMs: 0 };
     this.#advance('backing-off', { type: 'over' });
   }
 

@@ -4,7 +4,7 @@
  * Waits until this replica may send a notification. `alerting/turn` contains the rule. It depends on leases
  * and members, so it is applied again whenever one of them changes.
  */
-import { extensionMaxMs, flushDeadlineMs, turnOf, type Turn } from '@tocsin/alerting';
+import { extensionMaxMs, flushDeadlineMs, turnOf, type Turn, type TurnQuestion } from '@tocsin/alerting';
 import type { LeaseKey, Member } from '@tocsin/cluster';
 import type { Clock, MonoMs, Timers } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
@@ -25,6 +25,9 @@ interface TurnDeps {
   readonly requestedFlushes: Pick<RequestedFlushes, 'isAsked' | 'watch'>;
 }
 
+/** The limit for the leases of peers counts from these times. */
+export type Waited = Pick<TurnQuestion, 'waitingSince' | 'queuedMs'>;
+
 /**
  * Resolves when this replica may decide. The result is the time until which the destination has asked another
  * replica to wait (`Retry-After`), or -Infinity. Rejects when the flush is cancelled.
@@ -33,16 +36,16 @@ export async function waitForTurn(
   deps: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
-  waitingSince: MonoMs,
+  waited: Waited,
 ): Promise<MonoMs> {
   const startedAt = deps.clock.mono();
-  let turn = turnNow(deps, context, key, waitingSince);
+  let turn = turnNow(deps, context, key, waited);
   let pausedUntil = pausedByOthers(deps, key);
   if (turn.at <= startedAt) return pausedUntil;
   const { position } = deps.cluster.view();
   // Remembers the reason of the last wait. For example, the turn came because a lease ended.
   let { reason } = turn;
-  for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key, waitingSince)) {
+  for (; turn.at > deps.clock.mono(); turn = turnNow(deps, context, key, waited)) {
     reason = turn.reason;
     allowFullTime(deps, context, turn.at);
     await changeOrTime(deps, context, key, turn.at);
@@ -72,13 +75,13 @@ export async function claimLease(
   context: FlushContext,
   key: LeaseKey,
   coordination: Coordination,
-  { waitingSince, isRetry }: { readonly waitingSince: MonoMs; readonly isRetry: boolean },
+  { waited, isRetry }: { readonly waited: Waited; readonly isRetry: boolean },
 ): Promise<boolean> {
   for (let isTakeOver = false; !(await coordination.claim(isTakeOver));) {
     for (
-      let turn = turnNow(deps, context, key, waitingSince);
+      let turn = turnNow(deps, context, key, waited);
       turn.reason === 'lease' && turn.at > deps.clock.mono();
-      turn = turnNow(deps, context, key, waitingSince)
+      turn = turnNow(deps, context, key, waited)
     ) {
       if (!isRetry) return false;
       await changeOrTime(deps, context, key, turn.at);
@@ -111,7 +114,7 @@ function turnNow(
   { clock, cluster, otherCell, peerTimeoutMs, requestedFlushes }: TurnDeps,
   context: FlushContext,
   key: LeaseKey,
-  waitingSince: MonoMs,
+  waited: Waited,
 ): Turn {
   const { isFirstSlow, members, position } = cluster.view();
   const { leases } = cluster;
@@ -126,7 +129,7 @@ function turnNow(
     isHelpNeeded: isFirstSlow === true && members.every(({ isTocsin }) => isTocsin),
     positionAtFlush: isRequested ? 0 : context.position,
     heldSince: leases.holderOf(key)?.since,
-    waitingSince,
+    ...waited,
     // The wait for a member that has died since must not use up the time of the next sender.
     peers: Math.max(context.peers, members.length - 1),
     peerTimeoutMs,
