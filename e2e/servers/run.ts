@@ -14,9 +14,9 @@ const AT_ONCE = 25;
 const GODEBUG = 'rsa1024min=1,x509negativeserial=0,tlssha1=0,httplaxcontentlength=0';
 /** No odd server is slow, so a timeout comes from a busy machine, and the next attempt decides. */
 const TIMEOUT = /timed out|within [\d.]+ ms|deadline/;
-/** The metrics do not tell timeouts from other errors, so a target must fail this often. */
-const TARGET_ERRORS = 3;
-const TARGET_COUNTER = /^prometheus_notifications_(sent|errors)_total.*(trial\d+).*\} (\d+)/gm;
+const TARGET_SUCCESS = /^prometheus_notifications_sent_total.*(trial\d+).*\} [1-9]/gm;
+/** The metrics do not tell timeouts from other errors, but the log does. */
+const TARGET_FAILURE = /(trial\d+).*does not accept alerts.*/g;
 const LOG_LINES_SHOWN = 200;
 const WAIT_MS = 280_000;
 
@@ -235,6 +235,7 @@ export async function scheduleAll(stage: Stage, given: readonly Trial[], node: s
     `--http.listen-address=${address}`,
     `--storage.path=${stage.dir}/scheduler`,
     `--datasource.file=${stage.file('sources.yml', JSON.stringify({ datasources: [broken, ...datasources] }))}`,
+    '--log.level=debug',
     ...ruleFlags,
     `--alertmanager.config-file=${stage.file('targets.yml', JSON.stringify({ alerting: { alertmanagers } }))}`,
   ];
@@ -253,10 +254,9 @@ export async function scheduleAll(stage: Stage, given: readonly Trial[], node: s
       if (!isOpen && !successes.has(name)) successes.set(name, health === 'ok');
     }
     const metrics = await (await fetch(`http://${address}/metrics`)).text();
-    for (const [, kind, id = '', count] of metrics.matchAll(TARGET_COUNTER)) {
-      if (kind === 'sent' && Number(count) > 0) successes.set(id, true);
-      if (kind === 'errors' && Number(count) >= TARGET_ERRORS && !successes.has(id)) successes.set(id, false);
-    }
+    for (const [, id = ''] of metrics.matchAll(TARGET_SUCCESS)) successes.set(id, true);
+    for (const [line, id = ''] of running.log().matchAll(TARGET_FAILURE))
+      if (!TIMEOUT.test(line) && !successes.has(id)) successes.set(id, false);
     for (const trial of trials) if (successes.has(trial.id)) trial.retire();
     return successes;
   });
