@@ -1,11 +1,10 @@
 /**
  * The real programs judge `tocsin replay`.
  *
- * Alertmanager runs in real time, in rounds of 3 seconds. Alerts and silences change at the beginning of a round, and
- * all groups flush in its middle, so only a delay of 1.5 seconds could change a message. The test watches for delays
- * of less than half of that, and compares only the rounds before the first one. A machine that stalls therefore makes
- * the test shorter, and says so. With less than half of the rounds it plays the recording again, but a difference in
- * any play fails. After four short plays it counts as skipped, which CI does not allow, so the file runs alone.
+ * Alertmanager runs in real time, in rounds. Alerts and silences change at the beginning of a round, and all groups
+ * flush in its middle, so only a delay of half a round could change a message. The test watches for delays of less
+ * than half of that, and compares only the rounds before the first one. If a busy machine leaves less than half of
+ * the rounds, the recording is played again with longer rounds. A difference in any play fails.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -18,21 +17,22 @@ import { startCapture, type Capture } from '../support/capture.ts';
 import { freePort, has, HOST, pace, programs, stageOfTest, until, type Stage } from '../support/processes.ts';
 import { startPrometheus } from '../support/prometheus.ts';
 
-const ROUND_MS = 3_000;
+/** The length of a round in each play. The last one tolerates stalls of 8 seconds. */
+const ROUND_LENGTHS_MS = [3_000, 6_000, 12_000, 36_000];
 const ROUNDS = 8;
-const PLAYS_MAX = 4;
-const DELAY_MAX_MS = 700;
+/** The longest delay that is tolerated, in rounds. */
+const DELAY_MAX = 0.23;
 
-const configurationFor = (url: string): string => `
+const configurationFor = (url: string, roundMs: number): string => `
 route:
   receiver: chat
   group_by: [service]
-  group_wait: 1500ms
-  group_interval: 3s
-  repeat_interval: 7500ms
+  group_wait: ${roundMs / 2}ms
+  group_interval: ${roundMs}ms
+  repeat_interval: ${roundMs * 2.5}ms
   routes:
     - { matchers: [alertname="Watchdog"], receiver: heartbeat, repeat_interval: 1s }
-    - { matchers: [alertname="Batch"], receiver: chat, group_wait: 4500ms, group_interval: 6s }
+    - { matchers: [alertname="Batch"], receiver: chat, group_wait: ${roundMs * 1.5}ms, group_interval: ${roundMs * 2}ms }
     - { matchers: [severity="critical"], receiver: pager, group_by: [service, alertname], continue: true }
     - { matchers: [service=~"s(0|1|2|3|4|5)"], receiver: team, repeat_interval: 1h }
 inhibit_rules:
@@ -44,9 +44,9 @@ receivers:
   - { name: pager, webhook_configs: [{ url: '${url}', send_resolved: false }] }
 `;
 
-function recordingFrom(from: number): Recording {
+function recordingFrom(from: number, roundMs: number): Recording {
   const random = seededRandom('judge');
-  const at = (round: number): number => from + round * ROUND_MS;
+  const at = (round: number): number => from + round * roundMs;
   const episodes: RecordedEpisode[] = [
     { labels: LabelSet.fromObject({ alertname: 'Watchdog' }), startsAt: from },
   ];
@@ -85,7 +85,11 @@ function recordingFrom(from: number): Recording {
 const iso = (at: number): string => new Date(at).toISOString();
 
 /** Plays the recording in real time, and returns the time until which nothing was delayed. */
-async function play(url: string, { episodes, from, silences, to }: Recording): Promise<number> {
+async function play(
+  url: string,
+  { episodes, from, silences, to }: Recording,
+  roundMs: number,
+): Promise<number> {
   const post = async (path: string, body: unknown): Promise<void> => {
     const request = {
       method: 'POST',
@@ -103,7 +107,7 @@ async function play(url: string, { episodes, from, silences, to }: Recording): P
     await post('silences', { comment, createdBy, matchers, startsAt: iso(startsAt), endsAt: iso(endsAt) });
   }
   // The requests without alerts notice if either process stalls.
-  for (let at = from; at < to; at += ROUND_MS / 12) {
+  for (let at = from; at < to; at += roundMs / 12) {
     await pace(at + 5 - Date.now());
     const alerts = episodes
       .filter(({ endsAt, startsAt }) => startsAt === at || endsAt === at)
@@ -113,7 +117,7 @@ async function play(url: string, { episodes, from, silences, to }: Recording): P
         endsAt: iso(endsAt === at ? at : to + 3_600_000),
       }));
     await post('alerts', alerts);
-    if (Date.now() - at > DELAY_MAX_MS) return at;
+    if (Date.now() - at > DELAY_MAX * roundMs) return at;
   }
   return to;
 }
@@ -122,26 +126,26 @@ const messageText = (round: number, receiver: string, groupKey: string, alerts: 
   `round ${round}, ${receiver}, ${groupKey}: ${alerts.toSorted().join(', ')}`;
 
 /** Fails if the messages differ in the rounds before the first stall, and returns the number of those rounds. */
-async function compareRounds(stage: Stage, number: number): Promise<number> {
+async function compareRounds(stage: Stage, roundMs: number): Promise<number> {
   const [capture, port] = await Promise.all([startCapture(stage), freePort()]);
-  const written = configurationFor(capture.url);
+  const written = configurationFor(capture.url, roundMs);
   const url = `http://${HOST}:${port}`;
   const flags = [
     `--config.file=${stage.file('alertmanager.yml', written)}`,
-    `--storage.path=${stage.dir}/data-${number}`,
+    `--storage.path=${stage.dir}/data-${roundMs}`,
     `--web.listen-address=${HOST}:${port}`,
     '--cluster.listen-address=',
   ];
-  await stage.run(`alertmanager-${number}`, programs.alertmanager, flags, () => fetch(`${url}/-/ready`));
-  const recording = recordingFrom(Date.now() + 1_000);
-  const playedUntil = await play(url, recording);
+  await stage.run(`alertmanager-${roundMs}`, programs.alertmanager, flags, () => fetch(`${url}/-/ready`));
+  const recording = recordingFrom(Date.now() + roundMs / 3, roundMs);
+  const playedUntil = await play(url, recording, roundMs);
 
-  const roundOf = (at: number): number => Math.floor((at - recording.from) / ROUND_MS);
+  const roundOf = (at: number): number => Math.floor((at - recording.from) / roundMs);
   // A timer that was late once stays late, so small delays add up.
   const late = capture.times.find(
-    (at) => Math.abs(((at - recording.from) % ROUND_MS) - ROUND_MS / 2) > DELAY_MAX_MS,
+    (at) => Math.abs(((at - recording.from) % roundMs) - roundMs / 2) > DELAY_MAX * roundMs,
   );
-  const rounds = Math.min(roundOf(playedUntil), late === undefined ? ROUNDS : roundOf(late - ROUND_MS / 2));
+  const rounds = Math.min(roundOf(playedUntil), late === undefined ? ROUNDS : roundOf(late - roundMs / 2));
   if (rounds < ROUNDS) console.warn(`The machine stalled; only ${rounds} of ${ROUNDS} rounds are compared.`);
   const sent = capture.bodies.flatMap(({ alerts, groupKey, receiver }, index) => {
     const round = roundOf(capture.times[index] ?? Infinity);
@@ -172,11 +176,10 @@ describe('the real programs as judges of a replay', () => {
     'Alertmanager sends the messages that the replay predicts',
     async (context) => {
       const stage = stageOfTest(context);
-      let rounds = 0;
-      for (let plays = 0; plays < PLAYS_MAX && rounds < ROUNDS / 2; plays++)
-        rounds = await compareRounds(stage, plays);
-      context.skip(rounds < ROUNDS / 2, `the machine stalled after ${rounds} of ${ROUNDS} rounds`);
+      for (const roundMs of ROUND_LENGTHS_MS) if ((await compareRounds(stage, roundMs)) >= ROUNDS / 2) return;
+      expect.fail('The machine stalled in every play, in the last one for more than 8 seconds.');
     },
+    600_000,
   );
 
   it.skipIf(!has('prometheus')).concurrent(
