@@ -1,11 +1,12 @@
 /** `npm run screenshot`: takes the pictures of the README and the reference from the demo, in Chromium. */
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
-import { OFFSETS, startDemo } from './demo/start.ts';
+import { freeOffset, startDemo } from './demo/start.ts';
 import { startBrowser } from './support/browser.ts';
 import { HOST, Stage } from './support/processes.ts';
 
-const url = `http://${HOST}:${3_000 + OFFSETS.system}`;
+const offset = await freeOffset();
+const url = `http://${HOST}:${3_000 + offset}`;
 const images = fileURLToPath(new URL('../docs/images/', import.meta.url));
 
 async function photograph(page: Page, name: string, whenShown: string, height: number): Promise<void> {
@@ -51,7 +52,7 @@ async function photographOtherPages(page: Page): Promise<void> {
 
 const stage = new Stage();
 try {
-  const demo = await startDemo(stage, OFFSETS.system);
+  const demo = await startDemo(stage, offset);
   await demo.sees(/5 messages, 0 duplicates, 0 lost, 1 refused/);
   const browser = await startBrowser(stage);
   for (const colorScheme of ['dark', 'light'] as const) {

@@ -4,19 +4,20 @@ import { expect, it } from 'vitest';
 import { openTab, screenProblems, startBrowser } from '../support/browser.ts';
 import { hasPostgres } from '../support/database.ts';
 import { has, HOST, stageOfTest } from '../support/processes.ts';
-import { OFFSETS, startDemo } from './start.ts';
+import { freeOffset, startDemo } from './start.ts';
 
 it.skipIf(!hasPostgres() || !has('chromium'))(
   'runs on PostgreSQL, shows the likely cause, and lets a new user create a contact point, a route and a rule',
   async (context) => {
     const stage = stageOfTest(context);
+    const offset = await freeOffset();
     // As root, the database runs as another user, who must be able to enter the folder.
     chmodSync(stage.dir, 0o711);
-    const demo = await startDemo(stage, OFFSETS.system, 'auto');
+    const demo = await startDemo(stage, offset, 'auto');
     expect(demo.log()).toContain('state in PostgreSQL');
     const browser = await startBrowser(stage);
     const [{ page, pageErrors }, { page: colleague }] = [await openTab(browser), await openTab(browser)];
-    const url = `http://${HOST}:${3_000 + OFFSETS.system}`;
+    const url = `http://${HOST}:${3_000 + offset}`;
     const ownRoutes = `${stage.dir}/.tocsin/demo/my-routes.yml`;
     writeFileSync(ownRoutes, 'receivers: [{ name: from-my-file }]');
     await demo.sees(/Your rules and routes are loaded/);
@@ -24,7 +25,7 @@ it.skipIf(!hasPostgres() || !has('chromium'))(
     for (const text of ['Likely cause', '50 other alerts', '1 failing receiver'])
       await page.waitForSelector(`text=${text}`, { timeout: 120_000 });
 
-    await createContactPoint(page, `http://${HOST}:${9_080 + OFFSETS.system}/hook/hush`);
+    await createContactPoint(page, `http://${HOST}:${9_080 + offset}/hook/hush`);
     await colleague.goto(`${url}/contact-points`);
     await editContactPointTogether(page, colleague);
     await addRouteTogether(page, colleague);
@@ -161,9 +162,10 @@ async function createRule(page: Page): Promise<void> {
 
 it('has a cluster that tocsin doctor calls healthy once the receiver is repaired', async (context) => {
   const stage = stageOfTest(context);
-  const demo = await startDemo(stage, OFFSETS.system);
+  const offset = await freeOffset();
+  const demo = await startDemo(stage, offset);
   demo.press('c');
-  const url = `http://${HOST}:${3_000 + OFFSETS.system}`;
+  const url = `http://${HOST}:${3_000 + offset}`;
   const doctor = await stage.tocsin('doctor', '--strict', '--wait=1m', `--url=${url}`);
   expect(doctor.out).toMatch(/schedulers and 3 cluster ports: the cluster is healthy/);
 });

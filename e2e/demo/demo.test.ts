@@ -1,12 +1,13 @@
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { HOST, stageOfTest, until } from '../support/processes.ts';
-import { OFFSETS, startDemo } from './start.ts';
+import { freeOffset, startDemo } from './start.ts';
 
 it('notifies once of an incident and a killed replica, restarts, and leaves no process behind', async (context) => {
   const stage = stageOfTest(context);
-  const url = `http://${HOST}:${3_000 + OFFSETS.demo}`;
-  const demo = await startDemo(stage, OFFSETS.demo);
+  const offset = await freeOffset();
+  const url = `http://${HOST}:${3_000 + offset}`;
+  const demo = await startDemo(stage, offset);
   demo.press('d');
   await demo.sees(/search-chat +firing .*REFUSED/);
   await demo.sees(/5 messages, 0 duplicates, 0 lost, 1 refused/);
@@ -20,7 +21,7 @@ it('notifies once of an incident and a killed replica, restarts, and leaves no p
   expect(demo.log()).not.toMatch(/DiskFillingUp|HighErrorRate checkout/);
   expect(await demo.stop('SIGINT')).toBe(0);
 
-  const again = await startDemo(stage, OFFSETS.demo);
+  const again = await startDemo(stage, offset);
   again.press('d');
   await again.sees(/resolved +PostgresPrimaryDown/);
   await again.sees(/resolved +ReplicaDown/);
@@ -28,7 +29,7 @@ it('notifies once of an incident and a killed replica, restarts, and leaves no p
   await again.stop('SIGKILL');
   for (const port of [3_000, 9_093, 9_096, 9_099])
     await until(`port ${port} closes`, () =>
-      fetch(`http://${HOST}:${port + OFFSETS.demo}/-/healthy`).then(
+      fetch(`http://${HOST}:${port + offset}/-/healthy`).then(
         () => undefined,
         () => true,
       ),
@@ -37,10 +38,11 @@ it('notifies once of an incident and a killed replica, restarts, and leaves no p
 
 it('names a port that is in use', async (context) => {
   const stage = stageOfTest(context);
-  const port = 9_193 + OFFSETS.portInUse;
+  const offset = await freeOffset();
+  const port = 9_193 + offset;
   const server = createServer().listen(port, HOST);
   stage.onEnd(() => void server.close());
-  const flags = [`--port-offset=${OFFSETS.portInUse}`, `--folder=${stage.dir}/demo`];
+  const flags = [`--port-offset=${offset}`, `--folder=${stage.dir}/demo`];
   const { code, output } = await stage.tocsin('demo', ...flags);
   expect(code).toBe(1);
   expect(output).toContain(`already in use: port ${port} (alertmanager-2 HTTP)`);

@@ -1,5 +1,6 @@
 /** Starts what `npm start` runs, without a terminal. Keys go to its standard input. */
 import { spawn } from 'node:child_process';
+import { isFree } from '@tocsin/runtime/testing';
 import { until, type Stage } from '../support/processes.ts';
 
 interface Demo {
@@ -11,8 +12,24 @@ interface Demo {
   stop(signal: NodeJS.Signals): Promise<number | null>;
 }
 
-/** Offsets that differ by 20 share no port with each other or with a default demo, and stay below `freePort`. */
-export const OFFSETS = { demo: 3_020, tutorial: 3_040, portInUse: 3_060, system: 3_080 } as const;
+/** The console, and 20 ports for each of the three replicas. */
+const PORTS = [
+  3_000,
+  ...[9_080, 9_180, 9_280].flatMap((first) => Array.from({ length: 20 }, (_, index) => first + index)),
+];
+
+/**
+ * Returns a value for `--port-offset` with which all ports of the demo are free, and below those of `freePort`.
+ * Offsets that differ by 20 share no port, so up to five workers of Vitest never choose the same ones.
+ */
+export function freeOffset(): Promise<number> {
+  const ofWorker = 20 * (Number(process.env['VITEST_POOL_ID'] ?? 0) % 5);
+  return until('the ports of a demo are free', async () => {
+    const offset = 300 * (1 + Math.floor(Math.random() * 18)) + ofWorker;
+    const answers = await Promise.all(PORTS.map((port) => isFree(port + offset)));
+    return answers.includes(false) ? undefined : offset;
+  });
+}
 
 export async function startDemo(stage: Stage, offset: number, database = 'files'): Promise<Demo> {
   const flags = [`--port-offset=${offset}`, `--database=${database}`];

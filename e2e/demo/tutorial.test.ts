@@ -5,18 +5,19 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { blocksOf, replaced } from '../manual/page.ts';
 import { stageOfTest, until } from '../support/processes.ts';
-import { OFFSETS, startDemo } from './start.ts';
+import { freeOffset, startDemo } from './start.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
 it('the commands of the tutorial do what it says', async (context) => {
   const stage = stageOfTest(context);
-  const ports = Object.fromEntries([3_000, 9_081].map((port) => [`:${port}`, `:${port + OFFSETS.tutorial}`]));
+  const offset = await freeOffset();
+  const ports = Object.fromEntries([3_000, 9_081].map((port) => [`:${port}`, `:${port + offset}`]));
   const blocks = blocksOf(join(ROOT, 'docs/tutorial.md')).map(({ text }) => replaced(text, ports));
   const next = (): string => blocks.shift() ?? 'echo The page has no more commands';
   expect(next()).toBe('npm ci && npm start\n');
   symlinkSync(join(ROOT, 'dist'), join(stage.dir, 'dist'));
-  const demo = await startDemo(stage, OFFSETS.tutorial);
+  const demo = await startDemo(stage, offset);
   const shell = spawn('sh', { cwd: stage.dir, detached: true });
   stage.onEnd(() => void process.kill(-Number(shell.pid), 'SIGKILL'));
   let output = '';

@@ -28,7 +28,8 @@ export async function freePort(): Promise<number> {
   }
 }
 
-async function isFree(port: number): Promise<boolean> {
+/** Whether the port is free for TCP and UDP on 127.0.0.1. */
+export async function isFree(port: number): Promise<boolean> {
   const tcp = await new Promise<boolean>((resolve) => {
     const server = createServer().once('error', () => resolve(false));
     server.listen(port, HOST, () => server.close(() => resolve(true)));
