@@ -2,18 +2,15 @@ import { basename, join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-// CONTRIBUTING.md explains the three rings of tests, and tools/test.mjs runs them.
-const SYSTEM = '**/*.system.test.ts';
+// CONTRIBUTING.md explains the rings of tests, and tools/test.mjs runs them. The end of its name puts a file into a ring.
+const LATER_RINGS = '**/*.{slow,system,nightly}.test.ts';
 const systemTests = (...names: readonly string[]): string[] => names.map((name) => `${name}.system.test.ts`);
 
 /** These run alone, because they need all cores or expect that no replica stalls. */
-const alone = systemTests('drop-in', 'install', 'manual', 'partition', 'replay', 'scale', 'why').map(
-  (name) => `e2e/**/${name}`,
-);
+const alone = systemTests('drop-in', 'install', 'partition', 'scale', 'why').map((name) => `e2e/**/${name}`);
 /** These take longest, so they begin first. Otherwise one of them would run at the end beside idle cores. */
 const longest = new Set([
-  'demo.test.ts',
-  'tutorial.test.ts',
+  'tutorial.slow.test.ts',
   ...systemTests(
     'clients',
     'database',
@@ -31,34 +28,41 @@ const withoutCorpus =
 
 /** Adapters may leave real timers behind, and the simulator forbids them, so these get processes of their own. */
 const separate = ['runtime', 'simulation', 'storage', 'transport'];
-const units = [
+/** Returns the projects of tests that start no processes of ours. */
+const inProcess = (name: string, files: string, exclude: readonly string[]) => [
   {
-    name: 'unit',
-    include: ['{apps,libs}/*/src/**/*.test.ts'],
-    exclude: [SYSTEM, ...separate.map((name) => `libs/${name}/**`)],
+    name,
+    include: [`{apps,libs}/*/src/**/${files}`],
+    exclude: [...exclude, ...separate.map((lib) => `libs/${lib}/**`)],
   },
-  ...separate.map((name) => ({
-    name: `unit-${name}`,
-    include: [`libs/${name}/src/**/*.test.ts`],
-    exclude: [SYSTEM],
+  ...separate.map((lib) => ({
+    name: `${name}-${lib}`,
+    include: [`libs/${lib}/src/**/${files}`],
+    exclude: [...exclude],
   })),
   {
-    name: 'unit-tools',
-    include: ['tools/**/*.test.ts'],
-    exclude: [SYSTEM, '**/node_modules/**'],
+    name: `${name}-tools`,
+    include: [`tools/**/${files}`],
+    exclude: [...exclude, 'tools/tidy/**', '**/node_modules/**'],
     isolate: true,
   },
 ];
+const units = [
+  ...inProcess('unit', '*.test.ts', [LATER_RINGS]),
+  ...inProcess('slow', '*.slow.test.ts', []),
+  { name: 'tidy', include: ['tools/tidy/*.test.ts'] },
+];
 /** Tests with real processes wait most of the time, so there are more workers than cores. */
 const withProcesses = [
-  { name: 'e2e', include: ['e2e/**/*.test.ts'], exclude: [SYSTEM], maxWorkers: 3 },
+  { name: 'e2e', include: ['e2e/**/*.test.ts'], exclude: [LATER_RINGS], maxWorkers: 2 },
   {
     name: 'system',
-    include: [`{apps,e2e,libs,tools}/${SYSTEM}`],
+    include: ['{apps,e2e,libs,tools}/**/*.system.test.ts', 'e2e/**/*.slow.test.ts'],
     exclude: [...alone, ...withoutCorpus, '**/node_modules/**'],
     maxWorkers: 4,
   },
   { name: 'system-alone', include: alone, maxWorkers: 1 },
+  { name: 'nightly', include: ['e2e/**/*.nightly.test.ts'], maxWorkers: 1 },
 ];
 
 class LongestFirst extends BaseSequencer {
@@ -74,7 +78,7 @@ export default defineConfig({
     setupFiles: [join(import.meta.dirname, 'tools/same-examples.ts')],
     // The summary of tools/test.mjs has only the message of an assertion, without its diff.
     chaiConfig: { truncateThreshold: 600 },
-    testTimeout: 300_000,
+    testTimeout: process.env['EXAMPLES'] === 'new' ? 3_600_000 : 300_000,
     hookTimeout: 180_000,
     // Node.js loads the code under test itself, which takes a fraction of the time that Vite needs.
     execArgv: ['--conditions=@tocsin/source', `--import=${import.meta.resolve('tsx')}`],

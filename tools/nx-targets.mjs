@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 
 const tsc = 'node ../../node_modules/typescript-native/bin/tsc -b';
 const oxlint = (root, paths) => `oxlint -c ${root}.oxlintrc.json --type-aware --deny-warnings ${paths}`;
-const testsIn = (root) => `vitest run ${root}/ --project '!system*' --passWithNoTests`;
+const testsIn = (root) => `vitest run ${root}/ --project 'unit*' --project e2e --passWithNoTests`;
 const inPackage = (command) => ({ command, options: { cwd: '{projectRoot}' } });
 
 function librarySuite(root) {

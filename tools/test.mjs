@@ -1,9 +1,12 @@
-// Runs one of the three rings of tests that CONTRIBUTING.md describes, and ends with the line
+// Runs one of the rings of tests that CONTRIBUTING.md describes, and ends with the line
 // 'N passed, N failed, N skipped'. A step that fails does not stop the next, so that one run shows everything.
+// Only steps that fail show their output.
 //
-//   quick [BASE]  what the changes since BASE affect; the default is the branch main
-//   main          everything that needs only Node.js, npm and git; this is the default
-//   system        the tests that need other programs, root or a quiet machine
+//   quick [BASE]       what the changes since BASE affect; the default is the branch main
+//   main               the fast tests, which need only Node.js, npm and git; this is the default
+//   check              format, lint, types, layers and generated files
+//   system             the slow tests, and those that need other programs, root or a quiet machine
+//   nightly [MINUTES]  new examples and seeds, fuzzers and the manual; the simulator gets MINUTES, by default 60
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -12,44 +15,74 @@ import { fileURLToPath } from 'node:url';
 import { ensurePrograms, pathOf } from './test-programs.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
-/** Limit for one step. The time limit of a test does not stop an endless loop, and CI must end all the same. */
-const stepMinutesMax = 40;
-/** How much of a failed check is printed again: the end names the failed tasks. */
-const checkCharsShown = 2_000;
+/** How much of the output of a failed step is shown, counted from its end. */
+const outputCharsMax = 100_000;
 const failuresShownMax = 20;
+const slowestShown = 10;
 /** The tests of `npm test` find only these programs, so that a test that needs another one fails on every machine. */
 const basicPrograms = ['bash', 'cat', 'env', 'git', 'mkdir', 'npm', 'rm', 'sh'];
-/** Nearly every change affects these projects, and they take minutes. `quick` tests them only if they were edited. */
+/** Nearly every change affects these projects. `quick` tests them only if they were edited. */
 const slowProjects = { simulation: 'libs/simulation/', tools: 'tools/', e2e: 'e2e/' };
 
-const rings = { quick: runQuick, main: runMain, system: runSystem };
-const [ring = 'main', base = 'main'] = process.argv.slice(2);
-if (!Object.hasOwn(rings, ring)) {
-  console.error(`unknown ring ${ring}; expected one of ${Object.keys(rings).join(', ')}`);
-  process.exit(2);
-}
+/**
+ * The budget is for two idle cores, and a ring that exceeds it does not fail. A step is ended after `stepMinutesMax`,
+ * because the time limit of a test does not stop an endless loop.
+ */
+const rings = {
+  quick: { run: runQuick, budgetMinutes: 2, stepMinutesMax: 40 },
+  main: { run: runMain, budgetMinutes: 5, stepMinutesMax: 40 },
+  check: { run: runCheck, budgetMinutes: 4, stepMinutesMax: 40 },
+  system: { run: runSystem, budgetMinutes: 35, stepMinutesMax: 60 },
+  nightly: { run: runNightly, budgetMinutes: Infinity, stepMinutesMax: 300 },
+};
+const [ring = 'main', argument] = process.argv.slice(2);
+if (!Object.hasOwn(rings, ring))
+  refuse(`unknown ring ${ring}; expected one of ${Object.keys(rings).join(', ')}`);
+const { run, budgetMinutes, stepMinutesMax } = rings[ring];
 
 const scratch = mkdtempSync(join(tmpdir(), 'tocsin-test-'));
 const total = { passed: 0, failed: 0, skipped: 0 };
-/** All failures with their reasons, printed again at the end, because thousands of lines may follow a failure. */
+/** All failures with their reasons, printed again at the end. */
 const failures = [];
+/** The name and the milliseconds of each test file that has run. */
+const files = [];
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 
-await rings[ring]();
-for (const failure of failures.slice(0, failuresShownMax)) console.log(`\nFAILED ${failure}`);
-// Nx runs the tests of `quick`, so there is nothing to count.
-if (ring !== 'quick')
-  console.log(`\n${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
-process.exit(total.failed > 0 ? 1 : 0);
+await run(argument);
+printSummary();
+process.exitCode = total.failed > 0 ? 1 : 0;
+
+function refuse(reason) {
+  console.error(reason);
+  process.exit(2);
+}
 
 function fail(what) {
   total.failed += 1;
   failures.push(what);
 }
 
-async function runQuick() {
-  const changed = changedFiles();
+function durationText(ms) {
+  const seconds = Math.round(ms / 1000);
+  return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
+}
+
+function printSummary() {
+  if (files.length > 0) console.log('\nThe slowest files:');
+  for (const { name, ms } of files.toSorted((a, b) => b.ms - a.ms).slice(0, slowestShown))
+    console.log(`${durationText(ms).padStart(12)}  ${name}`);
+  for (const failure of failures.slice(0, failuresShownMax)) console.log(`\nFAILED ${failure}`);
+  const ms = performance.now();
+  const excess = ms > budgetMinutes * 60_000 ? `, which is over the budget of ${budgetMinutes} minutes` : '';
+  console.log(`\nThis took ${durationText(ms)}${excess}.`);
+  // The rings `quick` and `check` have only steps, and no tests to count.
+  if (files.length > 0)
+    console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
+}
+
+async function runQuick(base = 'main') {
+  const changed = filesChangedSince(base);
   if (changed.length === 0) {
     console.log(`Nothing was tested, because nothing differs from ${base}. Try: npm run quick -- HEAD~1`);
     return;
@@ -64,14 +97,11 @@ async function runQuick() {
     `--files=${changed.join()}`,
     `--exclude=${['workspace', ...unchanged].join()}`,
   ];
-  await nx('lint, types and tests', affected, ['lint', 'build', 'test']);
-  await Promise.all([
-    nx('types of the tests', ['run-many'], ['typecheck-tests']),
-    check('layers, links and words', 'vitest', ['run', 'tools/tidy/']),
-  ]);
+  await nx('lint, types and tests', ['lint', 'build', 'test'], affected);
+  await Promise.all([nx('types of the tests', ['typecheck-tests']), checkTidy()]);
 }
 
-function changedFiles() {
+function filesChangedSince(base) {
   const git = (...args) => execFileSync('git', [...args, '-z'], { cwd: root, encoding: 'utf8' }).split('\0');
   return [
     ...git('diff', '--name-only', '--no-renames', '--merge-base', base),
@@ -79,16 +109,14 @@ function changedFiles() {
   ].filter((path) => path !== '');
 }
 
-/** The end-to-end tests wait most of the time. So everything else runs meanwhile. */
+/** The end-to-end tests wait most of the time, so the others run meanwhile. */
 async function runMain() {
-  await nx('bundles', ['run-many'], ['bundle']);
-  const options = { env: { PATH: folderOfBasicPrograms() } };
-  const runOthers = async () => {
-    await nx('checks', ['run-many'], ['format', 'boundaries', 'lint', 'build', 'typecheck-tests'], options);
-    await check('generated files', process.execPath, ['tools/gen.mjs', '--check'], options);
-    await runVitest('unit', ['--project=unit*', `--maxWorkers=${availableParallelism()}`], options);
-  };
-  await Promise.all([runVitest('e2e', ['--project=e2e'], options), runOthers()]);
+  const env = { PATH: folderOfBasicPrograms() };
+  await nx('bundles', ['bundle']);
+  await Promise.all([
+    runVitest('real processes', ['--project=e2e'], env),
+    runVitest('unit tests', ['--project=unit*', `--maxWorkers=${availableParallelism()}`], env),
+  ]);
 }
 
 function folderOfBasicPrograms() {
@@ -102,47 +130,86 @@ function folderOfBasicPrograms() {
   return folder;
 }
 
-async function runSystem() {
-  ensurePrograms();
-  await nx('bundles', ['run-many'], ['bundle']);
-  await runVitest('system', ['--project=system*']);
+async function runCheck() {
+  await nx('format, lint and types', ['format', 'boundaries', 'lint', 'build', 'typecheck-tests']);
+  await check('generated files', process.execPath, ['tools/gen.mjs', '--check']);
+  await checkTidy();
 }
 
-function nx(title, command, targets, options) {
-  const args = [...command, `--targets=${targets.join()}`, '--output-style=static', '--nxBail=false'];
-  return check(title, 'nx', args, options);
+function checkTidy() {
+  return check('layers, links and words', 'vitest', ['run', '--project=tidy']);
+}
+
+async function runSystem() {
+  ensurePrograms();
+  await nx('bundles', ['bundle']);
+  await runVitest('slow tests', ['--project=slow*', `--maxWorkers=${availableParallelism()}`]);
+  await runVitest('system tests', ['--project=system*']);
+}
+
+async function runNightly(minutes = '60') {
+  if (!(Number(minutes) > 0)) refuse(`minutes ${minutes}: expected a number greater than 0`);
+  const script = (title, ...args) => check(title, process.execPath, ['tools/run.mjs', ...args]);
+  const fuzzTime = `--seconds=${Number(minutes) * 10}`;
+  ensurePrograms();
+  await nx('bundles', ['bundle']);
+  await runVitest('the manual', ['--project=nightly']);
+  const properties = execFileSync('git', ['grep', '-lE', 'fast-check|EXAMPLES', '--', '*.test.ts'], {
+    cwd: root,
+  });
+  await runVitest(
+    'new examples',
+    ['--project=unit*', '--project=slow*', ...String(properties).trim().split('\n')],
+    { EXAMPLES: 'new' },
+  );
+  await script('fuzzers', 'tools/fuzz/main.ts', fuzzTime);
+  await script('random receivers', 'e2e/requests/main.ts', fuzzTime);
+  await script('new seeds', 'libs/simulation/src/main.ts', '--nightly', `--minutes=${minutes}`);
+}
+
+function nx(title, targets, command = ['run-many']) {
+  return check(title, 'nx', [
+    ...command,
+    `--targets=${targets.join()}`,
+    '--output-style=static',
+    '--nxBail=false',
+  ]);
 }
 
 /** A step whose failure counts as one failed test. */
-async function check(title, program, args, options) {
-  let said = '';
-  const hear = (text) => (said = (said + text).slice(-checkCharsShown));
-  if (!(await step(title, program, args, { hear, ...options }))) fail(`${title}\n${said}`);
+async function check(title, program, args) {
+  if (!(await step(title, program, args))) fail(`${title}: see above`);
 }
 
 /** Runs a program by its path, or one of node_modules/.bin, and returns whether it succeeded. */
-async function step(title, program, args, options) {
-  const startedAt = Date.now();
-  console.log(`\n== ${title}`);
-  const status = await exitOf(resolve(root, 'node_modules/.bin', program), args, options);
-  const seconds = Math.round((Date.now() - startedAt) / 1000);
-  console.log(`== ${title}: ${status === 0 ? 'good' : 'FAILED'} after ${seconds} s`);
-  return status === 0;
+async function step(title, program, args, env) {
+  const startedAt = performance.now();
+  console.log(`${title}: started`);
+  const { code, output } = await exitOf(title, resolve(root, 'node_modules/.bin', program), args, env);
+  if (code !== 0) console.log(output);
+  console.log(
+    `${title}: ${code === 0 ? 'passed' : 'FAILED'} after ${durationText(performance.now() - startedAt)}`,
+  );
+  return code === 0;
 }
 
-/** In a process group of its own, so that all of it can be ended. `hear` gets what it prints, too. */
-function exitOf(program, args, { env, hear }) {
+/**
+ * Runs the program in a process group of its own, so that all of it can be ended. Returns the exit code and the end
+ * of the output. What the program writes to descriptor 3 is shown as its progress.
+ */
+function exitOf(title, program, args, env) {
   return new Promise((done) => {
     const child = spawn(program, args, {
       cwd: root,
       env: { ...process.env, ...env },
-      stdio: ['ignore', hear === undefined ? 'inherit' : 'pipe', 'inherit'],
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: true,
     });
-    child.stdout?.setEncoding('utf8').on('data', (chunk) => {
-      process.stdout.write(chunk);
-      hear(chunk);
-    });
+    let output = '';
+    let progress = 'still running';
+    const collect = (text) => (output = (output + text).slice(-outputCharsMax));
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', collect);
+    child.stdio[3].setEncoding('utf8').on('data', (text) => (progress = text.trim().split('\n').at(-1)));
     const endAll = () => {
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
@@ -150,39 +217,44 @@ function exitOf(program, args, { env, hear }) {
         // It has ended by itself.
       }
     };
+    const ticker = setInterval(
+      () => console.log(`${title}: ${progress}`),
+      budgetMinutes > 5 ? 180_000 : 45_000,
+    );
     const limit = setTimeout(() => {
-      console.log(`\n== still running after ${stepMinutesMax} minutes: ended`);
+      collect(`\nThe step was ended, because it still ran after ${stepMinutesMax} minutes.`);
       endAll();
     }, stepMinutesMax * 60_000);
     process.prependListener('exit', endAll);
+    // After an error, 'close' follows, too.
+    child.on('error', (error) => collect(error.message));
     child.on('close', (code) => {
+      clearInterval(ticker);
       clearTimeout(limit);
       process.off('exit', endAll);
-      done(code);
-    });
-    child.on('error', (error) => {
-      console.log(`== ${program}: ${error.message}`);
-      clearTimeout(limit);
-      done(1);
+      done({ code, output });
     });
   });
 }
 
-async function runVitest(title, args, options = {}) {
+async function runVitest(title, args, env) {
   const file = join(scratch, `${title}.json`);
+  const reporters = ['minimal', 'json', './tools/test-progress.mjs'].map((name) => `--reporter=${name}`);
   const isGood = await step(
     title,
     'vitest',
-    ['run', ...args, '--reporter=default', '--reporter=json', `--outputFile.json=${file}`],
-    options,
+    ['run', ...args, ...reporters, `--outputFile.json=${file}`],
+    env,
   );
   const summary = readSummary(file);
   total.passed += summary.numPassedTests;
+  for (const { name, startTime, endTime } of summary.testResults)
+    files.push({ name: relative(root, name), ms: endTime - startTime });
   const skipped = skippedIn(summary);
   total.skipped += skipped.length;
-  // Only the system tests may lack a program, and only outside of CI.
+  // Only the later rings may lack a program, and only outside of CI.
   for (const test of skipped)
-    if (ring === 'system' && process.env.CI !== 'true') console.log(`SKIPPED ${test}`);
+    if (ring !== 'main' && process.env.CI !== 'true') console.log(`SKIPPED ${test}`);
     else fail(`${test}\nThe test was skipped, which is not allowed here.`);
   const failed = failuresOf(summary);
   for (const failure of failed) fail(failure);

@@ -12,7 +12,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 75
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix: { node: [20, 24] }
@@ -28,6 +28,7 @@ jobs:
         with: { micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm ci && npm test
+      - run: npm run check
       - run: npm run test:system
         # The corpus of other people's files is not part of the repository.
         env: { CORPUS_DIR: none }

@@ -8,7 +8,7 @@
  * The decision remembers nothing, so no change can be forgotten: each flush reads the alerts, the silences and the log
  * again. It never decides to send. In any doubt, the pipeline runs.
  *
- * Invariant: a skipped flush has the same events and metrics as a full one (`idle-flush.property.test.ts`). Only a
+ * Invariant: a skipped flush has the same events and metrics as a full one (`idle-flush.property.slow.test.ts`). Only a
  * tenant with many groups leaves out the events that repeat those of the flush before.
  *
  * Why: docs/adr/0129-replicas-do-less-when-they-send-nothing.md, docs/adr/0140-idle-flushes-leave-no-records.md

@@ -105,7 +105,7 @@ const EXAMPLES: readonly Outage[] = [
   { ...plain, count: 5, repeats: 1000, isCommon: true },
 ];
 const outages: fc.Arbitrary<Outage> = fc.record({
-  // Large groups take long, so `npm test` leaves them to the examples above.
+  // Large groups take long, so only the nightly ring draws them. The examples above have some.
   count: fc
     .integer({ min: 0, max: 100 })
     .map((step) => Math.round((IS_THOROUGH ? 50_000 : 200) ** (step / 100))),

@@ -11,8 +11,7 @@ import type { VirtualReplica } from './testing/virtual-replica.ts';
 import { VirtualWorld } from './testing/virtual-world.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
-/** Run more with CHAOS_SEEDS=300. */
-const SEEDS = Number(process.env['CHAOS_SEEDS'] ?? 15);
+const SEEDS = process.env['EXAMPLES'] === 'new' ? 300 : 15;
 const STEPS = 25;
 const HEALING_MS = 200_000;
 
