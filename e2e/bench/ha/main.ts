@@ -5,14 +5,16 @@
  * clusters of ours, all sides of one scenario at the same time, so that a busy machine is busy for all.
  *
  *     npm run bench:ha -- --scenario kill --replicas 3 --only tocsin
+ *
+ * `--peer-timeout SECONDS` sets `--cluster.peer-timeout` of all clusters. The default is Alertmanager's, 15.
  */
 import { parseArgs } from 'node:util';
 import { Stage } from '../../support/processes.ts';
 import { HaCluster, SIDES, type Side } from './ha-cluster.ts';
 import { haScenarios, sidesOf, usualShape, type Figure, type HaScenario } from './scenarios.ts';
 
-/** Limit for one scenario with one size; the slowest needs four minutes. */
-const LIMIT_MS = 8 * 60_000;
+/** Limit for one scenario with one size. */
+const LIMIT_MS = 15 * 60_000;
 
 const TITLES: Readonly<Record<Side, string>> = {
   real: 'real',
@@ -31,8 +33,12 @@ const { values } = parseArgs({
     scenario: { type: 'string', multiple: true },
     replicas: { type: 'string', multiple: true },
     only: { type: 'string', multiple: true },
+    'peer-timeout': { type: 'string', default: '15' },
   },
 });
+const peerTimeoutMs = Number(values['peer-timeout']) * 1000;
+if (!(peerTimeoutMs > 0))
+  throw new Error(`--peer-timeout ${values['peer-timeout']}: expected seconds, greater than 0`);
 
 /** Throws an error that names what there is when something else was asked for. */
 function chosen<T extends string>(
@@ -60,7 +66,9 @@ async function runSide(scenario: HaScenario, side: Side, replicas: number): Prom
       );
     });
     const run = async (): Promise<readonly Figure[]> =>
-      scenario.run(await HaCluster.start(stage, side, { ...usualShape, ...scenario.shape, replicas }));
+      scenario.run(
+        await HaCluster.start(stage, side, { ...usualShape, ...scenario.shape, replicas, peerTimeoutMs }),
+      );
     return await Promise.race([run(), late]);
   } finally {
     clearTimeout(limit);

@@ -24,13 +24,12 @@ export interface HaScenario {
   run(cluster: HaCluster): Promise<readonly Figure[]>;
 }
 
-export const usualShape: Omit<Shape, 'replicas'> = {
+export const usualShape: Omit<Shape, 'replicas' | 'peerTimeoutMs'> = {
   groups: 80,
   waitMs: 1_000,
   intervalMs: 8_000,
-  peerTimeoutMs: 1_500,
 };
-const defaultTiming = { waitMs: 30_000, intervalMs: 300_000, peerTimeoutMs: 15_000 };
+const defaultTiming = { waitMs: 30_000, intervalMs: 300_000 };
 
 const CHANGES = 4;
 const SLOW_MS = 5_000;
@@ -380,7 +379,7 @@ const DEAD_WAIT_MS = 5_000;
 const deadFirst: HaScenario = {
   name: 'dead-first',
   replicas: [3],
-  shape: { groups: 20, peerTimeoutMs: defaultTiming.peerTimeoutMs, waitMs: DEAD_WAIT_MS },
+  shape: { groups: 20, waitMs: DEAD_WAIT_MS },
   isAboutReceivers: false,
   run: async (cluster) => {
     const dueMs = Date.now() + DEAD_WAIT_MS;
