@@ -177,7 +177,6 @@ async function main(): Promise<void> {
       isPendingIgnoredForNoDataAndError: values.ignorePending,
       outageToleranceMs: values.outageTolerance,
       historyRetentionMs: values.historyRetention,
-      sourceOutageShare: values.sourceOutageShare,
       sourceOutageHoldMs: values.sourceOutageHold,
       queueCapacity: values.queueCapacity,
       alertmanagersChoice: values.alertmanagersChoice,

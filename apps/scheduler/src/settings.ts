@@ -290,19 +290,11 @@ const own = {
     default: '1h',
     doc: 'If all schedulers were down, the for of an alert continues afterwards, unless they were down for longer than this.',
   },
-  sourceOutageShare: {
-    type: 'float',
-    flag: 'rules.source-outage-share',
-    default: 0.5,
-    min: 0,
-    max: 1,
-    doc: 'If a data source does not answer, or loses more than this share of its series at once, alerts of its rules keep firing. They get the annotation source_outage, and the alert DataSourceOutage reports the outage. Alerts that end because a problem was fixed are not affected. 0: off.',
-  },
   sourceOutageHold: {
     type: 'duration',
     flag: 'rules.source-outage-hold',
     default: '15m',
-    doc: 'How long alerts keep firing if their data source answers, but has lost its series. If it does not answer, they keep firing until it does. In both cases, they inhibit other alerts only for this long.',
+    doc: 'How long alerts keep firing if their data source answers, but has lost all its series. If it does not answer, they keep firing until it does. In both cases, they get the annotation source_outage and inhibit other alerts only for this long, and the alert DataSourceOutage reports the outage. 0: hold no alerts, and send no alerts about data sources.',
   },
   queueCapacity: {
     type: 'int',

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { SETTLE_MS, unwatched, watchSource } from './source-watch.ts';
 import type { OutageChange, SourceSize, SourceWatch } from './source-watch.ts';
 
-const limits = { share: 0.5, holdMs: 900_000 };
+const HOLD_MS = 900_000;
 
 interface Look {
   readonly size: SourceSize;
@@ -12,7 +12,7 @@ interface Look {
 const looks = (sizes: fc.Arbitrary<SourceSize>): fc.Arbitrary<readonly Look[]> =>
   fc.array(fc.record({ size: sizes, afterMs: fc.integer({ min: 1, max: 120_000 }) }), { maxLength: 60 });
 
-const anySize = fc.oneof(fc.constant<SourceSize>('away'), fc.integer({ min: 0, max: 1_000 }));
+const anySize = fc.oneof(fc.constantFrom<SourceSize>('away', 0), fc.integer({ min: 0, max: 1_000 }));
 
 function play(
   given: readonly Look[],
@@ -28,26 +28,16 @@ function play(
   let now = 0;
   for (const { afterMs, size } of given) {
     now += afterMs;
-    const { change, watch: after } = watchSource(watch, size, now, limits);
+    const { change, watch: after } = watchSource(watch, size, now, HOLD_MS);
     see({ before: watch, after, change, size, now });
     watch = after;
   }
 }
 
 describe('the watch on the series of a data source', () => {
-  it('reports an outage only if more than the given share was lost since the previous check', () => {
+  it('reports no outage while the source has any series', () => {
     fc.assert(
-      fc.property(looks(anySize), (given) =>
-        play(given, ({ before, change, size }) => {
-          if (change === 'began' && size !== 'away') expect(size).toBeLessThan((before.known ?? 0) / 2);
-        }),
-      ),
-    );
-  });
-
-  it('reports no outage while the source keeps its series, whatever its alerts do', () => {
-    fc.assert(
-      fc.property(looks(fc.integer({ min: 500, max: 1_000 })), (given) =>
+      fc.property(looks(fc.integer({ min: 1, max: 1_000 })), (given) =>
         play(given, ({ after }) => expect(after.outage).toBeUndefined()),
       ),
     );
@@ -55,13 +45,13 @@ describe('the watch on the series of a data source', () => {
 
   it('holds alerts of a source that answers no longer than allowed, and not again for the same loss', () => {
     fc.assert(
-      fc.property(looks(anySize), fc.integer({ min: 0, max: 400 }), (given, rest) => {
+      fc.property(looks(anySize), (given) => {
         let answeringSince: number | undefined;
         play([{ size: 1_000, afterMs: 1 }, ...given], ({ after, now, size }) => {
           if (size === 'away' || after.outage === undefined) answeringSince = undefined;
-          else expect(now - (answeringSince ??= now)).toBeLessThan(limits.holdMs);
+          else expect(now - (answeringSince ??= now)).toBeLessThan(HOLD_MS);
         });
-        const lasting = Array.from({ length: 100 }, () => ({ size: rest, afterMs: 60_000 }));
+        const lasting = Array.from({ length: 100 }, () => ({ size: 0, afterMs: 60_000 }));
         const changes: OutageChange[] = [];
         play([{ size: 1_000, afterMs: 1 }, ...lasting], ({ change }) => {
           if (change !== undefined) changes.push(change);

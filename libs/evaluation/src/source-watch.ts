@@ -1,10 +1,10 @@
 /**
  * @module evaluation/source-watch
  *
- * Detects when a data source has lost its series. Its rules would then see their alerts end, although nobody has
+ * Detects when a data source does not answer, or has lost all its series. Its rules would then see their alerts end, although nobody has
  * fixed anything. The decision is a pure function of the number of series before and now.
  *
- * If many alerts end at once but the source keeps its series, it is not an outage. A source that does not answer
+ * A loss of only some series is no outage, because it looks the same when targets leave on purpose. A source that does not answer
  * stays in its outage without a time limit, because only an answer can show that series were removed on purpose.
  */
 import type { WallMs } from '@tocsin/kernel';
@@ -28,16 +28,6 @@ export interface SourceOutage {
   readonly backSince?: WallMs;
 }
 
-interface OutageLimits {
-  /**
-   * An outage is a missing answer, or a loss of more than this share since the previous check. More than 0, at
-   * most 1.
-   */
-  readonly share: number;
-  /** If the source has answered with fewer series for this long, the loss is considered intended. */
-  readonly holdMs: number;
-}
-
 export type OutageChange = 'began' | 'back' | 'given-up';
 
 /** After the series are back, rates need this time to become meaningful again. */
@@ -55,17 +45,20 @@ export const isHeldAt = (
   holdMs: number,
 ): boolean => slot < Math.min(answeringSince + holdMs, backSince + SETTLE_MS);
 
-/** Processes a check at `now`, which must not be before the previous one. */
+/**
+ * Processes a check at `now`, which must not be before the previous one. If the source has answered without series for
+ * `holdMs`, the loss is considered intended.
+ */
 export function watchSource(
   { known, outage }: SourceWatch,
   size: SourceSize,
   now: WallMs,
-  { holdMs, share }: OutageLimits,
+  holdMs: number,
 ): { readonly watch: SourceWatch; readonly change?: OutageChange } {
   const since = outage?.since ?? now;
   const began = outage === undefined ? ({ change: 'began' } as const) : {};
   if (size === 'away') return { watch: { known, outage: { since, size } }, ...began };
-  const isLost = known !== undefined && size < known * (1 - share);
+  const isLost = size === 0 && (known ?? 0) > 0;
   if (outage === undefined && !isLost) return { watch: { known: size } };
   const next: SourceOutage = {
     since,

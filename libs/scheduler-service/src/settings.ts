@@ -57,13 +57,8 @@ export interface SchedulerSettings {
   /** How long state changes are kept; 0 switches the history off. */
   readonly historyRetentionMs: number;
   /**
-   * If a data source suddenly loses more than this share of its series, its alerts keep firing; 0 switches
-   * this off.
-   */
-  readonly sourceOutageShare: number;
-  /**
-   * Maximum duration for which alerts keep firing because of that, unless the data source does not answer. Held
-   * alerts also stop inhibiting others this long after the start of the outage.
+   * How long alerts keep firing if their data source answers, but has lost all its series. Held alerts also stop
+   * inhibiting others this long after the start of an outage. With 0, data sources are not watched at all.
    */
   readonly sourceOutageHoldMs: number;
   /** Maximum number of alerts that wait for one alertmanager. Beyond that, the oldest are dropped. */
@@ -107,7 +102,6 @@ export const schedulerDefaults: SchedulerSettings = {
   isPendingIgnoredForNoDataAndError: false,
   outageToleranceMs: 3_600_000,
   historyRetentionMs: 30 * 24 * 3_600_000,
-  sourceOutageShare: 0.5,
   sourceOutageHoldMs: 900_000,
   queueCapacity: 100_000,
   alertmanagersChoice: 'all',

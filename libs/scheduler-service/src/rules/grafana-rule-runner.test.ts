@@ -250,7 +250,7 @@ describe('a Grafana alert rule', () => {
       const { alertmanager, world } = worldWith({ ...cpu, for: '0s', noDataState });
       world.sources.set('count(up)', { labels: {}, value: '100' });
       world.sources.set('cpu', host('a', '99'));
-      await world.start({ sourceOutageShare: 0.5 });
+      await world.start({ sourceOutageHoldMs: 900_000 });
       await world.time.pass(2 * MINUTE);
       world.sources.set('count(up)');
       world.sources.set('cpu');
@@ -284,13 +284,13 @@ describe('a Grafana alert rule', () => {
     async (execErrState, labels, keepFiringFor) => {
       const { alertmanager, world } = worldWith({ ...cpu, for: '0s', execErrState, keepFiringFor });
       world.sources.set('cpu', { labels, value: '99' });
-      const first = await world.start({ sourceOutageShare: 0.5 });
+      const first = await world.start({ sourceOutageHoldMs: 900_000 });
       await world.time.pass(2 * MINUTE);
       stopSource(world);
       await world.time.pass(20 * MINUTE);
       await first.stop();
       const beforeRestart = alertmanager.alerts.length;
-      await world.start({ sourceOutageShare: 0.5 });
+      await world.start({ sourceOutageHoldMs: 900_000 });
       await world.time.pass(3 * MINUTE);
       expect(states(world).filter((change) => change.startsWith('Alerting'))).toEqual([]);
       const sent = alertmanager.alerts
@@ -313,7 +313,7 @@ describe('a Grafana alert rule', () => {
       { ...cpu, uid: 'other', title: 'Other', data },
     ]);
     world.sources.set('cpu', host('a', '99'));
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(MINUTE);
     world.sources.overrides.set('http://other/api/v1/query', () =>
       Promise.resolve({ status: 503, body: '' }),
@@ -329,7 +329,7 @@ describe('a Grafana alert rule', () => {
   ])('is not held during an outage if it %s', async (_why, rule) => {
     const { world } = worldWith({ ...cpu, for: '0s', execErrState: 'OK', ...rule });
     for (const expr of ['cpu', 'vector(99)']) world.sources.set(expr, { labels: {}, value: '99' });
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(MINUTE);
     stopSource(world);
     await world.time.pass(2 * MINUTE);
@@ -339,7 +339,7 @@ describe('a Grafana alert rule', () => {
   it('does not cause an alert about its data source while it is paused', async () => {
     const { alertmanager, world } = worldWith({ ...cpu, isPaused: true });
     stopSource(world);
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(3 * MINUTE);
     expect(alertmanager.alerts).toEqual([]);
   });
@@ -369,7 +369,7 @@ describe('a Grafana alert rule', () => {
   it('shows the health of its last evaluation, and records each change in the history', async () => {
     const { world } = worldWith({ ...cpu, for: '0s', noDataState: 'OK' });
     world.sources.set('cpu', host('a', '99'));
-    const scheduler = await world.start({ sourceOutageShare: 0 });
+    const scheduler = await world.start({ sourceOutageHoldMs: 0 });
     const health = async (): Promise<string | undefined> =>
       /"health":"(\w+)"/.exec((await get(scheduler, '/api/v1/rules')).text)?.[1];
     await world.time.pass(MINUTE);
@@ -417,10 +417,10 @@ describe('the pending period of Error and NoData', () => {
   it.each(troubles)('fires Datasource%s only after `for`, even across a restart', async (state, begin) => {
     const { alertmanager, world } = worldWith({ ...cpu, for: '5m' });
     begin(world);
-    const first = await world.start({ sourceOutageShare: 0 });
+    const first = await world.start({ sourceOutageHoldMs: 0 });
     await world.time.pass(3 * MINUTE);
     await first.stop();
-    const second = await world.start({ sourceOutageShare: 0 });
+    const second = await world.start({ sourceOutageHoldMs: 0 });
     await world.time.pass(2 * MINUTE);
     expect(alertmanager.alerts).toEqual([]);
     expect((await get(second, '/api/v1/rules')).text).toContain(`"state":"Pending (${state})"`);
@@ -436,7 +436,7 @@ describe('the pending period of Error and NoData', () => {
 
   it.each(troubles)('begins again if a good result interrupts %s', async (_state, begin) => {
     const { alertmanager, world } = worldWith({ ...cpu, for: '2m' });
-    await world.start({ sourceOutageShare: 0 });
+    await world.start({ sourceOutageHoldMs: 0 });
     for (let round = 0; round < 3; round++) {
       begin(world);
       await world.time.pass(2 * MINUTE);
@@ -450,7 +450,7 @@ describe('the pending period of Error and NoData', () => {
   it.each(troubles)('fires Datasource%s at once if it is switched off', async (state, begin) => {
     const { alertmanager, world } = worldWith({ ...cpu, for: '5m' });
     begin(world);
-    await world.start({ sourceOutageShare: 0, isPendingIgnoredForNoDataAndError: true });
+    await world.start({ sourceOutageHoldMs: 0, isPendingIgnoredForNoDataAndError: true });
     await world.time.pass(MINUTE);
     expect(received(alertmanager, world.time.wall())).toEqual([`Datasource${state}`]);
   });
@@ -458,7 +458,7 @@ describe('the pending period of Error and NoData', () => {
   it('still applies to errors that count as Alerting if it is switched off', async () => {
     const { world } = worldWith({ ...cpu, for: '5m', execErrState: 'Alerting' });
     refuse(world);
-    await world.start({ sourceOutageShare: 0, isPendingIgnoredForNoDataAndError: true });
+    await world.start({ sourceOutageHoldMs: 0, isPendingIgnoredForNoDataAndError: true });
     await world.time.pass(2 * MINUTE);
     expect(states(world)).toEqual(['Normal → Pending (Error)']);
   });
@@ -466,7 +466,7 @@ describe('the pending period of Error and NoData', () => {
   it('keeps an alert without labels firing until DatasourceError takes its place', async () => {
     const { alertmanager, world } = worldWith({ ...cpu, for: '2m' });
     world.sources.set('cpu', { labels: {}, value: '99' });
-    await world.start({ sourceOutageShare: 0 });
+    await world.start({ sourceOutageHoldMs: 0 });
     await world.time.pass(3 * MINUTE);
     refuse(world);
     await world.time.pass(2 * MINUTE);
@@ -483,7 +483,7 @@ describe('the pending period of Error and NoData', () => {
   it('does not delay DataSourceOutage', async () => {
     const { alertmanager, world } = worldWith({ ...cpu, for: '10m' });
     world.sources.set('cpu', host('a', '5'));
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(2 * MINUTE);
     world.sources.overrides.set(url, () => Promise.resolve({ status: 503, body: '' }));
     await world.time.pass(8 * MINUTE);
@@ -611,7 +611,7 @@ describe('a whole rule, from the answers of its data source to its alerts', () =
       const request = decodeURIComponent(`${url} ${typeof body === 'string' ? body : decodeUtf8(body)}`);
       return Promise.resolve({ status: 200, headers: {}, body: encodeUtf8(ok(answer(request)).body) });
     };
-    await world.start({ sourceOutageShare: 0 });
+    await world.start({ sourceOutageHoldMs: 0 });
     await world.time.pass(MINUTE);
     return alertmanager.alerts.map((alert) => ({
       ...Object.fromEntries(Object.entries(labelsOf(alert)).filter(([name]) => !OWN_LABELS.test(name))),

@@ -109,7 +109,7 @@ describe('a Prometheus group', () => {
     const { underWayMax, world } = worldWithSlowSource(1_000);
     const exprs = Array.from({ length: 20 }, (_, index) => `m${index}`);
     world.setRules(ruleFile('a.yml', 'slow', [{ ...groupOf('g', exprs), ...more }]));
-    const { meter } = await world.start({ sourceOutageShare: 0 });
+    const { meter } = await world.start({ sourceOutageHoldMs: 0 });
     await world.time.pass(4 * INTERVAL_MS);
     expect(underWayMax()).toBe(expected);
     expect(meter.value('prometheus_rule_group_iterations_missed_total', { rule_group: 'a.yml;g' })).toBe(0);
@@ -127,7 +127,7 @@ describe('a Prometheus group', () => {
       ruleFile('slow.yml', 'slow', groups),
       ruleFile('main.yml', 'main', [groupOf('g', ['up'])]),
     );
-    const { meter } = await world.start({ sourceOutageShare: 0, queryTimeoutMs: 10_001 });
+    const { meter } = await world.start({ sourceOutageHoldMs: 0, queryTimeoutMs: 10_001 });
     await world.time.pass(6 * INTERVAL_MS);
     expect(asked(world, 'up')).toHaveLength(6);
     const iterations = (what: string, group: string): number =>

@@ -25,7 +25,7 @@ async function firing(): Promise<Stage> {
   const alertmanager = world.alertmanager('am');
   world.sources.set('count(up)', ups(100));
   for (const name of ['Disk', 'Load']) world.sources.set(`${name} > 0`, { labels: { host: 'a' } });
-  const scheduler = await world.start({ sourceOutageShare: 0.5 });
+  const scheduler = await world.start({ sourceOutageHoldMs: 900_000 });
   let received = 0;
   const news = (): readonly string[] => {
     const ends = new Map(
@@ -203,7 +203,7 @@ describe('a data source that stays down', () => {
     const world = new World([{ name: 'g', rules: [rule('Disk')] }]);
     const alertmanager = world.alertmanager('am');
     stop(world);
-    await world.start({ sourceOutageShare: 0.5, isEvaluating: false });
+    await world.start({ sourceOutageHoldMs: 900_000, isEvaluating: false });
     await world.time.pass(3 * MINUTE);
     expect(alertmanager.alerts).toEqual([]);
   });
@@ -214,7 +214,7 @@ describe('a data source that stays down', () => {
     for (const name of ['Disk', 'Load']) world.sources.set(`${name} > 0`, { labels: {} });
     const shared = new SharedWorld(world, ['a', 'b'], 1, { isStoreShared: false });
     onTestFinished(() => shared.endAll());
-    shared.settings = { sourceOutageShare: 0.5, sourceOutageHoldMs: 2 * MINUTE };
+    shared.settings = { sourceOutageHoldMs: 2 * MINUTE };
     await shared.startAll();
     await world.time.pass(2 * MINUTE);
     stop(world);
@@ -251,7 +251,7 @@ describe('a data source that stays down', () => {
       const world = new World([{ name: 'g', rules: [rule('Disk')] }]);
       const alertmanager = world.alertmanager('am');
       forbidProbe(world);
-      await world.start({ sourceOutageShare: 0.5 });
+      await world.start({ sourceOutageHoldMs: 900_000 });
       await world.time.pass(10 * MINUTE);
       expect(alertmanager.alerts).toEqual([]);
       stop(world);
@@ -267,7 +267,7 @@ describe('a scheduler that restarts', () => {
     await scheduler.stop();
     loseAll(world);
     await world.time.pass(MINUTE);
-    const again = await world.start({ sourceOutageShare: 0.5 });
+    const again = await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(5 * MINUTE);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
     expect(again.meter.value('tocsin_scheduler_restored_instances')).toBe(2);
@@ -275,13 +275,13 @@ describe('a scheduler that restarts', () => {
 
   it('continues an outage, and resolves alerts at the same time as other schedulers', async () => {
     const { news, scheduler, world } = await firing();
-    const other = await world.start({ sourceOutageShare: 0.5 });
+    const other = await world.start({ sourceOutageHoldMs: 900_000 });
     loseAll(world);
     await world.time.pass(3 * MINUTE);
     world.sources.set('count(up)', ups(100));
     await world.time.pass(30_000);
     await scheduler.stop();
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     news();
     await world.time.pass(MINUTE);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
@@ -295,7 +295,7 @@ describe('a scheduler that restarts', () => {
     await scheduler.stop();
     for (const [key, row] of world.store.rows)
       if (row.key.startsWith('sources/')) world.store.rows.set(key, { ...row, bytes: new Uint8Array([1]) });
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(2 * MINUTE);
     expect(news()).toEqual(['Disk firing', 'Load firing']);
   });
@@ -310,7 +310,7 @@ describe('a scheduler that restarts', () => {
     };
     world.sources.set('count(shards)', ups(2));
     for (const name of ['Disk', 'Load']) world.sources.set(`${name} > 0`);
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(MINUTE);
     expect(news()).toEqual(['Disk resolved', 'Load resolved']);
   });
@@ -320,7 +320,7 @@ describe('a scheduler that restarts', () => {
     await scheduler.stop();
     loseAll(world);
     await world.time.pass(20 * MINUTE);
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(MINUTE);
     expect(news()).toEqual(['Disk resolved', 'Load resolved']);
   });
@@ -331,7 +331,7 @@ it.each([0, 45, 50])(
   async (seconds) => {
     const { alertmanager, world } = await firing();
     await world.time.pass(7_000);
-    await world.start({ sourceOutageShare: 0.5 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     loseAll(world);
     await world.time.pass(2 * MINUTE + seconds * 1000);
     world.sources.set('count(up)', ups(100));
@@ -368,6 +368,14 @@ it('all alerts are resolved at once after a mass recovery, because the data sour
   for (const expr of ['Disk > 0', 'Load > 0']) world.sources.set(expr);
   await world.time.pass(MINUTE);
   expect(news()).toEqual(['Disk resolved', 'Load resolved']);
+});
+
+it('reports no outage if all targets but one leave the discovery, and resolves their alerts', async () => {
+  const { news, world } = await firing();
+  world.sources.set('count(up)', ups(1));
+  world.sources.set('Disk > 0');
+  await world.time.pass(2 * MINUTE);
+  expect(news()).toEqual(['Disk resolved', 'Load firing']);
 });
 
 it('a data source without countable series resolves no alerts either if it does not answer', async () => {

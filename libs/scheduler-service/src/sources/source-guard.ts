@@ -107,7 +107,7 @@ export class SourceGuards implements SourceGuard {
    * `rows` that schedulers have stored about their data sources.
    */
   watch(sources: Iterable<LoadedSource>, rows: readonly StoredInstance[] = []): void {
-    if (this.#deps.settings.sourceOutageShare === 0) return;
+    if (this.#deps.settings.sourceOutageHoldMs === 0) return;
     const before = this.#watched;
     const watched = new Map<string, WatchedSource>();
     for (const source of sources) {
@@ -245,10 +245,12 @@ class WatchedSource {
     const { settings } = this.#deps;
     const now = this.#now;
     // Rounded, so that all schedulers use the same time and agree on when an outage ends.
-    const { change, watch } = watchSource(before, size, now - (now % CHECK_INTERVAL_MS), {
-      share: settings.sourceOutageShare,
-      holdMs: settings.sourceOutageHoldMs,
-    });
+    const { change, watch } = watchSource(
+      before,
+      size,
+      now - (now % CHECK_INTERVAL_MS),
+      settings.sourceOutageHoldMs,
+    );
     if (change !== undefined) this.#changed(change, before, size);
     this.#lastCheckAt = now;
     this.#watch = watch;
@@ -343,7 +345,7 @@ class WatchedSource {
 
   #alert({ backSince, since, size }: SourceOutage, resolvedAt: WallMs | undefined): readonly OutgoingAlert[] {
     const { settings } = this.#deps;
-    const left = size === 'away' ? 'does not answer' : `has ${size} of ${this.#watch.known} series left`;
+    const left = size === 'away' ? 'does not answer' : 'has lost all its series';
     const held = this.#heldRules.size;
     const howLong =
       size === 'away'

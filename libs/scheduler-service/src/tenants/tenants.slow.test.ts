@@ -324,7 +324,7 @@ describe('a scheduler with tenants', () => {
       },
     };
     world.sources.set('count(up)', { labels: {}, value: '7' });
-    const { meter } = await world.start({ sourceOutageShare: 0.5 }, { http });
+    const { meter } = await world.start({ sourceOutageHoldMs: 900_000 }, { http });
     const series = (): unknown =>
       ['red', 'blue', 'green'].map((tenant) =>
         meter.value('tocsin_scheduler_source_series', { datasource: `${tenant}/main` }),

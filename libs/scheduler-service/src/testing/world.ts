@@ -397,7 +397,7 @@ export class World {
   ): SchedulerParts & { readonly meter: RecordedMeter } {
     return {
       // Off by default, because most tests count the queries.
-      settings: { ...schedulerDefaults, sourceOutageShare: 0, ...settings },
+      settings: { ...schedulerDefaults, sourceOutageHoldMs: 0, ...settings },
       clock: this.time,
       timers: this.time,
       random: countingRandom(),
