@@ -66,6 +66,7 @@ import { rulesHashOf, shownStatus, type SchedulerStatus } from './scheduler-stat
 import { writableSources } from './sources/write-rights.ts';
 import type { SchedulerSettings } from './settings.ts';
 import { SourceGuards, type ShareProbe } from './sources/source-guard.ts';
+import type { HttpDeps } from './sources/source-http.ts';
 import { withinLimits, type RuleLimits } from './tenants/tenant-limits.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
 
@@ -76,6 +77,7 @@ export interface SchedulerParts extends Seams {
   readonly events: EventSink;
   /** Connects to data sources. */
   readonly http: OutboundHttp;
+  readonly acquireConnection?: NonNullable<HttpDeps['acquireConnection']>;
   /** Whether to ask the data sources which metrics exist when rules are loaded, and to warn about missing ones. */
   readonly isCheckingMetrics?: boolean;
   readonly sql: OutboundSql;

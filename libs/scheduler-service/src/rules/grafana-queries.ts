@@ -6,6 +6,7 @@ import { AppError, backOffMs, delay, messageOf } from '@tocsin/kernel';
 import type { Random, Timers, WallMs } from '@tocsin/kernel';
 import { failureOf } from '@tocsin/evaluation';
 import type { Answer, GrafanaQuery } from '@tocsin/evaluation';
+import type { SourceGuard } from '../sources/source-guard.ts';
 import type { LoadedSource } from './rule-set.ts';
 
 export interface Attempts {
@@ -20,6 +21,7 @@ export interface Attempts {
 interface GrafanaQueriesDeps {
   readonly timers: Timers;
   readonly random: Random;
+  readonly guard: SourceGuard;
   /** By UID. */
   readonly sources: ReadonlyMap<string, LoadedSource>;
   readonly attempts: Attempts;
@@ -55,7 +57,7 @@ async function answer(
   query: GrafanaQuery,
   at: WallMs,
   traceparent: string,
-  { sources, timeoutMs }: GrafanaQueriesDeps,
+  { guard, sources, timeoutMs }: GrafanaQueriesDeps,
 ): Promise<Answer> {
   const { dataSourceUid, refId } = query;
   const source = sources.get(dataSourceUid);
@@ -64,7 +66,11 @@ async function answer(
     return failureOf(refId, dataSourceUid, error);
   }
   try {
-    const options = { timeoutMs: source.config.timeoutMs || timeoutMs, traceparent };
+    const options = {
+      timeoutMs: source.config.timeoutMs || timeoutMs,
+      traceparent,
+      turn: guard.turnOf(source, at),
+    };
     return await source.query.query(query, at, options);
   } catch (cause) {
     const error = cause instanceof AppError ? cause : new AppError('internal', messageOf(cause));

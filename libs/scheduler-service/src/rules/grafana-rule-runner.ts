@@ -255,7 +255,7 @@ export class GrafanaRuleRunner implements RuleRunner {
   }
 
   async #query(slot: WallMs, { traceparent }: Span): Promise<readonly ConditionResult[]> {
-    const { random, settings, timers } = this.#deps;
+    const { guard, random, settings, timers } = this.#deps;
     const answers = await answerQueries(
       this.#pipeline.sources,
       slot,
@@ -264,6 +264,7 @@ export class GrafanaRuleRunner implements RuleRunner {
       {
         timers,
         random,
+        guard,
         sources: this.#sources,
         attempts: settings.attempts,
         timeoutMs: settings.queryTimeoutMs,

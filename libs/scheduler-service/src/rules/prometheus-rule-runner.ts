@@ -322,7 +322,8 @@ export class PrometheusRuleRunner implements RuleRunner {
     const { config, query } = this.#source;
     const timeoutMs = config.timeoutMs || this.#deps.settings.queryTimeoutMs;
     const { queryOffsetMs, request } = this.#group;
-    return query.instant(expr, slot - queryOffsetMs, { timeoutMs, traceparent, request });
+    const turn = this.#deps.guard.turnOf(this.#source, slot);
+    return query.instant(expr, slot - queryOffsetMs, { timeoutMs, traceparent, request, turn });
   }
 
   /** Expands the templates again until all their queries are answered. */

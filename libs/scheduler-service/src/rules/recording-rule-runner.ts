@@ -78,7 +78,8 @@ export class RecordingRuleRunner implements RuleRunner {
     const { write } = target.query;
     return this.#log.watch(async ({ traceparent }) => {
       const timeoutMs = target.config.timeoutMs || this.#deps.settings.queryTimeoutMs;
-      const samples = await find(slot, { timeoutMs, traceparent });
+      const options = { timeoutMs, traceparent, turn: this.#deps.guard.turnOf(target, slot) };
+      const samples = await find(slot, options);
       const found = new Map(samples.map(({ labels }) => [labels.fingerprint, labels]));
       if (found.size < samples.length)
         throw AppError.invalid('vector contains metrics with the same labelset after applying rule labels');
@@ -86,7 +87,7 @@ export class RecordingRuleRunner implements RuleRunner {
         found.has(fingerprint) ? [] : [{ labels, value: 'stale' }],
       );
       if (this.#log.isStopped) return samples.length;
-      await write([...samples, ...ended], timeOf(slot), { timeoutMs, traceparent });
+      await write([...samples, ...ended], timeOf(slot), options);
       this.#written = found;
       return samples.length;
     });

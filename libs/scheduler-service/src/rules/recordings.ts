@@ -40,7 +40,7 @@ export function grafanaRecording(
   rule: GrafanaRecordingRule,
   { folder, name }: GrafanaGroup,
   sources: ReadonlyMap<string, LoadedSource>,
-  { random, settings, timers }: RunnerDeps,
+  { guard, random, settings, timers }: RunnerDeps,
 ): Recording {
   const pipeline = new Pipeline(rule.data, rule.from);
   const ruleLabels = rule.labels.filter((label) => !label.startsWith('__'));
@@ -49,7 +49,7 @@ export function grafanaRecording(
     target: sources.get(targetUidOf(rule)),
     timeOf: (slot) => slot,
     async samples(slot, { timeoutMs, traceparent }) {
-      const deps = { timers, random, sources, attempts: settings.attempts, timeoutMs };
+      const deps = { timers, random, guard, sources, attempts: settings.attempts, timeoutMs };
       const answers = await answerQueries(pipeline.sources, slot, traceparent, () => false, deps);
       const result = pipeline.run(answers, slot, new Set()).get(rule.from);
       if (result === undefined) return [];

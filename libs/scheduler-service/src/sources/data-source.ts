@@ -6,9 +6,21 @@ import type { WallMs } from '@tocsin/kernel';
 import type { GrafanaQuery, GroupRequest, Sample, Value } from '@tocsin/evaluation';
 import type { WrittenSample } from './remote-write.ts';
 
+/** The place of a rule among the queries that wait for a slot. */
+export interface QueryTurn {
+  /** The time of the evaluation. The earliest goes first. */
+  readonly dueAt: WallMs;
+  /** Called when a request has ended. */
+  readonly onDone: (waitedMs: number, isAnswered: boolean) => void;
+}
+
 export interface QueryOptions {
-  /** In milliseconds. After that, the query rejects with AppError `deadline`. */
+  /** In milliseconds, from the start of the request. After that, the query rejects with AppError `deadline`. */
   readonly timeoutMs: number;
+  /** With this, the query waits for a slot as long as the server answers others. Without, it waits for `timeoutMs`. */
+  readonly turn?: QueryTurn | undefined;
+  /** A probe does not count for `max_concurrent`. */
+  readonly isProbe?: boolean;
   /** W3C trace context of the evaluation. */
   readonly traceparent: string;
   /** Parameters and headers of the rule group. Only data sources with an HTTP API use them. */

@@ -28,6 +28,8 @@ import { outgoingAlert } from '../outgoing-alert.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
+import { BehindAlert } from './behind-alert.ts';
+import type { QueryTurn } from './data-source.ts';
 
 export interface SourceGuard {
   /**
@@ -41,6 +43,8 @@ export interface SourceGuard {
   ): Promise<LabelSet | undefined>;
   /** Call this after each query of a rule. A query that the data source has rejected counts as answered. */
   onQuery(source: LoadedSource, isAnswered: boolean): void;
+  /** Returns `QueryOptions.turn` for the requests of an evaluation at `slot`. */
+  turnOf(source: LoadedSource, slot: WallMs): QueryTurn | undefined;
 }
 
 /**
@@ -58,6 +62,7 @@ export const canBeHeld = (
 export const noGuard: SourceGuard = {
   outageAnnotation: () => Promise.resolve(undefined),
   onQuery: () => undefined,
+  turnOf: () => undefined,
 };
 
 /** Whether the data source failed, and not the query. */
@@ -135,6 +140,13 @@ export class SourceGuards implements SourceGuard {
     this.#watched.get(config.name)?.onQuery(isAnswered);
   }
 
+  turnOf({ config }: LoadedSource, slot: WallMs): QueryTurn {
+    return {
+      dueAt: slot,
+      onDone: (waitedMs, isAnswered) => this.#watched.get(config.name)?.onRequest(waitedMs, isAnswered),
+    };
+  }
+
   /** The alerts about outages that a new alertmanager must get. */
   currentAlerts(): readonly OutgoingAlert[] {
     return [...this.#watched.values()].flatMap((each) => each.currentAlerts());
@@ -148,6 +160,7 @@ export class SourceGuards implements SourceGuard {
 class WatchedSource {
   #source: LoadedSource;
   readonly #deps: GuardDeps;
+  readonly #behind: BehindAlert;
   #watch: SourceWatch;
   #heldRules = new Set<RuleKey>();
   #lastCheckAt: WallMs = 0;
@@ -159,6 +172,7 @@ class WatchedSource {
   /** Since when all queries of rules were answered, but no probe. */
   #onlyRulesAnsweredSince: WallMs | undefined;
   #isProbeBroken = false;
+  #answeredRequests = 0;
   /** When the alert about the outage was last sent. Undefined if it is not firing. */
   #alertSentAt: WallMs | undefined;
   #cancel: Cancel = () => undefined;
@@ -167,6 +181,7 @@ class WatchedSource {
   constructor(source: LoadedSource, rows: readonly StoredInstance[], deps: GuardDeps) {
     this.#source = source;
     this.#deps = deps;
+    this.#behind = new BehindAlert(this.#name, deps);
     const row = rows.find(({ id }) => id === this.#id);
     this.#watch = (row && watchOf(row.bytes)) ?? unwatched;
     this.#scheduleCheck();
@@ -185,6 +200,11 @@ class WatchedSource {
     // If the probe has worked before, its failure may mean that the answers lack series, so it counts for a while.
     const patienceMs = this.#hasProbeAnswered ? this.#deps.settings.sourceOutageHoldMs : 0;
     this.#isProbeBroken = since !== undefined && now - since >= patienceMs;
+  }
+
+  onRequest(waitedMs: number, isAnswered: boolean): void {
+    if (isAnswered) this.#answeredRequests++;
+    if (this.#watch.outage === undefined) this.#behind.onWait(waitedMs);
   }
 
   async outageAnnotation(rule: RuleKey, slot: WallMs): Promise<LabelSet | undefined> {
@@ -216,6 +236,7 @@ class WatchedSource {
 
   #scheduleCheck(): void {
     this.#cancel = this.#deps.timers.after(CHECK_INTERVAL_MS - (this.#now % CHECK_INTERVAL_MS), () => {
+      this.#behind.send();
       void this.#check(this.#deps.shareProbe).then(() => {
         if (!this.#isStopped) this.#scheduleCheck();
       });
@@ -275,10 +296,12 @@ class WatchedSource {
   }
 
   /** Returns undefined if the data source answers, but cannot return its size. */
-  async #size(share: ShareProbe | undefined): Promise<SourceSize | undefined> {
+  async #size(share: ShareProbe | undefined, isRepeated = false): Promise<SourceSize | undefined> {
     const { config, query } = this.#source;
     const timeoutMs = Math.min(CHECK_TIMEOUT_MS, config.timeoutMs || CHECK_TIMEOUT_MS);
-    const probe = (): Promise<SourceSize> => query.size(this.#now, { timeoutMs, traceparent: '' });
+    const probe = (): Promise<SourceSize> =>
+      query.size(this.#now, { timeoutMs, traceparent: '', isProbe: true });
+    const answeredBefore = this.#answeredRequests;
     try {
       const size = await (share?.(config, probe) ?? probe());
       this.#lastError = '';
@@ -287,7 +310,13 @@ class WatchedSource {
       this.#isProbeBroken = false;
       return size;
     } catch (cause) {
-      if (isOutage(cause) && !this.#isProbeBroken) return 'away';
+      // A busy scheduler may be too slow to read the answer, so one timeout alone begins no outage.
+      const isTimeout = cause instanceof AppError && cause.code === 'deadline';
+      const isOnlySlow = isTimeout && this.#answeredRequests > answeredBefore;
+      if (isOutage(cause) && !this.#isProbeBroken && !isOnlySlow) {
+        const isCertain = !isTimeout || isRepeated || this.#watch.outage !== undefined;
+        return isCertain ? 'away' : this.#size(undefined, true);
+      }
       const err = messageOf(cause);
       if (err !== this.#lastError)
         this.#deps.logger.warn(

@@ -10,7 +10,7 @@ import { JsonSettings } from '@tocsin/settings';
 import type { VariableLookup } from '@tocsin/settings';
 import { decodeUtf8 } from '@tocsin/wire';
 import type { QueryOptions } from './data-source.ts';
-import { Semaphore } from './semaphore.ts';
+import { Semaphore, type Release } from './semaphore.ts';
 import type { SettingValues } from './source-settings.ts';
 
 /** For data sources without links. */
@@ -138,6 +138,8 @@ export interface HttpDeps {
   readonly timers: Timers;
   /** Has the environment for proxies and AWS, and the files with secrets. */
   readonly variables: VariableLookup;
+  /** Waits for one of the connections to a server that tenants share. Rejects with AppError `deadline`. */
+  readonly acquireConnection?: (url: string, options: QueryOptions, what: string) => Promise<Release>;
 }
 
 const REASON_LENGTH = 200;
@@ -151,7 +153,7 @@ interface SourceRequest {
   readonly path: string;
   /** Sent in the URL, also with POST. */
   readonly query?: readonly (readonly [name: string, value: string])[];
-  /** Sent as a form with POST, and in the URL with GET. The function gets the remaining time. */
+  /** Sent as a form with POST, and in the URL with GET. The function gets the timeout. */
   readonly fields?: (timeoutMs: number) => readonly (readonly [name: string, value: string])[];
   /** The default is JSON. */
   readonly accept?: string;
@@ -179,7 +181,7 @@ export class SourceHttp {
     this.#headers = Object.fromEntries(values.headers);
     this.#sender = new HttpSender(httpConfigOf(values, deps.variables));
     this.#answerBytesMax = values.answerBytesMax;
-    this.#semaphore = new Semaphore(concurrentMax, deps.timers);
+    this.#semaphore = new Semaphore(concurrentMax, deps);
     this.#deps = deps;
   }
 
@@ -192,10 +194,12 @@ export class SourceHttp {
     options: QueryOptions,
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { clock, http, timers, variables } = this.#deps;
-    const deadline = clock.mono() + options.timeoutMs;
-    const release = await this.#semaphore.acquire(options.timeoutMs, this.what);
+    const timeoutMs = Math.round(options.timeoutMs);
+    const release = await this.#semaphore.acquire(options, this.what);
+    let releaseConnection: Release | undefined;
+    let isAnswered = false;
     try {
-      const timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
+      releaseConnection = await this.#deps.acquireConnection?.(this.#url, options, this.what);
       const isPost = method === 'POST';
       const all = [...(fields?.(timeoutMs) ?? []), ...(options.request?.params ?? [])];
       // In a URL, a plus sign for a space would be ambiguous in a signature.
@@ -225,6 +229,7 @@ export class SourceHttp {
       const context = { clock, http, readSecret, deadline: clock.mono() + timeoutMs };
       const sent = this.#sender.send(request, context);
       const answer = await withTimeout(timers, timeoutMs, this.what, sent);
+      isAnswered = answer.status < 500;
       // Such an answer may look like an empty result, which would resolve alerts.
       if (answer.lostBody !== undefined)
         throw new AppError(
@@ -243,7 +248,8 @@ export class SourceHttp {
       const code = cause.code === 'deadline' || cause.code === 'limit' ? cause.code : 'unavailable';
       throw new AppError(code, `${this.what}: ${cause.message}${advice}`, { cause });
     } finally {
-      release();
+      releaseConnection?.(isAnswered);
+      release(isAnswered);
     }
   }
 

@@ -15,7 +15,7 @@ export interface SourceDeps extends HttpDeps {
 /** Limits of a data source, for all types. */
 export interface SourceLimits {
   readonly name: string;
-  /** Maximum number of simultaneous queries. More have to wait, within their timeout. */
+  /** Maximum number of simultaneous queries. More have to wait. */
   readonly concurrentMax: number;
   /** Maximum number of samples, series or rows in an answer. With more, the query fails. */
   readonly samplesMax: number;

@@ -83,21 +83,22 @@ export function openSqlSource(
 ): DataSource {
   const what = `data source ${name}`;
   const server = serverOf(values, dialect);
-  const semaphore = new Semaphore(concurrentMax, timers);
+  const semaphore = new Semaphore(concurrentMax, { clock, timers });
   const read = async (statement: string, options: QueryOptions): Promise<readonly SqlColumn[]> => {
-    const deadline = clock.mono() + options.timeoutMs;
-    const release = await semaphore.acquire(options.timeoutMs, what);
+    const { timeoutMs } = options;
+    const release = await semaphore.acquire(options, what);
+    let isAnswered = true;
     try {
       requireReadingSql(statement, dialect.product);
-      const timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
       const limits = { timeoutMs, rowsMax: samplesMax, bytesMax: values.answerBytesMax, isIsolated };
       return await withTimeout(timers, timeoutMs, what, sql.read(server, statement, limits));
     } catch (cause) {
+      isAnswered = cause instanceof AppError && !cause.isRetryable;
       if (cause instanceof AppError && !cause.message.startsWith(what))
         throw new AppError(cause.code, `${what}: ${cause.message}`, { cause });
       throw cause;
     } finally {
-      release();
+      release(isAnswered);
     }
   };
   const query = async (

@@ -9,52 +9,50 @@
  * two get a third each, and so on, which always leaves some for a tenant that has none. A connection that becomes free
  * goes to the waiting tenant that holds fewest. Among equals, the order is round-robin.
  */
-import { AppError, type Clock, type OutboundHttp, type Timers } from '@tocsin/kernel';
+import type { Cancel } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
+import { SlotWaits, type Time } from '../sources/semaphore.ts';
+import type { HttpDeps } from '../sources/source-http.ts';
 
 /** The HTTP client opens this many connections to one server. */
 const CONNECTIONS_MAX = 128;
 
 export class FairQueries {
-  readonly #deps: { readonly http: OutboundHttp; readonly clock: Clock; readonly timers: Timers };
+  readonly #time: Time;
   readonly #servers = new Map<string, Server>();
 
-  constructor(deps: { readonly http: OutboundHttp; readonly clock: Clock; readonly timers: Timers }) {
-    this.#deps = deps;
+  constructor(time: Time) {
+    this.#time = time;
   }
 
-  of(tenant: Tenant): OutboundHttp {
-    return { send: (request) => this.#send(tenant, request) };
-  }
-
-  async #send(
-    tenant: Tenant,
-    request: Parameters<OutboundHttp['send']>[0],
-  ): ReturnType<OutboundHttp['send']> {
-    const { clock, http, timers } = this.#deps;
-    const origin = /^[^/]*\/\/(?:[^/?#]*@)?([^/?#]*)/.exec(request.url)?.[1] ?? '';
-    const server = this.#servers.get(origin) ?? new Server();
-    this.#servers.set(origin, server);
-    let { timeoutMs } = request;
-    if (!server.tryTake(tenant)) {
-      const deadline = clock.mono() + timeoutMs;
-      await server.waitForConnection(tenant, timeoutMs, timers);
-      timeoutMs = Math.max(1, Math.round(deadline - clock.mono()));
-    }
-    try {
-      return await http.send(timeoutMs === request.timeoutMs ? request : { ...request, timeoutMs });
-    } finally {
-      server.release(tenant);
-      if (server.isIdle) this.#servers.delete(origin);
-    }
+  of(tenant: Tenant): NonNullable<HttpDeps['acquireConnection']> {
+    return (url, options, what) => {
+      const origin = /^[^/]*\/\/(?:[^/?#]*@)?([^/?#]*)/.exec(url)?.[1] ?? '';
+      const server = this.#servers.get(origin) ?? new Server(new SlotWaits(this.#time));
+      this.#servers.set(origin, server);
+      const slots = {
+        tryTake: () => server.tryTake(tenant),
+        enqueue: (start: () => void) => server.enqueue(tenant, start),
+        free: () => {
+          server.release(tenant);
+          if (server.isIdle) this.#servers.delete(origin);
+        },
+      };
+      return server.waits.acquire(slots, options, what);
+    };
   }
 }
 
 class Server {
+  readonly waits: SlotWaits;
   #free = CONNECTIONS_MAX;
   readonly #held = new Map<Tenant, number>();
   /** The tenant that was served longest ago comes first. */
   readonly #waiting = new Map<Tenant, Set<() => void>>();
+
+  constructor(waits: SlotWaits) {
+    this.waits = waits;
+  }
 
   get isIdle(): boolean {
     return this.#held.size === 0;
@@ -68,22 +66,13 @@ class Server {
     return true;
   }
 
-  /** Resolves when the tenant has got a connection. Rejects with AppError `deadline`. */
-  waitForConnection(tenant: Tenant, waitMs: number, timers: Timers): Promise<void> {
+  enqueue(tenant: Tenant, start: () => void): Cancel {
     const queue = this.#waiting.get(tenant) ?? new Set();
-    this.#waiting.set(tenant, queue);
-    return new Promise((resolve, reject) => {
-      const start = (): void => {
-        cancel();
-        resolve();
-      };
-      const cancel = timers.after(waitMs, () => {
-        queue.delete(start);
-        if (queue.size === 0) this.#waiting.delete(tenant);
-        reject(new AppError('deadline', `no connection to the server became free within ${waitMs} ms`));
-      });
-      queue.add(start);
-    });
+    this.#waiting.set(tenant, queue.add(start));
+    return () => {
+      queue.delete(start);
+      if (queue.size === 0) this.#waiting.delete(tenant);
+    };
   }
 
   release(tenant: Tenant): void {

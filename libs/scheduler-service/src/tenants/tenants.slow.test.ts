@@ -319,7 +319,7 @@ describe('a scheduler with tenants', () => {
       async send(request) {
         const fails = String(request.body).includes('count') && ++probes === failing;
         await new Promise<void>((resume) => void world.time.after(10, resume));
-        if (fails) throw new AppError('deadline', 'too slow');
+        if (fails) throw new AppError('unavailable', 'too many queries');
         return world.sources.send(request);
       },
     };

@@ -134,7 +134,7 @@ class Tenants {
     this.default = await startScheduler({
       ...parts,
       meter: this.#meters.of(''),
-      http: this.#queries.of(''),
+      acquireConnection: this.#queries.of(''),
       waitForTimeSlice: timeSlicer(parts.timers),
       problemsOfTenants: () => this.#problems(),
     });
@@ -346,7 +346,7 @@ class Tenants {
       settings: { ...settings, tenant, orgId, isStrict, isEvaluating, isOneOfMany: true },
       logger: logger.with({ tenant }),
       meter: this.#meters.of(tenant),
-      http: this.#queries.of(tenant),
+      acquireConnection: this.#queries.of(tenant),
       shareProbe: this.#shareProbe,
       checkTimers: this.#checkTimers,
       waitForTimeSlice: timeSlicer(this.#parts.timers),
