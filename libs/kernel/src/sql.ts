@@ -45,6 +45,8 @@ export interface OutboundSql {
       readonly bytesMax: number;
       /** Uses a separate connection, which is closed afterwards. */
       readonly isIsolated: boolean;
+      /** Whether the statement is a `CALL`, for which PostgreSQL has no cursor. */
+      readonly isCall?: boolean;
     },
   ): Promise<readonly SqlColumn[]>;
 }

@@ -87,11 +87,7 @@ async function readWith(
     await client.query(
       `BEGIN READ ONLY; SET LOCAL statement_timeout = ${Math.ceil(limits.timeoutMs)}; SET LOCAL TimeZone = 'UTC'; SET LOCAL DateStyle = 'ISO'`,
     );
-    // The extended protocol accepts only one statement. So the query cannot end the transaction and then
-    // write.
-    const declare = { text: `DECLARE tocsin NO SCROLL CURSOR FOR ${statement}`, queryMode: 'extended' };
-    await client.query(declare);
-    const columns = await fetchAll(client, limits);
+    const columns = await fetchAll(client, statement, limits);
     // COMMIT would keep settings that the query changed with `set_config`, and the next query would run
     // with them.
     await client.query('ROLLBACK');
@@ -108,12 +104,21 @@ async function readWith(
 }
 const GRACE_MS = 1_000;
 
-async function fetchAll(client: pg.PoolClient, limits: ReadLimits): Promise<readonly SqlColumn[]> {
+async function fetchAll(
+  client: pg.PoolClient,
+  statement: string,
+  limits: ReadLimits,
+): Promise<readonly SqlColumn[]> {
+  // The extended protocol accepts only one statement. So the query cannot end the transaction and then write.
+  const single = { queryMode: 'extended', text: statement };
+  // A procedure returns at most one row, so it needs no cursor.
+  const isCall = limits.isCall === true;
+  if (!isCall) await client.query({ ...single, text: `DECLARE tocsin NO SCROLL CURSOR FOR ${statement}` });
   const meter = new AnswerMeter(limits);
   const rows: Row[] = [];
   for (;;) {
     const { fields, rows: batch } = await client.query<(string | null)[]>({
-      text: `FETCH FORWARD ${ROWS_PER_BATCH} FROM tocsin`,
+      ...(isCall ? single : { text: `FETCH FORWARD ${ROWS_PER_BATCH} FROM tocsin` }),
       rowMode: 'array',
       types: { getTypeParser: () => meter.text },
     });
@@ -139,5 +144,5 @@ function failureOf(cause: unknown, server: SqlServer, { timeoutMs }: ReadLimits)
   if (cause instanceof AppError) return cause;
   const code = failureCode(cause) ?? '';
   if (code === '57014') return overdueQuery(timeoutMs, cause);
-  return /^(0A|21|22|25|34|42)/.test(code) ? refusedQuery(cause) : unreadable(server, cause);
+  return /^(0A|21|22|25|2D|2F|34|42|P0)/.test(code) ? refusedQuery(cause) : unreadable(server, cause);
 }

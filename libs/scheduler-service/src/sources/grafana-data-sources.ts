@@ -56,6 +56,8 @@ const NAMES: readonly (readonly [theirs: string, ours: string])[] = [
   ['secureJsonData.password', 'password'],
   ['jsonData.sslmode', 'sslmode'],
   ['jsonData.timezone', 'timezone'],
+  // Grafana has no such field, and ignores it.
+  ['jsonData.allowProcedures', 'allow_procedures'],
 ];
 
 type Pair = readonly [name: string, value: DocNode];

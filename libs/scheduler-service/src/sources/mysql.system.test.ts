@@ -197,6 +197,17 @@ describe.skipIf(missingProgram('mariadbd', 'mariadb-server') !== undefined)('MyS
     expect(sql('SELECT COUNT(*) FROM shop.orders').trim()).toBe('18');
   });
 
+  it('calls procedures only if the data source allows it, and otherwise names the setting', async () => {
+    sql('CREATE PROCEDURE shop.p() SELECT COUNT(*) AS value FROM orders');
+    sql('CREATE PROCEDURE shop.wipe() DELETE FROM orders');
+    await expect(ask('CALL p()')).rejects.toThrow('set allow_procedures: true');
+    const allowing = open('sslmode: disable, allow_procedures: true');
+    for (const query of ['CALL p()', '-- orders\ncall shop.p;'])
+      expect(await ask(query, {}, allowing)).toMatchObject([{ value: 18 }]);
+    for (const query of ['CALL wipe()', 'CALL p(); DELETE FROM orders', 'DELETE FROM orders'])
+      await expect(ask(query, {}, allowing), query).rejects.toMatchObject({ code: 'invalid' });
+  });
+
   it('accepts queries that only mention statements that write', async () => {
     for (const query of [
       "-- drop\n# it's old\n/* INTO OUTFILE */ (SELECT 1 AS value FROM orders WHERE region <> 'into outfile /*!' LIMIT 1);",

@@ -219,6 +219,27 @@ describe.skipIf(noDebianPostgres() !== undefined)('PostgreSQL', () => {
     expect(await ask(mentioning)).toMatchObject([{ value: 1 }]);
   });
 
+  it('calls procedures only if the data source allows it, and otherwise names the setting', async () => {
+    const create = (head: string, body: string): Promise<unknown> =>
+      sql(server.url, `CREATE PROCEDURE ${head} LANGUAGE plpgsql AS 'BEGIN ${body}; END'`);
+    await create('p(INOUT value int = 0)', 'SELECT count(*) INTO value FROM orders');
+    await create('wipe()', 'DELETE FROM orders');
+    await create('escape()', 'COMMIT; DELETE FROM orders');
+    const allowing = open(server.url, ', allow_procedures: true');
+    const fromText = "SELECT 18 AS value FROM query_to_xml('SELECT 1', true, true, '')";
+    for (const query of ['CALL p()', '/* orders */ call p();', fromText]) {
+      await expect(ask(query)).rejects.toThrow('set allow_procedures: true');
+      expect(await ask(query, {}, allowing)).toMatchObject([{ value: 18 }]);
+    }
+    for (const query of [
+      'CALL wipe()',
+      'CALL escape()',
+      'CALL p(); COMMIT',
+      'CALL p(pg_cancel_backend(0)::int)',
+    ])
+      await expect(ask(query, {}, allowing), query).rejects.toMatchObject({ code: 'invalid' });
+  });
+
   it('names the rights of a user who may write', async () => {
     const url = Object.assign(new URL(server.url), { username: 'ann', password: 'p' }).href;
     await sql(server.url, "CREATE USER ann PASSWORD 'p'; GRANT SELECT ON orders TO ann");

@@ -15,13 +15,28 @@ import { AppError, type SqlServer } from '@tocsin/kernel';
 export const notReading = (found: string): AppError =>
   AppError.invalid(`expected a query that only reads, found ${found}`);
 
-/** Throws AppError `invalid`. */
-export function requireReadingSql(statement: string, product: SqlServer['product']): void {
+/** Returns whether the statement is a `CALL`. Throws AppError `invalid`. */
+export function requireReadingSql(
+  statement: string,
+  product: SqlServer['product'],
+  areProceduresAllowed = false,
+): { readonly isCall: boolean } {
+  let isCall = false;
+  const procedureRefusal: ProcedureRefusal = (found) => {
+    isCall ||= found === 'CALL';
+    return areProceduresAllowed
+      ? undefined
+      : `${found}, which can run any statement; to allow it, set allow_procedures: true for this data source (in a file of Grafana, jsonData.allowProcedures)`;
+  };
   const found = statement.includes('\0')
     ? 'a null character'
-    : (product === 'MySQL' ? mysqlRefusal : postgresRefusal)(statement);
+    : (product === 'MySQL' ? mysqlRefusal : postgresRefusal)(statement, procedureRefusal);
   if (found !== undefined) throw notReading(found);
+  return { isCall };
 }
+
+/** Judges `CALL`, or a function that runs SQL from a text. */
+type ProcedureRefusal = (found: string) => string | undefined;
 
 /** Returns the position after the quoted text that begins at `start`. A doubled mark is two texts in a row. */
 function afterQuoted(text: string, start: number, hasEscapes: boolean): number {
@@ -60,12 +75,14 @@ function mysqlCode(text: string, escaping: string): string {
 const firstWord = (code: string): string => /[^\s(]\w{0,30}/.exec(code)?.[0].toUpperCase() ?? 'nothing';
 
 /** The client allows one statement, and the read-only session refuses `WITH … DELETE`. */
-function mysqlRefusal(statement: string): string | undefined {
+function mysqlRefusal(statement: string, procedureRefusal: ProcedureRefusal): string | undefined {
   for (const escaping of statement.includes('\\') ? [`'"`, `'`, ''] : ['']) {
     const code = mysqlCode(statement, escaping);
     if (/\/\*M?!/.test(code)) return 'a comment that the server executes';
     const first = firstWord(code);
-    if (!['SELECT', 'WITH', 'VALUES', 'TABLE', 'SHOW'].includes(first))
+    const refusal = first === 'CALL' ? procedureRefusal(first) : undefined;
+    if (refusal !== undefined) return refusal;
+    if (!['SELECT', 'WITH', 'VALUES', 'TABLE', 'SHOW', 'CALL'].includes(first))
       return `${first}; begin it with SELECT, WITH or SHOW`;
     // No space is needed between a number and INTO.
     const [file] = /INTO\s+(?:OUTFILE|DUMPFILE)\b|LOAD_FILE(?=\s*\()/i.exec(code) ?? [];
@@ -74,10 +91,13 @@ function mysqlRefusal(statement: string): string | undefined {
   return undefined;
 }
 
-/** These functions have effects that no rollback undoes, use files of the server, or run SQL from a text. */
+/** These functions run SQL from a text. */
+const POSTGRES_RUNNING =
+  /^(?:dblink(?:_exec|_connect|_connect_u|_open|_send_query)?|query_to_xml\w*|ts_stat|ts_rewrite)$/;
+
+/** These functions have effects that no rollback undoes, or use files of the server. */
 const POSTGRES_REFUSED = new RegExp(
   `^(?:${[
-    'dblink(?:_exec|_connect|_connect_u|_open|_send_query)?|query_to_xml\\w*|ts_stat|ts_rewrite',
     'lo_(?:import|export|create?|from_bytea|put|unlink|truncate(?:64)?)|lowrite',
     'pg_(?:read_(?:binary_)?file|file_(?:write|rename|unlink|sync))',
     'pg_(?:terminate_backend|cancel_backend|reload_conf|rotate_logfile|promote|switch_wal)',
@@ -93,12 +113,13 @@ const POSTGRES_TOKEN =
 /** A text continues with the same escapes if only a line break and comments are between its parts. */
 const POSTGRES_CONTINUED = /(?:[ \t\f\v]*(?:--[^\r\n]*)?[\r\n])+[ \t\f\v]*(?=')|(?=')/y;
 
-/** The cursor of the reader accepts only a single query without `INTO`, so only functions are left to check. */
-function postgresRefusal(statement: string): string | undefined {
+/** The cursor of the reader accepts only a single query without `INTO`, so only `CALL` and functions are left to check. */
+function postgresRefusal(statement: string, procedureRefusal: ProcedureRefusal): string | undefined {
   // Only ASCII is changed, so that positions stay the same.
   const text = statement.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
   for (const hasEscapes of text.includes('\\') ? [false, true] : [false]) {
     const tokens = new RegExp(POSTGRES_TOKEN);
+    let isFirst = true;
     for (let match = tokens.exec(text); match !== null; match = tokens.exec(text)) {
       const [token] = match;
       const last = tokens.lastIndex - 1;
@@ -113,6 +134,13 @@ function postgresRefusal(statement: string): string | undefined {
         if (token === '"') tokens.lastIndex = afterQuoted(text, last, false);
         const name = token === '"' ? text.slice(last + 1, tokens.lastIndex - 1) : token;
         if (POSTGRES_REFUSED.test(name)) return `the function ${name}`;
+        const isCall = isFirst && token === 'call';
+        const refusal =
+          isCall || POSTGRES_RUNNING.test(name)
+            ? procedureRefusal(isCall ? 'CALL' : `the function ${name}`)
+            : undefined;
+        if (refusal !== undefined) return refusal;
+        isFirst = false;
       }
     }
   }

@@ -117,7 +117,7 @@ datasources:
     user: reader
     database: events
     jsonData: {sslmode: verify-ca, sslRootCertFile: /token}
-  - {name: Shop, type: mysql, url: 'db:3306', user: reader, jsonData: {timezone: '+00:00', maxOpenConns: 9}}
+  - {name: Shop, type: mysql, url: 'db:3306', user: reader, jsonData: {timezone: '+00:00', maxOpenConns: 9, allowProcedures: true}}
   - name: Sensors
     type: influxdb
     url: http://influx:8086
@@ -158,7 +158,11 @@ datasources:
         own: { url: 'db:5433', database: 'orders', user: 'reader', password: 'x', sslmode: 'disable' },
       },
       { name: 'Events', own: { sslmode: 'verify-ca', tlsCa: 'secret' } },
-      { name: 'Shop', type: 'mysql', own: { database: '', sslmode: 'disable', timeZone: '+00:00' } },
+      {
+        name: 'Shop',
+        type: 'mysql',
+        own: { database: '', sslmode: 'disable', timeZone: '+00:00', areProceduresAllowed: true },
+      },
       { name: 'Sensors', own: { language: 'influxql', database: 'site', username: 'reader', password: 'x' } },
       { name: 'Flux', own: { language: 'flux', organization: 'o', bucket: 'b', token: 't' } },
       { name: 'Logs', own: { index: '[logs-]YYYY', indexInterval: 'Yearly', timeField: 'at' } },

@@ -57,6 +57,12 @@ export const sqlSettings = {
     doc: 'PEM of the client certificate.',
   },
   tlsKey: { kind: 'string', name: 'tls.key', default: '', doc: 'PEM of the key of the client certificate.' },
+  areProceduresAllowed: {
+    kind: 'boolean',
+    name: 'allow_procedures',
+    default: false,
+    doc: "Allow `CALL`, and PostgreSQL's functions that run SQL from a text, such as `dblink`. Editors of rules can then [do all that the user may do](tenants.md#queries-of-rules). In Grafana's files, this is `jsonData.allowProcedures`.",
+  },
   answerBytesMax: {
     kind: 'count',
     name: 'max_answer_bytes',
@@ -89,8 +95,8 @@ export function openSqlSource(
     const release = await semaphore.acquire(options, what);
     let isAnswered = true;
     try {
-      requireReadingSql(statement, dialect.product);
-      const limits = { timeoutMs, rowsMax: samplesMax, bytesMax: values.answerBytesMax, isIsolated };
+      const { isCall } = requireReadingSql(statement, dialect.product, values.areProceduresAllowed);
+      const limits = { timeoutMs, rowsMax: samplesMax, bytesMax: values.answerBytesMax, isIsolated, isCall };
       return await withTimeout(timers, timeoutMs, what, sql.read(server, statement, limits));
     } catch (cause) {
       isAnswered = cause instanceof AppError && !cause.isRetryable;
