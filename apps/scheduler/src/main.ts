@@ -128,6 +128,7 @@ async function main(): Promise<void> {
   const discovery = await alertmanagerDirectory({
     addresses: values.alertmanagerAddress,
     configFile: values.alertmanagerConfigFile,
+    ruleFlags: values,
     files,
     http,
     security,

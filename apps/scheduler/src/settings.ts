@@ -67,7 +67,7 @@ const own = {
     type: 'path',
     flag: 'alertmanager.config-file',
     default: '',
-    doc: 'File with the section alerting of a Prometheus configuration, or a whole prometheus.yml. It defines other alertmanagers, which get alerts over HTTP, and the relabelling of alerts. Read again at each reload.',
+    doc: 'File with the section alerting of a Prometheus configuration, or a whole prometheus.yml. It defines other alertmanagers, which get alerts over HTTP, the relabelling of alerts, and global.external_labels. Read again at each reload.',
   },
   alertmanagersChoice: {
     type: 'enum',
@@ -157,7 +157,7 @@ const own = {
     type: 'list',
     flag: 'external-label',
     default: [],
-    doc: 'Label to add to all alerts that do not have it yet, as name=value. Repeatable. It must be the same on all replicas, because their alerts would differ otherwise.',
+    doc: 'Label to add to all alerts that do not have it yet, as name=value. Repeatable. It takes precedence over external_labels in --alertmanager.config-file. It must be the same on all replicas, because their alerts would differ otherwise.',
   },
   evaluationInterval: {
     type: 'duration',

@@ -68,6 +68,7 @@ export class RuleExpander {
   readonly #dependsOnlyOnSample: boolean;
   /** The alerts of the last evaluation, by fingerprint of their sample. */
   #previousAlerts: ReadonlyMap<Fingerprint, ActiveAlert> = new Map();
+  #previousExternalLabels: LabelSet | undefined;
 
   constructor(rule: AlertingRule, settings: TemplateSettings, group = '') {
     this.#rule = rule;
@@ -99,6 +100,8 @@ export class RuleExpander {
       activeSince,
       new EvaluationBudget(this.#rule, samples.length, reserve, now),
     );
+    if (this.#previousExternalLabels !== this.#settings.externalLabels) this.#previousAlerts = new Map();
+    this.#previousExternalLabels = this.#settings.externalLabels;
     const reusable = new Map<Fingerprint, ActiveAlert>();
     const alerts: ActiveAlert[] = [];
     for (const sample of samples) {

@@ -1,11 +1,12 @@
 import { AppError, noTracer } from '@tocsin/kernel';
+import { LabelSet } from '@tocsin/model';
 import { describe, expect, it } from 'vitest';
 import { senderLimits } from './alertmanager-sender.ts';
 import type { SenderDeps } from './alertmanager-sender.ts';
 import { Delivery } from './delivery.ts';
 import type { OutgoingAlert } from './outgoing-alert.ts';
 import { schedulerDefaults } from './settings.ts';
-import { countingRandom, RecordedMeter, settled, World } from './testing/world.ts';
+import { countingRandom, labelsOf, RecordedMeter, settled, World } from './testing/world.ts';
 
 const alertOf = (key: string, version = 1, expiresAt?: number): OutgoingAlert => ({
   key,
@@ -307,4 +308,19 @@ describe('delivery', () => {
     expect(sent(on, 0)).toEqual(['x v1']);
     expect(on.world.time.armed).toBe(0);
   });
+});
+
+it('uses new external labels of the file at once, also in templates, and prefers those of flags', async () => {
+  const rule = { alert: 'A', expr: 'a > 0', annotations: { site: '{{ $externalLabels.site }}' } };
+  const world = new World([{ name: 'g', rules: [rule] }]);
+  const alertmanager = world.alertmanager('am');
+  world.sources.set('a > 0', { labels: {} });
+  await world.start({ externalLabels: LabelSet.fromObject({ team: 'flag' }) });
+  for (const site of ['eu', 'us']) {
+    world.externalLabels = LabelSet.fromObject({ site, team: 'file' });
+    await world.time.pass(180_000);
+    const alert = alertmanager.alerts.at(-1);
+    expect(labelsOf(alert)).toEqual({ alertname: 'A', site, team: 'flag' });
+    expect(alert?.annotations).toEqual([{ name: 'site', value: site }]);
+  }
 });

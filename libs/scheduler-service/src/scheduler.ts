@@ -64,7 +64,7 @@ import {
 import { schedulerHttp } from './scheduler-http.ts';
 import { rulesHashOf, shownStatus, type SchedulerStatus } from './scheduler-status.ts';
 import { writableSources } from './sources/write-rights.ts';
-import type { SchedulerSettings } from './settings.ts';
+import { withExternalLabels, type SchedulerSettings } from './settings.ts';
 import { SourceGuards, type ShareProbe } from './sources/source-guard.ts';
 import type { HttpDeps } from './sources/source-http.ts';
 import { withinLimits, type RuleLimits } from './tenants/tenant-limits.ts';
@@ -144,8 +144,10 @@ const CHECKS_PER_SLICE = 25;
  * Rejects with AppError `invalid` if the data sources are invalid, or any rule file if `isStrict` is set.
  * Nothing is running then.
  */
-export async function startScheduler(parts: SchedulerParts): Promise<Scheduler> {
-  const { clock, configuration, meter, settings } = parts;
+export async function startScheduler(given: SchedulerParts): Promise<Scheduler> {
+  const settings = withExternalLabels(given.settings, () => given.alertmanagers.externalLabels());
+  const parts = { ...given, settings };
+  const { clock, configuration, meter } = parts;
   const startedAt = clock.mono();
   meter.declare({ ...ruleMetrics, ...tickMetrics, ...reloadMetrics });
   const edited = new EditedTexts({

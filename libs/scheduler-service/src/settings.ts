@@ -14,7 +14,7 @@ export interface SchedulerSettings {
   readonly replica: string;
   /**
    * Added to alerts that do not have these labels. They must be the same on all replicas, because alerts with
-   * different labels are different alerts.
+   * different labels are different alerts. A reload may replace them.
    */
   readonly externalLabels: LabelSet;
   /** `$externalURL` in templates. Does not end with a slash. */
@@ -68,6 +68,23 @@ export interface SchedulerSettings {
   readonly isRuleApiEnabled: boolean;
   /** Further names under which callers without a login may run queries. */
   readonly allowedHosts?: readonly string[];
+}
+
+/** Adds the external labels that a file has at the time of their use. Those of `settings` take precedence. */
+export function withExternalLabels(settings: SchedulerSettings, ofFile: () => LabelSet): SchedulerSettings {
+  let known: { readonly ofFile: LabelSet; readonly all: LabelSet } | undefined;
+  return {
+    ...settings,
+    get externalLabels(): LabelSet {
+      if (known?.ofFile !== ofFile()) {
+        const all = ofFile()
+          .merge(settings.externalLabels)
+          .filter((_, value) => value !== '');
+        known = { ofFile: ofFile(), all };
+      }
+      return known.all;
+    },
+  };
 }
 
 export const ruleApiPolicy = ({

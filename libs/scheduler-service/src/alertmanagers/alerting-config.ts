@@ -2,18 +2,28 @@
  * @module scheduler-service/alertmanagers/alerting-config
  *
  * Reads the section `alerting` of a Prometheus configuration, which names Alertmanagers that are not Tocsin.
- * The file may be a complete `prometheus.yml`; its other sections are ignored.
+ * The file may be a complete `prometheus.yml`. Of its other sections, only what affects alerts is read.
  */
 import { httpConfigJson, httpConfigKeys } from '@tocsin/alerting';
-import { readRelabelRules } from '@tocsin/model';
+import { LabelSet, readRelabelRules } from '@tocsin/model';
 import type { RelabelRule } from '@tocsin/model';
 import { Field, jsonOf, DocumentErrors, parseDuration } from '@tocsin/settings';
-import type { DocNode } from '@tocsin/settings';
+import type { DocNode, VariableLookup } from '@tocsin/settings';
 
 export interface AlertingConfig {
   /** Applies to all alertmanagers, including Tocsin's. */
   readonly alertRelabelRules: readonly RelabelRule[];
   readonly alertmanagers: readonly AlertmanagersConfig[];
+  /** `global.external_labels`, with their variables replaced. */
+  readonly externalLabels: LabelSet;
+  /** How Prometheus would evaluate rules. The scheduler has flags for that, and only reports differences. */
+  readonly evaluation: {
+    readonly intervalMs?: number | undefined;
+    readonly queryOffsetMs?: number | undefined;
+    readonly ruleGlobs: readonly string[];
+  };
+  /** One line for each thing that probably does not do what was written. */
+  readonly warnings: readonly string[];
 }
 
 /** A group of alertmanagers with the same discovery and connection settings. */
@@ -53,7 +63,13 @@ interface FileDiscovery {
   readonly refreshMs: number;
 }
 
-export const noAlertingConfig: AlertingConfig = { alertRelabelRules: [], alertmanagers: [] };
+export const noAlertingConfig: AlertingConfig = {
+  alertRelabelRules: [],
+  alertmanagers: [],
+  externalLabels: LabelSet.empty,
+  evaluation: { ruleGlobs: [] },
+  warnings: [],
+};
 
 const FILE_KEYS = [
   'alerting',
@@ -80,20 +96,68 @@ const ALERTMANAGER_KEYS = [
   'relabel_configs',
   'alert_relabel_configs',
 ] as const;
+/** Fields of `global` that do not affect alerts. */
+const UNRELATED_GLOBAL = /scrape|histogram|^metric_name_|_limit$|^keep_dropped_targets$|^query_log_file$/;
 const TIMEOUT_MS = 10_000;
 
 /** Throws AppError `invalid`, which lists all errors. Relative paths start at `folder`. */
-export function readAlertingConfig(root: DocNode, folder: string): AlertingConfig {
+export function readAlertingConfig(
+  root: DocNode,
+  folder: string,
+  env: VariableLookup['env'],
+): AlertingConfig {
   const errors = new DocumentErrors();
-  const alerting = Field.root(root, errors).object(FILE_KEYS)?.alerting;
-  const fields = alerting?.object(['alert_relabel_configs', 'alertmanagers']);
+  const file = Field.root(root, errors).object(FILE_KEYS);
+  const fields = file?.alerting?.object(['alert_relabel_configs', 'alertmanagers']);
+  const warnings: string[] = [];
+  const global = new Map(file?.global?.entries()?.map(([key, value]) => [key, value]));
+  const take = (key: string): Field | undefined => {
+    const field = global.get(key);
+    global.delete(key);
+    return field?.isNull === true ? undefined : field;
+  };
   const config = {
+    externalLabels: readExternalLabels(take('external_labels'), env, warnings),
+    evaluation: {
+      intervalMs: take('evaluation_interval')?.parsed(parseDuration) || undefined,
+      queryOffsetMs: take('rule_query_offset')?.parsed(parseDuration),
+      ruleGlobs: (file?.rule_files?.items() ?? []).map((glob) => pathIn(folder, glob.string() ?? '')),
+    },
+    warnings,
     alertRelabelRules: readRelabelRules(fields?.alert_relabel_configs),
     alertmanagers: fields?.alertmanagers?.items()?.map((field) => readAlertmanagers(field, folder)) ?? [],
   };
   errors.throwIfAny();
+  for (const key of global.keys())
+    if (!UNRELATED_GLOBAL.test(key)) warnings.push(`global.${key}: unknown field`);
   return config;
 }
+
+/** The syntax of Go's `os.Expand`, which drops `${}` and a `${` that is never closed. */
+const VARIABLE = /\$(?:\{([^}]*)\}|\{|([*#$@!?\d-]|\w+))/g;
+
+/** As in Prometheus 3, `$NAME` and `${NAME}` are environment variables, and `$$` is a dollar sign. */
+function readExternalLabels(
+  field: Field | undefined,
+  env: VariableLookup['env'],
+  warnings: string[],
+): LabelSet {
+  const pairs = (field?.entries() ?? []).map(([label, value]) => {
+    if (label === '') value.fail('expected the name of a label, found ""');
+    const text = (value.string() ?? '').replace(VARIABLE, (_all, inBraces?: string, plain?: string) => {
+      const name = inBraces ?? plain ?? '';
+      const found = name === '$' ? '$' : (env(name) ?? '');
+      if (found === '' && name !== '')
+        warnings.push(`${value.path}: the environment variable ${name} is empty`);
+      return found;
+    });
+    return [label, text] as const;
+  });
+  return LabelSet.of(pairs);
+}
+
+const pathIn = (folder: string, path: string): string =>
+  path.startsWith('/') || folder === '' ? path : `${folder}/${path}`;
 
 function readAlertmanagers(field: Field, folder: string): AlertmanagersConfig {
   const [http, own] = partsOf(field);
@@ -176,7 +240,7 @@ function readFiles(field: Field, folder: string): readonly FileDiscovery[] {
       file.fail(`expected the path of .yml, .yaml or .json files, found ${JSON.stringify(path)}`);
       return [];
     }
-    return { glob: path.startsWith('/') || folder === '' ? path : `${folder}/${path}`, refreshMs };
+    return { glob: pathIn(folder, path), refreshMs };
   });
 }
 

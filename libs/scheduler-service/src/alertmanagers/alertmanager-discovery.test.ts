@@ -42,6 +42,8 @@ class Surroundings {
         return () => Promise.resolve({ statusCode: 200 });
       },
       readDocument: readJson,
+      env: () => undefined,
+      differences: () => Promise.resolve([]),
       timers: this.time,
       logger: this.log,
     };

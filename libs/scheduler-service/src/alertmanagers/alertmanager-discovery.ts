@@ -7,9 +7,9 @@
  */
 import { AppError, orAppError, messageOf } from '@tocsin/kernel';
 import type { Cancel, Logger, RpcLink, Timers } from '@tocsin/kernel';
-import type { RelabelRule } from '@tocsin/model';
+import type { LabelSet, RelabelRule } from '@tocsin/model';
 import { Field, DocumentErrors } from '@tocsin/settings';
-import type { ReadDocument } from '@tocsin/settings';
+import type { ReadDocument, VariableLookup } from '@tocsin/settings';
 import { noAlertingConfig, readAlertingConfig, readTargetGroup } from './alerting-config.ts';
 import type { AlertingConfig, AlertmanagersConfig, DnsDiscovery, TargetGroup } from './alerting-config.ts';
 import { grpcAlertmanager } from './alertmanager-link.ts';
@@ -35,6 +35,9 @@ export interface DiscoveryParts {
   /** Throws AppError `invalid` for an invalid URL or `http_config`. */
   readonly openPoster: (url: string, httpConfigJson: string) => PostAlerts;
   readonly readDocument: ReadDocument;
+  readonly env: VariableLookup['env'];
+  /** Returns one line for each setting of the file that the flags of the scheduler contradict. Never rejects. */
+  readonly differences: (evaluation: AlertingConfig['evaluation']) => Promise<readonly string[]>;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -91,6 +94,10 @@ export class AlertmanagerDiscovery implements AlertmanagerDirectory {
     return this.#config.alertRelabelRules;
   }
 
+  externalLabels(): LabelSet {
+    return this.#config.externalLabels;
+  }
+
   onChange(changed: () => void): Cancel {
     this.#listeners.add(changed);
     return () => void this.#listeners.delete(changed);
@@ -116,12 +123,14 @@ export class AlertmanagerDiscovery implements AlertmanagerDirectory {
     const read = await this.#parts.readConfiguration();
     if (read === undefined) return noAlertingConfig;
     const { file, text } = read;
-    return inFile(file, () => {
-      const config = readAlertingConfig(this.#parts.readDocument(text), folderOf(file));
-      // Also validates the HTTP settings now instead of when the first alert is sent.
-      for (const { httpConfig } of config.alertmanagers) this.#parts.openPoster('http://check', httpConfig);
-      return config;
-    });
+    const { differences, env, logger, openPoster, readDocument } = this.#parts;
+    const config = inFile(file, () => readAlertingConfig(readDocument(text), folderOf(file), env));
+    // Also validates the HTTP settings now instead of when the first alert is sent.
+    for (const { httpConfig } of config.alertmanagers)
+      inFile(file, () => openPoster('http://check', httpConfig));
+    for (const at of [...config.warnings, ...(await differences(config.evaluation))])
+      logger.warn('A setting in the configuration of Prometheus has no effect here; check it', { file, at });
+    return config;
   }
 
   #scheduleRefresh(): void {

@@ -7,7 +7,7 @@
 import { AlertmanagerMethods, CellMethods } from '@tocsin/contracts';
 import type { AlertBatch, AlertBatchReceipt, ListRoutingResponse } from '@tocsin/contracts';
 import { AppError, type Cancel, type RpcLink, type RpcStream, type StreamHandlers } from '@tocsin/kernel';
-import { senderTableOf, type RelabelRule, type SenderTable, type Tenant } from '@tocsin/model';
+import { LabelSet, senderTableOf, type RelabelRule, type SenderTable, type Tenant } from '@tocsin/model';
 
 export interface AlertmanagerLink {
   /** Address of the alertmanager in logs, metrics and the API. */
@@ -49,6 +49,8 @@ export interface AlertmanagerDirectory {
   dropped(): readonly string[];
   /** The `alert_relabel_configs` for all alertmanagers. */
   alertRelabelRules(): readonly RelabelRule[];
+  /** The `external_labels` of the configuration. They stay the same object until it is reloaded. */
+  externalLabels(): LabelSet;
   /** Without this, every alertmanager gets the alerts of every tenant. */
   readonly cells?: CellChoice | undefined;
   /** Calls `changed` whenever the result of `links` or of `cells` has changed. */
@@ -102,6 +104,7 @@ export function fixedAlertmanagers(links: readonly RpcLink[]): AlertmanagerDirec
     links: () => fixed,
     dropped: () => [],
     alertRelabelRules: () => [],
+    externalLabels: () => LabelSet.empty,
     onChange: () => nothing,
     reload: () => Promise.resolve(nothing),
   };

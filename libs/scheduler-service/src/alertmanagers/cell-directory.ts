@@ -44,6 +44,7 @@ export class CellDirectory implements AlertmanagerDirectory, CellChoice {
   links: AlertmanagerDirectory['links'] = () => this.#directory.links();
   dropped: AlertmanagerDirectory['dropped'] = () => this.#directory.dropped();
   alertRelabelRules: AlertmanagerDirectory['alertRelabelRules'] = () => this.#directory.alertRelabelRules();
+  externalLabels: AlertmanagerDirectory['externalLabels'] = () => this.#directory.externalLabels();
   reload: AlertmanagerDirectory['reload'] = () => this.#directory.reload();
 
   onChange(changed: () => void): Cancel {

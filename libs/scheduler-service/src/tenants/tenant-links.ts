@@ -23,6 +23,7 @@ export function alertmanagersOfTenants(directory: AlertmanagerDirectory): Alertm
     dropped: () => [],
     cells: directory.cells,
     alertRelabelRules: () => directory.alertRelabelRules(),
+    externalLabels: () => directory.externalLabels(),
     onChange: (changed) => directory.onChange(changed),
     // The default tenant reloads the directory.
     reload: () => Promise.resolve(() => undefined),

@@ -22,7 +22,7 @@ import type {
   Timers,
   WallMs,
 } from '@tocsin/kernel';
-import type { Decision, DecisionEvent, RelabelRule } from '@tocsin/model';
+import { LabelSet, type Decision, type DecisionEvent, type RelabelRule } from '@tocsin/model';
 import type { DocNode } from '@tocsin/settings';
 import { decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { grpcAlertmanager } from '../alertmanagers/alertmanager-link.ts';
@@ -348,6 +348,7 @@ export class World {
   /** Alertmanagers that are not Tocsin. */
   externals: readonly AlertmanagerLink[] = [];
   alertRelabelRules: readonly RelabelRule[] = [];
+  externalLabels: LabelSet = LabelSet.empty;
   readonly #changed = new Set<() => void>();
   readonly dataSources: unknown = [{ name: 'main', type: 'prometheus', url: SOURCE_URL }];
   readonly environment: Map<string, string> = new Map();
@@ -414,6 +415,7 @@ export class World {
         links: () => [...this.alertmanagers.map(({ asLink }) => asLink), ...this.externals],
         dropped: () => [],
         alertRelabelRules: () => this.alertRelabelRules,
+        externalLabels: () => this.externalLabels,
         reload: () => Promise.resolve(() => undefined),
         onChange: (changed) => {
           this.#changed.add(changed);
