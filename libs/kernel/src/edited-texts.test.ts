@@ -181,3 +181,18 @@ it('restores edited texts once after the database was emptied', async () => {
       ['kept', 'second'],
     ]);
 });
+
+it('stores all edits that two replicas get at the same time, and lets neither wait for all of the other', async () => {
+  const { store } = aDatabase();
+  const replicas = { a: await aReplica(store), b: await aReplica(store) };
+  const done: string[] = [];
+  const edits = Object.entries(replicas).flatMap(([name, replica]) =>
+    Array.from({ length: 50 }, async (_, index) => {
+      await replica.edits.edit('', () => ({ changes: [{ key: `${name}${index}`, text: '' }] }));
+      done.push(name);
+    }),
+  );
+  await Promise.all(edits);
+  expect(await store.load('a', 0)).toHaveLength(100);
+  expect(new Set(done.slice(0, 5)).size).toBe(2);
+});

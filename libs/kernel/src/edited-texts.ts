@@ -51,10 +51,37 @@ const CHECK_EVERY_MS = 5_000;
 const START_BUDGET_MS = 10_000;
 const DELETED_KEPT_MS = 30 * 86_400_000;
 const FORGET_EVERY_MS = 3_600_000;
-/** How often a write is retried when others are faster. */
-const ATTEMPTS_MAX = 10;
+/** How long an edit may wait for others. */
+const EDIT_BUDGET_MS = 60_000;
+const READ_BUDGET_MS = 5_000;
 /** The author of texts that a replica has taken from its files, because the store had none. */
 export const IMPORTED_BY = '__import__';
+
+/** Returns a function to call before each attempt of an edit. It throws AppError `unavailable` if the time is up. */
+export function editDeadline(clock: Clock, what: string): () => void {
+  const deadline = clock.mono() + EDIT_BUDGET_MS;
+  return () => {
+    if (clock.mono() < deadline) return;
+    throw new AppError(
+      'unavailable',
+      `the change has waited ${EDIT_BUDGET_MS / 1000} seconds for other changes of the ${what}, and is not stored; try again`,
+    );
+  };
+}
+
+/** Returns a function that resolves after a run that began after its call. Runs never overlap, and callers share them. */
+function sharingRuns(run: () => Promise<void>): () => Promise<void> {
+  let last: Promise<unknown> = Promise.resolve();
+  let next: Promise<void> | undefined;
+  return () => {
+    next ??= last.then(() => {
+      next = undefined;
+      return run();
+    });
+    last = next.catch(() => undefined);
+    return next;
+  };
+}
 
 export class EditedTexts<B extends Book> {
   readonly book: B;
@@ -74,8 +101,10 @@ export class EditedTexts<B extends Book> {
   #appliedRevision = 0;
   /** The first read may bring other texts than the local copy has, even with the same revision. */
   #hasUnapplied = false;
-  #catchingUp: Promise<void> | undefined;
-  #refreshing: Promise<void> = Promise.resolve();
+  /** Loads changes into the book without applying them. Rejects with AppError `unavailable`. */
+  readonly refresh: () => Promise<void> = sharingRuns(() => this.#read());
+  readonly #apply = sharingRuns(() => this.#applyNow());
+  #lastEdit: Promise<unknown> = Promise.resolve();
   /** The stored texts by key, without deleted ones. */
   readonly #rows = new Map<string, StoredRule>();
 
@@ -95,11 +124,18 @@ export class EditedTexts<B extends Book> {
     return this.#appliedRevision;
   }
 
-  /** Loads and applies changes without waiting for the next check. Calls at the same time share one read. */
+  /** Loads and applies changes without waiting for the next check. Never rejects. */
   catchUp(): Promise<void> {
-    return (this.#catchingUp ??= this.#update()
-      .catch((cause: unknown) => this.#noteOutage(cause))
-      .finally(() => (this.#catchingUp = undefined)));
+    return this.#update().catch((cause: unknown) => this.#noteOutage(cause));
+  }
+
+  /**
+   * Call this before answering a client that may just have written to another replica. It is `catchUp`, but waits only
+   * for a few seconds, and not at all while the store is unreachable. Never rejects.
+   */
+  async readLatest(): Promise<void> {
+    if (this.#isUnreachable) return;
+    await withTimeout(this.#deps.timers, READ_BUDGET_MS, 'store', this.catchUp()).catch(() => undefined);
   }
 
   /** Loads all texts. If the store is unreachable, this resolves anyway, and the texts are loaded later. */
@@ -130,32 +166,32 @@ export class EditedTexts<B extends Book> {
   /**
    * Writes the changes that `plan` returns for the current texts, and resolves when they are in effect.
    * `plan` runs again if another writer was faster. Rejects with errors of `plan`, or AppError `unavailable`.
+   *
+   * The edits of one replica run one after the other, so that they do not overtake each other. A replica that has written
+   * applies its change before its next edit. That gives a replica that has lost a head start.
    */
-  async edit<E extends { readonly changes: readonly RuleChange[] }>(
-    by: string,
-    plan: (book: B) => E,
-  ): Promise<E> {
-    const { clock, store, tenant } = this.#deps;
-    for (let attempt = 1; ; attempt++) {
-      const edit = plan(this.book);
-      if (edit.changes.length === 0) return edit;
-      try {
-        await store.write({
-          tenant,
-          basedOn: this.book.revision,
-          at: clock.wall(),
-          by,
-          changes: edit.changes,
-        });
+  edit<E extends { readonly changes: readonly RuleChange[] }>(by: string, plan: (book: B) => E): Promise<E> {
+    const { clock, store, tenant, what } = this.#deps;
+    const checkDeadline = editDeadline(clock, what);
+    const done = this.#lastEdit.then(async () => {
+      for (;;) {
+        checkDeadline();
         await this.refresh();
-        await this.#apply();
+        const edit = plan(this.book);
+        const { changes } = edit;
+        try {
+          if (changes.length > 0)
+            await store.write({ tenant, basedOn: this.book.revision, at: clock.wall(), by, changes });
+        } catch (cause) {
+          if (cause instanceof AppError && cause.code === 'conflict') continue;
+          throw cause;
+        }
+        await (changes.length > 0 ? this.#update() : this.#apply());
         return edit;
-      } catch (cause) {
-        const isOvertaken = cause instanceof AppError && cause.code === 'conflict';
-        if (!isOvertaken || attempt === ATTEMPTS_MAX) throw cause;
-        await this.refresh();
       }
-    }
+    });
+    this.#lastEdit = done.catch(() => undefined);
+    return done;
   }
 
   /** Returns the current text, or undefined if there is none. */
@@ -186,19 +222,15 @@ export class EditedTexts<B extends Book> {
 
   async #update(): Promise<void> {
     await this.refresh();
-    if (this.#hasUnapplied || this.#appliedRevision !== this.book.revision) await this.#apply();
+    await this.#apply();
   }
 
-  async #apply(): Promise<void> {
+  async #applyNow(): Promise<void> {
     const { revision } = this.book;
+    if (!this.#hasUnapplied && this.#appliedRevision === revision) return;
     this.#hasUnapplied = false;
     await this.onChange();
     this.#appliedRevision = revision;
-  }
-
-  /** Loads changes into the book without applying them. Rejects with AppError `unavailable`. */
-  refresh(): Promise<void> {
-    return (this.#refreshing = this.#refreshing.catch(() => undefined).then(() => this.#read()));
   }
 
   async #read(): Promise<void> {

@@ -44,7 +44,7 @@ import type { OutgoingAlert } from './outgoing-alert.ts';
 import { ownershipJson } from './ownership/ownership-json.ts';
 import { Ownership, type Sharing } from './ownership/ownership.ts';
 import { routingErrors } from './rule-api/check-routing.ts';
-import { answerRuleApi } from './rule-api/rule-api.ts';
+import { answerRuleApi, ruleRouteOf } from './rule-api/rule-api.ts';
 import { writesNotLoaded } from './rule-api/saved-rules.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
@@ -315,6 +315,7 @@ class RunningScheduler {
   readonly http: HttpHandler = async (request) => {
     const hasRole = request.identity?.grants?.length !== 0;
     if (hasRole && request.path.startsWith('/api/')) await this.#ownership?.loadAllCopies();
+    if (hasRole && ruleRouteOf(request) !== undefined) await this.#edited.readLatest();
     return this.#answer(request);
   };
 

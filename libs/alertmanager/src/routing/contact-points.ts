@@ -67,7 +67,7 @@ export class ContactPoints {
     this.#edited = new EditedTexts({ ...parts, what: 'contact points', book, tenant: TENANT, store, copy });
   }
 
-  get edits(): SharedEdits {
+  get edits(): SharedEdits & { readLatest(): Promise<void> } {
     return this.#edited;
   }
 

@@ -19,6 +19,7 @@ import {
   apiOwned,
   changing,
   ifLoaded,
+  readLatest,
   requireApiOwned,
   routingOf,
   statusOf,
@@ -66,6 +67,7 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     answer: async (request) => {
       try {
         if (method !== 'GET' || apiOwned(deps, request) !== undefined) requireAdminApi(deps, request);
+        if (method === 'GET') await readLatest(deps, request);
         return ifLoaded(deps, request, await answer(request), failure);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;

@@ -96,5 +96,4 @@ export class RoutingBook implements Book {
   }
 }
 
-export const tenantWords = (tenant: Tenant): string =>
-  tenant === '' ? 'the default tenant' : `tenant ${tenant}`;
+const tenantWords = (tenant: Tenant): string => (tenant === '' ? 'the default tenant' : `tenant ${tenant}`);

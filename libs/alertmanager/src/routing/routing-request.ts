@@ -67,6 +67,10 @@ export function requireApiOwned(deps: RoutingDeps, request: HttpRequest): Stored
     : new AppError('conflict', `the routing is owned by ${path}; change it there and reload, or ${remedy}`);
 }
 
+/** Behind a load balancer, a tool reads from one replica what it has just written to another. Never rejects. */
+export const readLatest = (deps: RoutingDeps, request: HttpRequest): Promise<void> | undefined =>
+  (apiOwned(deps, request) ?? deps.contactPoints)?.edits.readLatest();
+
 /** The routing of a file has masked secrets. */
 export async function routingOf(deps: RoutingDeps, request: HttpRequest): Promise<Routing> {
   const stored = await apiOwned(deps, request)?.current(deps.tenantNameOf(request));
@@ -212,6 +216,7 @@ export const grafanaRoutes =
     answer: async (request, { id = '' }) => {
       try {
         if (method !== 'GET') requireAdminApi(deps, request);
+        else await readLatest(deps, request);
         return ifLoaded(deps, request, await answer(request, id), grafanaFailure);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;

@@ -30,7 +30,7 @@ import {
   type WrittenConfiguration,
 } from '@tocsin/alertmanager-core';
 import {
-  AppError,
+  editDeadline,
   EditedTexts,
   IMPORTED_BY,
   inBackground,
@@ -43,7 +43,7 @@ import { compareUtf8 } from '@tocsin/wire';
 import type { ContactPoints, EncryptedStorage } from './contact-points.ts';
 import { requireNamesOfRules, type RoutingNames } from './named-by-rules.ts';
 import { exemptionsAfter, isRestrictedTenant, withRestrictions } from './restricted-receivers.ts';
-import { RoutingBook, tenantWords } from './routing-book.ts';
+import { RoutingBook } from './routing-book.ts';
 import { checkRouting, routingDocument, routingText, writtenRouting, type Routing } from './routing.ts';
 
 export interface RoutingStorage extends EncryptedStorage {
@@ -61,8 +61,6 @@ interface Follower {
 
 /** Routings share the tables of edited rules. No tenant can have this name, because it contains a slash. */
 const STORE_TENANT = 'routing/';
-/** How often an edit is planned again because another replica has changed the same tenant. */
-const ATTEMPTS_MAX = 10;
 /** A tenant without a file starts like a new organisation of Grafana. */
 const NEW_ROUTING: Routing = {
   config: 'route:\n  receiver: empty\n  group_by: [grafana_folder, alertname]\nreceivers:\n- name: empty\n',
@@ -98,7 +96,7 @@ export class StoredRouting {
     this.#edited = new EditedTexts({ ...parts, ...storage, what: 'routing', book, tenant: STORE_TENANT });
   }
 
-  get edits(): SharedEdits {
+  get edits(): SharedEdits & { readLatest(): Promise<void> } {
     return this.#edited;
   }
 
@@ -248,8 +246,13 @@ export class StoredRouting {
    * runs again if another replica was faster. Rejects with the AppError of `plan`, or `invalid`, `conflict`, `limit`
    * or `unavailable`.
    */
-  edit(tenant: Tenant, by: string, plan: (current: Routing) => Routing | Promise<Routing>): Promise<void> {
-    return this.#inTurn(() => this.#edit(tenant, by, plan));
+  edit(
+    tenant: Tenant,
+    by: string,
+    plan: (current: Routing) => Routing | undefined | Promise<Routing>,
+  ): Promise<void> {
+    const checkDeadline = editDeadline(this.#parts.clock, 'routing');
+    return this.#inTurn(() => this.#edit(tenant, by, plan, checkDeadline));
   }
 
   /** Throws AppError `limit`. */
@@ -260,7 +263,7 @@ export class StoredRouting {
   /** Goes back to the file. A tenant without one is removed. Rejects like `edit`. */
   reset(tenant: Tenant, by: string): Promise<void> {
     const hasFile = tenant === '' || this.#files.has(tenant);
-    return this.#inTurn(() => this.#edit(tenant, by, () => (hasFile ? this.original(tenant) : undefined)));
+    return this.edit(tenant, by, () => (hasFile ? this.original(tenant) : undefined));
   }
 
   #inTurn(run: () => Promise<void>): Promise<void> {
@@ -273,9 +276,11 @@ export class StoredRouting {
     tenant: Tenant,
     by: string,
     plan: (current: Routing) => Routing | undefined | Promise<Routing>,
+    checkDeadline = editDeadline(this.#parts.clock, 'routing'),
   ): Promise<void> {
     const { book } = this.#edited;
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    for (;;) {
+      checkDeadline();
       await this.#edited.refresh();
       book.checkReadable(tenant);
       const stored = book.of(tenant);
@@ -291,7 +296,6 @@ export class StoredRouting {
       }));
       if (changes.length > 0) return;
     }
-    throw new AppError('conflict', `others keep changing the routing of ${tenantWords(tenant)}; try again`);
   }
 
   /** Rejects with AppError `invalid` or `limit`. */

@@ -108,7 +108,7 @@ export function loadChanged(
   return { id: ruleKeysOf(group)[position] ?? '', rule: group.rules[position] ?? rule, loaded };
 }
 
-/** Resolves with the id that the rule has now. Rejects with AppError `conflict` if somebody else was faster. */
+/** Resolves with the id that the rule has now. Rejects with AppError `conflict` if somebody else has changed this rule. */
 export async function saveChanged(
   found: FoundRule,
   changed: RulesDefinition,
@@ -119,10 +119,26 @@ export async function saveChanged(
   await deps.edited.edit(by, (book) => {
     const current =
       changed.kind === 'grafana' ? book.rule(id) : book.prometheusGroup(changed.namespace, changed.name);
-    if (current === undefined || current.version !== found.stored?.version)
+    const next =
+      current &&
+      (current.version === found.stored?.version ? changed : rebased(found, changed, current.definition));
+    if (current === undefined || next === undefined)
       throw new AppError('conflict', 'somebody has just changed the rule; reload it and try again');
-    const text = textOf(changed);
+    const text = textOf(next);
     return { changes: text === textOf(current.definition) ? [] : [{ key: keyOf(changed), text }] };
   });
   return id;
+}
+
+/** Applies the change to a newer version of the group. Returns undefined unless only other rules differ there. */
+function rebased(
+  { position, stored }: FoundRule,
+  changed: RulesDefinition,
+  newer: RulesDefinition,
+): RulesDefinition | undefined {
+  const older = stored?.definition;
+  if (older?.kind !== 'prometheus' || changed.kind !== 'prometheus' || newer.kind !== 'prometheus')
+    return undefined;
+  const isSame = JSON.stringify(ruleAt(older, position)) === JSON.stringify(ruleAt(newer, position));
+  return isSame ? withRuleAt(newer, position, ruleAt(changed, position)) : undefined;
 }

@@ -7,8 +7,8 @@ import type { Tenant } from '@tocsin/model';
 const KEPT_MS = 10_000;
 /** Each tenant asks for garbage to be collected, but one run covers all. */
 const GARBAGE_EVERY_MS = 5 * 60_000;
-/** Questions for revisions are collected for this long. */
-const COLLECT_MS = 100;
+/** Questions for revisions are collected for this long. Each edit has to wait for two of them. */
+const COLLECT_MS = 10;
 
 export class SharedState {
   readonly #store: StateStore;
