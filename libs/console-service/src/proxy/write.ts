@@ -119,18 +119,14 @@ const notLoaded = (backends: readonly Backend[]): HttpResponse =>
     `the change is stored, but ${backends.map(({ name }) => name).join(', ')} cannot load it, so the replicas differ; their logs say why. Undo the change, or repair these replicas and reload them`,
   );
 
-/** Asks twice, because the first request may join a read of the store that began before the write. */
 async function catchUp(
   backend: Backend,
   revision: number,
   deadline: MonoMs,
   clock: Seams['clock'],
 ): Promise<void> {
-  for (let attempt = 0; attempt < 2; attempt++) {
-    const leftMs = deadline - clock.mono();
-    if (backend.isReachable && backend.revision < revision && leftMs > 0)
-      await backend.check(revision, leftMs);
-  }
+  const leftMs = deadline - clock.mono();
+  if (backend.isReachable && backend.revision < revision && leftMs > 0) await backend.check(revision, leftMs);
 }
 
 const notApplied = (backends: readonly Backend[]): HttpResponse['headers'] =>
