@@ -6,7 +6,7 @@ import { AppError, backOffMs, delay, messageOf } from '@tocsin/kernel';
 import type { Random, Timers, WallMs } from '@tocsin/kernel';
 import { failureOf } from '@tocsin/evaluation';
 import type { Answer, GrafanaQuery } from '@tocsin/evaluation';
-import type { SourceGuard } from '../sources/source-guard.ts';
+import type { QueryTurn } from '../sources/data-source.ts';
 import type { LoadedSource } from './rule-set.ts';
 
 export interface Attempts {
@@ -21,7 +21,7 @@ export interface Attempts {
 interface GrafanaQueriesDeps {
   readonly timers: Timers;
   readonly random: Random;
-  readonly guard: SourceGuard;
+  readonly guard: { turnOf(source: LoadedSource, slot: WallMs): QueryTurn | undefined };
   /** By UID. */
   readonly sources: ReadonlyMap<string, LoadedSource>;
   readonly attempts: Attempts;

@@ -16,7 +16,7 @@ import type { QueryOptions } from './data-source.ts';
 export type Release = (isAnswered: boolean) => void;
 
 /** The slots of a server, and the order in which queries get them. */
-export interface Slots {
+interface Slots {
   tryTake(): boolean;
   /** Calls `start` when a slot was taken for the caller. */
   enqueue(start: () => void): Cancel;
