@@ -108,7 +108,8 @@ export async function checkKubePrometheus(stage: Stage): Promise<void> {
     symlinkSync(join(rootDir, 'deploy'), join(stage.dir, 'deploy'));
     const [values = ''] = blocksUnder(PAGE, 'Start the schedulers', 'yaml');
     // Only the interval and the ingress differ from the page.
-    const ingress = 'ingress: { enabled: true, host: example.org, path: /tocsin }';
+    const ingress =
+      'ingress: { enabled: true, host: example.org, path: /tocsin }\nsecurity: { publishWithoutLogin: true }';
     stage.file('tocsin-values.yaml', values.replace('=30s', `=${INTERVAL}`) + ingress);
     terminal.define('helm', `shift 2; exec ${condaProgram('helm')} template "$@" > manifests.yaml`);
     await terminal.follow(PAGE, 'Start the schedulers');

@@ -60,7 +60,10 @@ const argsOf = (workload: Manifest | undefined): readonly string[] =>
   workload?.spec.template.spec.containers[0]?.args ?? [];
 
 /** The values that change nothing, each with the reason. So do keys of `global` that the schema does not name. */
-const WITHOUT_EFFECT = { enabled: 'A parent chart uses it as the condition of its dependency.' };
+const WITHOUT_EFFECT = {
+  enabled: 'A parent chart uses it as the condition of its dependency.',
+  'security.publishWithoutLogin': 'It only lifts a refusal.',
+};
 /** The chart refuses to switch off the first while the second is set. */
 const NEEDED_BY: Readonly<Record<string, string>> = {
   'serviceAccount.create': 'serviceAccount.annotations',
@@ -117,7 +120,10 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     ],
     [{ receivers: { replica: 3 } }, /receivers.*'replica' not allowed/],
     [{ alertmanager: { replicas: 0 } }, /alertmanager\/replicas.*got 0, want 1/],
-    [{ ingress: on }, /ingress.host is empty/],
+    [{ ingress: on, security: { publishWithoutLogin: true } }, /ingress.host is empty/],
+    [{ ingress: { ...on, host: 'a' } }, /ingress.enabled publishes Tocsin without a login/],
+    [{ gatewayRoute: { ...on, host: 'a', parentRefs: [{ name: 'a' }] } }, /gatewayRoute.enabled publishes/],
+    [{ service: { type: 'LoadBalancer' } }, /LoadBalancer publishes/],
     [{ security: { files: { a: 'b' } } }, /security.file is empty/],
     [{ prometheusRule: on }, /serviceMonitor/],
     [{ prometheusRule: { runbookUrl: 'example.org' } }, /runbookUrl.*does not match/],
@@ -275,6 +281,7 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
     const ingress = { ...on, host: 'a' };
     const options = {
       ingress,
+      security: { file: 'anonymous: viewer' },
       demo: on,
       dashboards: on,
       serviceMonitor: on,
@@ -352,7 +359,8 @@ describe.skipIf(!hasCondaPrograms())('the Helm chart', () => {
 
   it('links notifications to the gateway, and has valid names with the longest name of a release', () => {
     const gatewayRoute = { ...on, host: 'alerts.example.org', parentRefs: [{ name: 'public' }] };
-    const objects = render({ gatewayRoute, demo: on, ...withCells(10) }, 'a'.repeat(53));
+    const security = { publishWithoutLogin: true };
+    const objects = render({ gatewayRoute, security, demo: on, ...withCells(10) }, 'a'.repeat(53));
     expect(JSON.stringify(objects)).toContain('"value":"https://alerts.example.org"');
     for (const { metadata } of Object.values(objects)) expect(metadata.name.length).toBeLessThanOrEqual(52);
   });

@@ -98,6 +98,9 @@ security:
   existingSecret: ''
   # Lets callers without a login send test messages and change rules and contact points.
   openAdminApi: false
+  # Allows an ingress, a gateway route or a load balancer without a security file. Set it if they have a login of their
+  # own, or if only people whom you trust can reach them.
+  publishWithoutLogin: false
 
 # The address that people open. Links in notifications use it. The default is the address of the ingress or the gateway
 # route, else http://localhost:9093. If it has a path, the one address answers only below that path.

@@ -33,7 +33,7 @@ export async function checkDemo(stage: Stage): Promise<void> {
       small,
       forAll('minReadySeconds=0'),
       '--set=ingress.enabled=true,ingress.host=alerts.example.org,ingress.path=/alerts',
-      '--set=commonLabels.team=sre,serviceAccount.create=true',
+      '--set=security.publishWithoutLogin=true,commonLabels.team=sre,serviceAccount.create=true',
     );
     release.path = '/alerts';
     await release.untilNotified('Welcome');

@@ -70,6 +70,13 @@
 {{- if and .gatewayRoute.enabled (not .gatewayRoute.parentRefs) }}
   {{- fail "gatewayRoute.parentRefs is empty; expected a gateway, such as {name: public}" }}
 {{- end }}
+{{- if not (or .security.file .security.existingSecret .security.publishWithoutLogin) }}
+  {{- range $value, $given := dict "ingress.enabled" .ingress.enabled "gatewayRoute.enabled" .gatewayRoute.enabled "service.type LoadBalancer" (eq .service.type "LoadBalancer") }}
+    {{- if $given }}
+      {{- fail (printf "%s publishes Tocsin without a login, so anyone could read its history and silence alerts; expected security.file or security.existingSecret, or security.publishWithoutLogin if something else keeps strangers out" $value) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- if and .serviceMonitor.enabled .networkPolicy.enabled (not .networkPolicy.prometheus) }}
   {{- fail "networkPolicy.prometheus is empty, so the service monitor could not read metrics; expected the pods of your Prometheus" }}
 {{- end }}
