@@ -20,6 +20,25 @@ it('refuses its own routes without a login and to senders, and offers them to li
   }
 });
 
+it('lets no page of another site read its own routes, although the backends allow that on some of theirs', async () => {
+  const front = new TestConsole(turn);
+  for (const name of ['a', 's'])
+    front.server(name).answer = ({ headers }) => ({
+      status: 400,
+      headers: 'origin' in headers ? { 'Access-Control-Allow-Origin': '*' } : {},
+      body: '',
+    });
+  await front.start(['http://a:1'], ['http://s:1']);
+  const headersOf = async (target: string): Promise<object> =>
+    (await front.request('GET', target, { headers: { origin: 'https://evil.example' } })).headers;
+  expect(await headersOf('/api/v2/status')).toHaveProperty('Access-Control-Allow-Origin');
+  for (const { path } of ownRoutes) {
+    const query = path.endsWith('/read') ? '?address=a:1&path=/api/v2/status' : '';
+    const target = path.replace(/\{.*\}/, 'a') + query;
+    expect(await headersOf(target), path).not.toHaveProperty('Access-Control-Allow-Origin');
+  }
+});
+
 it('refuses alerts itself if the caller may not send them, and allows bodies by role', async () => {
   const front = new TestConsole(turn);
   await front.start(['http://a:1']);

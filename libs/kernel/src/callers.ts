@@ -1,3 +1,4 @@
+import { AppError } from './errors.ts';
 import type { HttpRequest } from './http.ts';
 import { isSignedIn } from './identity.ts';
 
@@ -11,6 +12,28 @@ function isCrossSiteRequest({ headers }: Pick<HttpRequest, 'headers'>, externalU
   if (site !== undefined && site !== 'same-origin' && site !== 'none') return true;
   return (
     origin !== undefined && ![hostOf(externalUrl), host.toLowerCase()].includes(hostOf(origin) ?? origin)
+  );
+}
+
+/**
+ * Throws AppError `permission` if a page of another origin made a browser send a request that may change something.
+ * This is more lenient than the check for admin APIs, so that the console works behind a proxy that replaces `Host`.
+ * A page cannot set `X-Forwarded-Host`, because no preflight request is granted that.
+ */
+export function requireOwnOrigin(
+  { headers, method }: Pick<HttpRequest, 'headers' | 'method'>,
+  externalUrl: string,
+): void {
+  const { host = '', origin, 'sec-fetch-site': site, 'x-forwarded-host': forwarded = '' } = headers;
+  if ((site ?? origin) === undefined || site === 'same-origin' || site === 'none') return;
+  if (method === 'GET' || method === 'HEAD' || method === 'OPTIONS') return;
+  // Browsers send `Sec-Fetch-Site` only with TLS and on localhost.
+  const page = site === undefined ? hostOf(origin ?? '') : undefined;
+  const own = [host, forwarded.split(',')[0], hostOf(externalUrl)];
+  if (page !== undefined && own.some((each) => each?.toLowerCase() === page)) return;
+  throw new AppError(
+    'permission',
+    'web pages of other sites may not change anything here; if this is your own page, set --web.external-url to its address',
   );
 }
 

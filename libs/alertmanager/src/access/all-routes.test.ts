@@ -125,6 +125,39 @@ it('refuses every route without a login, with too low a role, and with a role in
   }
 });
 
+it('lets a page of another site use only the paths of Alertmanager, if there is no login', async () => {
+  const ids = await knownIds();
+  const page = { host: 'localhost:9093', origin: 'https://evil.example' };
+  const [readable, writable] = [new Set<string>(), new Set<string>()];
+  for (const { method: methods, path } of routes.values())
+    for (const method of [methods].flat())
+      for (const prefix of ['', '/mimir/alertmanager', '/api/v2/alerts/../../..']) {
+        const target = prefix + (linesOf(path, ids)[0] ?? '');
+        const answer = await ask(unnamed('loopback'), `${method} ${target}`, undefined, page);
+        const preflight = await ask(unnamed('loopback'), `OPTIONS ${target}`, undefined, {
+          ...page,
+          'access-control-request-method': method,
+        });
+        if ([answer, preflight].some(({ headers }) => 'Access-Control-Allow-Origin' in headers))
+          readable.add(path);
+        if (method !== 'GET' && method !== 'HEAD' && answer.status !== 403) writable.add(path);
+      }
+  const changing = ['/api/v2/alerts', '/api/v2/silence/{silenceID}', '/api/v2/silences'];
+  expect([...writable].sort()).toEqual(['/-/reload', ...changing]);
+  expect([...readable].sort()).toEqual(
+    [...changing, '/api/v2/alerts/groups', '/api/v2/receivers', '/api/v2/status'].sort(),
+  );
+});
+
+it.each([
+  { host: 'alerts.test', origin: 'http://alerts.test' },
+  { host: 'inner:9093', origin: 'https://alerts.test', 'sec-fetch-site': 'same-origin' },
+  { host: 'inner:9093', origin: 'http://alerts.test', 'x-forwarded-host': 'alerts.test, ingress' },
+])('lets its own page acknowledge without a login, also behind a proxy: %j', async (headers) => {
+  const body = { fingerprints: [fingerprintOf(ALERTS.alone)], createdBy: 'ann' };
+  expect((await ask(unnamed('anonymous'), `POST ${OWN}/acks`, body, headers)).status).toBeLessThan(300);
+});
+
 it('tells the server the route of every request before its body is read', async () => {
   const ids = await knownIds();
   const routeOf = (line: string, identity = admin): unknown => {

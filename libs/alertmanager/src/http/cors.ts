@@ -1,8 +1,12 @@
 /**
- * Answers requests from pages of other origins (docs/spec/alertmanager.md 7.3). As upstream, it does not
- * allow DELETE, so such a page cannot end a silence.
+ * Answers requests from pages of other origins (docs/spec/alertmanager.md 7.3). They get what Alertmanager gives them,
+ * and nothing that only Tocsin has. As upstream, DELETE is not allowed, so such a page cannot end a silence.
  */
-import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
+import { isOwnApi, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+
+/** `path` is a clean path. */
+export const isOpenToOtherOrigins = (path: string): boolean =>
+  (path.startsWith('/api/v2/') || path === '/api/v2' || path === '/-/reload') && !isOwnApi(path);
 
 const METHODS: ReadonlySet<string> = new Set(['GET', 'POST', 'HEAD']);
 const HEADERS: ReadonlySet<string> = new Set(['accept', 'content-type', 'x-requested-with', 'origin']);

@@ -9,6 +9,7 @@ import {
   messageOf,
   inErrorForm,
   isOwnApi,
+  requireOwnOrigin,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
@@ -22,7 +23,7 @@ import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
 import { apiMetrics } from './api-metrics.ts';
 import { cleanPath } from './clean-path.ts';
-import { corsHeaders, isCorsRequest, preflightOf } from './cors.ts';
+import { corsHeaders, isCorsRequest, isOpenToOtherOrigins, preflightOf } from './cors.ts';
 import { otherApi, otherRouter } from './other-routes.ts';
 import type { Answer } from './route.ts';
 import { v2Api, v2Router } from './v2-routes.ts';
@@ -104,7 +105,7 @@ export function httpApi(
     const path = cleanPath(request.path);
     if (path.startsWith('/api/v2/') || path === '/api/v2') {
       // With a security file, pages of other origins may read nothing.
-      if (request.identity?.grants !== undefined) return api(request, path);
+      if (request.identity?.grants !== undefined || !isOpenToOtherOrigins(path)) return api(request, path);
       const preflight = preflightOf(request);
       if (preflight !== undefined) return preflight;
       const answer = api(request, path);
@@ -114,7 +115,19 @@ export function httpApi(
   };
   const routeOf: RouteFinder = (request) => findRoute(request.method, pathBeforeBody(request));
   const http = intercepted((request) => sharePatternBudget(() => respond(request)));
-  return { http: (request) => http(fromMimirLayout(request)), routeOf };
+  // A browser sends some POST requests without asking first, so it is not enough to grant no preflight request.
+  const ofOwnOrigin: HttpHandler = (request) => {
+    // With a security file, this was checked for all paths when the request arrived.
+    if (request.identity?.grants !== undefined) return http(request);
+    const path = cleanPath(request.path);
+    try {
+      if (!isOpenToOtherOrigins(path)) requireOwnOrigin(request, deps.parts.settings.externalUrl);
+    } catch (error) {
+      return (isOwnApi(path) ? failedOwn : failed)(request, error);
+    }
+    return http(request);
+  };
+  return { http: (request) => ofOwnOrigin(fromMimirLayout(request)), routeOf };
 }
 
 const notFound = text(404, '404 page not found\n', { 'X-Content-Type-Options': 'nosniff' });

@@ -43,16 +43,15 @@ export function targetOf(request: HttpRequest): string {
   return encodedPath(request) + (query === '' ? '' : `?${query}`);
 }
 
-/** A read of another path on behalf of the same caller. */
-export const readOf = (
-  request: HttpRequest,
-  path: string,
-  query: HttpRequest['query'] = [],
-): HttpRequest => ({
-  ...request,
-  method: 'GET',
-  path,
-  query,
-  headers: { ...request.headers, accept: 'application/json' },
-  body: new Uint8Array(),
-});
+/** A read of another path on behalf of the same caller. With `Origin`, a backend would let other sites read the answer. */
+export function readOf(request: HttpRequest, path: string, query: HttpRequest['query'] = []): HttpRequest {
+  const { origin: _, ...headers } = request.headers;
+  return {
+    ...request,
+    method: 'GET',
+    path,
+    query,
+    headers: { ...headers, accept: 'application/json' },
+    body: new Uint8Array(),
+  };
+}

@@ -85,6 +85,22 @@ it('refuses every route without a login, with too low a role, and with a role in
   }
 });
 
+it('lets a page of another site neither read nor change anything, if there is no login', async () => {
+  for (const { line } of routes) {
+    const [method = '', path = ''] = line.split(' ');
+    const { headers, status } = await scheduler.http({
+      method,
+      path,
+      query: [],
+      headers: { host: 'localhost', origin: 'https://evil.example' },
+      body: new Uint8Array(),
+      identity: unnamed('loopback'),
+    });
+    expect(Object.keys(headers).join(), line).not.toMatch(/access-control/i);
+    if (method !== 'GET') expect(status, line).toBe(403);
+  }
+});
+
 it('requires an editor and records an action for everything but reading, which limited callers may do', () => {
   const odd = routes.filter(({ action, line, right, scope }) =>
     line.startsWith('GET')

@@ -20,6 +20,7 @@ import {
   BODY_BYTES,
   commaSeparated,
   isSignedIn,
+  requireOwnOrigin,
   unnamed,
   type AuditRecord,
   type AuditTrail,
@@ -45,7 +46,7 @@ import {
   type ForwardedCaller,
 } from './forwarded-identity.ts';
 import { receiveRecords, RECORDS_PATH, sendRecords } from './forwarded-records.ts';
-import { grantsOf, openPolicy, requireKnownHost, requireOwnOrigin, type Policy } from './policy.ts';
+import { grantsOf, openPolicy, requireKnownHost, type Policy } from './policy.ts';
 import { isSetByReceiver } from './receiver-requests.ts';
 import { SignIn } from './sign-in.ts';
 import { Signer } from './signed-value.ts';
@@ -212,7 +213,7 @@ export class Access {
   }
 
   async #identify(policy: Policy, arrival: Arrival, isFromProxy: boolean): Promise<Identity> {
-    const { headers, identity: known, method } = arrival;
+    const { headers, identity: known } = arrival;
     const found = known.name === '' ? await this.#authenticate(policy, headers, isFromProxy) : known;
     // A console that sends grants has made these checks, with the name by which people know it.
     if (known.grants === undefined) {
@@ -220,7 +221,7 @@ export class Access {
       // A page of an attacker has no credentials. Prometheus has, and must not lose alerts over a missing name.
       const hasCredentials = found.name !== '' && found.method !== 'proxy' && 'authorization' in headers;
       if (!hasCredentials) requireKnownHost(policy, headers, externalUrl);
-      if (method !== 'GET' && method !== 'HEAD') requireOwnOrigin(headers, externalUrl);
+      requireOwnOrigin(arrival, externalUrl);
     }
     const canSignIn = policy.oidc !== undefined || known.canSignIn === true;
     return {

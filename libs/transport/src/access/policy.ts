@@ -73,8 +73,6 @@ export function grantsOf(policy: Policy, { groups, method, name }: Identity): re
 
 type Headers = Readonly<Record<string, string>>;
 
-const urlOf = (text: string): URL | undefined => (URL.canParse(text) ? new URL(text) : undefined);
-
 /** Throws AppError `permission` for a name that an attacker may have pointed to this server (DNS rebinding). */
 export function requireKnownHost({ hosts }: Policy, { host = '' }: Headers, externalUrl: string): void {
   if (isKnownHost(host, { externalUrl, hosts })) return;
@@ -83,15 +81,4 @@ export function requireKnownHost({ hosts }: Policy, { host = '' }: Headers, exte
     'permission',
     `Host: ${JSON.stringify(name.slice(0, 253))} is unknown; expected the host of --web.external-url, or one of "hosts" in the security file`,
   );
-}
-
-/** Throws AppError `permission` if a page of another origin made a browser send the request (CSRF). */
-export function requireOwnOrigin(
-  { host, origin, 'sec-fetch-site': site }: Headers,
-  externalUrl: string,
-): void {
-  if (site === 'same-origin' || site === 'none' || (site ?? origin) === undefined) return;
-  const page = site === undefined ? urlOf(origin ?? '')?.host : undefined;
-  if (page !== undefined && (page === host || page === urlOf(externalUrl)?.host)) return;
-  throw new AppError('permission', 'web pages of other sites may not change anything here');
 }
