@@ -19,7 +19,11 @@ import { freePort, has, HOST, stageOfTest, until } from '../support/processes.ts
 import { startPrometheus } from '../support/prometheus.ts';
 import { planScheduler, startScheduler } from '../support/services.ts';
 
-const ROLES = ['editor', 'sender'];
+const GRANTS = {
+  editor: { role: 'editor' },
+  sender: { role: 'sender' },
+  reader: { role: 'editor', read_secrets: true },
+};
 
 async function startTocsin(context: TestContext) {
   const stage = stageOfTest(context);
@@ -27,10 +31,12 @@ async function startTocsin(context: TestContext) {
     startDatabase(stage),
     startPrometheus(stage, {}),
     startCapture(stage),
-    ...ROLES.map((role) => stage.tocsin('token', 'create', role, `--hash-file=${stage.dir}/${role}`)),
+    ...Object.keys(GRANTS).map((name) =>
+      stage.tocsin('token', 'create', name, `--hash-file=${stage.dir}/${name}`),
+    ),
   ]);
-  const [token = '', senderToken = ''] = made.map(({ out }) => out.trim());
-  const tokens = ROLES.map((role) => ({ name: role, hash_file: role, role }));
+  const [token = '', senderToken = '', readerToken = ''] = made.map(({ out }) => out.trim());
+  const tokens = Object.entries(GRANTS).map(([name, grant]) => ({ name, hash_file: name, ...grant }));
   const shared = [
     `--security.file=${stage.file('security.yml', JSON.stringify({ tokens }))}`,
     `--cluster.secret-file=${stage.file('secret', Buffer.alloc(32, 'test').toString('base64'))}`,
@@ -86,7 +92,19 @@ async function startTocsin(context: TestContext) {
     });
     return [answer.status, await answer.text()];
   };
-  return { stage, url, token, senderToken, database, webhook, replicas, schedulers, startReplicas, ask };
+  return {
+    stage,
+    url,
+    token,
+    senderToken,
+    readerToken,
+    database,
+    webhook,
+    replicas,
+    schedulers,
+    startReplicas,
+    ask,
+  };
 }
 
 const parsed = ([, text]: readonly [number, string]): unknown => jsonOf(readYaml(text));
@@ -96,7 +114,7 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
     'Terraform creates, changes and destroys rules and routing',
     async (context) => {
       const { expect } = context;
-      const { ask, replicas, stage, token, url, webhook } = await startTocsin(context);
+      const { ask, readerToken, replicas, stage, token, url, webhook } = await startTocsin(context);
       const plugins = join(dirname(condaProgram('tofu')), '../plugins');
       const provider = readdirSync(plugins, { recursive: true, encoding: 'utf8' }).find((path) =>
         path.includes('terraform-provider-grafana_'),
@@ -123,7 +141,8 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
         expect(parsed(await ask(`GET ${replica.url}/api/v1/provisioning/policies`))).toMatchObject({
           receiver: 'shop',
         });
-      await terraform('plan', '-detailed-exitcode');
+      // The provider compares the URL of a webhook, which is a secret here.
+      await terraform('plan', '-detailed-exitcode', `-var=token=${readerToken}`);
       expect(await untilTitle('AlwaysFiring in Shop/Checkout')).toMatchObject({
         receiver: 'shop',
         groupLabels: { alertname: 'AlwaysFiring', grafana_folder: 'Shop/Checkout' },
@@ -163,9 +182,13 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
     const { ask, replicas, schedulers, stage, webhook } = tocsin;
     const tenant = { 'x-scope-orgid': 'anonymous' };
     const sender = { 'content-type': 'application/json', authorization: `Bearer ${tocsin.senderToken}` };
+    const reader = { ...tenant, authorization: `Bearer ${tocsin.readerToken}` };
 
     // mimirtool alertmanager get, load
-    expect(parsed(await ask('GET /api/v1/alerts', undefined, tenant))).toEqual({
+    const [, masked] = await ask('GET /api/v1/alerts', undefined, tenant);
+    expect(masked).not.toContain(webhook.url);
+    expect(await ask('POST /api/v1/alerts', masked, tenant)).toEqual([201, '']);
+    expect(parsed(await ask('GET /api/v1/alerts', undefined, reader))).toEqual({
       template_files: {},
       alertmanager_config: webhookConfig(webhook.url),
     });
@@ -175,7 +198,7 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
     };
     expect(await ask('POST /api/v1/alerts', JSON.stringify(upload), tenant)).toEqual([201, '']);
     for (const { url } of replicas) {
-      expect(parsed(await ask(`GET ${url}/api/v1/alerts`, undefined, tenant))).toEqual(upload);
+      expect(parsed(await ask(`GET ${url}/api/v1/alerts`, undefined, reader))).toEqual(upload);
       expect(parsed(await ask(`GET ${url}/api/v2/receivers`))).toMatchObject([{ name: 'uploaded' }]);
     }
 
@@ -224,7 +247,7 @@ describe.skipIf(!hasPostgres() || !has('prometheus')).concurrent('the clients of
       );
       expect(answers.map(([status]) => status)).toEqual(expected);
     }
-    expect(parsed(await ask('GET /mimir/api/v1/alerts'))).toEqual(upload);
+    expect(parsed(await ask('GET /mimir/api/v1/alerts', undefined, reader))).toEqual(upload);
     const notified = (name: string): readonly string[] =>
       webhook.bodies.flatMap(({ groupLabels, receiver, status }) =>
         groupLabels['alertname'] === name ? `${receiver}: ${status}` : [],

@@ -55,7 +55,8 @@ export { hasRuleSettings, namedPolicies, ruleProblems } from './grafana/rule-rou
 export { loadUsableParts } from './grafana/usable-parts.ts';
 export type { ComposedConfiguration, ProvisioningFile } from './grafana/provisioning.ts';
 export { entryOf, itemsOf, nameOf } from './grafana/nodes.ts';
-export { inheritedLoginError } from './grafana/changed-destination.ts';
+export * from './secrets/masks.ts';
+export * from './secrets/new-destinations.ts';
 export * from './grafana/edited-contact-points.ts';
 export * from './grafana/edited-routing.ts';
 export { EXPORTED, exportProvisioning, type ExportedSection } from './grafana/export.ts';

@@ -26,6 +26,8 @@ export interface Grant {
   readonly tenants: readonly string[] | 'all';
   /** The role applies to alerts that match all of these. */
   readonly matchers: readonly ScopeMatcher[];
+  /** An editor may also read secrets, as admins do. */
+  readonly readsSecrets?: true;
   /** Anonymous callers have this grant, too. */
   readonly isForEveryone?: true;
 }

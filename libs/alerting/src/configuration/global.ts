@@ -100,6 +100,9 @@ type Name = keyof typeof SETTINGS;
 const NAMES = Object.keys(SETTINGS) as readonly Name[];
 type GlobalFields = Partial<Record<Name | 'resolve_timeout' | 'http_config', Field>>;
 
+export const isGlobalSecret = (name: string): boolean =>
+  NAMES.some((each) => each === name && SETTINGS[each].kind.startsWith('secret'));
+
 const DEFAULT_RESOLVE_TIMEOUT_MS = 300_000;
 
 export function readGlobal(field: Field | undefined, context: ReadingContext): GlobalConfig {

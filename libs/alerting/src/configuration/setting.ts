@@ -67,11 +67,17 @@ function mask(setting: Setting): YamlValue {
   return new Map([...setting].map(([key, value]) => [key, withoutLogin(key, mask(value))] as const));
 }
 
-/** An address that is no secret by itself may still contain a password, or a token in place of the user. */
 const withoutLogin = (key: string, value: YamlValue): YamlValue =>
-  typeof value === 'string' && /url$/i.test(key)
-    ? value.replace(/^(\w+:\/\/)([^/?#@:]*:)?[^/?#]*@/, '$1$2xxxxx@')
-    : value;
+  (typeof value === 'string' ? maskLogin(key, value) : undefined) ?? value;
+
+const LOGIN = /^(\w+:\/\/)([^/?#@:]*:)?[^/?#]*@/;
+
+/**
+ * An address that is no secret by itself may still contain a password, or a token in place of the user. Returns
+ * undefined if the setting is no address, or has no login.
+ */
+export const maskLogin = (key: string, text: string): string | undefined =>
+  /url$/i.test(key) && LOGIN.test(text) ? text.replace(LOGIN, '$1$2xxxxx@') : undefined;
 
 export function filesIn(setting: Setting, path: readonly string[] = []): readonly FileSetting[] {
   if (setting instanceof FileName) return [{ path, file: setting.clear }];

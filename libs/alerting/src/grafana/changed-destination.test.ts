@@ -41,6 +41,12 @@ it('keeps secrets while the destination stays, and accepts a new one together wi
   expect(save(moved)).toEqual(moved);
 });
 
+it('refuses a mask for which no secret is stored, instead of saving none', () => {
+  expect(() => save({ authorization_credentials: MASK })).toThrow(
+    /^authorization_credentials: .*none is stored/,
+  );
+});
+
 it('knows every setting of a contact point that looks like an address, except for links in messages', () => {
   const namesIn = (rows: SettingRows): readonly string[] =>
     Object.entries(rows).flatMap(([name, row]) =>

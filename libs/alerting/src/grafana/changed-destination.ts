@@ -6,20 +6,25 @@ import type { JsonValue } from '@tocsin/settings';
 
 /** Matches the paths of the settings that decide who receives a request. Their names may be written in any case. */
 const DESTINATIONS = [
-  '(api_?|endpoint|broker|token_)?url|kafkaRestProxy|smarthost|region',
-  'proxy_url|no_proxy|proxy_from_environment',
-  '(require|force_implicit)_tls|insecure_?skip_?verify|caCertificate|ca(_file)?|server_name',
+  '(api_?|app_|endpoint|broker|token_|webhook_)?url(_file)?|kafkaRestProxy|smarthost|address',
+  'region|(topic|target|role)_arn|phone_number|profile|external_id',
+  'proxy_url|no_proxy|proxy_from_environment|follow_redirects',
+  '(require|force_implicit)_tls|insecure_?skip_?verify|caCertificate|ca(_file)?|server_name|m(in|ax)_version',
 ];
 const DESTINATION = new RegExp(`(^|\\.)(${DESTINATIONS.join('|')})$`, 'i');
 
-const encodeName = (name: string): string => (/^\w+$/.test(name) ? name : JSON.stringify(name));
+/** A name with dots must not pass for a nested setting. */
+export const encodePath = (path: readonly string[]): string =>
+  path.map((name) => (/^\w+$/.test(name) ? name : JSON.stringify(name))).join('.');
 
 /** Returns the values by their paths. Forms and Terraform send empty values for settings that they do not use. */
-function leavesOf(value: JsonValue, path: readonly string[] = []): readonly (readonly [string, JsonValue])[] {
+export function leavesOf(
+  value: JsonValue,
+  path: readonly string[] = [],
+): readonly (readonly [string, JsonValue])[] {
   // For `require_tls`, false is not the default.
   if (value === null || value === '' || (value === false && !/_tls$/i.test(path.at(-1) ?? ''))) return [];
-  // A name with dots must not pass for a nested setting.
-  if (typeof value !== 'object') return [[path.map(encodeName).join('.'), value]];
+  if (typeof value !== 'object') return [[encodePath(path), value]];
   return Object.entries(value).flatMap(([name, each]) => leavesOf(each, [...path, name]));
 }
 
@@ -32,22 +37,3 @@ export function changedSettings(before: JsonValue, after: JsonValue): readonly s
 export const isDestination = (path: string): boolean => DESTINATION.test(path);
 
 export const hasLogin = (address: string): boolean => /\/\/[^/?#]*@/.test(address);
-
-/**
- * A contact point for e-mail inherits the login of the global section, even if it names another server. Returns an error
- * if it does both. `rendered` is the text of the configuration.
- */
-export function inheritedLoginError(
-  { settings, type }: { readonly settings: Readonly<Record<string, JsonValue>>; readonly type: string },
-  rendered: string,
-): string | undefined {
-  const moved = changedSettings({}, settings).filter(isDestination);
-  if (type.trim().toLowerCase() !== 'email' || moved.length === 0) return undefined;
-  const missing = ['auth_password', 'auth_secret'].filter((name) => {
-    const own = settings[name];
-    const isInherited = new RegExp(`^ +smtp_${name}(_file)?:`, 'm').test(rendered);
-    return isInherited && (typeof own !== 'string' || own === '');
-  });
-  if (missing.length === 0) return undefined;
-  return `${missing.join(', ')}: expected a value, found none; with its own ${moved.join(', ')}, a contact point does not get the login of the global section`;
-}

@@ -30,7 +30,7 @@ export interface ContactPoint {
   readonly provenance?: '';
 }
 
-/** URLs that this API returns unmasked to editors, as Grafana does. Terraform compares them with its own values. */
+/** URLs that this API returns to those who may read secrets. Terraform compares them with its own values. */
 const SHOWN: ReadonlySet<string> = new Set(['webhook url', 'oncall url']);
 
 /** Any other address is a secret if it contains a login. */
@@ -47,15 +47,19 @@ export const maskedSettings = (
     value === '' || typeof value === 'boolean' || (areUrlsShown && isShown(type, name)) ? value : REDACTED,
   );
 
-/** Replaces masks in the given settings with the secrets of `stored`. Throws AppError `invalid` if they would go elsewhere. */
+/** Replaces masks in the given settings with the secrets of `stored`. Throws AppError `invalid` if they are missing or would go elsewhere. */
 export function withKeptSecrets(
   { settings, type }: ContactPoint,
   stored: ContactPoint | undefined,
 ): ContactPointSettings {
   const before = stored?.type === type ? stored.settings : {};
-  const filled = mapSecrets(type, settings, before, (value, kept) =>
-    value === REDACTED ? (kept ?? '') : value,
-  );
+  const filled = mapSecrets(type, settings, before, (value, kept, name) => {
+    if (value !== REDACTED) return value;
+    if (kept !== undefined) return kept;
+    throw AppError.invalid(
+      `${name}: expected the secret itself, found ${REDACTED}; none is stored for this contact point`,
+    );
+  });
   const emptied = mapSecrets(type, settings, {}, (value) => (value === REDACTED ? '' : value));
   const [kept, moved] = [
     changedSettings(emptied, filled),

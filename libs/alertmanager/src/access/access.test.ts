@@ -123,8 +123,8 @@ describe('grants', () => {
     await alertmanager.run(MINUTE);
     const paths = [POINTS, `${POINTS}/a`, `${POINTS}/export`, '/api/v2/status', '/api/v2/tocsin/routing'];
     for (const caller of [
-      annIn('responder', ''),
-      annWith(grantOf('editor', { team: 'db' })),
+      annIn('editor', ''),
+      annWith(grantOf('admin', { team: 'db' })),
       unnamed('anonymous'),
     ])
       for (const path of paths) {
@@ -134,7 +134,7 @@ describe('grants', () => {
     const reads = async (): Promise<unknown> =>
       (await get<AuditPage>(admin, 'tocsin/audit?action=contact-point.read')).records;
     expect(await reads()).toEqual([]);
-    expect((await ask(annIn('editor', ''), `GET ${POINTS}`)).text.match(/hunter2/g)).toHaveLength(4);
+    expect((await ask(admin, `GET ${POINTS}`)).text.match(/hunter2/g)).toHaveLength(4);
     expect(await reads()).toMatchObject([{ caller: 'ann', object: 'a, b, c, d' }]);
     expect(
       (await ask(unnamed('loopback'), `GET ${POINTS}`, undefined, { host: 'evil.example' })).status,

@@ -8,12 +8,13 @@ import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Output, TestedReceiver, testReceivers } from '@tocsin/api';
 import { AppError, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { instantOf, iso, type LabelPair } from '@tocsin/model';
-import { isRecord } from '@tocsin/settings';
+import { documentOf, isRecord } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
 import { Malformed, ok } from '../http/answer.ts';
 import type { Call } from '../http/handle.ts';
 import { parseJson, readLabels } from '../http/post-body.ts';
 import type { HttpApiDeps } from '../http/route.ts';
+import { requireKnownDestinations } from '../routing/reading-secrets.ts';
 import { isRestrictedTenant, restrictedForTest } from '../routing/restricted-receivers.ts';
 import { recordOnDemand } from './last-deliveries.ts';
 import { sendOnDemand, type OnDemandOutcome } from './send-aside.ts';
@@ -28,7 +29,9 @@ export async function sendTests(
   { input: { body }, request, tenant }: Call<typeof testReceivers>,
 ): Promise<Output<typeof testReceivers>> {
   const receivers =
-    body.receivers === undefined ? [chosen(tenant, body)] : await givenReceivers(deps, tenant, body);
+    body.receivers === undefined
+      ? [chosen(tenant, body)]
+      : await givenReceivers(deps, { request, tenant }, body);
   return { receivers: await tested(deps, { request, tenant }, receivers, body.alert) };
 }
 
@@ -42,7 +45,7 @@ export async function testAsGrafana(
   const results = await tested(
     deps,
     { request, tenant },
-    await givenReceivers(deps, tenant, body),
+    await givenReceivers(deps, { request, tenant }, body),
     body['alert'],
   );
   const all = results.flatMap(({ integrations }) => integrations);
@@ -96,10 +99,11 @@ function chosen({ configuration }: TenantAlertmanager, body: Body): ReceiverConf
 }
 
 async function givenReceivers(
-  { parts, judgeConfiguration }: HttpApiDeps,
-  { tenant }: TenantAlertmanager,
+  deps: HttpApiDeps,
+  { request, tenant: { tenant } }: Pick<Call<typeof testReceivers>, 'request' | 'tenant'>,
   { receivers, global }: Body,
 ): Promise<readonly ReceiverConfig[]> {
+  const { parts, judgeConfiguration } = deps;
   if (parts.settings.isTestingGivenReceivers !== true) {
     throw new AppError(
       'precondition',
@@ -113,8 +117,10 @@ async function givenReceivers(
   // Otherwise a request could send the content of any file to any address.
   const [named] = judged.receivers.flatMap(({ integrations }) => integrations.flatMap(({ files }) => files));
   if (named !== undefined) throw AppError.invalid(`${named.path.join('.')}: files are not read for a test`);
-  return (isRestrictedTenant(tenant, parts.settings) ? await restrictedForTest(judged, parts) : judged)
-    .receivers;
+  if (isRestrictedTenant(tenant, parts.settings)) return (await restrictedForTest(judged, parts)).receivers;
+  const given = documentOf({ global, receivers });
+  requireKnownDestinations(deps, request, { next: given, given, known: [] });
+  return judged.receivers;
 }
 
 async function tested(

@@ -7,10 +7,10 @@
  */
 import {
   contactPointsIn,
-  inheritedLoginError,
   maskedSettings,
   withContactPoint,
   withKeptSecrets,
+  withMasks,
   type ContactPoint,
   type ContactPointSettings,
 } from '@tocsin/alerting';
@@ -117,9 +117,6 @@ async function edit(
     );
     const error = point && deps.contactPoints?.errorOf(point);
     if (error !== undefined) throw AppError.invalid(error);
-    // Editors cannot read the secrets of the file, so they must not be able to send them elsewhere.
-    const leak = points && point && inheritedLoginError(point, deps.tenantOf(request).configuration.rendered);
-    if (leak !== undefined) throw AppError.invalid(leak);
     if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
       requireNotInFile(deps, request, point.name);
     return {
@@ -133,10 +130,15 @@ async function edit(
   if (points === undefined)
     return changePart(deps, request, (document) => {
       const { point, uid, ...change } = described(contactPointsIn(document));
-      return { ...change, document: withContactPoint(document, uid, point) };
+      const given = withContactPoint(withMasks(document), uid, point);
+      return { ...change, given, document: withContactPoint(document, uid, point) };
     });
   let change: ReturnType<typeof described> | undefined;
-  await points.edit(userOf(request), (all) => (change = described(all)), deps.checkContactPoints);
+  await points.edit(
+    userOf(request),
+    (all) => (change = described(all)),
+    (next) => deps.checkContactPoints(request, next),
+  );
   if (change !== undefined)
     request.audit?.({ object: change.object, before: change.before, after: change.after });
 }

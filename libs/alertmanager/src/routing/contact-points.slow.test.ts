@@ -89,7 +89,7 @@ it('sends the mail password of the file to no server that an editor names', asyn
   };
   const smarthost = 'evil.test:25';
   for (const more of [{ smarthost }, { SmartHost: smarthost, auth_password: '' }, { require_tls: false }])
-    expect(await save('a', more)).toMatch(/^400 .*auth_password: expected a value/);
+    expect(await save('a', more)).toMatch(/^400 .*auth_password_file: expected a value/);
   expect(await save('b', { smarthost, auth_password: 'own', auth_secret_file: '/secret' })).toMatch(/^202/);
   expect(await save('c', {})).toMatch(/^202/);
   await alertmanager.run(SECOND);

@@ -1,7 +1,7 @@
 /** Lets people edit contact points and routing through the APIs of Grafana and Mimir. */
-import { addressErrors, withContactPoints, type ContactPoint } from '@tocsin/alerting';
+import { addressErrors, withContactPoints, withMasks, type ContactPoint } from '@tocsin/alerting';
 import { checkApiLimits, type AlertmanagerCore, type AlertmanagerParts } from '@tocsin/alertmanager-core';
-import { AppError, inBackground } from '@tocsin/kernel';
+import { AppError, inBackground, type HttpRequest } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { documentOf } from '@tocsin/settings';
 import type { Feature, RouteDeps } from '../feature.ts';
@@ -11,7 +11,9 @@ import { provisioningRoutes } from './grafana-api.ts';
 import { mimirRoutes } from './mimir-api.ts';
 import { requireNamesOfRules } from './named-by-rules.ts';
 import { exportConfiguration, EXPORT_PATH } from './provisioning-export.ts';
+import { requireKnownDestinations } from './reading-secrets.ts';
 import { routingKeyOf, type RoutingDeps } from './routing-request.ts';
+import { routingDocument } from './routing.ts';
 import { StoredRouting, type RoutingStorage } from './stored-routing.ts';
 
 export interface RoutingParts {
@@ -30,14 +32,27 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
   });
 
   const checkContactPoints = async (
-    core: AlertmanagerCore,
+    deps: RouteDeps,
+    request: HttpRequest,
     points: readonly ContactPoint[],
   ): Promise<void> => {
+    const { core } = deps;
     const known = new Set(contactPoints?.all);
     const running = core.tenantOf('').configuration;
-    if (points.some((point) => !known.has(point)))
-      checkApiLimits(withContactPoints(documentOf({}), points), running.templateFiles);
+    const edited = points.filter((point) => !known.has(point));
+    if (edited.length > 0) checkApiLimits(withContactPoints(documentOf({}), points), running.templateFiles);
     const written = await readConfiguration();
+    const file =
+      typeof written === 'string'
+        ? routingDocument({ config: written }, parts.readDocument)
+        : written.document;
+    const change = {
+      next: withContactPoints(file, edited),
+      given: withContactPoints(withMasks(file), edited),
+      known: [withContactPoints(file, [...known])],
+    };
+    // Not even admins can read what the file contains or names.
+    requireKnownDestinations(deps, request, change, ['identity']);
     const next = await core.loader.judgeAsFile(contactPoints?.joined(written, points) ?? written);
     const accepted = new Set([...running.problems, ...addressErrors(running)]);
     const added = [...next.problems, ...addressErrors(next)].filter((problem) => !accepted.has(problem));
@@ -69,7 +84,7 @@ export function routing(parts: AlertmanagerParts & RoutingParts, life: Alertmana
     ...given,
     contactPoints,
     routing: stored,
-    checkContactPoints: (points) => checkContactPoints(given.core, points),
+    checkContactPoints: (request, points) => checkContactPoints(given, request, points),
     loadErrorOf: (tenant) => loadErrorOf(given.core, tenant),
     configurationPath: (name) =>
       name === '' ? (parts.settings.configurationPath ?? '--config.file') : given.core.tenants.pathOf(name),

@@ -9,20 +9,25 @@
  *
  * Why: docs/adr/0094-mimirs-paths-have-a-prefix.md
  */
+import { withMasks, withoutMasks } from '@tocsin/alerting';
+import { checkApiLimits } from '@tocsin/alertmanager-core';
 import { AppError, hasRight, type HttpRequest, type HttpResponse, type RouteAccess } from '@tocsin/kernel';
-import { Field, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
+import { Field, formatDocument, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
 import { requireAdminApi, type Answer, type OtherRoute } from '../http/route.ts';
-import { recordSecretsRead } from './reading-secrets.ts';
+import { mayReadSecrets, recordSecretsRead, requireKnownDestinations } from './reading-secrets.ts';
 import {
   apiOwned,
   changing,
+  documentIn,
   ifLoaded,
   readLatest,
+  knownDocuments,
   requireApiOwned,
   routingOf,
   statusOf,
+  withoutLines,
   type RoutingDeps,
 } from './routing-request.ts';
 import type { Routing } from './routing.ts';
@@ -83,14 +88,18 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     request.audit?.({ object: 'configuration', before, after: running() });
   };
   return [
-    // Clients send back what they have read, so a stored configuration is shown with its secrets.
     route('GET', { right: 'edit' }, async (request) => {
       if (deps.configurationPath(deps.tenantNameOf(request)) === undefined)
         throw new AppError('not-found', 'alertmanager storage object not found');
-      const { config, templates } = await routingOf(deps, request);
-      if (apiOwned(deps, request) !== undefined)
-        recordSecretsRead(deps, request, 'configuration.read', 'configuration');
-      const files = new Map(templates.map((template) => [template.name, template.text]));
+      const routing = await routingOf(deps, request);
+      let { config } = routing;
+      if (apiOwned(deps, request) !== undefined) {
+        if (mayReadSecrets(deps, request))
+          recordSecretsRead(deps, request, 'configuration.read', 'configuration');
+        // This also removes the comments, in which people keep former secrets.
+        else config = formatDocument(withMasks(documentIn(deps, routing)));
+      }
+      const files = new Map(routing.templates.map((template) => [template.name, template.text]));
       return {
         status: 200,
         headers: { 'Content-Type': 'application/yaml', 'Cache-Control': 'no-store' },
@@ -102,7 +111,7 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       const body = bodyText(request);
       routing.checkLimits(tenant, body);
       const uploaded = readUpload(deps.parts.readDocument(body));
-      await audited(request, () => routing.edit(tenant, userOf(request), () => uploaded));
+      await audited(request, () => save(deps, request, uploaded));
       const warnings = deps.findTenant(request)?.configuration.warnings ?? [];
       return text(201, warnings.map((line) => `warning: ${line}\n`).join(''));
     }),
@@ -112,6 +121,34 @@ export function mimirRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       return text(200, '');
     }),
   ];
+}
+
+/** Stores the upload with the secrets that its masks stand for. Rejects with AppError. */
+async function save(deps: RoutingDeps, request: HttpRequest, uploaded: Routing): Promise<void> {
+  const given = documentIn(deps, uploaded);
+  checkApiLimits(given, uploaded.templates);
+  let isRewritten = false;
+  const plan = async (current: Routing): Promise<Routing> => {
+    const stored = documentIn(deps, current);
+    const next = withoutMasks(given, stored);
+    if (next !== given || !mayReadSecrets(deps, request))
+      requireKnownDestinations(deps, request, {
+        next,
+        given,
+        known: await knownDocuments(deps, request, stored),
+      });
+    if (next === given) return uploaded;
+    isRewritten = true;
+    const config = formatDocument(next);
+    // The stored text has comments.
+    return { ...uploaded, config: config === formatDocument(stored) ? current.config : config };
+  };
+  try {
+    await requireApiOwned(deps, request).edit(deps.tenantNameOf(request), userOf(request), plan);
+  } catch (error) {
+    if (!isRewritten || !(error instanceof AppError) || error.code !== 'invalid') throw error;
+    throw AppError.invalid(withoutLines(error));
+  }
 }
 
 /** Unknown fields are ignored, because Grafana adds some. Throws AppError `invalid`. */

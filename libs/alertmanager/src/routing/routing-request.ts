@@ -1,5 +1,5 @@
 /** What all APIs for the routing share: who may change it, how a request reads and changes it, and the errors. */
-import type { ContactPoint } from '@tocsin/alerting';
+import { entryOf, withMasks, type ContactPoint } from '@tocsin/alerting';
 import {
   AppError,
   BODY_BYTES,
@@ -17,6 +17,7 @@ import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError 
 import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
 import { requireAdminApi, type Answer, type HttpApiDeps, type OtherRoute } from '../http/route.ts';
 import type { ContactPoints } from './contact-points.ts';
+import { mayReadSecrets, requireKnownDestinations } from './reading-secrets.ts';
 import { routingDocument, type Routing } from './routing.ts';
 import type { StoredRouting } from './stored-routing.ts';
 
@@ -27,7 +28,7 @@ export interface RoutingDeps extends HttpApiDeps {
    * Rejects with AppError if the configuration would be invalid with these contact points, or if a policy or rule
    * would lose its receiver. The limits of the API apply to the contact points without the file, and not to a deletion.
    */
-  readonly checkContactPoints: (points: readonly ContactPoint[]) => Promise<void>;
+  readonly checkContactPoints: (request: HttpRequest, points: readonly ContactPoint[]) => Promise<void>;
   /** The routing of tenants that the API owns. Undefined if files own all of them. */
   readonly routing: StoredRouting | undefined;
   /** Why this replica cannot load the stored routing or contact points of a tenant. Undefined if it can. */
@@ -82,11 +83,29 @@ export async function routingOf(deps: RoutingDeps, request: HttpRequest): Promis
 export const documentIn = ({ parts }: RoutingDeps, routing: Pick<Routing, 'config'>): DocNode =>
   routingDocument(routing, parts.readDocument);
 
+/** Returns the configurations whose destinations are accepted: the current one, and the operator's file. */
+export async function knownDocuments(
+  deps: RoutingDeps,
+  request: HttpRequest,
+  current: DocNode,
+): Promise<readonly DocNode[]> {
+  const file = requireApiOwned(deps, request).original(deps.tenantNameOf(request));
+  return file.then((routing) => [current, documentIn(deps, routing)]).catch(() => [current]);
+}
+
+/** Returns the message of an error without line numbers, for a text that the caller has never seen. */
+export function withoutLines({ facts, message }: AppError): string {
+  const errors = facts['errors'] as readonly DocumentError[] | undefined;
+  return errors?.map((each) => [each.path, each.message].filter(Boolean).join(': ')).join('\n') ?? message;
+}
+
 /** A change of one part of the routing. */
 export interface PartChange {
   /** Names the part in the audit trail and in `Routing.withoutProvenance`. */
   readonly object: string;
   readonly document?: DocNode;
+  /** `document` with masks for the secrets that the caller did not supply. By default, these are all. */
+  readonly given?: DocNode;
   readonly templates?: Routing['templates'];
   /** JSON values without secrets. `after` is undefined if the part is deleted. */
   readonly before: unknown;
@@ -107,7 +126,12 @@ export async function changePart(
       async (current) => {
         const document = documentIn(deps, current);
         const { object, ...planned } = (change = await plan(document, current));
-        const config = formatDocument(planned.document ?? document);
+        const { document: next = document, given } = planned;
+        if (entryOf(next, 'receivers') !== entryOf(document, 'receivers') && !mayReadSecrets(deps, request)) {
+          const known = await knownDocuments(deps, request, document);
+          requireKnownDestinations(deps, request, { next, given: given ?? withMasks(next), known });
+        }
+        const config = formatDocument(next);
         const marked = new Set(current.withoutProvenance);
         if (isWithoutProvenance(request) && request.method !== 'DELETE') marked.add(object);
         else marked.delete(object);
@@ -121,11 +145,9 @@ export async function changePart(
     );
   } catch (error) {
     if (change === undefined || !(error instanceof AppError) || error.code !== 'invalid') throw error;
-    // Line numbers would refer to a text that the caller has never seen.
-    const errors = error.facts['errors'] as readonly DocumentError[] | undefined;
-    const why = errors?.map(({ message, path }) => [path, message].filter(Boolean).join(': ')).join('\n');
-    if (change.after !== undefined) throw AppError.invalid(why ?? error.message);
-    throw new AppError('conflict', `${change.object} is still in use; without it: ${why ?? error.message}`);
+    const why = withoutLines(error);
+    if (change.after !== undefined) throw AppError.invalid(why);
+    throw new AppError('conflict', `${change.object} is still in use; without it: ${why}`);
   }
   if (change !== undefined)
     request.audit?.({ object: change.object, before: change.before, after: change.after });

@@ -196,7 +196,11 @@ describe('an upload', () => {
     ['route: {receiver: nobody}', {}, /line 1.*undefined receiver "nobody"/],
     ['', {}, /alertmanager_config: expected the text of a configuration/],
     [configOf('a'), { 'a.tmpl': '{{ if }}' }, /a\.tmpl:1: .*if/],
-    [configOf('a', 'url: <secret>'), {}, /line 6, column 10: expected a secret, found the mask/],
+    [
+      configOf('a', 'url: <secret>\n    max_alerts: 1'),
+      {},
+      /line 6, column 10: .*expected a secret, found the mask/,
+    ],
     [configOf('a', 'url_file: /run/cluster.secret'), {}, /the file \/run\/cluster\.secret cannot be used/],
     [configOf('a', 'url: ${DATABASE}'), {}, /^the environment variable DATABASE cannot be used/],
     [`global: {http_config: {bearer_token_file: /run/token}}\n${configOf('a')}`, {}, /the file \/run\/token/],
@@ -453,7 +457,7 @@ describe("Grafana's provisioning API", () => {
   });
 });
 
-it('shows stored secrets only to editors, and keeps them out of the audit trail', async () => {
+it('shows stored secrets only to admins, and keeps them out of the audit trail', async () => {
   const alertmanager = await started({ configuration: configOf('file', 'url: http://hook.test/hunter2') });
   const ask = callersOf(alertmanager);
   const [viewer, editor, admin] = [
@@ -463,7 +467,7 @@ it('shows stored secrets only to editors, and keeps them out of the audit trail'
   ];
   for (const caller of [unnamed('anonymous'), viewer, annWith(grantOf('editor', { team: 'a' }))])
     expect((await ask(caller, `GET ${MIMIR}`)).status).toBe(403);
-  expect((await ask(editor, `GET ${MIMIR}`)).text).toContain('hunter2');
+  expect((await ask(admin, `GET ${MIMIR}`)).text).toContain('hunter2');
 
   await ask(editor, `POST ${MIMIR}`, {
     alertmanager_config: configOf('next', 'url: http://next.test/hunter2'),

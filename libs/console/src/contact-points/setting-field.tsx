@@ -13,6 +13,8 @@ interface Props {
   readonly change: (path: Path, value: unknown) => void;
 }
 
+const WHO_READS = 'Only admins, and those whom they allow, can read it through the API.';
+
 /** A password field would remove the line breaks of these secrets. */
 const PEM = /certificate|clientKey/i;
 
@@ -57,7 +59,7 @@ export function SettingField(props: Props): ReactElement {
         <>
           <span>{label}</span>
           <p className="toolbar">
-            This secret is saved, and is not shown again.
+            This secret is saved. {WHO_READS}
             <Button
               className="button small"
               aria-label={`Replace ${name}`}
@@ -89,10 +91,7 @@ export function SettingField(props: Props): ReactElement {
           </TextButton>
         </small>
       )}
-      <Doc
-        id={`${id}-doc`}
-        text={isSecret && value !== MASK ? `${doc} It is a secret, and is not shown again.` : doc}
-      />
+      <Doc id={`${id}-doc`} text={isSecret && value !== MASK ? `${doc} It is a secret. ${WHO_READS}` : doc} />
     </div>
   );
 }

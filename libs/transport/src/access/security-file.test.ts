@@ -22,6 +22,7 @@ it.each([
   ['grants: [{groups: [a], role: viewer, matchers: []}]', 'matchers: expected at least one entry'],
   ['grants: [{groups: [a], role: viewer, matchers: [team]}]', 'grants[0].matchers[0]: '],
   ['grants: [{groups: [a], role: sender, matchers: [a=b]}]', 'a sender cannot be limited by labels'],
+  ['tokens: [{name: a, hash_file: a, role: viewer, read_secrets: true}]', 'expected the role editor'],
   ['grants: [{role: admin}]', 'groups or users is required'],
   ['tokens: [{name: a, hash_file: a}]', 'role is required'],
   ['tokens: [{name: a}, {name: a}]', 'another token has the name "a"'],

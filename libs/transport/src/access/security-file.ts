@@ -138,18 +138,24 @@ function roleOf(text: string): Role {
   return role;
 }
 
-const GRANT_FIELDS = ['role', 'tenants', 'matchers'] as const;
+const GRANT_FIELDS = ['role', 'tenants', 'matchers', 'read_secrets'] as const;
 
 function grantOf(parent: Field, fields: Partial<Record<(typeof GRANT_FIELDS)[number], Field>>): Grant {
   if (fields.role === undefined) parent.fail('role is required');
   const role = fields.role?.parsed(roleOf) ?? 'viewer';
   if (role === 'sender') fields.matchers?.fail('a sender cannot be limited by labels; use tenants');
+  const readsSecrets = fields.read_secrets?.boolean();
+  if (readsSecrets !== undefined && (role !== 'editor' || fields.matchers !== undefined))
+    fields.read_secrets?.fail(
+      'expected the role editor without matchers; admins always read secrets, and others never',
+    );
   const tenants =
     fields.tenants === undefined ? [role === 'admin' ? '*' : ''] : listOf(fields.tenants, String);
   return {
     role,
     tenants: tenants.includes('*') ? 'all' : tenants,
     matchers: listOf(fields.matchers, (text) => parseMatcher(text, 'utf8').matcher),
+    ...(readsSecrets === true && { readsSecrets }),
   };
 }
 
