@@ -9,7 +9,7 @@ import type { Delivery, SendContext } from '../integration.ts';
 import { Targets } from '../targets.ts';
 import { mailDate, mailMessage, type MailPart } from './mail-message.ts';
 import { smtpServerOf, type MailServer } from './mail-server.ts';
-import { parseMailboxes, usableMailboxes } from './mailboxes.ts';
+import { usableMailboxes } from './mailboxes.ts';
 
 interface OutgoingMail {
   /** Comma-separated addresses. */
@@ -33,25 +33,28 @@ export async function deliverMails(
 ): Promise<Delivery> {
   const { mail: out, clock } = context;
   if (out === undefined) throw AppError.invalid('this receivers service cannot send mail');
-  const senders = parseMailboxes(server.from, 'from');
-  const [sender] = senders;
-  if (sender === undefined || senders.length > 1)
+  const read = (text: string, setting: string): { addresses: readonly string[]; header: string } => {
+    const { mailboxes, invalid } = usableMailboxes(text, setting);
+    const addresses = mailboxes.map(({ address }) => address);
+    for (const item of invalid)
+      rendering.correct(`${setting}: ${goQuote(item)} is not a mail address and was left out`);
+    return { addresses, header: invalid.length === 0 ? text : addresses.join(', ') };
+  };
+  const { addresses: senders, header: fromHeader } = read(server.from, 'from');
+  const [from] = senders;
+  if (from === undefined || senders.length > 1)
     throw AppError.invalid(`from: expected exactly one address, found ${senders.length}`);
-  const [, domain = ''] = sender.address.split('@');
+  const domain = from.slice(from.lastIndexOf('@') + 1);
   const smtp = await smtpServerOf(server, context);
   const secrets = [smtp.login?.password ?? '', smtp.login?.secret ?? ''];
   const targets = new Targets(request);
   const send = async (mail: OutgoingMail): Promise<void> => {
-    const { mailboxes, invalid } = usableMailboxes(mail.to, 'to');
-    const all = mailboxes.map(({ address }) => address);
-    for (const item of invalid)
-      rendering.correct(`to: ${goQuote(item)} is not a mail address and was left out`);
-    if (all.length === 0) throw AppError.invalid('to: expected an address, found none');
+    const { addresses: all, header: toHeader } = read(mail.to, 'to');
     const to = targets.lacking(all);
     if (to.length === 0) return;
     const usual = [
-      ['To', invalid.length === 0 ? mail.to : all.join(', ')],
-      ['From', server.from],
+      ['To', toHeader],
+      ['From', fromHeader],
       ['Message-Id', `<${messageId(request, all, clock.wall())}@${domain}>`],
       ['Date', mailDate(clock.wall())],
     ] as const;
@@ -61,7 +64,7 @@ export async function deliverMails(
     if (timeoutMs <= 0) throw new AppError('deadline', 'SMTP: context deadline exceeded');
     const message = mailMessage(headers, mail.parts);
     const { maySend } = context;
-    const answer = await out.send({ server: smtp, from: sender.address, to, message, timeoutMs, maySend });
+    const answer = await out.send({ server: smtp, from, to, message, timeoutMs, maySend });
     for (const { code, text } of answer.code === 250 ? answer.refused : [answer]) {
       const status = FINAL_CODES.has(code) ? 'failed' : 'retry';
       targets.onFailed({

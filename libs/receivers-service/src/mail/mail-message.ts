@@ -5,7 +5,7 @@
  * line of the body. Templates cannot inject additional headers.
  */
 import { contentHash } from '@tocsin/alerting';
-import { orUndefined, type WallMs } from '@tocsin/kernel';
+import type { WallMs } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
 import { parseMailboxes } from './mailboxes.ts';
 
@@ -51,26 +51,32 @@ const MAILBOXES: ReadonlySet<string> = new Set(['to', 'from', 'cc', 'reply-to', 
 
 function headerValue(name: string, value: string): string {
   const line = value.replace(/[\r\n]+/g, ' ').trim();
-  if (/^[\t -~]*$/.test(line) && line.length <= LINE_CHARS_MAX) return line;
-  const mailboxes = MAILBOXES.has(name.toLowerCase())
-    ? orUndefined(() => parseMailboxes(line, ''))
-    : undefined;
-  if (mailboxes === undefined) return encodedWords(line);
+  if (isPlain(line)) return line;
+  if (!MAILBOXES.has(name.toLowerCase())) return encodedWords(line);
+  const { mailboxes, invalid } = parseMailboxes(line);
+  if (mailboxes.length === 0 || invalid.length > 0) return encodedWords(line);
   return mailboxes
-    .map((mailbox) =>
-      mailbox.name === '' ? mailbox.address : `${encodedWords(mailbox.name)} <${mailbox.address}>`,
-    )
+    .map(({ address, name: shown, text }) => {
+      if (isPlain(text)) return text;
+      return shown === '' ? address : `${encodedWords(shown, LITERAL_IN_NAMES)} <${address}>`;
+    })
     .join(',\r\n ');
 }
+
+const isPlain = (text: string): boolean => /^[\t -~]*$/.test(text) && text.length <= LINE_CHARS_MAX;
+
+const LITERAL = /[!-<>@-^`-~]/;
+/** Commas, quotes and brackets would end the name. */
+const LITERAL_IN_NAMES = /[\da-z!*+./-]/i;
 
 /** Leaves room for the name of the header, which precedes the first word. */
 const WORD_CHARS_MAX = 50;
 
 /** Encodes text according to RFC 2047, with one encoded word in each line. */
-function encodedWords(text: string): string {
+function encodedWords(text: string, literal = LITERAL): string {
   const words = [''];
   for (const character of text) {
-    const encoded = character === ' ' ? '_' : /[!-<>@-^`-~]/.test(character) ? character : escaped(character);
+    const encoded = character === ' ' ? '_' : literal.test(character) ? character : escaped(character);
     const last = words.length - 1;
     if ((words[last] ?? '').length + encoded.length > WORD_CHARS_MAX) words.push(encoded);
     else words[last] += encoded;

@@ -67,6 +67,26 @@ describe('mails', () => {
     expect(headerOf(shown.mail, 'To')).toBe('=?utf-8?q?Alle_f=C3=BCr_Web?=');
   });
 
+  it.each([
+    ['ops@x.test (Nächte)', '=?utf-8?q?N=C3=A4chte?= <ops@x.test>'],
+    ['"Öl, Jo" <ops@x.test>', '=?utf-8?q?=C3=96l=2C_Jo?= <ops@x.test>'],
+    ['Nächte: =?utf-8?q?J=C3=B6rg?= <ops@x.test>;', '=?utf-8?q?J=C3=B6rg?= <ops@x.test>'],
+  ])('have a valid header for the recipient %s', async (to, header) => {
+    expect(headerOf((await notify({ to })).mail, 'To')).toBe(header);
+  });
+
+  // Either Alertmanager 0.25 or 0.33 accepts these, or it sends them in a form that servers refuse.
+  it.each([
+    ['Alerts [prod] (eu <ops@x.test>', 'ops@x.test'],
+    ['Doe, John <ops@x.test>', 'ops@x.test'],
+    ['Ops (on: <call@x.test>) <ops@x.test>', 'ops@x.test'],
+    ['ops@[::1]', 'ops@[::1]'],
+    ['"night@shift, 2"@x.test', '"night@shift, 2"@x.test'],
+  ])('are sent from and to %s', async (written, address) => {
+    const { mail } = await notify({ from: written, to: written });
+    expect([mail.from, ...mail.to]).toEqual([address, address]);
+  });
+
   it('split long lines without losing text', async () => {
     const text = `${'é = "x" '.repeat(40)}\nend \n`;
     const { mail } = await notify({ text, headers: { Subject: 'ä'.repeat(300) } });
