@@ -61,7 +61,7 @@ const own = {
     isRequired: true,
     missing: 'missing to address in email config',
     template: 'text',
-    doc: 'Recipients: addresses separated by commas, with or without names.',
+    doc: 'Recipients: addresses separated by commas, with or without names, comments and groups.',
   },
   headers: {
     type: 'map',
@@ -104,6 +104,7 @@ export const email: IntegrationSchema<typeof emailSettings> = {
   title: 'E-mail',
   doc: 'Sends an e-mail over SMTP. If it has to be sent again, it has the same `Message-Id`, so that mail programs show it once.',
   example: { to: 'ops@example.com', from: 'alerts@example.com', smarthost: 'mail.example.com:587' },
+  destination: { endpoint: ['smarthost'], recipients: ['to', 'headers.To', 'headers.Cc', 'headers.Bcc'] },
   sendResolved: false,
   takesDigests: true,
   isWithoutHttp: true,

@@ -19,6 +19,7 @@ export const grpc: IntegrationSchema<typeof grpcSettings> = {
   title: 'Your own service',
   doc: 'Passes the notification to your own gRPC service, which implements `tocsin.receivers.v1.ReceiversService`.',
   example: { address: 'pager.internal:9797' },
+  destination: { endpoint: ['address', 'settings'], recipients: [] },
   sendResolved: true,
   isWithoutHttp: true,
   settings: grpcSettings,

@@ -29,6 +29,7 @@ export const incidentio: IntegrationSchema<typeof incidentioSettings> = {
     url: 'https://api.incident.io/v2/alert_events/alertmanager/ID',
     alert_source_token_file: '/run/secrets/incidentio',
   },
+  destination: { endpoint: ['url', 'alert_source_token'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: incidentioSettings,

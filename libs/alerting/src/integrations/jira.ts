@@ -106,6 +106,7 @@ export const jira: IntegrationSchema<typeof jiraSettings> = {
     issue_type: 'Bug',
     http_config: { basic_auth: { username: 'bot@example.com', password_file: '/run/secrets/jira' } },
   },
+  destination: { endpoint: ['api_url'], recipients: ['project'] },
   sendResolved: true,
   keepsIncident: true,
   settings: jiraSettings,

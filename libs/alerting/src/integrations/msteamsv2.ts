@@ -31,6 +31,7 @@ export const msteamsv2: IntegrationSchema<typeof msteamsv2Settings> = {
   example: {
     webhook_url: 'https://example.logic.azure.com/workflows/ID/triggers/manual/paths/invoke?sig=KEY',
   },
+  destination: { endpoint: ['webhook_url'], recipients: [] },
   sendResolved: true,
   takesDigests: true,
   inheritsProxy: true,

@@ -98,6 +98,7 @@ export const opsgenie: IntegrationSchema<typeof opsgenieSettings> = {
   title: 'Opsgenie',
   doc: 'Creates one alert for each group of alerts, and closes it when all of them are resolved.',
   example: { api_key_file: '/run/secrets/opsgenie', responders: [{ name: 'ops', type: 'team' }] },
+  destination: { endpoint: ['api_url', 'api_key'], recipients: ['responders'] },
   sendResolved: true,
   keepsIncident: true,
   settings: opsgenieSettings,

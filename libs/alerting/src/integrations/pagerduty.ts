@@ -90,6 +90,7 @@ export const pagerduty: IntegrationSchema<typeof pagerdutySettings> = {
   title: 'PagerDuty',
   doc: 'Triggers one incident for each group of alerts, and resolves it when all of them are resolved.',
   example: { routing_key_file: '/run/secrets/pagerduty', severity: '{{ .CommonLabels.severity }}' },
+  destination: { endpoint: ['url', 'service_key', 'routing_key'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: pagerdutySettings,

@@ -72,6 +72,7 @@ export const pushover: IntegrationSchema<typeof pushoverSettings> = {
   title: 'Pushover',
   doc: 'Sends a message to the phones of a user or group.',
   example: { user_key: 'USER', token_file: '/run/secrets/pushover' },
+  destination: { endpoint: ['token'], recipients: ['user_key', 'device'] },
   sendResolved: true,
   takesDigests: true,
   settings: pushoverSettings,

@@ -125,6 +125,7 @@ export const rocketchat: IntegrationSchema<typeof rocketchatSettings> = {
     token_file: '/run/secrets/rocketchat',
     channel: '#ops',
   },
+  destination: { endpoint: ['api_url', 'token', 'token_id'], recipients: ['channel'] },
   sendResolved: false,
   takesDigests: true,
   settings: rocketchatSettings,

@@ -158,6 +158,16 @@ export interface IntegrationSchema<S extends SettingRows = SettingRows> {
   readonly doc: string;
   /** A valid example for the reference page. */
   readonly example: { readonly [name: string]: JsonValue };
+  /**
+   * The settings that decide who gets a message, as paths such as `channel` or `headers.Cc`. A path includes everything
+   * below it, and upper and lower case do not matter. If one is missing here, a digest may go to the wrong people.
+   */
+  readonly destination: {
+    /** These choose the server and the account: URLs, keys and tokens. */
+    readonly endpoint: readonly string[];
+    /** These choose the people there. Reports show their values, unless they are secret. */
+    readonly recipients: readonly string[];
+  };
   /** Default of `send_resolved`. */
   readonly sendResolved: boolean;
   /**

@@ -203,6 +203,7 @@ export const slack: IntegrationSchema<typeof slackSettings> = {
     channel: '#ops',
     title: '{{ .CommonAnnotations.summary }}',
   },
+  destination: { endpoint: ['api_url', 'app_url', 'app_token'], recipients: ['channel'] },
   sendResolved: false,
   takesDigests: true,
   settings: slackSettings,

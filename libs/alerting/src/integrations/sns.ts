@@ -65,6 +65,10 @@ export const sns: IntegrationSchema<typeof snsSettings> = {
   title: 'Amazon SNS',
   doc: 'Publishes to a topic, a phone number or an app. A FIFO topic keeps the notifications of a group in order.',
   example: { topic_arn: 'arn:aws:sns:eu-central-1:123456789012:alerts', sigv4: { region: 'eu-central-1' } },
+  destination: {
+    endpoint: ['api_url', 'sigv4.region'],
+    recipients: ['topic_arn', 'phone_number', 'target_arn'],
+  },
   sendResolved: true,
   settings: snsSettings,
   check: checkSns,

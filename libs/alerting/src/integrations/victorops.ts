@@ -64,6 +64,7 @@ export const victorops: IntegrationSchema<typeof victoropsSettings> = {
   title: 'Splunk On-Call (VictorOps)',
   doc: 'Opens one incident for each group of alerts, and closes it when all of them are resolved.',
   example: { api_key: 'KEY', routing_key: 'ops' },
+  destination: { endpoint: ['api_url', 'api_key', 'routing_key'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: victoropsSettings,

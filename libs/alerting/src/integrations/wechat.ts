@@ -65,6 +65,10 @@ export const wechat: IntegrationSchema<typeof wechatSettings> = {
   title: 'WeCom (WeChat Work)',
   doc: 'Sends a message from a WeCom app.',
   example: { corp_id: 'CORP', agent_id: '1000002', api_secret_file: '/run/secrets/wechat', to_user: '@all' },
+  destination: {
+    endpoint: ['api_url', 'api_secret', 'corp_id', 'agent_id'],
+    recipients: ['to_user', 'to_party', 'to_tag'],
+  },
   sendResolved: false,
   takesDigests: true,
   settings: wechatSettings,

@@ -11,6 +11,7 @@ import { compareUtf8 } from '@tocsin/wire';
 import type { Configuration, IntegrationConfig, JsonValue } from '../configuration.ts';
 import { SECRET_TOKEN } from '../configuration/setting.ts';
 import { contentHash } from '../content-hash.ts';
+import { choosesDestination, isWithin, leavesOf } from '../integrations/destination-settings.ts';
 import { schemaOfType } from '../integrations/index.ts';
 import { withVariableNames } from './missing-variables.ts';
 
@@ -40,34 +41,31 @@ export interface KnownSecrets {
   readonly substitutes: ReadonlyMap<string, string>;
 }
 
-const pathsOf = (names: readonly string[]): RegExp => new RegExp(`^(${names.join('|')})(\\.|$)`, 'i');
-const RECIPIENTS = pathsOf([
-  'to|to_?(user|party|tag)|addresses|headers\\.(to|cc|bcc)|responders|recipient(_id)?|phone_number|device',
-  'channel|room_id|chat_?id|message_thread_id|project|(kafka)?topic|(topic|target)_arn|handler|namespace',
-]);
-const ENDPOINTS = pathsOf([
-  '(api_?|app_|webhook_|endpoint|broker)?url|kafkaRestProxy|kafkaClusterId|smarthost|address|settings|sigv4\\.region',
-  'routing_key|(corp|agent|gateway|token)_id',
-  // Many services choose the account or the team by the credentials.
-  'http_config\\.(authorization\\.credentials|bearer_token|basic_auth|oauth2\\.client_id|http_headers)',
-]);
+/** Many services choose the account or the team by the credentials. */
+const CREDENTIALS = [
+  'authorization.credentials',
+  'bearer_token',
+  'basic_auth',
+  'oauth2.client_id',
+  'http_headers',
+].map((path) => `http_config.${path}`);
 
 function isAddress(type: string, path: string): boolean {
-  // The URL of Pushover is a link in the message, and the login at a mail server does not change who gets the mail.
-  if ((type === 'pushover' && path === 'url') || path.startsWith('auth_')) return false;
-  return RECIPIENTS.test(path) || ENDPOINTS.test(path) || isSecret(type, path);
+  // The login at a mail server does not change who gets the mail.
+  if (path.startsWith('auth_')) return false;
+  const schema = schemaOfType(type);
+  return (
+    (schema !== undefined && choosesDestination(schema, path)) ||
+    isWithin(CREDENTIALS, path) ||
+    isSecret(type, path)
+  );
 }
+
+const isRecipient = (type: string, path: string): boolean =>
+  isWithin(schemaOfType(type)?.destination.recipients ?? [], path);
 
 const isSecret = (type: string, path: string): boolean =>
   'isSecret' in (schemaOfType(type)?.settings[path.split('.')[0] ?? ''] ?? {});
-
-function leavesOf(value: JsonValue, path: string): readonly (readonly [path: string, text: string])[] {
-  if (value === null || value === '') return [];
-  if (typeof value !== 'object') return [[path, String(value)]];
-  return Object.entries(value).flatMap(([name, each]) =>
-    leavesOf(each, path === '' ? name : `${path}.${name}`),
-  );
-}
 
 /** Loading fills in most defaults, but not these. */
 const DEFAULTS =
@@ -75,7 +73,7 @@ const DEFAULTS =
 
 /** The order of mail addresses, and the spaces between them, do not change who gets the mail. */
 const comparable = (type: string, path: string, value: string): string =>
-  type === 'email' && RECIPIENTS.test(path)
+  type === 'email' && isRecipient(type, path)
     ? value
         .trim()
         .split(/\s*,\s*/)
@@ -93,7 +91,7 @@ export function destinationOf(
   const [address, otherSettings] = [new Map<string, Compared>(), new Map<string, Compared>()];
   const shown: string[] = [];
   let isTemplate = false;
-  for (const [written, text] of leavesOf(settings, '')) {
+  for (const [written, text] of leavesOf(settings)) {
     const isFile = files.some(({ file, path }) => file === text && written.startsWith(path.join('.')));
     const own = isFile ? written.replace(/_file$/, '') : written;
     const path = type === 'email' ? own.toLowerCase() : own;
@@ -114,7 +112,7 @@ export function destinationOf(
     (isWanted ? address : otherSettings).set(path, { hash, name });
     if (!isWanted) continue;
     if (isFile) shown.push(named);
-    else if (RECIPIENTS.test(path) && !isSecret(type, path)) shown.push(value ?? named);
+    else if (isRecipient(type, path) && !isSecret(type, path)) shown.push(value ?? named);
     else shown.push(...(named.match(/\$\{\w+\}/g) ?? []));
   }
   const key = JSON.stringify([type, ...address]);

@@ -38,6 +38,7 @@ export const dingding: IntegrationSchema<typeof dingdingSettings> = {
   dialect: 'grafana',
   doc: 'Posts to a DingTalk group as a robot.',
   example: { url: 'https://oapi.dingtalk.com/robot/send?access_token=KEY' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   takesDigests: true,
   settings: dingdingSettings,

@@ -32,6 +32,7 @@ export const email: IntegrationSchema<typeof emailSettings> = {
   dialect: 'grafana',
   doc: 'Sends an e-mail with links to each alert. The mail server is `smtp_smarthost` in the section `global`, or else the one in the section `[smtp]` of the settings file, as in a `grafana.ini`.',
   example: { addresses: 'ops@example.com' },
+  destination: { endpoint: ['smarthost'], recipients: ['addresses'] },
   sendResolved: true,
   takesDigests: true,
   settings: emailSettings,

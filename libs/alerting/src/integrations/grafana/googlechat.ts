@@ -26,6 +26,7 @@ export const googlechat: IntegrationSchema<typeof googlechatSettings> = {
   dialect: 'grafana',
   doc: 'Posts a card to a space of Google Chat.',
   example: { url: 'https://chat.googleapis.com/v1/spaces/SPACE/messages?key=KEY' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   takesDigests: true,
   settings: googlechatSettings,

@@ -77,6 +77,7 @@ export const jira: IntegrationSchema<typeof jiraSettings> = {
     project: 'OPS',
     issue_type: 'Task',
   },
+  destination: { endpoint: ['api_url'], recipients: ['project'] },
   sendResolved: true,
   keepsIncident: true,
   settings: jiraSettings,

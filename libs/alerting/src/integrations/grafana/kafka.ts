@@ -29,6 +29,7 @@ export const kafka: IntegrationSchema<typeof kafkaSettings> = {
   dialect: 'grafana',
   doc: 'Writes one record to a topic, through a Kafka REST proxy.',
   example: { kafkaRestProxy: 'http://localhost:8082', kafkaTopic: 'alerts' },
+  destination: { endpoint: ['kafkaRestProxy', 'kafkaClusterId'], recipients: ['kafkaTopic'] },
   sendResolved: true,
   settings: kafkaSettings,
   httpConfig: httpConfigOf,

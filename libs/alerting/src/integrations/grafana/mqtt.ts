@@ -44,6 +44,7 @@ export const mqtt: IntegrationSchema<typeof mqttSettings> = {
   dialect: 'grafana',
   doc: 'Publishes the notification to an MQTT 3.1.1 broker.',
   example: { brokerUrl: 'tcp://broker.example.com:1883', topic: 'alerts' },
+  destination: { endpoint: ['brokerUrl'], recipients: ['topic'] },
   sendResolved: true,
   settings: mqttSettings,
 };

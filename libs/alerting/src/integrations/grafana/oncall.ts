@@ -37,6 +37,7 @@ export const oncall: IntegrationSchema<typeof oncallSettings> = {
   dialect: 'grafana',
   doc: 'Sends the notification to Grafana OnCall or IRM, in the same format as a webhook.',
   example: { url: 'https://oncall.example.com/integrations/v1/grafana/KEY/' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: oncallSettings,

@@ -67,6 +67,7 @@ export const opsgenie: IntegrationSchema<typeof opsgenieSettings> = {
   dialect: 'grafana',
   doc: 'Creates one alert for each group of alerts, and closes it when all of them are resolved.',
   example: { apiKey: 'KEY', sendTagsAs: 'both' },
+  destination: { endpoint: ['apiUrl', 'apiKey'], recipients: ['responders'] },
   sendResolved: true,
   keepsIncident: true,
   settings: opsgenieSettings,

@@ -72,6 +72,7 @@ export const pagerduty: IntegrationSchema<typeof pagerdutySettings> = {
   dialect: 'grafana',
   doc: 'Triggers one incident for each group of alerts, and resolves it when all of them are resolved.',
   example: { integrationKey: 'KEY', severity: '{{ .CommonLabels.severity }}' },
+  destination: { endpoint: ['url', 'integrationKey'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: pagerdutySettings,

@@ -20,6 +20,7 @@ export const prometheusAlertmanager: IntegrationSchema<typeof prometheusAlertman
   dialect: 'grafana',
   doc: 'Sends the alerts to other Alertmanagers. There they expire after a day unless they are sent again or resolved.',
   example: { url: 'http://alertmanager:9093' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   settings: prometheusAlertmanagerSettings,
   httpConfig: (settings) =>

@@ -56,6 +56,7 @@ export const pushover: IntegrationSchema<typeof pushoverSettings> = {
   dialect: 'grafana',
   doc: 'Sends a message to the phones of a user or group.',
   example: { userKey: 'USER', apiToken: 'KEY' },
+  destination: { endpoint: ['apiToken'], recipients: ['userKey', 'device'] },
   sendResolved: true,
   takesDigests: true,
   settings: pushoverSettings,

@@ -40,6 +40,7 @@ export const sensugo: IntegrationSchema<typeof sensugoSettings> = {
   dialect: 'grafana',
   doc: 'Sends an event to Sensu Go, as a check does.',
   example: { url: 'http://sensu:8080', apikey: 'KEY' },
+  destination: { endpoint: ['url', 'apikey'], recipients: ['namespace', 'handler'] },
   sendResolved: true,
   settings: sensugoSettings,
 };

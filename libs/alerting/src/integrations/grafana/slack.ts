@@ -68,6 +68,10 @@ export const slack: IntegrationSchema<typeof slackSettings> = {
   dialect: 'grafana',
   doc: 'Posts a message to a channel, through an incoming webhook or as a Slack app. It includes the first image whose URL is in an alert.',
   example: { recipient: '#ops', token: 'xoxb-KEY' },
+  destination: {
+    endpoint: ['url', 'endpointUrl', 'token'],
+    recipients: ['recipient', 'mentionUsers', 'mentionGroups'],
+  },
   sendResolved: true,
   takesDigests: true,
   settings: slackSettings,

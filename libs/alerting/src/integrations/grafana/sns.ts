@@ -49,6 +49,10 @@ export const sns: IntegrationSchema<typeof snsSettings> = {
   dialect: 'grafana',
   doc: 'Publishes to a topic, a phone number or an app.',
   example: { topic_arn: 'arn:aws:sns:eu-central-1:123456789012:alerts' },
+  destination: {
+    endpoint: ['api_url', 'sigv4.region'],
+    recipients: ['topic_arn', 'phone_number', 'target_arn'],
+  },
   sendResolved: true,
   settings: snsSettings,
   check: (settings, owner) => {

@@ -31,6 +31,7 @@ export const teams: IntegrationSchema<typeof teamsSettings> = {
   dialect: 'grafana',
   doc: 'Posts a card to a channel, with images whose URLs are in the alerts.',
   example: { url: 'https://example.logic.azure.com/workflows/ID/triggers/manual/paths/invoke?sig=KEY' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   takesDigests: true,
   settings: teamsSettings,

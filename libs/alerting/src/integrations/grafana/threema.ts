@@ -29,6 +29,7 @@ export const threema: IntegrationSchema<typeof threemaSettings> = {
   dialect: 'grafana',
   doc: 'Sends a message to one person, through the Threema gateway.',
   example: { gateway_id: '*GATEWAY', recipient_id: 'ABCD1234', api_secret: 'KEY' },
+  destination: { endpoint: ['gateway_id'], recipients: ['recipient_id'] },
   sendResolved: true,
   takesDigests: true,
   settings: threemaSettings,

@@ -36,6 +36,7 @@ export const victorops: IntegrationSchema<typeof victoropsSettings> = {
   dialect: 'grafana',
   doc: 'Opens an incident for each group of alerts, and closes it when all of them are resolved.',
   example: { url: 'https://alert.victorops.com/integrations/generic/20131114/alert/KEY/ops' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   keepsIncident: true,
   settings: victoropsSettings,

@@ -84,6 +84,7 @@ export const webhook: IntegrationSchema<typeof webhookSettings> = {
   dialect: 'grafana',
   doc: 'Sends the notification as JSON to your own URL. If a notification arrives twice, both have the same header `Idempotency-Key`.',
   example: { url: 'https://example.com/alerts' },
+  destination: { endpoint: ['url'], recipients: [] },
   sendResolved: true,
   settings: webhookSettings,
   httpConfig: httpConfigOf,

@@ -50,6 +50,7 @@ export const wecom: IntegrationSchema<typeof wecomSettings> = {
   dialect: 'grafana',
   doc: 'Sends a message as a robot in a group, or from an app.',
   example: { url: 'https://qyapi.weixin.qq.com/cgi-bin/webhook/send?key=KEY' },
+  destination: { endpoint: ['url', 'endpointUrl', 'secret', 'corp_id', 'agent_id'], recipients: ['touser'] },
   sendResolved: true,
   takesDigests: true,
   settings: wecomSettings,
