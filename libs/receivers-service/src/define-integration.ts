@@ -9,6 +9,7 @@
  */
 import {
   maskAckTokens,
+  choosesDestination,
   contentHash,
   filesIn,
   isTextRow,
@@ -100,6 +101,7 @@ function read<S extends SettingRows>(
     defaults: dialect.templates,
     readDocument,
     path: '',
+    budgetOf: (path) => (choosesDestination(schema, path.replace(/\[\d+\]/g, '')) ? 'addresses' : 'texts'),
   });
   const senderWith = (environment: ReadDeps['environment']) => ({
     environment,

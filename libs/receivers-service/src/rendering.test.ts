@@ -43,6 +43,15 @@ it('renders the other texts of a message with one endless text', async () => {
   });
 });
 
+it('sends to the templated channel although the texts before it have spent their budget', async () => {
+  const { sent } = await send('mattermost', {
+    webhook_url: 'http://sink.test/',
+    fields: Array.from({ length: 50 }, () => ({ title: 'Log', value: ENDLESS })),
+    channel: '{{ .Status }}',
+  });
+  expect(bodiesOf(sent)[0]).toMatchObject({ channel: 'firing' });
+});
+
 it('sends the first alerts of a group that is too large even for the default text', async () => {
   const annotations = [{ name: 'summary', value: 'x'.repeat(20_000) }];
   const alerts = Array.from({ length: 600 }, () =>

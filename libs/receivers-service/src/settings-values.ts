@@ -29,7 +29,7 @@ import { parseDuration, type JsonValue, type ReadDocument } from '@tocsin/settin
 import { escapeHtmlText, type TemplateSet } from '@tocsin/templating';
 import { compileDeep } from './deep-template.ts';
 import type { GoJson } from './go-json.ts';
-import type { Rendering, TemplateText } from './rendering.ts';
+import type { BudgetName, Rendering, TemplateText } from './rendering.ts';
 import { compileText, isOverBudget } from './template-text.ts';
 
 /** The subject replaces each string of a value that cannot be rendered, and there may be thousands. */
@@ -72,6 +72,8 @@ interface CompileOptions {
   readonly readDocument: ReadDocument | undefined;
   /** Path of the object that is compiled; '' at the top. */
   readonly path: string;
+  /** Long texts must not use up the budget of a setting that chooses the destination. */
+  readonly budgetOf: (path: string) => BudgetName;
 }
 
 type ReadValues<S extends SettingRows> = (rendering: Rendering) => ValuesOf<S>;
@@ -237,7 +239,7 @@ function compileTextRow(
       addressOf(path, isRequired, compileText(options.templates, text, path, mode)),
     );
   }
-  const render = compileText(options.templates, text, path, mode);
+  const render = compileText(options.templates, text, path, mode, options.budgetOf(path));
   if (!text.includes('{{') && mode === 'text') return render;
   const fallback = defaultText(name, row, settings, options);
   return (rendering) => rendering.attempt(path, render, fallback);
@@ -303,11 +305,11 @@ function compileMap(
   path: string,
   options: CompileOptions,
 ): ReadValue {
-  const compile = (text: string, isTemplate: boolean, fallback = ''): TemplateText =>
+  const compile = (name: string, text: string, isTemplate: boolean, fallback = ''): TemplateText =>
     isTemplate
       ? withFallback(
           path,
-          compileText(options.templates, text, path),
+          compileText(options.templates, text, path, 'text', options.budgetOf(`${path}.${name}`)),
           compileText(options.defaults, fallback, path, 'text', 'default'),
         )
       : () => text;
@@ -317,8 +319,8 @@ function compileMap(
   const entries = [...map, ...added].map(
     ([name, value]) =>
       [
-        compile(name, template === 'names-and-values'),
-        compile(textOf(value), template !== undefined, defaultTexts.get(name.toLowerCase())),
+        compile(name, name, template === 'names-and-values'),
+        compile(name, textOf(value), template !== undefined, defaultTexts.get(name.toLowerCase())),
       ] as const,
   );
   return (rendering) => new Map(entries.map(([name, value]) => [name(rendering), value(rendering)]));
