@@ -32,7 +32,7 @@ export { coveredByAll, type CoveredUntil, type FlushContext } from './notificati
 export { FlushTrace } from './notification/flush-trace.ts';
 export { parseReceiversName } from './notification/receivers-discovery.ts';
 export type { SingleMessage } from './notification/send-once.ts';
-export { labelSetOf } from './notification/shorten.ts';
+export { commonOf, labelSetOf } from './notification/shorten.ts';
 export type { AlertmanagerParts } from './parts.ts';
 export { ANSWER_CHARS_MAX, PeerRequests } from './replication/peer-requests.ts';
 export { decodeCopy, encodeCopy, type HeldCopy } from './replication/alert-copy.ts';

@@ -10,6 +10,9 @@
  * (digest.ts). All replicas have about the same queue, and only one gets the leases. The others must keep waiting
  * while it sends, or they would send the rest one by one between two of its digests.
  *
+ * If templates choose the address (addresses.ts), the addresses take turns in the queue. Otherwise the notifications for
+ * one mailbox or webhook that keeps failing would use up all attempts, and the others would never get one.
+ *
  * Invariant: a waiting notification gets a slot or is refused by the deadline of its flush, or when a digest
  * that is being sent at that time has ended. While the destination accepts other notifications, the deadline
  * is extended, since a new flush would only join the end of the queue.
@@ -34,6 +37,8 @@ import { sendDigest, type DigestMember, type DigestResult } from './send-digest.
 
 /** Limit for the notifications in one digest. */
 export const DIGEST_MEMBERS_MAX = 1_000;
+/** Limit for the addresses that a destination remembers. */
+export const ADDRESSES_MAX = 1_000;
 /** After this many failed digests, the remaining notifications are sent one by one. */
 export const DIGEST_TRIES = 3;
 export const DIGEST_RETRY_MS = 2_000;
@@ -56,6 +61,8 @@ export interface DestinationDeps {
 
 /** A notification that waits for a slot. */
 interface Applicant {
+  /** Undefined if it is unknown, or the same for all. */
+  readonly address: string | undefined;
   readonly hasTried: boolean;
   readonly flush: Pick<FlushContext, 'deadline' | 'prolong' | 'signal'>;
   /** Called when the destination becomes unreachable or asks for a pause. */
@@ -93,6 +100,8 @@ export class Destination {
   readonly #breaker: CircuitBreaker;
   /** The queue, oldest first. */
   readonly #waiting = new Set<Waiting>();
+  /** The addresses that have had their turn in this round. */
+  readonly #served = new Set<string>();
   /** When the circuit breaker is checked again if nothing happens before. */
   #checkAt: MonoMs = Infinity;
   #cancelCheck: Cancel = () => undefined;
@@ -405,14 +414,28 @@ export class Destination {
     this.#leftToPeers = undefined;
   }
 
+  #next(): Waiting | undefined {
+    let next = this.#served.size < ADDRESSES_MAX ? this.#firstNotServed() : undefined;
+    if (next === undefined) {
+      this.#served.clear();
+      next = this.#firstNotServed();
+    }
+    if (next?.applicant.address !== undefined) this.#served.add(next.applicant.address);
+    return next;
+  }
+
   /**
    * While the destination is unreachable, notifications that it has not refused yet come first. It may refuse
    * only one of them.
    */
-  #next(): Waiting | undefined {
-    const [first] = this.#waiting;
-    if (!this.#breaker.isOpen) return first;
-    for (const waiting of this.#waiting) if (!waiting.applicant.hasTried) return waiting;
+  #firstNotServed(): Waiting | undefined {
+    let first: Waiting | undefined;
+    for (const waiting of this.#waiting) {
+      const { address, hasTried } = waiting.applicant;
+      if (address !== undefined && this.#served.has(address)) continue;
+      if (!hasTried || !this.#breaker.isOpen) return waiting;
+      first ??= waiting;
+    }
     return first;
   }
 }

@@ -11,6 +11,7 @@ import type { LabelSet, Tenant } from '@tocsin/model';
 import { isHeartbeat } from '../alerts/heartbeat.ts';
 import { settingsOf } from '../configuration/integration-settings.ts';
 import type { Group } from '../groups/group.ts';
+import { Addresses } from './addresses.ts';
 import { Destination, type DestinationDeps } from './destination.ts';
 import { destinationMetrics as metrics } from './destination-metrics.ts';
 import { Storm } from './storm.ts';
@@ -45,6 +46,7 @@ export interface StormRule {
 }
 
 export class Destinations {
+  readonly addresses: Addresses;
   readonly #deps: Deps;
   readonly #byIntegration = new WeakMap<IntegrationConfig, Destination>();
   #bySettings: ReadonlyMap<string, Destination> = new Map();
@@ -54,6 +56,7 @@ export class Destinations {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.addresses = new Addresses(deps.clock);
     deps.meter.onCollect(() => this.#collect());
   }
 

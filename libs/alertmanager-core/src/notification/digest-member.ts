@@ -59,6 +59,10 @@ export function digestMember(
         draft && settings && requestFor(deps, draft, 1, settings.hash, spanOf(draft), { isForDigest: true })
       );
     },
+    addressOf: (request) => {
+      const addressOf = deps.destinations.addresses.of(settings ?? integration);
+      return addressOf === undefined ? '' : addressOf(request);
+    },
     covered: (outcome, notifications) => {
       assert(draft !== undefined, 'a digest covers what was requested');
       onCovered(draftedAt);

@@ -50,7 +50,7 @@ function digestAll(requests: readonly NotifyRequest[]): {
   const digests: Digest[] = [];
   let left = requests;
   for (;;) {
-    const digest = digestOf(left, { waitedMs: MINUTE });
+    const digest = digestOf(left, { waitedMs: MINUTE }, () => '');
     if (digest === undefined) return { digests, left };
     digests.push(digest);
     left = left.filter((_, at) => !digest.members.includes(at));
@@ -98,7 +98,7 @@ describe('notifications that waited for a destination', () => {
       ...many(3, { names: ['Down', 'Slow'] }),
       ...many(20, { names: ['DiskFull'] }),
     ];
-    const { request } = digestOf(requestsOf(given), { waitedMs: 12 * MINUTE }) ?? {};
+    const { request } = digestOf(requestsOf(given), { waitedMs: 12 * MINUTE }, () => '') ?? {};
     expect(request?.notice?.split('\n')).toEqual([
       'This is for 32 notifications that could not be delivered for 12m: 26 firing, 9 resolved.',
       'DiskFull: 20 firing',

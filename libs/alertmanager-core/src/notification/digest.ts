@@ -7,6 +7,8 @@
  * collected during a storm (storm.ts) are combined in the same way, however few they are.
  *
  * - A digest covers either all alerts of a notification, and lists their names, or none of them.
+ * - All notifications in a digest have the same address (addresses.ts), and so does the digest. A template may choose
+ *   another one for the combined alerts, for example by their number. Then there is no digest.
  * - All notifications in a digest have the same severity, so that texts and priorities from templates are
  *   right.
  * - Notifications that do not fit go into the next digest. Those that fit into none are sent separately.
@@ -16,6 +18,7 @@ import type { Label, NotifiedAlert, NotifyRequest } from '@tocsin/contracts';
 import { formatDuration } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { urgencyOf } from '../alerts/severity.ts';
+import type { AddressOf } from './addresses.ts';
 import { bytesOfAlert, MESSAGE_LIMIT } from './shorten.ts';
 
 /** Up to this many notifications of one severity are sent one by one, because people can still read them. */
@@ -49,10 +52,15 @@ interface Counts {
 interface Member {
   readonly at: number;
   readonly request: NotifyRequest;
+  readonly address: string;
 }
 
 /** Returns the next digest, or undefined if the rest is sent one by one. */
-export function digestOf(waiting: readonly NotifyRequest[], cause: DigestCause): Digest | undefined {
+export function digestOf(
+  waiting: readonly NotifyRequest[],
+  cause: DigestCause,
+  addressOf: AddressOf,
+): Digest | undefined {
   const alike = new Map<string, Member[]>();
   for (const [at, request] of waiting.entries()) {
     // Skips notifications that update or answer an existing message.
@@ -61,16 +69,19 @@ export function digestOf(waiting: readonly NotifyRequest[], cause: DigestCause):
     if ((request.reached?.length ?? 0) > 0) continue;
     // A digest could not name all alerts of a shortened notification.
     if (request.omitted !== undefined) continue;
-    const key = JSON.stringify([severityOf(request), request.notice ?? '']);
+    const address = addressOf(request);
+    if (address === undefined) continue;
+    const key = JSON.stringify([address, severityOf(request), request.notice ?? '']);
     const members = alike.get(key) ?? [];
     alike.set(key, members);
-    members.push({ at, request });
+    members.push({ at, request, address });
   }
   const byUrgency = [...alike.values()].toSorted((left, right) => rankOf(left) - rankOf(right));
   for (const all of byUrgency) {
     const members = all.length > DIGEST_ABOVE || 'perMinute' in cause ? fitting(all) : [];
-    if (members.length > 1)
-      return { request: requestOf(members, cause), members: members.map(({ at }) => at) };
+    if (members.length < 2) continue;
+    const request = requestOf(members, cause);
+    if (addressOf(request) === members[0]?.address) return { request, members: members.map(({ at }) => at) };
   }
   return undefined;
 }

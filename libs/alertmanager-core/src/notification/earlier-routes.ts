@@ -5,9 +5,11 @@
  * destination. The first of these routes notifies, unless a time interval mutes it.
  *
  * Destinations are compared by their settings and not by the names of receivers, because prometheus-operator gives
- * each copy of a receiver a name of its own.
+ * each copy of a receiver a name of its own. If a template chooses the destination, equal settings prove nothing,
+ * because each route has its own groups, labels and receiver. Then all routes notify.
  */
 import {
+  destinationTemplates,
   matchRoutes,
   timeMute,
   type Configuration,
@@ -43,6 +45,7 @@ export class EarlierRoutes {
     const routes = this.#routesOf(labels);
     if (routes.length < 2) return undefined;
     const key = destinationKey(integration);
+    if (key === '') return undefined;
     return routes
       .slice(0, Math.max(0, routes.indexOf(route)))
       .find(
@@ -60,9 +63,13 @@ export class EarlierRoutes {
 }
 
 const keys = new WeakMap<IntegrationConfig, string>();
+/** Returns '' if a template chooses the destination. */
 function destinationKey(integration: IntegrationConfig): string {
   let key = keys.get(integration);
-  if (key === undefined)
-    keys.set(integration, (key = `${settingsOf(integration).hash} ${integration.sendResolved}`));
+  if (key === undefined) {
+    const isFixed = destinationTemplates(integration).length === 0;
+    key = isFixed ? `${settingsOf(integration).hash} ${integration.sendResolved}` : '';
+    keys.set(integration, key);
+  }
   return key;
 }

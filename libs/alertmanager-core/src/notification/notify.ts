@@ -287,6 +287,7 @@ class NotificationRun {
     const enteredAt = this.#deps.clock.mono();
     try {
       const admission = await destination.wait({
+        address: this.#draft && this.#addressOf(this.#draft),
         hasTried: this.#notification.attempts > 0,
         flush: context,
         onOutage: () => {
@@ -309,6 +310,12 @@ class NotificationRun {
     this.#advance('in-digest', { type: 'covered', at: coveredUntil });
   }
 
+  /** Returns undefined if no template chooses the address, or if that template fails. */
+  #addressOf(draft: Draft): string | undefined {
+    const addressOf = this.#deps.destinations.addresses.of(this.#pending.integration);
+    return addressOf?.(requestFor(this.#deps, draft, 1, '', undefined, { isForDigest: true }));
+  }
+
   #countQueuedTime(enteredAt: MonoMs): void {
     const { waitingSince, queuedMs } = this.#waited;
     this.#waited = { waitingSince, queuedMs: queuedMs + this.#deps.clock.mono() - enteredAt };
@@ -318,8 +325,8 @@ class NotificationRun {
   #countInStorm({ isUrgent, storm }: StormRule): boolean {
     const { context, destination } = this.#pending;
     const draft = this.#draftForDigest(true);
-    if (draft === undefined || !storm.count() || destination.isFailing || isUrgent(context.group))
-      return false;
+    if (draft === undefined || !storm.count(this.#addressOf(draft) ?? '')) return false;
+    if (destination.isFailing || isUrgent(context.group)) return false;
     // Somebody is waiting for these messages.
     if (context.escalation !== undefined || context.isTest === true) return false;
     if (this.#deps.requestedFlushes.isAsked(context.group)) return false;

@@ -1,5 +1,6 @@
 /** Sends a digest for waiting notifications, and logs it for each notification that it covers. */
 import type { NotifyOutcome, NotifyRequest } from '@tocsin/contracts';
+import type { AddressOf } from './addresses.ts';
 import { digestOf, type DigestCause } from './digest.ts';
 
 /** A waiting notification that may become part of a digest. */
@@ -8,6 +9,8 @@ export interface DigestMember {
   readonly claim: () => Promise<boolean>;
   /** Returns what would be sent now, or undefined for nothing. */
   readonly request: () => NotifyRequest | undefined;
+  /** All members have the same settings, so each of them can tell the address of any request. */
+  readonly addressOf: AddressOf;
   /** A digest for this many notifications has delivered the last request. */
   readonly covered: (outcome: NotifyOutcome, notifications: number) => void;
   /** A digest with the last request has failed, but some targets may have it. */
@@ -39,13 +42,15 @@ export async function sendDigest(
     const request = member.request();
     return request === undefined ? [] : [{ member, request }];
   });
+  const addressOf: AddressOf = (request) => (claimed[0] ?? members[0])?.addressOf(request);
   const digest = digestOf(
     due.map(({ request }) => request),
     cause,
+    addressOf,
   );
   if (digest === undefined && 'waitedMs' in cause && claimed.length < members.length) {
     const all = members.flatMap((member) => member.request() ?? []);
-    if (digestOf(all, cause) !== undefined)
+    if (digestOf(all, cause, addressOf) !== undefined)
       return { outcome: undefined, covered: new Set(), leftToPeers: all.length };
   }
   const inDigest = digest?.members.flatMap((at) => due[at]?.member ?? []) ?? [];

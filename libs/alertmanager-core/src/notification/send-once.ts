@@ -26,7 +26,7 @@ import { labelSetOf } from './shorten.ts';
 
 const CLAIM_PAUSE_MS = 200;
 
-export interface SingleMessage extends Omit<MessageContent, 'omitted'> {
+export interface SingleMessage extends MessageContent {
   readonly groupKey: string;
   readonly receiver: ReceiverRef;
   readonly integration: IntegrationConfig;

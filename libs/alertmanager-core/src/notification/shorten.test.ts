@@ -56,6 +56,16 @@ it('lists the alert that is new, even if it is the last in the order', async () 
   expect(alertmanager.notified.map(({ firing }) => firing.includes('z'))).toEqual([false, true]);
 });
 
+it('keeps the first alert in its place, because templates choose the channel by it', async () => {
+  const alertmanager = await started();
+  const first = (instance: string): PostedAlert => ({ labels: { alertname: 'Down', instance } });
+  await alertmanager.post(first('0'), first('1'));
+  await alertmanager.run(20 * SECOND);
+  await alertmanager.post(...many(COUNT, alertmanager.time(HOUR)));
+  await alertmanager.run(MINUTE);
+  expect(alertmanager.notified.map(({ firing }) => firing[0])).toEqual(['0', '0']);
+});
+
 it('lists a firing alert among thousands that have ended, so that no receiver calls the group resolved', async () => {
   const alertmanager = await started();
   const lasting = { labels: { alertname: 'Down', instance: 'z' }, endsAt: alertmanager.time(HOUR) };

@@ -7,6 +7,7 @@
  * - The log covers all alerts, so those that are left out now are not notified later. Changes therefore come first.
  * - One alert of each status and urgency is kept. A receiver that does not know the counts, such as an older
  *   release, then still finds the right status, and templates that look for the highest severity find it.
+ * - The first alert is kept, because templates may choose the channel by `index .Alerts 0`.
  * - `max_alerts` works as in Alertmanager: the first alerts are kept, and the message describes only those. But if
  *   none of them fires, firing alerts are preferred.
  *
@@ -145,8 +146,16 @@ function byImportance(alerts: readonly FlushAlert[], entry: Entry): readonly Flu
       if (!firstOfKind.has(kind)) firstOfKind.set(kind, each);
     }
   }
-  return [...firstOfKind.values()].concat(started, ended, firing, others);
+  return [...firstOfKind.values()].concat(alerts.slice(0, 1), started, ended, firing, others);
 }
+
+/** Returns the labels and annotations that all alerts have in common. */
+export const commonOf = (
+  alerts: readonly NotifiedAlert[],
+): Pick<OmittedAlerts, 'commonLabels' | 'commonAnnotations'> => ({
+  commonLabels: common(alerts.map(({ labels }) => labelSetOf(labels))),
+  commonAnnotations: common(alerts.map(({ annotations }) => labelSetOf(annotations))),
+});
 
 /** Like Alertmanager, this treats an empty annotation as missing. */
 function common(sets: readonly LabelSet[]): readonly Label[] {

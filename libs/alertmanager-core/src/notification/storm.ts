@@ -15,9 +15,10 @@
  * Why: docs/adr/0175-a-digest-during-storms.md
  */
 import { extensionMaxMs } from '@tocsin/alerting';
-import { backOffMs, delay, type Cancel, type MonoMs } from '@tocsin/kernel';
+import { backOffMs, delay, setNewest, type Cancel, type MonoMs } from '@tocsin/kernel';
 import type { Group } from '../groups/group.ts';
 import {
+  ADDRESSES_MAX,
   DIGEST_MEMBERS_MAX,
   DIGEST_RETRY_MS,
   DIGEST_TRIES,
@@ -69,8 +70,8 @@ export class Storm {
   readonly #deps: DestinationDeps;
   readonly #destination: Destination;
   readonly #perMinute: number;
-  /** When the last `perMinute` notifications were due, oldest first. */
-  readonly #dueAt: MonoMs[] = [];
+  /** By address: when the last `perMinute` notifications were due, oldest first. */
+  readonly #dueAt = new Map<string, MonoMs[]>();
   #collected: Collected[] = [];
   readonly #groups = new Set<Group>();
   /** When a group last fell due while its flush was running. */
@@ -84,10 +85,12 @@ export class Storm {
     this.#perMinute = perMinute;
   }
 
-  /** Counts a notification that is due, and returns whether it is one too many for this minute. */
-  count(): boolean {
+  /** Counts a notification that is due, and returns whether it is one too many for its address in this minute. */
+  count(address: string): boolean {
     const now = this.#deps.clock.mono();
-    const oldest = this.#dueAt.push(now) > this.#perMinute ? this.#dueAt.shift() : undefined;
+    const dueAt = this.#dueAt.get(address) ?? [];
+    setNewest(this.#dueAt, address, dueAt, ADDRESSES_MAX);
+    const oldest = dueAt.push(now) > this.#perMinute ? dueAt.shift() : undefined;
     return oldest !== undefined && now - oldest < MINUTE_MS;
   }
 

@@ -12,6 +12,7 @@
  */
 import { isListed, leaseKey, replayKey, type IntegrationConfig } from '@tocsin/alerting';
 import {
+  commonOf,
   labelSetOf,
   type Group,
   type SingleMessage,
@@ -115,6 +116,8 @@ function replayOf(
     groupLabels: payload.groupLabels,
     routeLabels: payload.routeLabels,
     alerts,
+    // Templates choose the channel by what the alerts have in common, and a part of them may have more in common.
+    omitted: { ...(payload.omitted ?? commonOf(payload.alerts)), firing: 0, resolved: 0 },
     reason: 'replay',
     notice: `This is a replay: the message could not be delivered at ${iso(since)}, and these alerts have ended.${more}`,
     since,

@@ -1,0 +1,117 @@
+/**
+ * @module alertmanager-core/notification/addresses
+ *
+ * With `channel: '#{{ .CommonLabels.team }}'`, one integration reaches many channels. Only the receivers render
+ * messages, but this replica must know where they go before it combines them in a digest. So it renders the settings
+ * that the integration declares as its destination, with the data that the receivers will use. The result is the
+ * address of the message. Addresses may contain secrets, so they are only compared, and never shown or stored.
+ */
+import { destinationTemplates, schemaOfType, type IntegrationConfig, type JsonValue } from '@tocsin/alerting';
+import type { Label, NotifyRequest, Timestamp } from '@tocsin/contracts';
+import { orUndefined, type Clock } from '@tocsin/kernel';
+import { zeroInstant, type Instant } from '@tocsin/model';
+import {
+  DEFAULT_TEMPLATE_SET,
+  GRAFANA_TEMPLATE_SET,
+  grafanaNotificationOf,
+  grafanaNotificationValue,
+  notificationValue,
+  quoteReceiver,
+  stepsForAlerts,
+  TemplateBudget,
+  TemplateReserve,
+  type NotificationData,
+} from '@tocsin/templating';
+import type { TemplateFile } from '../configuration/written-configuration.ts';
+import type { IntegrationSettings } from './receivers-client.ts';
+import { commonOf, labelSetOf } from './shorten.ts';
+
+/** What the templates of an address may use, in addition to the steps for the alerts. */
+const STEPS = 5_000;
+const STEPS_MAX = 1_000_000;
+const TEXT = 65_536;
+
+/** Returns undefined if a template fails. */
+export type AddressOf = (request: NotifyRequest) => string | undefined;
+
+export class Addresses {
+  readonly #clock: Clock;
+  readonly #reserve = new TemplateReserve();
+  readonly #compiled = new WeakMap<object, AddressOf | undefined>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Returns undefined if all messages have the same address. Only `IntegrationSettings` contain the contents of secret
+   * files, which may be templates, too.
+   */
+  of(source: IntegrationConfig | IntegrationSettings): AddressOf | undefined {
+    if (!this.#compiled.has(source)) {
+      const compiled =
+        'json' in source
+          ? this.#compile(source.integration, JSON.parse(source.json) as JsonValue)
+          : this.#compile(source.type, source.settings);
+      this.#compiled.set(source, compiled);
+    }
+    return this.#compiled.get(source);
+  }
+
+  #compile(type: string, settings: JsonValue): AddressOf | undefined {
+    const texts = destinationTemplates({ type, settings });
+    if (texts.length === 0) return undefined;
+    const isGrafana = schemaOfType(type)?.dialect === 'grafana';
+    const { templates: files = [] } = settings as { readonly templates?: readonly TemplateFile[] };
+    const templates = orUndefined(() => {
+      const defaults = isGrafana ? GRAFANA_TEMPLATE_SET : DEFAULT_TEMPLATE_SET;
+      const all = files.reduce((set, { name, text }) => set.add(name, text), defaults);
+      return texts.map((text) => all.compile('', text));
+    });
+    if (templates === undefined) return () => undefined;
+    return (request) => {
+      const now = this.#clock.wall();
+      const data = dataOf(request);
+      const alerts = data.alerts.map((each) => ({
+        labels: { pairs: each.labels },
+        annotations: { pairs: each.annotations },
+      }));
+      const allowance = { steps: STEPS + stepsForAlerts(alerts), stepsMax: STEPS_MAX, text: TEXT };
+      const budget = TemplateBudget.of(allowance, this.#reserve, now);
+      const extras = { groupKey: request.groupKey, truncatedAlerts: 0, now };
+      const value = isGrafana
+        ? grafanaNotificationValue(grafanaNotificationOf(data, extras))
+        : notificationValue(data);
+      return orUndefined(() => JSON.stringify(templates.map((each) => each.execute(value, { now, budget }))));
+    };
+  }
+}
+
+const pairsOf = (labels: readonly Label[]): readonly (readonly [string, string])[] =>
+  labelSetOf(labels).pairs;
+const timeOf = (time: Timestamp | undefined): Instant =>
+  time === undefined ? zeroInstant : { offsetMinutes: 0, seconds: time.seconds, nanos: time.nanos };
+
+function dataOf(request: NotifyRequest): NotificationData {
+  const { commonLabels, commonAnnotations } = request.omitted ?? commonOf(request.alerts);
+  return {
+    receiver: quoteReceiver(request.receiver?.groupName ?? ''),
+    status: request.alerts.some(({ endsAt }) => endsAt === undefined) ? 'firing' : 'resolved',
+    alerts: request.alerts.map(({ labels, annotations, startsAt, endsAt, generatorUrl }) => ({
+      status: endsAt === undefined ? 'firing' : 'resolved',
+      labels: pairsOf(labels),
+      annotations: pairsOf(annotations),
+      startsAt: timeOf(startsAt),
+      endsAt: timeOf(endsAt),
+      generatorURL: generatorUrl,
+      fingerprint: labelSetOf(labels).fingerprint,
+    })),
+    notificationReason: request.reason,
+    groupLabels: pairsOf(request.groupLabels),
+    commonLabels: pairsOf(commonLabels),
+    commonAnnotations: pairsOf(commonAnnotations),
+    routeLabels: pairsOf(request.routeLabels),
+    externalURL: request.externalUrl,
+    ackURL: request.ackUrl,
+  };
+}
