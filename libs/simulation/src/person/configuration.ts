@@ -11,7 +11,11 @@ const chat = (to: string, stormPerMinute: number | undefined): string =>
     ? `webhook_configs: [{url: 'http://inbox/${to}'}]`
     : `storm_digest: {messages_per_minute: ${stormPerMinute}, critical_matchers: ['instance="${CRITICAL}"']}
     slack_configs:
-      - {api_url: 'http://inbox/${to}', send_resolved: true, text: ${listed('Firing')}, footer: ${listed('Resolved')}}`;
+      - api_url: 'http://inbox/${to}'
+        channel: '{{ .CommonLabels.team }}'
+        send_resolved: true
+        text: ${listed('Firing')}
+        footer: ${listed('Resolved')}`;
 
 /** Everybody has a chat and a pager. */
 const integrations = (to: string, stormPerMinute?: number): string => `

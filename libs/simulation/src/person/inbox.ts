@@ -1,7 +1,7 @@
 /** The chats and pagers of the people. They read a request as the real services do, and keep the message. */
 import type { Universe } from '../world/universe.ts';
 import type { WebServer } from '../world/virtual-http.ts';
-import { nameOf, type Message } from './story.ts';
+import { nameOf, teamOf, type Message } from './story.ts';
 
 interface Webhook {
   readonly groupLabels: { readonly alertname: string };
@@ -14,6 +14,7 @@ interface Webhook {
 }
 
 interface SlackMessage {
+  readonly channel?: string;
   readonly attachments: readonly [{ readonly text?: string; readonly footer?: string }];
 }
 
@@ -93,16 +94,19 @@ function readWebhook({ alerts, groupLabels, notice = '' }: Webhook): Said {
   };
 }
 
-/** A digest says something about several groups. */
-function readSlack({ attachments: [{ footer = '', text = '' }] }: SlackMessage): readonly Said[] {
+/** A digest says something about several groups. What it says in the channel of other people is not read. */
+function readSlack({ attachments: [{ footer = '', text = '' }], channel }: SlackMessage): readonly Said[] {
   const names = (list: string): readonly string[] => list.match(/\b[A-Z]\w+\/\S*/g) ?? [];
   const groupOf = (name: string): string => name.slice(0, name.indexOf('/'));
-  return [...new Set([...names(text), ...names(footer)].map(groupOf))].map((group) => {
-    const firing = names(text).filter((name) => groupOf(name) === group);
-    const resolved = names(footer).filter((name) => groupOf(name) === group);
-    const content = JSON.stringify([firing, resolved]);
-    return { incident: undefined, group, firing, resolved, isEscalation: false, isReplay: false, content };
-  });
+  const groups = [...new Set([...names(text), ...names(footer)].map(groupOf))];
+  return groups
+    .filter((group) => teamOf(group) === channel)
+    .map((group) => {
+      const firing = names(text).filter((name) => groupOf(name) === group);
+      const resolved = names(footer).filter((name) => groupOf(name) === group);
+      const content = JSON.stringify([firing, resolved]);
+      return { incident: undefined, group, firing, resolved, isEscalation: false, isReplay: false, content };
+    });
 }
 
 function readEvent({ dedup_key, event_action, payload: { custom_details: details } }: PagerEvent): Said {

@@ -3,7 +3,7 @@ import type { Fault } from '../faults.ts';
 import type { Universe } from '../world/universe.ts';
 import type { WebServer } from '../world/virtual-http.ts';
 import { contains } from './spans.ts';
-import { nameOf, type Problem, type Story } from './story.ts';
+import { nameOf, teamOf, type Problem, type Story } from './story.ts';
 
 const SERIES = 100;
 const RESOLVED_REPEATED_FOR_MS = 15 * 60_000;
@@ -88,7 +88,7 @@ export function startPrometheus(
       if (episode === undefined || now > episode.until + RESOLVED_REPEATED_FOR_MS) return [];
       const isFiring = now < episode.until;
       if (isFiring && isKept) reports.get(nameOf(problem))?.push(now);
-      const labels = { alertname: problem.group, instance: problem.instance };
+      const labels = { alertname: problem.group, instance: problem.instance, team: teamOf(problem.group) };
       return {
         labels,
         startsAt: time(episode.from),

@@ -27,6 +27,9 @@ export const HEARTBEAT = 'Watchdog';
 /** The problems of this instance never wait for a digest. */
 export const CRITICAL = 'host-0';
 
+/** The alerts of these groups have the label `team`. Their people read only the chat channel of that name. */
+export const teamOf = (group: string): string | undefined => (/^Storm[0-4]$/.test(group) ? 'db' : undefined);
+
 export interface Timers {
   readonly evaluationMs: number;
   readonly resendMs: number;
