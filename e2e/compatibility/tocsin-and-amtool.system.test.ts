@@ -172,6 +172,7 @@ describe.skipIf(!has('amtool') || !has('alertmanager')).each(['tocsin', 'real'] 
       for (const line of LONGER) {
         const { amtool, tocsin } = await both(stage, [...at, ...line.split(' ')]);
         expect([line, tocsin.out.slice(0, amtool.out.length)]).toEqual([line, amtool.out]);
+        expect(tocsin.out).toContain(replica.gossip);
       }
       for (const args of [['alert', '-as'], ['silence'], ['cluster'], ['config']]) {
         const [theirs, ours] = await asJson(stage, [...at, ...args]);

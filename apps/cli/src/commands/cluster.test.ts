@@ -49,16 +49,16 @@ const client = {
   get: (path: string): Promise<unknown> => Promise.resolve(path === 'status' ? status : own),
 };
 
-it('cluster show prints the same as amtool for a Prometheus Alertmanager', async () => {
-  const short = ['Cluster Status:  ready', 'Node Name:       am-0'];
-  expect((await ran(['cluster'], { client: foreign })).printed).toEqual(short);
-  expect((await ran(['cluster', 'show', '-o', 'extended'], { client: foreign })).printed).toEqual([
-    ...short,
-    '',
-    'Address        Name',
-    '10.0.0.1:9094  am-0  ',
-    '10.0.0.2:9094  am-1  ',
-  ]);
+it('cluster show lists the members of a Prometheus Alertmanager, as amtool does with -o extended', async () => {
+  for (const output of ['simple', 'extended'])
+    expect((await ran(['cluster', 'show', '-o', output], { client: foreign })).printed).toEqual([
+      'Cluster Status:  ready',
+      'Node Name:       am-0',
+      '',
+      'Address        Name',
+      '10.0.0.1:9094  am-0  ',
+      '10.0.0.2:9094  am-1  ',
+    ]);
   expect(JSON.parse((await ran(['cluster', '-ojson'], { client: foreign })).printed[0] ?? '')).toEqual(
     status.cluster,
   );

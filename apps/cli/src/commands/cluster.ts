@@ -1,4 +1,4 @@
-/** `tocsin cluster show`: what amtool prints, and below it what only a Tocsin replica knows. */
+/** `tocsin cluster show`: what amtool prints, and below it the members. */
 import { getCluster, type Output } from '@tocsin/api';
 import type { MemberReport } from '@tocsin/cluster';
 import { AppError } from '@tocsin/kernel';
@@ -19,7 +19,7 @@ type OwnReport = Output<typeof getCluster>;
 export const clusterShow: Command = {
   summary: 'shows state and members of the cluster, as seen by one replica',
   details: [
-    "The output begins like that of amtool. For a Tocsin replica, a table of the members follows, in the order in which they notify: how long each waits for those before it, the round-trip time, how long its messages take to arrive, how far its clock differs, and the beginning of its configuration's hash.",
+    "The output begins like that of amtool. A table of the members follows. A Tocsin replica lists them in the order in which they notify, and adds how long each waits for those before it, the round-trip time, how long its messages take to arrive, how far its clock differs, and the beginning of its configuration's hash.",
   ],
   run: async (args, deps) => {
     const client = deps.client(args.text('url'));
@@ -35,7 +35,7 @@ export const clusterShow: Command = {
     if (kind === 'json') return printJson(deps, own === undefined ? cluster : { ...cluster, tocsin: own });
     deps.print(`Cluster Status:  ${printable(cluster.status)}`);
     deps.print(`Node Name:       ${printable(cluster.name ?? '')}`);
-    if (kind === 'extended') for (const line of peersText(cluster)) deps.print(line);
+    if (kind === 'extended' || own === undefined) for (const line of peersText(cluster)) deps.print(line);
     if (own !== undefined) for (const line of ownText(own)) deps.print(line);
   },
 };
