@@ -16,6 +16,8 @@ export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 export interface Arguments {
   /** The value of the flag, else of a configuration file, else the default. For a list, the last item. */
   readonly flags: ReadonlyMap<string, string>;
+  /** The names of the flags on the command line. */
+  readonly given: readonly string[];
   readonly words: readonly string[];
   text(name: string): string;
   is(name: string): boolean;
@@ -50,6 +52,7 @@ export function readArguments(
   const flags = new Map([...lists].flatMap(([name, list]) => list.slice(-1).map((value) => [name, value])));
   return {
     flags,
+    given: [...given.keys()],
     words,
     text: (name) => flags.get(name) ?? '',
     is: (name) => flags.get(name) === 'true',
@@ -112,8 +115,8 @@ function remarkOf(spec: FlagSpec): string {
   return remarks.length === 0 ? '' : ` (${remarks.join('; ')})`;
 }
 
-/** Returns the only word after the flags. Throws AppError `invalid` with `message` if there are more or fewer. */
-export function onlyWord({ words: [word, ...more] }: Arguments, message: string): string {
-  if (word === undefined || more.length > 0) throw AppError.invalid(message);
+/** Returns the word of a command that takes one. Throws AppError `invalid` with `message` if it is missing. */
+export function onlyWord({ words: [word] }: Arguments, message: string): string {
+  if (word === undefined) throw AppError.invalid(message);
   return word;
 }

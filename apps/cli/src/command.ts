@@ -65,13 +65,15 @@ export interface CommandDeps {
 }
 
 export interface Command {
-  /** The arguments after the flags, for the help. */
+  /** The arguments after the flags, as the help shows them. More words are refused, unless one has `...`. */
   readonly words?: string;
   readonly summary: string;
   /** More lines for the help. */
   readonly details?: readonly string[];
   /** Its flags besides `sharedFlags`. */
   readonly flags?: FlagSpecs;
+  /** A command that calls no alertmanager names the shared flags that it uses, and refuses the others. */
+  readonly onlySharedFlags?: readonly string[];
   run(args: Arguments, deps: CommandDeps): Promise<void>;
 }
 
@@ -112,7 +114,7 @@ const output: FlagSpec = {
   doc: 'output format; text is the same as simple',
 };
 
-/** Accepted by every command, so that scripts can write them before its name. */
+/** Scripts can write these before the name of a command. */
 export const sharedFlags: FlagSpecs = {
   url,
   output,
@@ -140,6 +142,9 @@ export const sharedFlags: FlagSpecs = {
 /** Returns the flags of a command that its help lists apart from the shared ones. */
 export const ownFlags = ({ flags = {} }: Command): FlagSpecs =>
   Object.fromEntries(Object.entries(flags).filter(([flag]) => !(flag in sharedFlags)));
+
+export const sharedFlagsOf = ({ onlySharedFlags }: Pick<Command, 'onlySharedFlags'>): FlagSpecs =>
+  Object.fromEntries(Object.entries(sharedFlags).filter(([flag]) => onlySharedFlags?.includes(flag) ?? true));
 
 type OutputKind = 'simple' | 'extended' | 'json';
 

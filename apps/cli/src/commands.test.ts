@@ -1,6 +1,6 @@
 import { AppError } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
-import { allCommands } from './commands.ts';
+import { allCommands, shortNames } from './commands.ts';
 import { sharedFlags } from './command.ts';
 import { ran } from './testing/run-command.ts';
 
@@ -30,6 +30,18 @@ describe('a command', () => {
     [['silences'], 'unknown command "silences"; did you mean "silence"?'],
     [['chekc-config'], 'unknown command "chekc-config"; did you mean "check-config"?'],
     [['template', 'rendr'], 'unknown command "template rendr"; did you mean "template render"?'],
+    [['config', 'check', 'broken.yml'], 'unknown command "config check"; did you mean "check-config"?'],
+    [['check', 'rules', 'broken.yml'], 'unknown command "check"; did you mean "rules check"?'],
+    [['cluster', '-o', 'json', 'shwo'], 'unknown command "cluster shwo"; did you mean "cluster show"?'],
+    [['ack', 'DiskFull'], 'ack add [ALERTNAME]'],
+    [['doctor', 'http://h'], 'unexpected "http://h"; expected flags only'],
+    [['doctor', '--strict', 'false'], 'unexpected "false"; expected flags only'],
+    [['replay', 'new.yml', 'old.yml'], 'unexpected "old.yml"; expected only FILE'],
+    [['--version', 'nothing'], 'unknown command "nothing"'],
+    [['--url=http://h', 'rules', 'import', 'r.yml'], 'does not use --url'],
+    [['rules', 'backtest', 'r.yml', '--tenant=a'], 'does not use --tenant'],
+    [['rules', 'backtest', 'r.yml', '--max=all'], '--max all: expected a number'],
+    [['token', 'create', 'ci', '-o', 'json'], 'does not use --output'],
     [['template'], 'template needs one more word'],
     [['help', 'nothing'], 'unknown command "nothing"'],
     [['--bogus', 'alert'], 'unknown flag --bogus'],
@@ -41,6 +53,24 @@ describe('a command', () => {
     const { code, errors, asked, printed } = await ran(args);
     expect({ code, asked, printed }).toEqual({ code: 2, asked: [], printed: [] });
     expect(errors.join('\n')).toContain(why);
+  });
+
+  it.each(Object.entries(commands).filter(([, { words = '' }]) => !words.includes('...')))(
+    'refuses a word that it does not use, under each of its names: %s',
+    async (name, { flags = {}, words }) => {
+      const required = Object.keys(flags).flatMap((flag) => (flags[flag]?.isRequired ? `--${flag}=a` : []));
+      for (const path of [name, ...shortNames(name)]) {
+        const args = [...path.split(' '), ...(words === undefined ? [] : ['bash']), 'surplus', ...required];
+        const { code, errors, connections, created, printed } = await ran(args);
+        expect([path, code, connections, created.size, printed]).toEqual([path, 2, [], 0, []]);
+        expect(errors[0]).toMatch(/^.*surplus"/);
+      }
+    },
+  );
+
+  it('ignores shared flags that it does not use if they come from a configuration file', async () => {
+    const files = { '/etc/amtool/config.yml': 'alertmanager.url: http://h\noutput: json\n' };
+    expect((await ran(['secret', 'create', 'secret'], { files })).code).toBe(0);
   });
 
   it('exits with 1 and the error of the server, also if it is unreachable', async () => {

@@ -13,6 +13,7 @@ import {
   DifferencesFound,
   ownFlags,
   sharedFlags,
+  sharedFlagsOf,
   type Command,
   type CommandDeps,
   type Commands,
@@ -110,7 +111,9 @@ interface Found {
   /** The command to run. Undefined if the name is incomplete or unknown. */
   readonly name: string | undefined;
   /** One that stopped the search. */
-  readonly unknownFlag: string | undefined;
+  readonly unknownFlag?: string | undefined;
+  /** If a word stopped the search, this is that word and everything after it. */
+  readonly unknownWords: readonly string[];
 }
 
 /** As in amtool, flags can come before and between the words of a command's name. */
@@ -134,7 +137,8 @@ async function findCommand(args: readonly string[]): Promise<Found> {
       if (token.takesNext) at++;
     }
   }
-  return { path, rest: [...rest, ...args.slice(at)], name: nameOf(path), unknownFlag };
+  const unknownWords = unknownFlag === undefined ? args.slice(at) : [];
+  return { path, rest: [...rest, ...args.slice(at)], name: nameOf(path), unknownFlag, unknownWords };
 }
 
 const nameOf = (path: string): string | undefined => (Object.hasOwn(table, path) ? path : aliases.get(path));
@@ -162,12 +166,15 @@ export async function runCommand(args: readonly string[], deps: CommandDeps): Pr
   const before = args.includes('--') ? args.slice(0, args.indexOf('--')) : args;
   if (before.some((arg) => arg === '-h' || /^--help(?:-long|-man)?$/.test(arg)))
     return help(found.path, deps);
-  if (found.path === '' && found.rest.includes('--version')) {
+  if (found.path === '' && found.rest.includes('--version') && found.unknownWords.length === 0) {
     deps.print(versionTextOf('tocsin'));
     return 0;
   }
   const command = await commandOf(found.name);
   if (found.name === undefined || command === undefined) return unknown(found, args.length === 0, deps);
+  // `config` is short for `config show`, so `config check` is a mistyped name and not a surplus word.
+  if (found.name !== found.path && command.words === undefined && found.unknownWords.length > 0)
+    return unknown(found, false, deps);
   return run(found.name, command, found.rest, deps);
 }
 
@@ -178,7 +185,7 @@ async function help(path: string, deps: CommandDeps): Promise<0 | 2> {
   if (path === '' || (below.length > 0 && command === undefined)) deps.print(await overview(path));
   else if (name !== undefined && command !== undefined) {
     deps.print([usageOf(name, command), ...(below.length > 0 ? ['', await overview(path)] : [])].join('\n'));
-  } else return unknown({ path: '', rest: [path], name: undefined, unknownFlag: undefined }, false, deps);
+  } else return unknown({ path: '', rest: [], name: undefined, unknownWords: [path] }, false, deps);
   return 0;
 }
 
@@ -187,7 +194,7 @@ async function unknown(found: Found, isNothingAsked: boolean, deps: CommandDeps)
     deps.print(await overview(''));
     return 0;
   }
-  const typed = found.rest.find((word) => !word.startsWith('-'));
+  const [typed, next] = found.unknownWords;
   if (found.unknownFlag !== undefined) {
     deps.printError(`tocsin: unknown flag ${found.unknownFlag}\n\n${await overview(found.path)}`);
   } else if (typed === undefined) {
@@ -197,7 +204,10 @@ async function unknown(found: Found, isNothingAsked: boolean, deps: CommandDeps)
     const known =
       found.path === '' ? [...nouns()] : names().filter((name) => name.startsWith(`${found.path} `));
     const word = `${found.path} ${typed}`.trim();
-    const near = nearest(word, known);
+    // Other tools have the same words in another order, as in `promtool check rules`.
+    const sorted = (name: string): string => name.split(/[ -]/).sort().join();
+    const whole = found.path === '' ? `${typed} ${next}` : word;
+    const near = names().find((name) => sorted(name) === sorted(whole)) ?? nearest(word, known);
     const hint = near === undefined ? '' : `; did you mean ${JSON.stringify(near)}?`;
     deps.printError(
       `tocsin: unknown command ${JSON.stringify(word)}${hint}\n\n${await overview(found.path)}`,
@@ -214,6 +224,7 @@ async function run(
 ): Promise<0 | 1 | 2 | 3> {
   try {
     const args = readArguments(rest, { ...sharedFlags, ...command.flags }, await configuredFlags(deps));
+    refuseUnused(command, args);
     const connection = connectionOf(args);
     await command.run(args, { ...deps, client: (url) => deps.client(url, connection) });
     return 0;
@@ -228,6 +239,16 @@ async function run(
     deps.printError(`tocsin ${name}: ${error.message}${isMistyped ? `\n\n${usageOf(name, command)}` : ''}`);
     return isMistyped ? 2 : 1;
   }
+}
+
+function refuseUnused({ words, onlySharedFlags }: Command, args: Arguments): void {
+  const surplus = words?.includes('...') === true ? undefined : args.words[words?.split(' ').length ?? 0];
+  if (surplus !== undefined)
+    throw AppError.invalid(
+      `unexpected ${JSON.stringify(surplus)}; expected ${words === undefined ? 'flags only' : `only ${words}`}`,
+    );
+  const unused = args.given.find((flag) => flag in sharedFlags && onlySharedFlags?.includes(flag) === false);
+  if (unused !== undefined) throw AppError.invalid(`this command does not use --${unused}`);
 }
 
 function connectionOf(args: Arguments): Connection {
@@ -247,6 +268,7 @@ function connectionOf(args: Arguments): Connection {
 function usageOf(name: string, command: Command): string {
   const { words = '', summary, details = [] } = command;
   const own = ownFlags(command);
+  const shared = flagHelp(sharedFlagsOf(command));
   const [alone] = shortNames(name);
   return [
     `Usage: tocsin ${name} [flags]${words === '' ? '' : ` ${words}`}`,
@@ -255,9 +277,7 @@ function usageOf(name: string, command: Command): string {
     ...(alone === undefined ? [] : [`  Short: tocsin ${alone}`]),
     ...details.map((line) => `  ${line}`),
     ...(Object.keys(own).length === 0 ? [] : ['', 'Flags:', ...flagHelp(own)]),
-    '',
-    'Flags of every command:',
-    ...flagHelp(sharedFlags),
+    ...(shared.length === 0 ? [] : ['', 'Shared flags:', ...shared]),
   ].join('\n');
 }
 

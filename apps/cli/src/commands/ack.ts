@@ -35,9 +35,6 @@ export const ackAdd: Command = {
 export const ackList: Command = {
   summary: 'lists who is working on which alerts, newest first',
   run: async (args, deps) => {
-    // Somebody who types "tocsin ack DiskFull" must not believe that it worked.
-    if (args.words.length > 0)
-      throw AppError.invalid(`to acknowledge alerts, use: tocsin ack add ${args.words.join(' ')}`);
     const list = await call(deps.client(args.text('url')), getAcks, {});
     if (outputOf(args) === 'json') return printJson(deps, list);
     const rows = list.acks.map(({ alerts, createdBy, id, labels, note, until }) => [

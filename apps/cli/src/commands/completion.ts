@@ -1,11 +1,12 @@
 /** `tocsin completion bash`: a script that completes commands and flags, generated from the table of commands. */
 import { AppError } from '@tocsin/kernel';
-import { sharedFlags, type Command, type Commands } from '../command.ts';
+import { sharedFlagsOf, type Command, type Commands } from '../command.ts';
 
 /** `commands`: asked when it runs, because the table holds this command too. */
 export const completion = (commands: () => Promise<Commands>): Command => ({
   words: 'bash',
   summary: 'prints a completion script: source <(tocsin completion bash)',
+  onlySharedFlags: [],
   run: async (args, deps) => {
     if (args.words.join() !== 'bash') throw AppError.invalid('expected the name of a shell; known: bash');
     deps.print(bashScript(await commands()));
@@ -22,7 +23,7 @@ function bashScript(commands: Commands): string {
     }
   }
   const flags = (command: Command | undefined): string =>
-    Object.entries({ ...sharedFlags, ...command?.flags })
+    Object.entries({ ...sharedFlagsOf(command ?? {}), ...command?.flags })
       .filter(([, spec]) => spec.isHidden !== true)
       .map(([name, spec]) => `--${name}${spec.type === 'boolean' ? '' : '='}`)
       .join(' ');

@@ -127,10 +127,8 @@ export const deadLetterDrop: Command = {
   },
 };
 
-function idOf({ words }: Arguments): string {
-  const [id, more] = words;
-  if (id === undefined || more !== undefined || !/^[0-9a-f]+$/.test(id))
-    throw AppError.invalid('expected one ID; tocsin deadletter list shows them');
+function idOf({ words: [id = ''] }: Arguments): string {
+  if (!/^[0-9a-f]+$/.test(id)) throw AppError.invalid('expected one ID; tocsin deadletter list shows them');
   return id;
 }
 

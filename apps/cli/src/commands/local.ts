@@ -7,6 +7,7 @@ export const sink: Command = {
   flags: {
     listen: { default: '127.0.0.1:9080', doc: 'address, host:port; port 0 selects a free port' },
   },
+  onlySharedFlags: [],
   run: (args, deps) => deps.runSink(args.text('listen')),
 };
 
@@ -27,6 +28,7 @@ export const demo: Command = {
     'port-offset': { default: '0', doc: 'added to every port' },
     folder: { default: '.tocsin/demo', doc: 'folder for files, logs and the database' },
   },
+  onlySharedFlags: ['enable-feature'],
   run: (args, deps) =>
     deps.runDemo({
       replicas: args.text('replicas'),

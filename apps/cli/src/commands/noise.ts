@@ -25,8 +25,7 @@ export const noise: Command = {
     ...configurationFlags,
   },
   run: async (args, deps) => {
-    const [file, ...others] = args.words;
-    if (others.length > 0) throw AppError.invalid('name at most one configuration file');
+    const [file] = args.words;
     const isJson = outputOf(args) === 'json';
     const options = reportOptionsOf(args);
     const remedies = args.text('remedies');

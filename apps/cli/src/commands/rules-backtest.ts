@@ -39,12 +39,15 @@ export const rulesBacktest: Command = {
     rule: { doc: 'only the alert with this name' },
     max: { default: '20', doc: 'how many alerts to show for each rule' },
   },
+  onlySharedFlags: ['output'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one rule file');
     const to = args.text('to') === '' ? deps.wall() : msOf(dateOf('to', args.text('to')));
     const span = parsePrometheusDurationMs(args.text('for'));
     if (span === undefined || span <= 0)
       throw AppError.invalid(`--for ${args.text('for')}: expected a duration such as 7d`);
+    if (!/^\d+$/.test(args.text('max')))
+      throw AppError.invalid(`--max ${args.text('max')}: expected a number such as 20`);
     const { groups, problems } = await rulesOf(args, deps);
     if (problems.length > 0) throw new CommandFailure(problems.join('\n'));
     const results: BacktestedRule[] = [];

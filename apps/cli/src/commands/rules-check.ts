@@ -34,6 +34,7 @@ export const rulesCheck: Command = {
     },
     'lint-fatal': { type: 'boolean', doc: 'exit with 1 if there are warnings' },
   },
+  onlySharedFlags: ['output', 'enable-feature'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one rule file');
     const [url, fileDeps] = [args.text('prometheus.url'), ruleFileDeps(deps)];

@@ -41,6 +41,7 @@ export const rulesImport: Command = {
     folder: { doc: 'folder for the rules; default: the name of each file' },
     paused: { type: 'boolean', doc: 'import the rules as paused' },
   },
+  onlySharedFlags: ['output'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one rule file');
     if (args.text('datasource-uid') === '') throw AppError.invalid('--datasource-uid is needed');
@@ -55,6 +56,7 @@ export const rulesExport: Command = {
   words: 'FILE...',
   summary: 'converts imported Grafana rules back to a Prometheus rule file',
   flags: { folder: { doc: 'only groups of this folder' } },
+  onlySharedFlags: ['output'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one provisioning file');
     const groups: JsonValue[] = [];

@@ -37,6 +37,7 @@ export const rulesTest: Command = {
     'allow-incomplete': { type: 'boolean', doc: 'exit with 0 even if tests are incomplete' },
     run: { doc: 'only run tests whose name contains this text' },
   },
+  onlySharedFlags: ['output'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('name at least one test file');
     const results: { readonly file: string; readonly tests: readonly NamedResult[] }[] = [];

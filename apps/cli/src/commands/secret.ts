@@ -13,6 +13,7 @@ export const secretCreate: Command = {
   flags: {
     'if-missing': { type: 'boolean', doc: 'do nothing if the file exists' },
   },
+  onlySharedFlags: [],
   run: async (args, deps) => {
     const path = onlyWord(args, 'expected the name of one file');
     if (await deps.files.createPrivate(path, newSecret())) {

@@ -357,8 +357,7 @@ export const silenceImport: Command = {
     const workers = Number(args.text('worker'));
     if (!Number.isInteger(workers) || workers < 1 || workers > WORKERS_MAX)
       throw AppError.invalid(`--worker ${args.text('worker')}: expected a number from 1 to ${WORKERS_MAX}`);
-    const [file, ...more] = args.words;
-    if (more.length > 0) throw AppError.invalid(`expected one FILE, found ${args.words.length}`);
+    const [file] = args.words;
     const silences = readSilences(
       file === undefined ? await deps.files.readInput() : await deps.files.readText(file),
       file ?? 'the standard input',

@@ -14,8 +14,9 @@ export const tokenCreate: Command = {
     role: { default: 'sender', values: ROLES, doc: 'what the token may do' },
     'hash-file': { doc: 'where to store the hash, instead of tokens/NAME' },
   },
+  onlySharedFlags: ['tenant'],
   run: async (args, deps) => {
-    const name = args.words.join(' ');
+    const [name = ''] = args.words;
     if (!/^\w[\w.-]*$/.test(name))
       throw AppError.invalid(`NAME: expected letters, digits and _ . -, found ${JSON.stringify(name)}`);
     const path = args.text('hash-file') || `tokens/${name}`;
