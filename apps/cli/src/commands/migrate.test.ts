@@ -45,6 +45,37 @@ receivers:
   });
 });
 
+describe('tocsin migrate check recognises the kind of a file', () => {
+  it.each([
+    'groups: [{name: g, folder: f, interval: 1m, rules: []}]',
+    'groups: [{name: g, rules: [{title: t, condition: A}]}]',
+    'contactPoints: [{name: a, receivers: [{type: webhook, settings: {url: "http://h"}}]}]',
+    'policies: [{receiver: a}]',
+    'muteTimes: [{name: never}]',
+    'templates: [{name: a, template: b}]',
+    'deleteRules: [{uid: a}]',
+  ])('reads a file of Grafana alike with and without apiVersion: %s', async (text) => {
+    const { code, printed } = await check('f.yml', `${text}\napiVersion: 1`);
+    expect(await check('f.yml', text)).toMatchObject({ code, printed });
+  });
+
+  it.each([
+    ['groups: [{name: g, rules: [{alert: A, expr: up}]}]', 'tocsin rules check'],
+    ['global: {}\nscrape_configs: []', 'configuration of Prometheus'],
+    ['apiVersion: monitoring.coreos.com/v1\nkind: PrometheusRule', 'Kubernetes'],
+  ])('names another kind instead of listing errors, and exits with 1: %j', async (text, kind) => {
+    expect(await check('f.yml', text)).toMatchObject({
+      code: 1,
+      printed: [expect.stringContaining(kind), expect.stringContaining('Verdict: unknown')],
+    });
+  });
+
+  it('reads a broken alertmanager.yml as one, whatever else it contains', async () => {
+    const { printed } = await check('f.yml', 'templates: [a.tmpl]\nreceivers: []\npolicies: []');
+    expect(printed[0]).toMatch(/^ERROR .*no routes provided/);
+  });
+});
+
 describe('tocsin migrate check of a grafana.ini', () => {
   const ini = `[server]
 http_port = 3000

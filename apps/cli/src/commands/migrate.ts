@@ -13,8 +13,9 @@ import {
 } from '../command.ts';
 import { errorsOf } from '../configuration-check.ts';
 import { checkAlertmanager } from '../migrate/check-alertmanager.ts';
-import { checkProvisioning, isProvisioning } from '../migrate/check-provisioning.ts';
+import { checkProvisioning } from '../migrate/check-provisioning.ts';
 import { checkGrafana } from '../migrate/check-grafana.ts';
+import { kindOf, OTHER_KINDS } from '../migrate/file-kind.ts';
 import { aboutFile, isBlocking, isBroken, LABELS, type Finding } from '../migrate/finding.ts';
 import { printable } from '../output/table.ts';
 
@@ -23,7 +24,7 @@ export const migrateCheck: Command = {
   summary:
     "shows what works of an alertmanager.yml, a grafana.ini or Grafana's provisioning files, and what does not",
   details: [
-    'Files that end with .ini are read as grafana.ini, and files with an apiVersion as Grafana provisioning files. These refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is an `ERROR`, or something `FAILS`, is `BROKEN` or is `EMPTY`.',
+    'Files that end with .ini are read as grafana.ini, and the others are recognised by their keys. Provisioning files refer to each other, so check the whole folder: /etc/grafana/provisioning. The exit code is 1 if there is an `ERROR`, or something `FAILS`, is `BROKEN` or is `EMPTY`.',
     'Each line begins with what happens to this part of your files. `ERROR`: a server does not start until you fix it. `BROKEN`: the servers start without this part and report an error. `FAILS`: the rule is loaded, but its evaluation fails. `not checked`: Tocsin cannot parse these queries, so they may have errors. `EMPTY`: there is nothing to check in it. `not supported`: it has no effect. `differs`: it works in another way, or needs your attention. `taken over`: it works as before. `default` and `needless`: there is nothing to do.',
   ],
   flags: {
@@ -33,6 +34,7 @@ export const migrateCheck: Command = {
       doc: 'language of the data sources of the type prometheus; metricsql for VictoriaMetrics',
     },
   },
+  onlySharedFlags: ['output', 'enable-feature'],
   run: async (args, deps) => {
     if (args.words.length === 0) throw AppError.invalid('at least one file is needed');
     const features = featuresOf(args);
@@ -114,7 +116,9 @@ async function check(
     const text = await deps.files.readText(file);
     if (file.endsWith('.ini')) return checkGrafana(text, file);
     const document = readYaml(text);
-    if (!isInFolder && !isProvisioning(document)) return await checkAlertmanager(text, file, features, deps);
+    const kind = isInFolder ? 'provisioning' : kindOf(document);
+    if (kind === 'alertmanager') return await checkAlertmanager(text, file, features, deps);
+    if (kind !== 'provisioning') return [aboutFile('empty', file, OTHER_KINDS[kind])];
     provisioning.push({ file, text, document });
     return [];
   } catch (error) {

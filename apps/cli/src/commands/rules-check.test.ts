@@ -22,6 +22,12 @@ function grafanaFile(models: readonly object[], more: object = {}, uid = 'any'):
 }
 
 describe('rules check', () => {
+  it('recognises rules of Grafana without apiVersion', async () => {
+    const text = grafanaFile([{ expr: 'up', instant: true }]).replace('"apiVersion":1,', '');
+    const { printed } = await ran(['rules', 'check', 'g.json'], { files: { 'g.json': text } });
+    expect(printed[0]).toContain('SUCCESS: 1 rules');
+  });
+
   it('reports file, line and field of each error, and warns about doubtful rules', async () => {
     const { code, printed } = await ran(['rules', 'check', 'good.yml', 'bad.yml'], {
       files: {

@@ -15,20 +15,14 @@ import {
   unreducedQueries,
   type RuleWithQueries,
 } from '@tocsin/scheduler-service';
-import type { DocNode, VariableLookup } from '@tocsin/settings';
+import type { VariableLookup } from '@tocsin/settings';
 import type { CommandDeps, ServerFeatures } from '../command.ts';
 import { errorsOf } from '../configuration-check.ts';
 import { checkQuery, LANGUAGES } from '../rules/query-check.ts';
 import { aboutFile, type Finding, type FindingKind } from './finding.ts';
 
-/** These keys do not exist in an Alertmanager configuration. Our own files of data sources have no `apiVersion`. */
-export const isProvisioning = (document: DocNode): boolean =>
-  hasKey(document, 'apiVersion') || hasKey(document, 'datasources');
-
-const hasDataSources = ({ document }: ProvisioningFile): boolean => hasKey(document, 'datasources');
-
-const hasKey = (document: DocNode, name: string): boolean =>
-  document.kind === 'map' && document.entries.some(({ key }) => key === name);
+const hasDataSources = ({ document }: ProvisioningFile): boolean =>
+  document.kind === 'map' && document.entries.some(({ key }) => key === 'datasources');
 
 /** Only the servers know all variables. For the others, a value is made up that fits the name. */
 function variablesOf({ variables }: CommandDeps['sources'], missing: Set<string>): VariableLookup {

@@ -29,6 +29,20 @@ const SECTIONS: readonly string[] = [
   ['inhibitionRules', 'deleteInhibitionRules'],
 ].flat();
 
+/** Grafana needs no `apiVersion`, and Prometheus has `groups` and Alertmanager `templates`, too. */
+export function isProvisioningFile(root: DocNode): boolean {
+  const entriesOf = (node: DocNode): readonly DocEntry[] => (node.kind === 'map' ? node.entries : []);
+  const inItems = ({ value }: DocEntry): readonly DocEntry[] =>
+    value.kind === 'list' ? value.items.flatMap(entriesOf) : [];
+  return entriesOf(root).some((section) => {
+    if (section.key === 'templates') return inItems(section).length > 0;
+    if (section.key !== 'groups') return SECTIONS.includes(section.key);
+    return inItems(section).some(
+      (field) => field.key === 'folder' || inItems(field).some(({ key }) => key === 'condition'),
+    );
+  });
+}
+
 /** Finds the sections that neither the scheduler nor the alertmanager reads. */
 export function unknownSections(file: Field): readonly DocumentError[] {
   if (file.entries() === undefined) return [];

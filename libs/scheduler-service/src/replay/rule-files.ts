@@ -1,6 +1,5 @@
 /** Loads all kinds of rule files for `tocsin rules`. All rules query the same data source. */
-import { EXPRESSION_SOURCE } from '@tocsin/evaluation';
-import type { DocNode } from '@tocsin/settings';
+import { EXPRESSION_SOURCE, isProvisioningFile } from '@tocsin/evaluation';
 import { loadProvisioningFile, loadRuleFile } from '../rules/loaded-file.ts';
 import type { FileDeps, FileText, LoadedFile } from '../rules/loaded-file.ts';
 import type { LoadedSource } from '../rules/rule-set.ts';
@@ -32,13 +31,9 @@ export function loadFileFor(
 
 /** Whether it is a provisioning file of Grafana. */
 export function isProvisioning(text: string, { readDocument }: Pick<FileDeps, 'readDocument'>): boolean {
-  // Most files need not be parsed for this.
-  if (!text.includes('apiVersion')) return false;
-  let root: DocNode;
   try {
-    root = readDocument(text);
+    return isProvisioningFile(readDocument(text));
   } catch {
     return false;
   }
-  return root.kind === 'map' && root.entries.some(({ key }) => key === 'apiVersion');
 }
