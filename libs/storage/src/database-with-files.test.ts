@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { AppError, noMeter } from '@tocsin/kernel';
+import { AppError, delay, noMeter, VirtualWorld } from '@tocsin/kernel';
 import type { RowCollector, StateStore } from '@tocsin/kernel';
 import { databaseWithFiles } from './database-with-files.ts';
 import { memoryStateStore } from './memory-state-store.ts';
@@ -170,6 +170,25 @@ it('waits for a database that starts at the same time', async () => {
   setTimeout(() => void (database.state = 'works'), 30);
   expect(await keys(store)).toEqual(['a']);
   expect(store.whenComplete?.()).toBeUndefined();
+});
+
+it('does not call a slow database unreachable, but one that stops answering', async () => {
+  const world = new VirtualWorld({ seed: 1, turn: () => new Promise(setImmediate) });
+  const { clock, timers } = world;
+  const [database, logger] = [aPart(), listLogger()];
+  const store = databaseWithFiles({ database, files: aPart(), clock, timers, logger, meter: noMeter });
+  await database.merge('silence', [aRow('a')]);
+  await keys(store);
+  await world.run(60_000);
+
+  const { load } = database;
+  database.load = (...args) => delay(timers, 10_000).then(() => load(...args));
+  const [slow] = await Promise.all([keys(store), world.run(60_000)]);
+  expect([slow, store.unreachable, logger.lines]).toEqual([['a'], undefined, []]);
+
+  database.state = 'hangs';
+  const [fromFiles] = await Promise.all([keys(store), world.run(60_000)]);
+  expect([fromFiles, store.unreachable]).toEqual([['a'], expect.stringContaining('has not answered')]);
 });
 
 it('writes rows that the database missed before a restart', async () => {

@@ -33,6 +33,8 @@ interface DatabaseWithFilesOptions extends Seams {
 }
 
 const defaultStartWaitMs = 15_000;
+/** Once the database has answered, it may be this slow without counting as unreachable. */
+const answerWaitMs = 15_000;
 /** The pause between two attempts to reach the database. */
 const probeMs = 1_000;
 /** How many calls of `remove` are remembered during an outage. */
@@ -62,6 +64,7 @@ class DatabaseWithFiles implements StateStore {
   /** Set when `load` had to work without the database. Resolves when the outage is over. */
   #completeAt: Promise<void> | undefined;
   #startDeadline: number | undefined;
+  #hasAnswered = false;
   #fileOperations = 0;
   #areFilesFailing = false;
   /** The kinds whose files may lack rows that the database has. */
@@ -220,16 +223,19 @@ class DatabaseWithFiles implements StateStore {
   }
 
   /**
-   * Returns undefined if the store is closed, during an outage, or if the database has not answered by the end of the
-   * time that a start may wait.
+   * Returns undefined if the store is closed, during an outage, or if the database has not answered in time. For
+   * its first answer, that is the time that a start may wait.
    */
   async #askDatabase(ask: () => Promise<readonly StateRow[]>): Promise<readonly StateRow[] | undefined> {
     const { clock, startWaitMs = defaultStartWaitMs } = this.#options;
     this.#startDeadline ??= clock.mono() + startWaitMs;
     while (this.#outageEnd === undefined && !this.#isClosed) {
-      const left = Math.max(0, this.#startDeadline - clock.mono());
-      const answer = await this.#within(Math.max(left, probeMs), ask());
-      if (!(answer instanceof AppError)) return answer;
+      const waitMs = this.#hasAnswered ? answerWaitMs : Math.max(this.#startDeadline - clock.mono(), probeMs);
+      const answer = await this.#within(waitMs, ask());
+      if (!(answer instanceof AppError)) {
+        this.#hasAnswered = true;
+        return answer;
+      }
       if (clock.mono() + probeMs >= this.#startDeadline) this.#noteOutage(answer);
       else await delay(this.#options.timers, probeMs);
     }
@@ -293,6 +299,7 @@ class DatabaseWithFiles implements StateStore {
       if (this.#isClosed) return await new Promise<never>(() => undefined);
     } while (!(await this.#catchUp(compared)));
     this.#outageEnd = undefined;
+    this.#hasAnswered = true;
     this.#setUnreachable(undefined);
     this.#options.logger.info('The database is reachable again and has all rows');
   }
