@@ -37,7 +37,7 @@ function indexPage(all: readonly IntegrationDescription[]): string {
   return [
     '# Integrations',
     '',
-    'Add an integration to a receiver as a list named `NAME_configs`, as in Alertmanager. All integrations have the setting `send_resolved`, and those that use HTTP also `http_config`.',
+    'Add an integration to a receiver as a list named `NAME_configs`, as in Alertmanager. All integrations have the setting `send_resolved`, and those that use HTTP also `http_config`. The tests [check the requests](../clients.md#what-is-tested), but send nothing to the real services.',
     '',
     ...table(all.filter(({ type }) => !type.startsWith(GRAFANA))),
     "## Grafana's contact points",
