@@ -2,12 +2,13 @@
 import { connect } from 'node:net';
 import { expect, it } from 'vitest';
 import { firing, postAlerts } from '../support/alerts.ts';
-import { planCluster, startReplica, untilReady, webhookConfig } from '../support/cluster.ts';
+import { planCluster, replicaAt, startReplica, untilReady, webhookConfig } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
 import {
   HOST,
   freePort,
   has,
+  pace,
   programs,
   stageOfTest,
   until,
@@ -52,6 +53,16 @@ it.skipIf(!has('redis'))('notifies once, also while Redis is killed and restarte
   await untilAllDecided(replicas);
 
   expect((await sink.seen()).map((seen) => seen.firing)).toEqual([['Before'], ['Meanwhile']]);
+
+  // A replica that was paused has heard nothing from Redis, but must not blame it for that.
+  const { process } = replicaAt(replicas, 0);
+  const logged = process.log().length;
+  process.signal('SIGSTOP');
+  await pace(6_000);
+  process.signal('SIGCONT');
+  await until('the pause is logged', () => /got no CPU time/.exec(process.log().slice(logged)) ?? undefined);
+  await process.stop();
+  expect(process.log().slice(logged)).not.toContain('no message for');
 });
 
 const startRedis = (stage: Stage, port: number): Promise<Running> =>

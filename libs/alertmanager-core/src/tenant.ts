@@ -133,6 +133,7 @@ export class TenantAlertmanager {
       resolveTimeoutMs: () => this.configuration.resolveTimeoutMs,
       isHeartbeat: (labels) => isHeartbeat(labels, this.configuration.watchdogs),
       mustConfirmTimeouts: () => this.otherCell?.confirmsTimeouts === true,
+      isClustered: parts.cluster.view().status !== 'disabled',
       hasCells: parts.hosting !== undefined,
       refused: this.refusedAlerts,
       relabel: deps.relabel,

@@ -79,6 +79,7 @@ class ClusterClient implements ClusterPort {
   /** The worker's stamp at the last stall, so that one stall is counted once. */
   #stalledStamp: MonoMs | undefined;
   #stallMs = STALL_MS;
+  #warnedAt: MonoMs = -Infinity;
   #catchUp: CatchUp | undefined;
   #catchUps = 0;
 
@@ -198,13 +199,18 @@ class ClusterClient implements ClusterPort {
   #onStall(thread: 'main' | 'worker', forMs: number): void {
     this.leases.onStall();
     this.#deps.meter.add(clusterMetrics.stalls, 1, { thread });
-    this.#deps.logger.warn(
-      'Thread got no CPU time for a while; catching up with the cluster before the next decision. If this repeats, give the process more CPU',
-      { thread, for_ms: Math.round(forMs) },
-    );
+    const now = this.#deps.clock.mono();
+    const stalledAt = now - forMs + TICK_MS;
+    // Both threads notice a pause of the whole process.
+    if (stalledAt > this.#warnedAt) {
+      this.#warnedAt = now;
+      this.#deps.logger.warn(
+        'Thread got no CPU time for a while; catching up with the cluster before the next decision. If this repeats, give the process more CPU',
+        { thread, for_ms: Math.round(forMs) },
+      );
+    }
     // A catch-up in progress is never started again, because on a replica that stalls often it would never end.
     // If the stall began after it, one more follows. Otherwise both threads have reported the same pause.
-    const stalledAt = this.#deps.clock.mono() - forMs + TICK_MS;
     if (this.#catchUp === undefined) this.#startCatchUp();
     else this.#catchUp.isOutdated ||= stalledAt > this.#catchUp.startedAt;
   }

@@ -101,6 +101,7 @@ interface Deps extends Seams {
   /** Whether the timeout of the alert is a signal that must not be delayed. */
   readonly isHeartbeat: (labels: LabelSet) => boolean;
   readonly mustConfirmTimeouts?: () => boolean;
+  readonly isClustered?: boolean;
   /** Whether other cells may forward alerts to this one. */
   readonly hasCells?: boolean;
   readonly refused: RefusedAlerts;

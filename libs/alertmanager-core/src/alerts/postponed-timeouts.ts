@@ -55,6 +55,8 @@ interface Deps<Held> extends Seams {
   readonly isExempt: (labels: LabelSet) => boolean;
   /** Whether every timeout waits for `confirmEnd`. */
   readonly mustConfirmTimeouts?: () => boolean;
+  /** Whether the cluster warns about pauses of this process, so that their effects need no second warning. */
+  readonly isClustered?: boolean;
   readonly replace: (held: Held, alert: Alert) => void;
 }
 
@@ -237,9 +239,9 @@ export class PostponedTimeouts<Held extends { readonly alert: Alert }> {
   }
 
   #log(alerts: number): void {
-    const { clock, logger } = this.#deps;
+    const { clock, isClustered, logger } = this.#deps;
     this.#isLogged = true;
-    logger.warn(
+    logger[isClustered === true && this.recoveryMs > 0 ? 'info' : 'warn'](
       'Alerts were not repeated in time; they keep firing for at most 15 minutes. Check the CPU of the service that is behind, and the duration of queries',
       {
         alerts,

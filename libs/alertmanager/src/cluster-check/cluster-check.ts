@@ -92,6 +92,7 @@ export class ClusterCheck {
   #database: readonly DatabaseReplica[] | undefined;
   /** The findings of the last check. One is reported only if two checks in a row have it. */
   #last: readonly Finding[] = [];
+  #lastAt: MonoMs = -Infinity;
   #reported: ReadonlySet<CheckName> = new Set();
 
   constructor(core: AlertmanagerCore, missingMembers: MissingMembers, cells: CellReporter | undefined) {
@@ -404,7 +405,10 @@ export class ClusterCheck {
   }
 
   #logFindings(found: readonly Finding[]): void {
-    const { logger, meter } = this.#core.parts;
+    const { clock, logger, meter } = this.#core.parts;
+    // Checks that have waited for the same examination, as during a pause, count as one.
+    if (clock.mono() - this.#lastAt < FRESH_MS) return;
+    this.#lastAt = clock.mono();
     const reported = new Set<CheckName>();
     for (const check of checkNames) {
       const finding = found.find((each) => each.check === check);

@@ -404,7 +404,8 @@ class WorkerCore implements GossipCore {
     if (main === 'stalled') {
       this.#meter.add(clusterMetrics.stalls, 1, { thread: 'main' });
       this.#channel.stalled();
-      return this.#logger.warn('Main thread has stalled; peers no longer wait for this replica');
+      // The main thread logs the warning when it runs again.
+      return this.#logger.info('Main thread has stalled; peers no longer wait for this replica');
     }
     this.#logger.error('Main thread has stalled for too long; leaving the cluster and ending the process');
     void this.#membership.leave(LEAVE_WHEN_DEAD_MS).then(() => this.#deps.onMainDead());

@@ -295,8 +295,8 @@ export class Ownership {
   /** The state of this replica may be outdated, because others may have taken over in the meantime. */
   #catchUpAgain(now: MonoMs): void {
     if (this.#evaluating.length < 2) return;
-    this.#deps.logger.warn(
-      'This scheduler was paused; fetching the state of its groups from the others before it continues. If this happens again, give the process more CPU',
+    this.#deps.logger.info(
+      'This scheduler was paused; fetching the state of its groups from the others before it continues',
     );
     this.#phase = 'catching-up';
     this.#catchUpUntil = now + CATCH_UP_MS;
