@@ -401,10 +401,5 @@ it.concurrent('finds two clusters that have merged', async (context) => {
   await Promise.all(others.map(({ process }) => process.stop()));
   await start(staging, staging, '--cluster.label=staging');
   await untilReady(replicas);
-  expect((await doctor.says('incomplete')).unchecked).toMatchObject([
-    { why: expect.stringContaining('dismiss') },
-  ]);
-  for (const { name } of staging)
-    await replicaAt(replicas, 0).api(`tocsin/cluster/missing?name=${name}`, { method: 'DELETE' });
   await expectRepaired(stage, replicas, sink);
 });

@@ -69,6 +69,8 @@ export interface ClusterView {
   readonly position: number;
   /** Whether the first member is another replica that has been short of CPU in the last 30 seconds. */
   readonly isFirstSlow?: boolean;
+  /** The members that have said goodbye since the last view. Absent if there are none. */
+  readonly goodbyes?: readonly string[];
 }
 
 export interface ClusterHandlers {

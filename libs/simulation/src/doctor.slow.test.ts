@@ -512,6 +512,111 @@ it('does not call a cluster healthy if a member gave no report', async () => {
   expect(unchecked).toEqual([{ what: 'member am-1, am-2', why: expect.stringContaining('--url') }]);
 });
 
+const FIVE = [0, 1, 2, 3, 4];
+const ipOf = (index: number): string => `10.0.0.${index + 1}`;
+
+/** The ways in which five replicas find each other. `isListed` says whether DNS still has a replica. */
+const discoveries: Readonly<
+  Record<
+    string,
+    (isListed: (index: number) => boolean) => Pick<Case, 'topology'> & { readonly setUp?: SetUp }
+  >
+> = {
+  'a list of addresses': () => ({}),
+  'a list of names': (isListed) => ({
+    setUp: {
+      cluster: { peers: FIVE.map((index) => `am-${index}:9094`) },
+      resolver: {
+        resolve: (host) =>
+          names(
+            Object.fromEntries(FIVE.filter(isListed).map((index) => [`am-${index}`, [ipOf(index)]])),
+          ).resolve(host),
+      },
+    },
+  }),
+  'one name for all': (isListed) => ({
+    setUp: {
+      cluster: { peers: ['am:9094'] },
+      resolver: { resolve: () => Promise.resolve(FIVE.filter(isListed).map(ipOf)) },
+    },
+  }),
+  'the database': () => ({ topology: { isStoreShared: true }, setUp: { cluster: { peers: [] } } }),
+  'a message bus': () => ({ topology: { onBus: true } }),
+};
+
+it.each(Object.entries(discoveries))(
+  'forgets replicas that were shut down, but not one that has crashed, if they are found through %s',
+  (_, discovery) =>
+    withoutRealWorld(async () => {
+      const removed = new Set<number>();
+      const { setUp, topology } = discovery((index) => !removed.has(index));
+      const universe = universeOf({ topology: { alertmanagers: 5, ...topology } });
+      const { alertmanagers, world } = universe;
+      let starts = 0;
+      /** Without `--cluster.peer-name`, a replica has a new name in the cluster after each start. */
+      const start = (index: number): void => {
+        const replica = alertmanagers[index];
+        if (replica === undefined) return;
+        replica.setUp = {
+          ...setUp,
+          cluster: { ...setUp?.cluster, name: `start-${starts++}` },
+          settings: { replica: `disk-${index}`, displayName: `host-${index}` },
+        };
+        replica.start();
+      };
+      const diagnosis = async (): Promise<Diagnosis> => {
+        await world.run(90_000);
+        const result = diagnoseFrom(universe, [0]);
+        await world.run(20_000);
+        return result;
+      };
+      for (const index of FIVE) start(index);
+      await world.run(30_000);
+
+      for (const index of [3, 4]) alertmanagers[index]?.stop(() => removed.add(index));
+      expect(await diagnosis()).toMatchObject({ verdict: 'healthy' });
+
+      alertmanagers[0]?.stop(() => start(0));
+      await world.run(30_000);
+      alertmanagers[1]?.crash();
+      start(1);
+      expect(await diagnosis()).toMatchObject({ verdict: 'healthy' });
+
+      alertmanagers[2]?.crash();
+      await world.run(90_000);
+      alertmanagers[1]?.crash();
+      start(1);
+      expect((await diagnosis()).unchecked).toMatchObject([{ what: 'missing member start-2' }]);
+    }),
+);
+
+it('names a peer that was shut down but is still configured, and reports it after it has returned and crashed', () =>
+  withoutRealWorld(async () => {
+    const universe = await disturbed({ disturb: ({ alertmanagers }) => alertmanagers[2]?.stop() });
+    expect(reportedBy(universe)).toEqual(['peer-left']);
+    universe.alertmanagers[2]?.start();
+    await universe.world.run(3_000);
+    universe.alertmanagers[2]?.crash();
+    await universe.world.run(60_000);
+    expect(reportedBy(universe)).toEqual(['port-closed']);
+  }));
+
+it('reports a replica that has left because its main thread hung', async () => {
+  const { unchecked } = await withoutRealWorld(async () => {
+    const universe = await disturbed({});
+    for (const replica of universe.alertmanagers.slice(2)) {
+      // No supervisor starts it again.
+      replica.start = () => undefined;
+      replica.stall('main', 600_000);
+    }
+    await universe.world.run(60_000);
+    const diagnosis = diagnoseFrom(universe, [0]);
+    await universe.world.run(20_000);
+    return diagnosis;
+  });
+  expect(unchecked).toMatchObject([{ what: 'missing member am-2' }]);
+});
+
 function universeOf(each: Pick<Case, 'topology' | 'setUps'>): Universe {
   const topology = {
     alertmanagers: REPLICAS,

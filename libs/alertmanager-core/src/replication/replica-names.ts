@@ -60,6 +60,15 @@ export class ReplicaNames {
     return every(timers, DAY_MS, publish);
   }
 
+  /** Returns the permanent ID and the host name for each ID that a replica has had in the cluster. */
+  owners(): ReadonlyMap<string, { readonly replica: string; readonly host: string }> {
+    return new Map(
+      [...this.#table.entries()].flatMap(([replica, { memberIds, name }]) =>
+        memberIds.map((each) => [each, { replica, host: name }] as const),
+      ),
+    );
+  }
+
   /**
    * Returns the name for each ID that is known now. Names that several replicas have get a suffix. If only one of them
    * is running, it needs none, because a replica without a disk has a new ID after each start.
@@ -67,12 +76,10 @@ export class ReplicaNames {
   byId(): ReadonlyMap<string, string> {
     const { cluster, settings } = this.#deps;
     const published = [...this.#table.entries()];
-    const ownerOf = new Map(
-      published.flatMap(([id, { memberIds }]) => memberIds.map((each) => [each, id] as const)),
-    );
+    const owners = this.owners();
     const running = new Set([
       settings.replica,
-      ...cluster.view().members.map(({ name }) => ownerOf.get(name) ?? name),
+      ...cluster.view().members.map(({ name }) => owners.get(name)?.replica ?? name),
     ]);
     const runningNames = [...running].map((id) => this.#table.get(id)?.name ?? id);
     const allNames = [

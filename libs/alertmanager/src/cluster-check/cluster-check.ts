@@ -222,7 +222,9 @@ export class ClusterCheck {
     const { cluster, clock } = this.#core.parts;
     if (this.#examined !== undefined && clock.mono() - this.#examined.at < maxAgeMs) return;
     const value = await cluster.examine?.();
-    if (value !== undefined) this.#examined = { at: clock.mono(), value };
+    if (value === undefined) return;
+    this.#examined = { at: clock.mono(), value };
+    this.#missingMembers.onExamined(value);
   }
 
   #exchangeSigns(): Promise<void> {
@@ -338,7 +340,7 @@ export class ClusterCheck {
   #report(): ClusterReport {
     const { cluster, serviceLinks, settings, store } = this.#core.parts;
     const { version, revision } = settings.version;
-    const view = cluster.view();
+    const { goodbyes: _, ...view } = cluster.view();
     const unappliedSilences = this.#running().flatMap(({ log }) => log.unappliedSilences());
     const missingMembers = this.#missingMembers.list();
     const awaitedPeers = this.#core.awaitedPeers();
@@ -354,7 +356,7 @@ export class ClusterCheck {
       alerts: this.#counted?.value ?? { count: 0, hash: '' },
       ...(awaitedPeers.length > 0 && { awaitedPeers }),
       ...(this.#health && { health: this.#health }),
-      ...(this.#examined && { examination: this.#examined.value }),
+      ...(this.#examined && this.#missingMembers.withoutLeftPeers(this.#examined.value)),
       ...(this.#database && { database: this.#database }),
       ...(unappliedSilences.length > 0 && { unappliedSilences }),
       ...(this.#unreadable && { unreadableFiles: this.#unreadable.value }),

@@ -16,7 +16,7 @@ export function clusterCheck(ledger: Ledger, cells: Cells | undefined): Feature 
   return {
     name: 'cluster-check',
     beforeJoin(core) {
-      missingMembers = new MissingMembers(core.records, core.parts.clock);
+      missingMembers = new MissingMembers(core.records, core.replicaNames, core.parts.clock);
       check = new ClusterCheck(core, missingMembers, cells && new CellReporter(cells, core));
       return check.findDatabasePeers();
     },

@@ -152,8 +152,10 @@ const report = v.object({
   configurationHash: text,
   alerts,
   ...optionalFields({
-    /** Former members that have neither returned nor been replaced or dismissed. */
+    /** Members that have disappeared without a goodbye, and have neither returned nor been replaced or dismissed. */
     missingMembers: v.array(v.object({ ...named, since: number })),
+    /** Addresses and names in `--cluster.peer` whose member was shut down. They are not in `examination`. */
+    leftPeers: texts,
     names: described(labels, 'With `fresh=true`, replicas have IDs, and these are their names.'),
     /** Its clock. Absent if it does not report it. */
     now: number,

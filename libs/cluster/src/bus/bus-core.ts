@@ -95,6 +95,8 @@ class BusMembership implements Membership {
   readonly #waiting = new Set<() => void>();
   /** How many messages of a state that comes in several have arrived, by sender. */
   readonly #arriving = new Map<string, number>();
+  /** Goodbyes wait for the next read of the heartbeats, which removes their members. */
+  readonly #goodbyes: string[] = [];
   #members: ReadonlySet<string>;
   #startedAt: MonoMs = 0;
   #tickedAt: MonoMs = 0;
@@ -291,6 +293,7 @@ class BusMembership implements Membership {
         return;
       case CHANGE:
         this.#presence.onGoodbye(decodeUtf8(payload));
+        if (payload.length > 0) this.#goodbyes.push(decodeUtf8(payload));
         void this.#read();
         return;
       case ownChannelOf(name):
@@ -431,6 +434,7 @@ class BusMembership implements Membership {
       if (!this.#isStopped) this.#applyMembers();
     }
     this.#isReading = false;
+    for (const name of this.#goodbyes.splice(0)) this.#context.onGoodbye(name);
   }
 
   #applyMembers(): void {

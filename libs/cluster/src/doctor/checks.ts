@@ -155,6 +155,14 @@ export const checks: Readonly<Record<CheckName, Check>> = {
             `${who}: ${peer} also resolves to ${probe.address}, where no alertmanager runs`,
         ),
   },
+  'peer-left': {
+    severity: 'notice',
+    fix: 'Start that replica again. If it was removed on purpose, remove it from --cluster.peer or DNS, too.',
+    detect: ({ replicas }) =>
+      merged(replicas, ({ leftPeers = [] }) =>
+        leftPeers.map((peer) => `${peer} was shut down, but is still a peer`),
+      ),
+  },
   'port-closed': {
     severity: 'error',
     isTransient: 'by-address',
@@ -487,7 +495,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   'two-clusters': {
     severity: 'error',
     isTransient: true,
-    fix: 'Two clusters have merged, and share alerts and silences. Give each its own --cluster.label, remove addresses of the other one from --cluster.peer, and restart the replicas. Then dismiss the missing members on the page Cluster, and review the silences.',
+    fix: 'Two clusters have merged, and share alerts and silences. Give each its own --cluster.label, remove addresses of the other one from --cluster.peer, and restart the replicas. Then review the silences.',
     detect: ({ replicas }) => mergedClusters(replicas),
   },
   'configuration-invalid': {

@@ -180,9 +180,9 @@ function memberGaps({ replicas }: Scene): readonly Gap[] {
       'It gave no report over the cluster port. Add its address with another --url.',
     ]),
     ...others(missingMembers).map((name): Gap => [
-      'former member',
+      'missing member',
       name,
-      'It has left the cluster. Start it, or dismiss it on the page Cluster if it was removed on purpose.',
+      'It has crashed or is cut off. Start it, or dismiss it on the page Cluster if it was removed on purpose.',
     ]),
   ]);
 }

@@ -234,6 +234,7 @@ class GossipMembership implements Membership {
     if (node.name !== this.#memberlist.name && !this.#isMember(node.hostPort))
       this.#joiner.onLeave(node.hostPort);
     this.#context.onLeave(peerOf(node), node.state);
+    if (node.state === 'left') this.#context.onGoodbye(node.name);
   }
 
   #isMember(address: HostPort): boolean {

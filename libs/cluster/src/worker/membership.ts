@@ -91,6 +91,8 @@ export interface MembershipContext extends WorkerParts {
   /** Also called for this replica. */
   onJoin(peer: Peer): void;
   onLeave(peer: Peer, state: string): void;
+  /** Follows `onLeave` if the member has left by itself. */
+  onGoodbye(peer: string): void;
   /** The address of this replica has changed. */
   onMove(): void;
   /** Another running process uses the name of this replica. Returns the name to use from now on. */

@@ -74,6 +74,8 @@ class WorkerCore implements GossipCore {
   readonly #reading: ReadProgress;
   readonly #catchUps: CatchUps;
   readonly #loops: Cancel[] = [];
+  /** Members that have said goodbye since the last view. */
+  readonly #goodbyes: string[] = [];
   #name: string;
   #ticks = 0;
   #phase: Phase = 'new';
@@ -148,6 +150,10 @@ class WorkerCore implements GossipCore {
       onMessage: (part) => this.#onMessage(part),
       onJoin: (peer) => this.#onJoin(peer),
       onLeave: (peer, state) => this.#onLeave(peer, state),
+      onGoodbye: (peer) => {
+        this.#goodbyes.push(peer);
+        this.#touchView();
+      },
       onMove: () => this.#touchView(),
       rename: () => this.#rename(),
       onFirstJoin: (outcome) => this.#onFirstJoin(outcome),
@@ -380,7 +386,8 @@ class WorkerCore implements GossipCore {
     this.#meter.set(clusterMetrics.members, members.length, {});
     this.#meter.set(clusterMetrics.position, position, {});
     this.#postFacts();
-    const view = { status: this.#status, members, position };
+    const goodbyes = this.#goodbyes.splice(0);
+    const view = { status: this.#status, members, position, ...(goodbyes.length > 0 && { goodbyes }) };
     const isFirstSlow = this.#channel.isPeerSlow(members[0]?.name ?? '');
     this.#port.post({ type: 'view', view: isFirstSlow ? { isFirstSlow, ...view } : view });
   }
