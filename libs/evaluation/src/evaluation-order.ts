@@ -30,17 +30,23 @@ export function evaluationStages(rules: readonly RuleInOrder[]): readonly (reado
   /** For each metric, the last stage so far that records or reads it. */
   const written = new Map<string, number>();
   const read = new Map<string, number>();
+  /** The last stage that records any metric, and the last one that may read all. Listing them would be quadratic. */
+  let [anyWritten, allRead] = [-1, -1];
   for (const [index, rule] of rules.entries()) {
-    const reads = recorded.size === 0 ? [] : metricsIn(rule.expression, recorded);
+    const readsAll = recorded.size > 0 && maySelectAny(rule.expression);
+    const reads = recorded.size === 0 || readsAll ? [] : metricsIn(rule.expression, recorded);
     const writes = metricsOf(rule);
     const before = [
+      readsAll ? anyWritten : -1,
       ...reads.map((name) => written.get(name)),
-      ...writes.map((name) => read.get(name)),
+      ...writes.flatMap((name) => [read.get(name), allRead]),
       // Two rules may record the same series, but never the same alert.
       rule.records === undefined ? undefined : written.get(rule.records),
     ];
-    const stage = 1 + Math.max(-1, ...before.map((each) => each ?? -1));
+    const stage = 1 + Math.max(...before.map((each) => each ?? -1));
     (stages[stage] ??= []).push(index);
+    if (readsAll) allRead = Math.max(allRead, stage);
+    if (writes.length > 0) anyWritten = Math.max(anyWritten, stage);
     for (const name of reads) read.set(name, Math.max(read.get(name) ?? 0, stage));
     for (const name of writes) written.set(name, Math.max(written.get(name) ?? 0, stage));
   }
@@ -52,8 +58,10 @@ const metricsOf = ({ records, recordsAlerts }: Omit<RuleInOrder, 'expression'>):
   ...(recordsAlerts === true ? ALERT_METRICS : []),
 ];
 
+const maySelectAny = (expression: string): boolean => NAMELESS_SELECTOR.test(withoutStrings(expression));
+
 /** Returns those of the metrics that the expression may select, and rather one too many. */
 export function metricsIn(expression: string, recorded: ReadonlySet<string>): readonly string[] {
-  if (NAMELESS_SELECTOR.test(withoutStrings(expression))) return [...recorded];
+  if (maySelectAny(expression)) return [...recorded];
   return [...new Set(expression.match(WORD))].filter((word) => recorded.has(word));
 }

@@ -13,6 +13,7 @@ const CLOSERS: ReadonlyMap<string, string> = new Map([
 ]);
 // Longest first, so that `==` is not read as two `=`.
 const BINARY = ['==', '!=', '<=', '>=', '=~', '!~', '</', '>/', '<', '>', '*', '/', '%', '^'];
+const BINARY_STARTS: ReadonlySet<string> = new Set(BINARY.map((each) => each.charAt(0)));
 const SIGNS = ['+', '-'];
 
 /** Describes the first error in the expression. Undefined if there is none. */
@@ -50,7 +51,9 @@ export function expressionError(expr: string): string | undefined {
       before = 'operand';
       continue;
     }
-    const operator = BINARY.find((each) => expr.startsWith(each, at));
+    const operator = BINARY_STARTS.has(character)
+      ? BINARY.find((each) => expr.startsWith(each, at))
+      : undefined;
     if (operator !== undefined) {
       if (before !== 'operand')
         return parseError(at, `unexpected ${JSON.stringify(operator)}, expected an expression`);

@@ -6,7 +6,7 @@ import { withoutStrings } from './without-strings.ts';
 
 /** Labels, ranges, and lists of labels after `by` and similar words. */
 const WITHOUT_METRICS =
-  /\{[^}]*\}|\[[^\]]*\]|\b(?:by|without|on|ignoring|group_left|group_right)\b\s*(?:\([^)]*\))?/gi;
+  /\{[^{}]*\}|\[[^[\]]*\]|\b(?:by|without|on|ignoring|group_left|group_right)\b\s*(?:\([^()]*\))?/gi;
 const NAME = /(?<![\w.:])[a-z_:][\w:]*(?![\w:]|\s*\()/gi;
 const KEYWORDS =
   /^(?:and|or|unless|atan2|bool|offset|inf|nan|default|if|ifnot|limit|keep_metric_names|by|without)$/i;

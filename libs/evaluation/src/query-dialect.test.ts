@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { metricNamesIn } from './metric-names.ts';
 import { dialectOf } from './query-dialect.ts';
 
 describe('dialectOf', () => {
@@ -18,3 +19,15 @@ describe('dialectOf', () => {
     expect(dialectOf(expr)?.name).toBe(name);
   });
 });
+
+// With quadratic effort, each of these would take minutes.
+it.each(['[', '{', 'by(', '1.', '[1i ', '{""', '\\"'])(
+  'searches an expression of many %s in one pass',
+  (part) => {
+    const expr = `"a" ${part.repeat(200_000)}`;
+    expect([dialectOf(expr)?.name, metricNamesIn(expr).length]).toEqual([
+      part === '[1i ' ? 'MetricsQL' : undefined,
+      0,
+    ]);
+  },
+);

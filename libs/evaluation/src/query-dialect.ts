@@ -26,11 +26,11 @@ const METRICSQL_SYNTAX = new RegExp(
     // rate(a) keep_metric_names
     String.raw`\)\s*keep_metric_names\b`,
     // a[5i]
-    String.raw`\[[^\]]*\di\b[^\]]*\]`,
+    String.raw`\[[^[\]]*\di\b`,
     // {a="1" or b="2"}
-    String.raw`\{[^}]*""\s+or\s`,
+    String.raw`\{[^{}]*""\s+or\s`,
     // 10Ki
-    String.raw`\b[\d.]+[KMGT]i?B?\b`,
+    String.raw`(?<![\w.])[\d.]+[KMGT]i?B?\b`,
   ].join('|'),
 );
 

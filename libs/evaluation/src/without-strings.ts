@@ -1,5 +1,9 @@
-/** An apostrophe in a comment does not begin a string. */
-export const STRINGS_AND_COMMENTS: RegExp = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`|#[^\n]*/gs;
+/**
+ * An apostrophe in a comment does not begin a string. A string that is not closed ends with the text, because a search
+ * for its end from each of its escaped quotes would take quadratic time.
+ */
+export const STRINGS_AND_COMMENTS: RegExp =
+  /"(?:[^"\\]|\\.)*(?:"|\\?$)|'(?:[^'\\]|\\.)*(?:'|\\?$)|`[^`]*`|#[^\n]*/gs;
 
 /** Empties the strings of an expression and removes its comments, so that the rest can be searched for words. */
 export const withoutStrings = (expr: string): string =>
