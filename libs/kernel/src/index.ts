@@ -20,6 +20,7 @@ export * from './callers.ts';
 export * from './tenant-name.ts';
 export * from './tenant-of-request.ts';
 export * from './shares.ts';
+export * from './quota.ts';
 export * from './forwarding.ts';
 export * from './replica-report.ts';
 export * from './mail.ts';

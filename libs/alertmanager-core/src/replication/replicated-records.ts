@@ -42,6 +42,8 @@ export interface RecordTable<T> {
   readonly chars: number;
   get(key: string): T | undefined;
   entries(): Iterable<readonly [key: string, value: T]>;
+  /** Counts the deleted records that still need memory and had this `createdBy`. A restart forgets their authors. */
+  deletedOf(author: string): number;
   /** Distinguishes a record that was deleted from one that has not arrived yet. */
   isDeleted(key: string): boolean;
   /**
@@ -68,6 +70,8 @@ interface Version extends Pick<ReplicatedRecord, 'updatedAt' | 'expiresAt'> {
   /** The value is undefined if the record was deleted. */
   readonly value: unknown;
   readonly chars: number;
+  /** The field `createdBy` that the value had before it was deleted. */
+  formerAuthor?: unknown;
   /** The check of the value runs once, when it is first read. */
   isValid: boolean | undefined;
 }
@@ -112,6 +116,8 @@ export class ReplicatedRecords {
           if (value !== undefined) yield [key, value];
         }
       },
+      deletedOf: (author) =>
+        [...versions.values()].filter(({ formerAuthor }) => formerAuthor === author).length,
       isDeleted: (key) => versions.has(key) && versions.get(key)?.value === undefined,
       put: (key, value, expiresAt) => this.#write(kind, key, JSON.stringify(value), expiresAt),
       delete: (key) => (versions.has(key) ? this.#write(kind, key, '', 0) : Promise.resolve()),
@@ -195,6 +201,9 @@ export class ReplicatedRecords {
     const { versions, listeners } = this.#kind(kind);
     const held = versions.get(key);
     if (held !== undefined && compareInstants(version.updatedAt, held.updatedAt) <= 0) return false;
+    if (version.value === undefined)
+      version.formerAuthor =
+        (held?.value as { createdBy?: unknown } | undefined)?.createdBy ?? held?.formerAuthor;
     versions.set(key, version);
     this.#kind(kind).chars += version.chars - (held?.chars ?? 0);
     for (const listener of listeners) listener(key);

@@ -15,6 +15,7 @@ import {
   AppError,
   authorOf,
   isInScope,
+  isLimitedCaller,
   parseField,
   requireInScope,
   unexpected,
@@ -121,7 +122,13 @@ export async function createAck({
         ? 'no such alert fires, so there is nothing to acknowledge'
         : `no such alert fires in the problem ${JSON.stringify(problem)}; it has ended, or its key is outdated because the grouping has changed`,
     );
-  const ack = await acksOf(tenant).create(alerts, { ...author, isByLink: false, note, durationMs });
+  const ack = await acksOf(tenant).create(alerts, {
+    ...author,
+    isByLink: false,
+    isLimited: isLimitedCaller(request),
+    note,
+    durationMs,
+  });
   const after = shownAck(tenant, ack, alerts);
   request.audit?.({ object: ack.id, after });
   return after;

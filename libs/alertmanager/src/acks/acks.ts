@@ -7,13 +7,12 @@ import {
   type RequireMemory,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
-import { AppError, uuidV4 } from '@tocsin/kernel';
+import { ACK_ALERTS_MAX } from '@tocsin/api';
+import { AppError, requireShareOfQuota, uuidV4 } from '@tocsin/kernel';
 import type { Alert, Fingerprint } from '@tocsin/model';
 import { ackMetrics as metrics } from './ack-metrics.ts';
 import type { EpisodeMarks } from './episode-marks.ts';
 
-/** More alerts do not fit into one record. */
-const ALERTS_MAX = 25_000;
 const ACKS_MAX = 10_000;
 
 interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'random' | 'meter' | 'emit'> {
@@ -26,6 +25,8 @@ interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'r
 
 export interface AckRequest extends Pick<Ack, 'createdBy' | 'onBehalfOf' | 'isByLink' | 'note'> {
   readonly durationMs: number;
+  /** Whether the author only gets a share of the quota. */
+  readonly isLimited: boolean;
 }
 
 /** Replicas that could not reach each other agree on this order once they know the same acknowledgements. */
@@ -104,9 +105,18 @@ export class Acks {
   }
 
   /** Acknowledges firing alerts, and replaces earlier acknowledgements that cover no others. Throws AppError `limit`. */
-  async create(alerts: readonly Alert[], { durationMs, ...given }: AckRequest): Promise<Ack> {
+  async create(alerts: readonly Alert[], { durationMs, isLimited, ...given }: AckRequest): Promise<Ack> {
     const { clock, episodes, meter, random } = this.#deps;
     this.#checkLimits(alerts.length);
+    const own = (): readonly Ack[] =>
+      [...this.#indexed.values()].filter(({ createdBy }) => createdBy === given.createdBy);
+    if (isLimited)
+      requireShareOfQuota({
+        what: 'acknowledgements',
+        max: ACKS_MAX,
+        used: this.#indexed.size,
+        held: own().length,
+      });
     const now = Math.floor(clock.wall());
     const ack: Ack = {
       id: uuidV4(random),
@@ -124,9 +134,9 @@ export class Acks {
       kind: 'acknowledgements',
       bytes: bytesOfAck(ack),
       heldByAuthor: () =>
-        [...this.#table.entries()].reduce(
-          (sum, [, each]) => (each.createdBy === ack.createdBy ? sum + bytesOfAck(each) : sum),
-          0,
+        own().reduce(
+          (sum, each) => sum + bytesOfAck(each),
+          bytesOfRecords(this.#table.deletedOf(ack.createdBy), 0),
         ),
     });
     const replaced = this.#listing(alerts).filter((earlier) =>
@@ -169,10 +179,10 @@ export class Acks {
   }
 
   #checkLimits(alerts: number): void {
-    if (alerts > ALERTS_MAX)
+    if (alerts > ACK_ALERTS_MAX)
       throw new AppError(
         'limit',
-        `cannot acknowledge ${alerts} alerts at once; select at most ${ALERTS_MAX}`,
+        `cannot acknowledge ${alerts} alerts at once; select at most ${ACK_ALERTS_MAX}`,
       );
     if (this.#indexed.size >= ACKS_MAX)
       throw new AppError('limit', `there are already ${ACKS_MAX} acknowledgements; withdraw some first`);

@@ -4,7 +4,14 @@
  */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import { ackDetails, readFields } from '@tocsin/api';
-import { AppError, authorOf, orAppError, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import {
+  AppError,
+  authorOf,
+  isLimitedCaller,
+  orAppError,
+  type HttpRequest,
+  type HttpResponse,
+} from '@tocsin/kernel';
 import { bodyText } from '@tocsin/wire';
 import { NEVER_KEPT } from '../http/answer.ts';
 import { encode, queryOf } from '../http/links.ts';
@@ -80,7 +87,13 @@ async function acknowledge(deps: HttpApiDeps, request: HttpRequest, token: strin
   const details = detailsOf(readFields(ackDetails, Object.fromEntries(readForm(bodyText(request)) ?? [])));
   const author = authorOf(request.identity, details.createdBy);
   const createdBy = author.createdBy || 'somebody with the link';
-  const ack = await acksOf(tenant).create(alerts, { ...details, ...author, createdBy, isByLink: true });
+  const ack = await acksOf(tenant).create(alerts, {
+    ...details,
+    ...author,
+    createdBy,
+    isByLink: true,
+    isLimited: isLimitedCaller(request),
+  });
   request.audit?.({ tenant: tenant.tenant, object: ack.id, after: shownAck(tenant, ack, alerts) });
   const cookie = `${NAME_COOKIE}=${encode(details.createdBy)}; Max-Age=${A_YEAR_SECONDS}; HttpOnly; SameSite=Lax`;
   // After a redirect, reloading the page does not acknowledge again.

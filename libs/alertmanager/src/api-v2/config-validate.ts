@@ -37,7 +37,7 @@ export async function validateConfiguration(
     mediaTypeOf(request) === 'application/json'
       ? readFields(validationRequest, parseJson('configuration', text))
       : { config: text, templates: [] };
-  return turns.take(async () => ok(await verdict(judge, config, templates)));
+  return turns.take(request, async () => ok(await verdict(judge, config, templates)));
 }
 
 async function verdict(

@@ -20,7 +20,15 @@ import {
   type SilenceSettings,
 } from '@tocsin/alerting';
 import type { AlertmanagerSettings, TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { AppError, authorOf, requireMatchersInScope, type HttpRequest, type WallMs } from '@tocsin/kernel';
+import {
+  AppError,
+  authorOf,
+  isLimitedCaller,
+  requireMatchersInScope,
+  requireShareOfQuota,
+  type HttpRequest,
+  type WallMs,
+} from '@tocsin/kernel';
 import { formatMillis, LabelSet } from '@tocsin/model';
 
 /** One request about silences. */
@@ -63,6 +71,8 @@ export function checkSilence(
     const change = setSilence(lookup, wish, now, newId, silenceSettings(call));
     const excess = silences.unappliedReasonFor(wish.matcherSets);
     if (excess !== undefined) throw AppError.invalid(`invalid silence: ${excess}`);
+    if (silences.get(change.id) === undefined && isLimitedCaller(request))
+      requireShareOfSilences(call, wish.createdBy, added.length + 1);
     const bytes = growthOf(call, change);
     if (bytes > 0)
       tenant.requireMemory({
@@ -75,6 +85,18 @@ export function checkSilence(
     if (error instanceof AppError && error.code === 'limit') tenant.countLimit('silences');
     throw error;
   }
+}
+
+/** Throws AppError `limit` if the number of silences is limited, and `wanted` more exceed the share of the author. */
+export function requireShareOfSilences(
+  { tenant: { limits, log } }: SilenceCall,
+  author: string,
+  wanted: number,
+): void {
+  if (limits.silences === 0) return;
+  const held = [...log.silences.entries()].filter(({ createdBy }) => createdBy === author).length;
+  const what = 'silences (expired ones and future occurrences included)';
+  requireShareOfQuota({ what, max: limits.silences, used: log.silences.size, held, wanted });
 }
 
 function bytesHeldBy(author: string, silences: Iterable<Silence>): number {

@@ -1,4 +1,4 @@
-import { AppError, type Seams } from '@tocsin/kernel';
+import { AppError, callerKeyOf, Shares, type HttpRequest, type Seams } from '@tocsin/kernel';
 import { apiMetrics } from './api-metrics.ts';
 
 /** Requests that wait for their turn. */
@@ -8,20 +8,20 @@ const WAITING_MAX = 8;
 export class ValidationTurns {
   readonly #deps: Seams;
   #queue: Promise<void> = Promise.resolve();
-  #waiting = 0;
+  readonly #waiting = new Shares(WAITING_MAX);
 
   constructor(deps: Seams) {
     this.#deps = deps;
   }
 
-  /** Rejects with AppError `unavailable` when too many wait already. */
-  async take<T>(run: () => Promise<T>): Promise<T> {
+  /** Rejects with AppError `unavailable` when too many wait already, unless another caller has more of them. */
+  async take<T>(request: HttpRequest, run: () => Promise<T>): Promise<T> {
     const { clock, timers, meter } = this.#deps;
-    if (this.#waiting >= WAITING_MAX) {
+    const claim = this.#waiting.take(callerKeyOf(request), 1, () => false);
+    if (claim === undefined) {
       meter.add(apiMetrics.limitReached, 1, { limit: 'validations' });
       throw new AppError('unavailable', `${WAITING_MAX} configurations wait to be checked; try again later`);
     }
-    this.#waiting++;
     const turn = this.#queue;
     let release = (): void => undefined;
     this.#queue = new Promise((resolve) => (release = resolve));
@@ -30,7 +30,7 @@ export class ValidationTurns {
     try {
       return await run();
     } finally {
-      this.#waiting--;
+      claim.release();
       timers.after(clock.mono() - startedAt, release);
     }
   }

@@ -49,7 +49,7 @@ const PLAN_INTERVAL_MS = 10 * 60_000;
 /** Records are kept this long after the end of their silence. */
 const KEPT_MS = 30 * DAY_MS;
 const FOR_EVER_MS = 100 * 365 * DAY_MS;
-const RECURRING_MAX = 200;
+export const RECURRING_MAX = 200;
 
 export const managedSilenceStates: TenantStates<ManagedSilences> = new TenantStates();
 export const managedSilencesOf: TenantStates<ManagedSilences>['of'] = managedSilenceStates.of;
@@ -91,7 +91,12 @@ export class ManagedSilences {
 
   /** Occurrences are never refused, so a recurring silence pays in advance for all that can be held at once. */
   #bytesOfRecurring(count: number, chars: number): number {
-    return bytesOfRecords(count, chars * (3 + Math.ceil(this.#parts.settings.retentionMs / DAY_MS)));
+    return bytesOfRecords(count, chars * this.occurrencesHeld);
+  }
+
+  /** The largest number of silences that a recurring silence has at one time, including the expired ones. */
+  get occurrencesHeld(): number {
+    return 3 + Math.ceil(this.#parts.settings.retentionMs / DAY_MS);
   }
 
   /** The result is empty for an ordinary silence. */
@@ -149,7 +154,8 @@ export class ManagedSilences {
         bytes: this.#bytesOfRecurring(1, chars),
         heldByAuthor: () => {
           const own = this.recurring().filter(({ createdBy }) => createdBy === recurring.createdBy);
-          return this.#bytesOfRecurring(own.length, JSON.stringify(own).length);
+          const deleted = this.#tables.recurring.deletedOf(recurring.createdBy);
+          return this.#bytesOfRecurring(own.length + deleted, JSON.stringify(own).length);
         },
       });
     const now = recurring.createdAt;

@@ -1,12 +1,25 @@
 /** `/api/v2/tocsin/silences/recurring`. */
 import { occurrenceId, sampleOccurrence, windowsOf, type RecurringSilence } from '@tocsin/alerting';
 import type { Input, postRecurringSilence, ShownRecurringSilence } from '@tocsin/api';
-import { AppError, areMatchersInScope, nextSlice, requireMatchersInScope } from '@tocsin/kernel';
+import {
+  AppError,
+  areMatchersInScope,
+  isLimitedCaller,
+  nextSlice,
+  requireMatchersInScope,
+  requireShareOfQuota,
+} from '@tocsin/kernel';
 import { iso } from '@tocsin/model';
-import { checkSilence, silenceSettings, withAuthor, type SilenceCall } from '../api-v2/silence-changes.ts';
+import {
+  checkSilence,
+  requireShareOfSilences,
+  silenceSettings,
+  withAuthor,
+  type SilenceCall,
+} from '../api-v2/silence-changes.ts';
 import { shownMatcher } from '../api-v2/silences-api.ts';
 import { descriptionOf, matcherSetsOf } from './fields.ts';
-import { managedSilencesOf } from './managed-silences.ts';
+import { managedSilencesOf, RECURRING_MAX } from './managed-silences.ts';
 import { ticketsOf } from './shown.ts';
 
 const UPCOMING_MS = 14 * 86_400_000;
@@ -41,9 +54,19 @@ export async function saveRecurring(
     skippedDays: replaced === undefined ? [] : managedSilencesOf(tenant).skippedDays(replaced, now),
   };
   checkSilence(call, sampleOccurrence(recurring, silenceSettings(call).policy));
+  if (replaced === undefined && isLimitedCaller(request)) requireShare(call, createdBy);
   await managedSilencesOf(tenant).addRecurring(recurring, replaced);
   request.audit?.({ object: recurring.id, before: replaced, after: recurring });
   return shownRecurring(call, recurring);
+}
+
+/** Occurrences are never refused, so they count in advance against a limit on the number of silences. */
+function requireShare(call: SilenceCall, author: string): void {
+  const managed = managedSilencesOf(call.tenant);
+  const all = managed.recurring();
+  const held = all.filter(({ createdBy }) => createdBy === author).length;
+  requireShareOfQuota({ what: 'recurring silences', max: RECURRING_MAX, used: all.length, held });
+  requireShareOfSilences(call, author, (held + 1) * managed.occurrencesHeld);
 }
 
 export async function deleteRecurring(call: SilenceCall, id: string): Promise<void> {

@@ -33,7 +33,9 @@ export const receiverChecks: Feature = {
   },
   routes: (deps) => [
     handle(testReceivers, (call) => sendTests(deps, call)),
-    handle(renderTemplate, (call) => deps.turns.take(() => Promise.resolve(previewTemplate(call)))),
+    handle(renderTemplate, (call) =>
+      deps.turns.take(call.request, () => Promise.resolve(previewTemplate(call))),
+    ),
   ],
   otherRoutes: (deps) => [
     {

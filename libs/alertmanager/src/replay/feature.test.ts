@@ -115,6 +115,7 @@ it('counts the noise of all alerts, and only their own for callers who are limit
 
 it('runs one replay at a time, and reports a spent budget as an error', async () => {
   const { run } = thread;
+  const ann = annWith(grantOf('admin'));
   let fail: ((error: Error) => void) | undefined;
   thread.run = () => new Promise((_, reject) => (fail = reject));
   const first = alertmanager.service.http({
@@ -123,7 +124,7 @@ it('runs one replay at a time, and reports a spent budget as an error', async ()
     query: [],
     headers: { 'content-type': 'application/json' },
     body: new TextEncoder().encode(JSON.stringify({ change: routeTo('chat') })),
-    identity: unnamed('loopback'),
+    identity: ann,
   });
   await alertmanager.world.runUntil(() => fail !== undefined, MINUTE);
   const second = await replayed(routeTo('chat'));
@@ -132,6 +133,8 @@ it('runs one replay at a time, and reports a spent budget as an error', async ()
   expect((await alertmanager.settled(Promise.resolve(first))).status).toBe(400);
 
   thread = { run, episodesMax: () => 1 };
+  // The caller who was refused goes first, so that nobody can keep the thread by asking again at once.
+  expect((await replayed(routeTo('chat'), ann)).text).toContain('another replay is waiting');
   const third = await replayed(routeTo('chat'));
   expect([third.status, third.text]).toEqual([400, expect.stringContaining('more than 1 episodes; choose')]);
 });

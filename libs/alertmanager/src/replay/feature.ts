@@ -17,7 +17,7 @@ import {
   type ShownNoise,
   type ShownReplay,
 } from '@tocsin/api';
-import { AppError, ignoreAppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
+import { AppError, callerKeyOf, ignoreAppError, isInScope, unexpected, type Timers } from '@tocsin/kernel';
 import { checkLocation, iso } from '@tocsin/model';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { handle, type Call } from '../http/handle.ts';
@@ -43,6 +43,8 @@ type Question = Input<typeof postNoise>['body'] & Partial<Pick<ChangeTask, 'chan
 
 export function replays(thread: ReplayThread | undefined, ledger: Ledger): Feature {
   let isBusy = false;
+  /** The caller of the latest replay, and until when it must let another caller go first who was refused meanwhile. */
+  let latest = { caller: '', givesWayUntil: -Infinity };
 
   async function run<Report>(
     deps: RouteDeps,
@@ -56,8 +58,14 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
     } = caller;
     checkTimeZone(timeZone);
     if (thread === undefined) throw new AppError('unavailable', 'this alertmanager cannot replay');
-    if (isBusy)
-      throw new AppError('unavailable', `another replay is running; try again in ${TIME_MS / 1000} seconds`);
+    const key = callerKeyOf(caller.request);
+    if (isBusy && key !== latest.caller) latest.givesWayUntil = clock.mono() + 2 * TIME_MS;
+    if (isBusy || (key === latest.caller && clock.mono() < latest.givesWayUntil))
+      throw new AppError(
+        'unavailable',
+        `another replay is ${isBusy ? 'running' : 'waiting'}; try again in ${TIME_MS / 1000} seconds`,
+      );
+    latest = { caller: key, givesWayUntil: -Infinity };
     isBusy = true;
     try {
       const deadline = clock.mono() + TIME_MS;

@@ -129,7 +129,13 @@ export async function replay(
     const alert = tenant.alerts.get(labels.fingerprint);
     if (alert === undefined) return;
     acksOf(tenant)
-      .create([alert], { createdBy: 'replay', isByLink: false, note: '', durationMs: ACK_DURATION_MAX_MS })
+      .create([alert], {
+        createdBy: 'replay',
+        isByLink: false,
+        isLimited: false,
+        note: '',
+        durationMs: ACK_DURATION_MAX_MS,
+      })
       .catch((error: unknown) => warn(`An acknowledgement was refused: ${messageOf(error)}`));
   };
   // An episode must not overtake the one before it, even if that one arrived late.

@@ -126,7 +126,7 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
         warnings: [...findings.map(({ at, message }) => `line ${at.line}: ${message}`), ...warnings],
       };
     };
-    const answer = await deps.turns.take(() =>
+    const answer = await deps.turns.take(call.request, () =>
       predict(parts, call, question, { candidate, namesMutes: true }),
     );
     const errors = answer.errors.map(({ column, file, line, ...error }) =>

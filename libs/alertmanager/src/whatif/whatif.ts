@@ -43,7 +43,7 @@ export async function whatIf(
   const question = readQuestion(call, parts.settings.matcherMode);
   const { config, labels } = question;
   if (labels !== undefined) requireInScope(request.scope, labels, 'the alert');
-  if (config === undefined) return turns.take(() => predict(parts, call, question, {}));
+  if (config === undefined) return turns.take(request, () => predict(parts, call, question, {}));
   requireAdminApi({ parts }, request);
   await guarded({ right: 'edit' }, request, () => empty(200), tenant.tenant);
   const candidate = (): Promise<CheckedConfiguration> =>
@@ -51,7 +51,7 @@ export async function whatIf(
       isFromApi: true,
       readTemplates: () => Promise.resolve(tenant.configuration.templateFiles),
     });
-  return turns.take(() => predict(parts, call, question, { candidate }));
+  return turns.take(request, () => predict(parts, call, question, { candidate }));
 }
 
 export async function predict(

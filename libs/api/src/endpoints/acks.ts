@@ -7,6 +7,8 @@ import { count, described, flag, labels, text, textUpTo, time } from '../schemas
 
 export const ACK_NAME_LENGTH_MAX = 200;
 export const ACK_NOTE_LENGTH_MAX = 1_000;
+/** More alerts do not fit into one record. */
+export const ACK_ALERTS_MAX = 25_000;
 
 export const ackSummary = v.object({
   id: text,
@@ -73,7 +75,7 @@ export const postAck = {
     'At least one of `problem`, `fingerprints` and `filter` is required. An alert must fit all of them.',
   body: v.strictObject({
     problem: v.optional(described(textUpTo(1_000), 'The key of a problem.')),
-    fingerprints: v.optional(v.array(text)),
+    fingerprints: v.optional(v.pipe(v.array(text), v.maxLength(ACK_ALERTS_MAX))),
     filter: v.optional(described(v.array(text), 'Matchers such as team="db".'), []),
     q: v.optional(described(text, 'Words, as in the list of problems.')),
     receiver: v.optional(described(text, 'A regular expression for receivers, as in the list of problems.')),
