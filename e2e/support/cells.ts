@@ -44,12 +44,14 @@ export async function startConsoleOf(
   stage: Stage,
   alertmanagers: readonly Replica[],
   schedulerUrls: readonly string[] = [],
+  more: readonly string[] = [],
 ): Promise<{ readonly url: string; readonly process: Running }> {
   const address = `${HOST}:${await freePort()}`;
   const process = await stage.app('console', 'console', [
     `--web.listen-address=${address}`,
     ...alertmanagers.map(({ url }) => `--alertmanager.url=${url}`),
     ...schedulerUrls.map((url) => `--scheduler.url=${url}`),
+    ...more,
   ]);
   return { url: `http://${address}`, process };
 }

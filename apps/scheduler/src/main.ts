@@ -12,6 +12,7 @@ import {
 import { LabelSet } from '@tocsin/model';
 import {
   auditLogger,
+  alertBytesFor,
   bodyValuesFor,
   build,
   eventLog,
@@ -197,6 +198,7 @@ async function main(): Promise<void> {
     alertmanagers,
     configuration: { load: () => files.read('all', () => source.load()) },
     readDocument: readYaml,
+    editedBytesMax: alertBytesFor(memory),
     ...(others === undefined ? {} : { sharing: others.sharing }),
   };
   const folder = new TenantFolder(values, parts.variables, parts.timers);

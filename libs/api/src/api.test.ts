@@ -1,9 +1,11 @@
+import * as v from 'valibot';
 import { expect, it } from 'vitest';
 import { callEndpoint, checkedAnswer, pathOf, queryOf } from './client.ts';
 import { deleteAck, getAcks, postAck } from './endpoints/acks.ts';
 import { replayDeadLetter } from './endpoints/dead-letters.ts';
 import { getProblems } from './endpoints/problems.ts';
-import { readInput } from './input.ts';
+import { readFields, readInput } from './input.ts';
+import { described, longText } from './schemas.ts';
 
 const FIELDS =
   'only the fields problem, fingerprints, filter, q, receiver, only, inhibitedBy, urgency, createdBy, note, duration';
@@ -21,6 +23,16 @@ it.each([
   ],
 ])('refuses a wrong body with field, value and what was expected (%#)', (body, message) => {
   expect(() => readInput(postAck, { query: [], inPath: {}, body })).toThrow(message);
+});
+
+it('limits each text and list, unless its schema has a limit of its own', () => {
+  const schema = v.object({ usual: v.unknown(), long: v.optional(described(longText, 'A template.')) });
+  const read = (usual: unknown, long?: string) => () => readFields(schema, { usual, long });
+  expect(read('a'.repeat(32_768), 'a'.repeat(1_000_000))).not.toThrow();
+  expect(read({ a: ['a'.repeat(32_769)] })).toThrow(
+    'usual.a.0: expected at most 32768 characters, found 32769',
+  );
+  expect(read(Array(10_001).fill(0))).toThrow('usual: expected at most 10000 items, found 10001');
 });
 
 it('reads the last of a repeated parameter, and prefers the path to the query', () => {

@@ -1,5 +1,11 @@
 /** Checks values against schemas, and words what is wrong. */
-import { unexpected, type AppError, type HttpRequest } from '@tocsin/kernel';
+import {
+  INPUT_LIMITS,
+  requireInputLimits,
+  unexpected,
+  type AppError,
+  type HttpRequest,
+} from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, Input, TypeOf } from './endpoint.ts';
 
@@ -43,13 +49,17 @@ function parameterOf(schema: v.GenericSchema, written: readonly string[]): unkno
 export const isTrueWord = (text: string): boolean =>
   /^(?:true|1|yes|ok|y|on|selected|checked|t|enabled)$/i.test(text);
 
-/** Reads an object, in which `null` counts as absent. Throws like `readInput`. */
+/**
+ * Reads an object, in which `null` counts as absent. `INPUT_LIMITS` apply to each text and list whose schema has no
+ * `maxLength`. Throws like `readInput`.
+ */
 export function readFields<S extends v.GenericSchema>(schema: S, value: unknown): TypeOf<S> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw unexpected('body', 'an object', value);
   const fields = Object.fromEntries(Object.entries(value).filter(([, each]) => each !== null));
   const result = v.safeParse(schema, fields, { abortEarly: true });
   if (!result.success) throw errorOf(schema, result.issues[0]);
+  requireInputLimits(fields, (path) => declaredLimit(schema, path));
   return result.output as TypeOf<S>;
 }
 
@@ -61,12 +71,27 @@ interface Shape {
   readonly item?: Shape;
   readonly value?: Shape;
   readonly options?: readonly (Shape | string)[];
+  readonly pipe?: readonly Shape[];
+  readonly requirement?: unknown;
+  /** `configurationPart` adds this. */
+  readonly isConfiguration?: boolean;
   /** `parameters.ts` adds these two. */
   readonly isCommaList?: boolean;
   readonly expected?: string;
 }
 
 const unwrapped = (shape: Shape): Shape => (shape.wrapped ? unwrapped(shape.wrapped) : shape);
+
+function declaredLimit(given: Shape, [name, ...rest]: readonly string[]): number | undefined {
+  const shape = unwrapped(given);
+  if (shape.isConfiguration === true) return INPUT_LIMITS.longCharacters;
+  if (name === undefined) return maxLengthOf(shape);
+  const part = shape.entries?.[name] ?? shape.item ?? shape.value;
+  return part && declaredLimit(part, rest);
+}
+
+const maxLengthOf = ({ pipe = [], requirement, type }: Shape): number | undefined =>
+  type === 'max_length' ? (requirement as number) : pipe.map(maxLengthOf).find((max) => max !== undefined);
 
 /** Words an issue that valibot has found in a value of the schema `root`. */
 export function errorOf(root: Shape, issue: v.BaseIssue<unknown>): AppError {

@@ -1,4 +1,5 @@
 /** The schemas that many endpoints use. */
+import { INPUT_LIMITS } from '@tocsin/kernel';
 import * as v from 'valibot';
 
 export const text = v.string();
@@ -43,6 +44,11 @@ export const urgency = word(['critical', 'warning', 'info']);
 export const integrationOfReceiver = { receiver: text, integration: text, index: count };
 
 export const textUpTo = (length: number) => v.pipe(text, v.maxLength(length));
+/** For an input that needs more than the default of `INPUT_LIMITS`, such as a whole configuration. */
+export const longText = textUpTo(INPUT_LIMITS.longCharacters);
+/** Marks an input whose texts may all be long. Its handler checks it with the limits of a configuration. */
+export const configurationPart = <S extends v.GenericSchema>(schema: S): S =>
+  Object.assign(schema, { isConfiguration: true });
 
 /** Adds a description for the OpenAPI document. */
 export const described = <S extends v.GenericSchema>(schema: S, description: string) =>

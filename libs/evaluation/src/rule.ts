@@ -18,6 +18,8 @@ export interface AlertingRule {
   readonly annotations: LabelSet;
   /** Only rules that were written through the API can be paused. */
   readonly isPaused?: boolean;
+  /** Why a stored rule is not evaluated. It has no queries then. */
+  readonly skipReason?: string;
 }
 
 export interface RecordingRule {
@@ -28,6 +30,8 @@ export interface RecordingRule {
   readonly labels: LabelSet;
   /** Only rules that were written through the API can be paused. */
   readonly isPaused?: boolean;
+  /** Why a stored rule is not evaluated. It has no queries then. */
+  readonly skipReason?: string;
 }
 
 export type Rule = AlertingRule | RecordingRule;

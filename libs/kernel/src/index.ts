@@ -1,6 +1,7 @@
 export * from './seams.ts';
 export * from './errors.ts';
 export * from './error-form.ts';
+export * from './input-limits.ts';
 export * from './metrics.ts';
 export * from './spans.ts';
 export * from './tracing.ts';

@@ -49,7 +49,14 @@ import { writesNotLoaded } from './rule-api/saved-rules.ts';
 import { GroupRunner, type GroupRunnerDeps, type ShownGroup } from './rules/group-runner.ts';
 import { InstanceStore, SOURCES, type Restored } from './rules/instance-store.ts';
 import { missingMetrics } from './rules/missing-metrics.ts';
-import { promqlWarnings, rulesOf, ruleWarnings } from './rules/rule-queries.ts';
+import {
+  checkSlices,
+  promqlWarnings,
+  rulesOf,
+  ruleWarnings,
+  type RuleQuery,
+  type RuleWithQueries,
+} from './rules/rule-queries.ts';
 import {
   groupKeyOf,
   isSameGroup,
@@ -67,7 +74,7 @@ import { writableSources } from './sources/write-rights.ts';
 import { withExternalLabels, type SchedulerSettings } from './settings.ts';
 import { SourceGuards, type ShareProbe } from './sources/source-guard.ts';
 import type { HttpDeps } from './sources/source-http.ts';
-import { withinLimits, type RuleLimits } from './tenants/tenant-limits.ts';
+import type { RuleLimits } from './tenants/tenant-limits.ts';
 import { UnsentResolves } from './unsent-resolves.ts';
 
 export interface SchedulerParts extends Seams {
@@ -103,6 +110,8 @@ export interface SchedulerParts extends Seams {
   readonly waitForTimeSlice?: () => Promise<void> | undefined;
   /** Returns the current limits of the tenant. */
   readonly ruleLimits?: () => RuleLimits;
+  /** The memory that the edited rules of one tenant may need. If it is missing, they have no such limit. */
+  readonly editedBytesMax?: number;
 }
 
 export interface Scheduler {
@@ -320,10 +329,9 @@ class RunningScheduler {
   };
 
   ruleApi(request: HttpRequest): Promise<HttpResponse | undefined> {
-    const limits = this.#parts.ruleLimits?.();
     return answerRuleApi(request, {
       ...this.#parts,
-      edited: limits === undefined ? this.#edited : withinLimits(this.#edited, limits),
+      edited: this.#edited,
       history: this.#history,
       ruleSet: () => this.#ruleSet,
       groups: this.groups,
@@ -581,15 +589,17 @@ class RunningScheduler {
   async #reportFaults(groups: readonly LoadedGroup[]): Promise<void> {
     const { logger, timers } = this.#parts;
     const check = ++this.#faultCheck;
-    const inSlices = async <T>(
+    const inSlices = async <T extends RuleQuery | RuleWithQueries>(
       items: readonly T[],
       warningsOf: (slice: readonly T[]) => readonly string[],
     ): Promise<readonly string[]> => {
       const warnings: string[] = [];
-      for (let from = 0; from < items.length; from += CHECKS_PER_SLICE) {
-        if (from > 0) await nextSlice(timers, 'history');
+      let isFirst = true;
+      for (const slice of checkSlices(items, CHECKS_PER_SLICE)) {
+        if (!isFirst) await nextSlice(timers, 'history');
+        isFirst = false;
         if (check !== this.#faultCheck || this.#stopping !== undefined) return [];
-        warnings.push(...warningsOf(items.slice(from, from + CHECKS_PER_SLICE)));
+        warnings.push(...warningsOf(slice));
       }
       return warnings;
     };

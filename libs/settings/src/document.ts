@@ -7,7 +7,7 @@
  *
  * Why: docs/adr/0006-documents-as-nodes.md
  */
-import { AppError, orAppError } from '@tocsin/kernel';
+import { AppError, orAppError, requireInputLimits, type LargerLimit } from '@tocsin/kernel';
 import { compareUtf8 } from '@tocsin/wire';
 
 /**
@@ -99,6 +99,16 @@ export function jsonOf(node: DocNode): JsonValue {
   if (NULLS.has(text)) return null;
   if (/^(true|false)$/i.test(text)) return text.toLowerCase() === 'true';
   return /^[-+]?(0|[1-9]\d*)(\.\d*)?([eE][-+]?\d+)?$/.test(text) ? Number(text) : text;
+}
+
+/** Checks a document from a request like `requireInputLimits`. Each scalar counts as the text that was written. */
+export const requireDocumentLimits = (document: DocNode, largerLimit?: LargerLimit): number =>
+  requireInputLimits(textsOf(document), largerLimit);
+
+function textsOf(node: DocNode): JsonValue {
+  if (node.kind === 'scalar') return node.text;
+  if (node.kind === 'list') return node.items.map(textsOf);
+  return Object.fromEntries(node.entries.map(({ key, value }) => [key, textsOf(value)]));
 }
 
 /** Converts JSON to a document, so that it can be read like a file. All positions are line 1. */

@@ -31,3 +31,11 @@ it.each([
 ])('accepts many routes that %s', (_, routes) => {
   expect(() => check(routes, 5)).not.toThrow();
 });
+
+it.each([
+  [{ group_interval: '1ms' }, 'group_interval: expected at least 1s, found 1ms'],
+  [{ routes: [{ repeat_interval: '999ms' }] }, 'repeat_interval: expected at least 1s'],
+  [{ group_by: ['a'.repeat(40_000)] }, 'route.routes.0.group_by.0: expected at most 32768 characters'],
+])('refuses a route with a tiny interval or a long text (%#)', (route, message) => {
+  expect(() => check([route])).toThrow(message);
+});

@@ -8,7 +8,13 @@
  * The limits are checked on the document, before anything is built from it. They do not apply to files, or to a
  * configuration that is already stored: an upgrade must not refuse what has worked before.
  */
-import { DocumentErrors, type DocNode } from '@tocsin/settings';
+import { INPUT_LIMITS, requireInputLimits, type LargerLimit } from '@tocsin/kernel';
+import {
+  DocumentErrors,
+  parsePrometheusDurationMs,
+  requireDocumentLimits,
+  type DocNode,
+} from '@tocsin/settings';
 import type { TemplateFile } from './written-configuration.ts';
 
 /** Applies to routes, receivers, integrations and inhibition rules, each. */
@@ -27,7 +33,7 @@ const ROUTES_SIZE_MAX = 4_000_000;
 const INTEGRATIONS_SIZE_MAX = 16_000_000;
 const SIZE_PER_NODE = 16;
 
-/** Throws AppError `invalid` like `DocumentErrors`, for the first limit that is exceeded. Other errors are ignored. */
+/** Throws AppError `invalid` for the first limit that is exceeded, `INPUT_LIMITS` included. Other errors are ignored. */
 export function checkApiLimits(document: DocNode, templates: readonly TemplateFile[]): void {
   checkRoutes(document);
   checkReceivers(document, templates);
@@ -39,6 +45,30 @@ export function checkApiLimits(document: DocNode, templates: readonly TemplateFi
     limit(rule, 'matchers and labels in an inhibition rule', sumOf(parts, matchersIn), MATCHERS_MAX);
   }
   checkNotifications(document);
+  requireDocumentLimits(document, longSettings);
+  const texts = Object.fromEntries(templates.map(({ name, text }) => [name, text]));
+  requireInputLimits({ templates: texts }, ({ length }) =>
+    length > 1 ? INPUT_LIMITS.longCharacters : undefined,
+  );
+}
+
+/** The settings of integrations, and their defaults, may be templates or certificates. */
+const longSettings: LargerLimit = ([section, , list = '']) =>
+  section === 'global' || (section === 'receivers' && list.endsWith('_configs'))
+    ? INPUT_LIMITS.longCharacters
+    : undefined;
+
+/** A group is flushed, and may notify, after each interval. */
+function checkIntervals(route: DocNode): void {
+  for (const { key, value } of entriesOf(route)) {
+    const ms = key.endsWith('_interval') ? (parsePrometheusDurationMs(textOf(value)) ?? 0) : 0;
+    if (ms > 0 && ms < INPUT_LIMITS.intervalMsMin)
+      refuse(
+        value,
+        key,
+        `expected at least 1s, found ${textOf(value)}; only a configuration file can have less`,
+      );
+  }
 }
 
 function checkRoutes(document: DocNode): void {
@@ -58,6 +88,7 @@ function checkRoutes(document: DocNode): void {
     const names = [...itemsOf(route, 'mute_time_intervals'), ...itemsOf(route, 'active_time_intervals')];
     const intervalsSize = sumOf(names, (name) => intervalSizes.get(textOf(name)) ?? 0);
     limit(route, 'routes', ++routes, ITEMS_MAX);
+    checkIntervals(route);
     limit(route, 'matchers in a route and its parents', own.matchers, MATCHERS_MAX);
     limit(route, 'time intervals in a route', names.length, INTERVALS_PER_ROUTE_MAX);
     limit(route, 'bytes in the time intervals of a route', intervalsSize, INTERVALS_SIZE_MAX);
@@ -174,13 +205,17 @@ function requiredLabelOf(route: DocNode): readonly [label: string, value: string
 }
 
 function limit(at: DocNode, what: string, found: number, max: number): void {
-  if (found <= max) return;
+  if (found > max)
+    refuse(
+      at,
+      '',
+      `expected at most ${max} ${what}, found ${found} up to here; only a configuration file can have more`,
+    );
+}
+
+function refuse(at: DocNode, path: string, message: string): void {
   const errors = new DocumentErrors();
-  errors.add(
-    at,
-    '',
-    `expected at most ${max} ${what}, found ${found} up to here; only a configuration file can have more`,
-  );
+  errors.add(at, path, message);
   errors.throwIfAny();
 }
 

@@ -6,7 +6,14 @@
 import type { IntegrationConfig, ReceiverConfig } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Output, TestedReceiver, testReceivers } from '@tocsin/api';
-import { AppError, unexpected, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
+import {
+  AppError,
+  INPUT_LIMITS,
+  requireInputLimits,
+  unexpected,
+  type HttpRequest,
+  type HttpResponse,
+} from '@tocsin/kernel';
 import { instantOf, iso, type LabelPair } from '@tocsin/model';
 import { documentOf, isRecord } from '@tocsin/settings';
 import { bodyText } from '@tocsin/wire';
@@ -74,6 +81,8 @@ function namesOf({ receivers }: Body, receiver: number, index: number): object {
 
 function readBody(request: HttpRequest): Body {
   const body = parseJson('test', bodyText(request));
+  // `givenReceivers` applies the limits of a configuration.
+  requireInputLimits(body, ([name]) => (name === 'receivers' ? INPUT_LIMITS.longCharacters : undefined));
   if (isRecord(body)) return body;
   throw new Malformed(422, 601, 'test in body must be of type object');
 }
@@ -113,7 +122,10 @@ async function givenReceivers(
   if (!Array.isArray(receivers)) throw new Malformed(422, 601, 'receivers in body must be of type array');
   const [first] = receivers as readonly (Body | undefined)[];
   const text = JSON.stringify({ global, route: { receiver: first?.['name'] }, receivers });
-  const judged = await judgeConfiguration(text, { readTemplates: () => Promise.resolve([]) });
+  const judged = await judgeConfiguration(text, {
+    isFromApi: true,
+    readTemplates: () => Promise.resolve([]),
+  });
   // Otherwise a request could send the content of any file to any address.
   const [named] = judged.receivers.flatMap(({ integrations }) => integrations.flatMap(({ files }) => files));
   if (named !== undefined) throw AppError.invalid(`${named.path.join('.')}: files are not read for a test`);

@@ -108,7 +108,7 @@ it.each([
   const { body, status } = await alertmanager.request('POST', PATH, { ...POINT, ...more });
   expect([status, JSON.stringify(body).slice(0, 300)]).toEqual([
     400,
-    expect.stringContaining(`${field}: expected at most 8000000 characters`),
+    expect.stringContaining(`${field}: expected at most ${field === 'name' ? 32_768 : 1_048_576} characters`),
   ]);
   await alertmanager.settled(alertmanager.service.stop());
 });
@@ -385,7 +385,7 @@ it('refuses a contact point beyond the limits of the API, and still deletes one'
   const store = new RuleTable();
   const alertmanager = replica(store);
   await alertmanager.start();
-  const settings = { ...POINT.settings, password: 'x'.repeat(8_000_000) };
+  const settings = { ...POINT.settings, more: Array<string>(8).fill('x'.repeat(1_000_000)) };
   expect((await alertmanager.request('POST', PATH, { ...POINT, settings })).status).toBe(202);
   const { status, body } = await alertmanager.request('POST', PATH, { ...POINT, uid: 'b', settings });
   expect(status).toBe(400);

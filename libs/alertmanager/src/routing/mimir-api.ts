@@ -12,7 +12,14 @@
 import { withMasks, withoutMasks } from '@tocsin/alerting';
 import { checkApiLimits } from '@tocsin/alertmanager-core';
 import { AppError, hasRight, type HttpRequest, type HttpResponse, type RouteAccess } from '@tocsin/kernel';
-import { Field, formatDocument, formatYaml, DocumentErrors, type DocNode } from '@tocsin/settings';
+import {
+  Field,
+  formatDocument,
+  formatYaml,
+  DocumentErrors,
+  requireDocumentLimits,
+  type DocNode,
+} from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import { text } from '../http/answer.ts';
 import { requireAdminApi, type Answer, type OtherRoute } from '../http/route.ts';
@@ -153,6 +160,10 @@ async function save(deps: RoutingDeps, request: HttpRequest, uploaded: Routing):
 
 /** Unknown fields are ignored, because Grafana adds some. Throws AppError `invalid`. */
 function readUpload(body: DocNode): Routing {
+  // Its two fields contain whole files, which are checked when they have been parsed.
+  requireDocumentLimits(body, ([name]) =>
+    name === 'alertmanager_config' || name === 'template_files' ? Infinity : undefined,
+  );
   const errors = new DocumentErrors();
   const root = Field.root(body, errors);
   const fields = new Map(root.entries()?.map(([key, field]) => [key, field]));

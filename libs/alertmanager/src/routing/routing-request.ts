@@ -3,14 +3,17 @@ import { entryOf, withMasks, type ContactPoint } from '@tocsin/alerting';
 import {
   AppError,
   BODY_BYTES,
+  INPUT_LIMITS,
   messageOf,
   NOT_LOADED_STATUS,
   REPORT,
   REPORT_REQUEST,
+  requireInputLimits,
   unexpected,
   type ErrorCode,
   type HttpRequest,
   type HttpResponse,
+  type LargerLimit,
   type RouteAccess,
 } from '@tocsin/kernel';
 import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError } from '@tocsin/settings';
@@ -38,10 +41,10 @@ export interface RoutingDeps extends HttpApiDeps {
 }
 
 const PROVISIONING = '/api/v1/provisioning';
-/** Deeper values could overflow the stack. A policy needs two levels for each of its own. */
-const DEPTH_MAX = 64;
-/** The limits of the whole configuration would also refuse huge texts, but cannot name their field. */
-const TEXT_CHARS_MAX = 8_000_000;
+
+/** Templates, and the settings of a contact point, may be long. */
+const longProvisioningTexts: LargerLimit = ([name]) =>
+  name === 'template' || name === 'settings' ? INPUT_LIMITS.longCharacters : undefined;
 
 export const changing = (action: string): RouteAccess => ({
   right: 'edit',
@@ -263,9 +266,8 @@ export class JsonBody {
     } catch (error) {
       throw AppError.invalid(`body: expected JSON: ${messageOf(error).replace(/, .*/s, '')}`);
     }
-    if (isTooDeep(value, DEPTH_MAX)) throw AppError.invalid(`body: expected at most ${DEPTH_MAX} levels`);
+    requireInputLimits(value, longProvisioningTexts);
     this.fields = objectOf('body', value);
-    requireShortTexts(this.fields, []);
   }
 
   get document(): DocNode {
@@ -286,21 +288,6 @@ export class JsonBody {
 
   object(name: string): Fields {
     return objectOf(name, this.fields[name]);
-  }
-}
-
-const isTooDeep = (value: unknown, levels: number): boolean =>
-  typeof value === 'object' &&
-  value !== null &&
-  (levels === 0 || Object.values(value).some((each) => isTooDeep(each, levels - 1)));
-
-function requireShortTexts(fields: object, path: readonly string[]): void {
-  for (const [name, value] of Object.entries(fields) as [string, unknown][]) {
-    if (typeof value === 'object' && value !== null) requireShortTexts(value, [...path, name]);
-    else if (typeof value === 'string' && value.length > TEXT_CHARS_MAX)
-      throw AppError.invalid(
-        `${[...path, name].join('.')}: expected at most ${TEXT_CHARS_MAX} characters, found ${value.length}`,
-      );
   }
 }
 

@@ -2,7 +2,7 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, givenLabels, text, textUpTo, word } from '../schemas.ts';
+import { configurationPart, count, described, givenLabels, text, textUpTo, word } from '../schemas.ts';
 
 const testedIntegration = v.object({
   integration: text,
@@ -28,9 +28,14 @@ export const testReceivers = {
     integration: v.optional(described(text, 'Only integrations of this type, such as slack.')),
     index: v.optional(described(count, 'Only this integration of the type.')),
     receivers: v.optional(
-      described(v.array(v.unknown()), 'As in a configuration file. Needs --web.test-given-receivers.'),
+      described(
+        configurationPart(v.array(v.unknown())),
+        'As in a configuration file. Needs --web.test-given-receivers.',
+      ),
     ),
-    global: v.optional(described(v.unknown(), 'As in a configuration file, for `receivers`.')),
+    global: v.optional(
+      described(configurationPart(v.unknown()), 'As in a configuration file, for `receivers`.'),
+    ),
     alert: v.optional(v.partial(v.object({ labels: givenLabels, annotations: givenLabels }))),
   }),
   output: v.object({ receivers: v.array(testedReceiver) }),

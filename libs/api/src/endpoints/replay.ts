@@ -10,6 +10,7 @@ import {
   described,
   flag,
   labels,
+  longText,
   number,
   optionalFields,
   text,
@@ -87,7 +88,7 @@ export const postReplay = {
     change: v.strictObject({
       kind: v.picklist(['routes', 'mute-timing', 'template', 'configuration']),
       name: v.optional(text, ''),
-      text: v.optional(described(text, 'A part as for `routing/preview`, or a whole alertmanager.yml.')),
+      text: v.optional(described(longText, 'A part as for `routing/preview`, or a whole alertmanager.yml.')),
     }),
     ...period,
   }),

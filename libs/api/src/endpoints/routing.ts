@@ -2,7 +2,7 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, flag, text, time, word } from '../schemas.ts';
+import { count, described, flag, longText, text, time, word } from '../schemas.ts';
 import { postWhatIf } from './whatif.ts';
 
 const KINDS = ['routes', 'mute-timing', 'template'] as const;
@@ -73,7 +73,7 @@ export const previewRouting = {
   body: v.strictObject({
     kind: v.picklist(KINDS),
     name: v.optional(text, ''),
-    text: v.optional(described(text, 'Without it, the part is deleted.')),
+    text: v.optional(described(longText, 'Without it, the part is deleted.')),
     labels: v.optional(described(text, 'An alert to try, like `{team="search"}`.')),
     at: v.optional(time),
   }),

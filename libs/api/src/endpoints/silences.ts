@@ -12,7 +12,7 @@ import {
   reading,
   silenceSelection,
 } from '../parameters.ts';
-import { count, described, flag, givenLabels, labels, text, time, word } from '../schemas.ts';
+import { count, described, flag, givenLabels, labels, longText, text, time, word } from '../schemas.ts';
 
 export const SILENCES_CREATED_MAX = 100;
 
@@ -33,7 +33,7 @@ const common = {
   id: v.optional(described(text, 'The one to change.')),
   matchers: v.union([matchers, v.array(matchers)]),
   createdBy: v.optional(text, ''),
-  comment: text,
+  comment: longText,
   annotations: v.optional(givenLabels),
 };
 

@@ -2,7 +2,18 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, flag, givenLabels, labels, optionalFields, text, time, word } from '../schemas.ts';
+import {
+  count,
+  described,
+  flag,
+  givenLabels,
+  labels,
+  longText,
+  optionalFields,
+  text,
+  time,
+  word,
+} from '../schemas.ts';
 
 export const routeFacts = v.object({
   routeId: text,
@@ -75,7 +86,7 @@ export const postWhatIf = {
     annotations: v.optional(givenLabels),
     at: v.optional(described(time, 'When it begins to fire. The default is now.')),
     filter: v.optional(described(v.array(text), 'Matchers that select current alerts.')),
-    config: v.optional(described(text, 'A candidate for alertmanager.yml. This needs the right `edit`.')),
+    config: v.optional(described(longText, 'A candidate for alertmanager.yml. This needs the right `edit`.')),
   }),
   output: v.object({
     at: time,
@@ -92,8 +103,8 @@ export type WhatIf = TypeOf<typeof postWhatIf.output>;
 
 /** The JSON body of `POST /api/v2/config/validate`, which also takes YAML. */
 export const validationRequest = v.object({
-  config: text,
-  templates: v.optional(v.array(v.object({ name: text, text })), []),
+  config: longText,
+  templates: v.optional(v.array(v.object({ name: text, text: longText })), []),
 });
 
 export const compareSecrets = {

@@ -63,13 +63,15 @@ interface GrafanaRuleBase {
   /** The title, which becomes the label `alertname`. */
   readonly name: string;
   readonly folderUid: string;
-  /** Not empty. */
+  /** Not empty, unless the rule has a `skipReason`. */
   readonly data: readonly GrafanaQuery[];
   readonly isPaused: boolean;
   /** Templates. */
   readonly labels: LabelSet;
   /** YAML of the Prometheus rule from which this one was imported. Empty if there is none. */
   readonly original: string;
+  /** Why a stored rule is not evaluated. It has no queries then. */
+  readonly skipReason?: string;
 }
 
 export interface GrafanaAlertRule extends GrafanaRuleBase {

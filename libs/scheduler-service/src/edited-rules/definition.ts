@@ -67,6 +67,15 @@ export function textOf(definition: Definition): string {
   return JSON.stringify({ ...place, folderUid: rule.folderUid, rule: encodeGrafanaRule(rule, 'file') });
 }
 
+const BYTES_PER_CHARACTER = 6;
+const BYTES_PER_RULE = 3_000;
+
+/** Estimates the memory that a stored text needs while its rules run without alerts. Each rule or query has an `expr`. */
+export const bytesOfText = (text: string | undefined): number =>
+  text === undefined
+    ? 0
+    : text.length * BYTES_PER_CHARACTER + (text.match(/"expr":/g)?.length ?? 1) * BYTES_PER_RULE;
+
 /** Throws AppError `invalid`. */
 export function definitionOf(text: string): Definition {
   const read = JSON.parse(text) as EditedGroup | EditedFolder | (EditedRule & { readonly folderUid: string });

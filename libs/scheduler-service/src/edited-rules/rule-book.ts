@@ -7,7 +7,7 @@
 import { messageOf } from '@tocsin/kernel';
 import type { Book, EditedTexts, Logger, StoredRule, WallMs } from '@tocsin/kernel';
 import type { GrafanaGroup } from '@tocsin/evaluation';
-import { definitionOf, prometheusKey } from './definition.ts';
+import { bytesOfText, definitionOf, prometheusKey } from './definition.ts';
 import type { Definition, EditedFolder, EditedGroup, EditedRule } from './definition.ts';
 
 export interface Versioned<T> {
@@ -35,6 +35,14 @@ export class RuleBook implements Book {
   /** The revision that has written each text, by key. */
   readonly #revisions = new Map<string, number>();
   readonly #unreadable = new Map<string, string>();
+  readonly #sizes = new Map<string, { readonly by: string; readonly bytes: number }>();
+
+  /** Returns the estimated memory of all definitions, or of those that one author has written last. */
+  bytesOf(author?: string): number {
+    let sum = 0;
+    for (const { by, bytes } of this.#sizes.values()) if (by === (author ?? by)) sum += bytes;
+    return sum;
+  }
 
   /** Why the newest version could not be read, by key. */
   get unreadable(): ReadonlyMap<string, string> {
@@ -106,6 +114,8 @@ export class RuleBook implements Book {
       if (row.isDeleted) this.#revisions.delete(row.key);
       else this.#revisions.set(row.key, row.revision);
       this.#unreadable.delete(row.key);
+      if (row.isDeleted) this.#sizes.delete(row.key);
+      else this.#sizes.set(row.key, { by: row.by, bytes: bytesOfText(row.text) });
       try {
         const { at, by, version } = row;
         this.#put(row, { definition: definitionOf(row.text), version, at, by });

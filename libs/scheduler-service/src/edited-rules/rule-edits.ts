@@ -14,7 +14,6 @@ import type { JsonValue } from '@tocsin/settings';
 import { grafanaKey, keyOf, prometheusKey, textOf } from './definition.ts';
 import type { EditedRule, Provenance } from './definition.ts';
 import type { RuleBook, Versioned } from './rule-book.ts';
-import { checkRuleSize } from './rule-size.ts';
 
 export interface Edit {
   readonly changes: readonly RuleChange[];
@@ -73,7 +72,6 @@ export function replaceGroup(
       );
     // A rule that only moves because of other rules keeps its provenance.
     const isSame = before !== undefined && isSameRule(before.definition.rule, rule);
-    if (!isSame) checkRuleSize(rule);
     const isTaken =
       isSame &&
       editor.written?.has(rule.uid) === true &&
@@ -100,7 +98,7 @@ export function replaceGroup(
   return { changes: [...changes, ...deletions], created, updated, deleted };
 }
 
-const isSameRule = (a: GrafanaRule, b: GrafanaRule): boolean =>
+export const isSameRule = (a: GrafanaRule, b: GrafanaRule): boolean =>
   a === b || JSON.stringify(encodeGrafanaRule(a, 'file')) === JSON.stringify(encodeGrafanaRule(b, 'file'));
 
 /** Throws AppError `conflict` for rules that belong to another API. */
@@ -119,7 +117,7 @@ export function editPrometheusGroup(
   group: JsonValue | undefined,
 ): Edit {
   const key = prometheusKey(namespace, name);
-  const before = book.prometheusGroups.find(({ definition }) => keyOf(definition) === key);
+  const before = book.prometheusGroup(namespace, name);
   const text = group === undefined ? undefined : textOf({ kind: 'prometheus', namespace, name, group });
   const isSame = before === undefined ? text === undefined : textOf(before.definition) === text;
   return { changes: isSame ? [] : [{ key, text }], created: [], updated: [], deleted: [] };

@@ -16,7 +16,7 @@ import {
 import type { PrometheusImport, RuleGroup } from '@tocsin/evaluation';
 import { append, AppError, messageOf } from '@tocsin/kernel';
 import { LabelSet } from '@tocsin/model';
-import { documentOf, Field, DocumentErrors } from '@tocsin/settings';
+import { documentOf, Field, DocumentErrors, requireDocumentLimits } from '@tocsin/settings';
 import type { DocNode, JsonValue } from '@tocsin/settings';
 import { deleteRules, editPrometheusGroup, replaceGroup } from '../edited-rules/rule-edits.ts';
 import type { Edit } from '../edited-rules/rule-edits.ts';
@@ -29,7 +29,7 @@ import { folderOf } from './grafana-rules-body.ts';
 import { isSyncTool, readOnlyGroups, type ReadOnlyGroup } from './read-only-groups.ts';
 import { changing, READING, TextAnswer } from './route.ts';
 import type { Answer, ApiCall, ApiRoute, RuleApiDeps } from './route.ts';
-import { checkRuleSize, RULE_LABELS_MAX } from '../edited-rules/rule-size.ts';
+import { checkGroupLimits, checkRequestSize, checkRuleLimits } from '../edited-rules/rule-limits.ts';
 
 /** One of the two variants of the API. */
 interface GroupStorage {
@@ -186,6 +186,8 @@ function routesOf(storage: GroupStorage): readonly ApiRoute[] {
     deps: RuleApiDeps,
     groups: readonly (readonly [namespace: string, group: DocNode])[],
   ): Promise<Answer> => {
+    const copied = groups.reduce((sum, [, group]) => sum + sizeOfCopiedLabels(group), 0);
+    checkRequestSize('labels of groups, once for each rule', copied);
     const edits = await Promise.all(
       groups.map(async ([namespace, group]) => storage.put(namespace, group, call, deps)),
     );
@@ -270,6 +272,14 @@ function groupsByNamespace(body: DocNode): readonly (readonly [string, DocNode])
   return groups;
 }
 
+/** Decoding copies the labels of a group to each of its rules. */
+function sizeOfCopiedLabels(group: DocNode): number {
+  const [labels, rules] = ['labels', 'rules'].map((name) => Field.root(group).at(name)?.node);
+  return labels === undefined || rules?.kind !== 'list'
+    ? 0
+    : requireDocumentLimits(labels) * rules.items.length;
+}
+
 /** Combines edits of different groups. */
 const combined = (edits: readonly Edit[]): Edit => ({
   changes: edits.flatMap(({ changes }) => changes),
@@ -285,14 +295,11 @@ export function readRuleGroup(
   source: LoadedSource,
   { settings, warnings: ofRequest }: RuleApiDeps,
 ): RuleGroup {
-  // Decoding copies the labels of the group to each rule.
-  const labels = Object.keys((written as { readonly labels?: object } | null)?.labels ?? {}).length;
-  if (labels > RULE_LABELS_MAX)
-    throw AppError.invalid(`labels: expected at most ${RULE_LABELS_MAX} labels, found ${labels}`);
   const { groups, errors, warnings } = decodeEditedGroup({ namespace, group: written }, source, settings);
   const [group] = groups;
   if (errors.length === 0 && group !== undefined) {
-    for (const rule of group.rules) checkRuleSize(rule);
+    checkGroupLimits(group);
+    for (const rule of group.rules) checkRuleLimits(rule);
     for (const each of warnings)
       ofRequest?.add(
         each,

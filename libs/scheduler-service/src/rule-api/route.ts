@@ -5,7 +5,16 @@
  * Errors contain the fields of both Prometheus and Grafana, except those of our own endpoints.
  */
 import { readInput, type Endpoint, type Input, type Output } from '@tocsin/api';
-import { AppError, BODY_BYTES, inErrorForm, isOwnApi, messageOf } from '@tocsin/kernel';
+import {
+  AppError,
+  BODY_BYTES,
+  inErrorForm,
+  INPUT_LIMITS,
+  isOwnApi,
+  messageOf,
+  requireInputLimits,
+  unexpected,
+} from '@tocsin/kernel';
 import type {
   ErrorCode,
   HttpRequest,
@@ -15,20 +24,24 @@ import type {
   Route,
   RouteAccess,
 } from '@tocsin/kernel';
-import { documentOf, formatYaml } from '@tocsin/settings';
+import { documentOf, formatYaml, requireDocumentLimits } from '@tocsin/settings';
 import type { DocNode, DocumentError, DocumentErrors, ReadDocument, YamlValue } from '@tocsin/settings';
 import { bodyText, userOf } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import type { LabelTest } from '../access/visible-rules.ts';
 import type { AlertmanagerDirectory } from '../alertmanagers/alertmanager-link.ts';
+import { checkRequestSize } from '../edited-rules/rule-limits.ts';
 import type { ShownGroup } from '../rules/group-runner.ts';
 import type { History } from '../history/history.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import type { SchedulerSettings } from '../settings.ts';
 import type { SourceDeps } from '../sources/source-type.ts';
+import type { RuleLimits } from '../tenants/tenant-limits.ts';
 
 export interface RuleApiDeps extends SourceDeps {
   readonly edited: RuleEditor;
+  readonly ruleLimits?: () => RuleLimits;
+  readonly editedBytesMax?: number;
   /** Tells which alerts the caller may see. `edited` and `groups` are limited to the caller's scope already. */
   readonly isVisible?: LabelTest | undefined;
   /** Whether edited rules are in a database that all schedulers share. */
@@ -154,27 +167,29 @@ export class ApiCall {
     return this.request.query.filter(([key]) => key === name).map(([, value]) => value);
   }
 
-  /** '' if missing. */
+  /** '' if missing. Throws AppError `invalid` if it is too long. */
   header(name: string): string {
-    return this.request.headers[name.toLowerCase()] ?? '';
+    return requireShort(name, this.request.headers[name.toLowerCase()] ?? '');
   }
 
-  /** Parses the body as JSON or YAML. Throws AppError `invalid`. */
+  /** Parses the body as JSON or YAML. Throws AppError `invalid`, also beyond `INPUT_LIMITS`. */
   body(): DocNode {
-    return this.header('content-type').includes('json')
-      ? this.#parsed(documentOf)
-      : this.#readDocument(bodyText(this.request));
+    // Only requests with a body are checked, so that a stored group with a longer name can be read and deleted.
+    for (const [name, text] of Object.entries(this.inPath)) requireShort(name, text);
+    if (this.header('content-type').includes('json')) {
+      const value = this.json();
+      checkRequestSize('body', requireInputLimits(value));
+      return documentOf(value);
+    }
+    const document = this.#readDocument(bodyText(this.request));
+    checkRequestSize('body', requireDocumentLimits(document));
+    return document;
   }
 
-  /** Parses the body as JSON, whatever its media type is. Throws AppError `invalid`. */
+  /** Parses the body as JSON, whatever its media type is. `readInput` checks its limits. Throws AppError `invalid`. */
   json(): unknown {
-    return this.#parsed((value) => value);
-  }
-
-  #parsed<T>(convert: (value: unknown) => T): T {
-    const text = bodyText(this.request);
     try {
-      return convert(JSON.parse(text));
+      return JSON.parse(bodyText(this.request));
     } catch (cause) {
       throw AppError.invalid(`body: ${messageOf(cause)}`, { field: 'body', expected: 'JSON' });
     }
@@ -184,6 +199,12 @@ export class ApiCall {
   get user(): string {
     return userOf(this.request);
   }
+}
+
+/** For parts of the path and for headers, which may be copied into each rule of a request. */
+function requireShort(name: string, text: string): string {
+  if (text.length <= INPUT_LIMITS.nameCharacters) return text;
+  throw unexpected(name, `at most ${INPUT_LIMITS.nameCharacters} characters`, text.length);
 }
 
 const STATUSES: Readonly<Partial<Record<ErrorCode, readonly [status: number, errorType: string]>>> = {

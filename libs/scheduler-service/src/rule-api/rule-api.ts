@@ -20,6 +20,7 @@ import { checkedEdits } from '../access/checked-edits.ts';
 import { labelTestOf, visibleGroups } from '../access/visible-rules.ts';
 import { ruleApiPolicy } from '../settings.ts';
 import { singleRuleRoutes } from '../single-rules/routes.ts';
+import { withinLimits } from '../tenants/tenant-limits.ts';
 import { checkTenant } from './check-routing.ts';
 import { dataSourceRoutes } from './data-source-api.ts';
 import { dataSourceListRoutes } from './data-source-list-api.ts';
@@ -151,10 +152,15 @@ function withWarnings(
 
 function depsFor(request: HttpRequest, saved: Set<string>, deps: RuleApiDeps): RuleApiDeps {
   const isVisible = labelTestOf(request.scope, deps.settings.externalLabels);
+  const limited = withinLimits(deps.edited, {
+    ...deps.ruleLimits?.(),
+    bytesMax: deps.editedBytesMax ?? Infinity,
+    isLimitedByLabels: request.scope !== undefined,
+  });
   return {
     ...deps,
     isVisible,
-    edited: savingTo(saved, checkedEdits(deps.edited, request), deps),
+    edited: savingTo(saved, checkedEdits(limited, request), deps),
     groups: visibleGroups(deps.groups, isVisible),
   };
 }

@@ -5,20 +5,27 @@
  * accepted. Each reports the writes that it cannot load, and the console service compares them with the write that it
  * has passed on. A write is identified by its revision, because it can change thousands of rules.
  */
-import { AppError, NOT_LOADED_MAX } from '@tocsin/kernel';
+import { AppError, NOT_LOADED_MAX, unexpected } from '@tocsin/kernel';
 import { encodeUtf8, fnv1a64Hex } from '@tocsin/wire';
 import type { RuleEditor } from '../access/checked-edits.ts';
 import { definitionOf, grafanaKey, prometheusKey } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
+import { isSameRule } from '../edited-rules/rule-edits.ts';
+import { checkGroupLimits, checkRuleLimits } from '../edited-rules/rule-limits.ts';
 import { targetUidOf } from '../rules/recordings.ts';
-import { promqlWarnings, rulesOf, ruleWarnings } from '../rules/rule-queries.ts';
+import { checkSlices, promqlWarnings, rulesOf, ruleWarnings } from '../rules/rule-queries.ts';
 import { missingSourceOf, sourcesByUid, type LoadedGroup, type RuleSet } from '../rules/rule-set.ts';
 import type { RuleApiDeps } from './route.ts';
 
-/** Parsing this many takes less than a tenth of a second. The scheduler checks all queries later, and logs the result. */
+/** Parsing this many short ones takes less than a tenth of a second. The scheduler checks all queries later, and logs the result. */
 const QUERIES_CHECKED_MAX = 500;
+/** PostgreSQL cannot index much longer keys. */
+const KEY_LENGTH_MAX = 2_000;
 
-/** Returns an editor that refuses rules with an unknown data source, and adds the keys of what it stores to `saved`. */
+/**
+ * Returns an editor that refuses rules with an unknown data source or beyond a limit, and adds the keys of what it
+ * stores to `saved`.
+ */
 export const savingTo = (saved: Set<string>, edited: RuleEditor, deps: RuleApiDeps): RuleEditor => ({
   ...edited,
   async edit(by, plan) {
@@ -26,13 +33,17 @@ export const savingTo = (saved: Set<string>, edited: RuleEditor, deps: RuleApiDe
       const edit = plan(book);
       const { sources, unsupported } = deps.ruleSet();
       const known = sourcesByUid(sources);
-      for (const { text } of edit.changes) {
+      for (const { key, text } of edit.changes) {
+        if (text !== undefined && key.length > KEY_LENGTH_MAX)
+          throw unexpected('namespace and name', `at most ${KEY_LENGTH_MAX} characters in a URL`, key.length);
         const definition = text === undefined ? undefined : definitionOf(text);
         if (definition?.kind !== 'grafana') continue;
         const { rule } = definition;
         const missing = missingSourceOf(rule, known, unsupported);
         const before = book.rule(rule.uid)?.definition.rule;
         // A rule that was broken before must not block changes of its group.
+        if (before === undefined || !isSameRule(before, rule)) checkRuleLimits(rule);
+        checkGroupLimits({ name: definition.group, intervalMs: definition.intervalMs });
         if (missing !== undefined && missing !== (before && missingSourceOf(before, known, unsupported)))
           throw AppError.invalid(
             `rule ${JSON.stringify(rule.name)}: ${missing} (known: ${namesOf(deps.ruleSet())})`,
@@ -71,14 +82,16 @@ export function savedRuleWarnings(saved: ReadonlySet<string>, deps: RuleApiDeps)
   const groups = deps.ruleSet().groups.flatMap(savedPartOf);
   const rules = groups.flatMap((loaded) => rulesOf(loaded));
   const queries = rules.flatMap((rule) => rule.queries);
+  const [checked = []] = checkSlices(queries, QUERIES_CHECKED_MAX);
+  const [checkedRules = []] = checkSlices(rules, QUERIES_CHECKED_MAX);
   const lines = [
     ...groups.flatMap(recordingWarnings),
-    ...promqlWarnings(queries.slice(0, QUERIES_CHECKED_MAX)),
-    ...ruleWarnings(rules.slice(0, QUERIES_CHECKED_MAX)),
+    ...promqlWarnings(checked),
+    ...ruleWarnings(checkedRules),
   ];
-  if (queries.length <= QUERIES_CHECKED_MAX) return lines;
+  if (checked.length === queries.length) return lines;
   return [
-    `only ${QUERIES_CHECKED_MAX} of ${queries.length} queries are checked here; the log reports the others`,
+    `only ${checked.length} of ${queries.length} queries are checked here; the log reports the others`,
     ...lines,
   ];
 }

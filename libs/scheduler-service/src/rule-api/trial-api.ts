@@ -11,7 +11,7 @@ import { formatMillis, formatNanos, instantOf } from '@tocsin/model';
 import { Field } from '@tocsin/settings';
 import type { DocNode } from '@tocsin/settings';
 import { requireTestableSources } from '../access/testable-sources.ts';
-import { checkRuleSize } from '../edited-rules/rule-size.ts';
+import { checkRuleLimits } from '../edited-rules/rule-limits.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import { Replay } from '../replay/replay.ts';
 import { queriedSources } from '../rules/rule-set.ts';
@@ -84,7 +84,7 @@ function grafanaTrial(body: DocNode, deps: RuleApiDeps): LoadedGroup {
   const rule = decodeGrafanaRule(fieldAt(field, 'rule') ?? field, decoding, 'rule');
   field.errors.throwIfAny();
   if (rule?.kind !== 'grafana-alerting') throw AppError.invalid('rule: expected an alerting rule');
-  checkRuleSize(rule);
+  checkRuleLimits(rule);
   const group: GrafanaGroup = {
     folder: folder === '' ? folderOf(deps, folderUid) : folder,
     folderUid,

@@ -42,12 +42,12 @@ export function rulesOf(
 ): readonly RuleWithQueries[] {
   const group = `group ${JSON.stringify(loaded.group.name)}`;
   if (loaded.kind === 'prometheus')
-    return loaded.group.rules.map((rule) => {
+    return loaded.group.rules.filter(isEvaluated).map((rule) => {
       const where = `${lineOfRule(rule) > 0 ? `line ${lineOfRule(rule)}: ` : ''}${group}: ${rule.name}`;
       const query = { where, expr: rule.expr, sourceType: loaded.source.config.type, grafana: undefined };
       return { where, queries: [query], grafana: undefined };
     });
-  return loaded.group.rules.map((rule) => ({
+  return loaded.group.rules.filter(isEvaluated).map((rule) => ({
     where: `${group}: ${rule.name}`,
     queries: rule.data
       .filter(({ dataSourceUid }) => dataSourceUid !== EXPRESSION_SOURCE)
@@ -63,6 +63,8 @@ export function rulesOf(
     grafana: rule,
   }));
 }
+
+const isEvaluated = ({ skipReason }: Pick<GrafanaRule, 'skipReason'>): boolean => skipReason === undefined;
 
 function namedType({ model }: GrafanaQuery): string {
   const source = model['datasource'];
@@ -82,9 +84,44 @@ export function promqlProblem(
   return `${where}: invalid PromQL: ${error}${dialect === undefined ? '' : `; it looks like ${dialect.name}`}`;
 }
 
-/** For a server, these are only warnings: a data source with the API of Prometheus may understand more than PromQL. */
+/** Parsing takes 6 milliseconds for 1,000 characters, and gigabytes for a few million. */
+const PARSED_LENGTH_MAX = 10_000;
+
+/**
+ * For a server, these are only warnings: a data source with the API of Prometheus may understand more than PromQL. Very
+ * long queries are left to the data source.
+ */
 export const promqlWarnings = (queries: readonly RuleQuery[]): readonly string[] =>
-  queries.flatMap((query) => (query.sourceType === 'prometheus' ? (promqlProblem(query) ?? []) : []));
+  queries.flatMap((query) =>
+    query.sourceType === 'prometheus' && query.expr.length <= PARSED_LENGTH_MAX
+      ? (promqlProblem(query) ?? [])
+      : [],
+  );
+
+/** Even the shortest query or rule takes as long to check as this many characters. */
+const CHECK_LENGTH_MIN = 400;
+
+/** Divides queries or rules into slices that take as long to check as `count` short ones. */
+export function* checkSlices<T extends RuleQuery | RuleWithQueries>(
+  items: readonly T[],
+  count: number,
+): Generator<readonly T[], undefined> {
+  let [slice, length]: [T[], number] = [[], 0];
+  for (const item of items) {
+    slice.push(item);
+    length += Math.max(CHECK_LENGTH_MIN, checkedLength(item));
+    if (length < count * CHECK_LENGTH_MIN) continue;
+    yield slice;
+    [slice, length] = [[], 0];
+  }
+  if (slice.length > 0) yield slice;
+}
+
+function checkedLength(item: RuleQuery | RuleWithQueries): number {
+  if ('expr' in item) return item.expr.length;
+  const rule = item.grafana;
+  return rule?.kind === 'grafana-alerting' ? rule.labels.json.length + rule.annotations.json.length : 0;
+}
 
 /** Describes each range query that makes the condition a time series. Such a rule fails as soon as there is data. */
 export function unreducedQueries({ grafana: rule, queries }: RuleWithQueries): readonly string[] {

@@ -1,12 +1,12 @@
 /** Creates the runners for the rules of a group. */
-import type { GrafanaRule, RuleGroup } from '@tocsin/evaluation';
+import type { GrafanaRule, Rule, RuleGroup } from '@tocsin/evaluation';
 import { GrafanaRuleRunner } from './grafana-rule-runner.ts';
 import { grafanaRuleKeyOf, ruleKeyOf } from './instance-store.ts';
 import type { RuleKey } from './instance-store.ts';
 import { PrometheusRuleRunner } from './prometheus-rule-runner.ts';
 import { RecordingRuleRunner } from './recording-rule-runner.ts';
 import { grafanaRecording, prometheusRecording } from './recordings.ts';
-import type { RuleRunner, RunnerDeps } from './rule-runner.ts';
+import { notEvaluated, type RuleRunner, type RunnerDeps } from './rule-runner.ts';
 import type { LoadedGroup } from './rule-set.ts';
 
 type Loaded<K extends LoadedGroup['kind']> = Extract<LoadedGroup, { readonly kind: K }>;
@@ -28,6 +28,7 @@ function grafanaRunnerOf(
   deps: RunnerDeps,
 ): RuleRunner {
   const key = grafanaRuleKeyOf(rule);
+  if (rule.skipReason !== undefined) return skippedRunner(rule, key, rule.skipReason);
   return rule.kind === 'grafana-recording'
     ? new RecordingRuleRunner(rule, key, grafanaRecording(rule, group, sources, deps), groupKey, deps)
     : new GrafanaRuleRunner(rule, key, group, groupKey, sources, deps);
@@ -41,11 +42,25 @@ function prometheusRunnersOf(
   const keys = ruleKeysOf(group);
   return group.rules.map((rule, index) => {
     const key = keys[index] ?? '';
+    if (rule.skipReason !== undefined) return skippedRunner(rule, key, rule.skipReason);
     return rule.kind === 'recording'
       ? new RecordingRuleRunner(rule, key, prometheusRecording(rule, group, source), groupKey, deps)
       : new PrometheusRuleRunner(rule, key, group, source, deps);
   });
 }
+
+const skippedRunner = (rule: Rule | GrafanaRule, key: RuleKey, lastError: string): RuleRunner => ({
+  rule,
+  key,
+  status: { ...notEvaluated, health: 'err', lastError },
+  state: 'inactive',
+  alerts: () => [],
+  currentAlerts: () => [],
+  evaluate: () => Promise.resolve(0),
+  restore: () => undefined,
+  stop: () => ({ kind: 'stored', rows: [] }),
+  forget: () => undefined,
+});
 
 /** Returns the keys in the order of the rules. */
 export function ruleKeysOf(group: RuleGroup): readonly RuleKey[] {

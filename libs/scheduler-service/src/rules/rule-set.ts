@@ -13,6 +13,7 @@ import { documentOf, Field, inFile } from '@tocsin/settings';
 import type { DocNode, DocumentError } from '@tocsin/settings';
 import { grafanaKey, keyOf, type EditedGroup } from '../edited-rules/definition.ts';
 import type { RuleBook } from '../edited-rules/rule-book.ts';
+import { withinRuleLimits } from '../edited-rules/rule-limits.ts';
 import { lineOf, loadProvisioningFile, loadRuleFile } from './loaded-file.ts';
 import type { FileDeps, FileText, LoadedFile } from './loaded-file.ts';
 import type { SchedulerSettings } from '../settings.ts';
@@ -133,11 +134,18 @@ export function loadRuleSet(
     unsupported,
     files,
     problems,
-    warnings: [...warnings, ...notLoaded.values()],
+    warnings: [...warnings, ...notLoaded.values(), ...ofApis.flatMap(skippedRules)],
     notLoaded,
     hash: hashOf(given, edited.revision),
   };
 }
+
+const skippedRules = ({ group }: LoadedGroup): readonly string[] =>
+  group.rules.flatMap(({ name, skipReason }) =>
+    skipReason === undefined
+      ? []
+      : `group ${JSON.stringify(group.name.slice(0, 200))}: ${name}: ${skipReason}`,
+  );
 
 /** Warns about rules that read the alerts of other rules if these do not reach their data source. */
 const missingAlerts = ({ file, groups }: LoadedFile): readonly string[] =>
@@ -248,7 +256,7 @@ function editedGroups(
     ),
   );
   const known = sourcesByUid(sources);
-  const ofGrafana = grafanaGroups.flatMap((group): readonly LoadedGroup[] => {
+  const ofGrafana = grafanaGroups.map(withinRuleLimits).flatMap((group): readonly LoadedGroup[] => {
     const loaded: LoadedGroup = { kind: 'grafana', group, sources: queriedSources(group, sources) };
     const isTaken = taken.has(groupKeyOf(loaded));
     const rules = group.rules.filter((rule) => {
@@ -323,7 +331,11 @@ function loadEditedGroup(
   const reason = errors[0] ?? (groups.length === 0 ? warnings[0] : undefined);
   const loaded: LoadedEdit = {
     query: source.query,
-    groups: groups.map((group) => ({ kind: 'prometheus', group: withPauses(group, definition), source })),
+    groups: groups.map((group) => ({
+      kind: 'prometheus',
+      group: withinRuleLimits(withPauses(group, definition)),
+      source,
+    })),
     error: reason && `${reason.path}: ${reason.message}`,
   };
   loadedGroups.set(definition, loaded);

@@ -1,9 +1,9 @@
 /** Limits for the rules that a tenant writes through the APIs. The file and the names are those of Mimir. */
-import { AppError, tenantNameError, type RuleChange } from '@tocsin/kernel';
+import { AppError, requireShareOfQuota, tenantNameError, type RuleChange } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
 import { DocumentErrors, Field, type DocNode } from '@tocsin/settings';
 import type { RuleEditor } from '../access/checked-edits.ts';
-import { definitionOf, type Definition } from '../edited-rules/definition.ts';
+import { bytesOfText, definitionOf, type Definition } from '../edited-rules/definition.ts';
 
 const GROUPS = 'ruler_max_rule_groups_per_tenant';
 const RULES = 'ruler_max_rules_per_rule_group';
@@ -39,25 +39,68 @@ function limitsIn(section: Field | undefined): RuleLimits {
   return limits;
 }
 
+interface EditLimits extends RuleLimits {
+  /** The memory for all edited rules of the tenant. */
+  readonly bytesMax: number;
+  /** Whether the author only gets a share of the tenant's quotas. Other editors can delete all rules anyway. */
+  readonly isLimitedByLabels: boolean;
+}
+
 /** Refuses edits with AppError `limit`. A tenant that is above a new limit may still change and delete its rules. */
-export const withinLimits = (edited: RuleEditor, limits: RuleLimits): RuleEditor => ({
+export const withinLimits = (edited: RuleEditor, limits: EditLimits): RuleEditor => ({
   book: edited.book,
   textOf: (key) => edited.textOf(key),
   versions: (key, limit) => edited.versions(key, limit),
   edit: (by, plan) =>
     edited.edit(by, (book) => {
       const edit = plan(book);
-      checkGrowth(edited, edit.changes, limits);
+      checkMemory(edited, edit.changes, by, limits);
+      checkGrowth(edited, edit.changes, by, limits);
       return edit;
     }),
 });
 
-function checkGrowth(edited: RuleEditor, changes: readonly RuleChange[], limits: RuleLimits): void {
+function checkMemory(
+  edited: RuleEditor,
+  changes: readonly RuleChange[],
+  by: string,
+  limits: EditLimits,
+): void {
+  const wanted = changes.reduce(
+    (sum, { key, text }) => sum + bytesOfText(text) - bytesOfText(edited.textOf(key)),
+    0,
+  );
+  if (wanted <= 0) return;
+  const [used, max] = [edited.book.bytesOf(), limits.bytesMax];
+  if (used + wanted > max)
+    throw new AppError(
+      'limit',
+      `not enough memory for more rules: this needs ${wanted} bytes, and ${used} of ${max} are used; delete other rules, or give the scheduler more memory`,
+    );
+  if (limits.isLimitedByLabels && max < Infinity)
+    requireShareOfQuota({
+      what: 'bytes of memory for rules',
+      max,
+      used,
+      held: edited.book.bytesOf(by),
+      wanted,
+    });
+}
+
+function checkGrowth(
+  edited: RuleEditor,
+  changes: readonly RuleChange[],
+  by: string,
+  limits: EditLimits,
+): void {
   const { [GROUPS]: groupsMax = 0, [RULES]: rulesMax = 0 } = limits;
   if (groupsMax === 0 && rulesMax === 0) return;
   const before = new Map<string, number>();
-  for (const { definition } of [...edited.book.rules, ...edited.book.prometheusGroups])
+  const own = new Map<string, number>();
+  for (const { by: author, definition } of [...edited.book.rules, ...edited.book.prometheusGroups]) {
     count(before, definition, 1);
+    if (author === by) count(own, definition, 1);
+  }
   const after = new Map(before);
   for (const { key, text } of changes) {
     const old = edited.textOf(key);
@@ -66,6 +109,9 @@ function checkGrowth(edited: RuleEditor, changes: readonly RuleChange[], limits:
   }
   if (groupsMax > 0 && after.size > Math.max(groupsMax, before.size))
     throw new AppError('limit', `expected at most ${groupsMax} rule groups (${GROUPS}), found ${after.size}`);
+  const wanted = after.size - before.size;
+  if (groupsMax > 0 && wanted > 0 && limits.isLimitedByLabels)
+    requireShareOfQuota({ what: 'rule groups', max: groupsMax, used: before.size, held: own.size, wanted });
   for (const [group, rules] of after)
     if (rulesMax > 0 && rules > Math.max(rulesMax, before.get(group) ?? 0))
       throw new AppError('limit', `${group}: expected at most ${rulesMax} rules (${RULES}), found ${rules}`);
