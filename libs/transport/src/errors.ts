@@ -57,13 +57,17 @@ export function toGrpcFailure(thrown: unknown): GrpcFailure {
 /** grpc-js reports a connection that broke during a call with the same status as one that was never made. */
 const CONNECTION_LOST = /^(?:Connection dropped|Write error|(?:read|write) E[A-Z]+)/;
 
+/** If a proxy fails, grpc-js gives `undefined` as the reason. */
+const PROXY_FAILED =
+  'the proxy of grpc_proxy, https_proxy or http_proxy is unreachable or refuses this address; to bypass it, add the host to no_proxy';
+
 /** The error has the fact `mayHaveArrived` if the connection broke during the call. */
 export function fromGrpcFailure(
   what: string,
   failure: { readonly code?: Status | undefined; readonly details?: string | undefined },
 ): AppError {
   const code = CODE_OF_STATUS.get(failure.code ?? Status.UNKNOWN) ?? 'internal';
-  const details = withoutRepetitions(failure.details ?? '');
+  const details = withoutRepetitions(failure.details ?? '').replace(/^undefined$/, PROXY_FAILED);
   return new AppError(code, `${what}: ${details === '' ? Status[failure.code ?? Status.UNKNOWN] : details}`, {
     cause: failure,
     facts: CONNECTION_LOST.test(failure.details ?? '') ? { mayHaveArrived: true } : {},

@@ -33,6 +33,7 @@ import { isLoopbackHost } from '../listen-address.ts';
 import { secureCredentials } from './credentials.ts';
 import { GRPC_MESSAGE_BYTES_MAX, Undecodable, deserialize, serialize } from './definitions.ts';
 import { MutualTlsCredentials } from './mutual-tls.ts';
+import { setProxyExceptions } from './proxy-exceptions.ts';
 import type { GrpcSecurity } from './security.ts';
 
 /**
@@ -64,6 +65,7 @@ export interface DialGrpcOptions {
  * first call. Throws AppError `invalid` for an invalid target, certificate or key.
  */
 export function dialGrpc(target: string, options: DialGrpcOptions = {}): RpcLink {
+  setProxyExceptions();
   let client: Client;
   try {
     client = new Client(target, credentialsOf(target, options), {
@@ -76,6 +78,8 @@ export function dialGrpc(target: string, options: DialGrpcOptions = {}): RpcLink
       // Retries inside gRPC could send a notification twice without the caller knowing.
       'grpc.enable_retries': 0,
       'grpc.enable_channelz': 0,
+      // The proxy of the environment leads to the internet, and does not reach our own services.
+      'grpc.enable_http_proxy': options.service === undefined ? 1 : 0,
       // Distributes calls over all addresses of the host name. Otherwise the first one that answers gets all calls.
       'grpc.service_config': JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
       // Ignores service configuration from TXT records in DNS.

@@ -2,6 +2,7 @@
 import { Metadata, credentials as grpcCredentials, type ChannelCredentials } from '@grpc/grpc-js';
 import { AppError, messageOf, type HttpTls } from '@tocsin/kernel';
 import { secureCredentials } from './credentials.ts';
+import { setProxyExceptions } from './proxy-exceptions.ts';
 
 interface GrpcExporterOptions {
   readonly credentials: ChannelCredentials;
@@ -16,6 +17,7 @@ export function grpcExporterOptions(
   tls: HttpTls | 'insecure',
   headers: Readonly<Record<string, string>>,
 ): GrpcExporterOptions {
+  setProxyExceptions();
   try {
     const metadata = new Metadata();
     for (const [name, value] of Object.entries(headers)) metadata.set(name, value);

@@ -34,7 +34,7 @@ import {
 } from '@tocsin/kernel';
 import { freePort } from '@tocsin/runtime/testing';
 import { loadSync } from '@grpc/proto-loader';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { makeCertificate } from '../testing/certificate.ts';
 import { grpcSecurity } from '../testing/grpc-security.ts';
 import { dialGrpc, type DialGrpcOptions } from './client.ts';
@@ -53,6 +53,7 @@ const ends: (() => Promise<unknown> | void)[] = [];
 afterEach(async () => {
   for (const end of ends.splice(0).toReversed()) await end();
   logged.length = 0;
+  vi.unstubAllEnvs();
 });
 
 const unprotected = { security: await grpcSecurity('receivers'), logger, meter: noMeter };
@@ -420,6 +421,49 @@ describe('a stream', () => {
     expect((await over)?.code).toBe('cancelled');
   });
 });
+
+describe.each(['grpc_proxy', 'https_proxy', 'http_proxy'])(
+  'with a proxy in %s that refuses all',
+  (variable) => {
+    /** Returns the targets that the proxy is asked for. */
+    async function startProxy(): Promise<readonly string[]> {
+      const targets: string[] = [];
+      const proxy = createServer((socket) =>
+        socket.once('data', (request) => {
+          targets.push(request.toString().split(' ')[1] ?? '');
+          socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+        }),
+      );
+      await new Promise<void>((listening) => proxy.listen(0, '127.0.0.1', listening));
+      ends.push(() => void proxy.close());
+      for (const name of ['grpc_proxy', 'https_proxy', 'no_proxy', 'no_grpc_proxy'])
+        vi.stubEnv(name, undefined);
+      vi.stubEnv(variable, `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+      return targets;
+    }
+    // This address reaches the own machine, although it is no loopback address.
+    const elsewhere = (address: string): string => address.replace('127.0.0.1', '0.0.0.0');
+
+    it('calls our own services, loopback addresses and those of NO_PROXY directly', async () => {
+      const targets = await startProxy();
+      const { address } = await serve([describeAs('direct')]);
+      const service = { security: unprotected.security, serviceName: 'receivers' } as const;
+      const links = [dial(elsewhere(address), { service }), dial(address)];
+      vi.stubEnv('NO_PROXY', 'example.org, 0.0.0.0');
+      links.push(dial(elsewhere(address)));
+      for (const link of links)
+        expect(await link.call(ReceiversMethods.describe, {}, call)).toMatchObject({ version: 'direct' });
+      expect(targets).toEqual([]);
+    });
+
+    it('names the proxy in the error of a call to a service of others', async () => {
+      const targets = await startProxy();
+      const { message } = await errorOf(dial('pager.invalid:443').call(ReceiversMethods.describe, {}, call));
+      expect(message).toMatch(/at pager\.invalid:443: the proxy of grpc_proxy, https_proxy or http_proxy/);
+      expect(targets).toContain('pager.invalid:443');
+    });
+  },
+);
 
 describe('a host name with several addresses', () => {
   it('has its calls balanced over all servers that are up', async () => {
