@@ -46,6 +46,8 @@ export interface CommandDeps {
   readonly printError: (line: string) => void;
   /** Prints the text without adding a line break. */
   readonly write: (text: string) => void;
+  /** Makes the time zone of the machine the local one of templates and time intervals. Without it, that is UTC. */
+  readonly useLocalZone?: () => Promise<void>;
   /** Replaces the last line of standard error; '' removes it. Absent unless that is a terminal. */
   readonly showStatus?: ((line: string) => void) | undefined;
   readonly files: Files;

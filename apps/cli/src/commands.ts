@@ -175,6 +175,7 @@ export async function runCommand(args: readonly string[], deps: CommandDeps): Pr
   // `config` is short for `config show`, so `config check` is a mistyped name and not a surplus word.
   if (found.name !== found.path && command.words === undefined && found.unknownWords.length > 0)
     return unknown(found, false, deps);
+  await deps.useLocalZone?.();
   return run(found.name, command, found.rest, deps);
 }
 

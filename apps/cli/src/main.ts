@@ -80,6 +80,7 @@ const printError = (line: string): void => void process.stderr.write(`${line}\n`
 
 runCommand(process.argv.slice(2), {
   wall: () => clock.wall(),
+  useLocalZone: async () => void (await import('./lazy/time-zone.ts')).useSystemZone(),
   wait: (ms) => delay(timers, ms),
   openPorts: async () => (await import('./lazy/cluster-ports.ts')).openOutsider({ clock, timers }),
   client: (url, connection = CONNECTION) =>

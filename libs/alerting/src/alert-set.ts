@@ -9,6 +9,7 @@ import {
   addMs,
   compareInstants,
   goQuote,
+  inLocalZone,
   instantOf,
   isResolvedAt,
   isValidLabelName,
@@ -50,7 +51,7 @@ export interface IntakeOptions {
  * the text of Alertmanager.
  */
 export function intakeAlert(raw: RawAlert, { now, resolveTimeoutMs, mode }: IntakeOptions): Alert {
-  const updatedAt = instantOf(now);
+  const updatedAt = inLocalZone(instantOf(now));
   const givenEnd = given(raw.endsAt);
   const startsAt = given(raw.startsAt) ?? givenEnd ?? updatedAt;
   const endsAt = givenEnd ?? addMs(updatedAt, resolveTimeoutMs);

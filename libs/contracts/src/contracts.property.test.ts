@@ -123,6 +123,8 @@ const notifiedAlert: fc.Arbitrary<NotifiedAlert> = fc.record({
   startsAt: maybeTimestamp,
   endsAt: maybeTimestamp,
   generatorUrl: text,
+  startOffsetMinutes: int32,
+  endOffsetMinutes: int32,
 });
 const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
   notificationId: text,

@@ -16,6 +16,9 @@ export interface NotifiedAlert {
   /** Undefined while the alert is firing. */
   readonly endsAt?: Timestamp | undefined;
   readonly generatorUrl: string;
+  /** Messages show each time in the zone in which its sender wrote it. These are minutes east of UTC. */
+  readonly startOffsetMinutes?: number | undefined;
+  readonly endOffsetMinutes?: number | undefined;
 }
 
 /** The alerts that a notification is about, but does not list. */

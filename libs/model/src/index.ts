@@ -1,4 +1,5 @@
 export * from './instant.ts';
+export * from './local-zone.ts';
 export { civilOf, daysInMonth, isLeapYear, secondsOf, type Civil } from './calendar.ts';
 export * from './go-quote.ts';
 export * from './go-text.ts';

@@ -10,6 +10,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import { daysInMonth } from './calendar.ts';
+import { localZone } from './local-zone.ts';
 
 /** A named list of specifications. It contains an instant if any of them does. */
 export interface NamedTimeInterval {
@@ -112,7 +113,7 @@ const UNKNOWN: LocalTime = { minuteOfDay: 0, weekday: 0, day: 0, month: 0, year:
 
 /** Throws RangeError for an unknown name. All spellings of a name share one zone, which takes 30 KB. */
 function zoneOf(location: string): Zone {
-  const key = location === 'Local' ? location : location.toLowerCase();
+  const key = location.toLowerCase();
   let zone = zones.get(key);
   if (zone === undefined) {
     zone = {
@@ -128,6 +129,7 @@ function zoneOf(location: string): Zone {
 }
 
 function localTime(location: string, nowMs: number): LocalTime {
+  if (location === 'Local') return shifted(nowMs, localZone().at(Math.floor(nowMs / 1000)).offset * 1000);
   const zone = zoneOf(location);
   const minute = Math.floor(nowMs / 60_000);
   if (zone.minute !== minute) {
@@ -151,8 +153,11 @@ function fromOffsetOfDay(zone: Zone, nowMs: number): LocalTime | undefined {
     zone.day = today;
     zone.offsetMs = first === last ? first : undefined;
   }
-  if (zone.offsetMs === undefined) return undefined;
-  const date = new Date(nowMs + zone.offsetMs);
+  return zone.offsetMs === undefined ? undefined : shifted(nowMs, zone.offsetMs);
+}
+
+function shifted(nowMs: number, offsetMs: number): LocalTime {
+  const date = new Date(nowMs + offsetMs);
   return {
     minuteOfDay: date.getUTCHours() * 60 + date.getUTCMinutes(),
     weekday: date.getUTCDay(),
@@ -172,7 +177,7 @@ export function zoneOffsetMs(location: string, nowMs: number): number {
 
 function zoneFormat(location: string): Intl.DateTimeFormat {
   return new Intl.DateTimeFormat('en-US', {
-    ...(location === 'Local' ? {} : { timeZone: location === '' ? 'UTC' : location }),
+    timeZone: location === '' ? 'UTC' : location,
     calendar: 'gregory',
     numberingSystem: 'latn',
     hourCycle: 'h23',

@@ -82,8 +82,8 @@ export function notificationOf(request: NotifyRequest, alerts: readonly ShownAle
   };
 }
 
-const timeOf = (time: Timestamp | undefined): Instant =>
-  time === undefined ? zeroInstant : { seconds: time.seconds, nanos: time.nanos, offsetMinutes: 0 };
+const timeOf = (time: Timestamp | undefined, offsetMinutes = 0): Instant =>
+  time === undefined ? zeroInstant : { seconds: time.seconds, nanos: time.nanos, offsetMinutes };
 
 export function shownAlertOf(alert: NotifiedAlert): ShownAlert {
   const labels = labelSetOf(alert.labels);
@@ -91,8 +91,8 @@ export function shownAlertOf(alert: NotifiedAlert): ShownAlert {
     status: alert.endsAt === undefined ? 'firing' : 'resolved',
     labels,
     annotations: labelSetOf(alert.annotations),
-    startsAt: timeOf(alert.startsAt),
-    endsAt: timeOf(alert.endsAt),
+    startsAt: timeOf(alert.startsAt, alert.startOffsetMinutes),
+    endsAt: timeOf(alert.endsAt, alert.endOffsetMinutes),
     generatorURL: alert.generatorUrl,
     fingerprint: labels.fingerprint,
   };

@@ -2,6 +2,7 @@ export * from './append-file.ts';
 export * from './build.ts';
 export * from './yaml.ts';
 export * from './time.ts';
+export * from './system-zone.ts';
 export * from './chance.ts';
 export * from './log.ts';
 export * from './prometheus-meter.ts';

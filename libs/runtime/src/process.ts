@@ -5,6 +5,7 @@ import { systemRandom } from './chance.ts';
 import { logger as openLogger, type LogFormat } from './log.ts';
 import { prometheusMeter, type PrometheusMeter } from './prometheus-meter.ts';
 import { postponeReloads } from './supervise.ts';
+import { useSystemZone } from './system-zone.ts';
 import { nodeClock, nodeTimers } from './time.ts';
 import { startTracing } from './tracing.ts';
 
@@ -23,7 +24,7 @@ export function runService(name: string, start: () => Promise<void>): void {
   });
 }
 
-/** Creates the seams of Node.js, and logs the version and the warnings about the settings. */
+/** Creates the seams of Node.js, sets the local time zone, and logs the version and the warnings about the settings. */
 export function openProcess(
   name: string,
   { logFormat, logLevel }: { readonly logLevel: LogLevel; readonly logFormat: LogFormat },
@@ -33,7 +34,7 @@ export function openProcess(
   const logger = openLogger({ level: logLevel, format: logFormat });
   const seams = { clock: nodeClock(), timers: nodeTimers(), logger, meter: prometheusMeter() };
   logger.info(`Starting Tocsin ${name}`, { version, revision: build.revision });
-  for (const warning of warnings) logger.warn(warning);
+  for (const warning of [...warnings, ...useSystemZone()]) logger.warn(warning);
   return { ...seams, random: systemRandom(), life: new Lifecycle(seams) };
 }
 

@@ -8,6 +8,7 @@
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 import { AppError, messageOf, type ErrorCode } from '@tocsin/kernel';
 import { startWithYoungGeneration } from './heap.ts';
+import { useSystemZone } from './system-zone.ts';
 
 const MIB = 1024 * 1024;
 const WATCH_EVERY_MS = 20;
@@ -71,6 +72,7 @@ export function runInThread<T>(url: URL, job: unknown, { bytes, name, timeMs }: 
 
 /** Runs in the thread. */
 export async function answerJob<Job>(run: (job: Job) => Promise<unknown>): Promise<void> {
+  useSystemZone();
   const outcome = await run(workerData as Job).then(
     (result): Outcome<unknown> => ({ result }),
     (error: unknown): Outcome<unknown> => {

@@ -1,6 +1,6 @@
 /** Functions for notification templates in Alertmanager 0.34. */
 import { AppError, orUndefined } from '@tocsin/kernel';
-import { trimSpace } from '@tocsin/model';
+import { localZone, trimSpace } from '@tocsin/model';
 import { decodeBase64, decodeUtf8, encodeBase64, encodeUtf8 } from '@tocsin/wire';
 import { duration } from './go-duration.ts';
 import { toJson } from './go-json.ts';
@@ -96,7 +96,7 @@ export const ALERTMANAGER_FUNCTIONS: ReadonlyMap<string, GoFunction> = tableOf<G
     call: ([layout, time]) => (time instanceof GoTime ? time.format(textOf(layout) ?? '') : ''),
   },
   tz: { params: [STRING, TIME], steps: 50, call: ([zone, time]) => timeIn(textOf(zone) ?? '', time) },
-  now: { params: [], call: (_, { now }) => timeOfMs(now) },
+  now: { params: [], call: (_, { now }) => timeOfMs(now, localZone()) },
   since: {
     params: [TIME],
     call: ([time], { now }) =>

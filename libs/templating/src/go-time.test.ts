@@ -1,6 +1,7 @@
 import { AppError } from '@tocsin/kernel';
+import { setLocalZone, UTC } from '@tocsin/model';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { ALERTMANAGER_FUNCTIONS } from './alertmanager-functions.ts';
 import { durationText } from './go-duration.ts';
 import { GoTime, timeOf, TIME, ZERO_TIME } from './go-time.ts';
@@ -145,4 +146,15 @@ test('parsing a time with any layout gives a time or an AppError', () => {
 test('the zero time is the first instant of the year 1', () => {
   expect(render('{{ . }} {{ .IsZero }}', ZERO_TIME)).toBe('0001-01-01 00:00:00 +0000 UTC true');
   expect(ZERO_TIME.type).toBe(TIME);
+});
+
+test.each([
+  ['{{ . }}', '2026-07-01 10:00:00 +0000 UTC'],
+  ['{{ .Local }} {{ .Local.Location }}', '2026-07-01 12:00:00 +0200 CEST Europe/Berlin'],
+  ['{{ . | tz "Local" | date "15:04 MST" }}', '12:00 CEST'],
+  ['{{ now }}', '2026-11-22 13:00:00 +0100 CET'],
+])('with a local time zone, %s gives %s', (text, expected) => {
+  setLocalZone(loadZone('Europe/Berlin'));
+  onTestFinished(() => setLocalZone(UTC));
+  expect(render(text, at('2026-07-01T10:00:00Z'))).toBe(expected);
 });

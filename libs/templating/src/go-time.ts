@@ -1,11 +1,20 @@
 /** Times like Go's time.Time: an instant with nanoseconds, shown in a time zone. */
 import { AppError } from '@tocsin/kernel';
 import { encodeUtf8 } from '@tocsin/wire';
-import { civilOf, secondsOf, type Civil, type Instant } from '@tocsin/model';
+import {
+  civilOf,
+  localZone,
+  secondsOf,
+  UTC,
+  type Civil,
+  type Instant,
+  type Zone,
+  type ZoneState,
+} from '@tocsin/model';
 import { Comparable } from './comparison.ts';
 import { DURATION, SECOND, duration } from './go-duration.ts';
 import { formatTime, MONTHS, WEEKDAYS } from './time-layout.ts';
-import { fixedZone, UTC, type Zone, type ZoneState } from './time-zones.ts';
+import { fixedZone } from './time-zones.ts';
 import {
   BYTES,
   GoInt,
@@ -50,7 +59,7 @@ export class GoTime extends Comparable {
 
   /** The offset of a zone with a name like `Europe/Berlin` has to be looked up. */
   override get steps(): number {
-    return this.zone === UTC || this.zone.name === '' ? 15 : 150;
+    return this.zone === UTC || this.zone === localZone() || this.zone.name === '' ? 15 : 150;
   }
 
   get seconds(): bigint {
@@ -89,14 +98,14 @@ export class GoTime extends Comparable {
 
 export const ZERO_TIME: GoTime = new GoTime(ZERO_SECONDS * SECOND);
 
-export const timeOfMs = (ms: number): GoTime => new GoTime(BigInt(Math.trunc(ms)) * 1_000_000n);
+export const timeOfMs = (ms: number, zone: Zone = UTC): GoTime =>
+  new GoTime(BigInt(Math.trunc(ms)) * 1_000_000n, zone);
 
-/** Converts an instant of the model. `offsetMinutes` only affects how it is shown. */
-export function timeOf(instant: Instant): GoTime {
-  return new GoTime(
-    BigInt(instant.seconds) * SECOND + BigInt(instant.nanos),
-    fixedZone(instant.offsetMinutes * 60),
-  );
+/** Converts an instant of the model. As in Go, a time with the offset of the local zone is in that zone. */
+export function timeOf({ seconds, nanos, offsetMinutes }: Instant): GoTime {
+  const offset = offsetMinutes * 60;
+  const isLocal = offset !== 0 && localZone().at(seconds).offset === offset;
+  return new GoTime(BigInt(seconds) * SECOND + BigInt(nanos), isLocal ? localZone() : fixedZone(offset));
 }
 
 const MONTH: GoType = {
@@ -191,7 +200,8 @@ function addDate(self: GoTime, years: Value, months: Value, days: Value): GoTime
 function goString(self: GoTime): string {
   const { year, month, day, hour, minute, second, nanosecond } = self.civil;
   const { name } = self.zone;
-  const zone = name === 'UTC' ? 'time.UTC' : `time.Location("${name}")`;
+  const other = self.zone === localZone() ? 'time.Local' : `time.Location("${name}")`;
+  const zone = name === 'UTC' ? 'time.UTC' : other;
   return `time.Date(${year}, time.${MONTHS[month - 1] ?? ''}, ${day}, ${hour}, ${minute}, ${second}, ${nanosecond}, ${zone})`;
 }
 
@@ -207,7 +217,7 @@ const table: readonly (readonly [string, Method])[] = [
   ['String', method([], (self) => self.format(STRING_LAYOUT))],
   ['GoString', method([], goString)],
   ['UTC', method([], (self) => self.in(UTC))],
-  ['Local', method([], (self) => self.in(UTC))],
+  ['Local', method([], (self) => self.in(localZone()))],
   ['Unix', unix(SECOND)],
   ['UnixMilli', unix(1_000_000n)],
   ['UnixMicro', unix(1000n)],

@@ -3,6 +3,7 @@
  * `coll`, `data`, `tmpl` and `time`, and links to Grafana.
  */
 import { AppError } from '@tocsin/kernel';
+import { localZone } from '@tocsin/model';
 import { ALERTMANAGER_FUNCTIONS } from './alertmanager-functions.ts';
 import { sprint } from './go-fmt.ts';
 import { escapeJson, indentJson, toJson } from './go-json.ts';
@@ -123,7 +124,7 @@ export const GRAFANA_NOTIFICATION_FUNCTIONS: ReadonlyMap<string, GoFunction> = t
       call: ([text, dot], { render }) => render({ text: textOf(text) ?? '' }, dot),
     },
   }),
-  time: namespaceOf('time', { Now: { params: [], call: (_, { now }) => timeOfMs(now) } }),
+  time: namespaceOf('time', { Now: { params: [], call: (_, { now }) => timeOfMs(now, localZone()) } }),
   // Grafana Cloud has several tenants. Here there is always one.
   tenantID: { params: [], call: () => '1' },
   grafanaExploreURL: {

@@ -4,7 +4,7 @@
  * templates do not see.
  */
 import { orUndefined, parseJson } from '@tocsin/kernel';
-import { msOf, zeroInstant } from '@tocsin/model';
+import { inLocalZone, msOf, zeroInstant } from '@tocsin/model';
 import {
   alertList,
   alertsType,
@@ -105,6 +105,9 @@ function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: numb
     ...alert,
     labels: shown(alert.labels),
     annotations: shown(alert.annotations),
+    // Grafana evaluates its rules in local time.
+    startsAt: inLocalZone(alert.startsAt),
+    endsAt: inLocalZone(alert.endsAt),
     generatorURL:
       orgId === '' ? alert.generatorURL : linkOr(alert.generatorURL, alert.generatorURL, '', organisation),
     silenceURL: link(externalURL, '/alerting/silence/new', [

@@ -5,7 +5,7 @@ export { nodeText } from './ast.ts';
 export { watchTemplateWork } from './limits.ts';
 export * from './template-budget.ts';
 export * from './values.ts';
-export { timeOf } from './go-time.ts';
+export { timeOf, timeOfMs } from './go-time.ts';
 export { duration } from './go-duration.ts';
 export { ALERTMANAGER_FUNCTIONS } from './alertmanager-functions.ts';
 export {

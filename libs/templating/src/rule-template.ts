@@ -4,6 +4,7 @@
  * error is reported when the rule is loaded.
  */
 import { AppError } from '@tocsin/kernel';
+import { localZone } from '@tocsin/model';
 import { duration } from './go-duration.ts';
 import { timeOfMs } from './go-time.ts';
 import type { TemplateLimits } from './limits.ts';
@@ -175,7 +176,7 @@ function dataValue(data: RuleTemplateData, rule: RuleFacts | undefined): GoStruc
 const vmalertValues = (rule: RuleFacts): readonly (readonly [(typeof VMALERT_FIELDS)[number], Value])[] => [
   ['Expr', rule.expr],
   ['For', duration(BigInt(rule.forMs) * 1_000_000n)],
-  ['ActiveAt', timeOfMs(rule.activeAt)],
+  ['ActiveAt', timeOfMs(rule.activeAt, localZone())],
   ['AlertID', new GoInt(UINT64, BigInt(`0x${rule.alertId}`))],
   ['GroupID', new GoInt(UINT64, BigInt(`0x${rule.groupId}`))],
   ['Type', 'prometheus'],

@@ -4,22 +4,7 @@
  * database itself.
  */
 import { AppError } from '@tocsin/kernel';
-
-export interface Zone {
-  /** The name that `Location` prints. Empty if there is only an offset. */
-  readonly name: string;
-  /** `seconds` since the Unix epoch. */
-  at(seconds: number): ZoneState;
-}
-
-export interface ZoneState {
-  readonly abbreviation: string;
-  /** Seconds east of UTC. */
-  readonly offset: number;
-}
-
-const UTC_STATE: ZoneState = { abbreviation: 'UTC', offset: 0 };
-export const UTC: Zone = { name: 'UTC', at: () => UTC_STATE };
+import { localZone, UTC, type Zone } from '@tocsin/model';
 
 /** A zone without a name, as in RFC 3339 texts. UTC if the offset is 0. */
 export function fixedZone(offset: number): Zone {
@@ -37,9 +22,10 @@ export function namedOffset(abbreviation: string, offset: number): Zone {
 const MAX_CACHED_ZONES = 700;
 const cache = new Map<string, Zone>();
 
-/** Returns a zone of the IANA database. Throws `AppError` (invalid) for an unknown name. */
+/** Returns a zone of the IANA database, or `Local`. Throws `AppError` (invalid) for an unknown name. */
 export function loadZone(name: string): Zone {
-  if (name === '' || name === 'UTC' || name === 'Local') return UTC;
+  if (name === '' || name === 'UTC') return UTC;
+  if (name === 'Local') return localZone();
   const cached = cache.get(name);
   if (cached !== undefined) return cached;
   if (!/^[A-Za-z][A-Za-z0-9_+\-/]{0,63}$/.test(name)) throw AppError.invalid(`unknown time zone ${name}`);

@@ -91,7 +91,7 @@ const own = {
       thread_by_date: {
         type: 'word',
         words: ['none', 'daily'],
-        doc: '`daily`: a new thread each day (UTC).',
+        doc: '`daily`: a new thread each day, in the time zone of `TZ`.',
       },
     },
     doc: 'Lets mail programs show the mails of one alert group together.',

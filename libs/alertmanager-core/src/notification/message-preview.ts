@@ -36,7 +36,15 @@ export async function previewMessage(
     groupKey: groupKey(route, labels),
     groupLabels: labelsOf(labels),
     routeLabels: labelsOf(routeLabels.of({ route, labels }, flushSnapshot([alert], at), at)),
-    alerts: [{ labels: labelsOf(alert.labels), annotations: labelsOf(annotations), startsAt, generatorUrl }],
+    alerts: [
+      {
+        labels: labelsOf(alert.labels),
+        annotations: labelsOf(annotations),
+        startsAt,
+        generatorUrl,
+        startOffsetMinutes: startsAt.offsetMinutes,
+      },
+    ],
     reason: 'first notification',
     externalUrl,
     attempt: 1,

@@ -51,6 +51,8 @@ const CUT_LABELS = 40;
 /** The encoding adds at most this much to a label, and to an alert with its times. */
 const LABEL_BYTES = 15;
 const ALERT_BYTES = 50;
+/** The same for the two offsets of times that are not in UTC. */
+const OFFSETS_BYTES = 22;
 
 type Content = Pick<NotifyRequest, 'alerts' | 'omitted' | 'truncatedAlerts'>;
 type Entry = Pick<NflogEntry, 'firing'> | undefined;
@@ -177,14 +179,20 @@ function notifiedAlertOf({ alert, isResolved }: FlushAlert): NotifiedAlert {
   const { startsAt, endsAt, generatorUrl } = alert;
   const labels = labelsOf(alert.labels);
   const annotations = labelsOf(alert.annotations);
+  const startOffsetMinutes = startsAt.offsetMinutes;
+  const endOffsetMinutes = endsAt.offsetMinutes;
   return isResolved
-    ? { labels, annotations, startsAt, endsAt, generatorUrl }
-    : { labels, annotations, startsAt, generatorUrl };
+    ? { labels, annotations, startsAt, endsAt, generatorUrl, startOffsetMinutes, endOffsetMinutes }
+    : { labels, annotations, startsAt, generatorUrl, startOffsetMinutes };
 }
 
 /** Never returns less than the size of the encoded alert. */
-export const bytesOfAlert = ({ labels, annotations, generatorUrl }: NotifiedAlert): number =>
-  ALERT_BYTES + bytesOfLabels(labels) + bytesOfLabels(annotations) + utf8Length(generatorUrl);
+export const bytesOfAlert = (alert: NotifiedAlert): number =>
+  ALERT_BYTES +
+  (alert.startOffsetMinutes || alert.endOffsetMinutes ? OFFSETS_BYTES : 0) +
+  bytesOfLabels(alert.labels) +
+  bytesOfLabels(alert.annotations) +
+  utf8Length(alert.generatorUrl);
 
 function bytesOfLabels(labels: readonly Label[]): number {
   let bytes = 0;

@@ -379,6 +379,14 @@ export const tocsinDescriptor: object = {
                     "generatorUrl": {
                       "type": "string",
                       "id": 5
+                    },
+                    "startOffsetMinutes": {
+                      "type": "int32",
+                      "id": 6
+                    },
+                    "endOffsetMinutes": {
+                      "type": "int32",
+                      "id": 7
                     }
                   }
                 },

@@ -476,6 +476,8 @@ function writeReceiversAlert(writer: ProtoWriter, message: any): void {
   if (message.startsAt !== undefined) { const start = writer.open(3); writeTimestamp(writer, message.startsAt); writer.close(start); }
   if (message.endsAt !== undefined) { const start = writer.open(4); writeTimestamp(writer, message.endsAt); writer.close(start); }
   if (message.generatorUrl) writer.text(5, message.generatorUrl);
+  if (message.startOffsetMinutes) writer.int(6, message.startOffsetMinutes);
+  if (message.endOffsetMinutes) writer.int(7, message.endOffsetMinutes);
 }
 function readReceiversAlert(reader: ProtoReader): any {
   const message = {
@@ -484,6 +486,8 @@ function readReceiversAlert(reader: ProtoReader): any {
     startsAt: undefined,
     endsAt: undefined,
     generatorUrl: '',
+    startOffsetMinutes: 0,
+    endOffsetMinutes: 0,
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -501,6 +505,12 @@ function readReceiversAlert(reader: ProtoReader): any {
         break;
       case 5:
         message.generatorUrl = reader.text();
+        break;
+      case 6:
+        message.startOffsetMinutes = reader.int();
+        break;
+      case 7:
+        message.endOffsetMinutes = reader.int();
         break;
       default:
         reader.skip();

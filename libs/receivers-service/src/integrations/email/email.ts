@@ -4,6 +4,7 @@
  * Sends one mail to all recipients (docs/spec/integrations.md 4).
  */
 import { email as schema } from '@tocsin/alerting';
+import { formatMillis, inLocalZone, instantOf } from '@tocsin/model';
 import { defineIntegration, type IntegrationDefinition, type SendJobFor } from '../../define-integration.ts';
 import { deliverMails } from '../../mail/deliver-mail.ts';
 import type { MailPart } from '../../mail/mail-message.ts';
@@ -32,7 +33,7 @@ function threadOf({
   context,
 }: SendJobFor<typeof schema>): readonly (readonly [name: string, value: string])[] {
   if (threading?.enabled !== true) return [];
-  const today = new Date(context.clock.wall()).toISOString().slice(0, 10);
+  const today = formatMillis(inLocalZone(instantOf(context.clock.wall()))).slice(0, 10);
   const day = threading.thread_by_date === 'daily' ? today : '';
   const root = `<alert-${dedupKey().slice(0, 16)}-${day}@alertmanager>`;
   return [

@@ -1,4 +1,6 @@
 import { grafana } from '@tocsin/alerting';
+import { localZone } from '@tocsin/model';
+import { timeOfMs } from '@tocsin/templating';
 import { defineIntegration, type IntegrationDefinition } from '../../../define-integration.ts';
 import { deliveryOf } from '../../../delivery.ts';
 import type { GoJson } from '../../../go-json.ts';
@@ -57,9 +59,5 @@ const button = (text: string, url: string) => ({
   buttons: [{ textButton: { text, onClick: { openLink: { url } } } }],
 });
 
-/** Formats a time like `22 Nov 26 00:47 UTC`. */
-function rfc822(ms: number): string {
-  const [, day, month, year, time] =
-    /^\w+, (\d\d) (\w+) \d\d(\d\d) (\d\d:\d\d)/.exec(new Date(ms).toUTCString()) ?? [];
-  return `${day} ${month} ${year} ${time} UTC`;
-}
+/** Formats a local time like `22 Nov 26 00:47 CET`. */
+const rfc822 = (ms: number): string => timeOfMs(ms, localZone()).format('02 Jan 06 15:04 MST');

@@ -1,0 +1,1 @@
+export { useSystemZone } from '@tocsin/runtime';
