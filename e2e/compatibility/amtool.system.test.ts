@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { postAlerts, firing, untilSilence } from '../support/alerts.ts';
 import { peerTimeout, planCluster, startReplica, untilReady, type Replica } from '../support/cluster.ts';
-import { has, programs, stageOfTest, until, type Stage } from '../support/processes.ts';
+import { foreignStage } from '../support/foreign.ts';
+import { has, programs, until, type Stage } from '../support/processes.ts';
 
 interface Tool {
   /** Its output; throws when it fails. */
@@ -33,7 +34,7 @@ receivers:
 
 describe.skipIf(!has('amtool'))('amtool 0.25 with a cluster of ours', () => {
   it('manages alerts and silences on all replicas, shows cluster and configuration, and tests routes', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const amtool = toolOf(stage);
     const plans = await planCluster(['tocsin', 'tocsin', 'tocsin'], [peerTimeout]);
     const config = stage.file('alertmanager.yml', CONFIG);

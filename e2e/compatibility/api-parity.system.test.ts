@@ -4,7 +4,8 @@
  * changed between the two is named one by one.
  */
 import { describe, expect, it } from 'vitest';
-import { HOST, freePort, has, programs, stageOfTest, type Stage } from '../support/processes.ts';
+import { foreignStage } from '../support/foreign.ts';
+import { HOST, freePort, has, programs, type Stage } from '../support/processes.ts';
 import { exchange, type RawAnswer, type RawRequest } from '../support/raw-http.ts';
 
 /** How our answer differs, and why. The other one must differ from it indeed. */
@@ -431,7 +432,7 @@ async function startBoth(stage: Stage): Promise<{ readonly ours: string; readonl
 describe.skipIf(!has('alertmanager'))('API v2 beside the real Alertmanager', () => {
   for (const [name, cases] of Object.entries(sets)) {
     it(`answers ${cases.length} requests like Alertmanager, except for the listed differences: ${name}`, async (context) => {
-      const { ours, theirs } = await startBoth(stageOfTest(context));
+      const { ours, theirs } = await startBoth(await foreignStage(context));
       for (const each of cases) {
         const what = `${each.method} ${each.target} ${each.body ?? ''} ${JSON.stringify(each.headers ?? {})}`;
         const answer = await exchange(ours, each);

@@ -5,7 +5,15 @@
 import { expect, it } from 'vitest';
 import { startCapture, type Capture, type Captured } from '../support/capture.ts';
 import { planCluster, startReplica, type Replica } from '../support/cluster.ts';
-import { has, pace, stageOfTest } from '../support/processes.ts';
+import { foreignStage, withoutLoopback } from '../support/foreign.ts';
+import { has, pace } from '../support/processes.ts';
+
+/** This hour and the next in Shanghai. They never contain the time in UTC. */
+const localHours = [8, 9].map((ahead) => {
+  const hour = (new Date().getUTCHours() + ahead) % 24;
+  const [start, end] = [hour, hour + 1].map((each) => `${String(each).padStart(2, '0')}:00`);
+  return { start_time: start, end_time: end };
+});
 
 // Ticks come at 1, 3, 5 … seconds; whatever is posted comes between two of them.
 const configuration = (url: string): string => `
@@ -35,6 +43,9 @@ route:
   - matchers: [team="night"]
     receiver: never
     mute_time_intervals: [always]
+  - matchers: [team="local"]
+    mute_time_intervals: [hours-in-utc]
+    active_time_intervals: [local-hours]
   - matchers: [team="quiet"]
     receiver: unresolved
 inhibit_rules:
@@ -45,6 +56,10 @@ time_intervals:
 - name: always
   time_intervals:
   - times: [{start_time: '00:00', end_time: '24:00'}]
+- name: local-hours
+  time_intervals: [{times: ${JSON.stringify(localHours)}, location: Local}]
+- name: hours-in-utc
+  time_intervals: [{times: ${JSON.stringify(localHours)}}]
 receivers:
 ${['default', 'team-a', 'audit', 'team-b', 'pager', 'never', 'unresolved']
   .map(
@@ -70,6 +85,7 @@ const twice = { alertname: 'Queue', team: 'b', env: 'prod', severity: 'info' };
 const paged = { alertname: 'Queue', team: 'b', env: 'prod', severity: 'page' };
 const auditOnly = { alertname: 'Queue', team: 'c' };
 const muted = { alertname: 'Night', team: 'night' };
+const local = { alertname: 'Local', team: 'local' };
 const quiet = { alertname: 'Quiet', team: 'quiet' };
 const silenced = { alertname: 'Silenced', team: 'zz' };
 const everything = [
@@ -81,6 +97,7 @@ const everything = [
   paged,
   auditOnly,
   muted,
+  local,
   quiet,
   silenced,
 ];
@@ -127,12 +144,13 @@ function notified(bodies: readonly Captured[]): Record<string, readonly unknown[
       groupLabels,
       commonLabels,
       commonAnnotations,
-      alerts: alerts.map(({ status: state, labels, annotations, fingerprint, generatorURL }) => ({
+      alerts: alerts.map(({ status: state, labels, annotations, fingerprint, generatorURL, startsAt }) => ({
         status: state,
         labels,
         annotations,
         fingerprint,
         generatorURL,
+        zone: /(?:Z|[-+][\d:]+)$/.exec(startsAt)?.[0],
       })),
     });
   }
@@ -141,12 +159,12 @@ function notified(bodies: readonly Captured[]): Record<string, readonly unknown[
 
 it.concurrent('sends the same notifications in the same order as the real Alertmanager', async (context) => {
   if (!has('alertmanager')) return context.skip();
-  const stage = stageOfTest(context);
+  const stage = await foreignStage(context);
   const captures: Record<string, Capture> = {};
   await Promise.all(
     (await planCluster(['real', 'tocsin'])).map(async (plan) => {
       const capture = (captures[plan.kind] = await startCapture(stage));
-      const config = stage.file(`${plan.kind}.yml`, configuration(capture.url));
+      const config = stage.file(`${plan.kind}.yml`, configuration(withoutLoopback(capture.url)));
       const alone = { ...plan, gossip: 0 };
       const replica = await startReplica(stage, alone, [alone], config);
       await history(replica);
@@ -155,5 +173,6 @@ it.concurrent('sends the same notifications in the same order as the real Alertm
   const real = notified(captures['real']?.bodies ?? []);
   const ours = notified(captures['tocsin']?.bodies ?? []);
   expect(Object.keys(real).length).toBeGreaterThan(6);
+  expect(Object.keys(real).join()).toContain('alertname="Local"');
   expect(ours).toEqual(real);
 });

@@ -28,12 +28,13 @@ import {
 } from '../support/cluster.ts';
 import { untilAllDecided } from '../support/decisions.ts';
 import { metricOf } from '../support/metrics.ts';
-import { freePort, has, HOST, stageOfTest, until } from '../support/processes.ts';
+import { foreignStage } from '../support/foreign.ts';
+import { freePort, has, HOST, until } from '../support/processes.ts';
 import { startSink } from '../support/sink.ts';
 
 describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in one cluster', () => {
   it('share silences and notify once, even if one of them is killed', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const sink = await startSink(stage);
     // The name that the real one gives itself begins with 01, so one Tocsin replica comes before it and one after it.
     const kinds = await planCluster(
@@ -97,7 +98,7 @@ describe.skipIf(!has('alertmanager'))('two of ours and one real Alertmanager in 
 
 describe.skipIf(!has('alertmanager'))('one Tocsin replica and one real Alertmanager in one cluster', () => {
   it('lets the real one notify an alert again that ended during a silence', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const sink = await startSink(stage);
     const plans = await planCluster(['tocsin', 'real'], [peerTimeout]);
     const config = stage.file('alertmanager.yml', webhookConfig(sink.url));
@@ -124,7 +125,7 @@ describe.skipIf(!has('alertmanager'))('one Tocsin replica and one real Alertmana
   });
 
   it('lets the real one read an unconfirmed entry, from gossip and from our file', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     let posts = 0;
     const server = createServer(({ method }, response) => {
       if (method === 'POST') posts++;

@@ -9,8 +9,9 @@ import {
 import { replicaAt, startCluster, untilReady } from '../support/cluster.ts';
 import { hasPostgres, startDatabase } from '../support/database.ts';
 import { untilAllDecided } from '../support/decisions.ts';
+import { foreignStage, withoutLoopback } from '../support/foreign.ts';
 import { startGauge } from '../support/gauge.ts';
-import { has, stageOfTest, until } from '../support/processes.ts';
+import { has, until } from '../support/processes.ts';
 import { startPrometheus } from '../support/prometheus.ts';
 import { planScheduler, startReceivers, startScheduler, type SchedulerProcess } from '../support/services.ts';
 import { startSink } from '../support/sink.ts';
@@ -19,12 +20,12 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
   it.concurrent(
     'two alertmanagers notify once when an alert of Prometheus fires, and once when it is resolved',
     async (context) => {
-      const stage = stageOfTest(context);
+      const stage = await foreignStage(context);
       const [sink, gauge] = await Promise.all([startSink(stage), startGauge(stage)]);
       const replicas = await startCluster(stage, 2, sink.url);
       await startPrometheus(stage, {
         scrape: [gauge.address],
-        alertmanagers: replicas.map(({ url }) => url.slice('http://'.length)),
+        alertmanagers: replicas.map(({ url }) => new URL(url).host),
         rules: `groups:
 - name: switch
   rules:
@@ -61,7 +62,7 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
   );
 
   it.concurrent('rules can read the alerts of a scheduler, as with Prometheus itself', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     // InfoInhibitor is a rule of kube-prometheus.
     const text = `groups:
 - name: a
@@ -69,7 +70,7 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
   rules:
   - alert: DiskInfo
     expr: label_replace(vector(1), "namespace", "shop", "", "")
-    labels: {severity: info, empty: '{{ "" }}', value: 'is {{ $value }}'}
+    labels: {severity: info, empty: '{{ "" }}', at: '{{ toTime 0 }} or {{ (toTime 0).Local }}', value: 'is {{ $value }}'}
   - alert: Soon
     expr: vector(2)
     for: 1h
@@ -106,7 +107,7 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
   it.skipIf(!hasPostgres()).concurrent(
     'schedulers evaluate rules with it, notify once, and continue after they were killed',
     async (context) => {
-      const stage = stageOfTest(context);
+      const stage = await foreignStage(context);
       const [sink, gauge, database, receivers] = await Promise.all([
         startSink(stage),
         startGauge(stage),
@@ -115,7 +116,7 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
       ]);
       const [replicas, prometheus] = await Promise.all([
         startCluster(stage, 2, sink.url, [
-          `--receivers.address=${receivers.address}`,
+          `--receivers.address=${withoutLoopback(receivers.address)}`,
           `--database.url=${database.url}`,
         ]),
         startPrometheus(stage, { scrape: [gauge.address] }),
@@ -144,7 +145,7 @@ describe.skipIf(!has('prometheus'))('with the real Prometheus', () => {
       const options = {
         dataSources,
         rules: [rules],
-        alertmanagers: replicas.map(({ grpc }) => grpc),
+        alertmanagers: replicas.map(({ grpc }) => withoutLoopback(grpc)),
         databaseUrl: database.url,
         // Alerts must stay valid while no scheduler runs, even on a slow machine.
         resendDelay: '15s',

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { planCluster, startReplica, untilReady, type Replica } from '../support/cluster.ts';
+import { foreignStage } from '../support/foreign.ts';
 import { has, programs, stageOfTest, until, type CommandResult, type Stage } from '../support/processes.ts';
 
 const CONFIG = `route:
@@ -144,7 +145,7 @@ describe.skipIf(!has('amtool') || !has('alertmanager')).each(['tocsin', 'real'] 
   'tocsin and amtool 0.25 before a %s alertmanager',
   (kind) => {
     it('print the same output and return the same exit code for the same arguments', async (context) => {
-      const stage = stageOfTest(context);
+      const stage = await foreignStage(context);
       const replica = await started(stage, kind);
       // Spoken to another version, amtool warns each time.
       const at = ['--no-version-check', `--alertmanager.url=${replica.url}`];
@@ -221,7 +222,7 @@ const blocksOf = (out: string): ReadonlyMap<string, string> =>
 
 describe.skipIf(!has('amtool'))('tocsin and amtool 0.25 without a server', () => {
   it('accept and refuse the same configurations, if version 0.25 supports their settings', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const paths = readdirSync(folder)
       .filter((name) => name.endsWith('.yml'))
       .map((name) => `${folder}/${name}`);
@@ -257,7 +258,7 @@ describe.skipIf(!has('amtool'))('tocsin and amtool 0.25 without a server', () =>
   });
 
   it('check standard input, test routes of a local file, and render a template with the same results', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const config = stage.file('local.yml', `${CONFIG}templates: ['*.tmpl']\n`);
     const glob = `--template.glob=${stage.dir}/*.tmpl`;
     stage.file('a.tmpl', '{{ define "a" }}{{ .Status | toUpper }} {{ len .Alerts }}{{ end }}');

@@ -184,6 +184,9 @@ export const fixedCases: readonly RequestCase[] = [
     one(integration, `${integration}-long`, settings(LONG)),
   ]),
   one('pagerduty', 'pagerduty-v1', { service_key: 'sk', ...throughProxy }),
+  one('slack', 'slack-times', {
+    text: '{{ range .Alerts }}{{ .StartsAt }}, {{ .StartsAt.Local }}, {{ .EndsAt }}, {{ .EndsAt.Local }}, {{ .StartsAt.Local.Location }}\n{{ end }}',
+  }),
   one('webhook', 'webhook-some', { max_alerts: 1 }),
   one(
     'webhook',

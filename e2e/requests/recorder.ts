@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import { SMTPServer, type SMTPServerSession } from 'smtp-server';
 import { makeCertificate } from '../support/certificates.ts';
+import { withoutLoopback } from '../support/foreign.ts';
 import { HOST, type Stage } from '../support/processes.ts';
 import type { RequestCase } from './request-case.ts';
 
@@ -150,7 +151,7 @@ export async function startRecorder(
     server.close();
     await new Promise<void>((closed) => smtp.close(closed));
   });
-  const web = `${HOST}:${(server.address() as AddressInfo).port}`;
+  const web = withoutLoopback(`${HOST}:${(server.address() as AddressInfo).port}`);
   const mail = `${HOST}:${(smtp.server.address() as AddressInfo).port}`;
   const folder = join(stage.dir, `${name}-files`);
   const here = (text: string, id: string): string =>

@@ -5,6 +5,8 @@ export interface CaseAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly generatorURL?: string;
+  /** Its times are written with an offset that is neither that of UTC nor the local one. */
+  readonly isInOtherZone?: boolean;
   /** Before the others of its group. */
   readonly isResolvedFirst?: boolean;
 }

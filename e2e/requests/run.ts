@@ -37,6 +37,7 @@ const usualAlerts: readonly CaseAlert[] = [
     labels: { alertname: 'High', instance: 'web-2', severity: 'critical' },
     annotations: { summary: 'p99 > 2s & rising' },
     generatorURL: 'http://p.test/graph?g0.expr=up == 0',
+    isInOtherZone: true,
   },
   { labels: { alertname: 'High', instance: 'web-3', severity: 'warning' }, isResolvedFirst: true },
 ];
@@ -50,13 +51,13 @@ export async function sendBoth(
   const options = { global: {}, waitMs: 1_000, lateMs: 60_000, ...given };
   const start = async (kind: 'theirs' | 'ours'): Promise<readonly [Recorder, string]> => {
     const recorder = await startRecorder(stage, kind, cases);
-    const url = `http://${HOST}:${await freePort()}`;
+    const address = `${HOST}:${await freePort()}`;
+    const url = `http://${address}/x`;
     const args = [
       `--config.file=${stage.file(`${kind}.yml`, configurationFor(recorder, cases, options))}`,
       `--storage.path=${stage.dir}/${kind}-data`,
-      `--web.listen-address=${url.slice('http://'.length)}`,
+      `--web.listen-address=${address}`,
       '--web.external-url=http://am.test/x',
-      '--web.route-prefix=/',
       '--cluster.listen-address=',
     ];
     if (kind === 'ours') await stage.app(kind, 'alertmanager', args);
@@ -103,20 +104,21 @@ const steps = ['all fire', 'some end', 'all end'] as const;
 
 function bodyOf(cases: readonly RequestCase[], step: Step): string {
   const now = Date.now();
-  const at = (ms: number): string => new Date(ms).toISOString();
+  const at = (ms: number, isInOtherZone = false): string =>
+    isInOtherZone ? at(ms - 3 * AN_HOUR_MS).replace('Z', '-03:00') : new Date(ms).toISOString();
   // One that is older than the wait would be notified before the others have come.
   const [startsAt, endsAt] =
-    step === 'all fire' ? [at(now + A_MINUTE_MS), at(now + AN_HOUR_MS)] : [at(now - AN_HOUR_MS), at(now)];
+    step === 'all fire' ? [now + A_MINUTE_MS, now + AN_HOUR_MS] : [now - AN_HOUR_MS, now];
   return JSON.stringify(
     cases.flatMap(({ id, alerts = usualAlerts }) =>
       alerts
         .filter(({ isResolvedFirst }) => step !== 'some end' || isResolvedFirst === true)
-        .map(({ labels, annotations = {}, generatorURL = '' }) => ({
+        .map(({ labels, annotations = {}, generatorURL = '', isInOtherZone }) => ({
           annotations,
           generatorURL,
           labels: { ...labels, case: id },
-          startsAt,
-          endsAt,
+          startsAt: at(startsAt, isInOtherZone),
+          endsAt: at(endsAt, isInOtherZone),
         })),
     ),
   );

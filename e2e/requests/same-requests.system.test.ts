@@ -5,11 +5,12 @@ import { differences } from './compare.ts';
 import { configurationOf, raw } from './request-case.ts';
 import { sendBoth } from './run.ts';
 import { judgeBoth } from './verdicts.ts';
+import { foreignStage } from '../support/foreign.ts';
 import { has, stageOfTest } from '../support/processes.ts';
 
 describe.runIf(has('alertmanager') && has('amtool'))('beside the real Alertmanager', () => {
   it('every integration sends the same requests and e-mails, and retries in the same cases', async (context) => {
-    const pairs = await sendBoth(stageOfTest(context), fixedCases, { global: fixedGlobal });
+    const pairs = await sendBoth(await foreignStage(context), fixedCases, { global: fixedGlobal });
     expect(pairs.flatMap((pair) => differences(pair).map((line) => `${pair.case.id} ${line}`))).toEqual([]);
     // Nothing is easily the same as nothing.
     expect(pairs.filter(({ theirs }) => theirs.length === 0).map((pair) => pair.case.id)).toEqual([]);

@@ -8,6 +8,7 @@ interface CapturedAlert {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly fingerprint: string;
+  readonly startsAt: string;
   readonly generatorURL: string;
 }
 

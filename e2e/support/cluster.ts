@@ -55,13 +55,14 @@ export async function startReplica(
   more: readonly string[] = [],
   env: NodeJS.ProcessEnv = {},
 ): Promise<Replica> {
-  const url = `http://${HOST}:${plan.web}`;
+  const url = `http://${HOST}:${plan.web}${stage.routePrefix}`;
   const shared = [
     `--config.file=${configFile}`,
     `--storage.path=${stage.dir}/${plan.name}`,
     `--web.listen-address=${HOST}:${plan.web}`,
     `--cluster.listen-address=${plan.gossip === 0 ? '' : `${HOST}:${plan.gossip}`}`,
     ...all.filter((peer) => peer.name !== plan.name).map((peer) => `--cluster.peer=${HOST}:${peer.gossip}`),
+    ...(stage.routePrefix === '' ? [] : [`--web.route-prefix=${stage.routePrefix}`]),
     ...plan.args,
   ];
   const process =

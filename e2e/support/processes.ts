@@ -115,6 +115,10 @@ export class Stage {
   readonly dir: string = mkdtempSync(join(tmpdir(), 'tocsin-e2e-'));
   /** Folders of bundles by name of the process, for processes that run another release. */
   readonly releases: Map<string, string> = new Map();
+  /** Variables for all processes. */
+  readonly env: NodeJS.ProcessEnv = {};
+  /** The `--web.route-prefix` of the alertmanagers that `startReplica` starts: '' or like `/path`. */
+  routePrefix = '';
   readonly #running = new Set<Running>();
   readonly #all: Running[] = [];
   readonly #endings: (() => Promise<void> | void)[] = [];
@@ -155,7 +159,7 @@ export class Stage {
   ): Promise<Running> {
     const child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe', ...(descriptor === undefined ? [] : [descriptor])],
-      env: { ...process.env, ...env },
+      env: { ...process.env, ...this.env, ...env },
     });
     const running = this.#watch(name, child);
     let isOver = false;
@@ -177,7 +181,10 @@ export class Stage {
 
   /** Runs a program and waits until it ends. */
   async call(command: string, args: readonly string[]): Promise<CommandResult> {
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env } });
+    const child = spawn(command, args, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...this.env },
+    });
     let out = '';
     child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
     const running = this.#watch(`${command} ${args.join(' ')}`, child);

@@ -43,6 +43,7 @@ ${jobs.join('\n')}
 alerting:
   alertmanagers:
   - static_configs: [{targets: ${quoted(options.alertmanagers ?? [])}}]
+    path_prefix: '${stage.routePrefix}'
 `,
   );
   const process = await stage.run(
