@@ -1,7 +1,7 @@
 /** Checks that involve several settings, and the features of `--enable-feature`. */
 import { tenantNameError } from '@tocsin/kernel';
 import { parseReceiversName, type MetricFeature } from '@tocsin/alertmanager-core';
-import type { SettingSource, SettingValues } from '@tocsin/settings';
+import type { SettingValues } from '@tocsin/settings';
 import { cellErrors } from './cell.ts';
 import { busErrors } from './bus.ts';
 import type { settings } from './settings.ts';
@@ -69,14 +69,9 @@ export const matcherModeOf = (values: Values): 'fallback' | 'classic' | 'utf8' =
       ? 'utf8'
       : 'fallback';
 
-/**
- * Normalised route prefix: '' or `/path` without a slash at the end. If the external URL is the `root_url` of
- * Grafana, its path is ignored, because Grafana expects that a proxy removes it.
- */
-export function routePrefixOf(values: Values, urlSource?: SettingSource): string {
-  const isGrafanaUrl = /root_url/i.test(urlSource?.name ?? '');
-  const byDefault = isGrafanaUrl ? '' : pathOf(values.webExternalUrl);
-  const given = values.webRoutePrefix === '' ? byDefault : values.webRoutePrefix;
+/** Normalised route prefix: '' or `/path` without a slash at the end. */
+export function routePrefixOf(values: Values): string {
+  const given = values.webRoutePrefix === '' ? pathOf(values.webExternalUrl) : values.webRoutePrefix;
   const trimmed = given.replace(/^\/+|\/+$/g, '');
   return trimmed === '' ? '' : `/${trimmed}`;
 }

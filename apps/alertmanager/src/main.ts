@@ -108,7 +108,7 @@ const program = {
 async function main(): Promise<void> {
   guardPeerCertificates();
   const memory = fitIntoMemory();
-  const { readAgain, sources, values, warnings } = loadSettings(settings, program, checkSettings);
+  const { readAgain, values, warnings } = loadSettings(settings, program, checkSettings);
   const allWarnings = [...warnings, ...featureWarnings(values), ...memoryWarnings(memory)];
   const { life, ...seams } = openProcess('alertmanager', values, allWarnings, versionInfo.version);
   const { clock, logger, meter, random, timers } = seams;
@@ -128,7 +128,7 @@ async function main(): Promise<void> {
   });
   life.onStop('send the last spans', 4_000, () => tracing.shutdown());
 
-  const front = await openFront(values, routePrefixOf(values, sources.webExternalUrl), logger);
+  const front = await openFront(values, routePrefixOf(values), logger);
   life.onStop('stop checking passwords', 1_000, () => front.security?.stop() ?? Promise.resolve());
   const database =
     values.databaseUrl === ''
@@ -229,6 +229,7 @@ async function main(): Promise<void> {
         ticketLinks: ticketLinks(values),
         isLoggingSilences: values.logSilences,
         externalUrl: externalUrlOf(values),
+        grafanaUrl: values.webGrafanaUrl.replace(/\/+$/, ''),
         isNotifyingOnce: values.notifyOnce,
         isStoringMessages: values.ledgerMessages === 'all',
         alertsPerAlertname: values.alertsPerAlertname,

@@ -94,9 +94,9 @@ describe('the command line', () => {
     expect(routePrefixOf(valuesOf('--web.external-url=http://h/am/', '--web.route-prefix=/'))).toBe('');
     expect(routePrefixOf(valuesOf('--web.route-prefix=x/y/'))).toBe('/x/y');
     const ini = parseIni('[server]\ndomain = ${HOST}\nroot_url = https://%(domain)s/grafana/', 'grafana.ini');
-    const { sources, values } = resolveSettings(settings, { args: [], env: { HOST: 'g.example' }, ini });
-    expect(values.webExternalUrl).toBe('https://g.example/grafana/');
-    expect(routePrefixOf(values, sources.webExternalUrl)).toBe('');
+    const { values } = resolveSettings(settings, { args: [], env: { HOST: 'g.example' }, ini });
+    expect(values).toMatchObject({ webGrafanaUrl: 'https://g.example/grafana/', webExternalUrl: '' });
+    expect(routePrefixOf(values)).toBe('');
     expect(matcherModeOf(valuesOf('--enable-feature=utf8-strict-mode'))).toBe('utf8');
   });
 });

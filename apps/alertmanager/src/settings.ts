@@ -260,9 +260,16 @@ const own = {
   webExternalUrl: {
     type: 'string',
     flag: 'web.external-url',
-    grafana: 'server.root_url',
     default: '',
     doc: 'The URL under which Alertmanager is externally reachable (for example, if Alertmanager is served via a reverse proxy). Used for generating relative and absolute links back to Alertmanager itself. If the URL has a path portion, it will be used to prefix all HTTP endpoints.',
+  },
+  webGrafanaUrl: {
+    type: 'url',
+    schemes: ['https', 'http'],
+    flag: 'web.grafana-url',
+    grafana: 'server.root_url',
+    default: '',
+    doc: 'The URL under which people reach Grafana. Links to dashboards and panels lead there. All other links lead to --web.external-url.',
   },
   webRoutePrefix: {
     type: 'string',

@@ -156,6 +156,7 @@ async function main(): Promise<void> {
       replica,
       externalLabels: externalLabelsOf(values.externalLabels),
       externalUrl,
+      grafanaUrl: values.grafanaUrl.replace(/\/+$/, ''),
       orgId: values.rulesOrgId,
       isStrict: values.rulesStrict,
       isAlertingOnly: values.rulesAlertingOnly,

@@ -149,9 +149,16 @@ const own = {
   externalUrl: {
     type: 'string',
     flag: 'web.external-url',
+    default: '',
+    doc: "URL under which people reach the console, or else the scheduler. Templates can use it as $externalURL. The source link of Grafana's rules leads there; without it, to the alertmanager.",
+  },
+  grafanaUrl: {
+    type: 'url',
+    schemes: ['https', 'http'],
+    flag: 'web.grafana-url',
     grafana: 'server.root_url',
     default: '',
-    doc: 'URL under which the scheduler is reachable. Templates can use it as $externalURL.',
+    doc: "URL under which people reach Grafana. Links to dashboards and panels lead there, and so does externalURL in the templates of Grafana's rules.",
   },
   externalLabels: {
     type: 'list',

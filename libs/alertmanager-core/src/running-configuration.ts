@@ -261,7 +261,7 @@ export class RunningConfiguration {
     const { alerts, destinations, emit, figures, hooks, log, ownEntries, parts, receivers, tenant } =
       this.#state;
     const { clock, cluster, logger, meter, random, settings, timers, tracer } = parts;
-    const { externalUrl, peerTimeoutMs, replica, retentionMs } = settings;
+    const { externalUrl, grafanaUrl, peerTimeoutMs, replica, retentionMs } = settings;
     let drafts = 0;
     const otherCell = this.#state.otherCell();
     return {
@@ -274,6 +274,7 @@ export class RunningConfiguration {
       timers,
       tracer,
       externalUrl,
+      grafanaUrl,
       peerTimeoutMs,
       replica,
       retentionMs,

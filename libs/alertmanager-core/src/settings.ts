@@ -35,6 +35,8 @@ export interface AlertmanagerSettings {
   readonly isLoggingSilences: boolean;
   /** `--web.external-url` without a trailing slash, used in notifications. */
   readonly externalUrl: string;
+  /** `--web.grafana-url` without a trailing slash. Empty or absent if it is unknown. */
+  readonly grafanaUrl?: string;
   /** `--config.file`, and `--provisioning.path` if it is set. Messages name them as the place to make a change. */
   readonly configurationPath?: string;
   /** The folder of `--config.file`. Files in `http_config` are relative to it. */

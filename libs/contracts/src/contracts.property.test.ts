@@ -137,6 +137,7 @@ const notifyRequest: fc.Arbitrary<NotifyRequest> = fc.record({
   alerts: fc.array(notifiedAlert, { maxLength: 3 }),
   reason: text,
   externalUrl: text,
+  grafanaUrl: text,
   timeoutMs: int32,
   attempt: int32,
   traceparent: text,

@@ -46,6 +46,8 @@ export interface NotifyRequest {
   readonly alerts: readonly NotifiedAlert[];
   readonly reason: string;
   readonly externalUrl: string;
+  /** Where people reach Grafana, for links to dashboards. */
+  readonly grafanaUrl?: string | undefined;
   readonly timeoutMs: number;
   readonly attempt: number;
   readonly traceparent: string;
@@ -173,6 +175,7 @@ export const emptyNotifyRequest: NotifyRequest = {
   alerts: [],
   reason: '',
   externalUrl: '',
+  grafanaUrl: '',
   timeoutMs: 0,
   attempt: 0,
   traceparent: '',

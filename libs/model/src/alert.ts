@@ -38,3 +38,9 @@ const HEARTBEAT_NAMES: ReadonlySet<string | undefined> = new Set(['Watchdog', 'D
 /** Whether the labels mark an alert that always fires, so that somebody notices when it stops. */
 export const isMarkedAsHeartbeat = (labels: LabelSet): boolean =>
   HEARTBEAT_NAMES.has(labels.get('alertname')) || labels.get('heartbeat') === 'true';
+
+/**
+ * A scheduler adds this annotation to the alerts of rules that have a dashboard. The value is the address of Grafana,
+ * or '' if the scheduler does not know it. Alerts without it come from Grafana, whose address is in their source link.
+ */
+export const GRAFANA_URL_ANNOTATION = '__grafanaUrl__';

@@ -32,8 +32,15 @@ export function dialectOf({ dialect }: IntegrationSchema, settings: SettingMap):
   return {
     templates: GRAFANA_TEMPLATE_SET,
     dataOf(notification, now) {
-      const { groupKey, truncatedAlerts } = notification;
-      const extras = { groupKey, truncatedAlerts, vars: vars as ReadonlyMap<string, string>, now };
+      const { grafanaURL, groupKey, tenant, truncatedAlerts } = notification;
+      const extras = {
+        grafanaURL,
+        groupKey,
+        tenant,
+        truncatedAlerts,
+        vars: vars as ReadonlyMap<string, string>,
+        now,
+      };
       return grafanaNotificationValue(grafanaNotificationOf(templateDataOf(notification), extras));
     },
   };

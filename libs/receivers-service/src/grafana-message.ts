@@ -5,13 +5,22 @@ import { templateDataOf } from './notification.ts';
 
 /** Returns the notification with links, values and images, but without private labels. */
 export function grafanaDataOf({ notification, rendering: { now } }: Message): GrafanaNotificationData {
-  const { groupKey, truncatedAlerts } = notification;
-  return grafanaNotificationOf(templateDataOf(notification), { groupKey, truncatedAlerts, now });
+  const { grafanaURL, groupKey, tenant, truncatedAlerts } = notification;
+  return grafanaNotificationOf(templateDataOf(notification), {
+    grafanaURL,
+    groupKey,
+    tenant,
+    truncatedAlerts,
+    now,
+  });
 }
 
-/** The list of alert rules, which many messages link to. */
-export const ruleListUrl = ({ externalURL }: Pick<GrafanaNotificationData, 'externalURL'>): string =>
-  `${externalURL.replace(/\/+$/, '')}/alerting/list`;
+/** Many messages link to Grafana's list of alert rules. In the console, this address leads to the alerts. */
+export const ruleListUrl = ({
+  externalURL,
+  tenant,
+}: Pick<GrafanaNotificationData, 'externalURL' | 'tenant'>): string =>
+  `${externalURL.replace(/\/+$/, '')}/alerting/list${tenant ? `?tenant=${encodeURIComponent(tenant)}` : ''}`;
 
 export const GRAFANA_COLOURS = { firing: '#D63232', resolved: '#36a64f' } as const;
 export const GRAFANA_ICON = 'https://grafana.com/static/assets/img/fav32.png';

@@ -1,7 +1,7 @@
 /** A notification as message bodies and templates see it (docs/spec/templates.md 3.1). */
 import type { Label, NotifiedAlert, NotifyRequest, Timestamp } from '@tocsin/contracts';
 import { forEachInSlices, type Timers } from '@tocsin/kernel';
-import { LabelSet, zeroInstant, type Instant } from '@tocsin/model';
+import { GRAFANA_URL_ANNOTATION, LabelSet, zeroInstant, type Instant } from '@tocsin/model';
 import { quoteReceiver, type NotificationData } from '@tocsin/templating';
 
 export interface ShownAlert {
@@ -13,6 +13,8 @@ export interface ShownAlert {
   readonly endsAt: Instant;
   readonly generatorURL: string;
   readonly fingerprint: string;
+  /** The value of `GRAFANA_URL_ANNOTATION`, which messages do not list. */
+  readonly grafanaURL?: string | undefined;
 }
 
 export interface Notification {
@@ -27,6 +29,8 @@ export interface Notification {
   readonly commonAnnotations: LabelSet;
   readonly routeLabels: LabelSet;
   readonly externalURL: string;
+  readonly grafanaURL: string;
+  readonly tenant: string;
   readonly ackURL?: string | undefined;
   readonly groupKey: string;
   /** The message is also about these alerts, but is too large to list them. */
@@ -44,6 +48,9 @@ export interface Notification {
 
 const labelSetOf = (labels: readonly Label[]): LabelSet =>
   labels.length === 0 ? LabelSet.empty : LabelSet.of(labels.map(({ name, value }) => [name, value] as const));
+
+const shownAnnotations = (annotations: readonly Label[]): LabelSet =>
+  labelSetOf(annotations.filter(({ name }) => name !== GRAFANA_URL_ANNOTATION));
 
 /** Like `items.map`. A long list is converted in slices, because this may be the main thread of an alertmanager. */
 export async function mapInSlices<T, U>(
@@ -63,15 +70,17 @@ export function notificationOf(request: NotifyRequest, alerts: readonly ShownAle
   return {
     receiver: quoteReceiver(request.receiver?.groupName ?? ''),
     status: firing > 0 || request.alerts.some(({ endsAt }) => endsAt === undefined) ? 'firing' : 'resolved',
-    alerts,
+    alerts: alerts.map((alert) => withWholeSource(alert, request.externalUrl)),
     reason: request.reason,
     groupLabels: labelSetOf(request.groupLabels),
     commonLabels: commonLabels ? labelSetOf(commonLabels) : common(alerts.map((alert) => alert.labels)),
     commonAnnotations: commonAnnotations
-      ? labelSetOf(commonAnnotations)
+      ? shownAnnotations(commonAnnotations)
       : common(alerts.map((alert) => alert.annotations)),
     routeLabels: labelSetOf(request.routeLabels),
     externalURL: request.externalUrl,
+    grafanaURL: request.grafanaUrl ?? '',
+    tenant: request.tenant,
     ackURL: request.ackUrl,
     groupKey: request.groupKey,
     omitted: { firing, resolved },
@@ -82,19 +91,27 @@ export function notificationOf(request: NotifyRequest, alerts: readonly ShownAle
   };
 }
 
+/** A scheduler without `--web.external-url` sends only the path of a rule's page, which the alertmanager has, too. */
+const withWholeSource = (alert: ShownAlert, externalUrl: string): ShownAlert =>
+  alert.generatorURL.startsWith('/alerting/grafana/')
+    ? { ...alert, generatorURL: externalUrl + alert.generatorURL }
+    : alert;
+
 const timeOf = (time: Timestamp | undefined, offsetMinutes = 0): Instant =>
   time === undefined ? zeroInstant : { seconds: time.seconds, nanos: time.nanos, offsetMinutes };
 
 export function shownAlertOf(alert: NotifiedAlert): ShownAlert {
   const labels = labelSetOf(alert.labels);
+  const grafanaURL = alert.annotations.find(({ name }) => name === GRAFANA_URL_ANNOTATION)?.value;
   return {
     status: alert.endsAt === undefined ? 'firing' : 'resolved',
     labels,
-    annotations: labelSetOf(alert.annotations),
+    annotations: shownAnnotations(alert.annotations),
     startsAt: timeOf(alert.startsAt, alert.startOffsetMinutes),
     endsAt: timeOf(alert.endsAt, alert.endOffsetMinutes),
     generatorURL: alert.generatorUrl,
     fingerprint: labels.fingerprint,
+    grafanaURL,
   };
 }
 

@@ -19,6 +19,8 @@ export interface SchedulerSettings {
   readonly externalLabels: LabelSet;
   /** `$externalURL` in templates. Does not end with a slash. */
   readonly externalUrl: string;
+  /** Where people reach Grafana, without a slash at the end. Empty if it is unknown. */
+  readonly grafanaUrl: string;
   /** The Grafana organisation whose provisioned rules are evaluated. */
   readonly orgId: number;
   /** Whether an invalid rule file prevents the start. */
@@ -103,6 +105,7 @@ export const schedulerDefaults: SchedulerSettings = {
   replica: 'scheduler',
   externalLabels: LabelSet.empty,
   externalUrl: '',
+  grafanaUrl: '',
   orgId: 1,
   isStrict: false,
   isAlertingOnly: false,

@@ -123,7 +123,7 @@ type SettingValue<S extends SettingSpec> = S extends {
 
 export type SettingValues<T extends SettingsTable> = { readonly [K in keyof T]: SettingValue<T[K]> };
 
-export interface SettingSource {
+interface SettingSource {
   readonly from: 'flag' | 'environment' | 'file' | 'default';
   /**
    * For example `--cluster.peer-timeout`, `TOCSIN_…` or `tocsin.ini line 7, [cluster] peer_timeout`. Empty

@@ -33,7 +33,10 @@ const alert: NotificationAlert = {
   fingerprint: 'f',
 };
 
-const notificationOf = (alerts: readonly NotificationAlert[]): ReturnType<typeof grafanaNotificationOf> =>
+const notificationOf = (
+  alerts: readonly NotificationAlert[],
+  extras = {},
+): ReturnType<typeof grafanaNotificationOf> =>
   grafanaNotificationOf(
     {
       receiver: 'team',
@@ -45,7 +48,7 @@ const notificationOf = (alerts: readonly NotificationAlert[]): ReturnType<typeof
       commonAnnotations: alert.annotations,
       externalURL: 'https://g/',
     },
-    { groupKey: '{}', truncatedAlerts: 0, now: NOW },
+    { groupKey: '{}', truncatedAlerts: 0, now: NOW, ...extras },
   );
 
 const render = (text: string, alerts = [alert]): string =>
@@ -54,6 +57,29 @@ const render = (text: string, alerts = [alert]): string =>
   });
 
 describe('grafanaNotificationOf', () => {
+  it.each([
+    ['Grafana itself sends the alert', undefined, '', 'https://sender/sub/d/dash1'],
+    ['the scheduler knows Grafana', 'https://stated', 'https://configured', 'https://stated/d/dash1'],
+    ['only the alertmanager knows Grafana', '', 'https://configured', 'https://configured/d/dash1'],
+    ['nobody knows Grafana', '', '', ''],
+  ])('links to the dashboard in Grafana or to none if %s', (_, stated, grafanaURL, expected) => {
+    const sent = {
+      ...alert,
+      generatorURL: 'https://sender/sub/alerting/grafana/abc/view',
+      grafanaURL: stated,
+    };
+    const [shown] = notificationOf([sent], { grafanaURL }).alerts;
+    expect([shown?.dashboardURL, shown?.panelURL].map((url) => url?.split('?')[0])).toEqual([
+      expected,
+      expected,
+    ]);
+    expect(shown?.silenceURL).toMatch(/^https:\/\/g\/alerting\/silence\/new\?/);
+  });
+
+  it('links to a silence in the tenant of the alert', () => {
+    expect(notificationOf([alert], { tenant: '2' }).alerts[0]?.silenceURL).toMatch(/&tenant=2$/);
+  });
+
   it('adds links to the rule, its silence, dashboard and panel', () => {
     const [shown] = notificationOf([alert]).alerts;
     expect(shown).toMatchObject({

@@ -53,6 +53,8 @@ export interface GrafanaNotificationData extends Omit<
   readonly truncatedAlerts: number;
   /** Variables for the payload of a webhook. If absent, templates do not have the field. */
   readonly vars?: Labels;
+  /** Links to the console name it, unless it is empty. Templates do not see it. */
+  readonly tenant?: string;
 }
 
 /** The Grafana version whose messages we reproduce. */
@@ -62,6 +64,9 @@ interface GrafanaNotificationExtras {
   readonly groupKey: string;
   readonly truncatedAlerts: number;
   readonly vars?: Labels;
+  readonly tenant?: string;
+  /** Where people reach Grafana, for alerts that do not tell it. */
+  readonly grafanaURL?: string;
   /** Milliseconds since the epoch. While an alert is firing, the time range of its dashboard link ends here. */
   readonly now: number;
 }
@@ -73,12 +78,13 @@ const shown = (labels: Labels): readonly (readonly [string, string])[] =>
 /** Converts the data of a notification for Grafana templates and messages. */
 export function grafanaNotificationOf(
   data: NotificationData,
-  { now, ...extras }: GrafanaNotificationExtras,
+  { now, grafanaURL = '', ...extras }: GrafanaNotificationExtras,
 ): GrafanaNotificationData {
+  const places = { grafanaURL, externalURL: data.externalURL, tenant: extras.tenant ?? '' };
   return {
     receiver: data.receiver,
     status: data.status,
-    alerts: data.alerts.map((alert) => grafanaAlertOf(alert, data.externalURL, now)),
+    alerts: data.alerts.map((alert) => grafanaAlertOf(alert, places, now)),
     omitted: data.omitted,
     groupLabels: data.groupLabels,
     commonLabels: shown(data.commonLabels),
@@ -90,7 +96,12 @@ export function grafanaNotificationOf(
   };
 }
 
-function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: number): GrafanaAlert {
+/** Dashboards and panels are in Grafana. Silences are ours, because one that is made in Grafana has no effect here. */
+function grafanaAlertOf(
+  alert: NotificationAlert,
+  { externalURL, grafanaURL, tenant }: Readonly<Record<'externalURL' | 'grafanaURL' | 'tenant', string>>,
+  now: number,
+): GrafanaAlert {
   const annotations = new Map(alert.annotations);
   const ruleUID = new Map(alert.labels).get('__alert_rule_uid__') ?? '';
   const orgId = annotations.get('__orgId__') ?? '';
@@ -98,7 +109,11 @@ function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: numb
   const link = (base: string, path: string, parameters: readonly Parameter[]): string =>
     base === '' ? '' : linkOr('', base, path, [...organisation, ...parameters]);
   const dashboardURL = annotations.has('__dashboardUid__')
-    ? link(externalURL, `/d/${annotations.get('__dashboardUid__') ?? ''}`, timeRange(alert, now))
+    ? link(
+        grafanaOf(alert, grafanaURL),
+        `/d/${annotations.get('__dashboardUid__') ?? ''}`,
+        timeRange(alert, now),
+      )
     : '';
   const panelId = annotations.get('__panelId__') ?? '';
   return {
@@ -113,6 +128,7 @@ function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: numb
     silenceURL: link(externalURL, '/alerting/silence/new', [
       ['alertmanager', 'grafana'],
       ...silenceMatchers(alert.labels, ruleUID),
+      ...(tenant === '' ? [] : [['tenant', tenant] as const]),
     ]),
     dashboardURL,
     panelURL: panelId === '' ? '' : link(dashboardURL, '', [['viewPanel', panelId]]),
@@ -122,6 +138,12 @@ function grafanaAlertOf(alert: NotificationAlert, externalURL: string, now: numb
     orgId: /^-?[0-9]{1,18}$/.test(orgId) ? BigInt(orgId) : undefined,
     values: valuesOf(annotations.get('__values__')),
   };
+}
+
+/** Returns the address of Grafana, or '' if it is unknown. Only alerts from Grafana itself have it in their source. */
+function grafanaOf({ generatorURL, grafanaURL }: NotificationAlert, configured: string): string {
+  if (grafanaURL !== undefined) return grafanaURL || configured;
+  return configured || (/^(.*?)\/alerting\/grafana\//.exec(generatorURL)?.[1] ?? '');
 }
 
 type Parameter = readonly [name: string, value: string];

@@ -33,6 +33,8 @@ export interface NotificationAlert {
   readonly endsAt: Instant;
   readonly generatorURL: string;
   readonly fingerprint: string;
+  /** The value of `GRAFANA_URL_ANNOTATION`. Templates do not see it. */
+  readonly grafanaURL?: string | undefined;
 }
 
 export interface NotificationData {

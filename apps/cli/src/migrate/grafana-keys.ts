@@ -96,7 +96,7 @@ export const grafanaKeys: ReadonlyMap<string, GrafanaKey> = new Map([
   ['smtp.from_name', taken('receivers.smtp.from-name', 'Grafana')],
   ['smtp.ehlo_identity', taken('receivers.smtp.ehlo-identity', '')],
   ['smtp.startTLS_policy', taken('receivers.smtp.starttls-policy', 'OpportunisticStartTLS')],
-  ['server.root_url', taken('web.external-url', '%(protocol)s://%(domain)s:%(http_port)s/')],
+  ['server.root_url', taken('web.grafana-url', '%(protocol)s://%(domain)s:%(http_port)s/')],
   ['security.secret_key', taken('security.secret-key', '')],
   ['quota.alerting_rule_evaluation_results', taken('rules.results-limit', '-1')],
   ['feature_toggles.jitterAlertRulesWithinGroups', taken('evaluation.jitter-by-rule', 'false')],

@@ -61,6 +61,7 @@ export interface DraftDeps extends LateAlertDeps {
   readonly partialDeliveries: PartialDeliveries;
   readonly hooks: TenantHooks;
   readonly externalUrl: string;
+  readonly grafanaUrl?: string | undefined;
   readonly routeLabels: RouteLabels;
   /** Undefined without `--notifications.once`. */
   readonly earlierRoutes: EarlierRoutes | undefined;
@@ -320,6 +321,7 @@ export function requestFor(
     truncatedAlerts,
     reason: draft.answer.reason,
     externalUrl: deps.externalUrl,
+    grafanaUrl: deps.grafanaUrl,
     timeoutMs: Math.max(ATTEMPT_MS_MIN, Math.round(context.deadline() - now)),
     attempt,
     traceparent: span?.traceparent ?? '',

@@ -22,7 +22,7 @@ interface Subject {
 }
 
 export async function previewMessage(
-  { buildMessage, logger, settings: { externalUrl } }: AlertmanagerParts,
+  { buildMessage, logger, settings: { externalUrl, grafanaUrl } }: AlertmanagerParts,
   { alert, configuration: { templateSet }, integration, route }: Subject,
 ): Promise<BuiltMessage> {
   if (buildMessage === undefined) return { text: '', problems: [] };
@@ -47,6 +47,7 @@ export async function previewMessage(
     ],
     reason: 'first notification',
     externalUrl,
+    grafanaUrl,
     attempt: 1,
     askedAtMs: Math.round(at + route.groupWaitMs),
   });

@@ -71,6 +71,7 @@ export async function sendOnce(
         configurationHash: settings.hash,
         ...content,
         externalUrl: deps.externalUrl,
+        grafanaUrl: deps.grafanaUrl,
         timeoutMs: REQUEST_TIMEOUT_MS,
         attempt: 1,
         askedAtMs: Math.round(now),

@@ -3,7 +3,7 @@
  * `/plain/`, and those of Grafana's pages, to which its templates link. The browser goes on from `silences/…`, because
  * Alertmanager's links have the same form behind a hash, which no server sees (`old-links.ts` in `libs/console`).
  *
- * Every target is relative and begins with a path of this table, so no request can choose another site.
+ * Every target begins with a path of this table or with the configured address of Grafana, so no request can choose another site.
  */
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { formatMatcher, type MatchType } from '@tocsin/model';
@@ -22,6 +22,19 @@ export function redirectOf(request: HttpRequest, hasRules: boolean): HttpRespons
     return text(410, 'Nothing was saved, because this form no longer exists. Reload the previous page.\n');
   const location = rootFrom(request.path) + path + queryOf(query);
   return { status: 302, headers: { Location: location, ...NEVER_KEPT }, body: '' };
+}
+
+/**
+ * Templates from Grafana append the path of a dashboard or of Explore to `.ExternalURL`, which is our address here.
+ * Returns undefined for other paths, and if the address of Grafana is unknown.
+ */
+export function redirectToGrafana(
+  { method, path, query }: HttpRequest,
+  grafanaUrl = '',
+): HttpResponse | undefined {
+  if (grafanaUrl === '' || method !== 'GET' || !/^\/(?:d\/[\w-]+(?:\/[\w-]*)?|explore)$/.test(path))
+    return undefined;
+  return { status: 302, headers: { Location: grafanaUrl + path + queryOf(query), ...NEVER_KEPT }, body: '' };
 }
 
 function formerPage({ path, query }: HttpRequest): Target | undefined {

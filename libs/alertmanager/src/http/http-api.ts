@@ -18,6 +18,7 @@ import {
 } from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
 import { consoleHandler, type ConsoleFiles } from '../console/console.ts';
+import { redirectToGrafana } from '../console/old-addresses.ts';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
@@ -111,7 +112,14 @@ export function httpApi(
       const answer = api(request, path);
       return isCorsRequest(request) ? withCorsHeaders(answer) : answer;
     }
-    return safely(request, () => other(request, path) ?? page(request) ?? notFound);
+    return safely(
+      request,
+      () =>
+        other(request, path) ??
+        page(request) ??
+        redirectToGrafana(request, deps.parts.settings.grafanaUrl) ??
+        notFound,
+    );
   };
   const routeOf: RouteFinder = (request) => findRoute(request.method, pathBeforeBody(request));
   const http = intercepted((request) => sharePatternBudget(() => respond(request)));

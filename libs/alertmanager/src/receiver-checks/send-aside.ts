@@ -46,6 +46,7 @@ export async function sendOnDemand(
   const notification: NotifyRequest = {
     ...emptyNotifyRequest,
     externalUrl: settings.externalUrl,
+    grafanaUrl: settings.grafanaUrl,
     timeoutMs: TIMEOUT_MS,
     attempt: 1,
     ...message,

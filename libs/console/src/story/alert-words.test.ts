@@ -34,6 +34,7 @@ it('links to the panel of a Grafana rule', () => {
   const panel = { __dashboardUid__: 'shop', __panelId__: '4' };
   const path = '/alerting/grafana/x/view';
   expect(grafanaPanel(panel, `https://g.test/sub${path}`)).toBe('https://g.test/sub/d/shop?viewPanel=4');
+  expect(grafanaPanel({ ...panel, __grafanaUrl__: '' }, `https://ours.test${path}`)).toBeUndefined();
   expect(grafanaPanel(panel, `javascript:a//${path}`)).toBeUndefined();
   expect(grafanaPanel({ __dashboardUid__: '../logout' }, `https://g.test${path}`)).toBeUndefined();
 });

@@ -66,12 +66,15 @@ export function arranged(annotations: Texts): {
   return { summary, description: description === summary ? '' : description, others };
 }
 
-/** Grafana names the dashboard and the panel of a rule in annotations, and its own address in the source link. */
+/**
+ * Annotations name the dashboard and the panel of a rule. Our scheduler adds the address of Grafana, or '' if it is
+ * unknown. Grafana itself has its address in the source link.
+ */
 export function grafanaPanel(annotations: Texts, source: string): string | undefined {
   const { __dashboardUid__: dashboard, __panelId__: panel } = annotations;
-  const at = source.indexOf('/alerting/grafana/');
-  if (!dashboard || at < 0 || !/^[\w-]+$/.test(dashboard + (panel ?? ''))) return undefined;
-  return webAddress(`${source.slice(0, at)}/d/${dashboard}${panel ? `?viewPanel=${panel}` : ''}`);
+  const grafana = annotations['__grafanaUrl__'] ?? /^(.*?)\/alerting\/grafana\//.exec(source)?.[1];
+  if (!dashboard || !grafana || !/^[\w-]+$/.test(dashboard + (panel ?? ''))) return undefined;
+  return webAddress(`${grafana}/d/${dashboard}${panel ? `?viewPanel=${panel}` : ''}`);
 }
 
 /** Returns the shortest of the periods that also shows some time before the alert, or else the longest. */

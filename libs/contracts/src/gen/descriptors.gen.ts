@@ -522,6 +522,10 @@ export const tocsinDescriptor: object = {
                     "isRestricted": {
                       "type": "bool",
                       "id": 25
+                    },
+                    "grafanaUrl": {
+                      "type": "string",
+                      "id": 26
                     }
                   }
                 },

@@ -729,6 +729,7 @@ function writeReceiversNotifyRequest(writer: ProtoWriter, message: any): void {
   if (message.reached !== undefined) for (const each of message.reached) writer.text(23, each);
   if (message.round) writer.int(24, message.round);
   if (message.isRestricted) writer.bool(25, message.isRestricted);
+  if (message.grafanaUrl) writer.text(26, message.grafanaUrl);
 }
 function readReceiversNotifyRequest(reader: ProtoReader): any {
   const message = {
@@ -757,6 +758,7 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
     reached: [],
     round: 0,
     isRestricted: false,
+    grafanaUrl: '',
   };
   while (reader.next()) {
     switch (reader.field) {
@@ -834,6 +836,9 @@ function readReceiversNotifyRequest(reader: ProtoReader): any {
         break;
       case 25:
         message.isRestricted = reader.bool();
+        break;
+      case 26:
+        message.grafanaUrl = reader.text();
         break;
       default:
         reader.skip();

@@ -1,5 +1,5 @@
 /** Creates the annotations that people and receivers get with an alert (docs/spec/rules.md 4.6). */
-import { LabelSet } from '@tocsin/model';
+import { GRAFANA_URL_ANNOTATION, LabelSet } from '@tocsin/model';
 import type { LabelPair } from '@tocsin/model';
 import { formatFloat } from '@tocsin/templating';
 import { labelText } from '../expressions/condition-result.ts';
@@ -58,6 +58,7 @@ export function alertAnnotations(
     panelId,
   }: Pick<GrafanaAlertRule, 'dashboardUid' | 'data' | 'notificationSettings' | 'panelId'>,
   orgId: string,
+  grafanaUrl: string,
 ): LabelSet {
   const added: LabelPair[] = [['__orgId__', orgId]];
   if (values.size > 0) {
@@ -67,7 +68,8 @@ export function alertAnnotations(
   if (reason !== '') added.push(['grafana_state_reason', reason]);
   if (error !== '') added.push(['Error', error]);
   if (reason !== '' || error !== '') added.push(...origin.pairs);
-  if (dashboardUid !== '') added.push(['__dashboardUid__', dashboardUid]);
+  if (dashboardUid !== '')
+    added.push(['__dashboardUid__', dashboardUid], [GRAFANA_URL_ANNOTATION, grafanaUrl]);
   if (panelId !== 0) added.push(['__panelId__', String(panelId)]);
   if (notificationSettings !== undefined && labels.has(ROUTE_LABELS.settings))
     added.push([ROUTE_ANNOTATION, JSON.stringify(encodeNotificationSettings(notificationSettings))]);

@@ -114,7 +114,9 @@ export class GrafanaRuleRunner implements RuleRunner {
     this.#pipeline = new Pipeline(rule.data, rule.condition);
     const expressions = this.#pipeline.sources.map((query) => textIn(query, 'expr'));
     this.#guard = canBeHeld(rule, expressions) ? deps.guard : noGuard;
-    this.#expander = new GrafanaExpander(rule, group.folder, deps.settings.externalUrl);
+    // Templates of Grafana's rules build links to dashboards and to Explore from `externalURL`.
+    const { externalUrl, grafanaUrl } = deps.settings;
+    this.#expander = new GrafanaExpander(rule, group.folder, grafanaUrl || externalUrl);
     this.#rows = new InstanceRows(key, instanceCodec, deps.instances);
     this.#stateFingerprint = stateFingerprint(rule, group.folder);
     this.#log = new EvaluationLog({ rule: rule.name, group: group.name, file: group.folder }, groupKey, deps);
@@ -341,11 +343,11 @@ export class GrafanaRuleRunner implements RuleRunner {
   }
 
   #outgoing({ instance, ...alert }: GrafanaAlert, evaluation = ''): OutgoingAlert {
-    const { externalLabels, externalUrl, orgId } = this.#deps.settings;
+    const { externalLabels, externalUrl, grafanaUrl, orgId } = this.#deps.settings;
     return outgoingAlert(
       {
         ...alert,
-        annotations: alertAnnotations(instance, this.rule, String(orgId)),
+        annotations: alertAnnotations(instance, this.rule, String(orgId), grafanaUrl),
         generatorUrl: `${externalUrl}/alerting/grafana/${this.rule.uid}/view?orgId=${orgId}${tenantParameter(this.#deps.settings)}`,
         traceparent: instance.traceparent,
       },

@@ -65,6 +65,7 @@ describe('Grafana mails', () => {
       team: 'web',
       __values__: '{"A":1.5}',
       __dashboardUid__: 'dash',
+      __grafanaUrl__: 'http://grafana',
       __alert_image_url__: 'https://image',
     }).map(([name, value]) => ({ name, value }));
     const request = requestWith({ alerts: [{ ...plain, annotations } as NotifiedAlert] });

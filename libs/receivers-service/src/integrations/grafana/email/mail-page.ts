@@ -37,7 +37,7 @@ export function mailPage(data: GrafanaNotificationData, { message, notice, now }
     `<h2>${counts.filter((each) => each !== '').join(' and ')}</h2>`,
     ...(grouping === '' ? [] : [`<p>📁 ${grouping}</p>`]),
     ...(message === '' ? sections : [`<p>${lines(message)}</p>`]),
-    `<p style="color:#6e7781">Sent by Tocsin. ${link(ruleListUrl(data), 'All alert rules')}</p>`,
+    `<p style="color:#6e7781">Sent by Tocsin. ${link(ruleListUrl(data), 'All alerts')}</p>`,
     '</body></html>',
     '',
   ].join('\n');

@@ -19,7 +19,10 @@ describe("Grafana's webhook", () => {
       __alert_image_url__: 'http://image',
     }).map(([name, value]) => ({ name, value }));
     const labels = [...(plain?.labels ?? []), { name: '__alert_rule_uid__', value: 'rule' }];
-    const request = requestWith({ alerts: [{ ...plain, labels, annotations } as NotifiedAlert] });
+    const request = requestWith({
+      alerts: [{ ...plain, labels, annotations } as NotifiedAlert],
+      grafanaUrl: 'http://grafana',
+    });
     const { sent, delivery } = await exchangeWith(
       webhook,
       { url: URL, title: 'T {{ .Status }}', message: 'M {{ (index .Alerts 0).Values.A }}' },
@@ -37,8 +40,8 @@ describe("Grafana's webhook", () => {
         '"annotations":{"summary":"a is down"},"startsAt":"2026-11-22T00:40:00.5Z","endsAt":"0001-01-01T00:00:00Z",' +
         '"generatorURL":"http://prom/graph?orgId=3","fingerprint":"b732b30e7f7c58d4",' +
         '"silenceURL":"http://am/alerting/silence/new?alertmanager=grafana\\u0026matcher=__alert_rule_uid__%3Drule\\u0026matcher=instance%3Da\\u0026orgId=3",' +
-        '"dashboardURL":"http://am/d/dash?from=1795304400500\\u0026orgId=3\\u0026to=1795308430000",' +
-        '"panelURL":"http://am/d/dash?from=1795304400500\\u0026orgId=3\\u0026to=1795308430000\\u0026viewPanel=2",' +
+        '"dashboardURL":"http://grafana/d/dash?from=1795304400500\\u0026orgId=3\\u0026to=1795308430000",' +
+        '"panelURL":"http://grafana/d/dash?from=1795304400500\\u0026orgId=3\\u0026to=1795308430000\\u0026viewPanel=2",' +
         '"ruleUID":"rule","values":{"A":1.5},"valueString":"A=1.5","imageURL":"http://image","orgId":3}],' +
         '"groupLabels":{"alertname":"Down"},"commonLabels":{"alertname":"Down","instance":"a"},' +
         '"commonAnnotations":{"summary":"a is down"},"externalURL":"http://am","appVersion":"12.1.0","version":"1",' +
