@@ -8,7 +8,7 @@ import { AppError, errorTextOf, parseJson, type Clock, type OutboundHttp } from 
 import { build } from '@tocsin/runtime';
 import { decodeUtf8 } from '@tocsin/wire';
 import { CommandFailure, type Connection } from './command.ts';
-import { printable } from './output/table.ts';
+import { printable } from './output/printable.ts';
 
 /** Larger answers are refused, because nobody can read them in a terminal. */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;

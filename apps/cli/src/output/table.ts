@@ -3,6 +3,9 @@ import { AppError } from '@tocsin/kernel';
 import { formatMillis, instantOf, parseInstant, type Instant } from '@tocsin/model';
 import { parsePrometheusDurationMs } from '@tocsin/settings';
 import { timeOf } from '@tocsin/templating';
+import { printable } from './printable.ts';
+
+export { printable };
 
 const GAP = '  ';
 
@@ -20,19 +23,6 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
 }
 
 const lengthOf = (text: string): number => [...text].length;
-
-// Anyone can send alerts and silences that contain escape sequences, line breaks, or marks that change the
-// direction of the text.
-const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g;
-
-/** Shows control characters as `\n`, `\x1b` or `\u202e`. */
-export const printable = (text: string): string =>
-  text.replaceAll(UNPRINTABLE, (character) => {
-    const named = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }[character];
-    if (named !== undefined) return named;
-    const code = character.codePointAt(0) ?? 0;
-    return code < 0x100 ? `\\x${code.toString(16).padStart(2, '0')}` : `\\u${code.toString(16)}`;
-  });
 
 /** A date of the API in Go's layout and its original time zone. Invalid dates are shown unchanged. */
 export function showDate(text: string | undefined, layout: string): string {
