@@ -116,6 +116,26 @@ describe.each(['in a storm', 'after an outage'])('%s', (when) => {
   });
 });
 
+it('sends a digest to the shift that works in the time zone of its alerts', async () => {
+  const channel = '#{{ if lt (index .Alerts 0).StartsAt.Hour 12 }}early{{ else }}late{{ end }}';
+  const alertmanager = await started({ storm_digest, ...slack(channel) });
+  const starts = { early: '2020-01-01T08:00:00Z', late: '2020-01-01T16:00:00+08:00' };
+  await alertmanager.post(
+    ...Object.entries(starts).flatMap(([team, startsAt]) =>
+      Array.from({ length: 10 }, (_, at) => ({
+        labels: { alertname: 'Down', instance: `${team}-${at}`, team },
+        startsAt,
+        endsAt: alertmanager.time(HOUR),
+      })),
+    ),
+  );
+  await alertmanager.run(2 * MINUTE);
+  const requests = alertmanager.only.requests.map(({ request }) => request);
+  expect(requests.flatMap(teamsIn)).toHaveLength(20);
+  for (const request of requests)
+    expect([...new Set(teamsIn(request))]).toEqual([(await channelOf(channel, request)).slice(1)]);
+});
+
 it('does not hold back the only message for a channel while another channel has a storm', async () => {
   const alertmanager = await started({ storm_digest, ...slack(BY_TEAM) });
   await post(alertmanager, ['db']);

@@ -89,20 +89,20 @@ export class Addresses {
 
 const pairsOf = (labels: readonly Label[]): readonly (readonly [string, string])[] =>
   labelSetOf(labels).pairs;
-const timeOf = (time: Timestamp | undefined): Instant =>
-  time === undefined ? zeroInstant : { offsetMinutes: 0, seconds: time.seconds, nanos: time.nanos };
+const timeOf = (time: Timestamp | undefined, offsetMinutes = 0): Instant =>
+  time === undefined ? zeroInstant : { offsetMinutes, seconds: time.seconds, nanos: time.nanos };
 
 function dataOf(request: NotifyRequest): NotificationData {
   const { commonLabels, commonAnnotations } = request.omitted ?? commonOf(request.alerts);
   return {
     receiver: quoteReceiver(request.receiver?.groupName ?? ''),
     status: request.alerts.some(({ endsAt }) => endsAt === undefined) ? 'firing' : 'resolved',
-    alerts: request.alerts.map(({ labels, annotations, startsAt, endsAt, generatorUrl }) => ({
+    alerts: request.alerts.map(({ labels, annotations, startsAt, endsAt, generatorUrl, ...offsets }) => ({
       status: endsAt === undefined ? 'firing' : 'resolved',
       labels: pairsOf(labels),
       annotations: pairsOf(annotations),
-      startsAt: timeOf(startsAt),
-      endsAt: timeOf(endsAt),
+      startsAt: timeOf(startsAt, offsets.startOffsetMinutes),
+      endsAt: timeOf(endsAt, offsets.endOffsetMinutes),
       generatorURL: generatorUrl,
       fingerprint: labelSetOf(labels).fingerprint,
     })),
