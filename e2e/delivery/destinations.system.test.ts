@@ -3,8 +3,9 @@ import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { describe, expect, it } from 'vitest';
+import { foreignStage } from '../support/foreign.ts';
 import { metricOf } from '../support/metrics.ts';
-import { freePort, has, HOST, programs, stageOfTest, until, type Stage } from '../support/processes.ts';
+import { freePort, has, HOST, programs, until, type Stage } from '../support/processes.ts';
 
 type Kind = 'theirs' | 'ours';
 type Labels = Readonly<Record<string, string>>;
@@ -19,11 +20,12 @@ async function startFiring(
   const route = { receiver: 'teams', group_by: ['alertname'], group_wait: '1s', group_interval: '10s' };
   const configuration = JSON.stringify({ route, receivers: [{ name: 'teams', ...receiver }] });
   const address = `${HOST}:${await freePort()}`;
-  const url = `http://${address}`;
+  const url = `http://${address}${stage.routePrefix}`;
   const args = [
     `--config.file=${stage.file(`${kind}.yml`, configuration)}`,
     `--storage.path=${stage.dir}/${kind}-data`,
     `--web.listen-address=${address}`,
+    `--web.route-prefix=${stage.routePrefix}`,
     '--cluster.listen-address=',
   ];
   if (kind === 'ours') await stage.app(kind, 'alertmanager', args);
@@ -84,7 +86,7 @@ describe.runIf(has('alertmanager'))('beside the real Alertmanager', () => {
   }));
 
   it('each channel gets the same alerts while Slack accepts three messages a second', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const channelsOf = async (kind: Kind): Promise<unknown> => {
       const inboxes = new Inboxes();
       const acceptedAt: number[] = [];
@@ -113,7 +115,7 @@ describe.runIf(has('alertmanager'))('beside the real Alertmanager', () => {
   }, 120_000);
 
   it('each mailbox gets the same alerts after an outage of the mail server', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const mailboxesOf = async (kind: Kind): Promise<unknown> => {
       const inboxes = new Inboxes();
       const port = await freePort();
@@ -132,7 +134,7 @@ describe.runIf(has('alertmanager'))('beside the real Alertmanager', () => {
   }, 120_000);
 
   it('every notation of addresses leads to the same sender and recipients', async (context) => {
-    const stage = stageOfTest(context);
+    const stage = await foreignStage(context);
     const single = [
       'ops@x.test (Night shift)',
       'ops@x.test(Night, day: "all" <a@x.test>; (really) \\) )',
