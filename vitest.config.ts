@@ -44,7 +44,8 @@ const inProcess = (name: string, files: string, exclude: readonly string[]) => [
     name: `${name}-tools`,
     include: [`tools/**/${files}`],
     exclude: [...exclude, 'tools/tidy/**', '**/node_modules/**'],
-    isolate: true,
+    // The fuzzers measure the heap of their process.
+    isolate: name === 'slow',
   },
 ];
 const units = [

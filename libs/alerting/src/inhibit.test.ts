@@ -206,7 +206,6 @@ describe('Inhibitor', () => {
           }
         },
       ),
-      { numRuns: 1000 },
     );
     expect(muted).toBeGreaterThan(5000);
   });

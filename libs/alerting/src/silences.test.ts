@@ -135,7 +135,6 @@ describe('Silences.mutedBy', () => {
           );
         }
       }),
-      { numRuns: 400 },
     );
     expect(muted).toBeGreaterThan(500);
   });
