@@ -86,7 +86,8 @@ export class Printer {
   #print(value: Value, verb: string, depth: number): void {
     if (depth > MAX_VALUE_DEPTH)
       throw new AppError('limit', `value is nested deeper than ${MAX_VALUE_DEPTH} levels`);
-    this.#budget.spend(1);
+    // Padding is paid in advance, or a template without steps could still build a field of a million characters.
+    this.#budget.spend(1 + (Math.max(this.flags.width ?? 0, this.flags.precision ?? 0) >> 5));
     if (value === undefined || value === null) {
       if (verb === 'v') this.#pad('<nil>');
       else this.badVerb(verb, null);

@@ -1,5 +1,5 @@
 import { AppError } from '@tocsin/kernel';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ALERTMANAGER_FUNCTIONS } from './alertmanager-functions.ts';
 import { kvOf } from './notification-data.ts';
 import { TemplateBudget, TemplateReserve } from './template-budget.ts';
@@ -146,6 +146,16 @@ describe('templates that share a budget', () => {
     expect(() => run(ENDLESS, budget)).toThrow('more than 5000 steps');
     expect(run('{{ 1 }}', budget)).toBe('1');
   });
+
+  test.each(['%0900000d', '%.900000d', '%900000s'])(
+    'do not build the field %s without the steps for it',
+    (format) => {
+      const spies = [vi.spyOn(String.prototype, 'padStart'), vi.spyOn(String.prototype, 'repeat')];
+      onTestFinished(() => void vi.restoreAllMocks());
+      expect(() => run(`{{ printf "${format}" 1 }}`, TemplateBudget.repeatable(allowance))).toThrow('steps');
+      expect(spies.flatMap(({ mock }) => mock.calls).filter(([length]) => length > 100_000)).toEqual([]);
+    },
+  );
 
   test('produce a limited text together', () => {
     const budget = TemplateBudget.repeatable(allowance);
