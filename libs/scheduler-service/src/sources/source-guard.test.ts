@@ -98,11 +98,13 @@ describe('a data source that loses its series', () => {
   });
 
   it('resolves no alert either if it does not answer, and is reported', async () => {
-    const { news, world } = await firing();
+    const { alertmanager, news, world } = await firing();
     world.sources.overrides.set(`${SOURCE_URL}/api/v1/query`, () =>
       Promise.resolve({ status: 503, body: 'starting' }),
     );
     await world.time.pass(6 * MINUTE);
+    const held = alertmanager.alerts.findLast((alert) => labelsOf(alert)['alertname'] === 'Disk');
+    expect(held?.annotations[0]?.value).toMatch(/^Data source main has not answered since /);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
   });
 });

@@ -216,7 +216,8 @@ class WatchedSource {
     if (!isHeldAt(outage, slot, holdMs)) return undefined;
     this.#heldRules.add(rule);
     this.#sendOutageAlert(outage);
-    const reason = `Data source ${this.#name} has lost its series since ${new Date(outage.since).toISOString()}; the alert keeps firing until they are back.`;
+    const what = outage.size === 'away' ? 'has not answered' : 'has lost its series';
+    const reason = `Data source ${this.#name} ${what} since ${new Date(outage.since).toISOString()}; the alert keeps firing until the outage is over.`;
     return LabelSet.of([
       [OUTAGE_ANNOTATION, reason],
       [INHIBITS_UNTIL_ANNOTATION, new Date(outage.since + holdMs).toISOString()],
@@ -332,10 +333,14 @@ class WatchedSource {
     const { emit, logger } = this.#deps;
     const facts = { data_source: this.#name, series: size, series_before: known };
     const held = this.#heldRules.size;
-    if (change === 'began') {
+    if (change === 'began' && size === 'away') {
+      logger.warn('A data source does not answer; its alerts keep firing. Check the data source', {
+        data_source: this.#name,
+      });
+    } else if (change === 'began') {
       logger.warn('A data source has lost its series; its alerts keep firing. Check the data source', facts);
     } else if (change === 'back') {
-      logger.info('The series of a data source are back; its alerts can be resolved again', {
+      logger.info('The outage of a data source is over; its alerts can be resolved again', {
         ...facts,
         held_rules: held,
       });
