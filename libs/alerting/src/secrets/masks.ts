@@ -11,6 +11,8 @@ import { append } from '@tocsin/kernel';
 import { DocumentErrors, type DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
 import { encodePath } from '../grafana/changed-destination.ts';
+import { isWithin } from '../integrations/destination-settings.ts';
+import { integrationSchemas } from '../integrations/index.ts';
 import { blocksIn, type Block, type WrittenValue } from './written-settings.ts';
 
 /** Replaces secrets with `<secret>`, and logins in other URLs with `xxxxx`, as the status page does. */
@@ -59,6 +61,10 @@ const hasMasks = ({ values }: Block): boolean => values.some(isMask);
 const sorted = (values: readonly WrittenValue[], textOf: (value: WrittenValue) => string): string =>
   JSON.stringify(values.map((each) => `${each.path}=${textOf(each)}`).sort(compareUtf8));
 const shownIn = ({ values }: Block): string => sorted(values, ({ mask, node }) => mask ?? node.text);
+const recipientsIn = (block: Block): string => {
+  const paths = integrationSchemas.get(block.kind.replace(/_configs$/, ''))?.destination.recipients ?? [];
+  return shownIn({ ...block, values: block.values.filter(({ path }) => isWithin(paths, path)) });
+};
 const secretsIn = ({ values }: Block): string =>
   sorted(
     values.filter(({ mask }) => mask !== undefined),
@@ -100,6 +106,11 @@ function paired(given: readonly Block[], stored: readonly Block[]): ReadonlyMap<
   pairBy(unchanged, { isInOrder: true });
   pairBy(unchanged);
   pairBy(({ receiver }) => receiver);
+  pairBy((block) => recipientsIn(block) + block.receiver);
+  // Nobody reorders integrations that look the same, so their order is enough if none was added or deleted.
+  const looksOfLeft = ({ kind, receiver }: Block): number =>
+    new Set([...left].filter((each) => each.kind === kind && each.receiver === receiver).map(shownIn)).size;
+  pairBy((block) => (looksOfLeft(block) === 1 ? block.receiver : undefined), { isInOrder: true });
   pairBy((block) => (isRenamed(block) ? shownIn(block) : undefined));
   return pairs;
 }

@@ -122,6 +122,18 @@ describe('routing that the API owns', () => {
       [{ url: 'http://own.test' }, { url: 'http://hook.test/hunter7' }],
     ],
     [
+      '- url: <secret>',
+      '- url: <secret>\n    max_alerts: 5',
+      'pair',
+      [{ url: 'http://hook.test/hunter6', max_alerts: 5 }, { url: 'http://hook.test/hunter7' }],
+    ],
+    [
+      /channel: one\n.*\n.*two/,
+      'channel: two\n    title: b\n    api_url: <secret>\n  - channel: one\n    title: a',
+      'chat',
+      [{ api_url: 'http://slack.test/hunter5' }, { api_url: 'http://slack.test/hunter4' }],
+    ],
+    [
       'routing_key: <secret>',
       'routing_key: own\n    url: http://own.test',
       'pager',
