@@ -44,7 +44,11 @@ export * from './problem-key.ts';
 export * from './likely-cause.ts';
 export * from './content-hash.ts';
 export * from './configuration/index.ts';
-export { choosesDestination, destinationTemplates } from './integrations/destination-settings.ts';
+export {
+  choosesDestination,
+  destinationTemplates,
+  mentionTemplates,
+} from './integrations/destination-settings.ts';
 export * from './integrations/index.ts';
 export {
   composeConfiguration,

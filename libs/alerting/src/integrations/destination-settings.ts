@@ -30,3 +30,15 @@ export function destinationTemplates({
     schema !== undefined && choosesDestination(schema, path) && text.includes('{{') ? [text] : [],
   );
 }
+
+/** Returns the other templates of a chat, any of which may mention somebody. */
+export function mentionTemplates({
+  type,
+  settings,
+}: Pick<IntegrationConfig, 'type' | 'settings'>): readonly string[] {
+  const schema = schemaOfType(type);
+  if (schema?.destination.hasMentions !== true) return [];
+  return leavesOf(settings).flatMap(([path, text]) =>
+    text.includes('{{') && !choosesDestination(schema, path) && !isWithin(['templates'], path) ? [text] : [],
+  );
+}

@@ -42,7 +42,7 @@ export const discord: IntegrationSchema<typeof discordSettings> = {
   title: 'Discord',
   doc: 'Posts to a channel through its webhook.',
   example: { webhook_url: 'https://discord.com/api/webhooks/ID/TOKEN' },
-  destination: { endpoint: ['webhook_url'], recipients: [] },
+  destination: { endpoint: ['webhook_url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: discordSettings,

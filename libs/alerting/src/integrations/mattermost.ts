@@ -204,7 +204,7 @@ export const mattermost: IntegrationSchema<typeof mattermostSettings> = {
   title: 'Mattermost',
   doc: 'Posts a message through an incoming webhook.',
   example: { webhook_url: 'https://mattermost.example.com/hooks/KEY', channel: 'ops' },
-  destination: { endpoint: ['webhook_url'], recipients: ['channel'] },
+  destination: { endpoint: ['webhook_url'], recipients: ['channel'], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: mattermostSettings,

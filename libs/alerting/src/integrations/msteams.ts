@@ -36,7 +36,7 @@ export const msteams: IntegrationSchema<typeof msteamsSettings> = {
   title: 'Microsoft Teams (connectors)',
   doc: 'Posts to a channel through an old incoming webhook. Microsoft no longer supports these; use `msteamsv2_configs` instead.',
   example: { webhook_url: 'https://example.webhook.office.com/webhookb2/KEY' },
-  destination: { endpoint: ['webhook_url'], recipients: [] },
+  destination: { endpoint: ['webhook_url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: msteamsSettings,

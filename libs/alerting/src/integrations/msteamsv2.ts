@@ -31,7 +31,7 @@ export const msteamsv2: IntegrationSchema<typeof msteamsv2Settings> = {
   example: {
     webhook_url: 'https://example.logic.azure.com/workflows/ID/triggers/manual/paths/invoke?sig=KEY',
   },
-  destination: { endpoint: ['webhook_url'], recipients: [] },
+  destination: { endpoint: ['webhook_url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   inheritsProxy: true,

@@ -125,7 +125,7 @@ export const rocketchat: IntegrationSchema<typeof rocketchatSettings> = {
     token_file: '/run/secrets/rocketchat',
     channel: '#ops',
   },
-  destination: { endpoint: ['api_url', 'token', 'token_id'], recipients: ['channel'] },
+  destination: { endpoint: ['api_url', 'token', 'token_id'], recipients: ['channel'], hasMentions: true },
   sendResolved: false,
   takesDigests: true,
   settings: rocketchatSettings,

@@ -167,6 +167,8 @@ export interface IntegrationSchema<S extends SettingRows = SettingRows> {
     readonly endpoint: readonly string[];
     /** These choose the people there. Reports show their values, unless they are secret. */
     readonly recipients: readonly string[];
+    /** Whether the service alerts people whom a text mentions, as in `@ann` or `<!subteam^S1>`. */
+    readonly hasMentions?: boolean;
   };
   /** Default of `send_resolved`. */
   readonly sendResolved: boolean;

@@ -203,7 +203,7 @@ export const slack: IntegrationSchema<typeof slackSettings> = {
     channel: '#ops',
     title: '{{ .CommonAnnotations.summary }}',
   },
-  destination: { endpoint: ['api_url', 'app_url', 'app_token'], recipients: ['channel'] },
+  destination: { endpoint: ['api_url', 'app_url', 'app_token'], recipients: ['channel'], hasMentions: true },
   sendResolved: false,
   takesDigests: true,
   settings: slackSettings,

@@ -42,7 +42,11 @@ export const telegram: IntegrationSchema<typeof telegramSettings> = {
   title: 'Telegram',
   doc: 'Sends a message to a chat as a bot.',
   example: { bot_token_file: '/run/secrets/telegram', chat_id: -1001234567890 },
-  destination: { endpoint: ['api_url', 'bot_token'], recipients: ['chat_id', 'message_thread_id'] },
+  destination: {
+    endpoint: ['api_url', 'bot_token'],
+    recipients: ['chat_id', 'message_thread_id'],
+    hasMentions: true,
+  },
   sendResolved: true,
   takesDigests: true,
   settings: telegramSettings,

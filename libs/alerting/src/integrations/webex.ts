@@ -24,7 +24,7 @@ export const webex: IntegrationSchema<typeof webexSettings> = {
   title: 'Webex',
   doc: 'Posts to a space as a bot. Set its token in `http_config.authorization.credentials`.',
   example: { room_id: 'ROOM', http_config: { authorization: { credentials_file: '/run/secrets/webex' } } },
-  destination: { endpoint: ['api_url'], recipients: ['room_id'] },
+  destination: { endpoint: ['api_url'], recipients: ['room_id'], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: webexSettings,

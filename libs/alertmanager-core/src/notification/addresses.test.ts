@@ -10,7 +10,9 @@ const TEAMS = ['db', 'net', 'web'];
 const BY_TEAM = '#{{ or .CommonLabels.team "monitoring" }}';
 const storm_digest = { messages_per_minute: 2 };
 
-const slack = (channel: string): object => ({ slack_configs: [{ api_url: 'http://slack.test', channel }] });
+const slack = (channel: string, more = {}): object => ({
+  slack_configs: [{ api_url: 'http://slack.test', channel, ...more }],
+});
 
 async function started(receiver: object, route: object = {}): Promise<TestAlertmanager> {
   const alertmanager = new TestAlertmanager({
@@ -82,6 +84,8 @@ describe.each(['in a storm', 'after an outage'])('%s', (when) => {
     ['a label', slack(BY_TEAM)],
     ['an annotation', slack('#{{ .CommonAnnotations.team }}')],
     ['the first alert', slack('#{{ (index .Alerts 0).Labels.team }}')],
+    ['a mention in the text', slack('#all', { text: '<!subteam^{{ .CommonLabels.team }}> Look!' })],
+    ['a mention in the pretext', slack('#all', { pretext: 'For @{{ or .CommonLabels.team "nobody" }}' })],
     ['a template file', slack('{{ template "channel" . }}')],
     ['a label of the route', slack('{{ .RouteLabels.channel }}'), { labels: { channel: BY_TEAM } }],
     ['a mail header', { email_configs: [{ ...mail, headers: { cC: '{{ .CommonLabels.team }}@x.test' } }] }],
@@ -108,6 +112,12 @@ describe.each(['in a storm', 'after an outage'])('%s', (when) => {
   ])('no digest goes elsewhere than its notifications with the channel %s', async (channel, expected) => {
     for (const request of await delivered(when, slack(channel)))
       for (const team of teamsIn(request)) expect(await channelOf(channel, request)).toBe(expected(team));
+  });
+
+  it('teams share a digest if only the rest of their texts differs', async () => {
+    const text = '<!here> {{ .CommonLabels.team }}, write to ops@{{ .CommonLabels.team }}.test';
+    const requests = await delivered(when, slack('#all', { text }));
+    expect(requests.some((request) => new Set(teamsIn(request)).size === TEAMS.length)).toBe(true);
   });
 
   it('teams share a digest if the template chooses the same channel for them', async () => {

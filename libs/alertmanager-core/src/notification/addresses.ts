@@ -6,7 +6,13 @@
  * that the integration declares as its destination, with the data that the receivers will use. The result is the
  * address of the message. Addresses may contain secrets, so they are only compared, and never shown or stored.
  */
-import { destinationTemplates, schemaOfType, type IntegrationConfig, type JsonValue } from '@tocsin/alerting';
+import {
+  destinationTemplates,
+  mentionTemplates,
+  schemaOfType,
+  type IntegrationConfig,
+  type JsonValue,
+} from '@tocsin/alerting';
 import type { Label, NotifyRequest, Timestamp } from '@tocsin/contracts';
 import { orUndefined, type Clock } from '@tocsin/kernel';
 import { zeroInstant, type Instant } from '@tocsin/model';
@@ -22,6 +28,7 @@ import {
   TemplateReserve,
   type NotificationData,
 } from '@tocsin/templating';
+import { compareUtf8 } from '@tocsin/wire';
 import type { TemplateFile } from '../configuration/written-configuration.ts';
 import type { IntegrationSettings } from './receivers-client.ts';
 import { commonOf, labelSetOf } from './shorten.ts';
@@ -29,7 +36,9 @@ import { commonOf, labelSetOf } from './shorten.ts';
 /** What the templates of an address may use, in addition to the steps for the alerts. */
 const STEPS = 5_000;
 const STEPS_MAX = 1_000_000;
-const TEXT = 65_536;
+const TEXT = 2_000_000;
+/** `@ann`, but no mail address; `<@U1>`, `<@&1>` and `<!subteam^S1>`; `<users/1>` of Google Chat; `<at>Ann</at>` of Teams. */
+const MENTION = /<(?:[@!]|users\/|at>)[^<>]*|(?<!\w)@[\w.-]+/g;
 
 /** Returns undefined if a template fails. */
 export type AddressOf = (request: NotifyRequest) => string | undefined;
@@ -37,7 +46,8 @@ export type AddressOf = (request: NotifyRequest) => string | undefined;
 export class Addresses {
   readonly #clock: Clock;
   readonly #reserve = new TemplateReserve();
-  readonly #compiled = new WeakMap<object, AddressOf | undefined>();
+  readonly #plain = new WeakMap<object, AddressOf | undefined>();
+  readonly #withMentions = new WeakMap<object, AddressOf | undefined>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -45,30 +55,35 @@ export class Addresses {
 
   /**
    * Returns undefined if all messages have the same address. Only `IntegrationSettings` contain the contents of secret
-   * files, which may be templates, too.
+   * files, which may be templates, too. `withMentions` adds the people whom a chat message mentions. That renders all
+   * its texts, so only digests ask for it.
    */
-  of(source: IntegrationConfig | IntegrationSettings): AddressOf | undefined {
-    if (!this.#compiled.has(source)) {
-      const compiled =
+  of(
+    source: IntegrationConfig | IntegrationSettings,
+    { withMentions = false }: { readonly withMentions?: boolean } = {},
+  ): AddressOf | undefined {
+    const compiled = withMentions ? this.#withMentions : this.#plain;
+    if (!compiled.has(source)) {
+      const integration =
         'json' in source
-          ? this.#compile(source.integration, JSON.parse(source.json) as JsonValue)
-          : this.#compile(source.type, source.settings);
-      this.#compiled.set(source, compiled);
+          ? { type: source.integration, settings: JSON.parse(source.json) as JsonValue }
+          : source;
+      compiled.set(source, this.#compile(integration, withMentions ? mentionTemplates(integration) : []));
     }
-    return this.#compiled.get(source);
+    return compiled.get(source);
   }
 
-  #compile(type: string, settings: JsonValue): AddressOf | undefined {
+  #compile(
+    { type, settings }: Pick<IntegrationConfig, 'type' | 'settings'>,
+    mentioning: readonly string[],
+  ): AddressOf | undefined {
     const texts = destinationTemplates({ type, settings });
-    if (texts.length === 0) return undefined;
+    if (texts.length + mentioning.length === 0) return undefined;
     const isGrafana = schemaOfType(type)?.dialect === 'grafana';
     const { templates: files = [] } = settings as { readonly templates?: readonly TemplateFile[] };
-    const templates = orUndefined(() => {
-      const defaults = isGrafana ? GRAFANA_TEMPLATE_SET : DEFAULT_TEMPLATE_SET;
-      const all = files.reduce((set, { name, text }) => set.add(name, text), defaults);
-      return texts.map((text) => all.compile('', text));
-    });
-    if (templates === undefined) return () => undefined;
+    const defaults = isGrafana ? GRAFANA_TEMPLATE_SET : DEFAULT_TEMPLATE_SET;
+    const all = orUndefined(() => files.reduce((set, { name, text }) => set.add(name, text), defaults));
+    if (all === undefined) return () => undefined;
     return (request) => {
       const now = this.#clock.wall();
       const data = dataOf(request);
@@ -82,7 +97,13 @@ export class Addresses {
       const value = isGrafana
         ? grafanaNotificationValue(grafanaNotificationOf(data, extras))
         : notificationValue(data);
-      return orUndefined(() => JSON.stringify(templates.map((each) => each.execute(value, { now, budget }))));
+      const render = (text: string): string | undefined =>
+        orUndefined(() => all.compile('', text).execute(value, { now, budget }));
+      const parts = texts.map(render);
+      if (parts.includes(undefined)) return undefined;
+      // The receivers replace a text that fails with the default one, which mentions nobody.
+      const mentions = new Set(mentioning.flatMap((text) => render(text)?.match(MENTION) ?? []));
+      return JSON.stringify([...parts, ...[...mentions].sort(compareUtf8)]);
     };
   }
 }

@@ -60,7 +60,7 @@ export function digestMember(
       );
     },
     addressOf: (request) => {
-      const addressOf = deps.destinations.addresses.of(settings ?? integration);
+      const addressOf = deps.destinations.addresses.of(settings ?? integration, { withMentions: true });
       return addressOf === undefined ? '' : addressOf(request);
     },
     covered: (outcome, notifications) => {

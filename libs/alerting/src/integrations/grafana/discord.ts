@@ -46,7 +46,7 @@ export const discord: IntegrationSchema<typeof discordSettings> = {
   dialect: 'grafana',
   doc: 'Posts to a channel through its webhook, with up to nine images whose URLs are in the alerts.',
   example: { url: 'https://discord.com/api/webhooks/ID/TOKEN' },
-  destination: { endpoint: ['url'], recipients: [] },
+  destination: { endpoint: ['url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: discordSettings,

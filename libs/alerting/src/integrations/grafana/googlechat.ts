@@ -26,7 +26,7 @@ export const googlechat: IntegrationSchema<typeof googlechatSettings> = {
   dialect: 'grafana',
   doc: 'Posts a card to a space of Google Chat.',
   example: { url: 'https://chat.googleapis.com/v1/spaces/SPACE/messages?key=KEY' },
-  destination: { endpoint: ['url'], recipients: [] },
+  destination: { endpoint: ['url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: googlechatSettings,

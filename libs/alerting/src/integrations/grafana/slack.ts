@@ -71,6 +71,7 @@ export const slack: IntegrationSchema<typeof slackSettings> = {
   destination: {
     endpoint: ['url', 'endpointUrl', 'token'],
     recipients: ['recipient', 'mentionUsers', 'mentionGroups'],
+    hasMentions: true,
   },
   sendResolved: true,
   takesDigests: true,

@@ -31,7 +31,7 @@ export const teams: IntegrationSchema<typeof teamsSettings> = {
   dialect: 'grafana',
   doc: 'Posts a card to a channel, with images whose URLs are in the alerts.',
   example: { url: 'https://example.logic.azure.com/workflows/ID/triggers/manual/paths/invoke?sig=KEY' },
-  destination: { endpoint: ['url'], recipients: [] },
+  destination: { endpoint: ['url'], recipients: [], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: teamsSettings,

@@ -37,7 +37,7 @@ export const telegram: IntegrationSchema<typeof telegramSettings> = {
   dialect: 'grafana',
   doc: 'Sends a message to a chat as a bot, followed by up to ten images whose URLs are in the alerts.',
   example: { bottoken: 'KEY', chatid: '-1001234567890' },
-  destination: { endpoint: ['bottoken'], recipients: ['chatid', 'message_thread_id'] },
+  destination: { endpoint: ['bottoken'], recipients: ['chatid', 'message_thread_id'], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: telegramSettings,

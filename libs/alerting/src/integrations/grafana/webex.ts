@@ -30,7 +30,7 @@ export const webex: IntegrationSchema<typeof webexSettings> = {
   dialect: 'grafana',
   doc: 'Posts a message to a Webex room as a bot.',
   example: { room_id: 'ROOM', bot_token: 'KEY' },
-  destination: { endpoint: ['api_url', 'bot_token'], recipients: ['room_id'] },
+  destination: { endpoint: ['api_url', 'bot_token'], recipients: ['room_id'], hasMentions: true },
   sendResolved: true,
   takesDigests: true,
   settings: webexSettings,
