@@ -200,6 +200,7 @@ describe.skipIf(noDebianPostgres() !== undefined)('PostgreSQL', () => {
       call.toUpperCase(),
       'pg_catalog."pg_cancel_backend"(0)::int',
       '(0).pg_cancel_backend::int',
+      "length(pg_read_file_old('PG_VERSION', 0, 1))",
       'U&"pg_cancel_backen\\0064"(0)::int',
       "length(query_to_xml('SELECT pg_cancel' || '_backend(0)', true, true, '')::text)",
       `length('\\') + ${call} --'`,

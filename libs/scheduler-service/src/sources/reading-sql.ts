@@ -99,7 +99,7 @@ const POSTGRES_RUNNING =
 const POSTGRES_REFUSED = new RegExp(
   `^(?:${[
     'lo_(?:import|export|create?|from_bytea|put|unlink|truncate(?:64)?)|lowrite',
-    'pg_(?:read_(?:binary_)?file|file_(?:write|rename|unlink|sync))',
+    'pg_(?:read_(?:binary_)?file(?:_old)?|file_(?:write|rename|unlink|sync))',
     'pg_(?:terminate_backend|cancel_backend|reload_conf|rotate_logfile|promote|switch_wal)',
     'pg_(?:create_restore_point|backup_start|backup_stop|start_backup|stop_backup|wal_replay_(?:pause|resume))',
     'pg_(?:create|copy|drop)_\\w*replication_slot|pg_replication_slot_advance',
