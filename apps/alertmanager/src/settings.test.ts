@@ -99,4 +99,12 @@ describe('the command line', () => {
     expect(routePrefixOf(values)).toBe('');
     expect(matcherModeOf(valuesOf('--enable-feature=utf8-strict-mode'))).toBe('utf8');
   });
+
+  it.each([
+    ['domain = g.example\nhttp_port = 3001', 'http://g.example:3001/'],
+    ['http_port = 3001', ''],
+  ])("uses Grafana's default for root_url only if the domain is known: %j", (lines, webGrafanaUrl) => {
+    const ini = parseIni(`[server]\n${lines}`, 'grafana.ini');
+    expect(resolveSettings(settings, { args: [], env: {}, ini }).values).toMatchObject({ webGrafanaUrl });
+  });
 });

@@ -101,6 +101,8 @@ function isAddress(text: string): boolean {
 }
 
 function isUrl(text: string, schemes: readonly string[] | undefined): boolean {
+  // Other schemes may do without a host, as `postgres:///name` does.
+  if (/^https?:\/\/[/:]/i.test(text)) return false;
   const scheme = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/\S+$/.exec(text)?.[1];
   return scheme !== undefined && (schemes === undefined || schemes.includes(scheme.toLowerCase()));
 }

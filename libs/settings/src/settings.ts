@@ -29,7 +29,7 @@ import { AppError, assert, commaSeparated, messageOf } from '@tocsin/kernel';
 import { parseGoDurationMs } from './duration.ts';
 import { nearest, parseFlags, type FlagSyntax } from './flags.ts';
 import { expandVariables } from './ini.ts';
-import type { IniFile } from './ini.ts';
+import type { IniEntry, IniFile } from './ini.ts';
 import { expectedOf, parseSetting } from './settings-types.ts';
 
 interface Common {
@@ -259,7 +259,7 @@ function fromFile<T extends SettingsTable>(
   errors: string[],
 ): readonly Given[] {
   return iniKeys(spec).flatMap(([section, key], index): readonly Given[] => {
-    const entry = inputs.ini?.find(section, key);
+    const entry = inputs.ini?.find(section, key) ?? defaultRootUrl(`${section}.${key}`, inputs.ini);
     if (entry === undefined) return [];
     const name = `${inputs.ini?.name ?? ''} line ${entry.line}, ${section === '' ? '' : `[${section}] `}${key}`;
     const given = expandGiven(spec, { from: 'file', name }, entry.value, inputs, errors);
@@ -302,6 +302,12 @@ const GRAFANA_SERVER: Readonly<Record<string, string>> = {
   'server.domain': 'localhost',
   'server.http_port': '3000',
 };
+
+/** Without a domain, Grafana's default leads to localhost, which is of no use in a message. */
+function defaultRootUrl(name: string, ini: IniFile | undefined): IniEntry | undefined {
+  const domain = name === 'server.root_url' ? ini?.find('server', 'domain') : undefined;
+  return domain?.value ? { ...domain, value: '%(protocol)s://%(domain)s:%(http_port)s/' } : undefined;
+}
 
 /** Grafana replaces `%(domain)s` with the key `domain` of the same section. */
 function withOtherKeys<T extends SettingsTable>(

@@ -116,6 +116,19 @@ capture = true
     expect(printed[0]).toMatch(new RegExp(`^not supported .*write ${flag} = true`));
   });
 
+  it.each([
+    'root_url = grafana.example.org',
+    'root_url = /grafana/',
+    'protocol = h2\nroot_url = %(protocol)s://%(domain)s:%(http_port)s/',
+    'domain =\nroot_url = http://%(domain)s/grafana/',
+  ])('reports an address of Grafana with which the servers do not start: %j', async (lines) => {
+    const { code, printed } = await check('grafana.ini', `[server]\n${lines}\n`);
+    expect([code, printed[0]]).toEqual([
+      1,
+      expect.stringMatching(/^ERROR .*is not a URL.*--web.grafana-url/),
+    ]);
+  });
+
   it('supports the Redis settings and prints no password', async () => {
     const { code, printed } = await check(
       'grafana.ini',

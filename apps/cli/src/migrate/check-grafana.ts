@@ -1,6 +1,7 @@
 /** Checks the sections of a `grafana.ini` that matter for alerting. */
-import { parseIni, type IniEntry, type IniFile } from '@tocsin/settings';
-import type { Finding, FindingKind } from './finding.ts';
+import { AppError, orAppError } from '@tocsin/kernel';
+import { parseIni, resolveSettings, type IniEntry, type IniFile } from '@tocsin/settings';
+import { aboutFile, type Finding, type FindingKind } from './finding.ts';
 import { grafanaKeys } from './grafana-keys.ts';
 
 /** Values of these keys are never shown. */
@@ -10,7 +11,27 @@ const SECRET_KEY = /password|secret|token/i;
 export function checkGrafana(text: string, file: string): readonly Finding[] {
   const ini = parseIni(text, file);
   const effective = ini.entries.filter((entry) => ini.find(entry.section, entry.key) === entry);
-  return [...effective.flatMap((entry) => findingsOf(entry, file)), ...databaseFindings(ini, file)];
+  const errors = addressErrors(ini, file);
+  const others = effective.filter(({ key }) => key !== 'root_url' || errors.length === 0);
+  return [...errors, ...others.flatMap((entry) => findingsOf(entry, file)), ...databaseFindings(ini, file)];
+}
+
+/** Grafana starts with any `root_url`, but our servers need a URL. Only they know the values of variables. */
+function addressErrors(ini: IniFile, file: string): readonly Finding[] {
+  if (ini.entries.some(({ section, value }) => section === 'server' && value.includes('$'))) return [];
+  const table = {
+    url: {
+      type: 'url',
+      schemes: ['https', 'http'],
+      flag: 'web.grafana-url',
+      grafana: 'server.root_url',
+      default: '',
+      doc: 'As in the servers.',
+    },
+  } as const;
+  const result = orAppError(() => resolveSettings(table, { args: [], env: {}, ini }));
+  if (!(result instanceof AppError)) return [];
+  return [aboutFile('error', file, `${result.message}; correct it, or set --web.grafana-url`)];
 }
 
 function findingsOf(entry: IniEntry, file: string): readonly Finding[] {
