@@ -34,6 +34,8 @@ const inProcess = (name: string, files: string, exclude: readonly string[]) => [
     name,
     include: [`{apps,libs}/*/src/**/${files}`],
     exclude: [...exclude, ...separate.map((lib) => `libs/${lib}/**`)],
+    // Fewer garbage collections save a tenth of the time.
+    execArgv: ['--max-semi-space-size=64'],
   },
   ...separate.map((lib) => ({
     name: `${name}-${lib}`,

@@ -130,7 +130,7 @@ describe('a flush with nothing new', () => {
     const isRoutine = (event: string): boolean => /"flush-due"|"deduplicated"/.test(event);
     const distinct = (events: readonly string[]): Set<string> =>
       new Set(events.map((event) => event.replaceAll(/^\[\d+|"flush",\d+|"ageMs":\d+/g, '')));
-    // A crash causes one more flush, which survival.test.ts covers.
+    // A crash causes one more flush, which survival.slow.test.ts covers.
     const anySteps = fc.array(
       anyStep.filter(({ what }) => what !== 'crash'),
       { maxLength: 8 },

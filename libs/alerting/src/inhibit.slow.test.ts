@@ -206,6 +206,7 @@ describe('Inhibitor', () => {
           }
         },
       ),
+      { numRuns: 1000 },
     );
     expect(muted).toBeGreaterThan(5000);
   });

@@ -135,6 +135,7 @@ describe('Silences.mutedBy', () => {
           );
         }
       }),
+      { numRuns: 400 },
     );
     expect(muted).toBeGreaterThan(500);
   });
