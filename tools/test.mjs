@@ -159,7 +159,12 @@ async function runNightly(minutes = '60') {
   });
   await runVitest(
     'new examples',
-    ['--project=unit*', '--project=slow*', ...String(properties).trim().split('\n')],
+    [
+      '--project=unit*',
+      '--project=slow*',
+      `--maxWorkers=${availableParallelism()}`,
+      ...String(properties).trim().split('\n'),
+    ],
     { EXAMPLES: 'new' },
   );
   await script('fuzzers', 'tools/fuzz/main.ts', fuzzTime);
