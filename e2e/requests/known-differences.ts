@@ -83,7 +83,7 @@ const known: readonly Known[] = [
       ['discord', /^\.body\.embeds\.0\.title$/],
       ['webex', /^\.body\.markdown$/],
       ['sns', /^\.body\.Message$/],
-      ['wechat', /^\.body\.markdown\.content$/],
+      ['wechat', /^\.body\.(?:text|markdown)\.content$/],
     ] as const
   ).map(([integration, path]): Known => ({
     integration,
@@ -108,6 +108,18 @@ const known: readonly Known[] = [
     path: /^\.query\.priority$/,
     is: (theirs, ours) => !/^-?[012]$/.test(theirs) && /^-?[012]$/.test(ours),
     why: 'Pushover refuses a message with a priority that it does not know.',
+  },
+  {
+    integration: 'pushover',
+    path: /^\.query\.retry$/,
+    is: (theirs, ours) => Number(theirs) < 30 && ours === '30',
+    why: 'Pushover refuses a retry of less than 30 seconds.',
+  },
+  {
+    integration: 'sns',
+    path: /^\.body\.[^.]* /,
+    is: (_, ours) => ours === undefined,
+    why: 'SNS refuses a message with a space in the name of an attribute.',
   },
   {
     integration: 'pushover',
