@@ -39,6 +39,7 @@ import {
   bodyValuesFor,
   configuredTracing,
   eventLog,
+  exitWithError,
   fitIntoMemory,
   limitYoungGeneration,
   loadSettings,
@@ -62,6 +63,7 @@ import {
   fileAppendOnlyStore,
   fileStateStore,
   localCopy,
+  refuseEarlierFolder,
   type PostgresOptions,
 } from '@tocsin/storage';
 import {
@@ -115,6 +117,7 @@ async function main(): Promise<void> {
   const alertMemory = new AlertMemory(values.alertsMemoryBytes || alertBytesFor(memory));
   limitYoungGeneration(memory, () => alertMemory.usedBytes);
 
+  await refuseEarlierFolder(values.storagePath);
   const peerName = values.clusterPeerName;
   const replica = peerName === '' ? await keptId(values.storagePath, logger) : peerName;
   const tracing = await configuredTracing({
@@ -133,7 +136,13 @@ async function main(): Promise<void> {
   const database =
     values.databaseUrl === ''
       ? undefined
-      : await openDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
+      : await openDatabase({
+          url: () => readAgain().databaseUrl,
+          onEarlierBuild: exitWithError('alertmanager'),
+          random,
+          timers,
+          logger,
+        });
   const trail = new AuditTrail({ ...seams, replica, store: database?.past, logger: auditLogger(values) });
   const access = await openAccess({
     settings: values,

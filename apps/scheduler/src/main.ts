@@ -16,6 +16,7 @@ import {
   bodyValuesFor,
   build,
   eventLog,
+  exitWithError,
   fitIntoMemory,
   loadSettings,
   MAX_YAML_BYTES,
@@ -48,6 +49,7 @@ import {
   postgresRuleStoreOn,
   postgresStateStoreOn,
   sqlReader,
+  refuseEarlierFolder,
 } from '@tocsin/storage';
 import {
   GrpcSecurity,
@@ -86,10 +88,17 @@ async function main(): Promise<void> {
   const replica = values.replica === '' ? `${hostname()}${values.webListenAddress}` : values.replica;
   const tracer = await traceProcess('scheduler', replica, { life, logger });
 
+  await refuseEarlierFolder(values.storagePath);
   const database =
     values.databaseUrl === ''
       ? undefined
-      : new PostgresDatabase({ url: () => readAgain().databaseUrl, random, timers, logger });
+      : new PostgresDatabase({
+          url: () => readAgain().databaseUrl,
+          onEarlierBuild: exitWithError('scheduler'),
+          random,
+          timers,
+          logger,
+        });
   const stateFiles = fileStateStore({
     path: values.storagePath,
     splitters: { nflog: noEntries, silence: noEntries },

@@ -18,11 +18,15 @@ export interface ServiceProcess extends Seams {
 /** Runs the start of a service. If it fails, the process prints the error and ends. */
 export function runService(name: string, start: () => Promise<void>): void {
   postponeReloads();
-  start().catch((error: unknown) => {
+  start().catch(exitWithError(name));
+}
+
+export const exitWithError =
+  (name: string) =>
+  (error: unknown): never => {
     process.stderr.write(`${name}: error: ${messageOf(error)}\n`);
     process.exit(1);
-  });
-}
+  };
 
 /** Creates the seams of Node.js, sets the local time zone, and logs the version and the warnings about the settings. */
 export function openProcess(

@@ -5,10 +5,4 @@ export const databaseMetrics = {
     type: 'gauge',
     labels: [],
   },
-  away: {
-    name: 'tocsin_database_away',
-    help: 'Deprecated name of tocsin_database_unreachable. The next release removes it.',
-    type: 'gauge',
-    labels: [],
-  },
 } as const;

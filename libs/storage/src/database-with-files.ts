@@ -288,7 +288,7 @@ class DatabaseWithFiles implements StateStore {
   #setUnreachable(reason: string | undefined): void {
     const { meter } = this.#options;
     this.#outageReason = reason;
-    for (const metric of Object.values(databaseMetrics)) meter.set(metric, reason === undefined ? 0 : 1, {});
+    meter.set(databaseMetrics.unreachable, reason === undefined ? 0 : 1, {});
   }
 
   async #untilBack(): Promise<void> {

@@ -103,10 +103,7 @@ export const nodeDisk: Disk = {
   },
 };
 
-/**
- * Opens a file that only its owner can read, even if Alertmanager or an older release created it
- * differently.
- */
+/** Opens a file that only its owner can read, even if Alertmanager created it differently. */
 async function openPrivate(path: string, flags: string | number): Promise<FileHandle> {
   const handle = await open(path, flags, FILE_MODE);
   // Only the owner may change the mode. If we are not the owner but can write, we continue anyway.

@@ -10,6 +10,7 @@ export * from './migrations.ts';
 export { databaseWithFiles } from './database-with-files.ts';
 export * from './local-postgres.ts';
 export { fileStateStore } from './file-state-store.ts';
+export { refuseEarlierFolder } from './state-folder.ts';
 export { nodeDisk } from './disk.ts';
 export { localCopy } from './local-copy.ts';
 export { fileRuleStore } from './file-rule-store.ts';

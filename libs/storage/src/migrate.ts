@@ -15,12 +15,19 @@ import type { Migration } from './migrations.ts';
 /** An arbitrary number that other applications in this database are unlikely to use ("tocs" in ASCII). */
 const advisoryLock = 0x746f6373;
 
-/**
- * The first release refuses a database if `tocsin_migrations` contains a version that it does not know. So
- * that table ends with the last version of the first release, and later ones are recorded in
- * `tocsin_schema`.
- */
-const lastOfFirstRelease = 3;
+/** Builds before the first release recorded their migrations in this table. Their schema is a different one. */
+const tableOfEarlierBuilds = 'tocsin_migrations';
+
+/** Unlike other problems with a database, this one cannot be repaired while the program waits. */
+export class EarlierBuildError extends AppError {
+  constructor() {
+    super(
+      'precondition',
+      `the database was created by an earlier build of Tocsin (it has the table ${tableOfEarlierBuilds}), and this build cannot use it. ` +
+        'Nothing in it was changed. Set --database.url to an empty database',
+    );
+  }
+}
 
 interface MigrateOptions {
   readonly logger: Logger;
@@ -30,7 +37,8 @@ interface MigrateOptions {
 
 /**
  * Resolves with the ID of the schema, which changes when it is created again or restored from a dump.
- * Rejects with AppError `precondition`, and changes nothing, when this release is too old for the database.
+ * Rejects with AppError `precondition`, and changes nothing, when this release is too old for the database,
+ * or an earlier build has created it.
  */
 export async function migrate(
   client: ClientBase,
@@ -73,15 +81,12 @@ async function readSchema(client: ClientBase): Promise<Schema> {
   // created.
   const tables = await client.query<{ name: string }>(
     `SELECT relname AS name FROM pg_class
-     WHERE relname IN ('tocsin_migrations', 'tocsin_schema') AND pg_table_is_visible(oid)`,
+     WHERE relname IN ('${tableOfEarlierBuilds}', 'tocsin_schema_versions') AND pg_table_is_visible(oid)`,
   );
-  const selects = tables.rows.map(
-    ({ name }) =>
-      `SELECT version, ${name === 'tocsin_schema' ? 'readable_from' : '0 AS readable_from'}, extract(epoch FROM applied_at) || '/' || tableoid AS id FROM ${name}`,
-  );
-  if (selects.length === 0) return { id: '', applied: new Set(), readableFrom: 0 };
+  if (tables.rows.some(({ name }) => name === tableOfEarlierBuilds)) throw new EarlierBuildError();
+  if (tables.rows.length === 0) return { id: '', applied: new Set(), readableFrom: 0 };
   const { rows } = await client.query<{ version: number; readable_from: number; id: string }>(
-    selects.join(' UNION ALL '),
+    `SELECT version, readable_from, extract(epoch FROM applied_at) || '/' || tableoid AS id FROM tocsin_schema_versions`,
   );
   return {
     id: rows.find(({ version }) => version === 1)?.id ?? '',
@@ -116,10 +121,11 @@ async function lock(client: ClientBase, { logger, timeoutMs }: MigrateOptions): 
 async function createRecords(client: ClientBase): Promise<void> {
   await createSearchedSchema(client);
   await client.query(
-    `CREATE TABLE IF NOT EXISTS tocsin_migrations (
-       version    int4        PRIMARY KEY,
-       name       text        NOT NULL,
-       applied_at timestamptz NOT NULL DEFAULT now()
+    `CREATE TABLE IF NOT EXISTS tocsin_schema_versions (
+       version       int4        PRIMARY KEY,
+       readable_from int4        NOT NULL,
+       name          text        NOT NULL,
+       applied_at    timestamptz NOT NULL DEFAULT now()
      )`,
   );
 }
@@ -142,23 +148,10 @@ async function apply(
   { logger, timeoutMs }: MigrateOptions,
 ): Promise<void> {
   await client.query(withTimeout(sql, timeoutMs));
-  if (version <= lastOfFirstRelease) {
-    await client.query('INSERT INTO tocsin_migrations (version, name) VALUES ($1, $2)', [version, name]);
-  } else {
-    await client.query(
-      `CREATE TABLE IF NOT EXISTS tocsin_schema (
-         version       int4        PRIMARY KEY,
-         readable_from int4        NOT NULL,
-         name          text        NOT NULL,
-         applied_at    timestamptz NOT NULL DEFAULT now()
-       )`,
-    );
-    await client.query('INSERT INTO tocsin_schema (version, readable_from, name) VALUES ($1, $2, $3)', [
-      version,
-      readableFrom,
-      name,
-    ]);
-  }
+  await client.query(
+    'INSERT INTO tocsin_schema_versions (version, readable_from, name) VALUES ($1, $2, $3)',
+    [version, readableFrom, name],
+  );
   logger.info('Migrated the database schema', { version, name });
 }
 

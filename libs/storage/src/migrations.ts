@@ -1,6 +1,7 @@
 /**
- * The database schema as a list of numbered migrations. A released migration never changes; a later one
- * corrects it. The SQL is in the code and not in files, because a bundled program has no other files.
+ * The database schema as a list of numbered migrations. Until 0.1.0, change migration 1 instead of adding one.
+ * A released migration never changes; a later one corrects it. The SQL is in the code and not in files,
+ * because a bundled program has no other files.
  *
  * During an update, and after it was undone, older releases use the newer schema. So a migration may only
  * add things that they do not need: tables, and columns with a default. Removing something takes two
@@ -21,11 +22,11 @@ export interface Migration {
 export const migrations: readonly Migration[] = [
   {
     version: 1,
-    name: 'state rows',
-    // Tenant and key are bytea, which can hold any JavaScript string, including NUL, and is sorted by bytes
-    // whatever the collation of the database is. If a key is too long for an index entry, `key` contains
-    // its beginning and a digest, and `long_key` the complete key.
+    name: 'first schema',
     sql: `
+      -- Tenant and key are bytea, which can hold any JavaScript string, including NUL, and is sorted by bytes
+      -- whatever the collation of the database is. If a key is too long for an index entry, key contains
+      -- its beginning and a digest, and long_key the complete key.
       CREATE TABLE tocsin_state (
         kind          text    NOT NULL,
         tenant        bytea   NOT NULL,
@@ -39,16 +40,11 @@ export const migrations: readonly Migration[] = [
       );
       CREATE INDEX tocsin_state_expiry ON tocsin_state (kind, expires_at_ms);
       COMMENT ON TABLE tocsin_state IS
-        'Alert state that survives: of two versions of a row the one with the greater (seconds, nanos) stays.';
-    `,
-  },
-  {
-    version: 2,
-    name: 'rule history',
-    // Labels are searched by their hashes, because an index cannot hold long labels. PostgreSQL keeps
-    // statistics about the most common elements of an array, so for a common label it uses the index on
-    // time instead.
-    sql: `
+        'State that survives a restart. The version of a row with the greater (seconds, nanos) wins.';
+
+      -- Labels are searched by their hashes, because an index cannot hold long labels. PostgreSQL keeps
+      -- statistics about the most common elements of an array, so for a common label it uses the index on
+      -- time instead.
       CREATE TABLE tocsin_rule_history (
         tenant        text   COLLATE "C" NOT NULL,
         rule_uid      text   COLLATE "C" NOT NULL,
@@ -61,18 +57,14 @@ export const migrations: readonly Migration[] = [
         label_hashes  int8[] NOT NULL,
         stream        text   NOT NULL,
         line          text   NOT NULL,
+        schedulers    text[] NOT NULL,
         PRIMARY KEY (tenant, rule_uid, fingerprint, at_ms)
       );
       CREATE INDEX tocsin_rule_history_time ON tocsin_rule_history (tenant, at_ms);
       CREATE INDEX tocsin_rule_history_rule ON tocsin_rule_history (tenant, rule_uid, at_ms);
       CREATE INDEX tocsin_rule_history_labels ON tocsin_rule_history USING gin (label_hashes);
       COMMENT ON TABLE tocsin_rule_history IS 'Changes of the states of alert instances.';
-    `,
-  },
-  {
-    version: 3,
-    name: 'edited rules',
-    sql: `
+
       CREATE TABLE tocsin_rule_revisions (
         tenant   text COLLATE "C" PRIMARY KEY,
         revision int8 NOT NULL,
@@ -92,13 +84,8 @@ export const migrations: readonly Migration[] = [
       );
       CREATE INDEX tocsin_rule_versions_newest ON tocsin_rule_versions (tenant, revision) WHERE is_newest;
       COMMENT ON TABLE tocsin_rule_versions IS 'Rules that were written through the APIs, with all their versions.';
-    `,
-  },
-  {
-    version: 4,
-    name: 'notification ledger',
-    // Messages are in a table of their own, because they are deleted earlier and are much larger.
-    sql: `
+
+      -- Messages are in a table of their own, because they are deleted earlier and are much larger.
       CREATE TABLE tocsin_notifications (
         tenant          text   COLLATE "C" NOT NULL,
         notification_id text   COLLATE "C" NOT NULL,
@@ -123,17 +110,7 @@ export const migrations: readonly Migration[] = [
       );
       CREATE INDEX tocsin_notification_messages_time ON tocsin_notification_messages (at_ms);
       COMMENT ON TABLE tocsin_notifications IS 'Every attempt to notify people, as JSON.';
-    `,
-  },
-  {
-    version: 5,
-    name: 'schedulers in the state history',
-    sql: `ALTER TABLE tocsin_rule_history ADD COLUMN schedulers text[] NOT NULL DEFAULT '{}'`,
-  },
-  {
-    version: 6,
-    name: 'decisions and episodes',
-    sql: `
+
       CREATE TABLE tocsin_ledger_lines (
         topic  text COLLATE "C" NOT NULL,
         tenant text COLLATE "C" NOT NULL,
@@ -143,13 +120,8 @@ export const migrations: readonly Migration[] = [
         PRIMARY KEY (topic, tenant, at_ms, id)
       );
       COMMENT ON TABLE tocsin_ledger_lines IS 'Decisions, episodes of alerts and states of receivers, as lines of JSON.';
-    `,
-  },
-  {
-    version: 7,
-    name: 'audit trail',
-    // The clock of the database decides what is old, so that a replica with a wrong clock cannot erase the trail.
-    sql: `
+
+      -- The clock of the database decides what is old, so that a replica with a wrong clock cannot erase the trail.
       CREATE TABLE tocsin_audit (
         id     text COLLATE "C" PRIMARY KEY,
         at     timestamptz NOT NULL,

@@ -10,7 +10,7 @@
 import { AppError, backOffMs, delay, messageOf, withJitter } from '@tocsin/kernel';
 import type { Logger, Random, Timers } from '@tocsin/kernel';
 import pg from 'pg';
-import { migrate } from './migrate.ts';
+import { EarlierBuildError, migrate } from './migrate.ts';
 import { migrations } from './migrations.ts';
 import type { Migration } from './migrations.ts';
 import { asAppError, isMissingTable, isServerResponse, isTransactionConflict } from './postgres-errors.ts';
@@ -54,6 +54,8 @@ export interface PostgresOptions {
   readonly logger: Logger;
   readonly timers: Timers;
   readonly random: Random;
+  /** Called when the database turns out to be one of an earlier build. Services end their process then. */
+  readonly onEarlierBuild?: (error: AppError) => void;
   readonly limits?: Partial<PostgresLimits>;
   /** Replaces the schema of Tocsin in tests. */
   readonly migrations?: readonly Migration[];
@@ -138,6 +140,7 @@ export class PostgresDatabase {
       try {
         return await this.#withClient(work);
       } catch (cause) {
+        if (cause instanceof EarlierBuildError) this.#options.onEarlierBuild?.(cause);
         if (cause instanceof AppError) throw cause;
         // After a restart of the server, idle connections in the pool are dead. One more attempt is enough.
         const attemptsMax = !isServerResponse(cause)

@@ -307,10 +307,7 @@ describe.skipIf(noDebianPostgres() !== undefined)('postgresStateStore', () => {
       const slow = { version: next, name: 'slow', sql: 'SELECT pg_sleep(0.3); CREATE TABLE second ()' };
       const replicas = [1, 2, 3].map(() => openStore(url, { migrations: [...migrations, slow] }));
       await Promise.all(replicas.map((replica) => replica.ready()));
-      const applied = await sql(
-        url,
-        'SELECT version FROM tocsin_migrations UNION ALL SELECT version FROM tocsin_schema ORDER BY version',
-      );
+      const applied = await sql(url, 'SELECT version FROM tocsin_schema_versions ORDER BY version');
       expect(applied).toEqual([...migrations, slow].map(({ version }) => ({ version })));
       await Promise.all(replicas.map((replica, index) => replica.merge('alert', [aRow(`${index}`)])));
       expect(await replicas[0]?.load('alert', 0)).toHaveLength(3);
@@ -349,15 +346,6 @@ describe.skipIf(noDebianPostgres() !== undefined)('postgresStateStore', () => {
         code: 'precondition',
         facts: { readableFrom: next, newest: migrations.length },
       });
-    });
-
-    it('do not add versions to the table that the first release checks', async () => {
-      const url = await newDatabase(server.url);
-      const newer = { version: 777, name: 'of the future', sql: 'SELECT 1' };
-      await openStore(url, { migrations: [...migrations, newer] }).ready();
-      expect(await sql(url, 'SELECT max(version) AS version FROM tocsin_migrations')).toEqual([
-        { version: 3 },
-      ]);
     });
 
     it('keep the rows of an older release', async () => {

@@ -137,7 +137,7 @@ describe('record file', () => {
   });
 
   it('does not accept files of another version or program', () => {
-    expect(isRecordFile(Buffer.from('tocsin\0\u0002', 'latin1'))).toBe(false);
+    expect(isRecordFile(Buffer.from('tocsin\0\u0003', 'latin1'))).toBe(false);
     expect(isRecordFile(Buffer.from('something else'))).toBe(false);
     expect(isRecordFile(Buffer.alloc(0))).toBe(true);
   });

@@ -3,7 +3,7 @@
  *
  * The format of `tocsin.journal` and `tocsin.state`: a header of eight bytes, followed by records.
  *
- *   header   "tocsin", 0, version (1)
+ *   header   "tocsin", 0, version (2)
  *   record   length u32 · CRC-32 of the payload u32 · payload
  *   payload  operation u8 · kind u8 · number of rows u32 · rows
  *   row      tenant · key · seconds i64 · nanos u32 · [expiry in ms i64 · bytes]
@@ -38,7 +38,9 @@ interface RecordFileContent {
   readonly unreadable: number;
 }
 
-export const recordFileHeader: Buffer = Buffer.from('tocsin\0\u0001', 'latin1');
+export const recordFileHeader: Buffer = Buffer.from('tocsin\0\u0002', 'latin1');
+/** Builds before the first release wrote version 1, with rows that this build would misread. */
+export const headerOfEarlierBuilds: Buffer = Buffer.from('tocsin\0\u0001', 'latin1');
 
 /** The maximum size of one record. A greater length in a file means that the file is damaged. */
 const recordBytesMax: number = 512 * 1024 * 1024;

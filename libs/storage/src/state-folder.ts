@@ -4,13 +4,14 @@
  */
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { messageOf } from '@tocsin/kernel';
+import { AppError, messageOf } from '@tocsin/kernel';
 import type { Logger, RowCollector, RowCollectors, StateKind, StateRow } from '@tocsin/kernel';
-import type { Disk } from './disk.ts';
+import { nodeDisk, type Disk } from './disk.ts';
 import { journalName, oldJournalName } from './journal.ts';
 import {
   encodeRecord,
   firstRecordBytes,
+  headerOfEarlierBuilds,
   intactBytes,
   isRecordFile,
   readRecordFile,
@@ -98,6 +99,25 @@ interface ReadContext {
   /** Used in the names of copies of damaged files. */
   readonly nowMs: number;
   readonly collectors: RowCollectors;
+}
+
+/**
+ * Rejects with AppError `precondition` if an earlier build has written the folder. Services call this before they
+ * write anything to it. A folder of Prometheus Alertmanager has none of these files.
+ */
+export async function refuseEarlierFolder(path: string): Promise<void> {
+  for (const name of ['tocsin.state', oldJournalName, journalName]) {
+    // The store reports files that cannot be read, and with a database the service runs without them.
+    const header = await nodeDisk
+      .readPart(join(path, name), 0, recordFileHeader.length)
+      .catch(() => undefined);
+    if (header?.equals(headerOfEarlierBuilds) === true)
+      throw new AppError(
+        'precondition',
+        `the folder ${path} was written by an earlier build of Tocsin (${name} has version 1), and this build cannot use it. ` +
+          'Nothing in it was changed. Set --storage.path to an empty folder; you may copy the files silences and nflog into it',
+      );
+  }
 }
 
 /** Rejects only when an existing file cannot be read at all, because of permissions or a failing disk. */

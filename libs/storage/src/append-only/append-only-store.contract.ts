@@ -1,5 +1,4 @@
 /** The contract of `AppendOnlyStore`, checked for each kind of entry in each implementation that keeps it. */
-import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   EPISODES_CUT,
@@ -8,7 +7,7 @@ import {
   type AppendOnlyStore,
   type EntryKind,
 } from '@tocsin/kernel';
-import type { HistoryEntry, LedgerKind, LedgerMessage, StateRow, StoredEntry } from '@tocsin/kernel';
+import type { HistoryEntry, LedgerKind, LedgerMessage, StoredEntry } from '@tocsin/kernel';
 
 export const MINUTE = 60_000;
 const DAY = 24 * 60;
@@ -239,33 +238,6 @@ export function appendOnlyStoreContract<K extends EntryKind>(
       },
     );
   });
-}
-
-/** What the last release with four separate stores wrote for the entries of `writeSamples`. Never change this file. */
-export const storedBefore = JSON.parse(
-  readFileSync(new URL('stored-before.json', import.meta.url), 'utf8'),
-) as StoredBefore;
-
-interface StoredBefore {
-  readonly files: Readonly<Record<string, string>>;
-  readonly stateRows: readonly (Omit<StateRow, 'bytes'> & { readonly bytes: string })[];
-  readonly tables: Readonly<Record<string, readonly object[]>>;
-}
-
-const samples = [
-  [1, { tenant: '', text: 'ü "\\' }],
-  [2, { tenant: 'shop' }],
-] as const;
-
-export async function writeSamples(store: AppendOnlyStore, kinds: readonly EntryKind[]): Promise<void> {
-  for (const [minute, fields] of samples)
-    for (const kind of kinds) await store.append(kind, [entryOf(kind, minute, fields)]);
-}
-
-export async function expectSamples(store: AppendOnlyStore, kinds: readonly EntryKind[]): Promise<void> {
-  for (const [minute, fields] of samples)
-    for (const kind of kinds)
-      expectSame(await found(store, kind, { tenant: fields.tenant }), entryOf(kind, minute, fields));
 }
 
 /** Checks that a search has found only this entry, with all the fields that it promises. */

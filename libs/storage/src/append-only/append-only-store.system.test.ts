@@ -12,7 +12,6 @@ import {
   MINUTE,
   minutesOf,
 } from './append-only-store.contract.ts';
-import { expectSamples, storedBefore, writeSamples } from './append-only-store.contract.ts';
 import { postgresAppendOnlyStoreOn } from './postgres-store.ts';
 
 describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', () => {
@@ -38,18 +37,6 @@ describe.skipIf(noDebianPostgres() !== undefined)('with a PostgreSQL server', ()
   }
 
   appendOnlyStoreContract('the store in PostgreSQL', allKinds, open);
-
-  it('reads and writes the rows of the previous release', async () => {
-    const before = await open();
-    for (const [table, rows] of Object.entries(storedBefore.tables)) {
-      const source = `json_populate_recordset(NULL::${table}, $json$${JSON.stringify(rows)}$json$)`;
-      await sql(server.url, `INSERT INTO ${table} OVERRIDING SYSTEM VALUE SELECT * FROM ${source}`);
-    }
-    await expectSamples(before, allKinds);
-    await writeSamples(await open(), allKinds);
-    for (const [table, rows] of Object.entries(storedBefore.tables))
-      expect(JSON.parse(JSON.stringify(await sql(server.url, `SELECT * FROM ${table}`)))).toEqual(rows);
-  });
 
   it('finds a line behind megabytes of others', async () => {
     const store = await open();

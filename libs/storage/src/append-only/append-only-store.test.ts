@@ -15,7 +15,6 @@ import {
   ledgerKinds,
   minutesOf,
 } from './append-only-store.contract.ts';
-import { expectSamples, storedBefore, writeSamples } from './append-only-store.contract.ts';
 import { fileAppendOnlyStore } from './file-store.ts';
 
 const folders: string[] = [];
@@ -43,15 +42,6 @@ appendOnlyStoreContract('the store in memory', ledgerKinds, () => new MemoryLedg
 });
 
 describe('the store in files', () => {
-  it('reads and writes the files of the previous release', async () => {
-    const [before, now] = [await newFolder(), await newFolder()];
-    for (const [name, text] of Object.entries(storedBefore.files)) await writeFile(join(before, name), text);
-    await expectSamples(filesIn(before), ledgerKinds);
-    await writeSamples(filesIn(now), ledgerKinds);
-    const files = (await readdir(now)).map(async (name) => [name, await readFile(join(now, name), 'utf8')]);
-    expect(Object.fromEntries(await Promise.all(files))).toEqual(storedBefore.files);
-  });
-
   it('keeps the limit of a tenant across restarts', async () => {
     const folder = await newFolder();
     for (let minute = 0; minute < 40; minute++) {
@@ -103,13 +93,4 @@ it('the store in state rows does not read the rows of all tenants for each write
   for (let index = 0; index < 30; index++)
     await store.append('rule-history', [entryOf('rule-history', index, { tenant: `t${index}` })]);
   expect(loads).toBe(1);
-});
-
-it('the store in state rows reads and writes the rows of the previous release', async () => {
-  const rows = storedBefore.stateRows.map((row) => ({ ...row, bytes: new TextEncoder().encode(row.bytes) }));
-  const [before, now] = [memoryStateStore(), memoryStateStore()];
-  await before.merge('rule-history', rows);
-  await expectSamples(rowHistoryStore(before) as AppendOnlyStore, ['rule-history']);
-  await writeSamples(rowHistoryStore(now) as AppendOnlyStore, ['rule-history']);
-  expect(await now.load('rule-history', 0)).toEqual(await before.load('rule-history', 0));
 });

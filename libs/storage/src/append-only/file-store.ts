@@ -4,7 +4,7 @@
  * The append-only store in files, for the ledger of an alertmanager without a database. Each kind has files of up to
  * 4 MiB and one day. The name of a file is the time of its first line, so a search only reads the files of its period.
  *
- * Tenants share the files, because older releases expect that. Each line begins with its tenant, and the old files
+ * Tenants share the files. Each line begins with its tenant, and the old files
  * are written again without the lines of a tenant that is above its limit. Nothing is appended while less than a
  * tenth of the disk is free, because the notification log needs that space.
  */

@@ -1,4 +1,4 @@
-/** Describes how each kind of entry is kept in its table (migrations.ts). Older releases use the same rows. */
+/** Describes how each kind of entry is kept in its table (migrations.ts). */
 import { createHash } from 'node:crypto';
 import type { EntryKind, FoundEntry, LedgerTopic, StoredEntry } from '@tocsin/kernel';
 import type { SqlValue } from '../postgres-database.ts';
