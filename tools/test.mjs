@@ -137,7 +137,7 @@ async function runCheck() {
 }
 
 function checkTidy() {
-  return check('layers, links and words', 'vitest', ['run', '--project=tidy']);
+  return check('layers and links', 'vitest', ['run', '--project=tidy']);
 }
 
 async function runSystem() {

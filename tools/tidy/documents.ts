@@ -31,7 +31,7 @@ const foldersOf = (path: string): readonly string[] => {
   return parts.slice(0, -1).map((_, index) => parts.slice(0, index + 1).join('/'));
 };
 
-export const withoutCode = (text: string): string =>
+const withoutCode = (text: string): string =>
   text.replaceAll(/```[\s\S]*?```|`[^`\n]*`/g, (code) => code.replaceAll(/[^\n]/g, ' '));
 
 function linksOf({ text }: SourceFile): readonly { readonly target: string; readonly line: number }[] {

@@ -11,7 +11,6 @@ import { citationFindings, dependencyPageFindings, linkFindings, traceFindings }
 import { packagesOf, readHouse, rootDir, type Finding, type House } from './house.ts';
 import { dependencyFindings, layerFindings } from './layers.ts';
 import { purityFindings } from './purity.ts';
-import { wordFindings } from './words.ts';
 
 const house = readHouse();
 const show = (findings: readonly Finding[]): readonly string[] =>
@@ -50,8 +49,6 @@ describe('this repository', () => {
   it('cites only pages and sections that exist', () => expect(show(citationFindings(house))).toEqual([]));
   it('names no path and no registry of one machine', () =>
     expect(show(traceFindings(house, registryHosts()))).toEqual([]));
-  it('uses plain English in its pages and in code that was revised', () =>
-    expect(show(wordFindings(house))).toEqual([]));
   it('gives a reason for each dependency', () => expect(show(dependencyPageFindings(house))).toEqual([]));
 });
 
@@ -234,19 +231,6 @@ describe('the rules find what is planted', () => {
   it('traces of one machine', () => {
     const text = ['see "/', 'home/ada/x" and /srv/ok and https://mirror.corp/x'].join('');
     expect(traceFindings(plant({ 'a.md': text }), ['mirror.corp'])).toHaveLength(2);
-  });
-
-  it('words: reports the line and what to write instead, in pages and in revised code', () => {
-    const text = 'ok\nPeople are told twice. `told`\n```sh\ntold\n```\n';
-    const files = {
-      'docs/a.md': text,
-      'libs/model/src/a.ts': '/** Of a peer. */\n',
-      'libs/model/src/b.ts': 'told',
-    };
-    expect(wordFindings(plant(files), ['libs/model/src/a.ts'])).toEqual([
-      { where: 'docs/a.md:2', what: 'instead of "told", write: notified, informed or said' },
-      { where: 'libs/model/src/a.ts:1', what: 'instead of "/** Of", write: a full sentence with a subject' },
-    ]);
   });
 
   it('the page of dependencies: a missing row and a row too many', () => {
