@@ -16,9 +16,9 @@ const longest = new Set([
     'database',
     'deploy',
     'doctor-repairs',
+    'kube-prometheus',
     'mixin',
     'move-from-alertmanager',
-    'recipes',
     'upgrade',
   ),
 ]);

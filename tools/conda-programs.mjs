@@ -10,7 +10,6 @@ import { fileURLToPath } from 'node:url';
 
 const packages = [
   'actionlint',
-  'docker-cli',
   'docker-compose',
   'etcd',
   'kubernetes-client',

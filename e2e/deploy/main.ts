@@ -18,10 +18,6 @@ const INSTALLATIONS = [
   'manual-secrets',
   'manual-database',
   'manual-files',
-  'swarm',
-  'ecs',
-  'two-docker-hosts',
-  'two-kubernetes-clusters',
   'kube-prometheus',
 ];
 const LOG_LINES_SHOWN = 15;

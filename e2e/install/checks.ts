@@ -2,11 +2,7 @@
 import { ok } from 'node:assert';
 import { tmpdir } from 'node:os';
 import { procedures } from '../manual/procedures.ts';
-import { checkEcs } from '../recipes/ecs.ts';
 import { checkKubePrometheus } from '../recipes/kube-prometheus.ts';
-import { checkSwarm } from '../recipes/swarm.ts';
-import { checkTwoDockerHosts } from '../recipes/two-docker-hosts.ts';
-import { checkTwoKubernetesClusters } from '../recipes/two-kubernetes-clusters.ts';
 import { Stage } from '../support/processes.ts';
 import { checkDebianPackage } from './debian.ts';
 import { checkDemo, checkLifeCycle } from './kubernetes/checks.ts';
@@ -19,11 +15,7 @@ const checks: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'kubernetes-options': checkOptions,
   kubernetes: checkLifeCycle,
   ...procedures,
-  ecs: checkEcs,
   'kube-prometheus': checkKubePrometheus,
-  swarm: checkSwarm,
-  'two-docker-hosts': checkTwoDockerHosts,
-  'two-kubernetes-clusters': checkTwoKubernetesClusters,
 };
 const name = process.argv[2] ?? '';
 const check = checks[name];

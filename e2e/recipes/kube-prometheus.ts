@@ -56,7 +56,7 @@ export async function checkKubePrometheus(stage: Stage): Promise<void> {
     tocsin: addresses('console'),
   });
   const addPods = (...names: readonly string[]): readonly Machine[] =>
-    names.map((name) => platform.addMachine(name, { pods: `10.0.0.${platform.machines.size + 2}` }, dns));
+    names.map((name) => platform.addMachine(name, dns));
   const alertmanagers = addPods('alertmanager-0', 'alertmanager-1');
   const ruleFiles = Object.fromEntries(
     [...rulesOfKubePrometheus(), parse(TEAM_RULES) as RuleFile].map((file, index) => [

@@ -1,26 +1,25 @@
 /**
  * @module e2e/recipes/platform
  *
- * What breaks alerting on a platform is its network: which addresses a container has, which of them others can
- * reach, and when a name lists it. A recipe builds that network from these parts, inside the namespaces of
- * `install/isolation.ts`, and starts the unchanged commands of its files in our image.
+ * The pods of a recipe are network namespaces on one bridge, inside the namespaces of `install/isolation.ts`. They
+ * run the unchanged commands of the recipe in our image.
  */
-import { deepEqual, equal } from 'node:assert/strict';
-import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { buildImages, type Image } from '../install/image.ts';
-import { BRIDGE_MAC, rootDir, run } from '../install/isolation.ts';
+import { BRIDGE_MAC, run } from '../install/isolation.ts';
 import type { Texts } from '../install/kubernetes/api.ts';
-import { firing } from '../support/alerts.ts';
 import { PEER_TIMEOUT_MS } from '../support/cluster.ts';
-import { untilAllDecided } from '../support/decisions.ts';
 import { programs, until, type CommandResult, type Stage } from '../support/processes.ts';
 import type { Seen } from '../support/sink.ts';
 
 /** The test, the sink and Prometheus have this address. All machines reach it by their default route. */
 export const OUTSIDE = '192.0.2.1';
 const SINK = `http://${OUTSIDE}:9080`;
+const GATEWAY = '10.0.0.1';
 const HOSTS_BYTES = 2_048;
+
+const ip = (line: string): string => run('ip', ...line.split(' '));
 
 export interface Container {
   readonly name: string;
@@ -32,7 +31,7 @@ export interface Container {
   readonly mounts?: Texts;
 }
 
-/** A network namespace: a machine, a task or a pod. */
+/** A network namespace: a pod. */
 export interface Machine {
   readonly name: string;
   /** Its host name resolves to this address, and the test reaches it there. */
@@ -43,29 +42,19 @@ export interface Machine {
 
 export class Platform {
   readonly #stage: Stage;
-  /** The machines that have not failed. */
   readonly machines: Set<Machine> = new Set();
   readonly #images: Readonly<Record<string, Image>>;
-  readonly #bridges = new Set<string>();
-  /** How many notifications of each alert the sink must have. */
-  readonly #expected: Record<string, number> = {};
 
   private constructor(stage: Stage) {
     this.#stage = stage;
     this.#images = buildImages(stage);
   }
 
-  /** Starts the sink and a Prometheus that scrapes it. The user's files are in `folder`, below that of the stage. */
-  static async start(stage: Stage, folder = '.'): Promise<Platform> {
-    writeFileSync('/proc/sys/net/ipv4/ip_forward', '0');
-    run('ip', 'address', 'add', OUTSIDE, 'dev', 'lo');
-    const files = {
-      'alertmanager.yml': 'alertmanager.yml',
-      'datasources.yml': 'datasources.yml',
-      'rules.yml': 'rules-scheduler.yml',
-    };
-    for (const [name, source] of Object.entries(files))
-      cpSync(join(rootDir, 'deploy/config', source), join(stage.dir, folder, name));
+  /** Starts the sink and a Prometheus that scrapes it. */
+  static async start(stage: Stage): Promise<Platform> {
+    ip(`address add ${OUTSIDE} dev lo`);
+    ip(`link add name pods address ${BRIDGE_MAC} up type bridge`);
+    ip(`address add ${GATEWAY}/24 dev pods`);
     const scrape = `scrape_configs: [{job_name: sink, scrape_interval: 1s, static_configs: [{targets: ['${OUTSIDE}:9080']}]}]`;
     const flags = [
       `--config.file=${stage.file('prometheus.yml', scrape)}`,
@@ -77,36 +66,22 @@ export class Platform {
     return new Platform(stage);
   }
 
-  /**
-   * `networks` has the address of the machine in each network, by the name of the network. All have 24-bit prefixes.
-   * `main` is the index of the one with the machine's own address. The default route leads through the last one. Nothing is routed between networks.
-   */
-  addMachine(name: string, networks: Texts, dns: Machine['dns'] = () => ({}), main = 0): Machine {
-    const addresses = Object.values(networks);
-    const own = addresses[main] ?? '';
-    const gatewayOf = (address = ''): string => address.replace(/\d+$/, '1');
-    const ip = (line: string): string => run('ip', ...line.split(' '));
+  addMachine(name: string, dns: Machine['dns']): Machine {
+    const address = `10.0.0.${this.machines.size + 2}`;
     ip(`netns add ${name}`);
     ip(`-n ${name} link set lo up`);
-    for (const [index, [network, address]] of Object.entries(networks).entries()) {
-      if (!this.#bridges.has(network)) {
-        this.#bridges.add(network);
-        ip(`link add name ${network} address ${BRIDGE_MAC} up type bridge`);
-        ip(`address add ${gatewayOf(address)}/24 dev ${network}`);
-      }
-      ip(`link add name ${own}.${index} master ${network} up type veth peer name eth${index} netns ${name}`);
-      ip(`-n ${name} address add ${address}/24 dev eth${index}`);
-      ip(`-n ${name} link set eth${index} up`);
-    }
-    ip(`-n ${name} route add default via ${gatewayOf(addresses.at(-1))}`);
-    const machine = { name, address: own, dns };
+    ip(`link add name ${address} master pods up type veth peer name eth0 netns ${name}`);
+    ip(`-n ${name} address add ${address}/24 dev eth0`);
+    ip(`-n ${name} link set eth0 up`);
+    ip(`-n ${name} route add default via ${GATEWAY}`);
+    const machine = { name, address, dns };
     this.machines.add(machine);
     this.#stage.file(`${name}.hosts`, '');
-    this.updateDns();
+    this.#updateDns();
     return machine;
   }
 
-  updateDns(): void {
+  #updateDns(): void {
     for (const { name, address, dns } of this.machines) {
       const names = {
         localhost: ['127.0.0.1'],
@@ -137,29 +112,15 @@ export class Platform {
     return readFileSync(resolve(this.#stage.dir, path), 'utf8');
   }
 
-  /** Starts a container and waits until `ready` is in its log. */
-  async run(machine: Machine, container: Container, ready: string | RegExp = 'Listening on'): Promise<void> {
+  /** Starts a container and waits until it listens. */
+  async run(machine: Machine, container: Container): Promise<void> {
     const name = `${machine.name}-${container.name}`;
-    await this.#stage.run(name, 'ip', this.#arguments(machine, container), ready);
+    await this.#stage.run(name, 'ip', this.#arguments(machine, container), 'Listening on');
   }
 
   /** Runs a container until it ends. */
   call(machine: Machine, container: Container): Promise<CommandResult> {
     return this.#stage.call('ip', this.#arguments(machine, container));
-  }
-
-  /** Runs a health check until it passes. */
-  async untilHealthy(machine: Machine, command: readonly string[]): Promise<void> {
-    const args = this.#arguments(machine, { name: 'health', command });
-    await until(`${machine.name} passes ${command.join(' ')}`, async () =>
-      (await this.#stage.call('ip', args)).code === 0 ? true : undefined,
-    );
-  }
-
-  /** Counting is not enough: members that cannot be reached are listed, too, and receivers hide most duplicates. */
-  untilDoctorPasses(alertmanagers: readonly Machine[]): Promise<void> {
-    const urls = alertmanagers.map(({ address }) => `--url=http://${address}:9093`);
-    return this.untilHealthy(alertmanagers[0] as Machine, ['tocsin', 'doctor', ...urls]);
   }
 
   #arguments(machine: Machine, container: Container): readonly string[] {
@@ -174,26 +135,10 @@ export class Platform {
       `mount -o remount,bind,ro ${root}`,
       `exec unshare --root=${root} --wd=${workdir} --setuid=1000 --setgid=1000 env -i "$@"`,
     ].join('\n');
-    // Only this differs from the recipes. It shortens the wait until no duplicate can come any more.
+    // Only this differs from the recipe. It shortens the wait until no duplicate can come any more.
     const variables = Object.entries({ ...env, TOCSIN_CLUSTER_PEER_TIMEOUT: `${PEER_TIMEOUT_MS}ms` });
     const words = [...imageEnv, ...variables.map((pair) => pair.join('=')), ...entrypoint, ...command];
     return ['netns', 'exec', machine.name, 'unshare', '--uts', 'sh', '-ec', script, 'sh', ...words];
-  }
-
-  /** Drops or passes the packets between these machines in their network with this index. The test still reaches them. */
-  setIsolated(machines: readonly Machine[], isIsolated: boolean, network: number): void {
-    for (const { address } of machines)
-      run('bridge', 'link', 'set', 'dev', `${address}.${network}`, 'isolated', isIsolated ? 'on' : 'off');
-  }
-
-  /** Ends machines like a power failure: no connection is closed, and no packet is answered. */
-  fail(...machines: readonly Machine[]): void {
-    for (const machine of machines) {
-      run('ip', '-n', machine.name, 'link', 'set', 'group', 'default', 'down');
-      const pids = run('ip', 'netns', 'pids', machine.name).match(/\d+/g) ?? [];
-      for (const pid of pids) process.kill(Number(pid), 'SIGKILL');
-      this.machines.delete(machine);
-    }
   }
 
   /** Waits until these alertmanagers are the only members, and returns the one that would send first. */
@@ -214,45 +159,6 @@ export class Platform {
       ),
     );
     return named.reduce((first, each) => (each.name < first.name ? each : first)).machine;
-  }
-
-  /** Posts a new alert to these machines, and waits for `count` notifications of it. */
-  async post(
-    alertname: string,
-    machines: readonly Machine[],
-    { port = 9093, count = 1 } = {},
-  ): Promise<void> {
-    const body = JSON.stringify([firing(alertname)]);
-    for (const { address } of machines) {
-      const headers = { 'content-type': 'application/json' };
-      equal(
-        (await fetch(`http://${address}:${port}/api/v2/alerts`, { method: 'POST', headers, body })).status,
-        200,
-      );
-    }
-    await this.#untilNotified(alertname, count);
-  }
-
-  /** Makes the rule of the schedulers fire with a new label, and waits for the notification. */
-  async raiseAlarm(alarm: number): Promise<void> {
-    await fetch(`${SINK}/alarm/${alarm}`, { method: 'POST' });
-    await this.#untilNotified(`AlarmSeenByScheduler{alarm=${alarm}}`, 1);
-  }
-
-  /** Waits until these alertmanagers have had their turn, unless they have failed, and then counts the notifications of all alerts. */
-  async expectNoDuplicates(alertmanagers: readonly Machine[]): Promise<void> {
-    const running = alertmanagers.filter((machine) => this.machines.has(machine));
-    await untilAllDecided(running.map(({ address }) => ({ url: `http://${address}:9093` })));
-    deepEqual(await countNotifications(), this.#expected);
-  }
-
-  async #untilNotified(alert: string, count: number): Promise<void> {
-    this.#expected[alert] = count;
-    await until(
-      `${alert} is notified`,
-      async () => ((await countNotifications())[alert] ?? 0) >= count || undefined,
-      90_000,
-    );
   }
 }
 

@@ -25,7 +25,7 @@ function file(name: string, text: string): string {
 it('has the same version in the programs, the packages, the chart and the manual', () => {
   expect(JSON.parse(read('package.json'))).toMatchObject({ version });
   expect(parse(read('deploy/helm/tocsin/Chart.yaml'))).toMatchObject({ version, appVersion: version });
-  for (const page of ['install', 'kubernetes', 'upgrade', 'swarm', 'two-docker-hosts'])
+  for (const page of ['install', 'kubernetes', 'upgrade'])
     expect(new Set(read(`docs/operations/${page}.md`).match(/(?<=tocsin[-_:.])\d+\.\d+\.\d+/g))).toEqual(
       new Set([version]),
     );

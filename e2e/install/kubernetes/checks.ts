@@ -23,9 +23,6 @@ export async function checkDemo(stage: Stage): Promise<void> {
     rejects(kubectl('run', 'plain', '--image=tocsin'), /violates PodSecurity "restricted/),
   );
   await step('the kustomize example of the manual is accepted without warnings', () => checkKustomize(stage));
-  await step('so is the NATS server for two clusters', () =>
-    kubectl('apply', '-f', join(rootDir, 'deploy/two-kubernetes-clusters/nats.yaml'), ...STRICT_DRY_RUN),
-  );
   await step('the demo installs, runs on Node.js 24 and notifies', async () => {
     const small = '--set=alertmanager.replicas=2,console.replicas=1,receivers.replicas=1';
     await release.apply(
