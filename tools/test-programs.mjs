@@ -25,7 +25,11 @@ const programs = [
     isThere: () => onPath('prometheus-alertmanager') && onPath('amtool'),
     skipped: 'mixed clusters and amtool',
   },
-  { package: 'victoria-metrics', isThere: () => onPath('vmalert'), skipped: 'vmalert in bench:rules' },
+  {
+    package: 'victoria-metrics',
+    isThere: () => onPath('vmalert'),
+    skipped: 'vmalert in the benchmark of rules',
+  },
   { package: 'tini', isThere: () => onPath('tini'), skipped: 'tests of the images' },
   { package: 'iproute2', isThere: () => onPath('ip'), skipped: 'tests in network namespaces' },
   { package: 'systemd', isThere: () => onPath('systemd-analyze'), skipped: 'tests of the Debian package' },

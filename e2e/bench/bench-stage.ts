@@ -158,5 +158,3 @@ receivers:
 
 /** Finds or makes the row of this name. */
 export type RowOf = (what: string, unit: string, isRate: boolean, goal?: number) => Row;
-
-export const closeConnections = (): void => agent.destroy();

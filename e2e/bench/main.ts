@@ -1,35 +1,52 @@
 /**
  * @module e2e/bench
  *
- * `npm run bench`: our alertmanager beside Debian's, both started here, one after the other under the
- * same load. What counts is CPU time of the server process, read from /proc, and the ratio of the two:
- * wall time depends on what else the machine does. `npm run bench -- NAME` runs one of them.
+ * `npm run bench -- NAME…` measures Tocsin beside the real programs. Run `npm run build` first.
  *
- * `npm run bench -- sizing` measures whole installations instead, and prints the table of docs/operations/sizing.md.
+ * These names run our alertmanager and Debian's under the same load, and compare the CPU time and memory of their
+ * processes. Without a name, all of them run:
  *
- * `npm run bench -- overload [ROW…]` shows whether people are notified by replicas that are short of CPU or memory.
- * The rows are pauses, small-log, large-log, storm, installation, kube-prometheus and restart. Several commands may run
- * side by side, but `restart` needs a free core.
+ *     intake single new listing notifications standby unchanged silences inhibition latency start rest
+ *     console tenants cells replay
  *
- *     --only tocsin|real   runs one of the programs; REAL_ALERTMANAGER=FILE names another real one
- *     --dist FOLDER        runs the dist/apps of another build
- *     --signals            limits CPU with SIGSTOP and SIGCONT, even if it may create cgroups
+ * These run alone:
  *
- * It ends with 0 if all goals were met, with 1 if one was missed, and with 2 if none was missed but one was not measured.
+ *     ha        breaks clusters of both in the same ways, and counts missing and duplicate notifications
+ *               [--scenario NAME] [--replicas N] [--only SIDE] [--peer-timeout SECONDS]; the default is 15 seconds
+ *     notify    measures delivery, also with slow and failing receivers
+ *               [--scenario NAME] [--scale SHARE]
+ *     rules     measures the evaluation of rules beside Prometheus and vmalert
+ *               [--scenario NAME] [--only SIDE] [--scale SHARE]
+ *     sizing    measures whole installations, and prints the table of docs/operations/sizing.md
+ *     overload  shows whether people are notified by replicas that are short of CPU or memory
+ *               [ROW…]                pauses, small-log, large-log, storm, installation, kube-prometheus or restart
+ *               [--only tocsin|real]  runs one of the programs
+ *               [--dist FOLDER]       runs the dist/apps of another build
+ *               [--signals]           limits CPU with SIGSTOP and SIGCONT, even if it may create cgroups
+ *
+ * Several commands with `overload` may run side by side, but `restart` needs a free core. It ends with 0 if all goals
+ * were met, with 1 if one was missed, and with 2 if none was missed but one was not measured.
+ *
+ * REAL_ALERTMANAGER=FILE names another real Alertmanager.
  */
-import { Stage } from '../support/processes.ts';
-import { closeConnections, type Row, type RowOf } from './bench-stage.ts';
+import { messageOf } from '@tocsin/kernel';
+import type { Stage } from '../support/processes.ts';
+import type { Row, RowOf } from './bench-stage.ts';
 import { benchCells } from './cells.ts';
 import { benchConsole } from './console.ts';
+import { benchHa } from './ha/ha.ts';
 import { benchInhibition } from './inhibition.ts';
 import { benchIntake } from './intake.ts';
 import { benchLatency } from './latency.ts';
 import { benchListing } from './listing.ts';
 import { benchNewAlerts } from './new-alerts.ts';
 import { benchNotifications } from './notifications.ts';
+import { benchNotify } from './notify/notify.ts';
 import { benchOverload } from './overload/overload.ts';
 import { benchReplay } from './replay.ts';
 import { benchRest } from './rest.ts';
+import { benchRules } from './rules/rules.ts';
+import { chosen, onStage, printHead, printRow, ratioOf, shown } from './run.ts';
 import { benchSilences } from './silences.ts';
 import { benchSingle } from './single.ts';
 import { benchSizing } from './sizing.ts';
@@ -38,7 +55,8 @@ import { benchStart } from './start.ts';
 import { benchTenants } from './tenants.ts';
 import { benchUnchanged } from './unchanged.ts';
 
-const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<void>>> = {
+/** These add rows to one table. */
+const COMPARISONS: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<void>>> = {
   intake: benchIntake,
   single: benchSingle,
   new: benchNewAlerts,
@@ -57,41 +75,52 @@ const BENCHES: Readonly<Record<string, (stage: Stage, row: RowOf) => Promise<voi
   replay: benchReplay,
 };
 
-async function main(): Promise<void> {
-  const wanted = process.argv.slice(2);
-  const rows: Row[] = [];
+/** These have their own options and tables. */
+const OTHERS: Readonly<Record<string, (args: string[]) => Promise<void>>> = {
+  ha: benchHa,
+  notify: benchNotify,
+  rules: benchRules,
+  sizing: benchSizing,
+  overload: benchOverload,
+};
+
+async function compare(args: string[]): Promise<void> {
+  const names = chosen('benchmark', args.length > 0 ? args : undefined, Object.keys(COMPARISONS));
+  const rows = new Map<string, Row>();
   const row: RowOf = (what, unit, isRate, goal) => {
-    let found = rows.find((each) => each.what === what);
-    if (found === undefined)
-      rows.push((found = { what, unit, isRate, values: new Map(), ...(goal === undefined ? {} : { goal }) }));
+    const found = rows.get(what) ?? {
+      what,
+      unit,
+      isRate,
+      values: new Map(),
+      ...(goal === undefined ? {} : { goal }),
+    };
+    rows.set(what, found);
     return found;
   };
-  const stage = new Stage();
-  try {
-    for (const [name, run] of Object.entries(BENCHES))
-      if (wanted.length === 0 || wanted.includes(name)) await run(stage, row);
-  } catch (error) {
-    console.error(stage.lastLines(5));
-    throw error;
-  } finally {
-    await stage.end();
-    closeConnections();
-  }
-  console.log('| what | unit | real | tocsin | times better | goal |\n| --- | --- | --- | --- | --- | --- |');
-  for (const { what, unit, values, isRate, goal } of rows) {
-    const [real = 0, ours = 0] = [values.get('real'), values.get('tocsin')];
-    const ratio = isRate ? ours / real : real / ours;
-    const shown = (value: number): string => (value >= 100 ? String(Math.round(value)) : value.toFixed(2));
-    if (!values.has('real'))
-      console.log(
-        `| ${what} | ${unit} | | ${shown(ours)} | | ${goal === undefined ? '' : `${goal} ${unit}`} |`,
-      );
-    else
-      console.log(
-        `| ${what} | ${unit} | ${shown(real)} | ${shown(ours)} | ${ratio.toFixed(2)} | ${goal ?? ''} |`,
-      );
+  for (const [name, run] of Object.entries(COMPARISONS))
+    if (names.includes(name)) await onStage(name, (stage) => run(stage, row));
+  printHead(['what', 'unit', 'real', 'tocsin', 'times better', 'goal']);
+  for (const { what, unit, values, isRate, goal } of rows.values()) {
+    const [real, ours] = [values.get('real'), values.get('tocsin')];
+    const goalText = goal === undefined ? '' : real === undefined ? `${goal} ${unit}` : String(goal);
+    printRow([
+      what,
+      unit,
+      shown(real),
+      shown(ours),
+      isRate ? ratioOf(ours, real) : ratioOf(real, ours),
+      goalText,
+    ]);
   }
 }
 
-if (process.argv[2] === 'overload') await benchOverload(process.argv.slice(3));
-else await (process.argv[2] === 'sizing' ? benchSizing() : main());
+const args = process.argv.slice(2);
+try {
+  await (OTHERS[args[0] ?? '']?.(args.slice(1)) ?? compare(args));
+} catch (error) {
+  console.error(`${messageOf(error)}\nnpm run bench -- --help lists all benchmarks and their options.`);
+  process.exitCode = 2;
+}
+// A connection to a replica that was killed would keep the process for minutes.
+process.exit();

@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '@tocsin/kernel';
 import { pace, programs } from '../../support/processes.ts';
+import { printRow } from '../run.ts';
 import { Cgroup } from './cgroup.ts';
 import { LimitedStage, type Machine } from './limited-stage.ts';
 import type { Program } from './replicas.ts';
@@ -61,7 +62,7 @@ export async function benchOverload(args: readonly string[]): Promise<never> {
     verdicts.push(verdict);
     const reasons = verdict.reasons.length === 0 ? '' : ` (${verdict.reasons.join('; ')})`;
     const took = `${Math.round((Date.now() - startMs) / 1_000)} s`;
-    printLine([
+    printRow([
       `${row.name}: ${row.title}`,
       cellOf(real),
       cellOf(tocsin),
@@ -138,8 +139,6 @@ async function resultOf(row: Row, program: Program, newStage: () => LimitedStage
   }
 }
 
-const printLine = (cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
-
 function printHead({ canLimitCpu, canLimitMemory, dist = 'dist/apps' }: Machine): void {
   const cgroups = `cgroups v${Cgroup.version}`;
   const [cpu, memory] = [
@@ -150,8 +149,8 @@ function printHead({ canLimitCpu, canLimitMemory, dist = 'dist/apps' }: Machine)
     `CPU limits: ${cpu}. Memory limits: ${memory}. Tocsin: ${dist} on Node.js ${process.version}.\n`,
   );
   const real = `Alertmanager ${realVersion()}`;
-  printLine(['Three replicas, unless it says otherwise', real, 'Tocsin', 'Goal', 'Result', 'Took']);
-  printLine(Array<string>(6).fill('---'));
+  printRow(['Three replicas, unless it says otherwise', real, 'Tocsin', 'Goal', 'Result', 'Took']);
+  printRow(Array<string>(6).fill('---'));
 }
 
 function realVersion(): string {
