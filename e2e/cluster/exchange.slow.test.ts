@@ -16,7 +16,7 @@ const headers = {
 const withLogin = (stage: Stage): string =>
   `--web.config.file=${stage.file('web.yml', `basic_auth_users: {tocsin: ${PASSWORD_HASH}}\n`)}`;
 const encrypted = (stage: Stage): string =>
-  `--cluster.encrypt-key-file=${stage.file('gossip.key', `${randomBytes(32).toString('base64')}\n`)}`;
+  `--cluster.secret-file=${stage.file('cluster.secret', `${randomBytes(32).toString('base64')}\n`)}`;
 
 async function get<T>({ url }: Replica, path: string): Promise<T> {
   const answer = await fetch(`${url}/api/v2/${path}`, { headers });

@@ -372,8 +372,8 @@ const withExpiry = (entry: ReplicatedEntry): ReplicatedEntry & { readonly expire
   expiresAtMs: entry.expirySeconds * 1000 + Math.ceil(entry.expiryNanos / 1e6),
 });
 
-const protectionHint = ({ keyFile, secretFile }: GossipTransport): string =>
-  keyFile === '' && secretFile === ''
+const protectionHint = ({ secretFile }: GossipTransport): string =>
+  secretFile === ''
     ? 'A single replica can close the port with --cluster.listen-address= (empty). Tocsin replicas share a secret: run "tocsin secret create FILE" and set --cluster.secret-file'
     : 'Remove --cluster.gossip-encryption=off when all members are Tocsin replicas of this release';
 

@@ -25,7 +25,7 @@ const own = {
     type: 'address',
     flag: 'cluster.listen-address',
     default: '0.0.0.0:9194',
-    doc: 'Address on which schedulers that share groups find each other, TCP and UDP. Addresses other than loopback need --cluster.secret-file, --cluster.encrypt-key-file or --cluster.tls-config. Only opened if groups are shared.',
+    doc: 'Address on which schedulers that share groups find each other, TCP and UDP. Addresses other than loopback need --cluster.secret-file or --cluster.tls-config. Only opened if groups are shared.',
   },
   clusterPeer: {
     type: 'list',

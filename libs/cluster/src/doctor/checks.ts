@@ -223,7 +223,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
   encryption: {
     severity: 'error',
     isSplitting: true,
-    fix: 'Set the same --cluster.secret-file (or --cluster.encrypt-key-file) and --cluster.gossip-encryption on all replicas.',
+    fix: 'Set the same --cluster.secret-file and --cluster.gossip-encryption on all replicas.',
     detect: (scene) => {
       const lines = differing(encryptionOf(scene), (isOn) => `${isOn ? 'with' : 'without'} encryption`);
       if (lines.length > 0) return lines;
@@ -242,7 +242,7 @@ export const checks: Readonly<Record<CheckName, Check>> = {
     severity: 'error',
     isTransient: 'by-address',
     isSplitting: true,
-    fix: 'Compare --cluster.label, --cluster.secret-file, --cluster.encrypt-key-file and --cluster.tcp-only of both. Members do not answer if these differ.',
+    fix: 'Compare --cluster.label, --cluster.secret-file and --cluster.tcp-only of both. Members do not answer if these differ.',
     detect: (scene) =>
       isMixed(labelsOf(scene)) || isMixed(encryptionOf(scene))
         ? []

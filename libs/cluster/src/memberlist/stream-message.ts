@@ -43,7 +43,7 @@ const LZW_ALGORITHM = 0;
 const SECRETS: ReadonlyMap<number, string> = new Map([
   [
     messageType.encrypt,
-    'is encrypted, and neither --cluster.secret-file nor --cluster.encrypt-key-file is set here',
+    'is encrypted, and --cluster.secret-file is not set here',
   ],
   [0x16, 'is TLS, and --cluster.tls-config is not set here'],
 ]);

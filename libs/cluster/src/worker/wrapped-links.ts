@@ -51,7 +51,7 @@ const ADVICE: Readonly<Partial<Record<RefusalReason, string>>> = {
   label:
     'Refused a message with another cluster label; check --cluster.label, and that clusters do not share peers',
   encryption:
-    'Refused a message without encryption or with an unknown key; check --cluster.secret-file or --cluster.encrypt-key-file of all replicas. `tocsin doctor` also causes this warning',
+    'Refused a message without encryption or with an unknown key; check --cluster.secret-file of all replicas. `tocsin doctor` also causes this warning',
 };
 
 export function refusals(meter: WorkerMeter, complaints: ThrottledWarnings): Refusals {

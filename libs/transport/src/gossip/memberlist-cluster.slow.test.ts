@@ -32,7 +32,6 @@ const timers: Timers = {
 
 const plain: GossipTransport = {
   tlsConfigFile: '',
-  keyFile: '',
   secretFile: '',
   encryption: 'on',
   isTcpOnly: false,
@@ -107,8 +106,6 @@ const addressOf = ({ cluster }: Running): string =>
 const names = ({ cluster }: Running): readonly string[] =>
   cluster.view().members.map((member) => member.name);
 
-const keyFile = join(dir, 'keys');
-writeFileSync(keyFile, `# for tests\n${Buffer.alloc(32, 7).toString('base64')}\n`);
 const secretFile = join(dir, 'secret');
 writeFileSync(secretFile, newSecret());
 
@@ -117,7 +114,6 @@ describe('two members with their gossip in workers', () => {
     ['UDP and TCP', plain],
     ['UDP and TCP with IPv6', plain, '[::1]:0'],
     ['TCP alone', { ...plain, isTcpOnly: true }],
-    ['UDP and TCP, encrypted', { ...plain, keyFile }],
     ['UDP and TCP, encrypted with the cluster secret', { ...plain, secretFile }],
   ])(
     'over %s join, exchange updates, and notice when the other one leaves',

@@ -234,7 +234,6 @@ function notified(alertname: string): ChannelEntry {
 
 const plain: GossipTransport = {
   tlsConfigFile: '',
-  keyFile: '',
   secretFile: '',
   encryption: 'on',
   isTcpOnly: false,

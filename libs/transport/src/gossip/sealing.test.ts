@@ -1,7 +1,6 @@
 import type { ByteStream, HostPort, PacketLink, StreamLink } from '@tocsin/kernel';
 import { describe, expect, it } from 'vitest';
-import { readKeys, type Keys } from './keyring.ts';
-import { linkSealing } from './sealing.ts';
+import { linkSealing, type Keys } from './sealing.ts';
 
 const none = (): void => undefined;
 const key = (bytes: number, value: number): Uint8Array => new Uint8Array(bytes).fill(value);
@@ -157,25 +156,5 @@ describe('an encrypted gossip stream', () => {
       accept({ remote, write: none, end: none, destroy, on: ({ onBytes }) => onBytes(incomplete) });
     }
     expect(closed).toEqual(['10.0.0.66:0']);
-  });
-});
-
-describe('the cluster key file', () => {
-  it('contains one key per line', () => {
-    const file = `# new\n${Buffer.alloc(32, 1).toString('base64')}\r\n\n${Buffer.alloc(16, 2).toString('base64')}`;
-    expect(readKeys(file)).toEqual([Buffer.alloc(32, 1), Buffer.alloc(16, 2)]);
-  });
-
-  it.each([
-    ['', 'contains no key; create one with openssl rand -base64 32'],
-    [
-      '# c\nc2VjcmV0',
-      'line 2: expected a key of 16, 24 or 32 bytes in base64 (openssl rand -base64 32), found 6 bytes',
-    ],
-    ['not base64!', 'line 1: expected'],
-    [`${Buffer.alloc(16).toString('base64')}\n`.repeat(9), 'contains 9 keys, at most 8 are allowed'],
-  ])('%j is rejected with an error that does not contain the key', (file, why) => {
-    expect(() => readKeys(file)).toThrow(why);
-    expect(() => readKeys(file)).not.toThrow('c2VjcmV0');
   });
 });

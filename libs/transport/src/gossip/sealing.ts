@@ -22,7 +22,9 @@ import {
   type PacketLink,
   type StreamLink,
 } from '@tocsin/kernel';
-import type { Keys } from './keyring.ts';
+
+/** One or more keys. The first one is used to encrypt, and all of them to decrypt. */
+export type Keys = readonly Uint8Array[];
 
 const VERSION = 1;
 const NONCE_BYTES = 12;

@@ -8,8 +8,7 @@ import { bindFramedSockets } from './framed-sockets.ts';
 import type { FreshFiles } from '../fresh-files.ts';
 import { deriveKey, openSecrets } from '../secret/cluster-secret.ts';
 import { isLoopbackHost, parseListenAddress } from '../listen-address.ts';
-import { openKeyring, type Keys } from './keyring.ts';
-import { linkSealing } from './sealing.ts';
+import { linkSealing, type Keys } from './sealing.ts';
 import { bindAll, type SeveralSockets } from './several-sockets.ts';
 import { bindGossipSockets } from './sockets.ts';
 import { openGossipTls } from './tls-config.ts';
@@ -17,12 +16,7 @@ import { openGossipTls } from './tls-config.ts';
 export interface GossipTransport {
   /** `--cluster.tls-config`, or empty. */
   readonly tlsConfigFile: string;
-  /** `--cluster.encrypt-key-file`, or empty. */
-  readonly keyFile: string;
-  /**
-   * `--cluster.secret-file`, or empty. If neither of the above is given, gossip is encrypted with a key
-   * derived from this secret.
-   */
+  /** `--cluster.secret-file`, or empty. Without TLS, gossip is encrypted with a key derived from this secret. */
   readonly secretFile: string;
   /** `--cluster.gossip-encryption` */
   readonly encryption: 'on' | 'off';
@@ -70,14 +64,13 @@ export async function openTransport(
 /** Tells whether only members can take part in gossip. A loopback address counts as protected. */
 export const isGossipProtected = (transport: GossipTransport, address: string): boolean =>
   transport.tlsConfigFile !== '' ||
-  (transport.encryption === 'on' && (transport.keyFile !== '' || transport.secretFile !== '')) ||
+  (transport.encryption === 'on' && transport.secretFile !== '') ||
   isLoopbackHost(parseListenAddress(address).host);
 
 const GOSSIP_KEY_BYTES = 32;
 
 /** Undefined when gossip is unencrypted or uses TLS. */
 async function openKeys(transport: GossipTransport, logger: Logger): Promise<FreshFiles<Keys> | undefined> {
-  if (transport.keyFile !== '') return openKeyring(transport.keyFile, logger);
   if (transport.secretFile === '' || transport.tlsConfigFile !== '') return undefined;
   const derive = (secrets: Keys): Keys =>
     secrets.map((secret) => deriveKey(secret, 'gossip encryption key', GOSSIP_KEY_BYTES));

@@ -30,12 +30,6 @@ const ofGossip = {
     default: '',
     doc: 'YAML file that enables mutual TLS for gossip, as in Alertmanager, with the sections tls_server_config and tls_client_config. All members need it. Gossip then uses TCP only, and each certificate must contain a name from --cluster.peer or the IP address of its member, or server_name if that is set. Changed certificates are used for the next connection.',
   },
-  clusterEncryptKeyFile: {
-    type: 'path',
-    flag: 'cluster.encrypt-key-file',
-    default: '',
-    doc: 'File with shared keys that encrypt gossip with AES-GCM. Each line is a key of 16, 24 or 32 bytes in base64, for example from: openssl rand -base64 32. All members must be Tocsin replicas that use it. The first key encrypts, and all keys can decrypt. Changes take effect within a second. To replace a key without an interruption, add the new one as the second line on all members, then make it the first line on all, then remove the old one.',
-  },
   clusterTcpOnly: {
     type: 'bool',
     flag: 'cluster.tcp-only',
@@ -47,7 +41,7 @@ const ofGossip = {
     values: ['on', 'off'],
     flag: 'cluster.gossip-encryption',
     default: 'on',
-    doc: 'Whether members must encrypt their gossip if there is a key for it (--cluster.secret-file or --cluster.encrypt-key-file). off: also accept members without encryption. You need this while a Prometheus Alertmanager or an older release is a member.',
+    doc: 'Whether members must encrypt their gossip if they have a --cluster.secret-file. off: also accept members without encryption. You need this while a Prometheus Alertmanager or an older release is a member.',
   },
 } as const;
 
@@ -56,7 +50,6 @@ export const gossipSettings: typeof linkSettings & typeof ofGossip = { ...linkSe
 
 export const gossipTransportOf = (values: SettingValues<typeof gossipSettings>): GossipTransport => ({
   tlsConfigFile: values.clusterTlsConfig,
-  keyFile: values.clusterEncryptKeyFile,
   secretFile: values.clusterSecretFile,
   encryption: values.clusterGossipEncryption,
   isTcpOnly: values.clusterTcpOnly,
