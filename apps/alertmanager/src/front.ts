@@ -1,6 +1,6 @@
 /** Creates the HTTP server with its limits, sockets, users and certificates. */
 import { availableParallelism } from 'node:os';
-import type { Logger } from '@tocsin/kernel';
+import { BODY_BYTES, type Logger } from '@tocsin/kernel';
 import type { SettingValues } from '@tocsin/settings';
 import { inheritedSockets, openWebSecurity, type ServeHttpOptions } from '@tocsin/transport';
 import type { settings } from './settings.ts';
@@ -28,7 +28,7 @@ export async function openFront(
     ...(descriptors === undefined ? {} : { descriptors }),
     ...(security === undefined ? {} : { security }),
     routePrefix,
-    maxBodyBytes: values.webMaxBodyBytes,
+    maxBodyBytes: BODY_BYTES.alerts,
     timeoutMs: values.webTimeout,
     getConcurrency:
       values.webGetConcurrency > 0 ? values.webGetConcurrency : Math.max(GETS_MIN, availableParallelism()),

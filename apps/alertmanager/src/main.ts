@@ -234,7 +234,7 @@ async function main(): Promise<void> {
         peerTimeoutMs: values.clusterPeerTimeout,
         silencesMax: values.maxSilences,
         silenceBytesMax: values.maxSilenceSizeBytes,
-        silencePolicy: { maxDurationMs: values.maxSilenceDuration, minMatchers: values.minSilenceMatchers },
+        silencePolicy: { maxDurationMs: values.maxSilenceDuration },
         ticketLinks: ticketLinks(values),
         isLoggingSilences: values.logSilences,
         externalUrl: externalUrlOf(values),

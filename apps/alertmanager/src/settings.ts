@@ -154,13 +154,6 @@ const own = {
     min: '0s',
     doc: 'Longest time for which a silence can be created or extended at once. "Until resolved" also ends after this time. 0s: no limit.',
   },
-  minSilenceMatchers: {
-    type: 'int',
-    flag: 'silences.min-matchers',
-    default: 0,
-    min: 0,
-    doc: 'Number of labels whose values a silence must name. Matchers that accept nearly any value do not count.',
-  },
   ticketUrl: {
     type: 'string',
     flag: 'silences.ticket-url',
@@ -315,14 +308,6 @@ const own = {
     default: '0s',
     min: '-2562047h',
     doc: 'Timeout for HTTP requests until the response begins. If negative or zero, no timeout is set.',
-  },
-  webMaxBodyBytes: {
-    type: 'int',
-    flag: 'web.max-body-bytes',
-    default: 67_108_864,
-    min: 1024,
-    unit: 'bytes',
-    doc: 'Largest accepted request body. Larger ones get status 413. Only alerts may use all of it; other routes have smaller limits. The alerts that are read at the same time can have up to four times this size; beyond that, the sender with the most gets status 503.',
   },
   grpcListenAddress: {
     type: 'address',

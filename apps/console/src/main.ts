@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { startConsoleService } from '@tocsin/console-service';
-import { AppError, AuditTrail, type AuditRecord } from '@tocsin/kernel';
+import { AppError, AuditTrail, BODY_BYTES, type AuditRecord } from '@tocsin/kernel';
 import {
   auditLogger,
   build,
@@ -92,7 +92,7 @@ async function main(): Promise<void> {
     routePrefix: (values.webRoutePrefix || new URL(externalUrl).pathname).replace(/^\/*/, '/'),
     handler: withMetrics(service.http, seams.meter),
     routeOf: service.routeOf,
-    maxBodyBytes: values.webMaxBodyBytes,
+    maxBodyBytes: BODY_BYTES.alerts,
     access,
     logger,
     ...(security && { security }),

@@ -51,14 +51,6 @@ const own = {
     default: '',
     doc: 'File that can enable TLS and passwords for the HTTP port, in the format of Prometheus.',
   },
-  webMaxBodyBytes: {
-    type: 'int',
-    flag: 'web.max-body-bytes',
-    default: 67_108_864,
-    min: 1024,
-    unit: 'bytes',
-    doc: 'Maximum size of the body of a request. Only alerts may use all of it; other routes have smaller limits.',
-  },
 } as const;
 
 /** All settings of the console service. */

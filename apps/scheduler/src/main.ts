@@ -167,7 +167,6 @@ async function main(): Promise<void> {
       externalUrl,
       grafanaUrl: values.grafanaUrl.replace(/\/+$/, ''),
       orgId: values.rulesOrgId,
-      isStrict: values.rulesStrict,
       isAlertingOnly: values.rulesAlertingOnly,
       version: build.version,
       groupRulesMax: values.rulesPerGroup,
@@ -177,7 +176,6 @@ async function main(): Promise<void> {
       isEvaluating:
         values.executeAlerts && (hasTenants || !values.disabledOrgs.includes(String(values.rulesOrgId))),
       resendDelayMs: values.resendDelay,
-      holdDownMs: values.holdDown,
       queryTimeoutMs: values.queryTimeout,
       attempts: {
         max: values.maxAttempts,

@@ -24,12 +24,6 @@ const own = {
     min: 1,
     doc: "Grafana's organisation whose rules are evaluated. Provisioned rules of others are ignored.",
   },
-  rulesStrict: {
-    type: 'bool',
-    flag: 'rules.strict',
-    default: false,
-    doc: 'Refuse to start if any rule file has an error. Without this flag, the scheduler starts with the other files and reports the errors in its log and in tocsin_scheduler_rule_files_broken.',
-  },
   rulesAlertingOnly: {
     type: 'bool',
     flag: 'rules.alerting-only',
@@ -284,12 +278,6 @@ const own = {
     default: '1m',
     min: '1s',
     doc: 'Minimum amount of time to wait before resending an alert of a Prometheus rule to the alertmanagers. Alerts of Grafana rules are resent after 30 seconds, as in Grafana.',
-  },
-  holdDown: {
-    type: 'duration',
-    flag: 'rules.alert.hold-down',
-    default: '0s',
-    doc: 'If an alert flaps (it fired, was resolved and fired again within the last hour), it keeps firing until its condition has been false for this long, so that people get one page instead of twenty. The annotation tocsin_hold_down sets another value for a rule. 0: off.',
   },
   outageTolerance: {
     type: 'duration',

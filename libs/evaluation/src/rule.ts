@@ -10,7 +10,7 @@ export interface AlertingRule {
   readonly forMs: number;
   /** How long an alert keeps firing after its condition is gone. */
   readonly keepFiringForMs: number;
-  /** The same for a flapping alert. Absent: the setting of the scheduler applies. */
+  /** The same for a flapping alert. It comes from the annotation `tocsin_hold_down`. */
   readonly holdDownMs?: number;
   /** Templates. They include the labels of the group, unless the rule has the same label. */
   readonly labels: LabelSet;

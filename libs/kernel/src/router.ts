@@ -32,7 +32,7 @@ export interface RouteAccess {
 }
 
 /** The usual limits for the body of a request. */
-export const BODY_BYTES: Readonly<Record<'small' | 'form' | 'list' | 'document', number>> = {
+export const BODY_BYTES: Readonly<Record<'small' | 'form' | 'list' | 'document' | 'alerts', number>> = {
   small: 64 * 1024,
   /** One object that may have long texts, such as a query, a template or a rule. */
   form: 1024 * 1024,
@@ -40,6 +40,8 @@ export const BODY_BYTES: Readonly<Record<'small' | 'form' | 'list' | 'document',
   list: 4 * 1024 * 1024,
   /** A whole configuration, or a file of rules. */
   document: 16 * 1024 * 1024,
+  /** All alerts of a sender. No request may be larger. */
+  alerts: 64 * 1024 * 1024,
 };
 
 export interface RouteMatch<R> {

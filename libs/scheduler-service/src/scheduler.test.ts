@@ -404,7 +404,7 @@ describe('a metrics page as a data source', () => {
       name: 'h',
       rules: [{ alert: 'B', expr: 'sum(up)' }],
     });
-    await expect(world.start({ isStrict: true })).rejects.toThrow(
+    await expect((await world.start()).reload()).rejects.toThrow(
       /rules\[0\]\.expr: .*this data source supports only.*\n.*groups\[1\]/,
     );
   });

@@ -149,10 +149,7 @@ const FAULTS_SHOWN = 5;
 /** Parsing this many takes a few milliseconds. */
 const CHECKS_PER_SLICE = 25;
 
-/**
- * Rejects with AppError `invalid` if the data sources are invalid, or any rule file if `isStrict` is set.
- * Nothing is running then.
- */
+/** Rejects with AppError `invalid` if the data sources are invalid. Nothing is running then. */
 export async function startScheduler(given: SchedulerParts): Promise<Scheduler> {
   const settings = withExternalLabels(given.settings, () => given.alertmanagers.externalLabels());
   const parts = { ...given, settings };
@@ -178,10 +175,6 @@ export async function startScheduler(given: SchedulerParts): Promise<Scheduler> 
     throw cause;
   }
   meter.observe(tickMetrics.loadDuration, (clock.mono() - startedAt) / 1000, {});
-  if (settings.isStrict && ruleSet.problems.length > 0) {
-    await edited.stop();
-    throw invalidFilesError(ruleSet);
-  }
   const running = new RunningScheduler(parts, edited, files, ruleSet);
   return {
     http: running.http,

@@ -23,8 +23,6 @@ export interface SchedulerSettings {
   readonly grafanaUrl: string;
   /** The Grafana organisation whose provisioned rules are evaluated. */
   readonly orgId: number;
-  /** Whether an invalid rule file prevents the start. */
-  readonly isStrict: boolean;
   /** Whether the data source evaluates the Prometheus rule files, too, so that their recording rules are left out. */
   readonly isAlertingOnly: boolean;
   /** Maximum number of rules in a group that is written through Grafana's APIs; 0 for no limit. */
@@ -41,11 +39,6 @@ export interface SchedulerSettings {
   readonly isEvaluating: boolean;
   /** Alerts are sent again at this interval: firing ones always, resolved ones for 15 minutes. */
   readonly resendDelayMs: number;
-  /**
-   * A flapping alert keeps firing until its condition has not been met for this long; 0 switches this off.
-   * Rules can have their own value.
-   */
-  readonly holdDownMs: number;
   /** Timeout of a query. Data sources can have their own. */
   readonly queryTimeoutMs: number;
   /** Retries of queries within one evaluation of a Grafana rule. */
@@ -107,7 +100,6 @@ export const schedulerDefaults: SchedulerSettings = {
   externalUrl: '',
   grafanaUrl: '',
   orgId: 1,
-  isStrict: false,
   isAlertingOnly: false,
   groupRulesMax: 100,
   evaluationIntervalMs: 60_000,
@@ -115,7 +107,6 @@ export const schedulerDefaults: SchedulerSettings = {
   ticks: { baseIntervalMs: 10_000, minIntervalMs: 10_000, jitter: 'group' },
   isEvaluating: true,
   resendDelayMs: 60_000,
-  holdDownMs: 0,
   queryTimeoutMs: 30_000,
   attempts: { max: 3, firstRetryMs: 1_000, longestRetryMs: 4_000, spread: 0.1 },
   resultsPerRuleMax: 0,

@@ -71,8 +71,7 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
       method: 'POST',
       path: '/api/v2/alerts',
       right: 'send',
-      // Only --web.max-body-bytes limits alerts.
-      bodyBytesMax: Infinity,
+      bodyBytesMax: BODY_BYTES.alerts,
       answer: (request, tenant) => postAlerts(tenant, reader, request, timers),
     },
     {

@@ -155,7 +155,7 @@ it('finds silences by words in their matchers, comment and author', async () => 
 });
 
 describe('the policy', () => {
-  const silencePolicy = { maxDurationMs: 4 * HOUR, minMatchers: 2 };
+  const silencePolicy = { maxDurationMs: 4 * HOUR };
 
   it('refuses a long silence on every way to create one', async () => {
     await start({ silencePolicy });
@@ -181,18 +181,8 @@ describe('the policy', () => {
     expect(await stateAfter(2 * MINUTE, id)).toBe('expired');
   });
 
-  it.each(['a=b', 'a=b,a=~"b|c"', 'a=b,c=~".+"', 'a=b,c!=d', 'a=b,c=""'])(
-    'counts %s as one matcher',
-    async (matchers) => {
-      await start({ silencePolicy });
-      expect(reasonOf((await post('', { ...USUAL, matchers, duration: '1h' })).body)).toMatch(
-        /min-matchers.* has 1;/,
-      );
-    },
-  );
-
   it('lets people shorten a silence that is older than the policy', async () => {
-    const changing = { maxDurationMs: 0, minMatchers: 0 };
+    const changing = { maxDurationMs: 0 };
     await start({ silencePolicy: changing });
     const id = await create({ matchers: 'a=b', duration: '30d' });
     Object.assign(changing, silencePolicy);

@@ -190,7 +190,7 @@ export const getSilenceImpact = {
       v.array(v.object({ name: text, value: text, alone: count })),
       'Labels of all the alerts. `alone` counts what a silence with only that label would hide.',
     ),
-    policy: v.object({ maxDurationMs: v.number(), minMatchers: count }),
+    policy: v.object({ maxDurationMs: v.number() }),
     refusal: described(text, 'Why these matchers would be refused; empty if they are fine.'),
   }),
   errors: { 400: 'The matchers are invalid.' },

@@ -41,10 +41,7 @@ export type StreamMessage = PushPull | User | Ping | PingReply | Err;
 const LZW_ALGORITHM = 0;
 /** First bytes of messages from members that use encryption or TLS while this one does not. */
 const SECRETS: ReadonlyMap<number, string> = new Map([
-  [
-    messageType.encrypt,
-    'is encrypted, and --cluster.secret-file is not set here',
-  ],
+  [messageType.encrypt, 'is encrypted, and --cluster.secret-file is not set here'],
   [0x16, 'is TLS, and --cluster.tls-config is not set here'],
 ]);
 /**

@@ -80,8 +80,6 @@ export interface GrafanaTiming extends Pick<
 > {
   /** The pending period of the states NoData and Error. It is `forMs`, unless a setting makes it 0. */
   readonly failureForMs: number;
-  /** Replaces `keepFiringForMs` for a flapping alert if it is longer. */
-  readonly heldMs?: (fingerprint: Fingerprint) => number;
   readonly intervalMs: number;
   /** An open alert is sent again after this time. */
   readonly resendDelayMs: number;
@@ -332,7 +330,7 @@ function apply(
     now,
     validUntil: now + validityOf(timing),
     forMs: isFailure(countsAs) ? timing.failureForMs : timing.forMs,
-    keepFiringForMs: Math.max(timing.keepFiringForMs, timing.heldMs?.(before.labels.fingerprint) ?? 0),
+    keepFiringForMs: timing.keepFiringForMs,
   };
   const phase = MOVES[before.state][countsAs](before, moment);
   const wasOpen = IS_OPEN[before.state];

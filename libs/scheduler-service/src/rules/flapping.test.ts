@@ -44,6 +44,6 @@ describe('a flapping alert', () => {
 
   it('cannot have an invalid hold-down duration', async () => {
     const world = new World([groupOf({ ...down, annotations: { tocsin_hold_down: 'long' } })]);
-    await expect(world.start({ isStrict: true })).rejects.toThrow(/annotations\.tocsin_hold_down: .*"long"/);
+    await expect((await world.start()).reload()).rejects.toThrow(/annotations\.tocsin_hold_down: .*"long"/);
   });
 });

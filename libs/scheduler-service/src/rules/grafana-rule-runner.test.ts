@@ -344,18 +344,6 @@ describe('a Grafana alert rule', () => {
     expect(alertmanager.alerts).toEqual([]);
   });
 
-  it('causes two notifications instead of ten if it flaps and has a hold-down', async () => {
-    const { world } = worldWith({ ...cpu, for: '0s' });
-    await world.start({ holdDownMs: 5 * MINUTE });
-    for (let minute = 0; minute < 20; minute++) {
-      world.sources.set('cpu', host('a', minute % 2 === 0 ? '99' : '1'));
-      await world.time.pass(MINUTE);
-    }
-    expect(states(world).filter((change) => change === 'Normal → Alerting')).toHaveLength(2);
-    await world.time.pass(6 * MINUTE);
-    expect(states(world).at(-1)).toBe('Recovering → Normal');
-  });
-
   it('is sent to a new alertmanager at once while it fires', async () => {
     const { world } = worldWith({ ...cpu, for: '0s' });
     world.sources.set('cpu', host('a', '99'));

@@ -90,7 +90,7 @@ export class GrafanaRuleRunner implements RuleRunner {
   readonly #stateFingerprint: string;
   readonly #historyRule: HistoryRule;
   readonly #log: EvaluationLog;
-  readonly #flapping: Flapping;
+  readonly #flapping = new Flapping(0);
   #instances: GrafanaInstances = new Map();
   #rows: InstanceRows<GrafanaInstance>;
   /** Whether the instances come from the store and their series were not queried since. */
@@ -120,7 +120,6 @@ export class GrafanaRuleRunner implements RuleRunner {
     this.#rows = new InstanceRows(key, instanceCodec, deps.instances);
     this.#stateFingerprint = stateFingerprint(rule, group.folder);
     this.#log = new EvaluationLog({ rule: rule.name, group: group.name, file: group.folder }, groupKey, deps);
-    this.#flapping = new Flapping(deps.settings.holdDownMs);
     this.#timing = {
       forMs: rule.forMs,
       failureForMs: deps.settings.isPendingIgnoredForNoDataAndError ? 0 : rule.forMs,
@@ -185,8 +184,6 @@ export class GrafanaRuleRunner implements RuleRunner {
     if (snapshot.kind === 'stored') {
       this.#instances = this.#rows.read(snapshot.rows);
       this.#isRestored = true;
-      for (const [fingerprint, { startsAt, state }] of this.#instances)
-        if (state === 'Recovering') this.#flapping.restore(fingerprint, startsAt);
     } else if (snapshot.kind === 'grafana') {
       this.#instances = snapshot.instances;
       this.#rows = snapshot.rows;
@@ -233,10 +230,8 @@ export class GrafanaRuleRunner implements RuleRunner {
     this.#hasNoData = found.some(({ state }) => state === 'NoData');
     const { intervalMs } = this.#timing;
     const known = this.#isRestored ? seenAt(this.#instances, slot - intervalMs) : this.#instances;
-    const heldMs = (fingerprint: string): number => this.#flapping.heldMs(fingerprint, slot);
-    const timing = { ...this.#timing, heldMs };
     const decide = (outageAnnotation?: LabelSet): GrafanaEvaluation =>
-      evaluateGrafanaRule(known, results, timing, slot, span.traceparent, outageAnnotation);
+      evaluateGrafanaRule(known, results, this.#timing, slot, span.traceparent, outageAnnotation);
     const evaluation = decide();
     const failure = found.find((result) => result.failure !== undefined)?.failure;
     // An alert that keeps firing because of `execErrState` needs the annotations, too, or it would inhibit forever.

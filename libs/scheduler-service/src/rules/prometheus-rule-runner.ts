@@ -107,7 +107,7 @@ export class PrometheusRuleRunner implements RuleRunner {
     this.#deps = deps;
     this.#guard = canBeHeld(rule, [rule.expr]) ? deps.guard : noGuard;
     this.#rows = new InstanceRows(key, instanceCodec, deps.instances);
-    this.#flapping = new Flapping(rule.holdDownMs ?? deps.settings.holdDownMs);
+    this.#flapping = new Flapping(rule.holdDownMs ?? 0);
     const { file, name } = group;
     this.#log = new EvaluationLog({ rule: rule.name, group: name, file }, `${file};${name}`, deps);
     this.#historyRule = {

@@ -59,7 +59,7 @@ const orgIdOfTenant = (tenant: Tenant): number | undefined =>
 
 /**
  * `parts` are those of the default tenant. Rejects like `startScheduler`, and if the tenants cannot be listed. Errors
- * of a single tenant only prevent the start if `isStrict` is set.
+ * of a single tenant do not prevent the start.
  */
 export async function startTenants(parts: SchedulerParts, source: TenantSource): Promise<TenantsScheduler> {
   const tenants = new Tenants(parts, source);
@@ -138,11 +138,7 @@ class Tenants {
       waitForTimeSlice: timeSlicer(parts.timers),
       problemsOfTenants: () => this.#problems(),
     });
-    const problems = await this.#apply(list, parts.settings.isStrict);
-    if (parts.settings.isStrict && problems.length > 0) {
-      await this.stop(undefined);
-      throw errorOf(problems);
-    }
+    await this.#apply(list);
     this.ready = Promise.all(this.#all().map(({ ready }) => ready)).then(() => void (this.#isReady = true));
   }
 
@@ -195,7 +191,7 @@ class Tenants {
         this.#report([messageOf(cause)]);
         note(cause);
       });
-      if (list !== undefined) problems.push(...(await this.#apply(list, false)));
+      if (list !== undefined) problems.push(...(await this.#apply(list)));
       if (problems.length > 0) throw errorOf(problems);
     };
     const done = this.#reloading.then(reload);
@@ -275,13 +271,13 @@ class Tenants {
   }
 
   /** Tenants are loaded side by side, so that they wait for an unreachable database together. Returns their errors. */
-  async #apply({ problems, tenants }: TenantList, isStrict: boolean): Promise<readonly string[]> {
+  async #apply({ problems, tenants }: TenantList): Promise<readonly string[]> {
     const ofNobody = [...problems];
     this.#state.clear();
     const removed = [...this.#known.keys()].filter((tenant) => !tenants.has(tenant));
     const loads = [...tenants].flatMap(([tenant, configuration]) => {
       const error = tenantNameError(tenant);
-      if (error === undefined) return [this.#load(tenant, configuration, isStrict)];
+      if (error === undefined) return [this.#load(tenant, configuration)];
       ofNobody.push(`--tenants.path: tenant ${error}`);
       return [];
     });
@@ -297,17 +293,13 @@ class Tenants {
       this.#parts.logger.error('Cannot load the files of tenants; fix them and reload', { err });
   }
 
-  async #load(
-    tenant: Tenant,
-    configuration: ConfigurationSource,
-    isStrict: boolean,
-  ): Promise<readonly string[]> {
+  async #load(tenant: Tenant, configuration: ConfigurationSource): Promise<readonly string[]> {
     const known: Known = this.#known.get(tenant) ?? { configuration };
     known.configuration = configuration;
     this.#known.set(tenant, known);
     try {
       if (known.scheduler !== undefined) await known.scheduler.reload();
-      else await this.#startTenant(known, this.#partsOf(tenant, known, isStrict));
+      else await this.#startTenant(known, this.#partsOf(tenant, known));
       return [];
     } catch (cause) {
       return [`tenant ${tenant}: ${messageOf(cause)}`];
@@ -336,14 +328,14 @@ class Tenants {
     this.#parts.logger.info('Removed a tenant; its rules are no longer evaluated', { tenant });
   }
 
-  #partsOf(tenant: Tenant, known: Known, isStrict: boolean): SchedulerParts {
+  #partsOf(tenant: Tenant, known: Known): SchedulerParts {
     const { logger, settings, sharing } = this.#parts;
     const orgId = orgIdOfTenant(tenant) ?? settings.orgId;
     const isEvaluating = settings.isEvaluating && !this.#source.disabledOrgs.includes(tenant);
     const schedulers = this.#schedulersOf?.(tenant);
     return {
       ...this.#parts,
-      settings: { ...settings, tenant, orgId, isStrict, isEvaluating, isOneOfMany: true },
+      settings: { ...settings, tenant, orgId, isEvaluating, isOneOfMany: true },
       logger: logger.with({ tenant }),
       meter: this.#meters.of(tenant),
       acquireConnection: this.#queries.of(tenant),
