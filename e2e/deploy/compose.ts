@@ -30,7 +30,7 @@ export interface Service {
 }
 
 /** The output of `docker compose config`. */
-export interface Project {
+interface Project {
   readonly name: string;
   readonly services: Readonly<Record<string, ComposeService>>;
   readonly secrets?: Readonly<Record<string, { readonly file: string }>>;

@@ -14,7 +14,7 @@ export interface Figure {
   readonly goal?: number;
 }
 
-export interface HaScenario {
+interface HaScenario {
   readonly name: string;
   readonly replicas: readonly number[];
   /** What differs from the usual 80 groups. */
