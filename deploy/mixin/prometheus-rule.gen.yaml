@@ -305,7 +305,7 @@ spec:
             runbook_url: docs/runbooks/TocsinFeatureFailing.md
         - alert: TocsinClusterCheckFailing
           expr: |-
-            max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"peer-left|alert-exchange|unrestricted-receivers|foreign-member|version|outside"}) > 0
+            max by (namespace, job, check) (tocsin_cluster_findings{job="tocsin-alertmanager", check!~"alert-exchange|foreign-member"}) > 0
             unless on (namespace) ALERTS{job="tocsin-alertmanager", alertstate="firing",
               alertname=~"(Alertmanager|Tocsin).+", alertname!="TocsinClusterCheckFailing"}
             unless on (namespace) ALERTS{job=~"tocsin-(alertmanager|receivers|scheduler|console)", alertstate="firing",

@@ -79,7 +79,9 @@ it.skipIf(!hasPostgres())('two cells notify each alert once, also while a tenant
   const doctor = await stage.tocsin('doctor', '--wait=1m', `--url=${url}`);
   expect(front.log()).not.toMatch(/Cannot read the table.*status 4/);
   expect(doctor.out).toContain('cells: cell-1, cell-2');
-  expect(doctor.out).not.toMatch(/^(ERROR|WARNING) (split|alerts|label|unseen|cell|tenant)/m);
+  expect(doctor.out).not.toMatch(
+    /^(ERROR|WARNING) (split|alerts|peer-settings|two-clusters|configuration|cell|tenant)/m,
+  );
   // Without a login, only local programs may administer.
   const local = `--url=${first[0]?.url}`;
   const refused = await stage.tocsin('cell', 'remove', 'cell-2', local);

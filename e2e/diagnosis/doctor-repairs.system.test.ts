@@ -149,7 +149,7 @@ it.skipIf(!hasPostgres())(
       /scheduler-0: cannot send alerts to .*--alertmanager.address/s,
     );
     await scheduler.process.stop();
-    expect(await doctor.finds('scheduler-unreachable')).toContain('Start that scheduler');
+    expect(await doctor.finds('api-silent')).toMatch(/^scheduler http.*Start that server/s);
     scheduler = await startScheduler(stage, {
       ...right,
       http: wrong.http,
@@ -176,13 +176,15 @@ it.skipIf(!hasPostgres())(
     });
     const schedulerUrls = [scheduler, other].map(({ url }) => `--scheduler.url=${url}`);
     expect(
-      await new Doctor(stage, replicas, ...schedulerUrls).finds('evaluation-off', 'rules-differ'),
-    ).toMatch(/scheduler-1: evaluates none of its rules.*execute-alerts.*the same rule files/s);
+      await new Doctor(stage, replicas, ...schedulerUrls).finds('evaluation-off', 'configuration'),
+    ).toMatch(
+      /scheduler-1: evaluates none of its rules.*execute-alerts.*scheduler-1: rules .*the same files/s,
+    );
     await other.process.stop();
 
     stage.file('rules.yml', 'groups: [{name: Rule, rules: [{alert: Rule}]}]');
     await reload(scheduler.url);
-    expect(await doctor.finds('rule-files')).toMatch(/rules.yml.*expr.*reload the schedulers/s);
+    expect(await doctor.finds('configuration-invalid')).toMatch(/rules.yml.*expr.*tocsin rules check/s);
     brokenRules(stage, `http://${HOST}:${await freePort()}`, ['Rule']);
     await reload(scheduler.url);
     expect(await doctor.finds('rules-failing')).toMatch(/scheduler-0: Rule\/Rule: .*Repair the data source/s);
@@ -266,8 +268,8 @@ it.concurrent(
     const doctor = as('admin');
 
     expect(await new Doctor(stage, replicas).finds('api-refused')).toContain('--token-file');
-    expect(await doctor.finds('tenants')).toMatch(
-      /tenant shop on am-0: .*tenant shop on am-1: .*--tenants.path/s,
+    expect(await doctor.finds('configuration')).toMatch(
+      /tenant shop on am-0: .*tenant shop on am-1: .*the same files/s,
     );
     stage.file('tenants-1/shop.yml', webhookConfig(sink.url));
     await reloadAll();
@@ -331,8 +333,8 @@ for (const kind of ['redis', 'nats'] as const)
       );
       const doctor = new Doctor(stage, replicas);
 
-      const answer = await doctor.finds('bus-login');
-      expect(answer).toMatch(new RegExp(`^am-1: cannot use ${kind}: .*--cluster.${kind}-password`, 'is'));
+      const answer = await doctor.finds('bus-unreachable');
+      expect(answer).toMatch(new RegExp(`^am-1: cannot use ${kind}: .*the user and password`, 'is'));
       expect(answer).not.toContain('--cluster.peer');
       await postAlerts(replicas, [firing('During')]);
       await replicaAt(replicas, 1).process.stop();
@@ -361,7 +363,7 @@ it.concurrent('finds two members that advertise the same address', async (contex
   const inContainer = `127.0.0.2:${await freePort()}`;
   const replicas = await start(() => inContainer);
 
-  expect(await new Doctor(stage, replicas.slice(0, 1)).finds('shared-address')).toMatch(
+  expect(await new Doctor(stage, replicas.slice(0, 1)).finds('advertise-address')).toMatch(
     /^am-0 and am-1 advertise 127.0.0.2:\d+\nSet --cluster.advertise-address/,
   );
   await postAlerts(replicas, [firing('During')]);

@@ -1,6 +1,6 @@
 /**
  * Goal: `tocsin doctor` says of real processes and sockets what is so.
- * Method: a healthy cluster with a real Alertmanager in it, then beside it what people error for a peer.
+ * Method: a healthy cluster with a real Alertmanager in it, then beside it what people mistake for a peer.
  * Faults and their repair are in doctor-repairs.test.ts, and network faults in libs/simulation.
  */
 import { createServer } from 'node:tls';
@@ -30,14 +30,14 @@ it.skipIf(!has('alertmanager'))(
     );
     expect(healthy.code).toBe(0);
 
-    // Packets of the size that gossip makes, answered by both kinds.
+    // Both kinds of members answer the pings.
     const ports = await diagnosis(
       stage,
       replicas.map(({ gossip }) => `--cluster.peer=${gossip}`),
     );
     expect(ports.own?.probes).toHaveLength(3);
     for (const probe of ports.own?.probes ?? [])
-      expect(probe).toMatchObject({ tcp: 'answered', carriesLarge: true, packetMs: expect.any(Number) });
+      expect(probe).toMatchObject({ tcp: 'answered', packetMs: expect.any(Number) });
 
     const secure = await startSecure(stage);
     const nobody = `${HOST}:${await freePort()}`;
@@ -48,9 +48,10 @@ it.skipIf(!has('alertmanager'))(
       ...urls,
       ...[web, secure, nobody].map((address) => `--cluster.peer=${address}`),
     );
-    expect(wrong.out).toContain(`ERROR other-service\n  - this machine: ${web} speaks HTTP\n`);
-    expect(wrong.out).toContain(`ERROR tls\n  - this machine: ${secure} wants TLS\n`);
-    expect(wrong.out).toContain(`ERROR port-closed\n  - this machine: nothing listens on ${nobody}\n`);
+    expect(wrong.out).toContain(
+      `ERROR peer-unreachable\n  - this machine: nothing listens on ${nobody}\n  - this machine: a web server answers on ${web}\n`,
+    );
+    expect(wrong.out).toContain(`ERROR peer-settings\n  - this machine: TLS is required by ${secure}\n`);
     expect(Math.max(...wrong.out.split('\n').map((line) => line.length))).toBeLessThanOrEqual(100);
     expect(wrong.code).toBe(1);
   },

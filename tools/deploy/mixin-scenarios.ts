@@ -76,7 +76,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       'alertmanager_cluster_members a2': gauge(3, '_'),
       'prometheus_notifications_queue_length s0 alertmanager="a2"': raised,
       'prometheus_notifications_sent_total s0 alertmanager="a0"': grows,
-      ...finding('port-closed'),
+      ...finding('peer-unreachable'),
       ...backendDown,
     },
     fires: ['TocsinReplicaDown{instance="a2"}'],
@@ -114,7 +114,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       // The replicas learn about their duplicates when they meet again.
       'tocsin_cluster_duplicate_notifications_total a0,a2 peer="p"': (isBroken, broken) =>
         isBroken ? 0 : broken,
-      ...finding('tcp-blocked'),
+      ...finding('peer-unreachable'),
     },
     fires: ['AlertmanagerMembersInconsistent'],
   },
@@ -229,13 +229,12 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'escalations fail because of a bug': {
     series: {
       'tocsin_feature_errors_total a0,a1 feature="escalation"': growsWhileBroken,
-      ...finding('feature-errors'),
     },
     fires: ['TocsinFeatureFailing{feature="escalation"}'],
     firesAtOnce: ['TocsinFeatureFailing{feature="escalation"}'],
   },
-  'a check that these rules do not know fails during an upgrade': {
-    series: { ...finding('new'), ...finding('version') },
+  'a check that these rules do not know fails beside a notice': {
+    series: { ...finding('new'), ...finding('foreign-member') },
     fires: ['TocsinClusterCheckFailing{check="new"}'],
   },
   'a check fails while a rule file is invalid': {

@@ -17,6 +17,8 @@ const storeOf = (...silences: readonly Silence[]): Silences => {
 };
 const mutedBy = (store: Silences, now: number = NOON, of: LabelSet = labels): readonly string[] =>
   store.mutedBy(of, of.fingerprint, now);
+const unapplied = (store: Silences): readonly Silence[] =>
+  [...store.entries()].filter(({ id }) => store.unappliedReason(id) !== undefined);
 
 const anyMatcherSets = fc.array(
   fc.array(fc.constantFrom(...sampleMatchers), { maxLength: 3, size: 'small' }),
@@ -211,15 +213,13 @@ describe('a silence whose patterns need too much work', () => {
     expect(mutedBy(store)).toEqual([]);
     expect(store.query({ states: new Set(['active']) }, NOON)).toEqual([silence]);
     expect(store.unappliedReason(silence.id)).toContain('needs too much work');
-    expect(store.unapplied(NOON)).toEqual([silence]);
-    expect(store.unapplied(NOON + 2 * HOUR)).toEqual([]);
   });
 
   it('applies after a peer gave it simpler matchers, and can be expired', () => {
     const silence = silenceOf({ matcherSets: [costly] });
     const store = storeWith(silence);
     store.merge([silenceOf({ matcherSets: [cheap], updatedAt: at(1) })], NOON);
-    expect([mutedBy(store), store.unappliedReason(silence.id), store.unapplied(NOON)]).toEqual([
+    expect([mutedBy(store), store.unappliedReason(silence.id), unapplied(store)]).toEqual([
       [silence.id],
       undefined,
       [],
@@ -240,8 +240,8 @@ describe('a silence whose patterns need too much work', () => {
     const whole = silenceOf({ id: 'whole', matcherSets: [patterns] });
     const store = storeWith(...parts, whole);
     expect(mutedBy(store)).toEqual(parts.map(({ id }) => id).sort());
-    expect(storeWith(whole, ...parts).unapplied(NOON)).toEqual([whole]);
-    expect(store.unapplied(NOON)).toEqual([whole]);
+    expect(unapplied(storeWith(whole, ...parts))).toEqual([whole]);
+    expect(unapplied(store)).toEqual([whole]);
   });
 
   it('applies with hundreds of plain matchers', () => {
@@ -267,13 +267,13 @@ describe('a silence whose patterns need too much work', () => {
       [silenceOf({ id: 'usual', matcherSets: [[{ name: 'team', type: '=~', value: '\\bdb' }]] })],
       NOON,
     );
-    expect([store.unapplied(NOON).map(({ id }) => id), mutedBy(store)]).toEqual([
+    expect([unapplied(store).map(({ id }) => id), mutedBy(store)]).toEqual([
       ['late'],
       expect.arrayContaining(['usual']),
     ]);
     store.merge([silenceOf({ id: '0', matcherSets: [cheap], updatedAt: at(1) })], NOON);
     store.merge([silenceOf({ id: 'late', matcherSets: heavy(count), updatedAt: at(1) })], NOON);
-    expect(store.unapplied(NOON)).toEqual([]);
+    expect(unapplied(store)).toEqual([]);
   });
 
   it('stops applying when its small patterns prove expensive for many alerts, while others still apply', () => {
@@ -293,7 +293,7 @@ describe('a silence whose patterns need too much work', () => {
     const podOf = (index: number): LabelSet =>
       LabelSet.fromObject({ pod: `checkout-${sha1Hex(encodeUtf8(String(index)))}` });
     for (let index = 0; index < 1000; index++) expect(mutedBy(store, NOON, podOf(index))).toContain('usual');
-    expect(store.unapplied(NOON)).toEqual([expensive]);
+    expect(unapplied(store)).toEqual([expensive]);
     expect(mutedBy(store, NOON, podOf(0))).toEqual(['usual']);
     expect([store.size, store.memoryBytes]).toEqual([2, bytes]);
   });

@@ -103,7 +103,6 @@ export class Silences {
   readonly #recent: Stored[] = [];
   readonly #matchers: SharedMatchers;
   /** Silences whose patterns need too much work. None of them is in the index. */
-  readonly #unapplied = new Set<Stored>();
   readonly #cache = new Map<Fingerprint, CachedMatches>();
   /** Shared by the cache entries of all alerts that no silence matches at the current version. */
   #noMatches: CachedMatches = { version: 0, matching: [] };
@@ -182,14 +181,6 @@ export class Silences {
     const compiled = this.#compileWithinBudget(matcherSets, 0);
     this.#matchers.release(matcherSets, compiled);
     return compiled.unappliedReason;
-  }
-
-  /** Silences that have not ended but do not apply, sorted by ID. */
-  unapplied(now: WallMs): Silence[] {
-    return [...this.#unapplied]
-      .map(({ silence }) => silence)
-      .filter((silence) => silenceState(silence, now) !== 'expired')
-      .sort((left, right) => compareUtf8(left.id, right.id));
   }
 
   *entries(): Generator<Silence> {
@@ -318,7 +309,6 @@ export class Silences {
     this.#noMatches = { version: this.#version, matching: [] };
     this.#byId.set(silence.id, fresh);
     this.#compileCost += compiled.cost;
-    if (compiled.unappliedReason !== undefined) this.#unapplied.add(fresh);
     if (this.#hasEnded(silence) || compiled.unappliedReason !== undefined) return;
     this.#firstEnd = Math.min(this.#firstEnd, endOf(silence));
     this.#index.add(fresh, silence.matcherSets);
@@ -335,7 +325,6 @@ export class Silences {
   #drop(stored: Stored): void {
     this.#charge(stored.silence, -1);
     this.#index.delete(stored);
-    this.#unapplied.delete(stored);
     this.#compileCost -= stored.compiled.cost;
     this.#matchers.release(stored.silence.matcherSets, stored.compiled);
   }
@@ -358,7 +347,6 @@ export class Silences {
       for (const stored of [...this.#byId.values()]) {
         const end = endOf(stored.silence);
         if (end <= before || end > ended) continue;
-        this.#unapplied.delete(stored);
         this.#compileCost -= stored.compiled.cost;
         this.#store(stored.silence, stored.compiled);
       }

@@ -5,7 +5,6 @@ import type { OnFeatureError } from './subscribers.ts';
 
 /** A broken feature may throw for every alert, so only one of its errors is logged in this time. */
 const LOG_INTERVAL_MS = 60_000;
-const RECENT_MS = 15 * 60_000;
 
 export class FeatureErrors {
   readonly #seams: Seams;
@@ -13,12 +12,6 @@ export class FeatureErrors {
 
   constructor(seams: Seams) {
     this.#seams = seams;
-  }
-
-  /** The names of the features that have failed in about the last 15 minutes. */
-  get recent(): readonly string[] {
-    const since = this.#seams.clock.mono() - RECENT_MS;
-    return [...this.#loggedAt].flatMap(([feature, at]) => (at > since ? [feature] : []));
   }
 
   readonly add: OnFeatureError = (feature, error) => {

@@ -1,4 +1,4 @@
-import type { ClusterPort, ServiceLinks } from '@tocsin/cluster';
+import type { ClusterPort } from '@tocsin/cluster';
 import type { NotifyRequest } from '@tocsin/contracts';
 import type { Random, RpcLink, Seams, StateStore, Tracer } from '@tocsin/kernel';
 import type { EventLog, Tenant } from '@tocsin/model';
@@ -41,7 +41,7 @@ export interface AlertmanagerParts extends Seams {
   /** Names that stand for further receivers replicas. Absent if there are none. */
   readonly receiversDns?: ReceiversDns;
   /** State of the connections to schedulers and receivers, for `tocsin doctor`. Absent if it is unknown. */
-  readonly serviceLinks?: ServiceLinks;
+  readonly serviceLinks?: { readonly problems: readonly string[] };
   /** Stores all decisions, and answers `/api/v2/tocsin/events`. */
   readonly events: EventLog;
   /**

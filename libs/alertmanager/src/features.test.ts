@@ -105,7 +105,7 @@ describe('a feature that throws', () => {
     expect(JSON.stringify(onCall.logger.lines)).toContain('A feature failed');
   });
 
-  it('in its own timers is counted each time, and is a finding of the cluster check', async () => {
+  it('in its own timers is counted each time', async () => {
     // Without its state, each timer of this feature throws.
     const name = 'managed-silences';
     const onCall = await OnCall.started({
@@ -119,10 +119,6 @@ describe('a feature that throws', () => {
     await onCall.runToMinute(3);
     expect(onCall.messages).toEqual(['0:10 team: first notification']);
     expect(counted()).toBeGreaterThan(3);
-    const { findings } = await onCall.json<{ findings: unknown[] }>('GET', '/api/v2/tocsin/cluster');
-    expect(findings).toContainEqual(
-      expect.objectContaining({ check: 'feature-errors', seen: [expect.stringContaining(name)] }),
-    );
   });
 });
 

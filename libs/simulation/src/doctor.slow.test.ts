@@ -166,28 +166,28 @@ const cases: Readonly<Record<string, Case>> = {
     topology: { isStoreShared: true },
   },
   'a peer whose name does not resolve': {
-    expected: 'peer-unresolved',
+    expected: 'peer-unreachable',
     setUps: only(1, { cluster: { peers: [address(0), 'alertmanger:9094'] }, resolver: names({}) }),
     seen: /am-1: alertmanger:9094 has no address \(getaddrinfo ENOTFOUND alertmanger\)/,
   },
   'a name that resolves only to the own address of each replica': {
-    expected: 'peer-is-self',
+    expected: 'split',
     setUps: ips.map((ip) => ({ cluster: { peers: ['am:9094'] }, resolver: names({ am: [ip] }) })),
-    seen: /am-0: --cluster.peer leads to itself only \(10.0.0.1:9094\)/,
+    seen: /^am-0 is the only member; --cluster.peer leads to 10.0.0.1:9094$/m,
   },
   'a name that still resolves to the address of a removed replica': {
-    expected: 'peer-stale',
+    expected: 'peer-unreachable',
     setUps: all({ cluster: { peers: ['am:9094'] }, resolver: names({ am: [...ips, '10.0.0.77'] }) }),
-    seen: /am:9094 also resolves to 10.0.0.77:9094, where no alertmanager runs/,
+    seen: /am-0: (?:nothing listens on|no connection to) 10.0.0.77:9094/,
   },
   'a replica that does not run': {
-    expected: 'port-closed',
+    expected: 'peer-unreachable',
     disturb: ({ alertmanagers }) => alertmanagers[2]?.crash(),
     asked: [0, 1],
     seen: /am-0: nothing listens on 10.0.0.3:9094/,
   },
   'a firewall that blocks one replica': {
-    expected: 'tcp-blocked',
+    expected: 'peer-unreachable',
     prepare: ({ network }) => network.partition([address(2)], [address(0), address(1)]),
     seen: /am-0: no connection to am-2 \(10.0.0.3:9094\)/,
   },
@@ -198,7 +198,7 @@ const cases: Readonly<Record<string, Case>> = {
     seen: /^10.0.0.3:9094 accepts connections but does not answer$/,
   },
   'a replica that is short of CPU': {
-    expected: 'short-of-cpu',
+    expected: 'replica-paused',
     disturb: (universe) => starve(universe, 2, 2_700, 20),
     asked: [0],
     seen: /^am-2 is short of CPU: it pauses again and again, for up to [23].\d s$/,
@@ -211,37 +211,32 @@ const cases: Readonly<Record<string, Case>> = {
     },
   },
   'the web port given as the cluster port': {
-    expected: 'other-service',
+    expected: 'peer-unreachable',
     setUps: only(0, { cluster: { peers: [address(1), address(2), '10.0.0.2:9093'] } }),
     prepare: speaker('10.0.0.2:9093', 'HTTP/1.1 400 Bad Request\r\n\r\n'),
-    seen: /am-0: 10.0.0.2:9093 speaks HTTP/,
+    seen: /am-0: a web server answers on 10.0.0.2:9093/,
   },
   'a missing label on one replica': {
-    expected: 'label',
+    expected: 'peer-settings',
     setUps: allAddresses.map((_, index) => ({ cluster: { label: index === 1 ? '' : 'prod' } })),
     seen: /am-0, am-2: --cluster.label="prod"\nam-1: --cluster.label=""/,
   },
   'a healthy cluster with shared keys': { expected: undefined, setUps: all({ sealing: keyed(200) }) },
   'a replica without the key of the others': {
-    expected: 'encryption',
+    expected: 'peer-settings',
     setUps: allAddresses.map((_, index) => (index === 1 ? {} : { sealing: keyed(200) })),
     seen: /am-0, am-2: with encryption\nam-1: without encryption/,
   },
   'a replica with another key': {
-    expected: 'not-admitted',
+    expected: 'peer-settings',
     setUps: allAddresses.map((_, index) => ({ sealing: keyed(index === 1 ? 201 : 200) })),
-    seen: /am-0: am-1 \(10.0.0.2:9094\) closes connections without an answer/,
+    seen: /am-0: connections are closed without an answer by am-1 \(10.0.0.2:9094\)/,
   },
   'a member that rejects connections and whose API is not queried': {
-    expected: 'not-admitted',
+    expected: 'peer-settings',
     setUps: only(2, { cluster: { label: 'prod' } }),
     asked: [0, 1],
-    seen: /am-0: 10.0.0.3:9094 closes connections without an answer/,
-  },
-  'two replicas that keep the same name, as Prometheus Alertmanagers do': {
-    expected: 'duplicate-name',
-    setUps: ['am-0', 'am-1', 'am-0'].map((name) => ({ cluster: { name, mayRename: false } })),
-    seen: /10.0.0.1:9094 and 10.0.0.3:9094 use the same name: am-0/,
+    seen: /am-0: connections are closed without an answer by 10.0.0.3:9094/,
   },
   'a replica that advertises 127.0.0.1': {
     expected: 'advertise-address',
@@ -255,16 +250,8 @@ const cases: Readonly<Record<string, Case>> = {
   },
   'UDP blocked in one direction': {
     expected: 'udp-blocked',
-    prepare: ({ network }) => network.limitPackets(address(0), address(1), 0),
+    prepare: ({ network }) => network.dropPackets(address(0), address(1)),
     seen: /^packets \(UDP\) do not pass between am-0 and am-1 \(10.0.0.2:9094\); connections \(TCP\) do$/,
-  },
-  'a tunnel with a small MTU': {
-    expected: 'packet-size',
-    prepare: ({ network }) => {
-      network.limitPackets(address(0), address(1), 1300);
-      network.limitPackets(address(1), address(0), 1300);
-    },
-    seen: /^packets of 1400 bytes get lost between am-0 and am-1 \(10.0.0.2:9094\); small ones pass$/,
   },
   'a clock that is five seconds ahead': {
     expected: 'clock-skew',
@@ -295,7 +282,7 @@ const cases: Readonly<Record<string, Case>> = {
     seen: /am-0: 1 alert .*\nam-1, am-2: 0 alerts/,
   },
   'two replicas that share a database and cannot reach each other': {
-    expected: 'unseen-replica',
+    expected: 'split',
     topology: { isStoreShared: true },
     setUps: all({ cluster: { peers: [] } }),
     prepare: ({ network }) => network.partition([address(0)], [address(1), address(2)]),
@@ -339,7 +326,7 @@ receivers: [{name: x, rate_limit: 1/1h, webhook_configs: [{url: 'http://sink/not
     seen: /am-0.*: x\/webhook\[0\] has \d notifications in its queue/,
   },
   'a tenant whose file is missing on a replica that is not asked': {
-    expected: 'tenants',
+    expected: 'configuration',
     setUps: [0, 1, 2].map((index) => withTenants(index === 2 ? {} : { shop: OTHER_CONFIGURATION })),
     asked: [0],
     seen: /^tenant shop on am-0, am-1: configuration \w+\ntenant shop on am-2: does not exist$/,
@@ -356,7 +343,7 @@ receivers: [{name: x, rate_limit: 1/1h, webhook_configs: [{url: 'http://sink/not
     seen: /^am-0, am-1, am-2: alerts are firing/,
   },
   'containers with the same address behind the published ports of two hosts': {
-    expected: 'shared-address',
+    expected: 'advertise-address',
     topology: { alertmanagers: 2 },
     setUps: all({ cluster: { advertiseAddress: '172.17.0.2:9094' } }),
     asked: [0],
@@ -410,7 +397,7 @@ it('a running replica reports the problem in its log and its metrics until it is
     const { world, network, trace, alertmanagers } = universe;
     const found = (check: CheckName): readonly unknown[] =>
       alertmanagers.map(({ meter }) => meter.value({ name: 'tocsin_cluster_findings' }, { check }));
-    network.limitPackets(address(0), address(1), 0);
+    network.dropPackets(address(0), address(1));
     universe.start();
     await world.run(60_000);
     expect(found('udp-blocked')).toEqual([1, 1, 0]);
@@ -468,8 +455,8 @@ it.each([
             if (typeof page?.body === 'string' && page.body.includes(`"check":"${check}"`)) found.add(check);
         });
     }
-    expect([...found].filter((check) => check !== 'short-of-cpu' && check !== 'replica-paused')).toEqual([]);
-    expect(reportedBy(universe)).toContain('short-of-cpu');
+    expect([...found].filter((check) => check !== 'replica-paused')).toEqual([]);
+    expect(reportedBy(universe)).toContain('replica-paused');
   }),
 );
 
@@ -590,15 +577,15 @@ it.each(Object.entries(discoveries))(
     }),
 );
 
-it('names a peer that was shut down but is still configured, and reports it after it has returned and crashed', () =>
+it('reports a configured peer that was shut down only after it has returned and crashed', () =>
   withoutRealWorld(async () => {
     const universe = await disturbed({ disturb: ({ alertmanagers }) => alertmanagers[2]?.stop() });
-    expect(reportedBy(universe)).toEqual(['peer-left']);
+    expect(reportedBy(universe)).toEqual([]);
     universe.alertmanagers[2]?.start();
     await universe.world.run(3_000);
     universe.alertmanagers[2]?.crash();
     await universe.world.run(60_000);
-    expect(reportedBy(universe)).toEqual(['port-closed']);
+    expect(reportedBy(universe)).toEqual(['peer-unreachable']);
   }));
 
 it('reports a replica that has left because its main thread hung', async () => {

@@ -359,8 +359,9 @@ describe('the bridge', () => {
         expect(JSON.stringify(await world.answer(why))).toMatch(
           /until cell b answers.*not send.*unless cell b/,
         );
-        const findings = world.universe.trace.lines.filter(({ text }) => text.includes('move-cut-off'));
-        expect(findings[0]?.text).toMatch(/found a problem.*tenant t2 waits for cell b/);
+        expect(JSON.stringify(await world.answer(world.at(0).get('/api/v2/tocsin/cluster')))).toMatch(
+          /"check":"cell-unreachable"[^}]*tenant t2 waits for cell b/,
+        );
         expect(await move(world, { to: 'a', force: true })).toMatchObject({ isDone: true });
         await world.run(timings.groupIntervalMs + 5_000);
         expect(messages(world)).toEqual(['am-0 firing', 'am-0 resolved']);

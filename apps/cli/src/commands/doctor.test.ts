@@ -19,12 +19,7 @@ const seen =
       lookups: peers.map((peer) => ({ peer, addresses: [peer] })),
       probes: probes.filter(({ address }) => peers.includes(address) || members.includes(address)),
     });
-const there = (address: string): PeerProbe => ({
-  address,
-  tcp: 'answered',
-  packetMs: 1,
-  carriesLarge: true,
-});
+const there = (address: string): PeerProbe => ({ address, tcp: 'answered', packetMs: 1 });
 
 /** A Prometheus Alertmanager with alerts that have been firing for an hour. */
 const other = (name: string, fingerprints: readonly string[]): AlertmanagerClient =>
@@ -82,6 +77,15 @@ it('doctor exits with 1 and prints what is wrong and what to do, wrapped for a t
   expect([code, errors]).toEqual([1, []]);
 });
 
+it('doctor lists the cluster ports as not checked if nobody could examine them', async () => {
+  const { code, printed } = await ran(['doctor', '--url=http://a', '--url=http://b'], {
+    clientAt: (url) => other(url.slice(-1), []),
+    examine: seen(both.map(({ address }) => ({ address, tcp: 'silent' }))),
+  });
+  expect(printed.join('\n')).toContain('- cluster ports of a, b: This machine cannot reach them.');
+  expect(code).toBe(0);
+});
+
 it('doctor queries no alertmanager with --cluster.peer only, and prints everything as JSON', async () => {
   const { code, printed, asked } = await ran(
     ['doctor', '--cluster.peer=10.0.0.1:9094', '--cluster.peer=10.0.0.7:9094', '--cluster.label=x', '-ojson'],
@@ -89,7 +93,7 @@ it('doctor queries no alertmanager with --cluster.peer only, and prints everythi
   );
   expect(JSON.parse(printed[0] ?? '')).toMatchObject({
     own: { label: 'x' },
-    findings: [{ check: 'port-closed', severity: 'error' }],
+    findings: [{ check: 'peer-unreachable', severity: 'error' }],
   });
   expect([code, asked]).toEqual([1, []]);
 });
@@ -115,31 +119,23 @@ it('doctor checks no ports of replicas that use Redis or NATS', async () => {
   expect(code).toBe(0);
 });
 
-it.each([
-  [false, 'ERROR service-links', '  - a: 10.0.0.9:9098: the other side does not know this cluster secret'],
-  [true, 'WARNING grpc-insecure', '  - a: anyone who can connect to the gRPC port can use it'],
-])(
-  'doctor reports services with another secret, with --grpc.insecure: %s',
-  async (isInsecure, title, line) => {
-    const report: ClusterReport = {
-      name: 'a',
-      status: 'disabled',
-      members: [],
-      position: 0,
-      version: '1',
-      configurationHash: '',
-      alerts: { count: 0, hash: '' },
-      serviceLinks: {
-        isInsecure,
-        problems: ['10.0.0.9:9098: the other side does not know this cluster secret'],
-      },
-    };
-    const client = served(() => Promise.resolve({ ...report, findings: [] }));
-    const { code, printed } = await ran(['doctor', '--url=http://a'], { client, examine: seen([]) });
-    expect(printed).toEqual(expect.arrayContaining([title, line]));
-    expect(code).toBe(1);
-  },
-);
+it('doctor reports services with another secret', async () => {
+  const line = '10.0.0.9:9098: the other side does not know this cluster secret';
+  const report: ClusterReport = {
+    name: 'a',
+    status: 'disabled',
+    members: [],
+    position: 0,
+    version: '1',
+    configurationHash: '',
+    alerts: { count: 0, hash: '' },
+    linkProblems: [line],
+  };
+  const client = served(() => Promise.resolve({ ...report, findings: [] }));
+  const { code, printed } = await ran(['doctor', '--url=http://a'], { client, examine: seen([]) });
+  expect(printed).toEqual(expect.arrayContaining(['ERROR service-links', `  - a: ${line}`]));
+  expect(code).toBe(1);
+});
 
 const OLD_REPORT = {
   position: 0,
@@ -186,12 +182,13 @@ it.each([
 );
 
 it.each([
-  ['--url', 'ERROR api-silent', { '/api/v2/tocsin/cluster': {} }],
-  ['--url', 'ERROR api-silent', { '/api/v2/status': {}, '/api/v2/alerts': {} }],
-  ['--scheduler.url', 'ERROR scheduler-unreachable', {}],
-])('doctor fails if %s leads to another program', async (flag, title, answers) => {
+  ['--url', 'alertmanager', { '/api/v2/tocsin/cluster': {} }],
+  ['--url', 'alertmanager', { '/api/v2/status': {}, '/api/v2/alerts': {} }],
+  ['--scheduler.url', 'scheduler', {}],
+])('doctor fails if %s leads to another program', async (flag, kind, answers) => {
   const { code, printed } = await ran(['doctor', `${flag}=http://a`], { client: answering(answers) });
-  expect([code, printed]).toEqual([1, expect.arrayContaining([title])]);
+  expect(printed.join('\n')).toContain(`ERROR api-silent\n  - ${kind} http://a: `);
+  expect(code).toBe(1);
 });
 
 it('doctor reports a rule whose contact point no longer exists', async () => {
@@ -235,8 +232,8 @@ it('doctor names the tenants of schedulers that have problems', async () => {
   const { checked, findings } = await diagnosisOf({ tenants }, { tenants: tenants.slice(1) });
   expect(Object.fromEntries(findings.map((each) => [each.check, each.seen]))).toEqual({
     'scheduler-delivery': ['s0, s1: tenant g: cannot send alerts to a:1: refused'],
-    'rules-differ': ['s0: tenant b: rules cafe', 's1: tenant b: not loaded'],
-    'rule-files': ['s0: tenant b: bad.yml'],
+    configuration: ['s0: tenant b: rules cafe', 's1: tenant b: not loaded'],
+    'configuration-invalid': ['s0: tenant b: bad.yml'],
     'rules-failing': ['s0, s1: tenant c: y/Bad'],
   });
   expect(checked[0]?.what).toContain('4 rules, delivery of alerts, in 4 tenants');

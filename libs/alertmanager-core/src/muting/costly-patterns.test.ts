@@ -56,9 +56,6 @@ async function expectKeptButNotApplied(alertmanager: TestAlertmanager): Promise<
   expect((await alertmanager.request('GET', '/api/v2/tocsin/silences')).body).toMatchObject({
     silences: [{ id: ID, notApplied: why }],
   });
-  expect((await alertmanager.request('GET', '/api/v2/tocsin/cluster')).body).toMatchObject({
-    findings: [{ check: 'silence-not-applied', seen: [expect.stringContaining(ID) as string] }],
-  });
   expect(alertmanager.logger.lines).toContainEqual({
     level: 'warn',
     message: 'Silence has no effect, so its alerts are notified; expire it and create a simpler one',

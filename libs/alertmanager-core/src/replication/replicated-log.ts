@@ -175,15 +175,6 @@ export class ReplicatedLog {
     }
   }
 
-  /** Returns one line for each silence that has not ended but has no effect. */
-  unappliedSilences(): readonly string[] {
-    return this.silences
-      .unapplied(this.#deps.clock.wall())
-      .map(
-        ({ id, createdBy }) => `silence ${id} by ${createdBy}: ${this.silences.unappliedReason(id) ?? ''}`,
-      );
-  }
-
   /** Calls `listener` for each log entry that a peer has written. */
   onPeerNotified(listener: (entry: NflogEntry) => void): void {
     this.#onNotified = listener;

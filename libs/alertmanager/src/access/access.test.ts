@@ -95,12 +95,6 @@ describe('grants', () => {
     });
   });
 
-  it('keep the silences of other tenants out of the report about the cluster', async () => {
-    alertmanager.service.tenantOf('bank').log.unappliedSilences = () => ['hush'];
-    expect(await get(admin, 'tocsin/cluster')).toHaveProperty('unappliedSilences');
-    expect(JSON.stringify(await get(annIn('admin', 'shop'), 'tocsin/cluster'))).not.toContain('hush');
-  });
-
   it('let only an admin of all tenants reload them', async () => {
     for (const tenant of ['shop', ''])
       expect(await ask(annIn('admin', tenant), 'POST /-/reload')).toMatchObject({

@@ -112,14 +112,14 @@ function withNames<Report extends ClusterReport>(report: Report, replicaNames: R
 }
 
 /**
- * Removes the lines that name silences, alerts and receivers of others. `tenant` is undefined if the caller is limited
+ * Removes the lines that name alerts and receivers of others. `tenant` is undefined if the caller is limited
  * by labels. Older releases add their findings to a report, and these contain the same lines.
  */
 function limited(
   report: ClusterReport & { readonly findings?: unknown },
   tenant: string | undefined,
 ): ClusterReport {
-  const { findings: _, unappliedSilences: _silences, cell, health, ...others } = report;
+  const { findings: _, cell, health, ...others } = report;
   const rest = { ...others, ...(cell && { cell: { ...cell, moves: [], standIns: [], cutOff: [] } }) };
   if (health === undefined) return rest;
   const tenants = health.tenants.filter(({ name }) => name === tenant);

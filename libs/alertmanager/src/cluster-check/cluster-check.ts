@@ -288,7 +288,6 @@ export class ClusterCheck {
       all.length <= TENANTS_MAX
         ? all
         : all.filter((each) => each.name === '' || Object.keys(each).length > 2);
-    const failedFeatures = this.#core.featureErrors.recent;
     this.#health = {
       hasDatabase: parts.isStoreShared === true,
       ...(receivers[0]?.address !== LOOPBACK_TARGET && { receivers }),
@@ -299,7 +298,6 @@ export class ClusterCheck {
       tenants: tenants.slice(0, TENANTS_MAX),
       tenantCount: all.length,
       ...(tenants.length > TENANTS_MAX && { omitted: 'limit' }),
-      ...(failedFeatures.length > 0 && { failedFeatures }),
       ...(typeof letters === 'string' && { deadLettersError: letters }),
     };
   }
@@ -341,7 +339,6 @@ export class ClusterCheck {
     const { cluster, serviceLinks, settings, store } = this.#core.parts;
     const { version, revision } = settings.version;
     const { goodbyes: _, ...view } = cluster.view();
-    const unappliedSilences = this.#running().flatMap(({ log }) => log.unappliedSilences());
     const missingMembers = this.#missingMembers.list();
     const awaitedPeers = this.#core.awaitedPeers();
     return {
@@ -356,15 +353,12 @@ export class ClusterCheck {
       alerts: this.#counted?.value ?? { count: 0, hash: '' },
       ...(awaitedPeers.length > 0 && { awaitedPeers }),
       ...(this.#health && { health: this.#health }),
-      ...(this.#examined && this.#missingMembers.withoutLeftPeers(this.#examined.value)),
+      ...(this.#examined && { examination: this.#missingMembers.withoutLeftPeers(this.#examined.value) }),
       ...(this.#database && { database: this.#database }),
-      ...(unappliedSilences.length > 0 && { unappliedSilences }),
       ...(this.#unreadable && { unreadableFiles: this.#unreadable.value }),
       ...(store.unreachable !== undefined && { databaseTrouble: store.unreachable }),
       ...(this.#cells && { cell: this.#cells.report() }),
-      ...(serviceLinks && {
-        serviceLinks: { isInsecure: serviceLinks.isInsecure, problems: serviceLinks.problems },
-      }),
+      ...(serviceLinks && { linkProblems: serviceLinks.problems }),
     };
   }
 

@@ -7,7 +7,7 @@
  * some replicas may miss the message, and because `--cluster.peer` may still name it.
  */
 import type { RecordTable, ReplicaNames, ReplicatedRecords } from '@tocsin/alertmanager-core';
-import type { ClusterReport, ClusterView, Examination, Member, MissingMember } from '@tocsin/cluster';
+import type { ClusterView, Examination, Member, MissingMember } from '@tocsin/cluster';
 import { AppError, type Clock, type WallMs } from '@tocsin/kernel';
 
 const KEPT_MS = 90 * 24 * 3_600_000;
@@ -109,26 +109,20 @@ export class MissingMembers {
   }
 
   /**
-   * Moves the configured peers that have said goodbye from the examination to `leftPeers`, where they are no fault.
-   * They remain one for the last replica, because nothing can take over from it.
+   * Removes the configured peers that have said goodbye, because they are no fault. They remain one for the last
+   * replica, because nothing can take over from it.
    */
-  withoutLeftPeers(examination: Examination): Pick<ClusterReport, 'examination' | 'leftPeers'> {
+  withoutLeftPeers(examination: Examination): Examination {
     const goodbyes = this.#members.length < 2 ? [] : this.#stored(true);
-    const probes = examination.probes.filter(
-      ({ address, tcp }) =>
-        (tcp === 'refused' || tcp === 'silent') && goodbyes.some((each) => each.address === address),
-    );
-    const lookups = examination.lookups.filter(
-      ({ addresses, peer }) => addresses.length === 0 && goodbyes.some(({ peers }) => peers?.includes(peer)),
-    );
-    const leftPeers = [...probes.map(({ address }) => address), ...lookups.map(({ peer }) => peer)];
     return {
-      examination: {
-        ...examination,
-        probes: examination.probes.filter((each) => !probes.includes(each)),
-        lookups: examination.lookups.filter((each) => !lookups.includes(each)),
-      },
-      ...(leftPeers.length > 0 && { leftPeers }),
+      ...examination,
+      probes: examination.probes.filter(
+        ({ address, tcp }) =>
+          (tcp !== 'refused' && tcp !== 'silent') || !goodbyes.some((each) => each.address === address),
+      ),
+      lookups: examination.lookups.filter(
+        ({ addresses, peer }) => addresses.length > 0 || !goodbyes.some(({ peers }) => peers?.includes(peer)),
+      ),
     };
   }
 

@@ -74,11 +74,6 @@ export function tenantReport(
     deadLetters: [...(letters?.dead ?? [])].map(
       ([integration, count]) => `${integration} has ${counted(count, 'dead letter')}`,
     ),
-    unrestricted: (running?.configuration.receivers ?? []).flatMap((receiver) =>
-      receiver.integrations
-        .filter(({ restriction }) => restriction === 'stored-earlier')
-        .map((each) => `${nameOf({ ...each, receiver: receiver.name })} is not restricted`),
-    ),
     replicaLabels,
     senderClocks: running?.alerts.wrongSenders.lines ?? [],
   };

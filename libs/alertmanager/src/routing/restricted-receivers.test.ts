@@ -180,20 +180,11 @@ describe('what a tenant writes through the API', () => {
     const changes = [new RoutingBook(box, () => true).changeOf('web', earlier)];
     await store.write({ tenant: 'routing/', basedOn: 0, at: 0, by: 'ann', changes });
     const alertmanager = await started();
-    const reported = async (): Promise<unknown> =>
-      JSON.stringify((await alertmanager.request('GET', '/api/v2/tocsin/cluster?fresh=true')).body).match(
-        /a\/webhook\[\d\](?= is not restricted)/g,
-      );
     expect(await restrictions(alertmanager, 'web')).toEqual([false, false]);
-    expect(new Set((await reported()) as string[])).toEqual(new Set(['a/webhook[0]', 'a/webhook[1]']));
-
-    const page = await alertmanager.request('GET', '/api/v2/tocsin/cluster?fresh=true&replicas=all');
-    expect(JSON.stringify(page.body)).toContain('"check":"unrestricted-receivers"');
 
     const changed = configOf(hooks(`${PUBLIC}, max_alerts: 5`, PRIVATE));
     expect((await upload(alertmanager, 'web', changed)).status).toBe(201);
     expect(await restrictions(alertmanager, 'web')).toEqual([true, false]);
-    expect(new Set((await reported()) as string[])).toEqual(new Set(['a/webhook[1]']));
     expect((await upload(alertmanager, 'web', configOf(hooks(`${PRIVATE}, max_alerts: 5`)))).status).toBe(
       400,
     );

@@ -62,10 +62,8 @@ const probe = v.object({
     'other',
   ]),
   ...optionalFields({
-    /** Round trip of a small packet in milliseconds. Absent if none of several packets was answered. */
+    /** Round trip of a packet in milliseconds. Absent if none of several packets was answered. */
     packetMs: number,
-    /** Whether packets of the full gossip size are answered. Absent if this is unknown. */
-    carriesLarge: flag,
     /** The address belongs to the member that examined it. */
     isSelf: flag,
     /** Members that it considers alive, including itself. Known members are not asked for this. */
@@ -110,8 +108,6 @@ const tenant = v.object({
     replicaLabels: texts,
     /** Senders of alerts whose clock differs from that of the replica. */
     senderClocks: texts,
-    /** Integrations that were stored through the API before such receivers were restricted. */
-    unrestricted: texts,
   }),
 });
 
@@ -130,8 +126,6 @@ const health = v.object({
     omitted: word(['rights', 'limit']),
     /** Why the dead letters could not be read. */
     deadLettersError: text,
-    /** The features that have had an unexpected error in the last 15 minutes. */
-    failedFeatures: texts,
   }),
 });
 
@@ -154,8 +148,6 @@ const report = v.object({
   ...optionalFields({
     /** Members that have disappeared without a goodbye, and have neither returned nor been replaced or dismissed. */
     missingMembers: v.array(v.object({ ...named, since: number })),
-    /** Addresses and names in `--cluster.peer` whose member was shut down. They are not in `examination`. */
-    leftPeers: texts,
     names: described(labels, 'With `fresh=true`, replicas have IDs, and these are their names.'),
     /** Its clock. Absent if it does not report it. */
     now: number,
@@ -174,14 +166,12 @@ const report = v.object({
     examination: described(examination, 'What the names of peers resolve to, and what answers there.'),
     /** Other replicas of the database. One that `isUnseen` still writes, but has not been a member since then. */
     database: v.array(v.object({ replica: text, ...named, isUnseen: flag })),
-    /** Silences without effect, because their patterns would take too long to evaluate: one line each. */
-    unappliedSilences: texts,
     /** Secret files of receivers that this replica cannot read: one line each. */
     unreadableFiles: texts,
     /** Why the database accepts no writes. Absent if it does, or if there is none. */
     databaseTrouble: text,
-    /** The gRPC connections to other services. `problems` are those of the last minute, one line for each address. */
-    serviceLinks: v.object({ isInsecure: flag, problems: texts }),
+    /** Problems of the last minute with gRPC connections to other services, one line for each address. */
+    linkProblems: texts,
     /** What a replica with `--cell.name` knows of the cells. The lists have one line for each tenant. */
     cell: v.object({
       name: text,

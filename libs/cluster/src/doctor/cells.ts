@@ -7,7 +7,7 @@
 import { compareUtf8 } from '@tocsin/wire';
 import { differing } from './comparisons.ts';
 import type { CellReport, ObservedReplica, Observations } from './report.ts';
-import { list, unique } from './scene.ts';
+import { unique } from './scene.ts';
 
 type Replicas = readonly ObservedReplica[];
 
@@ -48,34 +48,9 @@ export function mergedCells(replicas: Replicas): readonly string[] {
 
 export const differingTables = (replicas: Replicas): readonly string[] =>
   differing(
-    new Map(reportsOf(replicas).map((each) => [each.replica, each])),
-    ({ first, revision }) => `revision ${revision}, first cell ${first}`,
-    ({ first, revision }) => `${revision} ${first}`,
+    new Map(reportsOf(replicas).map((each) => [each.replica, `${each.revision}, first cell ${each.first}`])),
+    (table) => `table of cells with revision ${table}`,
   );
-
-/** Returns the cells that every replica fails to reach, which have tenants and gave no report themselves. */
-export function cellsWithoutReplicas(replicas: Replicas): ReadonlyMap<string, number> {
-  const reports = reportsOf(replicas);
-  const isDown = (cell: string): boolean =>
-    reports.every(
-      ({ name, others }) => name !== cell && others.every((each) => each.name !== cell || each.error),
-    );
-  const others = reports.flatMap((each) => each.others).filter(({ error, tenants }) => error && tenants > 0);
-  return new Map(others.filter(({ name }) => isDown(name)).map(({ name, tenants }) => [name, tenants]));
-}
-
-export function unreachableCells(replicas: Replicas): readonly string[] {
-  const down = cellsWithoutReplicas(replicas);
-  const failures = reportsOf(replicas).flatMap(({ others, replica }) =>
-    others.flatMap(({ error, name }) =>
-      error === undefined || down.has(name) ? [] : { error, name, replica },
-    ),
-  );
-  return unique(failures.map(({ name }) => name)).map((cell) => {
-    const own = failures.filter(({ name }) => name === cell);
-    return `${list(own.map(({ replica }) => replica))} cannot reach cell ${cell}: ${own[0]?.error}`;
-  });
-}
 
 /** Returns the cells that the replicas know, but from which no report came. */
 export function unaskedCells(replicas: Replicas): readonly string[] {

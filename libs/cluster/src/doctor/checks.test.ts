@@ -61,46 +61,44 @@ describe('cells', () => {
 
   it('must not be members of one cluster, and must have the same configuration', () => {
     expect(found(replica('a1', {}, ['a1', 'b1']), replica('b1', {}, ['a1', 'b1']))).toEqual({
-      'cells-merged': ['replicas of a and b are members of one cluster'],
+      'two-clusters': ['replicas of a and b are members of one cluster'],
     });
     expect(found(...cellA, ...cellB.map((each) => ({ ...each, configurationHash: 'beef' })))).toEqual({
       configuration: ['a1, a2: configuration cafe', 'b1, b2: configuration beef'],
     });
   });
 
-  it('are reported as down if nobody reaches them, and otherwise as unreachable', () => {
-    expect(found(replica('a1', cutOff), replica('a2', cutOff))).toEqual({
-      'cell-down': ['cell b has 3 tenants, but no replica that answers'],
-    });
-    expect(found(replica('a1', cutOff), replica('a2', cutOff), ...cellB)).toEqual({
-      'cell-unreachable': ['a1, a2 cannot reach cell b: connection refused'],
+  it('report a cell that they cannot reach, its tenants that they stand in for, and those that wait for it', () => {
+    const more = { ...cutOff, standIns: ['stands in for search'], cutOff: ['shop waits'] };
+    expect(found(replica('a1', more), replica('a2', cutOff))).toEqual({
+      'cell-unreachable': [
+        'a1, a2: cannot reach cell b, which has 3 tenants: connection refused',
+        'a1: shop waits',
+        'a1: stands in for search',
+      ],
     });
   });
 
   it('may be paused if a TLS handshake times out', () => {
-    const serviceLinks = { isInsecure: false, problems: ['b1:9095: no TLS handshake within 10000 ms'] };
-    const findings = findingsOf({ replicas: [{ ...replica('a1'), serviceLinks }], unanswered: [] });
+    const linkProblems = ['b1:9095: no TLS handshake within 10000 ms'];
+    const findings = findingsOf({ replicas: [{ ...replica('a1'), linkProblems }], unanswered: [] });
     expect(findings.find(({ check }) => check === 'service-links')?.fix).toContain('paused');
   });
 
   it('report a cell whose clock differs', () => {
     const more = { others: [{ name: 'b', tenants: 3, aheadMs: 359_800 }] };
     expect(found(replica('a1', more), replica('a2', more), ...cellB)).toEqual({
-      'cell-clock': ['a1, a2: the clock of cell b is 360 s ahead'],
+      'clock-skew': ['a1, a2: the clock of cell b is 360 s ahead'],
     });
   });
 
-  it('report outdated tables, moves and standing in', () => {
-    const more = {
-      revision: 8,
-      moves: ['shop moves'],
-      standIns: ['stands in for search'],
-      cutOff: ['shop waits'],
-    };
+  it('report outdated tables and moves', () => {
+    const more = { revision: 8, moves: ['shop moves'] };
     expect(found(...cellA, replica('b1', more), replica('b2', more))).toEqual({
-      'cell-stands-in': ['b1, b2: stands in for search'],
-      'cell-table': ['a1, a2: revision 7, first cell a', 'b1, b2: revision 8, first cell a'],
-      'move-cut-off': ['b1, b2: shop waits'],
+      configuration: [
+        'a1, a2: table of cells with revision 7, first cell a',
+        'b1, b2: table of cells with revision 8, first cell a',
+      ],
       'tenant-moving': ['shop moves'],
     });
   });

@@ -39,6 +39,12 @@ export function coverageOf(
   const gaps = [
     ...replicaGaps(scene),
     ...memberGaps(scene),
+    ...gapIf(
+      scene.isOutside && scene.observers.length === 0,
+      'cluster ports of',
+      namesOf(scene.replicas),
+      'This machine cannot reach them. Run the command on a machine of the cluster.',
+    ),
     ...observationsByCell(observations).flatMap(alertGaps),
     ...unaskedCells(scene.replicas).map((name): Gap => [
       'replicas and tenants of cell',

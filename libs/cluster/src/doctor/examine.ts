@@ -10,16 +10,15 @@
  */
 import { AppError, ignoreAppError, messageOf, withTimeout, type Seams } from '@tocsin/kernel';
 import type { Cancel, HostPort, StreamLink } from '@tocsin/kernel';
-import { NO_BYTES } from '@tocsin/wire';
 import { hostPortOf } from '../memberlist/address.ts';
 import { sendRequest } from '../memberlist/exchange.ts';
-import { PACKET_BYTES } from '../memberlist/limits.ts';
 import { messageType } from '../memberlist/messages.ts';
 import { encodeStreamMessage } from '../memberlist/stream-message.ts';
-import type { PushPull, StreamMessage } from '../memberlist/stream-message.ts';
+import type { PushPull } from '../memberlist/stream-message.ts';
 import { requestForNothing } from '../peer/differences.ts';
 import { resolvePeer } from '../peer/resolve-peer.ts';
 import type { Resolver } from '../worker/seams.ts';
+import { pingOf, type PingAddress } from './pinger.ts';
 import type { Examination, PeerLookup, PeerProbe, TcpOutcome, ListedMember } from './report.ts';
 
 export interface ExamineDeps extends Pick<Seams, 'clock' | 'timers'> {
@@ -28,11 +27,7 @@ export interface ExamineDeps extends Pick<Seams, 'clock' | 'timers'> {
   readonly streams: StreamLink;
   /** Connections without either, to find out what else answers. */
   readonly plainStreams: StreamLink;
-  /**
-   * Sends a ping (`sizedPing`) and resolves with the milliseconds until its ack, or undefined if none came in
-   * time.
-   */
-  ping(to: HostPort, bytes: number, timeoutMs: number): Promise<number | undefined>;
+  readonly ping: PingAddress;
 }
 
 interface ExamineSubject {
@@ -45,8 +40,6 @@ interface ExamineSubject {
   readonly peers: readonly string[];
   /** Addresses of known members. They are not asked for their list of members. */
   readonly members: readonly HostPort[];
-  /** Bytes that label and encryption add to every packet. */
-  readonly packetOverheadBytes: number;
 }
 
 const TCP_TIMEOUT_MS = 3000;
@@ -58,7 +51,6 @@ const PAUSE_TICK_MS = 250;
 const PAUSE_MS = 1000;
 /** Single packets can get lost, but not this many in a row. */
 const PACKET_TRIES = 4;
-const SMALL_PACKET_BYTES = 0;
 /** At most this many addresses are examined. In a larger cluster the first ones show the same problems. */
 const MAX_PROBED = 64;
 const MAX_LISTED = 256;
@@ -117,11 +109,8 @@ async function probeAddress(
     const { tcp } = await asking;
     return tcp === 'answered' ? (await pingOverTcp(deps, to)).tcp : tcp;
   };
-  const [stream, small] = await Promise.all([asking, roundTrip(deps, to, SMALL_PACKET_BYTES, askAgain)]);
-  if (typeof small !== 'number') return { ...stream, tcp: small };
-  const large = await roundTrip(deps, to, PACKET_BYTES - subject.packetOverheadBytes, askAgain);
-  const isKnown = typeof large === 'number' || large === 'answered';
-  return { ...stream, packetMs: small, ...(isKnown && { carriesLarge: large !== 'answered' }) };
+  const [stream, packet] = await Promise.all([asking, roundTrip(deps, to, askAgain)]);
+  return typeof packet === 'number' ? { ...stream, packetMs: packet } : { ...stream, tcp: packet };
 }
 
 // ---- packets ----------------------------------------------------------------------------------------
@@ -133,7 +122,6 @@ async function probeAddress(
 async function roundTrip(
   deps: ExamineDeps,
   to: HostPort,
-  bytes: number,
   askAgain: () => Promise<TcpOutcome>,
 ): Promise<number | TcpOutcome> {
   let onAck = (_ms: number): void => undefined;
@@ -141,7 +129,7 @@ async function roundTrip(
   const ackSoon = (): Promise<number | undefined> =>
     withTimeout(deps.timers, PACKET_GAP_MS, 'the ping', ack).catch(() => undefined);
   for (let attempt = 0; attempt < PACKET_TRIES; attempt++) {
-    void deps.ping(to, bytes, LATE_ACK_MS).then((ms) => ms !== undefined && onAck(ms));
+    void deps.ping(to, LATE_ACK_MS).then((ms) => ms !== undefined && onAck(ms));
     const ms = await ackSoon();
     if (ms !== undefined) return ms;
   }
@@ -151,21 +139,13 @@ async function roundTrip(
 
 // ---- streams ----------------------------------------------------------------------------------------
 
-type StreamResult = Omit<PeerProbe, 'address' | 'packetMs' | 'carriesLarge'>;
+type StreamResult = Omit<PeerProbe, 'address' | 'packetMs'>;
 
 /**
  * Members answer this with their state, Tocsin replicas without their entries. It names no node, so the sender
  * does not become a member.
  */
 const stateRequest: PushPull = { type: 'push-pull', join: false, nodes: [], userState: requestForNothing() };
-const pingOf = (node: string): StreamMessage => ({
-  type: 'ping',
-  node,
-  seqNo: 1,
-  sourceAddr: NO_BYTES,
-  sourcePort: 0,
-  sourceNode: '',
-});
 
 /** Checks whether a member answers, without requesting its state. */
 async function pingOverTcp(deps: ExamineDeps, to: HostPort): Promise<StreamResult> {

@@ -1,6 +1,6 @@
 /** Examines cluster ports without being a member, through its own sockets. `tocsin doctor` uses this. */
 import type { PacketLink, StreamLink } from '@tocsin/kernel';
-import { labelOverhead, labelPackets, labelStreams } from '../memberlist/label.ts';
+import { labelPackets, labelStreams } from '../memberlist/label.ts';
 import type { DiagnoseDeps } from './diagnose.ts';
 import { examine } from './examine.ts';
 import type { ExamineDeps } from './examine.ts';
@@ -22,15 +22,6 @@ export function outsider(deps: OutsiderDeps): DiagnoseDeps['examine'] {
       plainStreams: deps.streams,
       ping: standalonePinger(labelPackets(deps.packets, label), deps),
     };
-    const packetOverheadBytes = labelOverhead(label);
-    return examine(examineDeps, {
-      name: '',
-      address: '',
-      label,
-      isEncrypted: false,
-      peers,
-      members,
-      packetOverheadBytes,
-    });
+    return examine(examineDeps, { name: '', address: '', label, isEncrypted: false, peers, members });
   };
 }

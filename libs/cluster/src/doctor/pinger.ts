@@ -1,12 +1,23 @@
 /** Sends pings through a socket of its own, without being a member. Everything but replies is ignored. */
 import { AppError, orAppError } from '@tocsin/kernel';
 import type { Clock, HostPort, PacketLink, Timers } from '@tocsin/kernel';
+import { NO_BYTES } from '@tocsin/wire';
 import { AwaitedReplies } from '../memberlist/awaited-replies.ts';
+import { encodeMessage, type Ping } from '../memberlist/messages.ts';
 import { openPacket } from '../memberlist/packet.ts';
-import { sizedPing } from './ping-size.ts';
 
 /** Sends a ping and resolves with the milliseconds until its ack, or undefined if none came in time. */
-export type PingAddress = (to: HostPort, bytes: number, timeoutMs: number) => Promise<number | undefined>;
+export type PingAddress = (to: HostPort, timeoutMs: number) => Promise<number | undefined>;
+
+/** The answer goes to the address that the ping came from. Any member answers if `node` is ''. */
+export const pingOf = (node: string, seqNo = 1): Ping => ({
+  type: 'ping',
+  node,
+  seqNo,
+  sourceAddr: NO_BYTES,
+  sourcePort: 0,
+  sourceNode: '',
+});
 
 /** `replies` must be informed of every ack that arrives on `link`. */
 export function pingerOver(
@@ -14,7 +25,7 @@ export function pingerOver(
   clock: Clock,
   replies: AwaitedReplies,
 ): PingAddress {
-  return (to, bytes, timeoutMs) =>
+  return (to, timeoutMs) =>
     new Promise((resolve) => {
       const sentAt = clock.mono();
       const seqNo = replies.await(timeoutMs, {
@@ -22,7 +33,7 @@ export function pingerOver(
         onTimeout: () => resolve(undefined),
       });
       if (seqNo === undefined) resolve(undefined);
-      else link.send(to, sizedPing(seqNo, bytes));
+      else link.send(to, encodeMessage(pingOf('', seqNo)));
     });
 }
 

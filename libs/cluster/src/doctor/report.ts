@@ -8,7 +8,6 @@ export type SchedulerTenant = NonNullable<SchedulerReport['tenants']>[number];
 export type MemberReport = ClusterReport['members'][number];
 export type MissingMember = NonNullable<ClusterReport['missingMembers']>[number];
 export type DatabaseReplica = NonNullable<ClusterReport['database']>[number];
-export type ServiceLinks = NonNullable<ClusterReport['serviceLinks']>;
 export type CellReport = NonNullable<ClusterReport['cell']>;
 export type ReplicaHealth = NonNullable<ClusterReport['health']>;
 export type TenantReport = ReplicaHealth['tenants'][number];

@@ -8,8 +8,7 @@
  * outside their network.
  */
 import type { HostPort } from '@tocsin/kernel';
-import { compareUtf8, parseIp } from '@tocsin/wire';
-import { parseHostPort } from '../memberlist/address.ts';
+import { compareUtf8 } from '@tocsin/wire';
 import type {
   Examination,
   MemberReport,
@@ -107,31 +106,6 @@ export class Scene {
     );
   }
 
-  isOwn({ examination }: Observer, address: HostPort): boolean {
-    const isSelf = examination.probes.some((probe) => probe.address === address && probe.isSelf === true);
-    return address === examination.address || isSelf;
-  }
-
-  // ---- addresses without a member -------------------------------------------------------------------
-
-  /** Whether nobody answers there although another address of the same name is in use. */
-  isStale({ observer, probe, peer }: ObservedAddress): boolean {
-    if (!isDead(probe)) return false;
-    const lookup = observer.examination.lookups.find((each) => each.peer === peer);
-    if (lookup === undefined || isLiteral(lookup.peer)) return false;
-    return lookup.addresses.some(
-      (address) =>
-        this.isOwn(observer, address) ||
-        observer.examination.probes.some((other) => other.address === address && other.tcp === 'answered'),
-    );
-  }
-
-  /** Whether members answer at an address that belongs to none of them, such as that of a load balancer. */
-  isVirtual(entry: ObservedAddress): boolean {
-    const { probe, observer } = entry;
-    return isElsewhere(probe) && strangers(observer, probe).length === 0 && !isLocal(probe.address);
-  }
-
   // ---- members at addresses that others can't use ---------------------------------------------------
 
   /** Members that advertise 127.0.0.1 while others are on the network. */
@@ -167,16 +141,6 @@ export class Scene {
   nameOf(address: HostPort): string {
     const name = this.#everybody().find((member) => member.address === address)?.name;
     return name === undefined ? address : `${name} (${address})`;
-  }
-
-  /** Names that several replicas use. */
-  sharedNames(): readonly string[] {
-    const addresses = new Map<string, Set<HostPort>>();
-    for (const { name, address } of this.#everybody())
-      addresses.set(name, (addresses.get(name) ?? new Set()).add(address));
-    return [...addresses]
-      .filter(([, all]) => all.size > 1)
-      .map(([name, all]) => `${list([...all].sort(compareUtf8), ' and ')} use the same name: ${name}`);
   }
 
   /**
@@ -241,8 +205,6 @@ function strangers(
   };
   return listed.filter((member) => member.name !== name && !isReached(member));
 }
-
-const isLiteral = (peer: string): boolean => parseIp(parseHostPort(peer, 'cluster peer').host) !== undefined;
 
 /** Loopback or unspecified addresses mean a different machine to each replica. */
 const isLocal = (address: HostPort): boolean => /^(127\.|0\.0\.0\.0:|\[::1?\]:)/.test(address);

@@ -49,7 +49,7 @@ describe('a member with a known name and a new address', () => {
   it('tries again if the announcement of the new address is lost', async () => {
     const { world, network, others, moving, start } = await threeMembers(3);
     moving.kill();
-    for (const index of [2, 3]) network.limitPackets(addressOf(9), addressOf(index), 0);
+    for (const index of [2, 3]) network.dropPackets(addressOf(9), addressOf(index));
     start('moving', 9);
     await world.run(3_000);
     network.heal();

@@ -38,8 +38,8 @@ export class VirtualNetwork {
   readonly #packets = new Map<HostPort, PacketSocket>();
   readonly #streams = new Map<HostPort, StreamSocket>();
   readonly #cuts = new Set<string>();
-  /** Size of the largest packet that passes, by direction. */
-  readonly #packetMax = new Map<string, number>();
+  /** The directions in which no packet passes. */
+  readonly #packetCuts = new Set<string>();
   readonly #sides = new Set<Side>();
   readonly #random: VirtualWorld['random'];
   #nextPort = 40_000;
@@ -60,9 +60,9 @@ export class VirtualNetwork {
     this.#cuts.add(`${from}>${to}`);
   }
 
-  /** Drops packets above that size in one direction; 0 drops all. Streams still work. */
-  limitPackets(from: HostPort, to: HostPort, maxBytes: number): void {
-    this.#packetMax.set(`${from}>${to}`, maxBytes);
+  /** Drops all packets in one direction. Streams still work. */
+  dropPackets(from: HostPort, to: HostPort): void {
+    this.#packetCuts.add(`${from}>${to}`);
   }
 
   /** Blocks both directions between the two groups. */
@@ -77,7 +77,7 @@ export class VirtualNetwork {
 
   heal(): void {
     this.#cuts.clear();
-    this.#packetMax.clear();
+    this.#packetCuts.clear();
   }
 
   /** Simulates the end of a process: its connections are reset, and its ports refuse new ones. */
@@ -131,7 +131,7 @@ export class VirtualNetwork {
 
   #sendPacket(from: HostPort, to: HostPort, packet: Uint8Array): void {
     if (this.isCut(from, to) || this.#random.float() < this.loss) return;
-    if (packet.length > (this.#packetMax.get(`${from}>${to}`) ?? Infinity)) return;
+    if (this.#packetCuts.has(`${from}>${to}`)) return;
     this.#world.timers.after(this.delayMs(), () => {
       const socket = this.#packets.get(to);
       if (socket === undefined || socket.waiting + packet.length > SOCKET_BUFFER_BYTES) return;

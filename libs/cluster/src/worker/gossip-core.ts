@@ -45,7 +45,6 @@ class GossipMembership implements Membership {
   readonly isCutOff = false;
   readonly #deps: GossipCoreDeps;
   readonly #config: GossipConfig;
-  readonly #packetOverheadBytes: number;
   readonly #context: MembershipContext;
   readonly #links: WrappedLinks;
   readonly #memberlist: Memberlist;
@@ -68,10 +67,10 @@ class GossipMembership implements Membership {
       memberCount: () => this.#memberCount,
       onQueued: () => this.#memberlist.wakeGossip(),
     });
-    this.#packetOverheadBytes = labelOverhead(config.label) + (deps.sealing?.overheadBytes ?? 0);
+    const packetOverheadBytes = labelOverhead(config.label) + (deps.sealing?.overheadBytes ?? 0);
     this.#memberlist = new Memberlist(
       { ...context, ...this.#links },
-      { ...config, packetOverheadBytes: this.#packetOverheadBytes },
+      { ...config, packetOverheadBytes },
       this.#delegate(),
     );
     this.#oversize = this.#newOversizeSender();
@@ -166,7 +165,6 @@ class GossipMembership implements Membership {
       address: this.address,
       isEncrypted: this.#deps.sealing !== undefined && this.#deps.sealing.isOptional !== true,
       members: this.members().map(({ address }) => address),
-      packetOverheadBytes: this.#packetOverheadBytes,
     });
   }
 

@@ -16,7 +16,7 @@ it('explains a missing member once, and keeps the findings about other addresses
     members: [{ name: 'a' }, { name: 'c' }],
     missingMembers: [{ name: 'b', address: '10.0.0.2:9094', since }],
     missingReplicas: [],
-    findings: [{ check: 'port-closed', seen }],
+    findings: [{ check: 'peer-unreachable', seen }],
   } as unknown as ShownCluster;
   expect(noticesOf(cluster, since).map(({ text }) => text)).toEqual([
     'b has been missing since 21:11: nothing listens on 10.0.0.2:9094',

@@ -28,9 +28,7 @@ export function noticesOf(
   { findings, members, missingMembers = [], missingReplicas = [] }: ShownCluster,
   now: number,
 ): readonly Notice[] {
-  const portLines = findings
-    .filter(({ check }) => check === 'port-closed' || check === 'tcp-blocked')
-    .flatMap(({ seen }) => seen);
+  const portLines = findings.filter(({ check }) => check === 'peer-unreachable').flatMap(({ seen }) => seen);
   const linesAbout = (address: string): readonly string[] =>
     portLines.filter((line) => line.endsWith(` ${address}`));
   const explained = new Set(missingMembers.flatMap(({ address }) => linesAbout(address)));
