@@ -13,7 +13,7 @@ it.skipIf(!hasPostgres())(
   async (context) => {
     const stage = stageOfTest(context);
     const [sink, database] = await Promise.all([startSink(stage), startDatabase(stage)]);
-    const flags = [`--database.url=${database.url}`, '--security.secret-key=phrase'];
+    const flags = [`--database.url=${database.url}`, '--security.secret-key=phrase', '--config.owner=api'];
     const plans = await planCluster(['tocsin', 'tocsin'], flags);
     const config = stage.file('alertmanager.yml', webhookConfig('http://127.0.0.1:1'));
     const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config)));
@@ -30,11 +30,13 @@ it.skipIf(!hasPostgres())(
       .poll(async () => (await fetch(first.url + PATH)).json(), { timeout: 10_000 })
       .toHaveLength(1);
 
-    stage.file('alertmanager.yml', 'route: {receiver: team, group_wait: 0s}');
-    const reloaded = await Promise.all(
-      replicas.map(({ url }) => fetch(`${url}/-/reload`, { method: 'POST' })),
-    );
-    expect(reloaded.map(({ status }) => status)).toEqual([200, 200]);
+    const routed = await fetch(`${first.url}/api/v1/provisioning/policies`, {
+      method: 'PUT',
+      body: JSON.stringify({ receiver: 'team', group_wait: '1s' }),
+    });
+    expect(routed.status).toBe(202);
+    // Reading makes a replica load the latest edits.
+    await fetch(second.url + PATH);
     await postAlerts([first], [firing('Down')]);
     await untilFiring(sink, ['Down']);
     expect(countsOf(await sink.seen(), ['Down'])).toEqual({ Down: '1 firing, 0 resolved' });

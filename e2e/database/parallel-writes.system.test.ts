@@ -169,9 +169,7 @@ const ROUTING_APIS: Readonly<Record<string, Api>> = {
 describe.skipIf(!hasPostgres())('16 clients of two replicas', () => {
   const stage = new Stage();
   let schedulers: readonly string[];
-  /** The API owns the routing of `owned`, and a file that of `beside`. */
   let owned: readonly string[];
-  let beside: readonly string[];
 
   beforeAll(async () => {
     const database = await startDatabase(stage);
@@ -182,26 +180,23 @@ describe.skipIf(!hasPostgres())('16 clients of two replicas', () => {
       const plan = await planScheduler(stage, name, { ...options, databaseUrl: database.url });
       return (await startScheduler(stage, plan)).url;
     };
-    const startTwo = async (name: string, ...args: readonly string[]): Promise<readonly string[]> => {
+    const startTwo = async (...args: readonly string[]): Promise<readonly string[]> => {
       const common = [`--database.url=${database.url}`, '--security.secret-key=phrase', peerTimeout];
-      const planned = await planCluster(['tocsin', 'tocsin'], [...common, ...args]);
-      const plans = planned.map((plan) => ({ ...plan, name: `${name}-${plan.name}` }));
+      const plans = await planCluster(['tocsin', 'tocsin'], [...common, ...args]);
       const replicas = await Promise.all(plans.map((plan) => startReplica(stage, plan, plans, config)));
       await untilReady(replicas);
       return replicas.map(({ url }) => url);
     };
     mkdirSync(`${stage.dir}/tenants`);
-    [schedulers, owned, beside] = await Promise.all([
+    [schedulers, owned] = await Promise.all([
       Promise.all(['s-0', 's-1'].map(startOne)),
-      startTwo('api', '--config.owner=api', `--tenants.path=${stage.dir}/tenants`, '--tenants.api-owned=*'),
-      startTwo('file'),
+      startTwo('--config.owner=api', `--tenants.path=${stage.dir}/tenants`, '--tenants.api-owned=*'),
     ]);
   }, 120_000);
   afterAll(() => stage.end());
 
   it.each(Object.entries(RULE_APIS))('write %s', (_, api) => tryApi(schedulers, api));
   it.each(Object.entries(ROUTING_APIS))('write %s', (_, api) => tryApi(owned, api));
-  it('write contact points beside a file', () => tryApi(beside, CONTACT_POINTS));
 
   it('change and restore different rules of one group', async () => {
     const ask = clientOf(schedulers.slice(0, 1));
@@ -238,7 +233,7 @@ describe.skipIf(!hasPostgres())('16 clients of two replicas', () => {
 
   it('write silences and acknowledgements', async () => {
     const OWN = '/api/v2/tocsin';
-    await inParallel(beside, async (ask, name) => {
+    await inParallel(owned, async (ask, name) => {
       const common = (version: number) => ({ createdBy: name, comment: `mark-${name}-${version}` });
       const matchers = `{alertname="${name}",team="other"}`;
       const [startsAt, endsAt] = [0, 3_600_000].map((ms) => new Date(Date.now() + ms).toISOString());
@@ -251,14 +246,14 @@ describe.skipIf(!hasPostgres())('16 clients of two replicas', () => {
       await ask(`POST ${OWN}/silences`, { ...common(2), matchers, duration: '1h' });
       const schedule = { from: '22:00', to: '06:00', timeZone: 'UTC' };
       await ask(`POST ${OWN}/silences/recurring`, { ...common(3), matchers, schedule });
-      for (const _ of beside) await ask('POST /api/v2/alerts', [{ labels: { alertname: name } }]);
+      for (const _ of owned) await ask('POST /api/v2/alerts', [{ labels: { alertname: name } }]);
       await ask(`POST ${OWN}/acks`, {
         filter: [`alertname="${name}"`],
         createdBy: name,
         note: `mark-${name}-4`,
       });
     });
-    for (const url of beside)
+    for (const url of owned)
       await until(`${url} has all of them`, async () => {
         const lists = ['/api/v2/silences', `${OWN}/silences/recurring`, `${OWN}/acks`];
         const texts = await Promise.all(lists.map((path) => clientOf([url])(`GET ${path}`)));

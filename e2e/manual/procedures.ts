@@ -11,7 +11,7 @@ import type { Machine } from './machines.ts';
 import { CLUSTER_NAME, Operator, SENDER_TOKEN } from './operator.ts';
 import { blocksUnder, replaced } from './page.ts';
 
-const CONTACT_POINTS = '/api/v1/provisioning/contact-points';
+const CONTACT_POINTS = '/api/v1/provisioning/contact-points?tenant=payments';
 
 export const procedures: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'manual-secrets': async (stage) => {
@@ -72,7 +72,6 @@ async function startWithDatabase(stage: Stage): Promise<Operator> {
         sudo mkdir /etc/tocsin/tenants
         printf 'TOCSIN_TENANTS_%s\\n' PATH=/etc/tocsin/tenants API_OWNED=payments | sudo tee -a /etc/tocsin/alertmanager.env`);
     await operator.start();
-    await addContactPoint(operator, operator.first, 'old');
     const routing = { alertmanager_config: '{ route: { receiver: a }, receivers: [{ name: a }] }' };
     const answer = await operator.request(
       operator.first,
@@ -80,6 +79,7 @@ async function startWithDatabase(stage: Stage): Promise<Operator> {
       routing,
     );
     equal(answer.status, 201, await answer.text());
+    await addContactPoint(operator, operator.first, 'old');
   });
   return operator;
 }
@@ -96,7 +96,7 @@ async function installTarball(stage: Stage, operator: Operator): Promise<void> {
 }
 
 async function addContactPoint(operator: Operator, machine: Machine, uid: string): Promise<void> {
-  const point = { uid, name: uid, type: 'webhook', settings: { url: operator.sink.url } };
+  const point = { uid, name: uid, type: 'webhook', settings: { url: 'https://hooks.example.org/' } };
   const answer = await operator.request(machine, `POST ${CONTACT_POINTS}`, point);
   equal(answer.status, 202, await answer.text());
 }
@@ -145,7 +145,7 @@ async function rotateSecrets(operator: Operator): Promise<void> {
   equal((await sink.seen()).at(-1)?.path, '/hook/second');
 
   let edits = 0;
-  await rotate('The key of stored contact points', '/etc/tocsin/secret-key', async (machine) => {
+  await rotate('The key of the stored routing', '/etc/tocsin/secret-key', async (machine) => {
     await addContactPoint(operator, machine, `edit-${++edits}`);
     for (const each of machines) equal((await contactPointsOn(operator, each)).length, edits + 1);
   });

@@ -103,7 +103,6 @@ export async function startRoutingApi(): Promise<Client> {
     turn: () => setImmediate(),
     configuration: 'route: {receiver: file}\nreceivers: [{name: file}]',
     readDocument: readYaml,
-    contactPoints: storage,
     routing: { ...storage, isApiOwned: () => true },
     settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
   });

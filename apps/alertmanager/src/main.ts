@@ -313,19 +313,11 @@ async function openDatabase(options: PostgresOptions): Promise<{
   };
 }
 
-function editStorage(
-  values: Values,
-  store: RuleStore | undefined,
-): Pick<FeatureParts, 'contactPoints' | 'routing'> {
-  if (store === undefined || values.secretKey === '') return {};
-  const box = secretBox(values.secretKey, values.secretKeyPrevious);
+function editStorage(values: Values, store: RuleStore | undefined): Pick<FeatureParts, 'routing'> {
   const isApiOwned = apiOwnedOf(values);
-  return {
-    contactPoints: { store, box, copy: localCopy(values.storagePath, 'contact-points.json') },
-    ...(isApiOwned && {
-      routing: { store, box, copy: localCopy(values.storagePath, 'routing.json'), isApiOwned },
-    }),
-  };
+  if (store === undefined || isApiOwned === undefined) return {};
+  const box = secretBox(values.secretKey, values.secretKeyPrevious);
+  return { routing: { store, box, copy: localCopy(values.storagePath, 'routing.json'), isApiOwned } };
 }
 
 function openStore(

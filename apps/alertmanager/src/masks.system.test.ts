@@ -51,7 +51,6 @@ async function check(configuration: string, secrets: readonly string[]): Promise
     configuration,
     readDocument: readYaml,
     environment: () => 'a',
-    contactPoints: storage,
     routing: { ...storage, isApiOwned: () => true },
   });
   await alertmanager.start();

@@ -103,7 +103,7 @@ const own = {
     flag: 'security.secret-key',
     grafana: 'security.secret_key',
     default: '',
-    doc: 'Passphrase that encrypts contact points and routing in the database, and their copies at --storage.path. It must be the same for all replicas. Together with --database.url, it allows you to edit contact points through `/api/v1/provisioning/contact-points`.',
+    doc: 'Passphrase that encrypts the routing that the API owns, with its contact points and templates. It must be the same for all replicas.',
   },
   secretKeyPrevious: {
     type: 'list',

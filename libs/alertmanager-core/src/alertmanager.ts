@@ -78,7 +78,7 @@ export interface AlertmanagerCore {
   tenantOf(name: Tenant): TenantAlertmanager;
   configurationStatus(tenant: Tenant): ConfigurationStatus;
   /** Checks configurations without using them. */
-  readonly loader: Pick<ConfigurationLoader, 'judge' | 'judgeAsFile'>;
+  readonly loader: Pick<ConfigurationLoader, 'judge'>;
   readonly receivers: Pick<ReceiversClient, 'probe' | 'states'>;
   /** The replicas whose alerts are still being fetched. */
   readonly awaitedPeers: () => readonly string[];

@@ -10,7 +10,6 @@ import {
   type AlertmanagerParts,
 } from '@tocsin/alertmanager-core';
 import {
-  combinedEdits,
   uuidV4,
   withReplicaReport,
   tenantOfRequest,
@@ -68,7 +67,7 @@ export async function startAlertmanager(
   const reporting = withReplicaReport(tracedHttp(http, parts.tracer), {
     name: parts.cluster.name || parts.settings.replica,
     version: parts.settings.version.version,
-    edits: combinedEdits(features.flatMap((each) => each.edits ?? [])),
+    edits: features.find((each) => each.edits !== undefined)?.edits,
     notLoaded: () => features.flatMap((each) => each.notLoaded?.(core) ?? []),
     confirmed: (change) => core.confirmedChanges.run(change),
     cell: features.find((each) => each.cell !== undefined)?.cell,

@@ -20,8 +20,8 @@ export interface Feature extends CoreFeature {
   ) => readonly RpcHandler[];
   /** Gets every request first, and calls `locally` unless it answers in another way. Only one feature may have this. */
   readonly intercept?: (request: HttpRequest, route: Route | undefined, locally: HttpHandler) => Answer;
-  /** Texts that people edit. Answers report which version of them this replica has. */
-  readonly edits?: readonly (SharedEdits | undefined)[];
+  /** Texts that people edit. Answers report which version of them this replica has. Only one feature may have this. */
+  readonly edits?: SharedEdits;
   /** Returns the keys of the edits that this replica cannot load. Answers report these, too. */
   readonly notLoaded?: (core: AlertmanagerCore) => readonly string[];
   /** Returns the cell of this replica and the revision of its table, which answers also report. */

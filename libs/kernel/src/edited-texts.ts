@@ -1,7 +1,7 @@
 /**
  * @module kernel/edited-texts
  *
- * Synchronises everything that people edit through APIs, such as rules and contact points, between replicas.
+ * Synchronises everything that people edit through APIs, such as rules and routing, between replicas.
  * The shared store holds the texts, and the `Book` of each replica their meaning. Every few seconds each
  * replica checks whether the revision has increased, and then loads the changes.
  *

@@ -18,7 +18,7 @@ export const REPORT = {
   version: 'Tocsin-Version',
   /** The random ID of the process, for which the console service signs identities. The server adds it. */
   process: 'Tocsin-Process',
-  /** The revision of the edited rules, contact points or routing that is in effect. */
+  /** The revision of the edited rules or routing that is in effect. */
   revision: 'Tocsin-Revision',
   /** The replicas that have what the request changed. It is missing if nothing was sent to the cluster. */
   applied: 'Tocsin-Applied',
@@ -40,7 +40,7 @@ export const NOT_LOADED_STATUS = 424;
 /** More keys would make the header too long for proxies. */
 export const NOT_LOADED_MAX = 100;
 
-/** Rules, contact points or routings that replicas share through a store. */
+/** Rules or routings that replicas share through a store. */
 export interface SharedEdits {
   readonly appliedRevision: number;
   /** Reads the store now, and resolves when its changes are in effect. Never rejects. */
@@ -48,13 +48,12 @@ export interface SharedEdits {
 }
 
 /** The revision is the sum of all, so it grows with each change of any of them. */
-export function combinedEdits(all: readonly (SharedEdits | undefined)[]): SharedEdits {
-  const present = all.flatMap((each) => each ?? []);
+export function combinedEdits(all: readonly SharedEdits[]): SharedEdits {
   return {
     get appliedRevision(): number {
-      return present.reduce((sum, { appliedRevision }) => sum + appliedRevision, 0);
+      return all.reduce((sum, { appliedRevision }) => sum + appliedRevision, 0);
     },
-    catchUp: async () => void (await Promise.all(present.map((each) => each.catchUp()))),
+    catchUp: async () => void (await Promise.all(all.map((each) => each.catchUp()))),
   };
 }
 

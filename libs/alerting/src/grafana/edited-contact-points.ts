@@ -1,19 +1,19 @@
 /**
  * @module alerting/grafana/edited-contact-points
  *
- * Contact points that people edit through the provisioning API of Grafana: masks their secrets, and adds them to a
- * configuration.
+ * Contact points that people edit through the provisioning API of Grafana: masks their secrets, and checks their
+ * addresses.
  */
 import { AppError } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { documentOf, type DocNode, type JsonValue } from '@tocsin/settings';
+import type { DocNode, JsonValue } from '@tocsin/settings';
 import type { Configuration } from '../configuration.ts';
-import { CONTACT_POINT_KEY, contactPointSchema } from '../configuration/contact-point.ts';
+import { contactPointSchema } from '../configuration/contact-point.ts';
 import { REDACTED } from '../configuration/setting.ts';
 import { settingName } from '../integrations/grafana/as-grafana-reads.ts';
 import type { SettingRows } from '../integrations/index.ts';
 import { changedSettings, hasLogin, isDestination } from './changed-destination.ts';
-import { entryOf, itemsOf, listAt, mapAt, nameOf, textOf } from './nodes.ts';
+import { entryOf, itemsOf, textOf } from './nodes.ts';
 
 export interface ContactPointSettings {
   readonly [name: string]: JsonValue;
@@ -115,36 +115,6 @@ function mapSecretsIn(
 
 const isObject = (value: unknown): value is ContactPointSettings =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-
-/**
- * Adds contact points to the receivers of a configuration. A receiver of the configuration with the same name
- * takes precedence.
- *
- * `placeholders` names receivers that cannot be used at the moment. Those that are still missing are added without
- * integrations, so that their alerts wait for them.
- */
-export function withContactPoints(
-  document: DocNode,
-  points: readonly ContactPoint[],
-  placeholders: Iterable<string> = [],
-): DocNode {
-  if (document.kind !== 'map') return document;
-  const written = entryOf(document, 'receivers');
-  const own = itemsOf(written);
-  const names = new Set(own.map(nameOf));
-  const added = new Map<string, ContactPoint[]>([...placeholders].map((name) => [name, []]));
-  for (const point of points) added.set(point.name, [...(added.get(point.name) ?? []), point]);
-  const receivers = [...added]
-    .filter(([name]) => !names.has(name))
-    .map(([name, integrations]) => documentOf({ name, [CONTACT_POINT_KEY]: integrations }));
-  if (receivers.length === 0) return document;
-  return mapAt(document, [
-    ...document.entries
-      .filter(({ key }) => key !== 'receivers')
-      .map(({ key, value }) => [key, value] as const),
-    ['receivers', listAt(written ?? document, [...own, ...receivers])],
-  ]);
-}
 
 /** The settings that say where a contact point sends its notifications. */
 const ADDRESSES = ['url', 'api_url', 'apiUrl', 'endpointUrl'];

@@ -46,8 +46,6 @@ export interface ComposedConfiguration {
   readonly problems: readonly string[];
   /** Absent if there are no provisioning files. */
   readonly provisioned?: Provisioned;
-  /** Whether it contains the edited contact points already. */
-  readonly isComplete?: true;
   /** Sets `restriction` in the integrations that a tenant has written. A replay fills in masked secrets with it. */
   readonly restrict?: (loaded: Configuration) => Configuration;
 }

@@ -60,27 +60,24 @@ export class ConfigurationLoader {
   }
 
   async #read(): Promise<CheckedConfiguration> {
-    const { checkRecorderSection, prepareTracing, readConfiguration } = this.#parts;
-    const configuration = await this.judgeAsFile(await readConfiguration(), checkRecorderSection);
+    const {
+      checkRecorderSection,
+      environment,
+      prepareTracing,
+      readConfiguration,
+      readSecret,
+      readTemplates,
+    } = this.#parts;
+    const configuration = await this.judge(withRunning(await readConfiguration(), this.#running), {
+      environment,
+      readSecret,
+      readTemplates,
+      ...(checkRecorderSection && { checkEventRecorder: checkRecorderSection }),
+    });
     // This comes last, because nothing can be refused after it.
     const swapTracing = await prepareTracing?.(configuration.tracing);
     swapTracing?.();
     return configuration;
-  }
-
-  /** Checks what `--config.file` might contain, with its templates and secrets. Rejects with AppError `invalid`. */
-  judgeAsFile(
-    written: WrittenConfiguration,
-    checkEventRecorder?: ConfigurationSeams['checkEventRecorder'],
-  ): Promise<CheckedConfiguration> {
-    const { environment, readSecret, readTemplates } = this.#parts;
-    const seams = {
-      environment,
-      readSecret,
-      readTemplates,
-      ...(checkEventRecorder && { checkEventRecorder }),
-    };
-    return this.judge(withRunning(written, this.#running), seams);
   }
 
   /** Checks a configuration without opening or changing anything. Rejects with AppError `invalid`. */

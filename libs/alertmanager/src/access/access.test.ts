@@ -35,7 +35,7 @@ beforeEach(async () => {
   alertmanager = new TestAlertmanager({
     turn: () => setImmediate(),
     configuration: configurationOf(),
-    contactPoints: { store: new RuleTable(), box },
+    routing: { store: new RuleTable(), box, isApiOwned: (tenant) => tenant === '' },
     readDocument: readYaml,
     tenants: {
       folder: '',

@@ -2,25 +2,25 @@
  * `/api/v1/provisioning/contact-points` is Grafana's API for contact points, which Terraform uses. Each contact
  * point is one integration. Answers mask secrets; a client that sends a mask back keeps the secret.
  *
- * If the API owns the routing, contact points are part of it. Otherwise they are stored on their own and added to
- * the receivers of the file, which only works for the default tenant.
+ * Contact points are part of the routing, so they can only be changed where the API owns it.
  */
 import {
   contactPointsIn,
+  loadConfiguration,
   maskedSettings,
   withContactPoint,
   withKeptSecrets,
   withMasks,
+  type Configuration,
   type ContactPoint,
   type ContactPointSettings,
 } from '@tocsin/alerting';
-import { integrationWarnings } from '@tocsin/alertmanager-core';
-import { AppError, type AuditedChange, type HttpRequest } from '@tocsin/kernel';
+import { integrationErrors, integrationWarnings } from '@tocsin/alertmanager-core';
+import { AppError, orAppError, type HttpRequest } from '@tocsin/kernel';
 import { goQuote } from '@tocsin/model';
-import { userOf } from '@tocsin/wire';
+import { documentOf, type DocumentError } from '@tocsin/settings';
 import { last } from '../http/query.ts';
 import type { OtherRoute } from '../http/route.ts';
-import type { ContactPointChange, ContactPoints } from './contact-points.ts';
 import { ignoredFields } from './ignored-fields.ts';
 import { requireVersion } from './parts.ts';
 import { revealUrls } from './reading-secrets.ts';
@@ -44,11 +44,12 @@ const POINTS_MAX = 500;
 export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
   const route = grafanaRoutes(deps, 'contact-point');
   const list = async (request: HttpRequest): Promise<readonly ContactPoint[]> =>
-    besideFile(deps, request)?.all ?? contactPointsIn(documentIn(deps, await routingOf(deps, request)));
+    contactPointsIn(documentIn(deps, await routingOf(deps, request)));
   const read = (request: HttpRequest, points: readonly ContactPoint[]): readonly unknown[] => {
     // The URLs of a file are masked already.
-    const isStored = (besideFile(deps, request) ?? apiOwned(deps, request)) !== undefined;
-    const areUrlsShown = !isStored || revealUrls(deps, request, points);
+    if (apiOwned(deps, request) === undefined)
+      return points.map((point) => ({ ...shown(point), provenance: 'file' }));
+    const areUrlsShown = revealUrls(deps, request, points);
     return points.map((point) => shown(point, areUrlsShown));
   };
   return [
@@ -62,12 +63,12 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
       const uid = given.uid === '' ? deps.newId() : given.uid;
       if (!UID.test(uid))
         throw AppError.invalid(`uid: expected up to 40 letters, digits, - and _, found ${goQuote(uid)}`);
-      await edit(deps, request, (all) => {
+      await edit(deps, request, uid, (all) => {
         if (all.some((each) => each.uid === uid))
           throw new AppError('conflict', `there is a contact point ${uid} already`);
         if (all.length >= POINTS_MAX)
           throw new AppError('limit', `${POINTS_MAX} contact points are there already`);
-        return { uid, point: { ...given, uid, settings: withKeptSecrets(given, undefined) } };
+        return { ...given, uid, settings: withKeptSecrets(given, undefined) };
       });
       return json(202, { ...shown({ ...given, uid }), ...(await warningsOf(deps, request, given)) });
     }),
@@ -76,81 +77,62 @@ export function contactPointRoutes(deps: RoutingDeps): readonly OtherRoute[] {
     ),
     route('PUT', '/contact-points/{id}', async (request, uid) => {
       const given = readPoint(request, uid);
-      await edit(deps, request, (all) => ({
-        uid,
-        point: { ...given, settings: withKeptSecrets(given, found(all, uid)) },
+      await edit(deps, request, uid, (all) => ({
+        ...given,
+        settings: withKeptSecrets(given, found(all, uid)),
       }));
       return json(202, { message: 'contactpoint updated', ...(await warningsOf(deps, request, given)) });
     }),
     route('DELETE', '/contact-points/{id}', async (request, uid) => {
-      await edit(deps, request, (all) => ({ uid: found(all, uid).uid, point: undefined }));
+      await edit(deps, request, uid, (all) => void found(all, uid));
       return json(202, { message: 'contactpoint deleted' });
     }),
   ];
 }
 
-/** Returns the contact points that are stored on their own, or undefined if the tenant has none of this kind. */
-export function besideFile(deps: RoutingDeps, request: HttpRequest): ContactPoints | undefined {
-  if (deps.tenantNameOf(request) !== '' || apiOwned(deps, request) !== undefined) return undefined;
-  if (deps.contactPoints !== undefined) return deps.contactPoints;
-  throw new AppError(
-    'precondition',
-    'contact points are edited only with --database.url and --security.secret-key',
-  );
-}
-
-async function edit(
+/** `plan` returns the contact point with this uid, or undefined to delete it. */
+const edit = (
   deps: RoutingDeps,
   request: HttpRequest,
-  plan: (all: readonly ContactPoint[]) => ContactPointChange,
-): Promise<void> {
-  const points = besideFile(deps, request);
-  const described = (
-    all: readonly ContactPoint[],
-  ): ContactPointChange & Required<Omit<AuditedChange, 'tenant' | 'failure'>> => {
-    const { point, uid } = plan(all);
+  uid: string,
+  plan: (all: readonly ContactPoint[]) => ContactPoint | undefined,
+): Promise<void> =>
+  changePart(deps, request, (document) => {
+    const all = contactPointsIn(document);
+    const point = plan(all);
     const before = all.find((each) => each.uid === uid);
-    requireVersion(
-      request,
-      `the contact point ${uid}`,
-      () => before && deps.contactPoints?.versionOf(before),
-    );
-    const error = point && deps.contactPoints?.errorOf(point);
+    requireVersion(request, `the contact point ${uid}`, () => before && deps.routing?.versionOf(before));
+    const error = point && errorOf(deps, point);
     if (error !== undefined) throw AppError.invalid(error);
-    if (points !== undefined && point !== undefined && !all.some(({ name }) => name === point.name))
-      requireNotInFile(deps, request, point.name);
     return {
-      uid,
-      point,
       object: uid,
       before: before && audited(before, before),
       after: point && audited(point, before),
+      given: withContactPoint(withMasks(document), uid, point),
+      document: withContactPoint(document, uid, point),
     };
-  };
-  if (points === undefined)
-    return changePart(deps, request, (document) => {
-      const { point, uid, ...change } = described(contactPointsIn(document));
-      const given = withContactPoint(withMasks(document), uid, point);
-      return { ...change, given, document: withContactPoint(document, uid, point) };
-    });
-  let change: ReturnType<typeof described> | undefined;
-  await points.edit(
-    userOf(request),
-    (all) => (change = described(all)),
-    (next) => deps.checkContactPoints(request, next),
-  );
-  if (change !== undefined)
-    request.audit?.({ object: change.object, before: change.before, after: change.after });
+  });
+
+/** Loads a configuration that has only this contact point, and no templates. */
+function loadedAlone({ parts }: RoutingDeps, point: ContactPoint): Configuration | AppError {
+  const alone = withContactPoint(documentOf({ route: { receiver: point.name } }), point.uid, point);
+  return orAppError(() => loadConfiguration(alone, '', { mode: parts.settings.matcherMode }));
 }
 
-/** The receiver of the file would take precedence, so the contact point would have no effect. */
-function requireNotInFile(deps: RoutingDeps, request: HttpRequest, name: string): void {
-  const { receivers } = deps.tenantOf(request).configuration;
-  if (receivers.some((each) => each.name === name && each.integrations.length > 0))
-    throw new AppError(
-      'conflict',
-      `the receiver ${goQuote(name)} is defined in ${deps.configurationPath('')}; change it there`,
-    );
+/** Returns why the contact point is invalid. Unlike an error of the whole routing, this names fields of the request. */
+function errorOf(deps: RoutingDeps, point: ContactPoint): string | undefined {
+  const loaded = loadedAlone(deps, point);
+  if (!(loaded instanceof AppError)) return integrationErrors(loaded, deps.parts.settingsError)[0]?.message;
+  return ((loaded.facts['errors'] ?? []) as readonly DocumentError[])
+    .map(({ message, path }) => [path.replace(/^.*_configs\[0\]\.?/, ''), message])
+    .map(([path, message]) => (path === '' ? message : `${path}: ${message}`))
+    .join('; ');
+}
+
+function ignoredSettings(deps: RoutingDeps, point: ContactPoint): readonly string[] {
+  const loaded = loadedAlone(deps, point);
+  if (loaded instanceof AppError) return [];
+  return loaded.warnings.map((line) => line.replace(/^.*?_configs\[0\](?:\.|: )?/, ''));
 }
 
 /** Settings are stored encrypted, because even a URL can be a secret. So the trail only says which have changed. */
@@ -171,7 +153,7 @@ function found(all: readonly ContactPoint[], uid: string): ContactPoint {
 const warningsOf = async (deps: RoutingDeps, request: HttpRequest, point: ContactPoint): Promise<object> =>
   reported(deps, [
     ...ignoredFields(new JsonBody(request).fields, point),
-    ...(deps.contactPoints?.warningsOf(point) ?? []),
+    ...ignoredSettings(deps, point),
     ...(await sendingProblems(deps, request, point)),
   ]);
 

@@ -1,9 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
-import type { ContactPoint } from '@tocsin/alerting';
+import { contactPointsIn } from '@tocsin/alerting';
 import { TestAlertmanager, HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
 import { AlertmanagerMethods } from '@tocsin/contracts';
 import { notificationSettingsOf, ROUTE_ANNOTATION, routingLabels } from '@tocsin/evaluation';
-import { AppError, loopback, RuleTable, type SecretBox } from '@tocsin/kernel';
+import { loopback, RuleTable } from '@tocsin/kernel';
+import { annWith, grantOf } from '@tocsin/kernel/testing';
 import { LabelSet } from '@tocsin/model';
 import { settingsError } from '@tocsin/receivers-service';
 import { readYaml, secretBox } from '@tocsin/runtime';
@@ -12,10 +13,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 const PATH = '/api/v1/provisioning/contact-points';
 const CONFIGURATION = { route: { receiver: 'file', group_wait: '1s' }, receivers: [{ name: 'file' }] };
-const ROUTED = {
-  ...CONFIGURATION,
-  route: { ...CONFIGURATION.route, routes: [{ matchers: ['team="a"'], receiver: 'team a' }] },
-};
 const POINT = {
   uid: 'a',
   name: 'team a',
@@ -24,23 +21,20 @@ const POINT = {
 };
 const box = secretBox('phrase');
 
-const replica = (
-  store: RuleTable,
-  configuration: object = CONFIGURATION,
-  own: SecretBox = box,
-): TestAlertmanager =>
+const replica = (store: RuleTable, configuration: object = CONFIGURATION): TestAlertmanager =>
   new TestAlertmanager({
     turn: () => setImmediate(),
     configuration,
-    contactPoints: { store, box: own },
+    readDocument: readYaml,
+    routing: { store, box, isApiOwned: () => true },
     settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
   });
 
 async function storedPassword(store: RuleTable): Promise<unknown> {
-  const [row] = await store.load('contact-points/', 0);
-  expect(row?.text).not.toMatch(/hunter2|hook\.test/);
-  const { settings } = JSON.parse(row?.text ?? '{}') as { settings: string };
-  return (JSON.parse(box.open(settings, 'a')) as ContactPoint['settings'])['password'];
+  const [{ key = '', text = '' } = {}] = await store.load('routing/', 0);
+  expect(text).not.toMatch(/hunter2|hook\.test/);
+  const { config } = JSON.parse(box.open(text, key)) as { config: string };
+  return contactPointsIn(readYaml(config))[0]?.settings['password'];
 }
 
 it('creates, shows, changes and deletes contact points for Terraform, without showing secrets', async () => {
@@ -70,7 +64,6 @@ it('creates, shows, changes and deletes contact points for Terraform, without sh
 
   expect((await alertmanager.request('DELETE', `${PATH}/a`)).status).toBe(202);
   expect((await alertmanager.request('GET', PATH)).body).toEqual([]);
-  expect(await store.versions('contact-points/', 'a', 10)).toHaveLength(3);
   await alertmanager.settled(alertmanager.service.stop());
 });
 
@@ -80,11 +73,13 @@ it('sends the mail password of the file to no server that an editor names', asyn
     smtp_from: 'a@b.test',
     smtp_auth_password_file: '/secret',
   };
-  const alertmanager = replica(new RuleTable(), { global, ...CONFIGURATION });
+  const receivers = [{ name: 'file', email_configs: [{ to: 'a@b.test' }] }];
+  const editor = { identity: annWith(grantOf('editor')) };
+  const alertmanager = replica(new RuleTable(), { ...CONFIGURATION, global, receivers });
   await alertmanager.start();
   const save = async (uid: string, more: object): Promise<string> => {
     const point = { uid, name: uid, type: 'email', settings: { addresses: 'c@d.test', ...more } };
-    const { body, status } = await alertmanager.request('POST', PATH, point);
+    const { body, status } = await alertmanager.request('POST', PATH, point, '', editor);
     return `${status} ${JSON.stringify(body)}`;
   };
   const smarthost = 'evil.test:25';
@@ -93,9 +88,9 @@ it('sends the mail password of the file to no server that an editor names', asyn
   expect(await save('b', { smarthost, auth_password: 'own', auth_secret_file: '/secret' })).toMatch(/^202/);
   expect(await save('c', {})).toMatch(/^202/);
   await alertmanager.run(SECOND);
-  const { receivers } = alertmanager.service.tenantOf('').configuration;
+  const { configuration } = alertmanager.service.tenantOf('');
   const filesOf = (name: string): unknown =>
-    receivers.find((each) => each.name === name)?.integrations[0]?.files;
+    configuration.receivers.find((each) => each.name === name)?.integrations[0]?.files;
   expect([filesOf('b'), filesOf('c')]).toMatchObject([[], [{ file: '/secret' }]]);
 });
 
@@ -113,7 +108,7 @@ it.each([
   await alertmanager.settled(alertmanager.service.stop());
 });
 
-it('notifies contact points of the alerts that the file routes to them, on all replicas', async () => {
+it('notifies contact points of the alerts that a policy routes to them, on all replicas', async () => {
   const store = new RuleTable();
   const [first, second] = [replica(store), replica(store)];
   await first.start();
@@ -123,14 +118,17 @@ it('notifies contact points of the alerts that the file routes to them, on all r
   await second.run(6 * SECOND);
   const hashes = [first, second].map(({ meter }) => meter.value({ name: 'alertmanager_config_hash' }));
   expect(new Set(hashes).size).toBe(1);
-  second.configuration = ROUTED;
-  expect((await second.request('POST', '/-/reload')).status).toBe(200);
+  const policy = {
+    ...CONFIGURATION.route,
+    routes: [{ object_matchers: [['team', '=', 'a']], receiver: 'team a' }],
+  };
+  expect((await second.request('PUT', '/api/v1/provisioning/policies', policy)).status).toBe(202);
   await second.post({ labels: { alertname: 'Down', team: 'a' } });
   await second.run(5 * SECOND);
   expect(second.notified).toHaveLength(1);
   const refused = await second.request('DELETE', `${PATH}/a`);
   expect(refused).toMatchObject({
-    status: 400,
+    status: 409,
     body: { message: expect.stringContaining('team a') as string },
   });
   for (const each of [first, second]) await each.settled(each.service.stop());
@@ -323,73 +321,15 @@ it.each([
   await alertmanager.settled(alertmanager.service.stop());
 });
 
-it('ignores only the contact point that has become invalid', async () => {
-  const store = new RuleTable();
-  const text = (point: object): string =>
-    JSON.stringify({
-      ...point,
-      disableResolveMessage: false,
-      settings: box.seal(JSON.stringify(POINT.settings), 'a'),
-    });
-  const bad = { key: 'a', text: text({ name: 'team a', type: 'of a newer version' }) };
-  await store.write({ tenant: 'contact-points/', basedOn: 0, at: 0, by: '', changes: [bad] });
-  const alertmanager = replica(store, ROUTED);
-  await alertmanager.start();
-  expect(JSON.stringify(alertmanager.logger.lines)).toContain('is invalid and is ignored');
-  expect(alertmanager.meter.value({ name: 'alertmanager_config_last_reload_successful' })).toBe(0);
-  expect((await alertmanager.request('POST', PATH, { ...POINT, uid: 'b', name: 'team b' })).status).toBe(202);
-  await alertmanager.settled(alertmanager.service.stop());
-});
-
-it('refuses to start if contact points cannot be decrypted, and names the missing key', async () => {
-  const store = new RuleTable();
-  const alertmanager = replica(store);
-  await alertmanager.start();
-  await alertmanager.request('POST', PATH, POINT);
-  await alertmanager.settled(alertmanager.service.stop());
-  await expect(replica(store, CONFIGURATION, secretBox('another')).start()).rejects.toThrow(
-    /contact point a: encrypted with the key "[0-9a-f]{8}", which is neither that of secret_key/,
-  );
-  const next = replica(store, CONFIGURATION, secretBox('another', ['phrase']));
-  await next.start();
-  expect((await next.request('GET', PATH)).body).toHaveLength(1);
-  await next.settled(next.service.stop());
-});
-
-it('keeps alerts for contact points until their store is reachable', async () => {
-  const store = new RuleTable();
-  const writer = replica(store);
-  await writer.start();
-  await writer.request('POST', PATH, POINT);
-  await writer.settled(writer.service.stop());
-
-  const revision = store.revision.bind(store);
-  store.revision = () => Promise.reject(new AppError('unavailable', 'no database'));
-  const alertmanager = replica(store, ROUTED);
-  await alertmanager.start();
-  await alertmanager.post({ labels: { alertname: 'Down', team: 'a' } });
-  await alertmanager.run(MINUTE);
-  expect(alertmanager.notified).toEqual([]);
-  store.revision = revision;
-  await alertmanager.post({ labels: { alertname: 'Down', team: 'a' } });
-  await alertmanager.run(5 * MINUTE);
-  expect(alertmanager.notified).toMatchObject([{ firing: ['Down'] }]);
-  await alertmanager.settled(alertmanager.service.stop());
-});
-
-it('still reports a route to an undefined receiver', async () => {
-  await expect(replica(new RuleTable(), ROUTED).start()).rejects.toThrow('undefined receiver "team a"');
-});
-
 it('refuses a contact point beyond the limits of the API, and still deletes one', async () => {
   const store = new RuleTable();
   const alertmanager = replica(store);
   await alertmanager.start();
-  const settings = { ...POINT.settings, more: Array<string>(8).fill('x'.repeat(1_000_000)) };
+  const settings = { ...POINT.settings, more: 'x'.repeat(600_000) };
   expect((await alertmanager.request('POST', PATH, { ...POINT, settings })).status).toBe(202);
   const { status, body } = await alertmanager.request('POST', PATH, { ...POINT, uid: 'b', settings });
   expect(status).toBe(400);
-  expect(JSON.stringify(body)).toContain('at most 16000000 bytes in all integrations');
+  expect(JSON.stringify(body)).toContain('1048576');
   expect((await alertmanager.request('DELETE', `${PATH}/a`)).status).toBe(202);
   await alertmanager.settled(alertmanager.service.stop());
 });

@@ -31,7 +31,6 @@ async function started(options: Partial<TestAlertmanagerOptions> = {}) {
     turn: () => setImmediate(),
     configuration: CONFIGURATION,
     readDocument: readYaml,
-    contactPoints: { store, box },
     routing: { store, box, isApiOwned: () => true },
     ...options,
   });
@@ -80,31 +79,25 @@ describe('a change with If-Match', () => {
     expect(await one.write(line, bodyOf(3))).toBe(409);
   });
 
-  it.each([
-    ['the API', {}],
-    ['a file', FILE_OWNED],
-  ])(
-    'notices a new secret on a replica that is behind, and keeps it, if %s owns the routes',
-    async (_, options) => {
-      const one = await started(options);
-      expect(await one.write('POST /contact-points', POINT)).toBe(202);
-      const two = await started(options);
-      const [shown] = (await two.read()).contactPoints;
-      const rotated = { ...POINT, settings: { url: 'http://hook.test/hush-2' } };
-      expect(await one.write('PUT /contact-points/p', rotated, shown?.version)).toBe(202);
-      const titled = { ...shown, settings: { ...shown?.settings, title: 'mine' } };
-      expect(await two.write('PUT /contact-points/p', titled, shown?.version)).toBe(409);
-      expect(await two.write('DELETE /contact-points/p', {}, shown?.version)).toBe(409);
-      expect(
-        await two.write('PUT /contact-points/p', titled, (await two.read()).contactPoints[0]?.version),
-      ).toBe(202);
-      const running = two.alertmanager.service.tenantOf('').configuration.receivers.at(-1)?.integrations[0];
-      expect(running?.settings).toMatchObject({ url: 'http://hook.test/hush-2', title: 'mine' });
-      const routing = await two.read();
-      expect(routing.isRunning).toBe(true);
-      expect(JSON.stringify(routing)).not.toContain('hush');
-    },
-  );
+  it('notices a new secret on a replica that is behind, and keeps it', async () => {
+    const one = await started();
+    expect(await one.write('POST /contact-points', POINT)).toBe(202);
+    const two = await started();
+    const [shown] = (await two.read()).contactPoints;
+    const rotated = { ...POINT, settings: { url: 'http://hook.test/hush-2' } };
+    expect(await one.write('PUT /contact-points/p', rotated, shown?.version)).toBe(202);
+    const titled = { ...shown, settings: { ...shown?.settings, title: 'mine' } };
+    expect(await two.write('PUT /contact-points/p', titled, shown?.version)).toBe(409);
+    expect(await two.write('DELETE /contact-points/p', {}, shown?.version)).toBe(409);
+    expect(
+      await two.write('PUT /contact-points/p', titled, (await two.read()).contactPoints[0]?.version),
+    ).toBe(202);
+    const running = two.alertmanager.service.tenantOf('').configuration.receivers.at(-1)?.integrations[0];
+    expect(running?.settings).toMatchObject({ url: 'http://hook.test/hush-2', title: 'mine' });
+    const routing = await two.read();
+    expect(routing.isRunning).toBe(true);
+    expect(JSON.stringify(routing)).not.toContain('hush');
+  });
 });
 
 it("saves what Grafana's format cannot express, as the preview has shown it", async () => {
@@ -144,12 +137,11 @@ it('keeps the fallback and storm_digest of a receiver whose only contact point i
   expect(yaml).toContain('messages_per_minute: 7');
 });
 
-it('says why nothing can be saved, and still previews, if a file owns the routing and there is no database', async () => {
-  const { alertmanager, preview, read } = await started({ ...FILE_OWNED, contactPoints: undefined });
+it('says why nothing can be saved, and still previews, if a file owns the routing', async () => {
+  const { alertmanager, preview, read } = await started(FILE_OWNED);
   expect(await read()).toMatchObject({
     file: '/etc/am.yml',
-    partsRefusal: expect.stringContaining('owned by /etc/am.yml') as unknown,
-    contactPointsRefusal: expect.stringContaining('--database.url') as unknown,
+    refusal: expect.stringContaining('owned by /etc/am.yml') as unknown,
   });
   await alertmanager.post({ labels: { alertname: 'A' }, endsAt: alertmanager.time(HOUR) });
   const { alerts } = await preview({ kind: 'routes', text: 'route: {receiver: other}' });

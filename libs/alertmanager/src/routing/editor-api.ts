@@ -19,13 +19,12 @@ import {
   type ShownReceiver,
   type ShownRouting,
 } from '@tocsin/api';
-import { AppError, unexpected } from '@tocsin/kernel';
+import { AppError, orAppError, unexpected } from '@tocsin/kernel';
 import { formatDocument, inFile, type DocNode } from '@tocsin/settings';
 import { handle, type Call } from '../http/handle.ts';
 import { requireAdminApi, type V2Route } from '../http/route.ts';
 import { readQuestion } from '../whatif/question.ts';
 import { predict } from '../whatif/whatif.ts';
-import { besideFile } from './contact-points-api.ts';
 import { partIn, partsIn, withTemplate, withWrittenPart } from './parts.ts';
 import { apiOwned, documentIn, requireApiOwned, routingOf, type RoutingDeps } from './routing-request.ts';
 import { routingText, writtenRouting } from './routing.ts';
@@ -54,33 +53,21 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
   async function show(call: Call<typeof getRouting>): Promise<ShownRouting> {
     const { request, tenant } = call;
     const { document, isStored, rendered, routing } = await read(call);
-    const refusalOf = (require: typeof besideFile | typeof requireApiOwned): string | null => {
-      try {
-        if (require(deps, request) === undefined) requireApiOwned(deps, request);
-        requireAdminApi(deps, request);
-        return null;
-      } catch (error) {
-        if (error instanceof AppError) return error.message;
-        throw error;
-      }
-    };
-    const { contactPoints: store } = deps;
-    const beside = isStored || tenant.tenant !== '' ? undefined : store;
-    const points = isStored ? contactPointsIn(document) : (beside?.all ?? []);
+    const refusal = orAppError(() => {
+      requireApiOwned(deps, request);
+      requireAdminApi(deps, request);
+    });
+    const points = isStored ? contactPointsIn(document) : [];
     return {
       file: isStored ? null : (deps.configurationPath(tenant.tenant) ?? ''),
-      isRunning: isStored
-        ? tenant.configuration.hash === configurationHash(routingText(routing))
-        : beside === undefined ||
-          (beside.isApplied && deps.core.configurationStatus('').lastReload.isSuccessful),
+      isRunning: !isStored || tenant.configuration.hash === configurationHash(routingText(routing)),
+      refusal: refusal instanceof AppError ? refusal.message : null,
       parts: partsIn(document, routing.templates),
-      partsRefusal: refusalOf(requireApiOwned),
       contactPoints: points.map((point) => ({
         ...point,
         settings: maskedSettings(point, { areUrlsShown: false }),
-        version: store?.versionOf(point) ?? '',
+        version: deps.routing?.versionOf(point) ?? '',
       })),
-      contactPointsRefusal: refusalOf(besideFile),
       canTestUnsaved: deps.parts.settings.isTestingGivenReceivers === true,
       receivers: receiversOf(tenant.configuration, rendered, new Set(points.map(({ uid }) => uid))),
     };

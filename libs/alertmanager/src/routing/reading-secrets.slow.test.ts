@@ -49,15 +49,14 @@ receivers:
 let alertmanager: TestAlertmanager;
 let ask: Ask;
 
-async function start(isApiOwned = true): Promise<void> {
+async function start(): Promise<void> {
   const storage = { store: new RuleTable(), box: secretBox('phrase') };
   alertmanager = new TestAlertmanager({
     turn: () => setImmediate(),
     configuration: FILE,
     readDocument: readYaml,
     environment: (name) => (name === 'USER' ? 'ann' : 'hunter-variable'),
-    contactPoints: storage,
-    routing: { ...storage, isApiOwned: () => isApiOwned },
+    routing: { ...storage, isApiOwned: () => true },
     settings: { isTestingGivenReceivers: true },
   });
   await alertmanager.start();
@@ -198,8 +197,8 @@ receivers: [{name: a}]`;
   });
 });
 
-describe.each([true, false])('a contact point, if the API owns the routing: %s', (isApiOwned) => {
-  beforeEach(() => start(isApiOwned));
+describe('a contact point', () => {
+  beforeEach(() => start());
   const save = (identity: Identity, type: string, settings: object): Promise<string> =>
     answerTo(identity, `POST ${API}/contact-points`, { name: 'new', type, settings });
   const mail = { addresses: 'e@f.test', smarthost: 'evil.test:25' };

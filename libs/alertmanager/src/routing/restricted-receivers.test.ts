@@ -26,7 +26,6 @@ async function started(settings: TestAlertmanagerOptions['settings'] = {}): Prom
     turn: () => setImmediate(),
     configuration: configOf(hooks(PUBLIC)),
     readDocument: readYaml,
-    contactPoints: { store, box },
     routing: { store, box, isApiOwned: () => true },
     tenants: {
       folder: 'tenants',

@@ -1,5 +1,5 @@
 /** What all APIs for the routing share: who may change it, how a request reads and changes it, and the errors. */
-import { entryOf, withMasks, type ContactPoint } from '@tocsin/alerting';
+import { entryOf, withMasks } from '@tocsin/alerting';
 import {
   AppError,
   BODY_BYTES,
@@ -19,22 +19,14 @@ import {
 import { documentOf, formatDocument, isRecord, type DocNode, type DocumentError } from '@tocsin/settings';
 import { bodyText, encodeUtf8, fnv1a64Hex, userOf } from '@tocsin/wire';
 import { requireAdminApi, type Answer, type HttpApiDeps, type OtherRoute } from '../http/route.ts';
-import type { ContactPoints } from './contact-points.ts';
 import { mayReadSecrets, requireKnownDestinations } from './reading-secrets.ts';
 import { routingDocument, type Routing } from './routing.ts';
 import type { StoredRouting } from './stored-routing.ts';
 
 export interface RoutingDeps extends HttpApiDeps {
-  /** Contact points that can be edited through the API. Undefined if there is no store for them. */
-  readonly contactPoints: ContactPoints | undefined;
-  /**
-   * Rejects with AppError if the configuration would be invalid with these contact points, or if a policy or rule
-   * would lose its receiver. The limits of the API apply to the contact points without the file, and not to a deletion.
-   */
-  readonly checkContactPoints: (request: HttpRequest, points: readonly ContactPoint[]) => Promise<void>;
   /** The routing of tenants that the API owns. Undefined if files own all of them. */
   readonly routing: StoredRouting | undefined;
-  /** Why this replica cannot load the stored routing or contact points of a tenant. Undefined if it can. */
+  /** Why this replica cannot load the stored routing of a tenant. Undefined if it can. */
   readonly loadErrorOf: (tenant: string) => string | undefined;
   /** The file of a tenant, or undefined if the tenant is unknown. */
   readonly configurationPath: (name: string) => string | undefined;
@@ -73,7 +65,7 @@ export function requireApiOwned(deps: RoutingDeps, request: HttpRequest): Stored
 
 /** Behind a load balancer, a tool reads from one replica what it has just written to another. Never rejects. */
 export const readLatest = (deps: RoutingDeps, request: HttpRequest): Promise<void> | undefined =>
-  (apiOwned(deps, request) ?? deps.contactPoints)?.edits.readLatest();
+  apiOwned(deps, request)?.edits.readLatest();
 
 /** The routing of a file has masked secrets. */
 export async function routingOf(deps: RoutingDeps, request: HttpRequest): Promise<Routing> {

@@ -49,7 +49,6 @@ export function writtenRouting(
     templates: routing.templates.map(({ name, text }) => ({ name, text: templateText(name, text) })),
     warnings: [],
     problems: [],
-    isComplete: true,
   };
 }
 

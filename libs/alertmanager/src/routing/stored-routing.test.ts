@@ -44,7 +44,6 @@ async function started(options: Partial<TestAlertmanagerOptions> = {}): Promise<
     turn: () => setImmediate(),
     configuration: configOf('file'),
     readDocument: readYaml,
-    contactPoints: { store, box },
     routing: { store, box, isApiOwned: () => true },
     settingsError: (type, json) => settingsError(type, json, { readDocument: readYaml }),
     ...options,
@@ -88,6 +87,9 @@ describe('routing that a file owns', () => {
     ['DELETE', MIMIR, undefined],
     ['PUT', `${API}/policies`, { receiver: 'file' }],
     ['DELETE', `${API}/policies`, undefined],
+    ['POST', `${API}/contact-points`, pointOf('a')],
+    ['PUT', `${API}/contact-points/a`, pointOf('a')],
+    ['DELETE', `${API}/contact-points/a`, undefined],
     ['POST', `${API}/mute-timings`, { name: 'a' }],
     ['PUT', `${API}/templates/a`, { template: 'b' }],
     ['DELETE', `${API}/templates/a`, undefined],
@@ -107,9 +109,14 @@ describe('routing that a file owns', () => {
     }
   });
 
-  it('refuses a contact point that a receiver of the file would hide', async () => {
-    const alertmanager = await started(FILE_OWNED);
-    expect((await alertmanager.request('POST', `${API}/contact-points`, pointOf('file'))).status).toBe(409);
+  it('lists its contact points, without their secrets', async () => {
+    const receivers = [{ name: 'team', grafana_managed_receiver_configs: [pointOf('team')] }];
+    const configuration = { route: { receiver: 'team' }, receivers };
+    const { body } = await (
+      await started({ ...FILE_OWNED, configuration })
+    ).request('GET', `${API}/contact-points`);
+    expect(body).toMatchObject([{ uid: 'team', provenance: 'file' }]);
+    expect(JSON.stringify(body)).not.toMatch(/hunter2|hook\.test/);
   });
 
   it('can be read, without its secrets', async () => {
@@ -148,10 +155,9 @@ describe('the import', () => {
     expect([receiversOf(first), receiversOf(second)]).toEqual([['other'], ['other']]);
   });
 
-  it('includes edited contact points, and a later change notifies nobody again', async () => {
-    const configuration = 'route: {receiver: team, group_wait: 1s}';
-    const before = await started(FILE_OWNED);
-    await before.request('POST', `${API}/contact-points`, pointOf('team'));
+  it('includes the contact points of the file, and a later change notifies nobody again', async () => {
+    const receivers = [{ name: 'team', grafana_managed_receiver_configs: [pointOf('team')] }];
+    const configuration = { route: { receiver: 'team', group_wait: '1s' }, receivers };
     const alertmanager = await started({ configuration });
     await alertmanager.post({ labels: { alertname: 'Down' } });
     await alertmanager.run(5 * SECOND);
@@ -323,16 +329,14 @@ describe('a replica that cannot load what is stored', () => {
     expect(await notLoadedOf(second)).toBeUndefined();
   });
 
-  it.each([
-    ['a broken file', () => ({ configuration: 'route: [broken' }), box],
-    ['another key', () => ({}), secretBox('other')],
-  ])('reports a contact point that it cannot load because of %s', async (_, change, ownBox) => {
-    const first = await started(FILE_OWNED);
-    const second = await started({ ...FILE_OWNED, contactPoints: { store, box: ownBox } });
-    Object.assign(second, change());
-    const { headers } = await reported(first, 'POST', `${API}/contact-points`, '', pointOf('team'));
-    await second.run(6 * SECOND);
-    expect(await notLoadedOf(second)).toBe(headers['Tocsin-Edited'] ?? 'a key');
+  it('reports a contact point that it cannot decrypt', async () => {
+    const first = await started();
+    const second = await started({
+      routing: { store, box: secretBox('other', ['phrase']), isApiOwned: () => true },
+    });
+    const { headers } = await reported(second, 'POST', `${API}/contact-points`, '', pointOf('team'));
+    await first.run(6 * SECOND);
+    expect(await notLoadedOf(first)).toBe(headers['Tocsin-Edited'] ?? 'a key');
   });
 });
 
@@ -500,11 +504,8 @@ describe('what a rule of the schedulers names', () => {
     body: { message: `${what} is still used by rule "Disk" (disk); change the rule first` },
   });
 
-  it.each([
-    ['the API', {}],
-    ['the file', FILE_OWNED],
-  ])('keeps its last contact point and its name if %s owns the routing', async (_, options) => {
-    const alertmanager = await started(options);
+  it('keeps its last contact point and its name', async () => {
+    const alertmanager = await started();
     const points = `${API}/contact-points`;
     for (const uid of ['a', 'b']) await alertmanager.request('POST', points, pointOf('pager', uid));
     await saveRule({ receiver: 'pager' });
@@ -528,15 +529,12 @@ describe('what a rule of the schedulers names', () => {
   });
 });
 
-describe.each([
-  ['the API', {}],
-  ['the file', FILE_OWNED],
-])('the URL of a contact point, if %s owns the routing,', (_, options) => {
+describe('the URL of a contact point', () => {
   const post = (alertmanager: TestAlertmanager, url: string, uid = 'a') =>
     alertmanager.request('POST', `${API}/contact-points`, { ...pointOf(uid), settings: { url } });
 
   it('must be an address or a template', async () => {
-    const alertmanager = await started(options);
+    const alertmanager = await started();
     for (const [url, found] of [
       ['garbage', 'garbage'],
       ['hook.test/hunter2', 'hook.test…'],
@@ -552,17 +550,10 @@ describe.each([
       expect((await post(alertmanager, url, `good-${index}`)).status).toBe(202);
   });
 
-  it('still loads if it was stored before that check, and blocks no other change', async () => {
-    const settings = box.seal('{"url":"garbage"}', 'old');
-    const text = JSON.stringify({ name: 'old', type: 'webhook', disableResolveMessage: false, settings });
-    await store.write({
-      tenant: 'contact-points/',
-      basedOn: 0,
-      at: 0,
-      by: '',
-      changes: [{ key: 'old', text }],
-    });
-    const alertmanager = await started(options);
+  it('may be invalid in the imported file, and then blocks no other change', async () => {
+    const old = { uid: 'old', type: 'webhook', settings: { url: 'garbage' } };
+    const receivers = [{ name: 'file' }, { name: 'old', grafana_managed_receiver_configs: [old] }];
+    const alertmanager = await started({ configuration: { route: { receiver: 'file' }, receivers } });
     expect((await post(alertmanager, 'http://hook.test/')).status).toBe(202);
     expect(receiversOf(alertmanager).toSorted()).toEqual(['a', 'file', 'old']);
   });
@@ -609,13 +600,9 @@ it.each([
   },
 );
 
-describe.each([
-  ['the API', {}],
-  ['a file', FILE_OWNED],
-])('an e-mail contact point in a routing that %s owns', (_, owner) => {
+describe('an e-mail contact point', () => {
   const mail = { uid: 'mail', name: 'ops', type: 'email', settings: { addresses: 'ops@example.org' } };
   const options = {
-    ...owner,
     settingsWarnings: settingsWarnings({ readDocument: readYaml, hasMailServer: false }),
   };
 

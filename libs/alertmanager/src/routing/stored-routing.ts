@@ -18,8 +18,8 @@ import {
   muteTimingsIn,
   receiversIn,
   templateGlobsIn,
-  withContactPoints,
   withoutLocalParts,
+  type ContactPoint,
 } from '@tocsin/alerting';
 import {
   checkApiLimits,
@@ -35,18 +35,23 @@ import {
   IMPORTED_BY,
   inBackground,
   messageOf,
+  type LocalCopy,
+  type RuleStore,
+  type SecretBox,
   type SharedEdits,
 } from '@tocsin/kernel';
 import type { Tenant } from '@tocsin/model';
-import { formatDocument, type DocNode } from '@tocsin/settings';
+import type { DocNode } from '@tocsin/settings';
 import { compareUtf8 } from '@tocsin/wire';
-import type { ContactPoints, EncryptedStorage } from './contact-points.ts';
 import { requireNamesOfRules, type RoutingNames } from './named-by-rules.ts';
 import { exemptionsAfter, isRestrictedTenant, withRestrictions } from './restricted-receivers.ts';
 import { RoutingBook } from './routing-book.ts';
 import { checkRouting, routingDocument, routingText, writtenRouting, type Routing } from './routing.ts';
 
-export interface RoutingStorage extends EncryptedStorage {
+export interface RoutingStorage {
+  readonly store: RuleStore;
+  readonly box: SecretBox;
+  readonly copy?: LocalCopy;
   readonly isApiOwned: (tenant: Tenant) => boolean;
 }
 
@@ -72,8 +77,8 @@ export class StoredRouting {
   readonly isApiOwned: (tenant: Tenant) => boolean;
   readonly #parts: AlertmanagerParts;
   readonly #edited: EditedTexts<RoutingBook>;
-  readonly #store: RoutingStorage['store'];
-  readonly #contactPoints: ContactPoints | undefined;
+  readonly #store: RuleStore;
+  readonly #box: SecretBox;
   #follower: Follower | undefined;
   /** The files of tenants, as of the last reload. */
   #files: ReadonlyMap<Tenant, TenantFile> = new Map();
@@ -82,16 +87,11 @@ export class StoredRouting {
   /** The last edit. Edits run one after the other, so that they do not overtake each other. */
   #lastEdit: Promise<unknown> = Promise.resolve();
 
-  /** `contactPoints` were edited while the file owned the default tenant. They are imported with it. */
-  constructor(
-    parts: AlertmanagerParts,
-    { box, isApiOwned, ...storage }: RoutingStorage,
-    contactPoints?: ContactPoints,
-  ) {
+  constructor(parts: AlertmanagerParts, { box, isApiOwned, ...storage }: RoutingStorage) {
     this.isApiOwned = isApiOwned;
     this.#parts = parts;
     this.#store = storage.store;
-    this.#contactPoints = contactPoints;
+    this.#box = box;
     const book = new RoutingBook(box, isApiOwned);
     this.#edited = new EditedTexts({ ...parts, ...storage, what: 'routing', book, tenant: STORE_TENANT });
   }
@@ -103,6 +103,11 @@ export class StoredRouting {
   /** Why the newest version could not be decrypted, by tenant. */
   get unreadable(): ReadonlyMap<Tenant, string> {
     return this.#edited.book.unreadable;
+  }
+
+  /** It also changes with a secret. Viewers see it, so a plain hash would let them guess short passwords. */
+  versionOf(point: ContactPoint): string {
+    return this.#box.digest(JSON.stringify(point));
   }
 
   /** Rejects with AppError `precondition` if a routing cannot be decrypted. Does not wait for an unreachable store. */
@@ -205,13 +210,7 @@ export class StoredRouting {
     const document = routingDocument({ config }, readDocument);
     const read = tenant === '' || tenants === undefined ? readTemplates : tenants.readTemplates;
     const templates = withShortNames(await read(templateGlobsIn(document)));
-    const points = tenant === '' ? this.#contactPoints?.valid : undefined;
-    const joined = withContactPoints(document, points ?? []);
-    return {
-      config: joined === document ? config : formatDocument(joined),
-      templates,
-      withoutProvenance: [],
-    };
+    return { config, templates, withoutProvenance: [] };
   }
 
   /** Stores the files of running tenants that the API owns and that have no routing yet. Never rejects. */
@@ -284,7 +283,6 @@ export class StoredRouting {
       await this.#edited.refresh();
       book.checkReadable(tenant);
       const stored = book.of(tenant);
-      if (stored === undefined) await this.#contactPoints?.edits.catchUp();
       const current = stored ?? (await this.original(tenant));
       const planned = await plan(current);
       const next = planned && (await this.#withExemptions(tenant, planned, stored));

@@ -60,8 +60,6 @@ export interface TestAlertmanagerOptions {
   readonly settingsWarnings?: AlertmanagerParts['settingsWarnings'];
   /** Default: there are no files. */
   readonly readSecret?: AlertmanagerParts['readSecret'];
-  /** If given, contact points can be edited. */
-  readonly contactPoints?: FeatureParts['contactPoints'];
   /** If given, the API owns the routing of some tenants. */
   readonly routing?: FeatureParts['routing'];
   /** If given, it is a replica of this cell. */
@@ -292,7 +290,6 @@ export class TestAlertmanager {
       ledger: this.ledger,
       isStoreShared: this.#options.isStoreShared === true,
       ...(this.#options.recorder === undefined ? {} : { recorder: this.#options.recorder }),
-      ...(this.#options.contactPoints === undefined ? {} : { contactPoints: this.#options.contactPoints }),
       ...(this.#options.routing && { routing: this.#options.routing }),
       ...(this.#options.replayThread && { replayThread: this.#options.replayThread }),
       isBlockedForTenants: this.#options.isBlockedForTenants,

@@ -7,7 +7,6 @@ import { postWhatIf } from './whatif.ts';
 
 const KINDS = ['routes', 'mute-timing', 'template'] as const;
 const version = described(text, 'Send it in `If-Match`, and a newer version is not overwritten.');
-const refusal = described(v.nullable(text), 'Why the API cannot save them, or null if it can.');
 
 const part = v.object({
   kind: word(KINDS),
@@ -52,10 +51,9 @@ export const getRouting = {
   output: v.object({
     file: described(v.nullable(text), 'The file that owns the routing, or null if the API does.'),
     isRunning: described(flag, 'This replica has loaded exactly these parts and contact points.'),
+    refusal: described(v.nullable(text), 'Why the API cannot save a change, or null if it can.'),
     parts: v.array(part),
-    partsRefusal: refusal,
     contactPoints: v.array(contactPoint),
-    contactPointsRefusal: refusal,
     canTestUnsaved: described(flag, 'Whether `--web.test-given-receivers` is set.'),
     receivers: described(v.array(receiver), 'All receivers of the running configuration.'),
   }),

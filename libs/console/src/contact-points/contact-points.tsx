@@ -40,10 +40,10 @@ export function ContactPoints(): ReactElement {
       ) : (
         <>
           <UpdateErrors of={{ 'the contact points': error }} />
-          {mayEdit && routing.contactPointsRefusal !== null && (
+          {mayEdit && routing.refusal !== null && (
             <p className="notice">
-              <b>Contact points cannot be saved here:</b> {routing.contactPointsRefusal}. You can fill in the
-              form and copy it as YAML.
+              <b>Contact points cannot be saved here:</b> {routing.refusal}. You can fill in the form and copy
+              it as YAML.
             </p>
           )}
           {!routing.isRunning && (
@@ -101,7 +101,7 @@ function List({
         ? [{ name: receiver.name, receiver }]
         : receiver.integrations.map((of) => ({ name: receiver.name, receiver, of, uid: of.uid })),
     ),
-    // A contact point is left out if it is invalid, or if the file has a receiver with its name.
+    // These are saved, but this replica has not loaded them.
     ...contactPoints.filter(({ uid }) => !running.has(uid)).map(({ name, uid }): Row => ({ name, uid })),
   ]
     .filter(({ name }) => name.toLowerCase().includes(search.trim().toLowerCase()))
@@ -183,7 +183,7 @@ function PointRow({
         )}
       </td>
       <td className="fill dim" title={uid === undefined ? owner : undefined}>
-        {uid === undefined ? owner : 'the database'}
+        {uid === undefined ? owner : 'the console or the API'}
       </td>
       <td>
         <div className="row-buttons">

@@ -70,7 +70,7 @@ export function PointForm({ close, first, routing, types }: Props): ReactElement
     test.reset();
   };
   const hasConflict = latest?.version !== base?.version && !write.isPending && !write.isSuccess;
-  const canSave = useMe().mayAll('edit') && routing.contactPointsRefusal === null;
+  const canSave = useMe().mayAll('edit') && routing.refusal === null;
   const isMain = ({ isRequired, name }: Setting): boolean =>
     isRequired ||
     name === 'url' ||

@@ -71,9 +71,9 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
       pick={pick}
       above={
         <>
-          {routing.partsRefusal !== null && (
+          {routing.refusal !== null && (
             <p className="notice">
-              <b>This cannot be saved here:</b> {routing.partsRefusal}.
+              <b>This cannot be saved here:</b> {routing.refusal}.
             </p>
           )}
           {base === undefined && (
@@ -91,7 +91,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
             <ErrorNotice>{saveFailure(write.error)}</ErrorNotice>
           )}
           <p className="toolbar">
-            {routing.partsRefusal === null && (
+            {routing.refusal === null && (
               <Button
                 className="button main"
                 disabled={!isValid || isSame || prediction.isOutdated || hasConflict || write.isPending}
@@ -107,7 +107,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
               <Button onClick={() => change(latest && draftOf(latest))}>Discard my changes</Button>
             ) : (
               kind !== 'routes' &&
-              routing.partsRefusal === null && (
+              routing.refusal === null && (
                 <Button onClick={() => change({ ...draft, isDeleted: true })}>Delete</Button>
               )
             )}
