@@ -48,7 +48,7 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
     let schedulers: readonly SchedulerProcess[];
     /** This one has the cluster secret and asks for a password. */
     let front: Running & { readonly url: string };
-    /** This one has neither, and also serves a Prometheus Alertmanager. */
+    /** This one has neither, and is also given a Prometheus Alertmanager. */
     let open: typeof front;
     let page: Page;
     let pageErrors: readonly string[];
@@ -226,29 +226,12 @@ describe.skipIf(!has('chromium') || !has('prometheus') || !has('alertmanager') |
       expect(await screenProblems(page, 'rules-none')).toEqual([]);
     });
 
-    it('shows and silences the problems of a Prometheus Alertmanager in a second cluster', async () => {
-      const alerts = ['web-1', 'web-2'].map((instance) => ({
-        labels: { alertname: 'NodeDown', severity: 'critical', instance },
-      }));
-      expect((await post(`${open.url}/clusters/legacy/api/v2/alerts`, alerts, {})).status).toBe(200);
+    it('refuses a Prometheus Alertmanager in a second cluster, and says why', async () => {
+      const refused = await post(`${open.url}/clusters/legacy/api/v2/alerts`, [{ labels: { a: 'b' } }]);
+      expect([refused.status, await refused.text()]).toEqual([503, expect.stringContaining('is not Tocsin')]);
       await page.goto(open.url);
       await page.selectOption('.cluster-choice', 'legacy');
-      await page.click('.row:has-text("NodeDown"):has(.unknown)');
-      await page.waitForSelector('.alert-list >> text=web-2');
-      expect(await screenProblems(page, 'plain-now')).toEqual([]);
-      await page.click('.alert-list >> text=web-2');
-      await page.waitForSelector('.alert-text:has-text("instance web-2")');
-      await page.keyboard.press('Escape');
-      await page.click('.row:has-text("NodeDown")');
-      await page.click('.details >> text=Silence');
-      await page.getByLabel('why').fill('maintenance');
-      await page.getByLabel('Owner').fill('nina');
-      await page.click('dialog button:has-text("Silence until")');
-      await page.waitForSelector('text=Nothing is firing');
-      await page.click('.places >> text=Silences');
-      await page.waitForSelector('tr:has-text("maintenance")');
-      await page.click('.places >> text=Cluster');
-      await page.waitForSelector('text=One alertmanager without a cluster');
+      await page.waitForSelector('text=this server is not Tocsin');
     });
 
     it('works on while an alertmanager hangs and a scheduler is dead, and pauses a rule with three clicks', async () => {

@@ -79,8 +79,7 @@ async function main(): Promise<void> {
     resolve: (host) => resolver.resolve(host),
     canSign: values.clusterSecretFile !== '',
     identityHeaders: (request, processIds) => ({
-      [IDENTITY_HEADER]:
-        processIds === undefined ? 'anonymous' : access.sign(request, { processIds, ...request }),
+      [IDENTITY_HEADER]: access.sign(request, { processIds, ...request }),
     }),
     ...seams,
   });

@@ -1,7 +1,6 @@
 export * from './alertmanager.ts';
 export { cleanPath } from './http/clean-path.ts';
 export { meOf } from './access/me-api.ts';
-export { foreignProblemPage, type ApiGroup } from './problems/foreign-problems.ts';
 export { last } from './http/query.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { endHttpSpan, tracedHttp } from './http/traced-http.ts';

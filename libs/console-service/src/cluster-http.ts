@@ -1,5 +1,6 @@
 /** All requests for one cluster: the console, the routes that the service answers itself, and the proxy. */
-import { cleanPath, consoleHandler, fromMimirLayout } from '@tocsin/alertmanager';
+import { cleanPath, consoleHandler, fromMimirLayout, meOf } from '@tocsin/alertmanager';
+import { fullPathOf, getMe } from '@tocsin/api';
 import {
   guarded,
   Router,
@@ -8,12 +9,11 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '@tocsin/kernel';
-import { failure, textOf } from './answers.ts';
+import { failure, json, textOf } from './answers.ts';
 import type { Cluster } from './backends/cluster.ts';
 import { readOf } from './backends/forwarded-request.ts';
 import { ownRoutes } from './own-routes.ts';
 import type { ConsoleParts } from './parts.ts';
-import { needsPlainApi, plainApi } from './plain/plain-api.ts';
 import type { ClusterProxy } from './proxy/cluster-proxy.ts';
 
 const NOT_PAGES = /^\/(?:api|mimir|alertmanager|prometheus|auth|-)\//;
@@ -22,6 +22,14 @@ const FIRST_DATA_MS = 4_000;
 
 const router = new Router(ownRoutes);
 
+/** People must be able to sign in to find out that all alertmanagers are unreachable. */
+function signInOffer(request: HttpRequest, { alertmanager }: Cluster): HttpResponse | undefined {
+  const { identity, method, path } = request;
+  if (method !== 'GET' || path !== fullPathOf(getMe) || identity?.grants?.length !== 0) return undefined;
+  if (alertmanager.ranked(request)[0]?.isReachable === true) return undefined;
+  return json(meOf({ parts: { settings: {} }, tenantNameOf: () => '', tenantNames: () => [''] }, request));
+}
+
 export function clusterHttp(
   proxy: ClusterProxy,
   clusters: readonly Cluster[],
@@ -29,10 +37,7 @@ export function clusterHttp(
 ): HttpHandler {
   const api = async (request: HttpRequest): Promise<HttpResponse> => {
     const match = router.find(request);
-    if (match === undefined)
-      return needsPlainApi(request, proxy)
-        ? plainApi(request, proxy, parts.clock.wall())
-        : proxy.forward(request);
+    if (match === undefined) return signInOffer(request, proxy.cluster) ?? proxy.forward(request);
     const { parameters, route } = match;
     return guarded(route, request, () => route.answer({ clusters, parts, proxy, request }, parameters));
   };

@@ -1,7 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { delay, EditedTexts, REPORT, RuleTable, unnamed, type Identity } from '@tocsin/kernel';
 import { captureLogger, grantOf } from '@tocsin/kernel/testing';
-import { createMatcher } from '@tocsin/model';
 import { base64Of, decodeUtf8, encodeUtf8 } from '@tocsin/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { json, textOf } from './answers.ts';
@@ -179,6 +178,17 @@ describe('a write', () => {
     expect((await front.request('POST', '/api/v2/silences')).headers['Tocsin-Not-Applied']).toBe('b');
   });
 
+  it('keeps the browser on the replica that it wrote to, if others have not applied it', async () => {
+    await start();
+    a.answer = () => ({ ...json('a'), headers: { 'Tocsin-Applied': 'a' } });
+    const { headers } = await front.request('POST', '/api/v2/silences');
+    const [cookie, age] = headers['Set-Cookie']?.split('; ') ?? [];
+    expect(age).toBe('Max-Age=10');
+    expect(await readers({ cookie })).toBe('aaaaaa');
+    a.state = 'down';
+    expect(await readers({ cookie })).toMatch(/^b+c+$/);
+  });
+
   it('waits up to 5 seconds until the others use an edit, and reads avoid those that do not', async () => {
     const store = new RuleTable();
     for (const [server, applyMs] of [
@@ -239,50 +249,8 @@ describe('a write', () => {
   });
 });
 
-describe('in front of Prometheus Alertmanagers', () => {
-  beforeEach(() => {
-    a.isTocsin = b.isTocsin = c.isTocsin = false;
-    return start();
-  });
-
-  it('does not give them the sessions of its callers', async () => {
-    await read('/api/v2/alerts', { cookie: 'tocsin_session=secret' });
-    expect(a.received.map(({ headers }) => headers['cookie'])).toEqual([undefined]);
-  });
-
-  it('a cookie keeps the browser on the replica that it wrote to', async () => {
-    const { headers } = await front.request('POST', '/api/v2/silences');
-    const [cookie, age] = headers['Set-Cookie']?.split('; ') ?? [];
-    expect(age).toBe('Max-Age=10');
-    expect(await readers({ cookie })).toBe('aaaaaa');
-    a.state = 'down';
-    expect(await readers({ cookie })).toMatch(/^b+c+$/);
-  });
-
-  const viewer = (matchers = [createMatcher('team', '=', 'db')]): Identity => ({
-    name: 'vera',
-    method: 'token',
-    groups: [],
-    grants: [{ role: 'viewer', tenants: [''], matchers }],
-  });
-
-  it.each([
-    ['POST', '/api/v2/silences', viewer([]), 403],
-    ['POST', '/api/v2/alerts', viewer([]), 403],
-    ['GET', '/api/v2/alerts', viewer(), 403],
-    ['GET', '/api/v2/tocsin/problems', viewer(), 403],
-    ['GET', '/api/v2/alerts', { ...unnamed('anonymous'), grants: [] }, 401],
-    ['POST', '/api/v1/provisioning/contact-points', unnamed('anonymous'), 403],
-  ])('the service itself refuses %s %s without the right', async (method, path, identity, status) => {
-    expect((await front.request(method, path, { identity })).status).toBe(status);
-    expect(received()).toEqual([0, 0, 0]);
-    expect((await front.request('GET', '/api/v2/alerts', { identity: viewer([]) })).status).toBe(200);
-  });
-});
-
 describe('the console service', () => {
   it('redirects old addresses within their cluster, without the help of a backend', async () => {
-    a.isTocsin = false;
     await front.start(['eu=http://a:1', 'us=http://b:1'], ['us=http://c:1']);
     for (const [old, now] of Object.entries({
       '/plain/status': '/cluster/configuration',
@@ -322,28 +290,21 @@ describe('the console service', () => {
   const bot: Identity = { name: 'bot', method: 'token', groups: [], grants: [grantOf('admin')] };
   const basic = (password: string): string => `Basic ${base64Of(`ann:${password}`)}`;
 
-  it.each<[string, Identity, boolean, boolean]>([
-    ['Bearer tocsin_a', bot, false, false],
-    [basic('a'), bot, false, false],
-    ['Bearer a.b.c', { ...bot, method: 'oidc' }, false, false],
-    ['Bearer tocsin_a', unnamed('anonymous'), true, false],
-    [basic('tocsin_a'), unnamed('anonymous'), true, false],
-    ['Bearer of-a-gateway', unnamed('anonymous'), true, true],
-    [basic('a'), { ...bot, method: 'password' }, true, true],
-  ])(
-    'passes "%s" only to backends that need it, and an identity only to Tocsin',
-    async (authorization, identity, ...expected) => {
-      b.isTocsin = false;
-      await start();
-      await front.request('POST', '/api/v2/alerts', { identity, headers: { authorization, cookie: 'a=b' } });
-      const [tocsin, plain] = [a, b].map(({ received: [first] }) => first?.headers ?? {});
-      expect([tocsin, plain].map((headers) => headers?.['authorization'] === authorization)).toEqual(
-        expected,
-      );
-      expect(tocsin?.['tocsin-identity']).toBe(identity.method);
-      expect([plain?.['tocsin-identity'], plain?.['cookie']]).toEqual(['anonymous', undefined]);
-    },
-  );
+  it.each<[string, Identity, boolean]>([
+    ['Bearer tocsin_a', bot, false],
+    [basic('a'), bot, false],
+    ['Bearer a.b.c', { ...bot, method: 'oidc' }, false],
+    ['Bearer tocsin_a', unnamed('anonymous'), true],
+    [basic('a'), { ...bot, method: 'password' }, true],
+  ])('passes "%s" on only if no signed identity replaces it', async (authorization, identity, isPassed) => {
+    await start();
+    const credentials = { authorization, cookie: 'a=b' };
+    await front.request('POST', '/api/v2/alerts', { identity, headers: credentials });
+    expect(a.received[0]?.headers).toEqual({
+      ...(isPassed && credentials),
+      'tocsin-identity': identity.method,
+    });
+  });
 
   it('sends the identity with the first alerts for a backend that has just come up or restarted', async () => {
     a.state = 'down';

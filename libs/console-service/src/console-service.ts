@@ -18,7 +18,7 @@ import { forwardedRouteOf } from './proxy/forwarded-route.ts';
 export interface ConsoleService {
   readonly http: HttpHandler;
   readonly routeOf: RouteFinder;
-  /** Sends a request of the service itself to each reachable backend that is Tocsin, in all clusters. Never rejects. */
+  /** Sends a request of the service itself to each reachable backend, in all clusters. Never rejects. */
   askBackends(request: HttpRequest, onAnswer: (response: HttpResponse) => void): Promise<void>;
   /** Finishes posting the alerts that were accepted, which takes 10 seconds at most, and ends the health checks. */
   stop(): Promise<void>;
@@ -60,7 +60,7 @@ export async function startConsoleService(parts: ConsoleParts): Promise<ConsoleS
       return forwardedRouteOf(fromMimirLayout({ ...request, path }));
     },
     async askBackends(request, onAnswer) {
-      const backends = clusters.flatMap(backendsOf).filter((each) => each.isTocsin && each.isReachable);
+      const backends = clusters.flatMap(backendsOf).filter(({ isReachable }) => isReachable);
       await Promise.allSettled(
         backends.map((backend) =>
           backend.send(request, 'repeatable', ASK_TIMEOUT_MS).response.then(onAnswer),

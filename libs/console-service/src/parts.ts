@@ -16,12 +16,9 @@ export interface ConsoleParts extends Seams {
   readonly resolve: (host: string) => Promise<readonly string[]>;
   /** Whether the service has the cluster secret, with which `identityHeaders` signs. */
   readonly canSign?: boolean;
-  /**
-   * Returns the headers that prove to these processes who has sent this request. Without `processIds`, the backend is
-   * not known to be Tocsin. The headers then only say that the caller is no local program, and prove nothing.
-   */
+  /** Returns the headers that prove to these processes who has sent this request. */
   readonly identityHeaders: (
     request: HttpRequest,
-    processIds: readonly string[] | undefined,
+    processIds: readonly string[],
   ) => Readonly<Record<string, string>>;
 }

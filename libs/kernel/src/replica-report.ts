@@ -2,8 +2,8 @@
  * @module kernel/replica-report
  *
  * What a scheduler or an alertmanager reports to the console service: its name, its version, and which changes are in
- * effect. The report consists of response headers, and only requests that ask for it get one. A Prometheus
- * Alertmanager or an older release ignores the question, which is how the console service recognises it.
+ * effect. The report consists of response headers, and only requests that ask for it get one. Other programs
+ * ignore the question, which is how the console service recognises and refuses them.
  *
  * Why: docs/adr/0084-writes-through-the-console-service.md
  */

@@ -62,7 +62,7 @@ it('says "All quiet" only while a heartbeat is recent', async () => {
 
 it('does not say "All quiet" if the schedulers or the cluster cannot be asked', async () => {
   await fire({ alertname: 'Watchdog' });
-  const scheduler = { kind: 'scheduler', address: 's:1', name: 's', isHealthy: false, isTocsin: true };
+  const scheduler = { kind: 'scheduler', address: 's:1', name: 's', isHealthy: false };
   const backends = [{ ...scheduler, since: alertmanager.time(), error: 'refused', version: null }];
   const failure = new AppError('unavailable', 'status 503');
   for (const others of [

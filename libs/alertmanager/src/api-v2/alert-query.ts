@@ -17,10 +17,10 @@ const SUMMARIES = ['summary', 'title', 'message', 'description'] as const;
 export const summaryOf = ({ annotations }: Alert): string =>
   SUMMARIES.map((name) => annotations.get(name)).find(Boolean) ?? '';
 
-export const wordsOf = (request: HttpRequest): readonly string[] | undefined =>
+const wordsOf = (request: HttpRequest): readonly string[] | undefined =>
   last(request, 'q')?.toLowerCase().match(/\S+/g)?.slice(0, WORDS_MAX);
 
-export function hasWords(alert: Alert, words: readonly string[]): boolean {
+function hasWords(alert: Alert, words: readonly string[]): boolean {
   const text = `${alert.labels.pairs.map(([, value]) => value).join(' ')} ${summaryOf(alert)}`.toLowerCase();
   return words.every((word) => text.includes(word));
 }

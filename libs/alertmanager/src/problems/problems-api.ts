@@ -13,8 +13,6 @@ import {
   mostUrgent,
   silenceState,
   type Problem,
-  type ProblemGroup,
-  type ProblemMember,
 } from '@tocsin/alerting';
 import type { Group, TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type {
@@ -45,7 +43,7 @@ const FACET_VALUES_MAX = 50;
 
 type Wanted = Input<typeof getProblems>;
 
-export const groupByOf = ({ groupBy = '', key }: Wanted): string =>
+const groupByOf = ({ groupBy = '', key }: Wanted): string =>
   key === undefined ? groupBy : groupByOfKey(key);
 
 export async function problemPage(
@@ -59,12 +57,11 @@ export async function problemPage(
   const receiversOf = notifiedReceivers(tenant, view.at);
   const { acks, factsOf } = sources.of(tenant);
   let isAnyMissing = false as boolean;
-  const facts: Facts<Group> = {
+  const facts: Facts = {
     all,
     isStarting: !tenant.isGateOpen,
     silences: activeSilences(tenant, request, view.at),
     acks,
-    groupByOf: ({ route }) => (route.groupBy === 'all' ? [] : [...route.groupBy]),
     newestOf: (alert) => tenant.alerts.get(alert.labels.fingerprint) ?? alert,
     ofFeatures: (context) => factsOf(tenant, context),
     receiversOf(problems) {
@@ -77,31 +74,21 @@ export async function problemPage(
   return isAnyMissing && (await failureStates.of(tenant).update()) ? pageOf(view, input, facts) : page;
 }
 
-export interface ProblemView<G extends ProblemGroup> extends Pick<LiveView, 'at' | 'tally' | 'receivers'> {
-  readonly problems: readonly Problem<G>[];
-  readonly heartbeats: ReadonlySet<ProblemMember>;
-}
-
-/** What a page says besides the selected alerts. Less of this is known about a Prometheus Alertmanager. */
-interface Facts<G extends ProblemGroup> extends AckSource {
+/** What a page says besides the selected alerts. */
+interface Facts extends AckSource {
   /** Everything that the caller may see. */
-  readonly all: ProblemView<G>;
+  readonly all: LiveView;
   readonly isStarting: boolean;
   readonly silences: number;
-  readonly groupByOf?: (group: G) => readonly string[];
   readonly newestOf: (alert: Alert) => Alert;
-  readonly ofFeatures: (context: ProblemContext<G>) => ProblemFacts;
-  readonly receiversOf: (problems: readonly Problem<G>[]) => readonly NotifiedReceiver[];
+  readonly ofFeatures: (context: ProblemContext) => ProblemFacts;
+  readonly receiversOf: (problems: readonly Problem<Group>[]) => readonly NotifiedReceiver[];
 }
 
-export function pageOf<G extends ProblemGroup>(
-  view: ProblemView<G>,
-  input: Wanted,
-  facts: Facts<G>,
-): ProblemPage {
+function pageOf(view: LiveView, input: Wanted, facts: Facts): ProblemPage {
   const { facets, fold, key, limit, offset, sort, tiles } = input;
-  const rows = new Map<Problem<G>, ShownProblem>();
-  const rowOf = (problem: Problem<G>): ShownProblem => {
+  const rows = new Map<Problem<Group>, ShownProblem>();
+  const rowOf = (problem: Problem<Group>): ShownProblem => {
     const row = rows.get(problem) ?? shown(facts, problem, view.at);
     rows.set(problem, row);
     return row;
@@ -147,7 +134,7 @@ export function pageOf<G extends ProblemGroup>(
   };
 }
 
-function lastHeartbeat<G extends ProblemGroup>(facts: Facts<G>): Pick<ProblemPage, 'heartbeat'> {
+function lastHeartbeat(facts: Facts): Pick<ProblemPage, 'heartbeat'> {
   let last: Alert | undefined;
   for (const member of facts.all.heartbeats) {
     const alert = facts.newestOf(member.alert);
@@ -160,17 +147,14 @@ function lastHeartbeat<G extends ProblemGroup>(facts: Facts<G>): Pick<ProblemPag
 
 const sizeOf = ({ firing, members }: Problem): number => firing || members.size;
 
-const sumOf = <G extends ProblemGroup>(facts: Facts<G>, problems: readonly Problem<G>[]): FoldedProblems => ({
+const sumOf = (facts: Facts, problems: readonly Problem<Group>[]): FoldedProblems => ({
   problems: problems.length,
   alerts: problems.reduce((sum, problem) => sum + sizeOf(problem), 0),
   inhibits: problems.reduce((sum, { inhibits }) => sum + inhibits, 0),
   receivers: facts.receiversOf(problems),
 });
 
-function selectedProblems<G extends ProblemGroup>(
-  { problems }: ProblemView<G>,
-  { key, suppressed }: Wanted,
-): readonly Problem<G>[] {
+function selectedProblems({ problems }: LiveView, { key, suppressed }: Wanted): readonly Problem<Group>[] {
   const visible = problems.filter(({ firing }) => suppressed || firing > 0);
   if (key === undefined) return visible;
   const current = visible.filter((problem) => problem.key === key);
@@ -220,11 +204,13 @@ function mostFirst<T>(
   return { values: values.map(([value, each]) => ({ value, firing: firingOf(each) })), more };
 }
 
-function shown<G extends ProblemGroup>(facts: Facts<G>, problem: Problem<G>, now: WallMs): ShownProblem {
+function shown(facts: Facts, problem: Problem<Group>, now: WallMs): ShownProblem {
   const { commonAnnotations, commonLabels, differing } = commonPartsOf(problem);
   const { example, key, labels, since, ...counts } = problem;
   const acknowledgement = ackOfProblem(facts, problem, now);
-  const groupedBy = [...problem.routed.keys()].flat().flatMap(({ group }) => facts.groupByOf?.(group) ?? []);
+  const groupedBy = [...problem.routed.keys()]
+    .flat()
+    .flatMap(({ group: { route } }) => (route.groupBy === 'all' ? [] : [...route.groupBy]));
   const lacking = [...new Set(groupedBy)].filter(
     (name) => !example.labels.has(name) && !differing.includes(name),
   );

@@ -1,11 +1,11 @@
-import type { Problem, ProblemGroup } from '@tocsin/alerting';
+import type { Problem } from '@tocsin/alerting';
 import { TenantStates, type Group, type TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { ShownProblem } from '@tocsin/api';
 import type { WallMs } from '@tocsin/kernel';
 import type { AckSource } from '../acks/per-problem.ts';
 
-export interface ProblemContext<G extends ProblemGroup = Group> {
-  readonly problem: Problem<G>;
+export interface ProblemContext {
+  readonly problem: Problem<Group>;
   /** Whether all its firing alerts are acknowledged. */
   readonly isTaken: boolean;
   readonly now: WallMs;

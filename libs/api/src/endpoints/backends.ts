@@ -23,7 +23,6 @@ export const getBackends = {
         since: time,
         error: v.nullable(text),
         version: v.nullable(text),
-        isTocsin: flag,
         cell: v.exactOptional(text),
       }),
     ),

@@ -1,7 +1,12 @@
-/** One alertmanager or scheduler: its health, what it reports about itself, and requests to it. */
+/**
+ * One alertmanager or scheduler: its health, what it reports about itself, and requests to it.
+ *
+ * Requests carry passwords, cookies and signed identities, so only Tocsin may get them. A health check carries none of
+ * these, and Tocsin answers it with a report. Nothing else is sent before such an answer. A connection that fails may
+ * mean that another program has taken the address, so it takes a new report before the next request is sent.
+ */
 import { endHttpSpan } from '@tocsin/alertmanager';
 import {
-  AppError,
   backOffMs,
   messageOf,
   MISDIRECTED_STATUS,
@@ -20,10 +25,9 @@ import {
   type WallMs,
 } from '@tocsin/kernel';
 import type { SenderTable } from '@tocsin/model';
-import { failure, isSuccess, summaryOf } from '../answers.ts';
+import { isSuccess, summaryOf } from '../answers.ts';
 import { consoleMetrics } from '../metrics.ts';
 import type { ConsoleParts } from '../parts.ts';
-import { guardedForPlain } from '../plain/plain-guard.ts';
 import { addressOf, type BackendUrl } from './backend-url.ts';
 import { tableIn, tableRequest } from './cell-table.ts';
 import { forwardedHeaders, targetOf } from './forwarded-request.ts';
@@ -37,8 +41,11 @@ const TABLE_RETRY_MAX_MS = 60_000;
 /** One address leads to several processes if it is that of a load balancer. */
 const PROCESSES_MAX = 16;
 
-/** A backend that is `not-ready` answers, but may not have the state of its peers yet. */
-type Health = 'healthy' | 'not-ready' | 'unreachable';
+const NOT_TOCSIN =
+  'this server is not Tocsin, so the console service sends it no requests; correct or remove its URL';
+
+/** A backend that is `not-ready` answers, but may not have the state of its peers yet. A `foreign` one is not Tocsin. */
+type Health = 'healthy' | 'not-ready' | 'unreachable' | 'foreign';
 
 export class Backend {
   readonly url: BackendUrl;
@@ -51,7 +58,7 @@ export class Backend {
   answeredAt: MonoMs = -Infinity;
   /** The name that it reports, or else its address. */
   name: string;
-  /** It is undefined for a backend that sends no report, such as a Prometheus Alertmanager. */
+  /** It is undefined until the backend has sent a report. */
   version: string | undefined;
   /** The revision of the edited rules or contact points that it uses. */
   revision = 0;
@@ -62,6 +69,10 @@ export class Backend {
   #tableFailures = 0;
   #readTableAt: MonoMs = -Infinity;
   #isRefusing = false;
+  /** Whether the last answer to a health check had a report, and no connection has failed since. */
+  #isTocsin = false;
+  /** Requests that wait for a report share one health check. */
+  #identifying: Promise<unknown> | undefined;
   /** The keys of the routings and writes of rules that it cannot load. */
   #notLoaded: readonly string[] = [];
   /** The processes that have answered at this address. The latest comes first. */
@@ -78,12 +89,8 @@ export class Backend {
     this.since = parts.clock.wall();
   }
 
-  get isTocsin(): boolean {
-    return this.version !== undefined;
-  }
-
   get isReachable(): boolean {
-    return this.health !== 'unreachable';
+    return this.health === 'healthy' || this.health === 'not-ready';
   }
 
   /** Whether another cell has to take its place. Being slow is not enough for that. */
@@ -113,7 +120,7 @@ export class Backend {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Updates the health, and returns whether there was an answer. A backend without `revision` reads its store first. */
+  /** Updates the health, and returns whether Tocsin has answered. A backend without `revision` reads its store first. */
   async check(revision = 0, timeoutMs: number = CHECK_TIMEOUT_MS): Promise<boolean> {
     const headers = { [REPORT_REQUEST]: String(revision) };
     const probe = {
@@ -125,11 +132,12 @@ export class Backend {
     };
     try {
       const response = await this.#forward(probe, timeoutMs).response;
+      this.#isTocsin = REPORT.version in response.headers;
+      if (!this.#isTocsin) return this.#refuse(response);
       this.answeredAt = this.#parts.clock.mono();
       this.readReport(response);
       this.#noteProcess(response);
-      // A Prometheus Alertmanager with passwords also wants one for health checks.
-      if (isSuccess(response) || response.status === 401) this.#setHealth('healthy', undefined);
+      if (isSuccess(response)) this.#setHealth('healthy', undefined);
       else this.#setHealth('not-ready', summaryOf(response));
       return true;
     } catch (error) {
@@ -140,6 +148,18 @@ export class Backend {
       for (const listener of this.#listeners) listener();
       return false;
     }
+  }
+
+  #refuse(response: HttpResponse): false {
+    // A proxy in front of Tocsin answers with such a status while Tocsin is down.
+    if (response.status >= 500) throw new Error(summaryOf(response));
+    this.name = this.address;
+    this.version = this.cell = undefined;
+    this.#processIds = [];
+    this.#isRefusing = true;
+    this.#setHealth('foreign', NOT_TOCSIN);
+    for (const listener of this.#listeners) listener();
+    return false;
   }
 
   readReport({ headers }: HttpResponse): void {
@@ -164,28 +184,25 @@ export class Backend {
     let isCancelled = false;
     const send = async (attempt = 1): Promise<HttpResponse> => {
       if (isCancelled) throw new NotSentError('no answer');
+      if (!this.#isTocsin) throw new NotSentError(this.error ?? 'no connection');
       const response = await (sent = this.#send(request, mode, Math.max(0, deadline - clock.mono())))
         .response;
       if (response.status !== MISDIRECTED_STATUS || !this.#noteProcess(response)) return response;
       // A process that has just started has done nothing with the request, so even a write may be sent again.
       return attempt < PROCESSES_MAX ? send(attempt + 1) : response;
     };
-    const sendChecked = (): Promise<HttpResponse> =>
-      this.isTocsin
-        ? send()
-        : guardedForPlain(request, () => send()).catch((error: unknown) => {
-            if (sent !== undefined || isCancelled || !(error instanceof AppError)) throw error;
-            // A backend that never answered may well be able to check the rights itself.
-            if (!this.isReachable) throw new NotSentError(this.error ?? 'not checked yet');
-            return failure(error.code === 'unauthenticated' ? 401 : 403, error.message);
-          });
-    // A backend that has just come up may be Tocsin, which would refuse alerts without the identity of their sender.
-    const response = this.answeredAt === -Infinity ? this.check().then(sendChecked) : sendChecked();
+    // The backend may have come up since the last check.
+    const isUnknown = !this.#isTocsin && this.health !== 'foreign';
+    const response = isUnknown ? this.#identify().then(() => send()) : send();
     const cancel = (): void => {
       isCancelled = true;
       sent?.cancel();
     };
     return { response, cancel };
+  }
+
+  #identify(): Promise<unknown> {
+    return (this.#identifying ??= this.check().finally(() => (this.#identifying = undefined)));
   }
 
   /** Never rejects. */
@@ -227,10 +244,7 @@ export class Backend {
           })
         : noSpan;
     span.rename(method);
-    const headers = Object.assign(
-      forwardedHeaders(request, this.isTocsin),
-      identityHeaders(request, this.isTocsin ? this.#processIds : undefined),
-    );
+    const headers = Object.assign(forwardedHeaders(request), identityHeaders(request, this.#processIds));
     if (span.traceparent !== '') headers['traceparent'] = span.traceparent;
     if (mode === 'write') headers[REPORT_REQUEST] = '0';
     const startedAt = clock.mono();
@@ -253,10 +267,16 @@ export class Backend {
 
   #forward(request: Omit<ForwardedRequest, 'server'>, timeoutMs: number): Forwarding {
     const { forward, timers } = this.#parts;
-    const { cancel, response } = forward({
-      server: this.url,
-      ...request,
-      target: this.url.prefix + request.target,
+    const sent = forward({ server: this.url, ...request, target: this.url.prefix + request.target });
+    let isCancelled = false;
+    const cancel = (): void => {
+      isCancelled = true;
+      sent.cancel();
+    };
+    const response = sent.response.catch((error: unknown) => {
+      // A backend that is only slow is still the same process, and has to get further alerts.
+      if (!isCancelled || error instanceof NotSentError) this.#isTocsin = false;
+      throw error;
     });
     return { cancel, response: response.finally(timers.after(timeoutMs, cancel)) };
   }
@@ -269,6 +289,11 @@ export class Backend {
       this.since = clock.wall();
       if (health === 'healthy') logger.info('Backend is healthy', this.#labels);
       else if (health === 'not-ready') logger.info('Backend is not ready', { ...this.#labels, err: error });
+      else if (health === 'foreign')
+        logger.error(
+          'Backend is not Tocsin and gets no requests; correct or remove its URL, and check its route prefix',
+          this.#labels,
+        );
       else logger.warn('Backend is unreachable; check that it runs', { ...this.#labels, err: error });
     }
     this.health = health;

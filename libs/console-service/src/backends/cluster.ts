@@ -51,7 +51,6 @@ export const backendList = (cluster: Cluster, all: readonly Cluster[], version: 
     since: formatMillis(instantOf(backend.since)),
     error: backend.error ?? null,
     version: backend.version ?? null,
-    isTocsin: backend.isTocsin,
     ...(backend.cell && { cell: backend.cell }),
   })),
 });

@@ -8,13 +8,11 @@ import { Backend } from './backend.ts';
 
 const RESOLVE_EVERY_MS = 5_000;
 const RESOLVE_TIMEOUT_MS = 5_000;
-const RANKS = { healthy: 0, 'not-ready': 1, unreachable: 2 } as const;
+const RANKS = { healthy: 0, 'not-ready': 1, unreachable: 2, foreign: 3 } as const;
 
-/** Puts the backend first that is healthier, or knows more, or has newer edits. */
+/** Puts the backend first that is healthier, or has newer edits. */
 const byFitness = (left: Backend, right: Backend): number =>
-  RANKS[left.health] - RANKS[right.health] ||
-  Number(right.isTocsin) - Number(left.isTocsin) ||
-  right.revision - left.revision;
+  RANKS[left.health] - RANKS[right.health] || right.revision - left.revision;
 
 /** Any alertmanager can refuse a malformed name. */
 function tenantIn(request: HttpRequest): string {

@@ -57,10 +57,12 @@ export async function writeToOne(
         );
     }
   }
+  return refusal ?? noneReachable(replicas);
+}
+
+function noneReachable(replicas: readonly Backend[]): HttpResponse {
   const errors = replicas.map(({ error = 'no connection', name }) => `${name}: ${error}`);
-  return (
-    refusal ?? failure(503, `nothing was changed, because no replica is reachable (${errors.join('; ')})`)
-  );
+  return failure(503, `nothing was changed, because no replica is reachable (${errors.join('; ')})`);
 }
 
 /** Yields each replica right after it has answered a check. If all are too busy for that, it yields the fastest. */
@@ -90,11 +92,11 @@ async function writeTo(
   const response = await backend.send(request, 'write', WRITE_TIMEOUT_MS).response;
   if (response.status >= 400) return response;
   if (REPORT.version in response.headers) backend.readReport(response);
-  const { isTocsin, revision, url } = backend;
+  const { revision, url } = backend;
   const isEdit = revision > revisionBefore;
   const others = replicas.filter((each) => each !== backend);
   if (isEdit) await Promise.all(others.map((each) => catchUp(each, revision, deadline, clock)));
-  const applied = isTocsin ? response.headers[REPORT.applied]?.split(',').map(decodeURIComponent) : [];
+  const applied = response.headers[REPORT.applied]?.split(',').map(decodeURIComponent);
   const edited = response.headers[REPORT.edited];
   const unable = others.filter(
     (each) =>
@@ -135,7 +137,7 @@ const notApplied = (backends: readonly Backend[]): HttpResponse['headers'] =>
 /** Sends a request that each replica must get itself, such as a reload. It fails if a reachable replica fails. */
 export async function writeToAll(backends: readonly Backend[], request: HttpRequest): Promise<HttpResponse> {
   const reachable = backends.filter(({ isReachable }) => isReachable);
-  if (reachable.length === 0) return failure(503, 'nothing was changed, because no replica is reachable');
+  if (reachable.length === 0) return noneReachable(backends);
   const failed = new Map<Backend, HttpResponse>();
   await Promise.all(
     reachable.map(async (backend) => {
@@ -147,11 +149,14 @@ export async function writeToAll(backends: readonly Backend[], request: HttpRequ
   );
   const [first] = failed.values();
   const behind = backends.filter((backend) => failed.has(backend) || !reachable.includes(backend));
-  const why = (response: HttpResponse | undefined): string =>
-    response === undefined ? 'unreachable, so it has not got the request' : summaryOf(response);
+  const why = (backend: Backend): string => {
+    const response = failed.get(backend);
+    if (response !== undefined) return summaryOf(response);
+    return (backend.health === 'foreign' && backend.error) || 'unreachable, so it has not got the request';
+  };
   return {
     status: first?.status ?? 200,
     headers: { ...first?.headers, 'Content-Type': 'text/plain; charset=utf-8', ...notApplied(behind) },
-    body: behind.map((backend) => `${backend.name}: ${why(failed.get(backend))}\n`).join(''),
+    body: behind.map((backend) => `${backend.name}: ${why(backend)}\n`).join(''),
   };
 }

@@ -26,11 +26,11 @@ export async function askSchedulers<E extends Endpoint>(
   const request = readOf(given, path, given.query);
   if (backends.length === 0) return NO_SCHEDULERS;
   const answers = new Map<string, Output<E>>();
-  const missing = new Map(backends.map(({ error, name }) => [name, error ?? 'it runs an older release']));
+  const missing = new Map(backends.map(({ error, name }) => [name, error ?? 'no answer']));
   const schedulers = [...missing.keys()];
   const reachable = backends.filter(({ isReachable }) => isReachable);
   // Schedulers that have all failed their health check may only be busy.
-  const asked = (reachable.length > 0 ? reachable : backends).filter(({ isTocsin }) => isTocsin);
+  const asked = reachable.length > 0 ? reachable : backends;
   const open = new Map(asked.map((backend) => [backend, backend.send(request, 'repeatable', ANSWER_MS)]));
   let refusal: HttpResponse | undefined;
   let cancelTimer: Cancel | undefined;

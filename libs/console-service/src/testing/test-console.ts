@@ -27,6 +27,7 @@ export class TestServer {
   cell: (() => { readonly name: string; readonly revision: number }) | undefined;
   /** All requests except health checks. */
   readonly received: ForwardedRequest[] = [];
+  readonly checks: ForwardedRequest[] = [];
   cancelled = 0;
   /** By default a server answers with its name. */
   answer: HttpHandler = () => json(this.name);
@@ -42,7 +43,7 @@ export class TestServer {
     let cancel = (): void => undefined;
     const response = new Promise<HttpResponse>((resolve, reject) => {
       if (this.state === 'down') throw new NotSentError('connection refused');
-      if (!isCheck) this.received.push(sent);
+      (isCheck ? this.checks : this.received).push(sent);
       cancel = () => {
         if (!isCheck) this.cancelled++;
         reject(new Error('no answer'));
@@ -77,6 +78,7 @@ export class TestConsole {
   readonly world: VirtualWorld;
   readonly timers: Timers;
   readonly meter: CaptureMeter = captureMeter();
+  readonly logger: ReturnType<typeof captureLogger> = captureLogger();
   /** The addresses behind each DNS name. */
   readonly names: Map<string, readonly string[]> = new Map();
   readonly #servers = new Map<string, TestServer>();
@@ -110,15 +112,13 @@ export class TestConsole {
         clock: this.world.clock,
         timers: this.timers,
         random: seededRandom(1),
-        logger: captureLogger(),
+        logger: this.logger,
         meter: this.meter,
         tracer: noTracer,
         forward: (request) => this.server(request.server.host).receive(request),
         resolve: async (name) => this.names.get(name) ?? Promise.reject(new Error('no such name')),
         identityHeaders: ({ identity }, processIds) => ({
-          'tocsin-identity': [(processIds && identity?.method) ?? 'anonymous', ...(processIds ?? [])].join(
-            ' ',
-          ),
+          'tocsin-identity': [identity?.method ?? 'anonymous', ...processIds].join(' '),
         }),
       }),
     );

@@ -3,7 +3,6 @@ import type { ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { Button } from '../shared/controls.tsx';
 import { rememberedName } from '../shared/own-name.ts';
-import { isPlainCluster } from '../shared/server.ts';
 import { listed } from '../shared/words.ts';
 import './acks.css';
 import { useTake } from './take.ts';
@@ -22,7 +21,7 @@ export function TakeButton({
 }): ReactElement | null {
   const take = useTake();
   const me = useMe();
-  if (target === undefined || isPlainCluster) return null;
+  if (target === undefined) return null;
   const { ack, labels } = target;
   const isTaken = ack !== null && !ack.uncovered;
   const mayRespond = me.may('respond', labels);

@@ -4,7 +4,7 @@ import { useSyncExternalStore } from 'react';
 import { useMe } from '../access/use-me.ts';
 import { rememberedName } from '../shared/own-name.ts';
 import { client, useAction } from '../shared/queries.ts';
-import { call, isPlainCluster } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { toast, toastError } from '../shared/toast.tsx';
 import { counted } from '../shared/words.ts';
 import type { AckTarget } from './target.ts';
@@ -70,7 +70,7 @@ export function useTake(): (target: AckTarget | undefined) => void {
     acknowledge(target, { createdBy: ownName() }),
   );
   return (target) => {
-    if (target === undefined || isPlainCluster || isPending || !me.may('respond', target.labels)) return;
+    if (target === undefined || isPending || !me.may('respond', target.labels)) return;
     if (ownName() === '' || target.ack !== null) editAck(target);
     else mutate(target);
   };

@@ -3,12 +3,10 @@ import { getAudit, type Output } from '@tocsin/api';
 import { AUDIT_RESULTS } from '@tocsin/kernel';
 import { useState, type ReactElement } from 'react';
 import { useMe } from '../access/use-me.ts';
-import { OnlyTocsin } from '../frame/only-tocsin.tsx';
 import { Button, Select, Table, TextButton, TextInput, TextLink } from '../shared/controls.tsx';
 import { Dialog } from '../shared/dialog.tsx';
 import { Blank, PageHead, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
-import { isPlainCluster } from '../shared/server.ts';
 import { TimeField } from '../shared/time-field.tsx';
 import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
@@ -22,7 +20,6 @@ const FILTERS = { caller: 'Person or token', action: 'Action', object: 'Object' 
 
 export function Audit(): ReactElement {
   const mayRead = useMe().mayAll('administer');
-  if (isPlainCluster) return <OnlyTocsin name="Audit trail" />;
   return (
     <div className="page">
       <PageHead title="Audit trail" summary="Changes, refusals and sign-ins, newest first">

@@ -35,7 +35,6 @@ function Health(): ReactElement {
     },
   );
   const checked = useEndpoint(getBackends, {}, { enabled: isBehindConsoleService });
-  // Older releases and Prometheus Alertmanager report only their members.
   const { now = Date.now(), replicas = [] } = cluster ?? {};
   const groups = serviceGroups(replicas, checked.data?.backends ?? [], now);
   const failing = groups.flatMap(({ services }) => services).filter(({ isFailing }) => isFailing);

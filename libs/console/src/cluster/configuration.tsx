@@ -4,8 +4,7 @@ import type { ReactElement } from 'react';
 import { copyText } from '../shared/clipboard.ts';
 import { Button } from '../shared/controls.tsx';
 import { PageHead, Pending } from '../shared/page.tsx';
-import { useAnswer, useEndpoint } from '../shared/queries.ts';
-import { RequestError } from '../shared/server.ts';
+import { useEndpoint } from '../shared/queries.ts';
 import { Time } from '../shared/time.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 
@@ -15,14 +14,9 @@ import { ClusterTabs } from './tabs.tsx';
 const EVERY = { refetchInterval: 15_000, meta: { isCostly: true } };
 
 export function Configuration(): ReactElement {
-  const own = useEndpoint(getConfiguration, {}, EVERY);
-  // Prometheus Alertmanager and older releases have the text only in API v2.
-  const isOnlyV2 = own.error instanceof RequestError && [404, 501].includes(own.error.status);
-  const v2 = useAnswer<{ config?: { original?: string } }>('/api/v2/status', { ...EVERY, enabled: isOnlyV2 });
+  const { data, error } = useEndpoint(getConfiguration, {}, EVERY);
   const { findings = [] } = useEndpoint(getCluster, {}, EVERY).data ?? {};
-  const data = isOnlyV2 ? undefined : own.data;
-  const yaml = isOnlyV2 ? v2.data?.config?.original : data?.yaml;
-  const { error } = isOnlyV2 ? v2 : own;
+  const yaml = data?.yaml;
   const time = (at: number): ReactElement => <Time at={iso(at)} now={iso(Date.now())} withSeconds />;
   const isRefused = data?.lastReload.isSuccessful === false;
   return (
@@ -67,10 +61,7 @@ export function Configuration(): ReactElement {
         <section className="list" aria-label="Running configuration">
           <div className="toolbar">
             <Button onClick={() => void copyText(yaml)}>Copy</Button>
-            <span className="dim">
-              Secrets are masked, so this text cannot replace the file.
-              {isOnlyV2 && ' This alertmanager does not say whether its last reload worked.'}
-            </span>
+            <span className="dim">Secrets are masked, so this text cannot replace the file.</span>
           </div>
           <pre className="code cluster-yaml">{yaml}</pre>
         </section>

@@ -1,11 +1,10 @@
 import type { ReactElement } from 'react';
 import { Link, useLocation } from 'wouter';
 import { useMe } from '../access/use-me.ts';
-import { isPlainCluster } from '../shared/server.ts';
 
 export function ClusterTabs(): ReactElement {
   const [location] = useLocation();
-  const hasAudit = useMe().mayAll('administer') && !isPlainCluster;
+  const hasAudit = useMe().mayAll('administer');
   const tab = (path: string, name: string): ReactElement => (
     <Link className="button" href={path} aria-current={path === location ? 'page' : undefined}>
       {name}

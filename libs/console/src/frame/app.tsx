@@ -11,7 +11,6 @@ import { Now } from '../now/now.tsx';
 import { SilenceDrawerSlot } from '../silences/drawer-slot.tsx';
 import { ClusterChoice } from './cluster-choice.tsx';
 import { Navigation } from './navigation.tsx';
-import { OnlyTocsin } from './only-tocsin.tsx';
 import { PageBoundary } from './page-boundary.tsx';
 import { placeAt, PLACES, type Place } from './places.tsx';
 import { client } from '../shared/queries.ts';
@@ -20,7 +19,7 @@ import { replicasQuery } from '../shared/replicas.ts';
 import { Palette } from './palette.tsx';
 import { ReloadBanner } from './reload-banner.tsx';
 import { Search } from './search.tsx';
-import { forgetFirstData, inTenant, isPlainCluster, root } from '../shared/server.ts';
+import { forgetFirstData, inTenant, root } from '../shared/server.ts';
 import { Story } from '../story/story.tsx';
 import { formatTime } from '../shared/words.ts';
 
@@ -55,7 +54,9 @@ function Pages(): ReactElement {
         <Route path="/alerts/:fingerprint">
           {({ fingerprint }) => <Story id={fingerprint} kind="alert" />}
         </Route>
-        <Route>{isPlainCluster && place?.needsTocsin ? <OnlyTocsin name={place.name} /> : <Page />}</Route>
+        <Route>
+          <Page />
+        </Route>
       </Switch>
     </PageBoundary>
   );

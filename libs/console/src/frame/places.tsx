@@ -15,8 +15,6 @@ export interface Place {
   readonly Page: ComponentType;
   /** Follows the name in the navigation, for example with the number of things that fail. */
   readonly Badge?: ComponentType;
-  /** The page has nothing to show for a cluster of Prometheus Alertmanagers. */
-  readonly needsTocsin?: boolean;
   /** The page fills the window, without the navigation. */
   readonly isFrameless?: boolean;
 }
@@ -28,7 +26,6 @@ export const PLACES: readonly Place[] = [
     path: '/delivery',
     name: 'Delivery',
     key: 'd',
-    needsTocsin: true,
     Page: lazyPage(async () => (await import('../delivery/delivery.tsx')).Delivery),
     Badge: DeliveryBadge,
   },
@@ -49,7 +46,6 @@ export const PLACES: readonly Place[] = [
     path: '/contact-points',
     name: 'Contact points',
     key: 'p',
-    needsTocsin: true,
     Page: lazyPage(async () => (await import('../contact-points/contact-points.tsx')).ContactPoints),
   },
   {
@@ -63,14 +59,12 @@ export const PLACES: readonly Place[] = [
     path: '/lab',
     name: 'Lab',
     key: 'l',
-    needsTocsin: true,
     Page: lazyPage(async () => (await import('../lab/lab.tsx')).Lab),
   },
   {
     path: '/history',
     name: 'History',
     key: 'y',
-    needsTocsin: true,
     Page: lazyPage(async () => (await import('../history/history.tsx')).History),
   },
   {

@@ -6,14 +6,14 @@ import { useEndpoint } from '../shared/queries.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { Figures } from './figures.tsx';
 import { Facets } from './facets.tsx';
-import { POLL_MS, PROBLEMS_OF_NAME } from '../shared/live.ts';
+import { PROBLEMS_OF_NAME } from '../shared/live.ts';
 import { LeadCard } from './lead-card.tsx';
 import { ProblemList } from './problem-list.tsx';
 import { Quiet } from './quiet.tsx';
 import { Recent } from './recent.tsx';
 import { useReceiverHealth } from '../shared/receiver-health.ts';
 import { replicasQuery } from '../shared/replicas.ts';
-import { isPlainCluster, firstData } from '../shared/server.ts';
+import { firstData } from '../shared/server.ts';
 import { Doubts, Trouble } from './trouble.tsx';
 import { UpdateErrors } from '../shared/update-errors.tsx';
 import { useAssurance } from '../shared/use-assurance.ts';
@@ -51,7 +51,7 @@ export function Now(): ReactElement {
     error,
     isPlaceholderData,
   } = useEndpoint(getProblems, wanted, {
-    refetchInterval: isPlainCluster ? POLL_MS : PROBLEMS_EVERY_MS,
+    refetchInterval: PROBLEMS_EVERY_MS,
     refetchIntervalInBackground: true,
     placeholderData: (previous) => previous,
     ...(first
@@ -86,14 +86,9 @@ export function Now(): ReactElement {
       </div>
       <Doubts doubts={doubts.filter(({ text }) => !isCalm || quiet.text !== `${text}.`)} />
       <Trouble page={page} health={health} missing={missing} isIncomplete={isIncomplete} />
-      {isPlainCluster && (
-        <p className="message dim">
-          This cluster runs Prometheus Alertmanager, which does not report who was notified.
-        </p>
-      )}
       <UpdateErrors of={{ 'the problems': error, 'the state of the receivers': healthError }} />
       {isCalm ? (
-        !isPlainCluster && <Recent at={page.at} />
+        <Recent at={page.at} />
       ) : (
         <div className="body">
           <Facets page={page} view={view} change={change} />

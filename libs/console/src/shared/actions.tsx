@@ -5,7 +5,6 @@ import { TakeButton } from '../acks/take-button.tsx';
 import { targetOfProblems } from '../acks/target.ts';
 import { useView } from './use-view.ts';
 import { DASHBOARDS, linkOf, RUNBOOKS } from './problem.ts';
-import { isPlainCluster } from './server.ts';
 import { counted } from './words.ts';
 import { inhibitedAddress } from '../now/suppressed.tsx';
 import { SilenceButton } from '../silences/button.tsx';
@@ -45,7 +44,7 @@ export function Actions({
           {counted(problem.inhibits, 'inhibited alert')}
         </Link>
       )}
-      {!isStory && !isPlainCluster && (
+      {!isStory && (
         <Link className="button" href={`/problems/${key}`}>
           Who was notified?{hasKeys && <kbd aria-hidden="true">w</kbd>}
         </Link>

@@ -2,7 +2,7 @@
 import { useQueryClient, type Query, type QueryFilters } from '@tanstack/react-query';
 import { getProblems, type ProblemPage } from '@tocsin/api';
 import { useEffect, useState } from 'react';
-import { inTenant, isPlainCluster, root } from './server.ts';
+import { inTenant, root } from './server.ts';
 
 /** An answer that is older than the reported change is requested again after this time. */
 const AGAIN_MS = 500;
@@ -46,7 +46,7 @@ export function useChanges(): void {
       clearTimeout(reconnect);
       source?.close();
       source = undefined;
-      if (isPlainCluster || document.hidden) return;
+      if (document.hidden) return;
       source = new EventSource(inTenant(`${root}api/v2/tocsin/watch?kind=problem&fold=${PROBLEMS_OF_NAME}`));
       source.addEventListener('problem', onChange);
       source.addEventListener('gap', onChange);

@@ -55,11 +55,6 @@ export let firstData: FirstData = readFirstData();
 export const isBehindConsoleService: boolean = firstData.backends !== undefined;
 export const hasSchedulers: boolean =
   firstData.backends?.backends.some(({ kind }) => kind === 'scheduler') === true;
-const alertmanagers =
-  firstData.backends?.backends.filter(({ isHealthy, kind }) => isHealthy && kind === 'alertmanager') ?? [];
-/** Prometheus Alertmanager reports no notifications and no changes, and has no acknowledgements. */
-export const isPlainCluster: boolean =
-  alertmanagers.length > 0 && alertmanagers.every(({ isTocsin }) => !isTocsin);
 /** Call this after the first view was rendered. */
 export function forgetFirstData(): void {
   firstData = {};

@@ -9,32 +9,19 @@ import {
   type ShownSilence,
 } from '@tocsin/api';
 import { client } from '../shared/queries.ts';
-import { call, write } from '../shared/server.ts';
+import { call } from '../shared/server.ts';
 import { toast } from '../shared/toast.tsx';
 import { counted } from '../shared/words.ts';
-import { isUnknownRoute, sendWithV2 } from './api-v2.ts';
 import { draftOfRecurring, draftOfSilence, requestOf, type Draft } from './draft.ts';
 import { periodText, scheduleText } from './words.ts';
 
 async function send(draft: Draft): Promise<readonly string[]> {
   const request = requestOf(draft);
-  try {
-    if (request.isRecurring) return [(await call(postRecurringSilence, request)).id];
-    return (await call(postSilences, request)).silenceIDs;
-  } catch (error) {
-    if (!isUnknownRoute(error)) throw error;
-    return sendWithV2(draft);
-  }
+  if (request.isRecurring) return [(await call(postRecurringSilence, request)).id];
+  return (await call(postSilences, request)).silenceIDs;
 }
 
-async function expire(ids: readonly string[]): Promise<void> {
-  try {
-    await call(postSilenceExpiry, { body: { ids } });
-  } catch (error) {
-    if (!isUnknownRoute(error)) throw error;
-    await Promise.all(ids.map((id) => write('DELETE', `/api/v2/silence/${id}`)));
-  }
-}
+const expire = (ids: readonly string[]): Promise<unknown> => call(postSilenceExpiry, { body: { ids } });
 
 function done(text: string, undo: () => Promise<unknown>): void {
   void client.invalidateQueries();

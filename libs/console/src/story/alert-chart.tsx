@@ -1,5 +1,5 @@
 /** The value behind an alert, with its threshold and the times when it fired. */
-import { getAlertChart, pathOf, type AlertChart, type Arguments } from '@tocsin/api';
+import { getAlertChart, pathOf, type AlertChart, type AlertFacts, type Arguments } from '@tocsin/api';
 import { useMemo, type ReactElement } from 'react';
 import { captionOf, RangeButtons, RANGES, RecordedNote, Series } from '../rules/chart.tsx';
 import { OWN_PACE } from '../rules/parts.tsx';
@@ -8,7 +8,6 @@ import { Blank, Pending, useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { call, RequestError } from '../shared/server.ts';
 import { Time } from '../shared/time.tsx';
-import type { Shown } from './alert-parts.tsx';
 import { fittingMinutes } from './alert-words.ts';
 import { useEpisodes } from './episodes.tsx';
 import '../rules/rules.css';
@@ -28,7 +27,13 @@ async function readChart(given: Arguments<typeof getAlertChart>): Promise<AlertC
   });
 }
 
-export function ChartOfAlert({ alert, at }: { readonly alert: Shown; readonly at: string }): ReactElement {
+export function ChartOfAlert({
+  alert,
+  at,
+}: {
+  readonly alert: AlertFacts;
+  readonly at: string;
+}): ReactElement {
   const { fingerprint, labels, source, startsAt, state } = alert;
   const endsAt = state === 'resolved' ? alert.endsAt : null;
   const [parameters] = useParameters();

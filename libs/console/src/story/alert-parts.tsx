@@ -20,8 +20,6 @@ const ChartOfAlert = lazy(async () => ({ default: (await import('./alert-chart.t
 /** An alert may have a thousand labels and annotations of any length. More than this is shown on request. */
 const SHOWN = { characters: 500, lines: 6, annotations: 12, labels: 30 };
 
-export type Shown = Omit<AlertFacts, 'urgency' | 'isTimeout'>;
-
 const More = ({ children, show }: { readonly children: string; readonly show: () => void }): ReactElement => (
   <TextButton onClick={show}>{children}</TextButton>
 );
@@ -62,7 +60,7 @@ export function AlertText({
   problem,
 }: {
   readonly children: ReactNode;
-  readonly alert: Shown;
+  readonly alert: AlertFacts;
   readonly problem?: ShownProblem | undefined;
 }): ReactElement {
   const [limit, setLimit] = useState(SHOWN.labels);
@@ -110,8 +108,8 @@ export function AlertActions({
   alert: { annotations = {}, labels, source },
   target,
 }: {
-  readonly alert: Shown;
-  readonly target?: AckTarget | undefined;
+  readonly alert: AlertFacts;
+  readonly target: AckTarget | undefined;
 }): ReactElement {
   const links = {
     Runbook: linkOf(annotations, RUNBOOKS),
@@ -167,7 +165,7 @@ export function AlertPanels({
   at,
   children,
 }: {
-  readonly alert: Shown;
+  readonly alert: AlertFacts;
   readonly at: string;
   readonly children: ReactNode;
 }): ReactElement {

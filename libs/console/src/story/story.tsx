@@ -16,14 +16,13 @@ import { AlertList } from '../shared/alert-list.tsx';
 import { useKeys } from '../shared/keys.ts';
 import { nameOf, whereOf } from '../shared/problem.ts';
 import { AlertActions, AlertPanels, AlertText } from './alert-parts.tsx';
-import { PlainAlert } from './plain-alert.tsx';
 import { Related } from './related.tsx';
 import { useListAddress } from '../shared/use-view.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
 import { Episodes, useEpisodes } from './episodes.tsx';
 import { OutdatedLink } from './outdated-link.tsx';
 import { Routes } from './routes.tsx';
-import { call, firstData, isPlainCluster } from '../shared/server.ts';
+import { call, firstData } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
 import { Time } from '../shared/time.tsx';
 import { Timeline } from './timeline.tsx';
@@ -42,13 +41,7 @@ interface Props {
 }
 
 export const Story = ({ id, kind }: Props): ReactElement =>
-  kind === 'problem' ? (
-    <ProblemStory id={id} />
-  ) : isPlainCluster ? (
-    <PlainAlert fingerprint={id} />
-  ) : (
-    <StoryOf fingerprint={id} problem={undefined} />
-  );
+  kind === 'problem' ? <ProblemStory id={id} /> : <StoryOf fingerprint={id} problem={undefined} />;
 
 function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
   const first = firstData.problems;

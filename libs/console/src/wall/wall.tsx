@@ -9,7 +9,6 @@ import { STALE_MS, useNow } from '../shared/live.ts';
 import { useParameters } from '../shared/page.tsx';
 import { useEndpoint } from '../shared/queries.ts';
 import { replicasQuery } from '../shared/replicas.ts';
-import { isPlainCluster } from '../shared/server.ts';
 import { useAssurance } from '../shared/use-assurance.ts';
 import { useTitle } from '../shared/use-title.ts';
 import { counted, formatAge, formatCount, formatTime, listed } from '../shared/words.ts';
@@ -145,7 +144,7 @@ function WallTile({
 
 /** A quiet wall means little while people cannot be notified. */
 function OwnTrouble(): ReactElement {
-  const { data: health, error } = useEndpoint(getReceiversHealth, {}, { enabled: !isPlainCluster });
+  const { data: health, error } = useEndpoint(getReceiversHealth, {});
   const { data: replicas } = useQuery(replicasQuery);
   const namesOf = (...states: readonly string[]): readonly string[] => [
     ...new Set(
