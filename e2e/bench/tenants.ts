@@ -84,7 +84,7 @@ export async function benchTenants(stage: Stage, row: RowOf): Promise<void> {
   const ofDefault = (await (await fetch(`http://${web}/api/v2/alerts`)).json()) as readonly unknown[];
   const ofOthers = await metricSum(`http://${web}`, 'tocsin_tenant_alerts');
   compare('alerts in the alertmanager, of 1,000 that fire', 'alerts', [ofDefault.length, ofOthers]);
-  const lost = await metricSum(`http://${web}`, 'tocsin_ledger_history_batches_lost_total');
+  const lost = await metricSum(`http://${web}`, 'tocsin_ledger_records_lost_total{kind="history_batch"}');
   show('history that the alertmanager lost', 'batches', lost, 0);
   for (const process of [...schedulers.map((each) => each.process), alertmanager]) await process.stop();
 }

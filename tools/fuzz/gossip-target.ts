@@ -54,11 +54,7 @@ class GossipTarget implements FuzzTarget {
     const meter = new WorkerMeter();
     const count = meter.add.bind(meter);
     meter.add = (spec, value, labels): void => {
-      if (
-        spec.name === clusterMetrics.droppedPackets.name ||
-        spec.name === clusterMetrics.droppedStreams.name
-      )
-        this.#refused++;
+      if (spec.name === clusterMetrics.refusedMessages.name) this.#refused++;
       count(spec, value, labels);
     };
     const closed = (): Promise<void> => Promise.resolve();

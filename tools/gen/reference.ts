@@ -60,6 +60,10 @@ async function writeMetrics(): Promise<void> {
       for (const spec of Object.values(table).filter(isMetric)) {
         const other = declared.get(spec.name)?.source;
         if (other !== undefined) throw new Error(`${source}: ${spec.name} is already declared in ${other}`);
+        if (spec.name.startsWith('tocsin_') && !/^[^.]+\?/.test(spec.help))
+          throw new Error(
+            `${source}: the help of ${spec.name} must begin with the question that an operator asks of it`,
+          );
         declared.set(spec.name, { spec, source });
       }
     }
@@ -67,7 +71,7 @@ async function writeMetrics(): Promise<void> {
   const lines = [
     '# Metrics',
     '',
-    'Every process also has the usual `process_*` and `nodejs_*` metrics. You can rely on the names of metrics in dashboards and alerts.',
+    'Every process also has the usual `process_*` and `nodejs_*` metrics. You can rely on the names of metrics in dashboards and alerts. For each `tocsin_*` metric, the meaning begins with the question that it answers.',
     '',
   ];
   for (const [title, libs] of Object.entries(METRIC_SECTIONS)) {

@@ -115,7 +115,7 @@ async function instances(stage: Stage, side: Side, scale: number): Promise<reado
   const startedAt = Date.now();
   const second = await startEvaluator(stage, side, around);
   await until('the instances are back', async () =>
-    (await metricSum(second.url, 'tocsin_scheduler_restored_instances')) >= count &&
+    (await metricSum(second.url, 'tocsin_scheduler_alerts')) >= count &&
     (await fetch(`${second.url}/-/ready`)).ok
       ? true
       : undefined,

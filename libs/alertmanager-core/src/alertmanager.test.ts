@@ -80,7 +80,9 @@ describe('silences', () => {
       (await alertmanager.request('POST', '/api/v2/silences', silenceOf(alertmanager, HOUR))).status,
     ).toBe(200);
     expect(alertmanager.world.now).toBe(SECOND);
-    expect(alertmanager.meter.value({ name: 'tocsin_silence_answered_before_durable_total' })).toBe(1);
+    expect(alertmanager.logger.lines.map(({ message }) => message)).toContainEqual(
+      expect.stringContaining('Answered a change of a silence before'),
+    );
   });
 
   it('survive kill -9', async () => {

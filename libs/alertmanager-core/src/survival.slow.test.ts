@@ -337,7 +337,9 @@ it('a silence is acknowledged when a peer has confirmed it, even if the store is
     comment: 'maintenance',
   });
   expect([status, alertmanager.world.now]).toEqual([200, 100]);
-  expect(alertmanager.meter.value({ name: 'tocsin_silence_answered_before_durable_total' })).toBe(0);
+  expect(alertmanager.logger.lines.map(({ message }) => message)).not.toContainEqual(
+    expect.stringContaining('Answered a change of a silence before'),
+  );
 });
 
 it('a receiver that hangs does not delay the shutdown for long, and causes no duplicates for others', async () => {

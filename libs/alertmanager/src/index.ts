@@ -4,7 +4,6 @@ export { meOf } from './access/me-api.ts';
 export { last } from './http/query.ts';
 export { consoleHandler, type ConsoleFiles } from './console/console.ts';
 export { endHttpSpan, tracedHttp } from './http/traced-http.ts';
-export { apiMetrics } from './http/api-metrics.ts';
 export { fromMimirLayout } from './routing/mimir-api.ts';
 export { AlertDigest } from './cluster-check/alert-digest.ts';
 export { deadLetterMetrics } from './dead-letters/dead-letter-metrics.ts';

@@ -107,12 +107,6 @@ export const clusterMetrics = {
     type: 'counter',
     labels: ['msg_type', 'reason'],
   },
-  busConnected: {
-    name: 'tocsin_cluster_bus_connected',
-    help: 'Whether this replica receives its own messages through Redis or NATS. 0 in a cluster that uses gossip.',
-    type: 'gauge',
-    labels: [],
-  },
   nameConflicts: {
     name: 'alertmanager_cluster_peer_name_conflicts_total',
     help: 'Alive messages that gave a known name another address.',
@@ -227,87 +221,42 @@ export const clusterMetrics = {
     initial: [{ connection_type: 'packet' }, { connection_type: 'stream' }],
   },
 
-  droppedPackets: {
-    name: 'tocsin_cluster_packets_dropped_total',
-    help: 'Packets from the network that were refused: invalid, too large, too many from one address, with another cluster label, or not encrypted with a known key.',
-    type: 'counter',
-    labels: ['reason'],
-    initial: refusalReasons
-      .filter((reason) => reason !== 'deadline')
-      .map((reason) => ({ reason })) as readonly LabelsOf<'reason'>[],
-  },
-  droppedStreams: {
-    name: 'tocsin_cluster_streams_dropped_total',
-    help: 'Connections from the network that were refused, for the same reasons as packets or because a message was not complete in time.',
+  refusedMessages: {
+    name: 'tocsin_cluster_messages_refused_total',
+    help: 'Does a stranger or a misconfigured replica send to the cluster port? Packets and connections that were refused: invalid, too large, too many from one address, with another cluster label, not encrypted with a known key, or not complete in time.',
     type: 'counter',
     labels: ['reason'],
     initial: refusalReasons.map((reason) => ({ reason })) as readonly LabelsOf<'reason'>[],
   },
-  refusedEntries: {
-    name: 'tocsin_cluster_entries_refused_total',
-    help: 'Entries from peers that were dropped because there are too many. `other`: entries of tenants that are unknown here.',
+  droppedEntries: {
+    name: 'tocsin_cluster_entries_dropped_total',
+    help: 'Does a limit keep silences or log entries from reaching all replicas? `full`: this replica holds too many entries, and refused those of a peer. `unacknowledged`: a peer has left too many unacknowledged, and gets the oldest only with the next exchange of full states.',
     type: 'counter',
-    labels: ['channel'],
-  },
-  replicaEntries: {
-    name: 'tocsin_cluster_replica_entries',
-    help: 'Entries in memory that are exchanged with peers, by channel. `other`: entries of tenants that are unknown here.',
-    type: 'gauge',
-    labels: ['channel'],
-  },
-  unacknowledged: {
-    name: 'tocsin_cluster_unacknowledged_entries',
-    help: 'Entries that at least one Tocsin replica has not acknowledged yet.',
-    type: 'gauge',
-    labels: [],
-  },
-  unacknowledgedDropped: {
-    name: 'tocsin_cluster_unacknowledged_dropped_total',
-    help: 'Entries that are no longer sent again to a Tocsin replica because too many were unacknowledged. The regular exchange of full states still delivers them.',
-    type: 'counter',
-    labels: [],
-  },
-  resent: {
-    name: 'tocsin_cluster_entries_resent_total',
-    help: 'Messages with entries that were sent again because they were not acknowledged.',
-    type: 'counter',
-    labels: [],
+    labels: ['reason'],
+    initial: [{ reason: 'full' }, { reason: 'unacknowledged' }],
   },
   propagation: {
     name: 'tocsin_cluster_propagation_seconds',
-    help: 'Time until another Tocsin replica had merged an entry of this one, including the way back.',
+    help: 'Is the peer timeout long enough? Time until another Tocsin replica had merged an entry of this one, including the way back.',
     type: 'histogram',
     labels: ['peer'],
     buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
   },
-  entryReach: {
-    name: 'tocsin_cluster_entry_reach_ratio',
-    help: 'Share of the Tocsin replicas that knew the log entry of a notification when its lease ended, after 5 seconds at the latest.',
-    type: 'histogram',
-    labels: [],
-    buckets: [0, 0.25, 0.5, 0.75, 0.99, 1],
-  },
   clockSkew: {
     name: 'tocsin_cluster_clock_skew_seconds',
-    help: 'How far the clock of another Tocsin replica is ahead of this one. These clocks decide which log entry is newer.',
+    help: 'Do the clocks of the replicas agree? The time by which the clock of another Tocsin replica is ahead of this one. These clocks decide which log entry is newer.',
     type: 'gauge',
     labels: ['peer'],
   },
   duplicates: {
     name: 'tocsin_cluster_duplicate_notifications_total',
-    help: 'Notifications that this replica and another one both sent. Both replicas count them.',
+    help: 'Do people get duplicates? Notifications that this replica and another one both sent. Both replicas count them.',
     type: 'counter',
     labels: ['peer'],
   },
-  claimsUnanswered: {
-    name: 'tocsin_cluster_claims_unanswered_total',
-    help: 'How often a running replica did not answer whether it was sending a notification.',
-    type: 'counter',
-    labels: [],
-  },
   stalls: {
     name: 'tocsin_cluster_stalls_total',
-    help: 'How often a thread got no CPU time for more than a second.',
+    help: 'Does this replica have enough CPU? Times that a thread got no CPU time for more than a second.',
     type: 'counter',
     labels: ['thread'],
     initial: [{ thread: 'main' }, { thread: 'worker' }],

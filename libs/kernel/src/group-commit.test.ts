@@ -155,7 +155,7 @@ describe('GroupCommitter', () => {
     expect(keysOf(store.merges[1]?.rows)).toEqual(['b', 'c']);
     store.merges[1]?.done();
     await Promise.all(all);
-    expect(meter.totals.get(groupCommitMetrics.batches)).toBe(2);
+    expect(store.merges).toHaveLength(2);
     expect(meter.totals.get(groupCommitMetrics.rows)).toBe(3);
   });
 

@@ -22,33 +22,27 @@ import type { Cancel, Logger, Random, Timers } from './seams.ts';
 import type { StateKind, StateRow, StateStore } from './state-store.ts';
 
 export const groupCommitMetrics = {
-  batches: {
-    name: 'tocsin_state_commit_batches_total',
-    help: 'Batches of rows that the state store has written.',
-    type: 'counter',
-    labels: ['kind'],
-  },
   rows: {
     name: 'tocsin_state_commit_rows_total',
-    help: 'Rows that the state store has written.',
+    help: 'What causes the writes to the disk or the database? Rows that the state store has written.',
     type: 'counter',
     labels: ['kind'],
   },
   failures: {
     name: 'tocsin_state_commit_failures_total',
-    help: 'Batches of rows that the state store failed to write. They are retried.',
+    help: 'Do writes to the disk or the database fail? Batches of rows that the state store failed to write. They are retried.',
     type: 'counter',
     labels: ['kind'],
   },
   queueLength: {
     name: 'tocsin_state_commit_queue_rows',
-    help: 'Rows that are waiting for the state store, including those being written.',
+    help: 'Does the state store keep up? Rows that are waiting for the state store, including those being written.',
     type: 'gauge',
     labels: ['kind'],
   },
   limitReached: {
     name: 'tocsin_state_commit_limit_reached_total',
-    help: 'Rows that were refused because too many were waiting for the state store.',
+    help: 'Will state be missing after a restart? Rows that were refused because too many were waiting for the state store.',
     type: 'counter',
     labels: ['kind'],
   },
@@ -321,7 +315,6 @@ class KindQueue {
       logger.info('The state store is working again', { kind: this.#kind, failures: this.#failuresInARow });
     }
     this.#failuresInARow = 0;
-    meter.add(groupCommitMetrics.batches, 1, { kind: this.#kind });
     meter.add(groupCommitMetrics.rows, batch.length, { kind: this.#kind });
     this.#inFlight = this.#inFlight.slice(batch.length);
     for (const { waiters } of batch) for (const waiter of waiters) waiter.resolve?.();

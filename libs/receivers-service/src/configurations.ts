@@ -2,11 +2,10 @@
  * Caches configurations by the hash of their content. An alertmanager sends only the hash, and the whole
  * configuration once a replica answers that it does not know it. Nothing else is stored about a tenant.
  */
-import { AppError, dropOldest, setNewest, type Meter } from '@tocsin/kernel';
+import { AppError, setNewest } from '@tocsin/kernel';
 import { utf8Length } from '@tocsin/wire';
 import type { IntegrationDefinition } from './define-integration.ts';
 import type { Integration, ReadDeps } from './integration.ts';
-import { receiversMetrics as metrics } from './metrics.ts';
 
 /**
  * Above this number, the least recently used configuration is deleted. Its next request gets the answer
@@ -18,7 +17,6 @@ const SETTINGS_BYTES_MAX: number = 1024 * 1024;
 interface ConfigurationsDeps extends ReadDeps {
   readonly integrations: ReadonlyMap<string, IntegrationDefinition>;
   readonly sha256Hex: (text: string) => string;
-  readonly meter: Meter;
 }
 
 export class Configurations {
@@ -28,10 +26,6 @@ export class Configurations {
 
   constructor(deps: ConfigurationsDeps) {
     this.#deps = deps;
-  }
-
-  get size(): number {
-    return this.#held.size;
   }
 
   get(hash: string): Integration | undefined {
@@ -49,9 +43,7 @@ export class Configurations {
         `configuration_hash ${JSON.stringify(hash)} is not the SHA-256 of integration, a line feed and settings_json, ${real}`,
       );
     }
-    this.#held.set(hash, parsed);
-    if (dropOldest(this.#held, CONFIGURATIONS_MAX) !== undefined)
-      this.#deps.meter.add(metrics.evicted, 1, { what: 'configuration' });
+    setNewest(this.#held, hash, parsed, CONFIGURATIONS_MAX);
   }
 
   /** Parses a configuration without caching it. Throws like `add`. */

@@ -9,8 +9,7 @@
  * doubt two notifications, never zero.
  */
 import { outcomeKeptMs, type NotifyOutcome } from '@tocsin/contracts';
-import { dropOldest, type Clock, type Meter, type MonoMs } from '@tocsin/kernel';
-import { receiversMetrics as metrics } from './metrics.ts';
+import { dropOldest, type Clock, type MonoMs } from '@tocsin/kernel';
 
 /**
  * Identifies the notification of an outcome. The service name comes from the certificate of the caller. If the port
@@ -28,17 +27,11 @@ interface Kept {
 
 export class Outcomes {
   readonly #clock: Clock;
-  readonly #meter: Meter;
   /** Outcomes by `outcomeKey`, oldest first. Setting one again moves it to the end. */
   readonly #kept = new Map<string, Kept>();
 
-  constructor(deps: { readonly clock: Clock; readonly meter: Meter }) {
-    this.#clock = deps.clock;
-    this.#meter = deps.meter;
-  }
-
-  get size(): number {
-    return this.#kept.size;
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
   get(key: string): NotifyOutcome | undefined {
@@ -52,8 +45,7 @@ export class Outcomes {
     this.#kept.delete(key);
     this.#kept.set(key, { outcome, at: this.#clock.mono() });
     this.#deleteExpired();
-    if (dropOldest(this.#kept, OUTCOMES_MAX) !== undefined)
-      this.#meter.add(metrics.evicted, 1, { what: 'outcome' });
+    dropOldest(this.#kept, OUTCOMES_MAX);
   }
 
   /** Outcomes from this moment or earlier have expired. */

@@ -152,21 +152,17 @@ class Service {
       [...integrations.values()].map(({ schema }) => describeIntegration(schema)),
     );
     this.configurations = new Configurations({ ...parts, integrations });
-    this.#outcomes = new Outcomes(parts);
+    this.#outcomes = new Outcomes(parts.clock);
     this.#pauses = new PauseWatch(parts, () => this.#inFlight > 0);
     parts.meter.declare(metrics);
-    parts.meter.onCollect(() => {
-      parts.meter.set(metrics.inFlight, this.#inFlight, {});
-      parts.meter.set(metrics.configurations, this.configurations.size, {});
-      parts.meter.set(metrics.outcomes, this.#outcomes.size, {});
-    });
+    parts.meter.onCollect(() => parts.meter.set(metrics.inFlight, this.#inFlight, {}));
   }
 
   openStream(
     reply: RpcStream<NotifyOutcome>,
     serviceName: string | undefined,
   ): StreamHandlers<NotifyRequest> {
-    const { clock, meter, timers } = this.#parts;
+    const { clock, timers } = this.#parts;
     let unanswered = 0;
     let hasEnded = false;
     let hasCallerLeft = false;
@@ -196,7 +192,6 @@ class Service {
       onMessage: (request) => {
         unanswered++;
         if (unanswered > NOTIFY_WINDOW) {
-          meter.add(metrics.windowExceeded, 1, {});
           return answer(
             refusal(request, 'retry', `more than ${NOTIFY_WINDOW} unanswered requests on this stream`),
           );
@@ -243,13 +238,13 @@ class Service {
     if (id.length > ID_CHARS_MAX)
       return refusal(request, 'failed', `notification_id is longer than ${ID_CHARS_MAX} characters`);
     const known = id === '' ? undefined : this.#outcomes.get(key);
-    if (known?.status === 'delivered') return this.#answerRepeated(request, 'delivered', known);
+    if (known?.status === 'delivered') return { ...known, attempt: request.attempt };
     const inProgress = id === '' ? undefined : this.#inProgress.get(key);
     if (inProgress !== undefined) {
       const outcome = await inProgress;
       // The request of the other alertmanager was outdated, so nothing was sent for it.
       if (outcome.status === 'outdated') return this.#notify(request, serviceName);
-      return this.#answerRepeated(request, 'joined', outcome);
+      return { ...outcome, attempt: request.attempt };
     }
     if (this.#isStopping)
       return { ...refusal(request, 'retry', 'this receivers replica is stopping'), isStopping: true };
@@ -272,15 +267,6 @@ class Service {
           receiverData: noData,
         });
     return outcome;
-  }
-
-  #answerRepeated(
-    request: NotifyRequest,
-    how: 'joined' | 'delivered',
-    outcome: NotifyOutcome,
-  ): NotifyOutcome {
-    this.#parts.meter.add(metrics.repeated, 1, { how });
-    return { ...outcome, attempt: request.attempt };
   }
 
   async #send(request: NotifyRequest, name: string, integration: Integration): Promise<NotifyOutcome> {
@@ -329,10 +315,7 @@ class Service {
     if (delivery.statusCode !== 0) span.set({ 'http.response.status_code': delivery.statusCode });
     if (delivery.status === 'delivered') span.end();
     else span.end(delivery.error, delivery.reason);
-    const failures = delivery.templateFailures?.length ?? 0;
-    if (failures > 0) meter.add(metrics.templateFailures, failures, { integration: name });
     meter.add(metrics.requests, 1, { integration: name, status: delivery.status });
-    meter.observe(metrics.duration, (clock.mono() - startedAt) / 1000, { integration: name });
     return outcomeOf(request, delivery);
   }
 

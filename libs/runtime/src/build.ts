@@ -17,7 +17,7 @@ export const versionTextOf = (program: string, version: string = build.version):
 export const buildMetrics = {
   info: {
     name: 'tocsin_build_info',
-    help: 'Always 1. Version and revision of this build, and the version of Node.js that runs it.',
+    help: 'Which version does each replica run? Always 1. Version and revision of this build, and the version of Node.js that runs it.',
     type: 'gauge',
     labels: ['version', 'revision', 'node'],
   },

@@ -24,7 +24,7 @@ const seriesPerMetricMax = 50_000;
 export const meterMetrics = {
   dropped: {
     name: 'tocsin_metric_samples_dropped_total',
-    help: 'Samples that were not recorded because their metric already has the maximum number of label sets.',
+    help: 'Which metric is incomplete? Samples that were not recorded because their metric already has the maximum number of label sets.',
     type: 'counter',
     labels: ['metric'],
   },

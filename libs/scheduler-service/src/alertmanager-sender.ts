@@ -317,7 +317,6 @@ export class AlertmanagerSender {
     const { clock, logger, meter } = this.#deps;
     meter.add(notifierMetrics.sent, batch.alerts.length, this.#labels);
     meter.observe(notifierMetrics.latency, (clock.mono() - batch.sentAt) / 1000, this.#labels);
-    meter.set(notifierMetrics.lastReceipt, clock.wall() / 1000, this.#labels);
     if (rejections.length > 0) this.#rejected(batch, rejections);
     batch.span.end(rejections.length > 0 ? `${rejections.length} alerts were rejected` : undefined);
     if (this.#failures > 0)

@@ -79,20 +79,14 @@ export const ruleMetrics = {
   },
   alerts: {
     name: 'tocsin_scheduler_alerts',
-    help: 'Alerts by state: pending and firing for Prometheus rules; pending, alerting, recovering, nodata and error for Grafana rules.',
+    help: 'How many alerts do the rules produce? The states are pending and firing for Prometheus rules, and pending, alerting, recovering, nodata and error for Grafana rules.',
     type: 'gauge',
     labels: ['state'],
     initial: [{ state: 'pending' }, { state: 'firing' }],
   },
-  limitDrops: {
-    name: 'tocsin_scheduler_rule_limit_drops_total',
-    help: 'Evaluations after which a rule lost all its alerts because they exceeded the limit of its group.',
-    type: 'counter',
-    labels: ['rule_group'],
-  },
   flapScore: {
     name: 'tocsin_scheduler_rule_flap_score',
-    help: 'How often an alert of the rule started or stopped firing within the last hour; the highest value of its alerts. Absent for rules whose alerts do not flap.',
+    help: 'Which rules flap? Times that an alert of the rule started or stopped firing within the last hour; the highest value of its alerts. Absent for rules whose alerts do not flap.',
     type: 'gauge',
     labels: ['rule_group', 'alertname'],
   },
@@ -178,51 +172,12 @@ export const reloadMetrics = {
     type: 'gauge',
     labels: [],
   },
-  brokenFiles: {
-    name: 'tocsin_scheduler_rule_files_broken',
-    help: 'Rule files with errors. What cannot be read stays in use in its last valid version, if there is one.',
-    type: 'gauge',
-    labels: [],
-  },
-} as const;
-
-export const restoreMetrics = {
-  instances: {
-    name: 'tocsin_scheduler_restored_instances',
-    help: 'Alert states that were restored from the state store at the start.',
-    type: 'gauge',
-    labels: [],
-  },
-  rowsRefused: {
-    name: 'tocsin_scheduler_restore_rows_refused_total',
-    help: 'Rows of the state store that could not be read.',
-    type: 'counter',
-    labels: [],
-  },
-  restoreFailures: {
-    name: 'tocsin_scheduler_restore_failures_total',
-    help: 'Failed attempts to read the state store at the start.',
-    type: 'counter',
-    labels: [],
-  },
 } as const;
 
 export const sourceMetrics = {
-  series: {
-    name: 'tocsin_scheduler_source_series',
-    help: 'Number of series in the data source at the last check, according to its outage_probe.',
-    type: 'gauge',
-    labels: ['datasource'],
-  },
   outage: {
     name: 'tocsin_scheduler_source_outage',
-    help: 'Whether the data source has an outage, so that alerts of its rules keep firing.',
-    type: 'gauge',
-    labels: ['datasource'],
-  },
-  heldRules: {
-    name: 'tocsin_scheduler_source_held_rules',
-    help: 'Rules whose alerts keep firing because their data source has an outage.',
+    help: 'Which scheduler sees an outage of a data source? 1 during the outage, while the alerts of its rules keep firing.',
     type: 'gauge',
     labels: ['datasource'],
   },
@@ -250,7 +205,7 @@ export const notifierMetrics = {
   },
   rejected: {
     name: 'tocsin_scheduler_notifications_rejected_total',
-    help: 'Alerts that the alertmanager refused.',
+    help: 'Does an alertmanager refuse alerts of this scheduler? The number of refused alerts.',
     type: 'counter',
     labels: ['alertmanager'],
   },
@@ -277,12 +232,6 @@ export const notifierMetrics = {
     help: 'Alertmanagers that are known.',
     type: 'gauge',
     labels: [],
-  },
-  lastReceipt: {
-    name: 'tocsin_scheduler_alertmanager_last_ack_timestamp_seconds',
-    help: 'When the alertmanager last acknowledged a batch of alerts.',
-    type: 'gauge',
-    labels: ['alertmanager'],
   },
 } as const;
 
@@ -312,31 +261,13 @@ export const historyMetrics = {
     type: 'counter',
     labels: [],
   },
-  waiting: {
-    name: 'tocsin_scheduler_state_history_queue_length',
-    help: 'State changes of alerts that wait to be written to the history.',
-    type: 'gauge',
-    labels: [],
-  },
 } as const;
 
 export const ownershipMetrics = {
   replicas: {
     name: 'tocsin_scheduler_replicas',
-    help: 'Schedulers that share the evaluation of rules, including this one, by state.',
+    help: 'Do the schedulers find each other? Schedulers that share the evaluation of rules, including this one, by state.',
     type: 'gauge',
     labels: ['state'],
-  },
-  groups: {
-    name: 'tocsin_scheduler_groups_evaluated',
-    help: 'Rule groups that this scheduler evaluates, if schedulers share them.',
-    type: 'gauge',
-    labels: [],
-  },
-  copies: {
-    name: 'tocsin_scheduler_instance_copies',
-    help: 'Alert states of other schedulers that this one could continue with. At most 1000000 are copied.',
-    type: 'gauge',
-    labels: [],
   },
 } as const;

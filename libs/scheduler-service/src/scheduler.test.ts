@@ -486,16 +486,21 @@ describe('a restart', () => {
     const world = new World([groupOf()]);
     world.sources.set('up == 0', { labels: { instance: 'a' } });
     await stopped(world, await world.start(), 90_000);
+    const alertsOf = ({ meter }: typeof other): number =>
+      meter.value('tocsin_scheduler_alerts', { state: 'pending' }) +
+      meter.value('tocsin_scheduler_alerts', { state: 'firing' });
     const other = await world.start({ tenant: 'other' });
-    expect(other.meter.value('tocsin_scheduler_restored_instances')).toBe(0);
+    expect(alertsOf(other)).toBe(0);
     const same = await world.start();
-    expect(same.meter.value('tocsin_scheduler_restored_instances')).toBe(1);
+    expect(alertsOf(same)).toBe(1);
     for (const [key, row] of world.store.rows) {
       world.store.rows.set(key, { ...row, bytes: Uint8Array.from([1, 2, 3]) });
     }
     const broken = await world.start();
-    expect(broken.meter.value('tocsin_scheduler_restored_instances')).toBe(0);
-    expect(broken.meter.value('tocsin_scheduler_restore_rows_refused_total')).toBe(1);
+    expect(alertsOf(broken)).toBe(0);
+    expect(world.log.at('warn')).toEqual([
+      expect.stringContaining('Could not read some stored alert instances'),
+    ]);
   });
 });
 
@@ -554,7 +559,6 @@ describe('a reload', () => {
       'Down',
     ]);
     expect(scheduler.meter.value('prometheus_config_last_reload_successful')).toBe(0);
-    expect(scheduler.meter.value('tocsin_scheduler_rule_files_broken')).toBe(3);
     expect(world.decisions('configuration-refused')).toHaveLength(1);
     world.setGroups(groupOf());
     await scheduler.reload();

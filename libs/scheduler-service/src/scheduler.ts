@@ -39,7 +39,7 @@ import { RuleBook, type EditedRules } from './edited-rules/rule-book.ts';
 import { deleteRules } from './edited-rules/rule-edits.ts';
 import { emitter, type Emit } from './emitter.ts';
 import { History } from './history/history.ts';
-import { reloadMetrics, restoreMetrics, ruleMetrics, tickMetrics } from './metrics.ts';
+import { reloadMetrics, ruleMetrics, tickMetrics } from './metrics.ts';
 import type { OutgoingAlert } from './outgoing-alert.ts';
 import { ownershipJson } from './ownership/ownership-json.ts';
 import { Ownership, type Sharing } from './ownership/ownership.ts';
@@ -425,7 +425,7 @@ class RunningScheduler {
   }
 
   async #restore(): Promise<Restored> {
-    const { clock, logger, meter, timers } = this.#parts;
+    const { clock, logger, timers } = this.#parts;
     const deadline = clock.mono() + RESTORE_BUDGET_MS;
     for (;;) {
       const leftMs = deadline - clock.mono();
@@ -437,7 +437,6 @@ class RunningScheduler {
           this.#instances.restore(clock.wall()),
         );
       } catch (cause) {
-        meter.add(restoreMetrics.restoreFailures, 1, {});
         if (leftMs <= RESTORE_RETRY_MS || this.#stopping !== undefined) {
           logger.error(
             'Could not restore alert instances, so every `for` starts again. Check the state store',
@@ -543,9 +542,7 @@ class RunningScheduler {
     const { clock, logger, meter, settings } = this.#parts;
     const { files, groups, hash, problems, warnings } = ruleSet;
     this.#countTicked(groups);
-    const broken = [...files.values()].filter((file) => file.problems.length > 0);
     meter.set(reloadMetrics.successful, problems.length > 0 ? 0 : 1, {});
-    meter.set(reloadMetrics.brokenFiles, broken.length, {});
     for (const warning of [...files.values()].flatMap((file) => file.warnings))
       logger.warn('A rule file probably does not do what was written; check it', { at: warning });
     for (const warning of warnings)

@@ -5,7 +5,7 @@
  */
 import { exchangeMetrics, type TenantSource } from '@tocsin/alertmanager-core';
 import type { CaptureMeter } from '@tocsin/kernel/testing';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { timings } from './timings.ts';
 import type { SetUp } from './world/alertmanager-process.ts';
 import { withoutRealWorld } from './world/real-world.ts';
@@ -211,14 +211,16 @@ it.each([0, 3_000, 6_000])(
 it('a slow replica fetches no alerts that its sender is about to bring, and the others within a minute', () =>
   withUniverse({}, async (universe) => {
     const [slow, other] = universe.alertmanagers;
+    if (slow === undefined) throw new Error('no replica');
+    const sent = vi.spyOn(slow.tenant.parts.cluster, 'sendAlerts');
     const alertOf = (index: number) => [{ labels: { alertname: `Storm${index}` } }];
     const busyFor = async (from: number, rounds: number): Promise<void> => {
       for (let index = from; index < from + rounds; index++) {
         await other?.post('/api/v2/alerts', alertOf(index + 2));
-        slow?.pause();
+        slow.pause();
         await universe.world.run(1_400);
-        slow?.resume();
-        await slow?.post('/api/v2/alerts', alertOf(index));
+        slow.resume();
+        await slow.post('/api/v2/alerts', alertOf(index));
         await universe.world.run(600);
       }
     };
@@ -228,8 +230,12 @@ it('a slow replica fetches no alerts that its sender is about to bring, and the 
     const [fetchedEarly] = exchanged(universe, 'received');
     expect(fetchedEarly).toBe(0);
     // Announcements take 80 records, and there is at most one comparison.
-    expect(slow?.meter.value(exchangeMetrics.records, { direction: 'sent' })).toBeLessThanOrEqual(100);
+    const records = sent.mock.calls.flatMap(([, { body }]) =>
+      body.type === 'held' ? body.tenants.flatMap((each) => each.records) : [],
+    );
+    expect(records.length).toBeGreaterThan(0);
+    expect(records.length).toBeLessThanOrEqual(100);
     await busyFor(20, 25);
-    const held = [...(slow?.tenant.alerts.alerts() ?? [])];
+    const held = [...(slow.tenant.alerts.alerts() ?? [])];
     expect(held.map((alert) => alert.labels.get('alertname'))).toContain(labels.alertname);
   }));

@@ -31,16 +31,11 @@ const withIncompleteReplica = (
     await test(cluster);
   });
 
-async function signsOf(cluster: TestCluster): Promise<object> {
-  const { meter } = cluster.at(0);
-  meter.collect();
+async function signsOf(cluster: TestCluster): Promise<readonly string[] | undefined> {
   const { findings } = (await cluster.answer(cluster.at(0).get('/api/v2/tocsin/cluster'))) as {
     readonly findings: readonly { readonly check: string; readonly seen: readonly string[] }[];
   };
-  return {
-    metric: meter.value({ name: 'tocsin_cluster_alerts_incomplete' }, {}),
-    seen: findings.find(({ check }) => check === 'alerts-incomplete')?.seen,
-  };
+  return findings.find(({ check }) => check === 'alerts-incomplete')?.seen;
 }
 
 it('says that it is incomplete, and keeps fetching from a peer that needs 20 seconds for each answer', () =>
@@ -48,8 +43,8 @@ it('says that it is incomplete, and keeps fetching from a peer that needs 20 sec
     const atStart = await signsOf(cluster);
     await cluster.run(120_000);
     expect(cluster.at(0).tenant.alerts.size).toBe(2);
-    expect(atStart).toEqual({ metric: 1, seen: ['am-0 is still fetching alerts from am-1'] });
-    expect(await signsOf(cluster)).toEqual({ metric: 0, seen: undefined });
+    expect(atStart).toEqual(['am-0 is still fetching alerts from am-1']);
+    expect(await signsOf(cluster)).toBeUndefined();
   }));
 
 it('does not call a group resolved while the log lists a firing alert that it lacks', () =>

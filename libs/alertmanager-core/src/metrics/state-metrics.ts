@@ -158,19 +158,19 @@ export const stateMetrics = {
   /** Only Tocsin has this metric. */
   alertsMemory: {
     name: 'tocsin_alerts_memory_bytes',
-    help: 'Estimated memory of the alerts and groups of all tenants.',
+    help: 'How much memory do alerts take? An estimate for the alerts and groups of all tenants.',
     type: 'gauge',
     labels: [],
   },
   alertsMemoryLimit: {
     name: 'tocsin_alerts_memory_limit_bytes',
-    help: 'Limit for tocsin_alerts_memory_bytes. From 80% of it, new alerts of the largest alert names are refused.',
+    help: 'How much memory may alerts take? Limit for tocsin_alerts_memory_bytes. From 80% of it, new alerts of the largest alert names are refused.',
     type: 'gauge',
     labels: [],
   },
   alertsUnwritten: {
     name: 'tocsin_alerts_unwritten_seconds',
-    help: 'Age of the oldest change of an alert that is not in the state store yet. Below 1 if the store is fast enough.',
+    help: 'How many seconds of alerts would a crash lose? Age of the oldest change of an alert that is not in the state store yet. Below 1 if the store is fast enough.',
     type: 'gauge',
     labels: [],
   },

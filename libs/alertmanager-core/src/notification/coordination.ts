@@ -14,15 +14,13 @@ import {
   type Allowance,
 } from '@tocsin/alerting';
 import type { LeaseKey } from '@tocsin/cluster';
-import type { Cancel, Clock, Meter, Timers } from '@tocsin/kernel';
-import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
+import type { Cancel, Clock, Timers } from '@tocsin/kernel';
 import type { SendingCluster } from '../replication/other-cell.ts';
 import type { FlushContext } from './flush-context.ts';
 
 interface Deps {
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly meter: Meter;
   readonly cluster: SendingCluster;
 }
 
@@ -65,7 +63,6 @@ export class Coordination {
   barrier(): Promise<void> | undefined {
     const caughtUp = this.#deps.cluster.barrier();
     if (caughtUp === undefined || this.isOverdue) return undefined;
-    this.#deps.meter.add(metrics.stalls, 1, {});
     return this.#withinAllowance(caughtUp);
   }
 

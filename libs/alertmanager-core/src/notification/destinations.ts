@@ -138,7 +138,6 @@ export class Destinations {
       meter.set(metrics.lastDelivery, destination.lastDeliveryAt / 1000, labels);
       meter.set(metrics.waiting, destination.waiting, labels);
       meter.set(metrics.unreachable, destination.isUnreachable ? 1 : 0, labels);
-      meter.set(metrics.paused, destination.pausedForMs / 1000, labels);
     }
   }
 }

@@ -93,11 +93,8 @@ export function digestMember(
       const outcome = await receivers.notify(digest, settings, links);
       const isDelivered = outcome.status === 'delivered';
       figures.request(receiver, (clock.mono() - startedAt) / 1000, isDelivered);
-      if (isDelivered) {
-        const labels = { integration: integration.integration };
-        meter.add(metrics.digests, 1, labels);
-        meter.add(metrics.digested, digest.standsFor?.length ?? 0, labels);
-      }
+      if (isDelivered)
+        meter.add(metrics.digested, digest.standsFor?.length ?? 0, { integration: integration.integration });
       return outcome;
     },
   };

@@ -233,7 +233,6 @@ class NotificationRun {
     this.hasMissedAlerts = sendsMissed;
     if (missed !== undefined && !sendsMissed) recordMissed(this.#deps, missed, this.#outcome);
     if (draft.alerts.length > 0 && !draft.isDue) explainNotSent(this.#deps, draft);
-    if (draft.heldBy !== undefined) this.#deps.meter.add(metrics.repeatsHeld, 1, {});
     return draft;
   }
 
@@ -344,15 +343,14 @@ class NotificationRun {
 
   /** Leaves the state as it is unless a digest covers the notification. */
   async #awaitStormDigest({ isUrgent, storm }: StormRule): Promise<void> {
-    const { clock, cluster, meter, peerTimeoutMs } = this.#deps;
-    const { context, integration, lease } = this.#pending;
+    const { clock, cluster, peerTimeoutMs } = this.#deps;
+    const { context, lease } = this.#pending;
     const enteredAt = clock.mono();
     // The lease keeps later replicas from sending. If a peer has it, the claim for the digest will find that out.
     if (this.#isFirstInTurn()) cluster.leases.take(lease);
     else await this.#coordination.claim();
     this.wasCollected = true;
     this.#noteObstacle('storm');
-    meter.add(metrics.collected, 1, { integration: integration.integration });
     let coveredUntil: CoveredUntil;
     const hasTurnedUrgent = (): boolean => isUrgent(context.group);
     const isCovered = await storm.collect(

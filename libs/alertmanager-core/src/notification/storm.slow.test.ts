@@ -94,8 +94,9 @@ describe('300 new groups for a chat that works', () => {
       ].join('\n'),
       ackUrl: undefined,
     });
-    for (const name of ['tocsin_storm_notifications_total', 'tocsin_digested_notifications_total'])
-      expect(alertmanager.meter.value({ name }, { integration: 'slack' })).toBe(290);
+    expect(
+      alertmanager.meter.value({ name: 'tocsin_digested_notifications_total' }, { integration: 'slack' }),
+    ).toBe(290);
 
     await post(alertmanager, ['after-the-storm']);
     await alertmanager.run(11 * SECOND);

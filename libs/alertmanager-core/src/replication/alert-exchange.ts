@@ -171,7 +171,6 @@ export class AlertExchange {
     this.#deps = deps;
     this.requests = new PeerRequests({ ...deps, send: (peer, body) => this.#send(peer, body) });
     deps.meter.declare(metrics);
-    deps.meter.onCollect(() => deps.meter.set(metrics.incomplete, this.isIncomplete ? 1 : 0, {}));
     this.#ranAt = deps.clock.mono();
     this.#ending = new EndingAlerts({
       ...deps,
@@ -425,7 +424,6 @@ export class AlertExchange {
       if (news.size === 0) this.#news.delete(tenant);
       tenants.push({ tenant, records });
     }
-    this.#countRecords('sent', tenants, this.#peers.size);
     for (const peer of this.#peers.keys())
       this.#send(peer, { type: 'held', answerTo: NOBODY_ASKED, answered: 0, tenants });
     if (this.#news.size > 0)
@@ -435,7 +433,7 @@ export class AlertExchange {
   // ---- what others hold -------------------------------------------------------------------------------
 
   #onHeld(peer: Peer, { answerTo, answered, tenants }: AlertMessageBody & { readonly type: 'held' }): void {
-    const count = this.#countRecords('received', tenants, 1);
+    const count = tenants.reduce((sum, { records }) => sum + records.length, 0);
     const endAskedAt = this.#ending.askedAt(answerTo);
     const askedAt = endAskedAt ?? peer.questions.askedAt(answerTo);
     // Answers to questions that were given up are outdated.
@@ -562,7 +560,6 @@ export class AlertExchange {
       }
     }
     const tenants = [...byTenant].map(([tenant, records]) => ({ tenant, records }));
-    this.#countRecords('sent', tenants, 1);
     return { type: 'held', answerTo, answered, tenants };
   }
 
@@ -575,7 +572,6 @@ export class AlertExchange {
         ? []
         : [{ fingerprint, ...recordOf(held.alert, now) }];
     });
-    this.#countRecords('sent', [{ tenant, records }], 1);
     return { type: 'held', answerTo, answered: 0, tenants: [{ tenant, records }] };
   }
 
@@ -671,12 +667,6 @@ export class AlertExchange {
     if (checksums.number < peer.nextRound) return;
     peer.nextRound = checksums.number + backOffMs(peer.fruitlessRounds++, 1, SKIPPED_ROUNDS_MAX);
     peer.questions.compare(ranges);
-  }
-
-  #countRecords(direction: 'sent' | 'received', tenants: readonly TenantRecords[], times: number): number {
-    const count = tenants.reduce((sum, { records }) => sum + records.length, 0);
-    this.#deps.meter.add(metrics.records, count * times, { direction });
-    return count;
   }
 }
 

@@ -32,7 +32,6 @@ import {
 import { formatMillis, msOf, type Instant, type ReceiverRef, type Tenant } from '@tocsin/model';
 import type { Emit } from '../emit.ts';
 import type { Report } from '../hooks.ts';
-import { alertmanagerMetrics as metrics } from '../metrics/metrics.ts';
 import { noteForgotten, restoreForgotten, type ForgottenRecords } from '../notification/forgotten-alerts.ts';
 import { stateMetrics } from '../metrics/state-metrics.ts';
 
@@ -320,7 +319,6 @@ export class ReplicatedLog {
     const first = await Promise.race([safe, late]);
     cancel();
     if (first !== 'late') return;
-    this.#deps.meter.add(metrics.stateUndurable, 1, {});
     this.#deps.logger.warn(
       'Answered a change of a silence before the store or a peer confirmed it; check the database or the disk',
       {},

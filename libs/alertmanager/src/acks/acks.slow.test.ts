@@ -81,8 +81,10 @@ describe('an acknowledgement', () => {
     await onCall.json('DELETE', `${ACKS}/${ack.id}`);
     await onCall.runToMinute(100);
     expect(onCall.messages).toEqual([FIRST, '92:00 team: repeat interval elapsed']);
-    expect(onCall.meter.value({ name: 'tocsin_repeats_held_total' })).toBe(6);
-    expect(onCall.meter.value({ name: 'tocsin_acknowledgements_total' }, { via: 'api' })).toBe(2);
+    expect(onCall.decisions('deduplicated').filter(({ heldBy }) => heldBy !== undefined)).toHaveLength(6);
+    expect(
+      onCall.decisions('acknowledgement-changed').filter(({ change }) => change === 'created'),
+    ).toHaveLength(2);
     await expect(onCall.json('DELETE', `${ACKS}/${ack.id}`)).rejects.toThrow('404 there is no ack');
   });
 

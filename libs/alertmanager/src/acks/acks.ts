@@ -10,12 +10,11 @@ import {
 import { ACK_ALERTS_MAX } from '@tocsin/api';
 import { AppError, requireShareOfQuota, uuidV4 } from '@tocsin/kernel';
 import type { Alert, Fingerprint } from '@tocsin/model';
-import { ackMetrics as metrics } from './ack-metrics.ts';
 import type { EpisodeMarks } from './episode-marks.ts';
 
 const ACKS_MAX = 10_000;
 
-interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'random' | 'meter' | 'emit'> {
+interface Deps extends Pick<TenantAlertmanager['parts'], 'tenant' | 'clock' | 'random' | 'emit'> {
   readonly records: ReplicatedRecords;
   readonly episodes: EpisodeMarks;
   readonly isOpen: (alert: Alert) => boolean;
@@ -106,7 +105,7 @@ export class Acks {
 
   /** Acknowledges firing alerts, and replaces earlier acknowledgements that cover no others. Throws AppError `limit`. */
   async create(alerts: readonly Alert[], { durationMs, isLimited, ...given }: AckRequest): Promise<Ack> {
-    const { clock, episodes, meter, random } = this.#deps;
+    const { clock, episodes, random } = this.#deps;
     this.#checkLimits(alerts.length);
     const own = (): readonly Ack[] =>
       [...this.#indexed.values()].filter(({ createdBy }) => createdBy === given.createdBy);
@@ -146,7 +145,6 @@ export class Acks {
       this.#table.put(ack.id, ack, ack.until),
       ...replaced.map(({ id }) => this.#table.delete(id)),
     ];
-    meter.add(metrics.acknowledgements, 1, { via: ack.isByLink ? 'link' : 'api' });
     this.#report(ack, 'created');
     await Promise.all(stored);
     return ack;

@@ -4,13 +4,12 @@
  */
 import { mostFrequent, noCounts, type AlertTally, type StateCounts as Counts } from '@tocsin/alerting';
 import { COUNT_BUCKETS_MAX, type AlertCounts, type getAlertCounts } from '@tocsin/api';
-import { unexpected, type Meter } from '@tocsin/kernel';
+import { unexpected } from '@tocsin/kernel';
 import type { Alert } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import type { Call } from '../http/handle.ts';
 import type { LiveViews } from '../problems/live-views.ts';
 import { queryAlerts } from './alert-query.ts';
-import { apiMetrics } from '../http/api-metrics.ts';
 import { isSuppressed, type Status } from './live-alerts.ts';
 import { inSlices } from '../http/slices.ts';
 
@@ -22,12 +21,12 @@ interface Bucket extends Counts {
 }
 
 export async function alertCounts(
-  deps: { readonly meter: Meter; readonly views: LiveViews },
+  views: LiveViews,
   { input: { by: labels, facets, limit }, request, tenant }: Call<typeof getAlertCounts>,
 ): Promise<AlertCounts> {
   if (facets !== undefined) {
     if (labels.length > 0) throw unexpected('facets', 'nothing if `by` is given', facets);
-    return facetCounts(facets, (await deps.views.of(tenant, request)).tallyOfAll, limit);
+    return facetCounts(facets, (await views.of(tenant, request)).tallyOfAll, limit);
   }
   const query = queryAlerts(tenant, request, tenant.parts.clock.wall());
   const total = noCounts();
@@ -54,7 +53,6 @@ export async function alertCounts(
   );
   const others = sorted.slice(limit);
   const isPartial = others.length > 0 || uncounted.count > 0;
-  if (isPartial) deps.meter.add(apiMetrics.limitReached, 1, { limit: 'count_buckets' });
   return {
     by: labels,
     total,

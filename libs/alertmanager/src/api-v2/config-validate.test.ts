@@ -4,7 +4,6 @@ import { watchTemplateWork } from '@tocsin/templating';
 import { encodeUtf8 } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
 import { TestAlertmanager, textOf } from '../testing/test-alertmanager.ts';
-import { apiMetrics } from '../http/api-metrics.ts';
 import { validateBytesMax } from './config-validate.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -188,7 +187,6 @@ describe('validation of a configuration', () => {
     );
     expect(statuses.filter((status) => status === 200).length).toBe(8);
     expect(statuses.filter((status) => status === 503).length).toBe(12);
-    expect(alertmanager.meter.value(apiMetrics.limitReached, { limit: 'validations' })).toBe(12);
     expect((await validate(alertmanager, good)).status).toBe(200);
   });
 });

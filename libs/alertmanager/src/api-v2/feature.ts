@@ -43,7 +43,7 @@ export const apiV2 = (own: Deps): Feature => ({
 });
 
 function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[] {
-  const { timers, meter, settings } = deps.parts;
+  const { timers, settings } = deps.parts;
   const reader = new AlertReader(settings.matcherMode);
   return [
     {
@@ -91,7 +91,7 @@ function routes(deps: HttpApiDeps, { views, watches }: Deps): readonly V2Route[]
     },
     ...silenceRoutes(deps),
     handleAsText(getAlertPage, alertPage),
-    handle(getAlertCounts, (call) => alertCounts({ meter, views }, call)),
+    handle(getAlertCounts, (call) => alertCounts(views, call)),
     handleAsText(getWatch, (call) => watch(watches, views, call)),
     handle(getEvents, events),
     handle(getIntegrations, describeIntegrations),

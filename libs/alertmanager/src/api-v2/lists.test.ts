@@ -9,7 +9,6 @@ import {
   type TestAlertmanagerOptions,
 } from '../testing/test-alertmanager.ts';
 import { configurationOf } from '../testing/configuration.ts';
-import { apiMetrics } from '../http/api-metrics.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -163,7 +162,7 @@ describe('counts of alerts', () => {
     expect((await get(alertmanager, 'tocsin/alerts/counts'))['buckets']).toEqual([]);
   });
 
-  it('sum up what does not fit into the answer, and report that in the answer and in a metric', async () => {
+  it('sum up what does not fit into the answer, and report that in the answer', async () => {
     const alertmanager = await started();
     await posted(alertmanager);
     const answer = await get(alertmanager, 'tocsin/alerts/counts?by=alertname&limit=1');
@@ -177,7 +176,6 @@ describe('counts of alerts', () => {
       silenced: 1,
       inhibited: 1,
     });
-    expect(alertmanager.meter.value(apiMetrics.limitReached, { limit: 'count_buckets' })).toBe(1);
   });
 
   it('treat a label named __proto__ like any other', async () => {

@@ -9,7 +9,6 @@ import {
   type TestAlertmanagerOptions,
 } from '../testing/test-alertmanager.ts';
 import { configurationOf } from '../testing/configuration.ts';
-import { apiMetrics } from '../http/api-metrics.ts';
 import { heartbeatMs, slowWatcherMs, watchersMax } from './watch.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -108,10 +107,15 @@ const down = (
   labels: { alertname: 'Down', instance },
   endsAt: alertmanager.time(endsInMs),
 });
-const open = (alertmanager: TestAlertmanager): number => {
-  alertmanager.meter.collect();
-  return alertmanager.meter.value(apiMetrics.watchers);
-};
+
+/** Counts the open streams by opening more until one is refused. */
+async function open(alertmanager: TestAlertmanager): Promise<number> {
+  const added: Client[] = [];
+  while (added.length <= watchersMax && (await watchResponse(alertmanager)).status === 200)
+    added.push(await watching(alertmanager));
+  for (const client of added) client.goAway();
+  return watchersMax - added.length;
+}
 
 describe('a watcher', () => {
   it('gets all alerts when its filter is too expensive', async () => {
@@ -271,7 +275,6 @@ describe('a watcher', () => {
     await alertmanager.post(down(alertmanager, 'b'));
     await alertmanager.run(SECOND);
     expect(client.received.map(({ event }) => event)).toEqual(['gap', 'alert']);
-    expect(alertmanager.meter.value(apiMetrics.limitReached, { limit: 'watch_gap' })).toBe(1);
   });
 
   it('gets a heartbeat every 15 seconds when nothing happens', async () => {
@@ -285,9 +288,9 @@ describe('a watcher', () => {
   it('frees its resources immediately when its client disconnects', async () => {
     const alertmanager = await started();
     const client = await watching(alertmanager);
-    expect(open(alertmanager)).toBe(1);
+    expect(await open(alertmanager)).toBe(1);
     client.goAway();
-    expect(open(alertmanager)).toBe(0);
+    expect(await open(alertmanager)).toBe(0);
     await turn();
     expect(client.isOver).toBe(true);
   });
@@ -299,7 +302,6 @@ describe('watchers', () => {
     const clients: Client[] = [];
     for (let count = 0; count < watchersMax; count++) clients.push(await watching(alertmanager));
     expect((await watchResponse(alertmanager)).status).toBe(503);
-    expect(alertmanager.meter.value(apiMetrics.limitReached, { limit: 'watchers' })).toBe(1);
     clients[0]?.goAway();
     expect((await watchResponse(alertmanager)).status).toBe(200);
   });
@@ -319,14 +321,14 @@ describe('watchers', () => {
     void other.read();
     await alertmanager.run(1);
     expect([other, ...clients].filter(({ isOver }) => isOver)).toEqual([clients[0]]);
-    expect(open(alertmanager)).toBe(watchersMax);
+    expect(await open(alertmanager)).toBe(watchersMax);
   });
 
   it('do not count towards the limit while nobody reads the body', async () => {
     const alertmanager = await started();
     for (let count = 0; count < 2 * watchersMax; count++)
       expect((await watchResponse(alertmanager)).status).toBe(200);
-    expect(open(alertmanager)).toBe(0);
+    expect(await open(alertmanager)).toBe(0);
   });
 
   it('are disconnected after reading nothing for a minute, and delay nobody meanwhile', async () => {
@@ -342,8 +344,7 @@ describe('watchers', () => {
       await alertmanager.run(slowWatcherMs / 2);
     }
     expect(quick.of('alert').length).toBe(1_500);
-    expect(open(alertmanager)).toBe(1);
-    expect(alertmanager.meter.value(apiMetrics.limitReached, { limit: 'watch_slow' })).toBe(1);
+    expect(await open(alertmanager)).toBe(1);
     expect(await stuck.next()).toEqual({ done: true, value: undefined });
   });
 

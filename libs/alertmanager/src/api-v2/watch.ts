@@ -25,7 +25,6 @@ import {
 } from '@tocsin/kernel';
 import type { EventLog } from '@tocsin/model';
 import type { ProblemFeed, Snapshots } from '../problems/problem-feed.ts';
-import { apiMetrics, type ApiLimit } from '../http/api-metrics.ts';
 import { changesByTime, type Change, type WatchView } from './watch-view.ts';
 
 /** Maximum number of open streams. When it is reached, the caller with the most streams gives way to others. */
@@ -44,7 +43,7 @@ const CHANGES_WAITING_MAX = 1_000;
 /** Clients wait this long before they connect again. */
 const RETRY_MS = 3_000;
 
-type Parts = Pick<AlertmanagerParts, 'clock' | 'timers' | 'meter' | 'events'>;
+type Parts = Pick<AlertmanagerParts, 'clock' | 'timers' | 'events'>;
 
 export class WatchHub {
   /** The log of events. Every new event wakes the watchers. */
@@ -95,7 +94,6 @@ export class WatchHub {
   #check(caller: string): void {
     if (this.#isClosed) throw new AppError('unavailable', 'the alertmanager is stopping');
     if (this.#shares.isEntitled(caller, 1)) return;
-    this.count('watchers');
     throw new AppError('unavailable', `${watchersMax} streams are open already; try again later`);
   }
 
@@ -108,7 +106,6 @@ export class WatchHub {
     });
     if (claim === undefined) return undefined;
     this.#watchers.add(watcher);
-    this.#measure();
     if (this.#watchers.size === 1) this.#sweptAt = this.#parts.clock.wall();
     this.#cancelBeat ??= this.#parts.timers.after(heartbeatMs, () => this.#beat());
     if (!this.#isComparing) this.#compareSoon();
@@ -117,16 +114,11 @@ export class WatchHub {
 
   leave(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
-    this.#measure();
     if (this.#watchers.size > 0) return;
     this.#cancelBeat?.();
     this.#cancelBeat = undefined;
     this.#cancelWake?.();
     this.#cancelWake = undefined;
-  }
-
-  count(limit: ApiLimit): void {
-    this.#parts.meter.add(apiMetrics.limitReached, 1, { limit });
   }
 
   /** Ends the streams of a tenant that was removed. */
@@ -138,10 +130,6 @@ export class WatchHub {
   close(): void {
     this.#isClosed = true;
     for (const watcher of this.#watchers) watcher.end();
-  }
-
-  #measure(): void {
-    this.#parts.meter.set(apiMetrics.watchers, this.#watchers.size, {});
   }
 
   #wakeSoon(): void {
@@ -269,9 +257,8 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   beat(changes: readonly Change[], now: MonoMs): void {
     if (this.wantsEvents) this.#changes.push(...changes.slice(0, CHANGES_WAITING_MAX + 1));
     if (this.#waiting === undefined) {
-      if (now - this.#readAt < slowWatcherMs) return;
-      this.#hub.count('watch_slow');
-      return this.end();
+      if (now - this.#readAt >= slowWatcherMs) this.end();
+      return;
     }
     this.#answer({ done: false, value: this.#read() || ': heartbeat\n\n' });
   }
@@ -307,7 +294,6 @@ class Watcher implements AsyncIterableIterator<string, undefined> {
   }
 
   #gap(): string {
-    this.#hub.count('watch_gap');
     this.#position = this.#hub.newestId();
     this.#changes = [];
     return this.#view.gap(this.#position);

@@ -91,7 +91,6 @@ export class StandIns {
     this.#parts = parts;
     this.#rows = rows;
     parts.meter.declare(cellMetrics);
-    parts.meter.onCollect(() => parts.meter.set(cellMetrics.standingIn, this.#active.size, {}));
   }
 
   has(tenant: Tenant): boolean {

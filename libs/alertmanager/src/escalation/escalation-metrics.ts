@@ -1,7 +1,7 @@
 export const escalationMetrics = {
   escalations: {
     name: 'tocsin_escalations_total',
-    help: 'Escalations that this replica delivered, because nobody acknowledged within escalate_after.',
+    help: 'How often does nobody acknowledge in time? Escalations that this replica delivered after escalate_after.',
     type: 'counter',
     labels: [],
   },

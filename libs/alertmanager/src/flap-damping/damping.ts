@@ -26,7 +26,6 @@ import {
   type LabelSet,
 } from '@tocsin/model';
 import type { DeadLetters } from '../dead-letters/dead-letters.ts';
-import { dampingMetrics } from './damping-metrics.ts';
 
 export const isDamped = ({ route }: Pick<Group, 'route'>): boolean => route.resolveDelayMs !== undefined;
 
@@ -38,8 +37,6 @@ export class Damping {
    * reports. All versions of an alert share their labels.
    */
   readonly #firstEnds = new WeakMap<LabelSet, WallMs>();
-  /** The last flush of each group has held back these ends. Only the metric needs them. */
-  readonly #heldBack = new WeakMap<Group, Set<Fingerprint>>();
 
   constructor(tenant: TenantAlertmanager, openLettersOf: DeadLetters['openOf']) {
     this.#tenant = tenant;
@@ -65,16 +62,12 @@ export class Damping {
     return entriesOf(log.nflog, key, running.fallbackChainOf(route.receiver).flatMap(refsOf));
   }
 
-  onGrouped(alert: Alert, group: Group): void {
-    const { clock, meter } = this.#tenant.parts;
+  onGrouped(alert: Alert): void {
+    const { clock } = this.#tenant.parts;
     const { labels } = alert;
-    if (isEndedBySender(alert) || isResolvedAt(alert, clock.wall())) {
+    if (isEndedBySender(alert) || isResolvedAt(alert, clock.wall()))
       this.#firstEnds.set(labels, this.#endOf(alert));
-      return;
-    }
-    this.#firstEnds.delete(labels);
-    if (this.#heldBack.get(group)?.delete(labels.fingerprint) === true)
-      meter.add(dampingMetrics.flaps, 1, {});
+    else this.#firstEnds.delete(labels);
   }
 
   onFlushed(group: Group): void {
@@ -84,8 +77,7 @@ export class Damping {
     if ([...group.alerts.values()].every((alert) => this.#wasOver(alert, group, now)))
       this.#tenant.dispatcher.expectEnd(group);
     const delayed = this.delayedEnds(group, group.alerts.values(), now);
-    if (delayed.size === 0) return void this.#heldBack.delete(group);
-    this.#heldBack.set(group, new Set(delayed.keys()));
+    if (delayed.size === 0) return;
     this.#keepEntries(group, now);
     emit(tenant, {
       type: 'resolve-delayed',

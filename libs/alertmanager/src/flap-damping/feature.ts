@@ -18,7 +18,7 @@ export const flapDamping = ({ deadLettersOf }: Deps): Feature => ({
       // After a reload or a restart, an ended alert must also find its group if only a fallback was notified of it.
       entriesOf: (group) => (isDamped(group) ? damping.entriesOf(group) : []),
       on: {
-        'alert-grouped': ({ alert, group }) => isDamped(group) && damping.onGrouped(alert, group),
+        'alert-grouped': ({ alert, group }) => isDamped(group) && damping.onGrouped(alert),
         flushed: ({ group }) => isDamped(group) && damping.onFlushed(group),
         regrouped: ({ groups }) => {
           for (const group of groups) if (isDamped(group)) damping.onRegrouped(group);

@@ -48,7 +48,6 @@ describe('resolve_delay', () => {
     for (const each of [plain, damped]) await play(each, FIVE_FLAPS, 59);
     expect(sent(plain)).toHaveLength(10);
     expect(sent(damped)).toEqual([FIRST, '47:10 team: /a']);
-    expect(damped.meter.value({ name: 'tocsin_flaps_damped_total' })).toBe(4);
     expect(damped.decisions('group-gone')).toHaveLength(1);
   });
 

@@ -22,7 +22,6 @@ import { redirectToGrafana } from '../console/old-addresses.ts';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';
-import { apiMetrics } from './api-metrics.ts';
 import { cleanPath } from './clean-path.ts';
 import { corsHeaders, isCorsRequest, isOpenToOtherOrigins, preflightOf } from './cors.ts';
 import { otherApi, otherRouter } from './other-routes.ts';
@@ -34,7 +33,6 @@ export function httpApi(
   features: readonly Feature[],
   consoleFiles: ConsoleFiles,
 ): { readonly http: HttpHandler; readonly routeOf: RouteFinder } {
-  deps.parts.meter.declare(apiMetrics);
   const routers = {
     v2: v2Router(
       deps,

@@ -1,5 +1,4 @@
 import { AppError, callerKeyOf, Shares, type HttpRequest, type Seams } from '@tocsin/kernel';
-import { apiMetrics } from './api-metrics.ts';
 
 /** Requests that wait for their turn. */
 const WAITING_MAX = 8;
@@ -16,10 +15,9 @@ export class ValidationTurns {
 
   /** Rejects with AppError `unavailable` when too many wait already, unless another caller has more of them. */
   async take<T>(request: HttpRequest, run: () => Promise<T>): Promise<T> {
-    const { clock, timers, meter } = this.#deps;
+    const { clock, timers } = this.#deps;
     const claim = this.#waiting.take(callerKeyOf(request), 1, () => false);
     if (claim === undefined) {
-      meter.add(apiMetrics.limitReached, 1, { limit: 'validations' });
       throw new AppError('unavailable', `${WAITING_MAX} configurations wait to be checked; try again later`);
     }
     const turn = this.#queue;

@@ -1,14 +1,9 @@
 export const ledgerMetrics = {
   lost: {
-    name: 'tocsin_ledger_attempts_lost_total',
-    help: 'Attempts to notify that are missing in the list of sent notifications, because they could not be stored.',
+    name: 'tocsin_ledger_records_lost_total',
+    help: 'Does the history have gaps? Records that could not be stored: `attempt` for the list of sent notifications, and `history_batch` for a batch of decisions or episodes in the history of alerts.',
     type: 'counter',
-    labels: [],
-  },
-  historyLost: {
-    name: 'tocsin_ledger_history_batches_lost_total',
-    help: 'Batches of decisions or episodes that are missing in the history of alerts, because they could not be stored.',
-    type: 'counter',
-    labels: [],
+    labels: ['kind'],
+    initial: [{ kind: 'attempt' }, { kind: 'history_batch' }],
   },
 } as const;

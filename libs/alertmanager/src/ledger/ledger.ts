@@ -92,7 +92,7 @@ export class Ledger {
       shared: { tenantOf: ({ tenant }) => tenant, sizeOf: () => 1 },
       batchMax: 500,
       collectMs: 500,
-      onLost: (attempts) => deps.meter.add(metrics.lost, attempts, {}),
+      onLost: (attempts) => deps.meter.add(metrics.lost, attempts, { kind: 'attempt' }),
     });
     this.#lineWriter = new BackgroundWriter(deps, {
       target: 'the history of alerts',
@@ -110,7 +110,7 @@ export class Ledger {
         tenantOf: ({ tenant }) => tenant,
       },
       batchMax: 1,
-      onLost: (batches) => deps.meter.add(metrics.historyLost, batches, {}),
+      onLost: (batches) => deps.meter.add(metrics.lost, batches, { kind: 'history_batch' }),
     });
   }
 

@@ -249,7 +249,6 @@ class BusMembership implements Membership {
     const { meter } = this.#context;
     meter.set(clusterMetrics.messagesQueued, this.#inFlight, {});
     meter.set(clusterMetrics.healthScore, this.#presence.healthScore, {});
-    meter.set(clusterMetrics.busConnected, this.#isUnreachable ? 0 : 1, {});
   }
 
   // ---- leaving --------------------------------------------------------------------------------------

@@ -40,8 +40,6 @@ interface ClaimsDeps {
   peer(name: string): { readonly presence: PeerPresence; readonly link: PeerLink } | undefined;
   ask(peer: string, question: Question, isRepeated: boolean): void;
   onAnswer(peer: string, seq: number, id: number, isHeld: boolean): void;
-  /** A present replica did not answer. This counts as consent. */
-  onUnanswered(): void;
 }
 
 interface Claim {
@@ -119,8 +117,8 @@ export class Claims {
           if (isDue) this.#deps.ask(name, question, true);
           continue;
         }
-        this.#deps.onUnanswered();
       }
+      // No answer counts as consent.
       this.onAnswer(name, 0, question.id, false);
     }
   }

@@ -39,7 +39,7 @@ export class EntryDelivery {
   add(item: OutboxItem): void {
     const dropped = this.outbox.add(item);
     if (dropped > 0) {
-      this.#deps.meter.add(clusterMetrics.unacknowledgedDropped, dropped, {});
+      this.#deps.meter.add(clusterMetrics.droppedEntries, dropped, { reason: 'unacknowledged' });
       this.#deps.complaints.warn(
         'Replica does not acknowledge entries; the oldest are no longer sent again, only by push/pull. Check whether it is overloaded',
         { entries: dropped },
@@ -99,7 +99,6 @@ export class EntryDelivery {
       : this.outbox.takeDue(clock.mono(), expiryTime(), !this.#isStreaming);
     const batches: Uint8Array[] = [];
     for (const { seq, items, attempt } of due) {
-      if (attempt > 1) this.#deps.meter.add(clusterMetrics.resent, 1, {});
       const part = sender.wrap({ type: 'entries', batches: batchesOf(items) }, seq);
       if (isOpen && part.length <= MAX_MESSAGE_BYTES) batches.push(part);
       else if (isOpen) void sender.stream(part);

@@ -21,7 +21,6 @@ import { AppError, type ByteStream, type Cancel, type MonoMs, type WallMs } from
 import { compareUtf8 } from '@tocsin/wire';
 import { GOSSIP_TO_THE_DEAD_MS } from '../memberlist/node-table.ts';
 import type { ConnectionPing } from '../memberlist/prober.ts';
-import { clusterMetrics } from '../metrics.ts';
 import { CLOCKS_AGREE_MS, type ChannelEntry, type ChannelName, type PeerFacts } from '../port.ts';
 import type { WorkerParts } from '../worker/seams.ts';
 import { Claims, type ClaimRequest } from './claims.ts';
@@ -145,7 +144,6 @@ export class OwnChannel {
         if (sender !== undefined) sender.hasRepeatedQuestion ||= isRepeated;
       },
       onAnswer: (peer, seq, id, isHeld) => deps.port.post({ type: 'claim-answer', peer, seq, id, isHeld }),
-      onUnanswered: () => deps.meter.add(clusterMetrics.claimsUnanswered, 1, {}),
     });
   }
 

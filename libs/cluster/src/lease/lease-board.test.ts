@@ -261,8 +261,6 @@ describe('claims', () => {
     const at = await cluster('silent');
     at.c.main.pause();
     expect(await claimed(at, at.a)).toBe(true);
-    await at.world.run(1_000);
-    expect(at.meter.value(clusterMetrics.claimsUnanswered)).toBe(1);
   });
 
   it('succeed although a running replica does not receive the question', async () => {

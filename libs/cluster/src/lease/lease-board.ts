@@ -72,7 +72,6 @@ interface PendingClaim {
 
 interface AwaitedReceipts {
   readonly entry: EntryStamp;
-  readonly asked: number;
   readonly waitingFor: Set<string>;
 }
 
@@ -173,7 +172,7 @@ export class LeaseBoard implements Leases {
       for (const peer of senders) this.#countDuplicate(peer, notificationId);
     }
     if (this.#present.size === 0) return this.#drop(key);
-    const receipts = { entry, asked: this.#present.size, waitingFor: new Set(this.#present) };
+    const receipts = { entry, waitingFor: new Set(this.#present) };
     this.#hold(key, { state: 'awaiting-receipts', since: this.#deps.clock.mono(), receipts });
     this.#settlingByEntry.set(entryId(entry), key);
   }
@@ -283,7 +282,7 @@ export class LeaseBoard implements Leases {
     const leases: LeaseReport[] = [];
     for (const [key, lease] of [...this.#own]) {
       const ageMs = now - lease.since;
-      if (lease.state === 'awaiting-receipts' && ageMs > ACKS_MAX_MS) this.#settled(key, lease.receipts);
+      if (lease.state === 'awaiting-receipts' && ageMs > ACKS_MAX_MS) this.#drop(key);
       else if (lease.state === 'failed' && ageMs > FAILURE_KEPT_MS) this.#drop(key);
       else if (leases.length < MAX_LEASES) {
         const hasFailed = lease.state === 'failed';
@@ -364,12 +363,7 @@ export class LeaseBoard implements Leases {
 
   #countReceipts(key: LeaseKey, receipts: AwaitedReceipts): void {
     for (const peer of receipts.waitingFor) if (!this.#present.has(peer)) receipts.waitingFor.delete(peer);
-    if (receipts.waitingFor.size === 0) this.#settled(key, receipts);
-  }
-
-  #settled(key: LeaseKey, { asked, waitingFor }: AwaitedReceipts): void {
-    this.#deps.meter.observe(clusterMetrics.entryReach, (asked - waitingFor.size) / asked, {});
-    this.#drop(key);
+    if (receipts.waitingFor.size === 0) this.#drop(key);
   }
 
   #noteAbsence(present: ReadonlySet<string>): void {

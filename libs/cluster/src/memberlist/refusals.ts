@@ -20,11 +20,6 @@ export type RefusalReason = (typeof refusalReasons)[number];
 
 export type OnRefused = (reason: RefusalReason, from: HostPort, why: string) => void;
 
-export interface Refusals {
-  readonly packet: OnRefused;
-  readonly stream: OnRefused;
-}
-
 export function reasonOf({ code, facts }: AppError): RefusalReason {
   if (facts['reason'] === 'encryption') return 'encryption';
   return code === 'limit' ? 'limit' : 'invalid';

@@ -81,7 +81,7 @@ describe('merging', () => {
       'short',
       'long',
     ]);
-    expect(replicas.collectGarbage(1_001_001).get('sil')).toBe(1);
+    replicas.collectGarbage(1_001_001);
     expect(replicas.get('sil', 'short')).toBeUndefined();
     expect(replicas.get('sil', 'long')).toBeDefined();
     expect(stateOf(replicas)).toHaveLength(1);
@@ -120,13 +120,8 @@ describe('a channel that is not used here', () => {
     replicas.merge('silences:7', [one], NOW);
     expect(stateOf(replicas)).toEqual([one]);
     expect(replicas.use('silences:7')).toMatchObject([one]);
-    expect(replicas.collectGarbage(NOW)).toEqual(
-      new Map([
-        ['sil', 0],
-        ['silences:7', 1],
-        ['other', 0],
-      ]),
-    );
+    replicas.collectGarbage(NOW);
+    expect(stateOf(replicas)).toEqual([one]);
   });
 
   it('takes no capacity from used channels, however many a peer invents', () => {

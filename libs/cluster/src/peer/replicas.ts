@@ -67,10 +67,6 @@ export class Replicas {
     return this.#used.bytes + this.#unused.bytes;
   }
 
-  isUsed(channel: ChannelName): boolean {
-    return this.#channels.get(channel)?.total === this.#used;
-  }
-
   /**
    * Marks the channel as used by the main thread, and returns the entries that peers have already sent for
    * it.
@@ -119,12 +115,8 @@ export class Replicas {
     return { changed, refused };
   }
 
-  /**
-   * Removes expired entries. Returns how many are left in each channel; `other` is the sum of all unused
-   * ones.
-   */
-  collectGarbage(now: WallMs): ReadonlyMap<ChannelName, number> {
-    const left = new Map<ChannelName, number>();
+  /** Removes expired entries. */
+  collectGarbage(now: WallMs): void {
     for (const [channel, { held, total }] of this.#channels) {
       for (const entry of held.values()) {
         if (!isExpired(entry, now)) continue;
@@ -133,10 +125,8 @@ export class Replicas {
         this.#toggle(entry);
         this.#cached = undefined;
       }
-      if (total === this.#used) left.set(channel, held.size);
-      else if (held.size === 0) this.#channels.delete(channel);
+      if (total === this.#unused && held.size === 0) this.#channels.delete(channel);
     }
-    return left.set('other', this.#unused.entries);
   }
 
   /** One number of 32 bits for each bucket. Replicas with the same entries in a bucket have the same number. */

@@ -178,8 +178,7 @@ export class EntryFlow {
   // ---- from time to time ----------------------------------------------------------------------------
 
   collectGarbage(): void {
-    for (const [channel, entries] of this.#replicas.collectGarbage(this.#deps.now()))
-      this.#deps.meter.set(clusterMetrics.replicaEntries, entries, { channel });
+    this.#replicas.collectGarbage(this.#deps.now());
   }
 
   // ---- inside ---------------------------------------------------------------------------------------
@@ -221,9 +220,7 @@ export class EntryFlow {
   #merge(channel: ChannelName, entries: readonly ChannelEntry[]): readonly ChannelEntry[] {
     const { changed, refused } = this.#replicas.merge(channel, entries, this.#deps.now());
     if (refused > 0) {
-      // Names of unknown channels come from peers, so they must not become label values.
-      const label = this.#replicas.isUsed(channel) ? channel : 'other';
-      this.#deps.meter.add(clusterMetrics.refusedEntries, refused, { channel: label });
+      this.#deps.meter.add(clusterMetrics.droppedEntries, refused, { reason: 'full' });
       this.#deps.complaints.warn('Too many entries from peers; new ones are not replicated', {
         channel,
       });

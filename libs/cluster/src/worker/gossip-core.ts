@@ -213,8 +213,8 @@ class GossipMembership implements Membership {
         meter.observe(clusterMetrics.pings, rttMs / 1000, { peer });
         context.onRoundTrip(peer, rttMs);
       },
-      onBadPacket: (reason) => meter.add(clusterMetrics.droppedPackets, 1, { reason }),
-      onDroppedStream: (reason) => meter.add(clusterMetrics.droppedStreams, 1, { reason }),
+      onBadPacket: (reason) => meter.add(clusterMetrics.refusedMessages, 1, { reason }),
+      onDroppedStream: (reason) => meter.add(clusterMetrics.refusedMessages, 1, { reason }),
     };
   }
 

@@ -420,7 +420,6 @@ class WorkerCore implements GossipCore {
 
   #flushMetrics(): void {
     this.#membership.measure();
-    this.#meter.set(clusterMetrics.unacknowledged, this.#channel.unacknowledged(), {});
     this.#port.post({ type: 'metrics', samples: this.#meter.flush() });
   }
 

@@ -4,7 +4,7 @@ import type { GossipConfig } from '../config.ts';
 import type { ThrottledWarnings } from '../memberlist/throttled-warnings.ts';
 import { guardPackets, guardStreams } from '../memberlist/guard.ts';
 import { labelPackets, labelStreams } from '../memberlist/label.ts';
-import type { OnRefused, RefusalReason, Refusals } from '../memberlist/refusals.ts';
+import type { OnRefused, RefusalReason } from '../memberlist/refusals.ts';
 import { clusterMetrics } from '../metrics.ts';
 import type { GossipCoreDeps } from './seams.ts';
 import type { WorkerMeter } from './worker-meter.ts';
@@ -18,20 +18,16 @@ export interface WrappedLinks {
 export function wrapLinks(
   deps: GossipCoreDeps,
   { label }: GossipConfig,
-  refused: Refusals,
+  refused: OnRefused,
   onPacket: () => void,
 ): WrappedLinks {
   const { clock, sealing } = deps;
-  const packets = labelPackets(
-    guardPackets(counted(deps.packets, onPacket), clock, refused.packet),
-    label,
-    refused.packet,
-  );
-  const streams = labelStreams(guardStreams(deps.streams, clock, refused.stream), label, refused.stream);
+  const packets = labelPackets(guardPackets(counted(deps.packets, onPacket), clock, refused), label, refused);
+  const streams = labelStreams(guardStreams(deps.streams, clock, refused), label, refused);
   if (sealing === undefined) return { packets, streams };
   return {
-    packets: sealing.packets(packets, refused.packet),
-    streams: sealing.streams(streams, refused.stream),
+    packets: sealing.packets(packets, refused),
+    streams: sealing.streams(streams, refused),
   };
 }
 
@@ -54,13 +50,10 @@ const ADVICE: Readonly<Partial<Record<RefusalReason, string>>> = {
     'Refused a message without encryption or with an unknown key; check --cluster.secret-file of all replicas. `tocsin doctor` also causes this warning',
 };
 
-export function refusals(meter: WorkerMeter, complaints: ThrottledWarnings): Refusals {
-  const countAndWarn =
-    (metric: 'droppedPackets' | 'droppedStreams'): OnRefused =>
-    (reason, from, why) => {
-      meter.add(clusterMetrics[metric], 1, { reason });
-      const advice = ADVICE[reason];
-      if (advice !== undefined) complaints.warn(advice, { from, why });
-    };
-  return { packet: countAndWarn('droppedPackets'), stream: countAndWarn('droppedStreams') };
+export function refusals(meter: WorkerMeter, complaints: ThrottledWarnings): OnRefused {
+  return (reason, from, why) => {
+    meter.add(clusterMetrics.refusedMessages, 1, { reason });
+    const advice = ADVICE[reason];
+    if (advice !== undefined) complaints.warn(advice, { from, why });
+  };
 }

@@ -232,9 +232,8 @@ export class Backend {
   }
 
   #send(request: HttpRequest, mode: 'repeatable' | 'write', timeoutMs: number): Forwarding {
-    const { clock, identityHeaders, meter, tracer } = this.#parts;
+    const { identityHeaders, tracer } = this.#parts;
     const { body, method } = request;
-    const { cluster, kind } = this.url;
     const { traceparent: parent } = request.headers;
     const span =
       tracer.isOn && parent !== undefined
@@ -247,20 +246,11 @@ export class Backend {
     const headers = Object.assign(forwardedHeaders(request), identityHeaders(request, this.#processIds));
     if (span.traceparent !== '') headers['traceparent'] = span.traceparent;
     if (mode === 'write') headers[REPORT_REQUEST] = '0';
-    const startedAt = clock.mono();
-    const record = (code: string): void =>
-      meter.observe(consoleMetrics.duration, (clock.mono() - startedAt) / 1000, { cluster, kind, code });
     const isRepeatable = mode === 'repeatable';
     const sent = this.#forward({ method, target: targetOf(request), headers, body, isRepeatable }, timeoutMs);
     sent.response.then(
-      ({ status }) => {
-        record(String(status));
-        endHttpSpan(span, status, 400);
-      },
-      (error: unknown) => {
-        record('error');
-        span.end(messageOf(error));
-      },
+      ({ status }) => endHttpSpan(span, status, 400),
+      (error: unknown) => span.end(messageOf(error)),
     );
     return sent;
   }

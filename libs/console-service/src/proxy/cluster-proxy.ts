@@ -43,7 +43,7 @@ export class ClusterProxy {
       request,
     );
     return isReading(request) || isQuery(path)
-      ? readFromAny(backends, request, this.#seams.meter)
+      ? readFromAny(backends, request)
       : writeToOne(backends, request, this.#seams);
   }
 

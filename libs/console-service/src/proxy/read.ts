@@ -2,28 +2,20 @@
  * Sends a read to one backend after the other until one answers. A slow read is not sent to a second backend, which
  * would multiply the load when all are busy. It only moves on when its backend also fails a health check.
  */
-import { messageOf, type Cancel, type HttpRequest, type HttpResponse, type Meter } from '@tocsin/kernel';
+import { messageOf, type Cancel, type HttpRequest, type HttpResponse } from '@tocsin/kernel';
 import { failure } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
-import { consoleMetrics } from '../metrics.ts';
 import { isForOtherReplica } from './paths.ts';
 
 const READ_TIMEOUT_MS = 60_000;
 /** Another replica may do better after these. */
 const RETRIED: ReadonlySet<number> = new Set([500, 502, 503, 504]);
 
-export async function readFromAny(
-  backends: readonly Backend[],
-  request: HttpRequest,
-  meter: Meter,
-): Promise<HttpResponse> {
+export async function readFromAny(backends: readonly Backend[], request: HttpRequest): Promise<HttpResponse> {
   const errors: string[] = [];
   let refusal: HttpResponse | undefined;
   for (const [index, backend] of backends.entries()) {
     if (refusal !== undefined && !backend.isReachable) continue;
-    const isRedirected = refusal !== undefined && isForOtherReplica(request, refusal);
-    if (index > 0 && !isRedirected)
-      meter.add(consoleMetrics.failovers, 1, { cluster: backend.url.cluster, kind: backend.url.kind });
     try {
       const response = await readFrom(backend, request, backends.slice(index + 1));
       if (!RETRIED.has(response.status) && !isForOtherReplica(request, response)) return response;

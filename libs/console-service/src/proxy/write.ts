@@ -25,7 +25,6 @@ import {
 } from '@tocsin/kernel';
 import { failure, isSuccess, summaryOf } from '../answers.ts';
 import type { Backend } from '../backends/backend.ts';
-import { consoleMetrics } from '../metrics.ts';
 import { isForOtherReplica } from './paths.ts';
 import { stickyCookie } from './sticky-cookie.ts';
 
@@ -85,14 +84,14 @@ async function writeTo(
   backend: Backend,
   replicas: readonly Backend[],
   request: HttpRequest,
-  { clock, meter }: Seams,
+  { clock }: Seams,
 ): Promise<HttpResponse> {
   const deadline = clock.mono() + CONFIRM_MS;
   const revisionBefore = backend.revision;
   const response = await backend.send(request, 'write', WRITE_TIMEOUT_MS).response;
   if (response.status >= 400) return response;
   if (REPORT.version in response.headers) backend.readReport(response);
-  const { revision, url } = backend;
+  const { revision } = backend;
   const isEdit = revision > revisionBefore;
   const others = replicas.filter((each) => each !== backend);
   if (isEdit) await Promise.all(others.map((each) => catchUp(each, revision, deadline, clock)));
@@ -107,7 +106,6 @@ async function writeTo(
       applied?.includes(each.name) === false || (isEdit && each.revision < revision) || unable.includes(each),
   );
   if (behind.length === 0) return response;
-  meter.add(consoleMetrics.unconfirmed, 1, { cluster: url.cluster, kind: url.kind });
   const answer = unable.length === 0 ? response : notLoaded(unable);
   return {
     ...answer,

@@ -45,7 +45,6 @@ export class HistoryWriter implements StateHistory {
       onLost: (changes) => meter.add(historyMetrics.transitionsFailed, changes, {}),
     });
     meter.declare({ ...historyMetrics });
-    meter.onCollect(() => meter.set(historyMetrics.waiting, this.#writer.waiting, {}));
     const { historyRetentionMs, tenant } = settings;
     this.#cancelTrimming = trimHourly(deps, deps.historyStore, [['rule-history', historyRetentionMs]], {
       tenant,

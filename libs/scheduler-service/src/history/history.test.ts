@@ -121,7 +121,7 @@ describe('state history', () => {
     world.historyRows.isUnreachable = true;
     await world.time.pass(3 * MINUTE);
     expect(world.alertmanagers[0]?.alerts.length).toBeGreaterThan(0);
-    expect(scheduler.meter.value('tocsin_scheduler_state_history_queue_length')).toBe(2);
+    expect(scheduler.meter.value('grafana_alerting_state_history_writes_failed_total')).toBeGreaterThan(0);
     expect((await get(scheduler, '/api/v1/rules/history')).status).toBe(503);
     world.historyRows.isUnreachable = false;
     await world.time.pass(MINUTE);
@@ -137,7 +137,7 @@ describe('state history', () => {
       ['a', 'b', 'c'].map((host) => ({ ...seen(host), current: 'Alerting' })),
     );
     expect(parts.meter.value('grafana_alerting_state_history_transitions_failed_total')).toBe(1);
-    expect(parts.meter.value('tocsin_scheduler_state_history_queue_length')).toBe(2);
+    expect(parts.meter.value('grafana_alerting_state_history_transitions_total')).toBe(3);
   });
 
   it('can be switched off', async () => {

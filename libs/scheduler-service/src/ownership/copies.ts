@@ -26,10 +26,6 @@ export class Copies {
   #size = 0;
   #changes = 0;
 
-  get size(): number {
-    return this.#size;
-  }
-
   get isFull(): boolean {
     return this.#size >= COPIES_MAX;
   }

@@ -340,9 +340,6 @@ export class Ownership {
       const count = replicas.filter((each) => each.state === state).length;
       this.#deps.meter.set(ownershipMetrics.replicas, count, { state });
     }
-    const groups = [...this.#deps.runners().values()].filter(({ isStarted }) => isStarted).length;
-    this.#deps.meter.set(ownershipMetrics.groups, groups, {});
-    this.#deps.meter.set(ownershipMetrics.copies, this.#copies.size, {});
   }
 }
 

@@ -42,7 +42,7 @@ export class InstanceRows<I extends { readonly labels: LabelSet }> {
       instances.set(id, instance);
       if (this.#codec.endOf(instance) === undefined) this.#trackExpiry(id, expiresAtMs);
     }
-    this.#store.refused(rows.length - instances.size);
+    if (instances.size < rows.length) this.#store.refused();
     return instances;
   }
 

@@ -10,7 +10,6 @@ import type { Logger, Meter, Random, StateStore, Timers, WallMs } from '@tocsin/
 import type { GrafanaRule, Rule, RuleGroup } from '@tocsin/evaluation';
 import { LabelSet } from '@tocsin/model';
 import type { Tenant } from '@tocsin/model';
-import { restoreMetrics } from '../metrics.ts';
 
 interface InstanceStoreDeps {
   readonly store: StateStore;
@@ -67,7 +66,6 @@ export class InstanceStore {
   readonly #outageToleranceMs: number;
   readonly #committer: GroupCommitter;
   #isStopped = false;
-  #restored = 0;
   #hasRefused = false;
   #cancelGarbage: () => void = () => undefined;
 
@@ -76,37 +74,30 @@ export class InstanceStore {
     this.#tenant = tenant;
     this.#outageToleranceMs = outageToleranceMs;
     this.#committer = new GroupCommitter(deps.store, deps);
-    deps.meter.declare({ ...restoreMetrics });
   }
 
   /** Rejects with AppError if the store cannot be read. */
   async restore(now: WallMs): Promise<Restored> {
     const rows = await this.#deps.store.load('rule-instance', now);
     const byRule = new Map<RuleKey, StoredInstance[]>();
-    this.#restored = 0;
+    let instances = 0;
     for (const [index, { bytes, expiresAtMs, key, nanos, seconds, tenant }] of rows.entries()) {
       if (index % ROWS_PER_SLICE === ROWS_PER_SLICE - 1) await delay(this.#deps.timers, 0);
       if (tenant !== this.#tenant) continue;
       const [ruleKey = '', id = ''] = key.split('/');
       const row = { id, at: seconds * 1000 + nanos / 1_000_000, bytes, expiresAtMs };
       append(byRule, ruleKey, row);
-      if (ruleKey !== SOURCES) this.#restored++;
+      if (ruleKey !== SOURCES) instances++;
     }
-    const { logger, meter } = this.#deps;
-    meter.set(restoreMetrics.instances, this.#restored, {});
-    logger.info('Restored alert instances', { instances: this.#restored, rules: byRule.size });
+    this.#deps.logger.info('Restored alert instances', { instances, rules: byRule.size });
     return byRule;
   }
 
-  /** Counts restored rows that turned out to be unreadable. */
-  refused(rows: number): void {
-    if (rows === 0) return;
-    const { logger, meter } = this.#deps;
-    meter.add(restoreMetrics.rowsRefused, rows, {});
-    meter.set(restoreMetrics.instances, (this.#restored -= rows), {});
+  /** Warns once that restored rows turned out to be unreadable. */
+  refused(): void {
     if (this.#hasRefused) return;
     this.#hasRefused = true;
-    logger.warn(
+    this.#deps.logger.warn(
       'Could not read some stored alert instances, so they start again; another version may have written them',
     );
   }

@@ -41,7 +41,6 @@ import type { HistoryRule } from '../history/state-history.ts';
 import { InstanceRows } from './instance-rows.ts';
 import type { InstanceCodec } from './instance-rows.ts';
 import type { RuleKey } from './instance-store.ts';
-import { ruleMetrics } from '../metrics.ts';
 import { extendedIfLate, outgoingAlert } from '../outgoing-alert.ts';
 import type { OutgoingAlert } from '../outgoing-alert.ts';
 import type {
@@ -288,7 +287,7 @@ export class PrometheusRuleRunner implements RuleRunner {
    * many alerts.
    */
   #apply({ changes, due, error, instances }: RuleEvaluation, slot: WallMs, span: Span): void {
-    const { clock, deliver, meter } = this.#deps;
+    const { clock, deliver } = this.#deps;
     this.#instances = instances;
     this.#rows.write(
       instances,
@@ -309,7 +308,6 @@ export class PrometheusRuleRunner implements RuleRunner {
         extendedIfLate(this.#outgoing(due, span.traceparent), clock.wall() - slot, this.#group.intervalMs),
       );
     if (error !== undefined && changes.length > 0) {
-      meter.add(ruleMetrics.limitDrops, 1, this.#log.labels);
       this.#deps.emit(
         { type: 'dropped-at-limit', limit: 'rule group limit', value: this.#group.limit, what: error },
         span.traceparent,

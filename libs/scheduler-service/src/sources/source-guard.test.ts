@@ -49,7 +49,7 @@ function loseAll(world: World): void {
 
 describe('a data source that loses its series', () => {
   it('resolves no alert: they keep firing with an annotation, and one alert reports the outage', async () => {
-    const { alertmanager, news, scheduler, world } = await firing();
+    const { alertmanager, news, world } = await firing();
     loseAll(world);
     await world.time.pass(5 * MINUTE);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
@@ -64,7 +64,6 @@ describe('a data source that loses its series', () => {
     );
     expect(labelsOf(about)).toEqual({ alertname: 'DataSourceOutage', datasource: 'main' });
     expect(about?.annotations[0]?.value).toContain('Alerts of 2 rules keep firing');
-    expect(scheduler.meter.value('tocsin_scheduler_source_held_rules', { datasource: 'main' })).toBe(2);
     expect(world.decisions('source-outage')).toMatchObject([{ change: 'began', seriesBefore: 100 }]);
   });
 
@@ -269,10 +268,12 @@ describe('a scheduler that restarts', () => {
     await scheduler.stop();
     loseAll(world);
     await world.time.pass(MINUTE);
-    const again = await world.start({ sourceOutageHoldMs: 900_000 });
+    await world.start({ sourceOutageHoldMs: 900_000 });
     await world.time.pass(5 * MINUTE);
     expect(news()).toEqual(['DataSourceOutage firing', 'Disk firing', 'Load firing']);
-    expect(again.meter.value('tocsin_scheduler_restored_instances')).toBe(2);
+    expect(
+      world.log.lines.findLast(({ message }) => message === 'Restored alert instances')?.facts,
+    ).toMatchObject({ instances: 2 });
   });
 
   it('continues an outage, and resolves alerts at the same time as other schedulers', async () => {

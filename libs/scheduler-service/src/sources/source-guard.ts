@@ -232,7 +232,7 @@ class WatchedSource {
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
-    for (const spec of Object.values(sourceMetrics)) this.#deps.meter.remove(spec, this.#labels);
+    this.#deps.meter.remove(sourceMetrics.outage, this.#labels);
   }
 
   #scheduleCheck(): void {
@@ -282,7 +282,7 @@ class WatchedSource {
         watch.outage?.backSince !== before.outage?.backSince,
     );
     if (watch.outage !== undefined) this.#sendOutageAlert(watch.outage);
-    this.#measure(size);
+    this.#deps.meter.set(sourceMetrics.outage, watch.outage === undefined ? 0 : 1, this.#labels);
   }
 
   #save(hasChanged: boolean): void {
@@ -407,13 +407,6 @@ class WatchedSource {
         settings.externalLabels,
       ),
     ];
-  }
-
-  #measure(size: SourceSize): void {
-    const { meter } = this.#deps;
-    meter.set(sourceMetrics.series, size === 'away' ? 0 : size, this.#labels);
-    meter.set(sourceMetrics.outage, this.#watch.outage === undefined ? 0 : 1, this.#labels);
-    meter.set(sourceMetrics.heldRules, this.#heldRules.size, this.#labels);
   }
 
   get #name(): string {

@@ -11,7 +11,6 @@ const LARGEST: ReadonlySet<MetricSpec> = new Set<MetricSpec>([
   tickMetrics.behind,
   reloadMetrics.successTimestamp,
   notifierMetrics.discovered,
-  notifierMetrics.lastReceipt,
   // Alerts compare the length with the capacity, which each tenant has for itself.
   notifierMetrics.queueLength,
   notifierMetrics.queueCapacity,

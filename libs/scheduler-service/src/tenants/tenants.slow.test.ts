@@ -325,15 +325,15 @@ describe('a scheduler with tenants', () => {
     };
     world.sources.set('count(up)', { labels: {}, value: '7' });
     const { meter } = await world.start({ sourceOutageHoldMs: 900_000 }, { http });
-    const series = (): unknown =>
+    const outages = (): unknown =>
       ['red', 'blue', 'green'].map((tenant) =>
-        meter.value('tocsin_scheduler_source_series', { datasource: `${tenant}/main` }),
+        meter.value('tocsin_scheduler_source_outage', { datasource: `${tenant}/main` }),
       );
     await world.time.pass(16_000);
-    expect([probes, series()]).toEqual([2, [7, 7, 7]]);
+    expect([probes, outages()]).toEqual([2, [0, 0, 0]]);
     failing = 3;
     await world.time.pass(15_000);
-    expect([probes, series()]).toEqual([5, [0, 7, 7]]);
+    expect([probes, outages()]).toEqual([5, [1, 0, 0]]);
   });
 
   it('has one timer for the regular checks of all tenants that are due in the same second', async () => {

@@ -35,7 +35,7 @@ function* measured(meter: CaptureMeter): Iterable<Measured> {
     max,
   });
   yield read(alertmanagerMetrics.groupLimit, 0);
-  yield read(clusterMetrics.unacknowledgedDropped, 0);
+  yield read(clusterMetrics.droppedEntries, 0, { reason: 'unacknowledged' });
   for (const kind of KINDS) {
     yield read(groupCommitMetrics.limitReached, 0, { kind });
     yield read(groupCommitMetrics.queueLength, QUEUED_ROWS_MAX, { kind });

@@ -179,7 +179,7 @@ class FramedSockets {
     const from = remoteOf(socket);
     this.#track(socket);
     if (this.#guard.enter(from) !== undefined) {
-      this.#options.meter.add(clusterMetrics.droppedStreams, 1, { reason: 'rate' });
+      this.#options.meter.add(clusterMetrics.refusedMessages, 1, { reason: 'rate' });
       return void socket.destroy();
     }
     socket.once('close', () => this.#guard.left(from));
@@ -226,7 +226,7 @@ class FramedSockets {
         }
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        this.#options.meter.add(clusterMetrics.droppedStreams, 1, { reason: 'invalid' });
+        this.#options.meter.add(clusterMetrics.refusedMessages, 1, { reason: 'invalid' });
         fail(error.message);
       }
     };

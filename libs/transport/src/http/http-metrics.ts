@@ -32,7 +32,7 @@ export const httpMetrics = {
   },
   refused: {
     name: 'tocsin_http_requests_refused_total',
-    help: 'Requests that were refused: wrong user or password, rate limit, too many password checks (busy), an invalid --web.config.file, or the caller has used up its share of the server (capacity). The reason connections counts connections that were closed because too many were open.',
+    help: 'Why does the server refuse requests? The reasons are a wrong user or password, the rate limit, too many password checks (busy), an invalid --web.config.file, or a caller that has used up its share of the server (capacity). The reason connections counts connections that were closed because too many were open.',
     type: 'counter',
     labels: ['reason'],
     initial: [
