@@ -240,7 +240,7 @@ describe.skipIf(!has('amtool'))('tocsin and amtool 0.25 without a server', () =>
     }
     const compared = cases.filter(({ file, valid, in_0_34 }) => {
       const isValidThere = theirs.get(file)?.includes('SUCCESS') ?? false;
-      // Newer settings are errors to 0.25; integrations that are not built are refused by name.
+      // Version 0.25 refuses newer settings; integrations that are not built are refused by name.
       return (
         isValidThere === (in_0_34?.valid ?? valid) &&
         ours.get(file)?.includes('this version delivers by') !== true

@@ -1,4 +1,4 @@
-/** Errors and malice: the good part counts, the error says where, nothing else changes. */
+/** Mistakes and malice: the good part counts, the error says where, nothing else changes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { AlertmanagerMethods, type WireAlert } from '@tocsin/contracts';
 import { seededRandom } from '@tocsin/kernel';

@@ -4,7 +4,7 @@ import type { Tally } from './target.ts';
 
 /** After this time a child counts as hung; the slowest input takes a second. */
 const STUCK_MS = 60_000;
-/** What a small file of errors may cost; a leak or a bomb that goes off takes more. */
+/** What a small invalid file may cost; a leak or a bomb that goes off takes more. */
 const HEAP_MIB = 512;
 
 /** Runs the YAML target in a child until so many runs and so many seconds are over. A child that dies or hangs is a finding. */

@@ -132,7 +132,7 @@ describe('readYaml', () => {
       expect([text.slice(0, 30), errorOf(text)]).toEqual([text.slice(0, 30), message]);
   });
 
-  it('adds the errors to the facts of the error', () => {
+  it('lists the errors in the facts of the AppError', () => {
     try {
       readYaml('a: 1\na: 2');
       expect.unreachable();

@@ -228,7 +228,7 @@ export class Field {
     return this.isNull ? '' : this.node.text;
   }
 
-  /** Parses the string with `parse`. If it throws an AppError, this is added as an error. */
+  /** Parses the string with `parse`. If it throws an AppError, its message is added to the errors. */
   parsed<T>(parse: (text: string) => T): T | undefined {
     const text = this.string();
     if (text === undefined) return undefined;

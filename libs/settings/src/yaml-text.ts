@@ -1,6 +1,6 @@
 /**
  * Prints values as YAML 1.1 in block style, with lists that are not indented. Strings that Tocsin,
- * Alertmanager or amtool could error for another type are put in double quotes.
+ * Alertmanager or amtool could mistake for another type are put in double quotes.
  */
 import { isNull, type DocNode } from './document.ts';
 

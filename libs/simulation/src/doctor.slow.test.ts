@@ -1,5 +1,5 @@
 /**
- * Goal: `tocsin doctor` finds exactly the error in each misconfigured cluster, and nothing in a healthy
+ * Goal: `tocsin doctor` finds exactly the mistake in each misconfigured cluster, and nothing in a healthy
  * one.
  *
  * Method: complete alertmanagers in the virtual world, with one change in each case. Like the command, the

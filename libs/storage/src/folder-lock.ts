@@ -3,7 +3,7 @@
  * the folder. The kernel releases it however the process ends, so a stale lock cannot exist.
  *
  * It only works on Linux, and only between processes of the same network namespace. It never refuses a free
- * folder, and it catches the usual error: a second instance with the same flags.
+ * folder, and it catches the usual mistake: a second instance with the same flags.
  */
 import { stat } from 'node:fs/promises';
 import { createServer } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * Splits a template into tokens according to the lexical rules of Go's text/template. An error becomes an `error`
+ * Splits a template into tokens according to the lexical rules of Go's text/template. Bad input becomes an `error`
  * token instead of an exception, so that the parser can report an earlier syntax error first. In Go the lexer and
  * the parser run at the same time, with the same result.
  */

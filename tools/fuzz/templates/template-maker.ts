@@ -1,5 +1,5 @@
 /**
- * Templates as people write them, and as they error them: arguments mostly have the kind that a function
+ * Templates as people write them, with the mistakes that they make: arguments mostly have the kind that a function
  * wants, variables mostly exist, and blocks end.
  */
 import type { Maker } from '../maker.ts';

@@ -59,7 +59,7 @@ describe('${NAME}', () => {
     });
   });
 
-  it('is an error if the variable is not set, and the error explains how to write the literal text', () => {
+  it('is refused if the variable is not set, and the error explains how to write the literal text', () => {
     const loading = (): unknown => load({ webhook_configs: [{ url: 'http://a/${MISSING}' }] });
     expect(loading).toThrow(AppError);
     expect(loading).toThrow(

@@ -6,7 +6,7 @@
  * routing. Parts of the configuration are replaced only by parts with the same name.
  *
  * Invariants
- *  - Every part keeps its position in its file, so that errors are reported where they were made.
+ *  - Every part keeps its position in its file, so that each error is reported with its position.
  *  - One broken contact point affects only itself. `usable-parts.ts` removes it before the configuration is loaded.
  *  - Everything that is ignored is reported.
  */

@@ -30,7 +30,7 @@ export const routeRules: Readonly<Record<string, LintRule>> = {
             at: node,
             path,
             message: isCatchAll
-              ? `this route is never used, because ${taker.path} (line ${taker.node.line}) has no matchers and takes every alert. If the dash before it is an error, remove it; otherwise move that route to the end or set continue: true in it`
+              ? `this route is never used, because ${taker.path} (line ${taker.node.line}) has no matchers and takes every alert. If the dash before it is a mistake, remove it; otherwise move that route to the end or set continue: true in it`
               : `this route is never used, because ${taker.path} (line ${taker.node.line}) takes all of its alerts with ${matchersText(taker.route.matchers)}. Move this route before that one, or set continue: true there`,
           },
         ];

@@ -41,7 +41,7 @@ describe('the linter', () => {
     receiver: pager
 `),
     ).toEqual([
-      'line 5, column 5: route.routes[1]: this route is never used, because route.routes[0] (line 4) has no matchers and takes every alert. If the dash before it is an error, remove it; otherwise move that route to the end or set continue: true in it (unreachable-route)',
+      'line 5, column 5: route.routes[1]: this route is never used, because route.routes[0] (line 4) has no matchers and takes every alert. If the dash before it is a mistake, remove it; otherwise move that route to the end or set continue: true in it (unreachable-route)',
     ]);
   });
 

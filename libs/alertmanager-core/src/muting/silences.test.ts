@@ -78,7 +78,7 @@ describe('changes of silences', () => {
     ]);
   });
 
-  it('survive a restart, and an unknown ID is refused as an error', async () => {
+  it('survive a restart, and an unknown ID is refused with 404', async () => {
     const alertmanager = await started(false);
     const id = await idOf(alertmanager, posted(alertmanager, { annotations: { ticket: 'OPS-1' } }));
     expect(await alertmanager.request('POST', '/api/v2/silences', posted(alertmanager, { id: 'x' }))).toEqual(

@@ -49,7 +49,7 @@ export class Observer {
       this.#recorder.record('alertGrouped', () => alertInGroupData(alert, group, this.#namesOf(group)));
   }
 
-  /** An alert left its group, after a flush that notified of its end. */
+  /** An alert left its group, after a flush that notified people of its end. */
   resolved(alert: Alert, group: Group): void {
     if (this.#recorder.isOn)
       this.#recorder.record('alertResolved', () => alertInGroupData(alert, group, this.#namesOf(group)));

@@ -98,7 +98,7 @@ export async function checkRouting(
   };
 
   checkApiLimits(written.document, written.templates);
-  // Variables come first, because the message about an error could quote their values.
+  // Variables come first, because an error message could quote their values.
   await requireAccepted(loaded(written, options, undefined).variables);
   const seams = { ...parts, readSecret: undefined };
   const configuration = await checkedConfiguration(written, { ...options, environment }, seams);

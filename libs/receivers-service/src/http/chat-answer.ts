@@ -42,7 +42,7 @@ export const unreadable = (answer: HttpAnswer): Failure =>
 export const refused = (answer: HttpAnswer, error: string): Failure =>
   failure('failed', answer, masked(error, answer.secrets()));
 
-/** Prepends the channel to the error, because a wrong channel is the most common error. */
+/** Prepends the channel to the error, because a wrong channel is the most common mistake. */
 export const inChannel = (channel: string, delivery: Delivery): Delivery =>
   delivery.status === 'delivered'
     ? delivery

@@ -13,7 +13,7 @@
  *   C20  With `resolve_delay`, "resolved" waits for that time and then comes. No message calls the alert firing
  *        meanwhile.
  *
- * It must not import code of the product, because it would then share the product's errors.
+ * It must not import code of the product, because it would then share the product's mistakes.
  *
  * Why: docs/adr/0116-a-model-of-the-person.md
  */
