@@ -42,7 +42,7 @@ const below = {
 
 // What code may use that has to run in the simulator, and in a browser.
 const packages = {
-  kernel: ['@noble/hashes', '@noble/hashes/*'],
+  kernel: ['@noble/hashes', '@noble/hashes/*', '@bufbuild/protobuf', '@bufbuild/protobuf/*'],
   domain: ['re2js', '@prometheus-io/lezer-promql'],
   endpoint: ['valibot', '@valibot/to-json-schema'],
   client: [],

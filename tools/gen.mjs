@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const isCheck = process.argv.includes('--check');
 const outputs = [
-  'libs/contracts/src/gen',
+  'libs/wire/src/gen',
   'libs/alerting/src/integrations',
   'libs/alerting/src/integrations/grafana',
   'libs/receivers-service/src/integrations',
@@ -40,7 +40,7 @@ const hashes = () =>
   );
 
 const before = hashes();
-if (existsSync(join(root, 'tools/gen-contracts.mjs'))) run('tools/gen-contracts.mjs');
+run('tools/gen-protobuf.mjs');
 run('tools/gen-integrations.mjs');
 run('tools/run.mjs', 'tools/gen/mixin.ts');
 run('tools/run.mjs', 'tools/gen/shop-week.ts');

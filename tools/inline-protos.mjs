@@ -1,12 +1,8 @@
 // An esbuild plugin: what @grpc/reflection and grpc-health-check load from .proto files beside their own
 // code is put into the bundle as JSON, so that a bundled app needs no file but itself.
 import { readFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-
-const require = createRequire(import.meta.url);
-const pbjs = promisify(require('protobufjs-cli/pbjs').main);
+import protobuf from 'protobufjs';
 
 /** Each with the folder of its .proto, relative to the file, and the call that loads it. */
 const LOADERS = [
@@ -32,7 +28,7 @@ export const inlineProtos = {
         const source = await readFile(path, 'utf8');
         if (!call.test(source))
           throw new Error(`${path} does not load its .proto as expected: fix tools/inline-protos.mjs`);
-        const json = JSON.stringify(JSON.parse(await pbjs(['-t', 'json', join(dirname(path), proto)])));
+        const json = JSON.stringify(protobuf.loadSync(join(dirname(path), proto)));
         // An ES module has no __dirname; what is left of its uses only names files that nobody opens.
         return {
           contents: `const __dirname = '';\n${source.replace(call, () => becomes(json))}`,

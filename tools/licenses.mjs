@@ -56,9 +56,16 @@ function readPackage(folder) {
   const terms =
     textOf(/^(?:(?:mit-|un)?licen[cs]e|copying)/i) ||
     licenseInReadme(textOf(/^readme/i)) ||
+    licenseInSources(folder, name) ||
     dedicationOf(license);
   return { name, version, license, text: terms && `${terms}\n\n${textOf(/^notice/i)}`.trim() };
 }
+
+/** @bufbuild/protobuf has its two licences only on top of its source files. */
+const licenseInSources = (folder, name) =>
+  (name === '@bufbuild/protobuf' ? ['index.js', 'wire/varint.js'] : [])
+    .map((file) => /^(?:\/\/.*\n)+/.exec(read(folder, 'dist/esm', file))[0].replaceAll(/^\/\/ ?/gm, ''))
+    .join('\n');
 
 /** A package in the public domain has no terms that must accompany it. */
 const dedicationOf = (license) =>

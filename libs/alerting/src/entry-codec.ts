@@ -1,7 +1,7 @@
 /** Functions that the codecs for the notification log and for silences share. */
 import { AppError } from '@tocsin/kernel';
-import type { Instant } from '@tocsin/model';
-import { ProtoReader, type ProtoWriter } from '@tocsin/wire';
+import { zeroInstant, type Instant } from '@tocsin/model';
+import { splitDelimited } from '@tocsin/wire';
 import type { ReplicatedEntry } from './channel-entry.ts';
 
 /** Size limit for data from a peer, a snapshot file or a database row. */
@@ -17,7 +17,7 @@ export function splitEntries(what: string, blob: Uint8Array): Uint8Array[] {
   if (blob.length > BLOB_MAX_BYTES)
     throw AppError.invalid(`${what}: ${blob.length} bytes are more than the limit of ${BLOB_MAX_BYTES}`);
   const entries: Uint8Array[] = [];
-  for (const entry of ProtoReader.delimited(what, blob)) {
+  for (const entry of splitDelimited(what, blob)) {
     if (entries.length >= BLOB_MAX_ENTRIES)
       throw AppError.invalid(`${what}: more entries than the limit of ${BLOB_MAX_ENTRIES}`);
     if (entry.length > ENTRY_MAX_BYTES)
@@ -29,26 +29,24 @@ export function splitEntries(what: string, blob: Uint8Array): Uint8Array[] {
   return entries;
 }
 
-export function writeInstant(writer: ProtoWriter, field: number, { nanos, seconds }: Instant): void {
-  const start = writer.open(field);
-  if (seconds !== 0) writer.int(1, seconds);
-  if (nanos !== 0) writer.int(2, nanos);
-  writer.close(start);
+/** google.protobuf.Timestamp */
+export interface ProtoTime {
+  readonly seconds: bigint;
+  readonly nanos: number;
 }
 
-export const readInstant = (reader: ProtoReader): Instant => reader.message(readTimestamp);
+export const protoTimeOf = ({ seconds, nanos }: Instant): ProtoTime => ({ seconds: BigInt(seconds), nanos });
 
-function readTimestamp(fields: ProtoReader): Instant {
-  let seconds = 0;
-  let nanos = 0;
-  while (fields.next()) {
-    if (fields.field === 1) seconds = fields.int();
-    else if (fields.field === 2) nanos = fields.int();
-    else fields.skip();
-  }
+/** Throws AppError `invalid`, which begins with `field`. */
+export function readInstant(field: string, time: ProtoTime | undefined): Instant {
+  if (time === undefined) return zeroInstant;
+  const [seconds, nanos] = [Number(time.seconds), time.nanos];
   if (Math.abs(seconds) > TIMESTAMP_MAX_SECONDS)
-    throw fields.fail(`seconds within ±${TIMESTAMP_MAX_SECONDS}`, String(seconds));
-  if (nanos < 0 || nanos > 999_999_999) throw fields.fail('nanos from 0 to 999999999', String(nanos));
+    throw AppError.invalid(
+      `${field}: expected seconds within ±${TIMESTAMP_MAX_SECONDS}, found ${time.seconds}`,
+    );
+  if (nanos < 0 || nanos > 999_999_999)
+    throw AppError.invalid(`${field}: expected nanos from 0 to 999999999, found ${nanos}`);
   return { seconds, nanos, offsetMinutes: 0 };
 }
 

@@ -44,7 +44,10 @@ const entry = fc.record({
   expiresAt: anyInstant,
   receiverData: fc
     .array(
-      fc.tuple(text, fc.oneof(text, fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.double())),
+      fc.tuple(
+        fc.oneof(text, fc.constantFrom('__proto__', '10', '9')),
+        fc.oneof(text, fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.double()),
+      ),
       { maxLength: 3 },
     )
     .map((pairs) => new Map(pairs)),
@@ -127,10 +130,10 @@ describe('notification log codec', () => {
     expect(errorOf(() => splitNflog(blobOf('05')))).toMatch(
       /^invalid: notification log: .*expected a length of at most 0/,
     );
-    expect(errorOf(() => decodeNflogEntry(bytesOf('0a0512030a01ff')))).toMatch(/expected UTF-8 text/);
-    expect(errorOf(() => decodeNflogEntry(bytesOf('0a0412002a00 1201ff')))).toMatch(
-      /expected the rest of a number/,
+    expect(errorOf(() => decodeNflogEntry(bytesOf('0a0512030a01ff')))).toMatch(
+      /not valid for encoding utf-8/,
     );
+    expect(errorOf(() => decodeNflogEntry(bytesOf('0a0412002a00 1201ff')))).toMatch(/premature EOF/);
     expect(errorOf(() => decodeNflogEntry(bytesOf('0a0c1200 2a08 08ffffffffffff7f')))).toMatch(
       /expected seconds within/,
     );
@@ -138,7 +141,7 @@ describe('notification log codec', () => {
       /expected wire type 0, 1, 2 or 5, found 3/,
     );
     expect(errorOf(() => decodeNflogEntry(bytesOf('0a0e1200 30 ffffffffffffffffffff01')))).toMatch(
-      /ten bytes/,
+      /invalid varint/,
     );
   });
 

@@ -1,6 +1,6 @@
 /** Messages and methods of tocsin.alertmanager.v1.CellService. Its .proto file explains the fields. */
 import type { RpcMethod } from '@tocsin/kernel';
-import { codecOf } from './codec.ts';
+import { CellService, rpcMethodOf } from '@tocsin/wire';
 
 interface TenantPlacement {
   readonly tenant: string;
@@ -25,16 +25,6 @@ export const CellMethods: {
     { readonly output: string; readonly body: Uint8Array }
   >;
 } = {
-  getCellTable: {
-    path: '/tocsin.alertmanager.v1.CellService/GetCellTable',
-    kind: 'unary',
-    request: codecOf('alertmanager.v1.GetCellTableRequest'),
-    response: codecOf('alertmanager.v1.GetCellTableResponse'),
-  },
-  callCell: {
-    path: '/tocsin.alertmanager.v1.CellService/CallCell',
-    kind: 'unary',
-    request: codecOf('alertmanager.v1.CellCall'),
-    response: codecOf('alertmanager.v1.CellAnswer'),
-  },
+  getCellTable: rpcMethodOf(CellService.method.getCellTable),
+  callCell: rpcMethodOf(CellService.method.callCell),
 };

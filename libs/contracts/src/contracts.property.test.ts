@@ -1,12 +1,13 @@
-/**
- * Proves that our codecs agree with the .proto files. Random messages are encoded by our codec and decoded by
- * protobufjs, which reads the .proto files at run time, and the other way round.
- */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+/** Shows that our types of the messages agree with the .proto files: each field of either survives encoding. */
 import { AppError, type MessageCodec } from '@tocsin/kernel';
+import {
+  AlertmanagerService,
+  CellService,
+  ReceiversService,
+  rpcMethodOf,
+  SchedulerService,
+} from '@tocsin/wire';
 import * as fc from 'fast-check';
-import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
 import {
   AlertmanagerMethods,
@@ -33,15 +34,6 @@ import {
   type Timestamp,
   type WireAlert,
 } from './index.ts';
-
-const protoDir = join(import.meta.dirname, '../../../proto');
-const root = new protobuf.Root();
-root.resolvePath = (_origin, target) => (target.startsWith('/') ? target : join(protoDir, target));
-root.loadSync(
-  readdirSync(join(protoDir, 'tocsin'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.proto'))
-    .map((name) => join(protoDir, 'tocsin', name)),
-);
 
 const text = fc.string({ unit: 'binary' });
 const int32 = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
@@ -108,8 +100,7 @@ const listRoutingResponse: fc.Arbitrary<ListRoutingResponse> = fc.record({
 });
 const dataValue: fc.Arbitrary<ReceiverDataValue> = fc.oneof(
   text,
-  // protobufjs keeps only 53 bits here. Another test covers all 64.
-  int64.map(BigInt),
+  fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
   fc.double({ noNaN: true }),
 );
 const receiverData: fc.Arbitrary<ReceiverData> = fc
@@ -248,59 +239,11 @@ const cases = [
   caseOf('receivers.v1.DescribeResponse', ReceiversMethods.describe.response, describeResponse),
 ];
 
-/** Converts a message to the form that protobufjs expects. */
-function reflectionForm(value: unknown): unknown {
-  if (value instanceof Map)
-    return Object.fromEntries([...value].map(([key, each]) => [key, dataValueForm(each)]));
-  if (value instanceof Uint8Array) return value;
-  if (Array.isArray(value)) return value.map(reflectionForm);
-  if (typeof value !== 'object' || value === null) return value === 'configuration-unknown' ? 4 : value;
-  return Object.fromEntries(
-    Object.entries(value)
-      .filter(([, each]) => each !== undefined)
-      .map(([key, each]) => [key, key === 'status' ? STATUS.indexOf(String(each)) : reflectionForm(each)]),
-  );
-}
-function dataValueForm(value: ReceiverDataValue): unknown {
-  if (typeof value === 'string') return { strVal: value };
-  if (typeof value === 'number') return { doubleVal: value };
-  const halves = { low: Number(BigInt.asIntN(32, value)), high: Number(BigInt.asIntN(32, value >> 32n)) };
-  return { intVal: { ...halves, unsigned: false } };
-}
-const ALL_FIELDS = { longs: Number, bytes: Array, defaults: true };
-const STATUS = ['unspecified', 'delivered', 'retry', 'failed', 'configuration-unknown', 'outdated'];
-
-describe.each(cases)('the codec of $name', ({ name, codec, values }) => {
-  const type = root.lookupType(`tocsin.${name}`);
-
+describe.each(cases)('the codec of $name', ({ codec, values }) => {
   it('decodes what it has encoded, with every field set', () => {
     fc.assert(
       fc.property(values, (message) => {
-        const back = codec.decode(codec.encode(message));
-        expect(back).toEqual(message);
-        expect(new Set(Object.keys(back as object))).toEqual(
-          new Set(type.fieldsArray.map((field) => field.name)),
-        );
-      }),
-    );
-  });
-
-  it('writes messages that protobufjs can decode', () => {
-    fc.assert(
-      fc.property(values, (message) => {
-        const decoded = type.decode(codec.encode(message));
-        expect(type.toObject(decoded, ALL_FIELDS)).toEqual(
-          type.toObject(type.fromObject(reflectionForm(message) as object), ALL_FIELDS),
-        );
-      }),
-    );
-  });
-
-  it('decodes messages of protobufjs, with or without default values', () => {
-    fc.assert(
-      fc.property(values, (message) => {
-        const bytes = type.encode(type.fromObject(reflectionForm(message) as object)).finish();
-        expect(codec.decode(bytes)).toEqual(message);
+        expect(codec.decode(codec.encode(message))).toEqual(message);
       }),
     );
   });
@@ -340,42 +283,56 @@ describe('decoding', () => {
     expect(() => AlertmanagerMethods.postAlerts.response.decode(bytes)).toThrow(/within ±2\^53/);
   });
 
-  it('keeps all 64 bits of integers in receiver data', () => {
+  it('cuts integers to whole numbers within the range of their field', () => {
+    const message = { ...emptyNotifyRequest, timeoutMs: 2 ** 40, attempt: 1.5, askedAtMs: Number.NaN };
+    expect(codec.decode(codec.encode(message))).toMatchObject({
+      timeoutMs: 2 ** 31 - 1,
+      attempt: 1,
+      askedAtMs: 0,
+    });
+  });
+
+  it('ignores unknown fields', () => {
+    // Field 99 is "x".
+    expect(codec.decode(Uint8Array.of(0x9a, 0x06, 1, 0x78))).toEqual(emptyNotifyRequest);
+  });
+
+  it('decodes an unknown status as unspecified', () => {
+    expect(ReceiversMethods.notify.response.decode(Uint8Array.of(0x10, 77)).status).toBe('unspecified');
+  });
+
+  it('reads the names of statuses by their numbers', () => {
+    expect(ReceiversMethods.notify.response.decode(Uint8Array.of(0x10, 4)).status).toBe(
+      'configuration-unknown',
+    );
+  });
+});
+
+describe('the hand-written decoder of alert batches', () => {
+  const generic = rpcMethodOf<AlertBatch, unknown>(AlertmanagerService.method.postAlerts).request;
+  const { request } = AlertmanagerMethods.streamAlerts;
+
+  it('reads the same fields as the generic decoder, and skips unknown ones', () => {
     fc.assert(
-      fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
-        const message = { ...emptyNotifyRequest, receiverData: new Map([['n', value]]) };
-        expect(codec.decode(codec.encode(message)).receiverData.get('n')).toBe(value);
+      fc.property(alertBatch, (batch) => {
+        const bytes = Buffer.concat([Uint8Array.of(0x9a, 0x06, 1, 0x78), generic.encode(batch)]);
+        expect(request.decode(bytes)).toStrictEqual(generic.decode(bytes));
       }),
     );
   });
 
-  it('decodes texts with lengths at which the length prefix needs another byte', () => {
-    for (const unit of ['x', 'é', '€', '😀']) {
-      for (const length of [0, 1, 42, 43, 44, 63, 64, 127, 128, 129, 16_383, 16_384]) {
-        const groupKey = unit.repeat(length);
-        expect(codec.decode(codec.encode({ ...emptyNotifyRequest, groupKey })).groupKey).toBe(groupKey);
-      }
-    }
+  it('replaces bytes that are not UTF-8', () => {
+    expect(request.decode(Buffer.from('1201ff', 'hex')).tenant).toBe('\ufffd');
   });
 
-  it('decodes a message that is larger than the reused buffer', () => {
-    const groupKey = 'x'.repeat(3_000_000);
-    expect(codec.decode(codec.encode({ ...emptyNotifyRequest, groupKey })).groupKey).toBe(groupKey);
-    expect(codec.decode(codec.encode(emptyNotifyRequest))).toEqual(emptyNotifyRequest);
-  });
-
-  it('ignores fields that only a newer release knows', () => {
-    const newer = new protobuf.Type('NotifyOutcome').add(new protobuf.Field('novelty', 99, 'string'));
-    new protobuf.Root().add(newer);
-    const outcome = ReceiversMethods.notify.response.decode(newer.encode({ novelty: 'x' }).finish());
-    expect(outcome.status).toBe('unspecified');
-  });
-
-  it('decodes an unknown status as unspecified', () => {
-    const type = root.lookupType('tocsin.receivers.v1.NotifyOutcome');
-    expect(ReceiversMethods.notify.response.decode(type.encode({ status: 77 }).finish()).status).toBe(
-      'unspecified',
-    );
+  it.each([
+    ['1a020a03616263', 'expected a length of at most 0, found 3'],
+    ['3202088001', 'expected the rest of a field'],
+    ['088180808080808010', 'within ±2^53'],
+    ['0000', 'expected a field number'],
+    ['7b'.repeat(100_000), 'maximum recursion depth'],
+  ])('refuses damaged batch %#', (hex, message) => {
+    expect(() => request.decode(Buffer.from(hex, 'hex'))).toThrow(message);
   });
 });
 
@@ -391,33 +348,25 @@ describe('batches', () => {
     );
   });
 
-  it('have the same encoding of outcomes as in protobufjs', () => {
-    const type = root.lookupType('tocsin.receivers.v1.NotifyOutcomeBatch');
+  it('carry outcomes', () => {
     fc.assert(
       fc.property(fc.array(notifyOutcome, { maxLength: 3 }), (outcomes) => {
-        const bytes = type.encode(type.fromObject({ outcomes: reflectionForm(outcomes) })).finish();
-        expect(response.decode(bytes)).toEqual(outcomes);
         expect(response.decode(response.encode(outcomes))).toEqual(outcomes);
       }),
     );
   });
 });
 
-const paths = (service: string): string[] =>
-  root
-    .lookupService(service)
-    .methodsArray.map((method) => `/${service}/${method.name} ${method.requestStream ? 'bidi' : 'unary'}`)
-    .sort();
-const ours = (methods: object): string[] =>
-  Object.values(methods as Record<string, { path: string; kind: string }>)
-    .map((method) => `${method.path} ${method.kind}`)
-    .sort();
-
-describe('service definitions', () => {
-  it('contain every method of the .proto files, with its path and kind', () => {
-    expect(ours(AlertmanagerMethods)).toEqual(paths('tocsin.alertmanager.v1.AlertmanagerService'));
-    expect(ours(CellMethods)).toEqual(paths('tocsin.alertmanager.v1.CellService'));
-    expect(ours(ReceiversMethods)).toEqual(paths('tocsin.receivers.v1.ReceiversService'));
-    expect(ours(SchedulerMethods)).toEqual(paths('tocsin.scheduler.v1.SchedulerService'));
-  });
+it.each([
+  [AlertmanagerService.typeName, AlertmanagerService, AlertmanagerMethods],
+  [CellService.typeName, CellService, CellMethods],
+  [ReceiversService.typeName, ReceiversService, ReceiversMethods],
+  [SchedulerService.typeName, SchedulerService, SchedulerMethods],
+])('lists every method of %s with its path', (typeName, service, methods) => {
+  const ours = Object.entries(methods as Record<string, { path: string }>).map(([name, { path }]) => [
+    name,
+    path,
+  ]);
+  const theirs = service.methods.map(({ localName, name }) => [localName, `/${typeName}/${name}`]);
+  expect(Object.fromEntries(ours)).toEqual(Object.fromEntries(theirs));
 });

@@ -1,7 +1,8 @@
 export * from './common.ts';
 export * from './alertmanager.ts';
+export type { AlertBatch, WireAlert } from './alert-batch-decoder.ts';
 export * from './cells.ts';
 export * from './receivers.ts';
 export * from './scheduler.ts';
 export * from './access.ts';
-export { tocsinDescriptor } from './gen/descriptors.gen.ts';
+export * from './descriptors.ts';

@@ -1,7 +1,7 @@
 /** Messages and methods of the package tocsin.receivers.v1. Its .proto file explains the fields. */
 import type { MessageCodec, RpcMethod } from '@tocsin/kernel';
+import { ReceiversService, rpcMethodOf } from '@tocsin/wire';
 import type { Label, Timestamp } from './common.ts';
-import { codecOf, listCodecOf } from './codec.ts';
 
 interface WireReceiver {
   readonly groupName: string;
@@ -193,27 +193,26 @@ export const emptyNotifyRequest: NotifyRequest = {
   isRestricted: false,
 };
 
-const notifyRequestCodec: MessageCodec<NotifyRequest> = codecOf('receivers.v1.NotifyRequest');
-const notifyOutcomeCodec: MessageCodec<NotifyOutcome> = codecOf('receivers.v1.NotifyOutcome');
-
-const method = <Req, Res>(
-  name: string,
-  kind: 'unary' | 'bidi',
-  request: MessageCodec<Req>,
-  response: MessageCodec<Res>,
-): RpcMethod<Req, Res> => ({
-  path: `/tocsin.receivers.v1.ReceiversService/${name}`,
-  kind,
-  request,
-  response,
+/** Returns the codec of a message whose only field is a list. */
+const listCodec = <T>(
+  codec: MessageCodec<Record<string, readonly T[]>>,
+  field: string,
+): MessageCodec<readonly T[]> => ({
+  encode: (list) => codec.encode({ [field]: list }),
+  decode: (bytes) => codec.decode(bytes)[field] ?? [],
 });
 
-const notifyBatches = method(
-  'NotifyBatches',
-  'bidi',
-  listCodecOf<NotifyRequest>('receivers.v1.NotifyRequestBatch', 'requests'),
-  listCodecOf<NotifyOutcome>('receivers.v1.NotifyOutcomeBatch', 'outcomes'),
-);
+const { method } = ReceiversService;
+const batches = rpcMethodOf<
+  Record<string, readonly NotifyRequest[]>,
+  Record<string, readonly NotifyOutcome[]>
+>(method.notifyBatches);
+const notifyBatches = {
+  path: batches.path,
+  kind: batches.kind,
+  request: listCodec(batches.request, 'requests'),
+  response: listCodec(batches.response, 'outcomes'),
+};
 
 export const ReceiversMethods: {
   readonly notifyBatches: RpcMethod<readonly NotifyRequest[], readonly NotifyOutcome[]>;
@@ -225,28 +224,10 @@ export const ReceiversMethods: {
   readonly describe: RpcMethod<DescribeRequest, DescribeResponse>;
 } = {
   notifyBatches,
-  notifyStream: {
-    ...method('NotifyStream', 'bidi', notifyRequestCodec, notifyOutcomeCodec),
-    batched: notifyBatches,
-  },
-  notify: method('Notify', 'unary', notifyRequestCodec, notifyOutcomeCodec),
-  outcome: method(
-    'Outcome',
-    'unary',
-    codecOf<OutcomeRequest>('receivers.v1.OutcomeRequest'),
-    codecOf<OutcomeResponse>('receivers.v1.OutcomeResponse'),
-  ),
-  configure: method(
-    'Configure',
-    'unary',
-    codecOf<ConfigureRequest>('receivers.v1.ConfigureRequest'),
-    codecOf<ConfigureResponse>('receivers.v1.ConfigureResponse'),
-  ),
-  test: method('Test', 'unary', codecOf('receivers.v1.TestRequest'), notifyOutcomeCodec),
-  describe: method(
-    'Describe',
-    'unary',
-    codecOf<DescribeRequest>('receivers.v1.DescribeRequest'),
-    codecOf<DescribeResponse>('receivers.v1.DescribeResponse'),
-  ),
+  notifyStream: { ...rpcMethodOf<NotifyRequest, NotifyOutcome>(method.notifyStream), batched: notifyBatches },
+  notify: rpcMethodOf(method.notify),
+  outcome: rpcMethodOf(method.outcome),
+  configure: rpcMethodOf(method.configure),
+  test: rpcMethodOf(method.test),
+  describe: rpcMethodOf(method.describe),
 };

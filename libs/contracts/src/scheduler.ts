@@ -1,6 +1,6 @@
 /** Messages and methods of the package tocsin.scheduler.v1. Its .proto file explains the fields. */
 import type { RpcMethod } from '@tocsin/kernel';
-import { codecOf } from './codec.ts';
+import { rpcMethodOf, SchedulerService } from '@tocsin/wire';
 
 export interface FollowRequest {
   readonly follower: string;
@@ -53,16 +53,6 @@ export const SchedulerMethods: {
   readonly follow: RpcMethod<FollowRequest, News>;
   readonly followTenants: RpcMethod<TenantFollowRequest, TenantNews>;
 } = {
-  follow: {
-    path: '/tocsin.scheduler.v1.SchedulerService/Follow',
-    kind: 'bidi',
-    request: codecOf('scheduler.v1.FollowRequest'),
-    response: codecOf('scheduler.v1.News'),
-  },
-  followTenants: {
-    path: '/tocsin.scheduler.v1.SchedulerService/FollowTenants',
-    kind: 'bidi',
-    request: codecOf('scheduler.v1.TenantFollowRequest'),
-    response: codecOf('scheduler.v1.TenantNews'),
-  },
+  follow: rpcMethodOf(SchedulerService.method.follow),
+  followTenants: rpcMethodOf(SchedulerService.method.followTenants),
 };

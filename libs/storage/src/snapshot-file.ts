@@ -4,7 +4,7 @@
  * survive. This file does not know what an entry contains. The caller passes a splitter that does.
  */
 import type { StateRow } from '@tocsin/kernel';
-import { ProtoWriter } from '@tocsin/wire';
+import { BinaryWriter } from '@tocsin/wire';
 
 export type SnapshotEntry = Omit<StateRow, 'tenant'>;
 
@@ -55,8 +55,9 @@ function* singles(blob: Buffer): Iterable<Buffer> {
 }
 
 export function* delimited(entries: Iterable<Pick<StateRow, 'bytes'>>): Iterable<Uint8Array> {
+  const writer = new BinaryWriter();
   for (const { bytes } of entries) {
-    yield new ProtoWriter().varint(bytes.length).finish();
+    yield writer.uint32(bytes.length).finish();
     yield bytes;
   }
 }

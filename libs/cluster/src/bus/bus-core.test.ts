@@ -1,7 +1,7 @@
 /** Complete replicas on a virtual message bus whose server becomes unreachable, hangs and loses data. */
 import { encodeUtf8, joinDelimited } from '@tocsin/wire';
 import { describe, expect, it } from 'vitest';
-import { decodeFullState, decodePart, encodeFullState, encodePart } from '../peer/part.ts';
+import { decodeFullState, decodePart, decodeStateExtras, encodeFullState, encodePart } from '../peer/part.ts';
 import type { ClusterPort } from '../port.ts';
 import { plainCodec, plainEntry } from '../testing/plain-channel.ts';
 import { VirtualBus } from '../testing/virtual-bus.ts';
@@ -9,7 +9,7 @@ import { VirtualNetwork } from '../testing/virtual-network.ts';
 import { startVirtualReplica } from '../testing/virtual-replica.ts';
 import type { ReplicaOptions, VirtualReplica } from '../testing/virtual-replica.ts';
 import { VirtualWorld } from '../testing/virtual-world.ts';
-import { readStateTrailer, stateMessages } from './state-messages.ts';
+import { stateMessages } from './state-messages.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
@@ -222,7 +222,7 @@ describe('full states on a bus', () => {
     const messages = stateMessages(encodeFullState(parts), 'me', 1500);
     expect(messages.length).toBeGreaterThan(20);
     for (const message of messages) expect(message.length).toBeLessThan(2100);
-    expect(messages.map((message) => readStateTrailer(message))).toEqual(
+    expect(messages.map((message) => decodeStateExtras(message))).toMatchObject(
       messages.map((_, index) => ({ from: 'me', preceding: index, following: messages.length - 1 - index })),
     );
     for (const { key, data } of parts) {

@@ -31,8 +31,8 @@ import type { CoreDeps, GossipCore } from '../worker/seams.ts';
 import { startWorkerCore } from '../worker/worker-core.ts';
 import type { Bus } from './bus.ts';
 import { BEAT_INTERVAL_MS, Presence } from './presence.ts';
-import { readStateTrailer, stateMessages } from './state-messages.ts';
-import type { StateTrailer } from './state-messages.ts';
+import { decodeStateExtras, type StateExtras } from '../peer/part.ts';
+import { stateMessages } from './state-messages.ts';
 
 /** Channels that Grafana uses, too. */
 const STATE = 'full_state';
@@ -325,18 +325,18 @@ class BusMembership implements Membership {
   }
 
   #onState(message: Uint8Array): void {
-    const trailer = orAppError(() => readStateTrailer(message));
+    const extras = orAppError(() => decodeStateExtras(message));
     // This call logs and counts what is wrong with the message.
-    if (trailer instanceof AppError) return this.#context.onState(message);
-    if (trailer.from === this.#name) return;
+    if (extras instanceof AppError) return this.#context.onState(message);
+    if (extras.from === this.#name) return;
     this.#context.onState(message);
-    if (!this.#isWhole(trailer)) return;
+    if (!this.#isWhole(extras)) return;
     for (const onAnswer of this.#waiting) onAnswer();
     this.#onFirstJoin('answered');
   }
 
   /** Whether this message completes a state. We may have subscribed in the middle of one. */
-  #isWhole({ from, preceding, following }: StateTrailer): boolean {
+  #isWhole({ from, preceding, following }: StateExtras): boolean {
     if (from === undefined) return true;
     const isNext = preceding === 0 || this.#arriving.get(from) === preceding;
     if (isNext && following > 0 && this.#arriving.size < MAX_ARRIVING)

@@ -5,22 +5,11 @@
  * subscribers with too much data waiting. Each message is a complete `FullState`, so Grafana merges them one
  * by one. Three additional fields, which only Tocsin reads, say who sent the state and which part this is.
  */
-import {
-  concatBytes,
-  decodeUtf8,
-  protoField,
-  protoMessage,
-  ProtoReader,
-  ProtoWriter,
-  uintField,
-} from '@tocsin/wire';
+import { splitDelimited } from '@tocsin/wire';
 import { decodeFullState, encodeFullState } from '../peer/part.ts';
 import type { Part } from '../peer/part.ts';
 
 const STATE_MESSAGE_BYTES: number = 512 * 1024;
-const FROM = 14;
-const FOLLOWING = 15;
-const PRECEDING = 16;
 
 /** Returns at least one message. One is larger than `limit` only if it holds a single larger entry. */
 export function stateMessages(
@@ -37,7 +26,7 @@ export function stateMessages(
       messages.at(-1)?.push({ key, data: data.subarray(start, end) });
       start = end;
     };
-    for (const entry of ProtoReader.delimited('full state', data)) {
+    for (const entry of splitDelimited('full state', data)) {
       const next = entry.byteOffset - data.byteOffset + entry.length;
       if (next - end > freeBytes && freeBytes < limit) {
         if (end > start) cut();
@@ -49,28 +38,7 @@ export function stateMessages(
     }
     cut();
   }
-  return messages.map((parts, index) => {
-    const trailer = new ProtoWriter()
-      .text(FROM, from)
-      .int(FOLLOWING, messages.length - 1 - index)
-      .int(PRECEDING, index);
-    return concatBytes([encodeFullState(parts), trailer.finish()]);
-  });
+  return messages.map((parts, index) =>
+    encodeFullState(parts, { from, following: messages.length - 1 - index, preceding: index }),
+  );
 }
-
-export interface StateTrailer {
-  /** Undefined for a state of Grafana, which is always complete. */
-  readonly from: string | undefined;
-  readonly preceding: number;
-  readonly following: number;
-}
-
-/** Throws AppError `invalid`. */
-export const readStateTrailer = (message: Uint8Array): StateTrailer =>
-  readTrailer(new ProtoReader('full state', message));
-
-const readTrailer = protoMessage<StateTrailer>({
-  from: protoField<string | undefined>(FROM, undefined, (fields) => decodeUtf8(fields.view())),
-  following: uintField(FOLLOWING),
-  preceding: uintField(PRECEDING),
-});

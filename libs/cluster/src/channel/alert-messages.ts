@@ -5,17 +5,8 @@
  * interpret the alerts themselves. Everything is limited, since the cluster port may be open to strangers.
  */
 import { AppError } from '@tocsin/kernel';
-import {
-  decodeUtf8,
-  isUtf8,
-  listField,
-  protoField,
-  protoMessage,
-  ProtoReader,
-  ProtoWriter,
-  uintField,
-  type ProtoField,
-} from '@tocsin/wire';
+import { AlertMessageSchema, decodePlain, encodePlain, utf8Length } from '@tocsin/wire';
+import type { Plain, PlainInit, ProtoAlertMessage } from '@tocsin/wire';
 
 /** A range is all alerts whose fingerprints start with the same byte. */
 export const ALERT_RANGES = 256;
@@ -88,202 +79,141 @@ export interface AlertMessage {
   readonly body: AlertMessageBody;
 }
 
-/** Protobuf field numbers. */
-const FIELDS: Readonly<Record<AlertMessageBody['type'], number>> = {
-  held: 2,
-  'ask-ranges': 3,
-  'ask-records': 4,
-  'ask-copies': 5,
-  copies: 6,
-  checksums: 7,
-  request: 8,
-  response: 9,
-};
+export const encodeAlertMessage = ({ body, time }: AlertMessage): Uint8Array =>
+  encodePlain(AlertMessageSchema, { timeMs: time, body: choiceOf(body) });
 
-export function encodeAlertMessage({ body, time }: AlertMessage): Uint8Array {
-  const writer = new ProtoWriter().int(1, Math.max(0, Math.floor(time)));
-  const start = writer.open(FIELDS[body.type]);
-  writeBody(writer, body);
-  return writer.close(start).finish();
-}
-
-function writeBody(writer: ProtoWriter, body: AlertMessageBody): void {
+function choiceOf(body: AlertMessageBody): PlainInit<ProtoAlertMessage['body']> {
   switch (body.type) {
-    case 'held':
-      return writeHeld(writer, body);
+    case 'held': {
+      const tenants = body.tenants.map(({ tenant, records }) => ({ tenant, records: packRecords(records) }));
+      return { case: 'held', value: { ...body, tenants } };
+    }
     case 'ask-ranges':
-      return void writer.int(1, body.id).bytes(2, Uint8Array.from(body.ranges));
+      return { case: 'askRanges', value: { id: body.id, ranges: Uint8Array.from(body.ranges) } };
     case 'ask-records':
     case 'ask-copies': {
-      const { fingerprints, id, tenant } = body;
-      const packed = new Uint8Array(fingerprints.length * FINGERPRINT_BYTES);
-      fingerprints.forEach((each, index) => writeFingerprint(each, packed, index * FINGERPRINT_BYTES));
-      return void writer.int(1, id).text(2, tenant).bytes(3, packed);
+      const fingerprints = new Uint8Array(body.fingerprints.length * FINGERPRINT_BYTES);
+      body.fingerprints.forEach((each, index) =>
+        writeFingerprint(each, fingerprints, index * FINGERPRINT_BYTES),
+      );
+      return {
+        case: body.type === 'ask-records' ? 'askRecords' : 'askCopies',
+        value: { ...body, fingerprints },
+      };
     }
     case 'copies':
-      writer.int(1, body.answerTo).int(2, body.answered).text(3, body.tenant);
-      for (const alert of body.alerts) writer.bytes(4, alert);
-      return;
+      return { case: 'copies', value: body };
     case 'checksums': {
       const sums = new DataView(new ArrayBuffer(4 * body.sums.length));
       body.sums.forEach((sum, index) => sums.setUint32(4 * index, sum));
-      return void writer.int(1, body.round).bytes(2, new Uint8Array(sums.buffer));
+      return { case: 'checksums', value: { round: body.round, sums: new Uint8Array(sums.buffer) } };
     }
     case 'request':
-      return void writer.int(1, body.id).text(2, body.tenant).text(3, body.request);
+      return { case: 'request', value: body };
     case 'response':
-      return void writer.int(1, body.answerTo).text(2, body.text);
+      return { case: 'response', value: { answerTo: body.answerTo, json: body.text } };
   }
 }
 
-function writeHeld(
-  writer: ProtoWriter,
-  { answerTo, answered, tenants }: Extract<AlertMessageBody, { readonly type: 'held' }>,
-): void {
-  writer.int(1, answerTo).int(2, answered);
-  for (const { records, tenant } of tenants) {
-    const packed = new Uint8Array(records.length * RECORD_BYTES);
-    const view = new DataView(packed.buffer);
-    records.forEach(({ digest, fingerprint, isOver, leftMs }, index) => {
-      const at = index * RECORD_BYTES;
-      writeFingerprint(fingerprint, packed, at);
-      view.setUint32(at + 8, (digest | (isOver ? IS_OVER : 0)) >>> 0);
-      view.setUint32(at + 12, Math.min(MAX_UINT32, Math.max(0, Math.ceil(leftMs))));
-    });
-    const start = writer.open(3);
-    writer.text(1, tenant).bytes(2, packed).close(start);
-  }
+function packRecords(records: readonly AlertRecord[]): Uint8Array {
+  const packed = new Uint8Array(records.length * RECORD_BYTES);
+  const view = new DataView(packed.buffer);
+  records.forEach(({ digest, fingerprint, isOver, leftMs }, index) => {
+    const at = index * RECORD_BYTES;
+    writeFingerprint(fingerprint, packed, at);
+    view.setUint32(at + 8, (digest | (isOver ? IS_OVER : 0)) >>> 0);
+    view.setUint32(at + 12, Math.min(MAX_UINT32, Math.max(0, Math.ceil(leftMs))));
+  });
+  return packed;
 }
 
 /** Returns undefined for a type of message that this replica does not know. Throws AppError `invalid`. */
 export function decodeAlertMessage(bytes: Uint8Array): AlertMessage | undefined {
-  let time = 0;
-  let body: AlertMessageBody | undefined;
-  const fields = new ProtoReader('alert message', bytes);
-  while (fields.next()) {
-    if (fields.field === 1) time = fields.uint();
-    else if (fields.field === FIELDS.held) body = fields.message(readHeld);
-    else if (fields.field === FIELDS['ask-ranges'])
-      body = { type: 'ask-ranges', ...fields.message(readAskRanges) };
-    else if (fields.field === FIELDS['ask-records'])
-      body = { type: 'ask-records', ...fields.message(readAsk) };
-    else if (fields.field === FIELDS['ask-copies']) body = { type: 'ask-copies', ...fields.message(readAsk) };
-    else if (fields.field === FIELDS.copies) body = { type: 'copies', ...fields.message(readCopies) };
-    else if (fields.field === FIELDS.checksums)
-      body = { type: 'checksums', ...fields.message(readChecksums) };
-    else if (fields.field === FIELDS.request) body = { type: 'request', ...fields.message(readRequest) };
-    else if (fields.field === FIELDS.response) body = { type: 'response', ...fields.message(readResponse) };
-    else fields.skip();
-  }
-  return body && { time, body };
+  const limits = { itemsMax: MAX_TENANTS, textBytesMax: MAX_RESPONSE_BYTES };
+  const { timeMs, body: choice } = decodePlain(AlertMessageSchema, bytes, limits);
+  if (choice.case === undefined) return undefined;
+  const body = bodyOf(choice);
+  for (const part of body.type === 'held' ? body.tenants : [body])
+    if ('tenant' in part) checkCount(utf8Length(part.tenant), MAX_TENANT_BYTES, 'bytes in a tenant');
+  return { time: timeMs, body };
 }
 
-function readHeld(fields: ProtoReader): AlertMessageBody {
-  let answerTo = 0;
-  let answered = 0;
-  let count = 0;
-  const tenants: TenantRecords[] = [];
-  while (fields.next()) {
-    if (fields.field === 1) answerTo = fields.uint();
-    else if (fields.field === 2) answered = fields.uint();
-    else if (fields.field === 3) {
-      const records = fields.message(readRecords);
-      count += records.records.length;
-      checkCount(tenants.push(records), MAX_TENANTS, 'tenants');
-      checkCount(count, MAX_RECORDS_READ, 'records');
-    } else fields.skip();
-  }
-  return { type: 'held', answerTo, answered, tenants };
-}
-
-const textField = (number: number, bytesMax: number, what: string): ProtoField<string> =>
-  protoField(number, '', (fields) => textOf(fields.view(), bytesMax, what));
-const tenantField = (number: number): ProtoField<string> => textField(number, MAX_TENANT_BYTES, 'tenant');
-
-const readRecords = protoMessage<TenantRecords>({
-  tenant: tenantField(1),
-  records: listField<AlertRecord>(2, (fields, records) => {
-    const packed = pieces(fields.view(), RECORD_BYTES, MAX_RECORDS_READ, 'records');
-    const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
-    for (let at = 0; at < packed.length; at += RECORD_BYTES) {
-      const digest = view.getUint32(at + 8);
-      records.push({
-        fingerprint: readFingerprint(packed, at),
-        digest: digest & ~IS_OVER,
-        isOver: digest >= IS_OVER,
-        leftMs: view.getUint32(at + 12),
-      });
+function bodyOf(choice: Extract<Plain<ProtoAlertMessage['body']>, { case: string }>): AlertMessageBody {
+  switch (choice.case) {
+    case 'held': {
+      const bytes = choice.value.tenants.reduce((sum, { records }) => sum + records.length, 0);
+      checkCount(bytes / RECORD_BYTES, MAX_RECORDS_READ, 'records');
+      const tenants = choice.value.tenants.map(({ tenant, records }) => ({
+        tenant,
+        records: unpack(records, RECORD_BYTES, MAX_RECORDS_READ, 'records', readRecord),
+      }));
+      return { type: 'held', ...choice.value, tenants };
     }
-  }),
-});
+    case 'askRanges': {
+      const ranges = unpack(choice.value.ranges, 1, ALERT_RANGES, 'ranges', (view, at) => view.getUint8(at));
+      return { type: 'ask-ranges', id: choice.value.id, ranges };
+    }
+    case 'askRecords':
+    case 'askCopies': {
+      const { id, tenant, fingerprints: packed } = choice.value;
+      const fingerprints = unpack(
+        packed,
+        FINGERPRINT_BYTES,
+        MAX_ALERT_RECORDS,
+        'fingerprints',
+        readFingerprint,
+      );
+      return { type: choice.case === 'askRecords' ? 'ask-records' : 'ask-copies', id, tenant, fingerprints };
+    }
+    case 'copies':
+      checkCount(choice.value.alerts.length, MAX_ALERT_RECORDS, 'alerts');
+      return { type: 'copies', ...choice.value };
+    case 'checksums': {
+      const sums = unpack(choice.value.sums, 4, ALERT_RANGES, 'checksums', (view, at) => view.getUint32(at));
+      return { type: 'checksums', round: choice.value.round, sums };
+    }
+    case 'request':
+      checkCount(utf8Length(choice.value.request), MAX_REQUEST_BYTES, 'bytes in a request');
+      return { type: 'request', ...choice.value };
+    case 'response':
+      return { type: 'response', answerTo: choice.value.answerTo, text: choice.value.json };
+  }
+}
 
-const readAskRanges = protoMessage({
-  id: uintField(1),
-  ranges: protoField<number[]>(2, [], (fields) => [...pieces(fields.view(), 1, ALERT_RANGES, 'ranges')]),
-});
+function readRecord(view: DataView, at: number): AlertRecord {
+  const digest = view.getUint32(at + 8);
+  return {
+    fingerprint: readFingerprint(view, at),
+    digest: digest & ~IS_OVER,
+    isOver: digest >= IS_OVER,
+    leftMs: view.getUint32(at + 12),
+  };
+}
 
-const readAsk = protoMessage({
-  id: uintField(1),
-  tenant: tenantField(2),
-  fingerprints: listField<string>(3, (fields, fingerprints) => {
-    const packed = pieces(fields.view(), FINGERPRINT_BYTES, MAX_ALERT_RECORDS, 'fingerprints');
-    for (let at = 0; at < packed.length; at += FINGERPRINT_BYTES)
-      fingerprints.push(readFingerprint(packed, at));
-  }),
-});
-
-const readCopies = protoMessage({
-  answerTo: uintField(1),
-  answered: uintField(2),
-  tenant: tenantField(3),
-  alerts: listField<Uint8Array>(4, (fields, alerts) =>
-    checkCount(alerts.push(fields.view()), MAX_ALERT_RECORDS, 'alerts'),
-  ),
-});
-
-const readChecksums = protoMessage({
-  round: uintField(1),
-  sums: listField<number>(2, (fields, sums) => {
-    const packed = pieces(fields.view(), 4, ALERT_RANGES, 'checksums');
-    const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
-    for (let at = 0; at < packed.length; at += 4) sums.push(view.getUint32(at));
-  }),
-});
-
-const readRequest = protoMessage({
-  id: uintField(1),
-  tenant: tenantField(2),
-  request: textField(3, MAX_REQUEST_BYTES, 'request'),
-});
-const readResponse = protoMessage({
-  answerTo: uintField(1),
-  text: textField(2, MAX_RESPONSE_BYTES, 'response'),
-});
-
-function pieces(bytes: Uint8Array, size: number, limit: number, what: string): Uint8Array {
+/** Reads at most `limit` items of `size` bytes each. */
+function unpack<T>(
+  bytes: Uint8Array,
+  size: number,
+  limit: number,
+  what: string,
+  read: (view: DataView, at: number) => T,
+): T[] {
   if (bytes.length % size !== 0)
     throw AppError.invalid(`alert message: ${bytes.length} bytes of ${what}, expected a multiple of ${size}`);
   checkCount(bytes.length / size, limit, what);
-  return bytes;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return Array.from({ length: bytes.length / size }, (_, index) => read(view, index * size));
 }
 
 function checkCount(count: number, limit: number, what: string): void {
   if (count > limit) throw AppError.invalid(`alert message: more than ${limit} ${what}`);
 }
 
-function textOf(bytes: Uint8Array, bytesMax: number, what: string): string {
-  if (bytes.length > bytesMax || !isUtf8(bytes))
-    throw AppError.invalid(
-      `alert message: ${what} of ${bytes.length} bytes; expected UTF-8, at most ${bytesMax}`,
-    );
-  return decodeUtf8(bytes);
-}
-
 const HEX: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
 
-function readFingerprint(bytes: Uint8Array, at: number): string {
+function readFingerprint(view: DataView, at: number): string {
   let text = '';
-  for (let index = at; index < at + FINGERPRINT_BYTES; index++) text += HEX[bytes[index] ?? 0] ?? '';
+  for (let index = at; index < at + FINGERPRINT_BYTES; index++) text += HEX[view.getUint8(index)] ?? '';
   return text;
 }
 

@@ -7,7 +7,7 @@
  */
 import { AppError } from '@tocsin/kernel';
 import type { HostPort } from '@tocsin/kernel';
-import { protoField, protoMessage, ProtoReader, ProtoWriter, uintField, viewField } from '@tocsin/wire';
+import { decodeProto, encodeProto, MemberlistMessageSchema } from '@tocsin/wire';
 
 interface TlsFrame {
   readonly kind: 'stream' | 'packet';
@@ -21,15 +21,16 @@ const VERSION = 'v0.1.0';
 const LENGTH_BYTES = 4;
 /** A UDP packet and its frame. Real peers send 1.4 kB. */
 const MAX_FRAME_BYTES = 70_000;
+const STREAM_KIND = 0;
 const PACKET_KIND = 1;
 
 export function encodeTlsFrame(frame: TlsFrame): Uint8Array {
-  const body = new ProtoWriter();
-  body.text(1, VERSION);
-  if (frame.kind === 'packet') body.int(2, PACKET_KIND);
-  if (frame.from !== '') body.text(3, frame.from);
-  if (frame.bytes.length > 0) body.bytes(4, frame.bytes);
-  const encoded = body.finish();
+  const encoded = encodeProto(MemberlistMessageSchema, {
+    version: VERSION,
+    kind: frame.kind === 'packet' ? PACKET_KIND : STREAM_KIND,
+    fromAddr: frame.from,
+    msg: frame.bytes,
+  });
   const bytes = new Uint8Array(LENGTH_BYTES + encoded.length);
   for (let index = 0; index < LENGTH_BYTES; index++) bytes[index] = (encoded.length >>> (8 * index)) & 0xff;
   bytes.set(encoded, LENGTH_BYTES);
@@ -86,15 +87,9 @@ export class TlsFrameReader {
 }
 
 function readFrame(body: Uint8Array): TlsFrame {
-  const { version, kind, from, packet } = readFields(new ProtoReader('TLS frame', body));
+  const { version, kind, fromAddr, msg } = decodeProto(MemberlistMessageSchema, body);
   if (version !== VERSION) throw AppError.invalid(`TLS frame: version "${version}", expected "${VERSION}"`);
-  if (kind > PACKET_KIND) throw AppError.invalid(`TLS frame: kind ${kind}, expected 0 or 1`);
-  return { kind: kind === PACKET_KIND ? 'packet' : 'stream', from, bytes: packet };
+  if (kind !== STREAM_KIND && kind !== PACKET_KIND)
+    throw AppError.invalid(`TLS frame: kind ${kind}, expected 0 or 1`);
+  return { kind: kind === PACKET_KIND ? 'packet' : 'stream', from: fromAddr, bytes: msg };
 }
-
-const readFields = protoMessage({
-  version: protoField(1, '', (fields) => fields.text()),
-  kind: uintField(2),
-  from: protoField(3, '', (fields) => fields.text()),
-  packet: viewField(4),
-});

@@ -15,28 +15,24 @@
  */
 import { append, AppError } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
-import { joinDelimited, ProtoReader, ProtoWriter } from '@tocsin/wire';
+import { ComparisonSchema, decodePlain, encodePlain, joinDelimited } from '@tocsin/wire';
 import type { ChannelName } from '../port.ts';
-import { encodeFullState } from './part.ts';
+import { decodeStateExtras, encodeFullState } from './part.ts';
 import { BUCKETS, bucketOf, MAX_REPLICA_ENTRIES } from './replicas.ts';
 import type { HeldEntry, Replicas } from './replicas.ts';
 
 /** See `Comparison` in cluster.proto. */
 interface Comparison {
-  readonly checksums: number[];
-  readonly buckets: number[];
-  readonly held: number[];
-  readonly wanted: number[];
+  readonly checksums: readonly number[];
+  readonly buckets: readonly number[];
+  readonly held: readonly number[];
+  readonly wanted: readonly number[];
   /** How many of the first wanted IDs the answer covers. */
-  served: number;
+  readonly served: number;
 }
 
 type Found = readonly [ChannelName, HeldEntry];
 
-const COMPARISON_FIELD = 18;
-/** In the order of their field numbers. */
-const LISTS = ['checksums', 'buckets', 'held', 'wanted'] as const;
-const SERVED_FIELD = 5;
 /** Sending this much needlessly is cheaper than another push/pull. */
 const SMALL_BYTES = 16 * 1024;
 const ROUND_BYTES = 1024 * 1024;
@@ -117,37 +113,10 @@ function encodeState(found: readonly Found[], comparison: Partial<Comparison>): 
   const byChannel = new Map<ChannelName, Uint8Array[]>();
   for (const [channel, { bytes }] of found) append(byChannel, channel, bytes);
   const parts = [...byChannel].map(([key, entries]) => ({ key, data: joinDelimited(entries) }));
-  const writer = new ProtoWriter().raw(encodeFullState(parts));
-  const start = writer.open(COMPARISON_FIELD);
-  for (const [index, name] of LISTS.entries()) {
-    const list = writer.open(index + 1);
-    for (const value of comparison[name] ?? []) writer.varint(value);
-    writer.close(list);
-  }
-  writer.int(SERVED_FIELD, comparison.served ?? 0);
-  return writer.close(start).finish();
+  return encodeFullState(parts, { comparison: encodePlain(ComparisonSchema, comparison) });
 }
 
 function readComparison(state: Uint8Array): Comparison | undefined {
-  const fields = new ProtoReader('full state', state);
-  while (fields.next()) {
-    if (fields.field === COMPARISON_FIELD) return fields.message(readFields);
-    fields.skip();
-  }
-  return undefined;
-}
-
-function readFields(fields: ProtoReader): Comparison {
-  const comparison: Comparison = { checksums: [], buckets: [], held: [], wanted: [], served: 0 };
-  while (fields.next()) {
-    const name = LISTS[fields.field - 1];
-    if (name !== undefined)
-      fields.packed((numbers) => {
-        if (comparison[name].push(numbers.uint()) > MAX_REPLICA_ENTRIES)
-          throw AppError.invalid(`comparison: ${name} has more than ${MAX_REPLICA_ENTRIES} numbers`);
-      });
-    else if (fields.field === SERVED_FIELD) comparison.served = fields.uint();
-    else fields.skip();
-  }
-  return comparison;
+  const { comparison } = decodeStateExtras(state);
+  return comparison && decodePlain(ComparisonSchema, comparison, { itemsMax: MAX_REPLICA_ENTRIES + BUCKETS });
 }

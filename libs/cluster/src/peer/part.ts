@@ -5,17 +5,7 @@
  * push/pull is a `FullState` with one part for each channel. The data of a part consists of length-delimited
  * entries.
  */
-import { AppError } from '@tocsin/kernel';
-import {
-  decodeUtf8,
-  isUtf8,
-  protoField,
-  protoMessage,
-  ProtoReader,
-  ProtoWriter,
-  varintLength,
-  viewField,
-} from '@tocsin/wire';
+import { decodeProto, encodeProto, FullStateSchema, PartSchema } from '@tocsin/wire';
 import { isRecordsChannel } from '../port.ts';
 
 export interface Part {
@@ -23,64 +13,41 @@ export interface Part {
   readonly data: Uint8Array;
 }
 
-/**
- * Records have their own field in a full state. Alertmanager, Grafana and older replicas skip an unknown field
- * silently, but log a warning for each part with an unknown key.
- */
-const RECORDS_FIELD = 17;
-/** Three channels for each tenant, and some reserve. */
-const MAX_PARTS = 65_536;
-const MAX_KEY_BYTES = 512;
-
-export function encodePart(part: Part): Uint8Array {
-  const writer = new ProtoWriter();
-  writePart(writer, part);
-  return writer.finish();
+/** The fields that only Tocsin adds to a full state. `FullState` in cluster.proto explains them. */
+export interface StateExtras {
+  readonly from?: string | undefined;
+  readonly following: number;
+  readonly preceding: number;
+  readonly comparison?: Uint8Array | undefined;
 }
 
-function writePart(writer: ProtoWriter, { data, key }: Part): void {
-  if (key !== '') writer.text(1, key);
-  if (data.length > 0) writer.bytes(2, data);
-}
+/** The items are parts: three channels for each tenant, and some reserve. The texts are their keys. */
+const LIMITS = { itemsMax: 65_536, textBytesMax: 512 };
+
+export const encodePart = (part: Part): Uint8Array => encodeProto(PartSchema, part);
 
 /** The returned data is a view. Throws AppError `invalid`. */
-export const decodePart = (bytes: Uint8Array): Part => readPart(new ProtoReader('cluster message', bytes));
+export const decodePart = (bytes: Uint8Array): Part => plainPart(decodeProto(PartSchema, bytes, LIMITS));
 
-const readPart = protoMessage<Part>({
-  key: protoField(1, '', (fields) => keyOf(fields.view())),
-  data: viewField(2),
-});
+const plainPart = ({ key, data }: Part): Part => ({ key, data });
 
-function keyOf(bytes: Uint8Array): string {
-  if (bytes.length > MAX_KEY_BYTES)
-    throw AppError.invalid(
-      `cluster message: a key of ${bytes.length} bytes, at most ${MAX_KEY_BYTES} are allowed`,
-    );
-  if (!isUtf8(bytes)) throw AppError.invalid('cluster message: its key must be UTF-8');
-  return decodeUtf8(bytes);
-}
+export const encodeFullState = (parts: readonly Part[], extras: Partial<StateExtras> = {}): Uint8Array =>
+  encodeProto(FullStateSchema, {
+    parts: parts.filter(({ key }) => !isRecordsChannel(key)),
+    records: parts.filter(({ key, data }) => isRecordsChannel(key) && data.length > 0),
+    ...extras,
+  });
 
-export function encodeFullState(parts: readonly Part[]): Uint8Array {
-  const writer = new ProtoWriter();
-  for (const part of parts) {
-    const isRecords = isRecordsChannel(part.key);
-    if (isRecords && part.data.length === 0) continue;
-    const start = writer.open(isRecords ? RECORDS_FIELD : 1);
-    writePart(writer, part);
-    writer.close(start);
-  }
-  return writer.finish();
-}
-
+/** Throws AppError `invalid`. */
 export function decodeFullState(bytes: Uint8Array): readonly Part[] {
-  const parts: Part[] = [];
-  const fields = new ProtoReader('full state', bytes);
-  while (fields.next()) {
-    if (fields.field === 1 || fields.field === RECORDS_FIELD) parts.push(fields.message(readPart));
-    else fields.skip();
-    if (parts.length > MAX_PARTS) throw AppError.invalid(`full state: more than ${MAX_PARTS} parts`);
-  }
-  return parts;
+  const { parts, records } = decodeProto(FullStateSchema, bytes, LIMITS);
+  return [...parts, ...records].map(plainPart);
 }
 
-export const delimitedLength = (length: number): number => length + varintLength(length);
+/** Throws AppError `invalid`. */
+export const decodeStateExtras = (bytes: Uint8Array): StateExtras =>
+  decodeProto(FullStateSchema, bytes, LIMITS);
+
+/** Returns the size of an entry together with its length, which takes a byte for every seven bits. */
+export const delimitedLength = (length: number): number =>
+  length + Math.ceil((32 - Math.clz32(length | 1)) / 7);

@@ -5,7 +5,7 @@
  */
 import type { WallMs } from '@tocsin/kernel';
 import type { LabelSet } from '@tocsin/model';
-import { ProtoWriter } from '@tocsin/wire';
+import { encodeProto, WriteRequestSchema } from '@tocsin/wire';
 import { toSnappy } from './snappy.ts';
 
 export interface WrittenSample {
@@ -20,27 +20,23 @@ const STALE_BITS = 0x7ff0000000000002n;
 
 /** All samples have the same timestamp. */
 export function encodeWriteRequest(samples: readonly WrittenSample[], at: WallMs): Uint8Array {
-  const writer = new ProtoWriter();
-  for (const { labels, value } of samples) writeSeries(writer, labels, [{ at, value }]);
-  return toSnappy(writer.finish());
+  const timeseries = samples.map(({ labels, value }) => protoSeriesOf(labels, [{ at, value }]));
+  return toSnappy(encodeProto(WriteRequestSchema, { timeseries }));
 }
 
-/** Writes a `prometheus.TimeSeries` as field 1 of the current message. */
-export function writeSeries(
-  writer: ProtoWriter,
-  labels: LabelSet,
-  points: Iterable<{ readonly at: WallMs; readonly value: WrittenSample['value'] }>,
-): void {
-  const series = writer.open(1);
-  for (const [name, text] of labels.pairs) {
-    const label = writer.open(1);
-    writer.text(1, name).text(2, text).close(label);
-  }
-  for (const { at, value } of points) {
-    const sample = writer.open(2);
-    if (value === 'stale') writer.fixed64(1, STALE_BITS);
-    else writer.double(1, value);
-    writer.int(2, at).close(sample);
-  }
-  writer.close(series);
+const double = new DataView(new ArrayBuffer(8));
+
+function bitsOf(value: WrittenSample['value']): bigint {
+  if (value === 'stale') return STALE_BITS;
+  double.setFloat64(0, value);
+  return double.getBigUint64(0);
 }
+
+/** Returns the fields of a `prometheus.TimeSeries`. */
+export const protoSeriesOf = (
+  labels: LabelSet,
+  points: readonly { readonly at: WallMs; readonly value: WrittenSample['value'] }[],
+): { labels: { name: string; value: string }[]; samples: { value: bigint; timestamp: bigint }[] } => ({
+  labels: labels.pairs.map(([name, value]) => ({ name, value })),
+  samples: points.map(({ at, value }) => ({ value: bitsOf(value), timestamp: BigInt(Math.trunc(at)) })),
+});

@@ -3,12 +3,12 @@
  * valid, and our messages are so small that a compressor would cost more than it saves.
  */
 import { AppError } from '@tocsin/kernel';
-import { ProtoWriter } from '@tocsin/wire';
+import { BinaryWriter } from '@tocsin/wire';
 
 const LITERAL_BYTES_MAX = 65_536;
 
 export function toSnappy(bytes: Uint8Array): Uint8Array {
-  const writer = new ProtoWriter().varint(bytes.length);
+  const writer = new BinaryWriter().uint32(bytes.length);
   for (let from = 0; from < bytes.length; from += LITERAL_BYTES_MAX) {
     const literal = bytes.subarray(from, from + LITERAL_BYTES_MAX);
     // Tag 61 is a literal whose length minus one follows in two bytes.

@@ -1,13 +1,12 @@
 /**
  * @module transport/grpc/definitions
  *
- * Service definitions for grpc-js. They are created by @grpc/proto-loader from JSON, so that no .proto file
- * is needed at runtime. Its reflection-based codecs are replaced by the generated ones of libs/contracts,
- * which are two to six times faster.
+ * Service definitions for grpc-js. @grpc/proto-loader creates them from the generated descriptors, so that no
+ * .proto file is needed at runtime. Its codecs are replaced by those of libs/contracts.
  */
 import { logVerbosity, setLogVerbosity, type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
-import { tocsinDescriptor } from '@tocsin/contracts';
+import { loadFileDescriptorSetFromBuffer, type PackageDefinition } from '@grpc/proto-loader';
+import { serviceDescriptors } from '@tocsin/contracts';
 import { assert, type MessageCodec, type RpcHandler, type RpcMethod } from '@tocsin/kernel';
 
 // Everything that grpc-js would print is also returned as an error, which Tocsin logs.
@@ -26,7 +25,7 @@ export class Undecodable {
 
 let loaded: PackageDefinition | undefined;
 export const packageDefinition = (): PackageDefinition =>
-  (loaded ??= fromJSON(tocsinDescriptor, { longs: Number, enums: Number, defaults: true }));
+  (loaded ??= loadFileDescriptorSetFromBuffer(Buffer.from(serviceDescriptors())));
 
 export const serialize =
   (codec: MessageCodec<unknown>) =>
