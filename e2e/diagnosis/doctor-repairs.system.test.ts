@@ -149,7 +149,7 @@ it.skipIf(!hasPostgres())(
       /scheduler-0: cannot send alerts to .*--alertmanager.address/s,
     );
     await scheduler.process.stop();
-    expect(await doctor.finds('api-silent')).toMatch(/^scheduler http.*Start that server/s);
+    expect(await doctor.finds('api-silent')).toMatch(/^scheduler \S+:\d+: .*Start that server/s);
     scheduler = await startScheduler(stage, {
       ...right,
       http: wrong.http,
