@@ -81,6 +81,26 @@ describe('rules test', () => {
     expect(code).toBe(0);
   });
 
+  it('expects escalations, reminders and ends, with one message for each receiver', async () => {
+    const hook = "{url: 'http://sink.test/'}";
+    const configuration = `route: {receiver: pager, group_wait: 10s, group_interval: 1m, repeat_interval: 6m}
+receivers:
+  - name: pager
+    fallback: lead
+    escalate_after: 1m
+    webhook_configs: [{url: 'http://chat.test/', send_resolved: false}, ${hook}]
+  - {name: lead, webhook_configs: [{url: 'http://lead.test/', send_resolved: false}]}`;
+    const sent = (receiver: string, state = 'firing'): string =>
+      `{receiver: ${receiver}, ${state}: [{job: api}]}`;
+    const test = `${notifications('2026-11-22T10:00:00Z', '', `[${sent('pager')}, ${sent('lead')}]`)}\
+      - {eval_time: 11m, exp_notifications: [${sent('pager')}]}
+      - {eval_time: 20m, exp_notifications: [${sent('pager', 'resolved')}]}`;
+    const { printed } = await ran(['rules', 'test', 't.yml'], {
+      files: { ...files, 'alertmanager.yml': configuration, 't.yml': test },
+    });
+    expect(printed).toEqual(['t.yml', '  ok      test 1 (3 checks)', '1 tests, 0 failed']);
+  });
+
   it('lets alerts use recorded series, even without Prometheus', async () => {
     const recorded = {
       'r.yml': 'groups: [{name: g, rules: [{record: down, expr: up == 0}, {alert: Down, expr: down}]}]',

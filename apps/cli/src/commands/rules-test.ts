@@ -166,8 +166,8 @@ async function runOne(
         throw AppError.invalid('notification_test needs alertmanager_config, the file with the routes');
       const configuration = await deps.files.readText(besideFile(path, file.alertmanagerConfig));
       // Loading a whole alertmanager takes long, and most tests need none.
-      const { rehearse } = await import('../rules/rehearsal.ts');
-      return rehearse(configuration, of, sent, end);
+      const { notificationsOf } = await import('../rules/notifications.ts');
+      return notificationsOf(configuration, deps.sources, of, sent, end);
     },
   });
   return { ...result, error: '' };
