@@ -86,7 +86,7 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     await page.getByLabel('Labels').fill('alertname=Slow\nseverity=critical\nteam=search');
     expect(await page.innerText('.lab-messages')).toMatch(/oncall-pager.*first.*Slow · firing.*search-chat/s);
     await page.getByLabel('Routes', { exact: true }).fill('route: { receiver: oncall-pager }');
-    expect(await page.innerText('.lab-candidate .list')).toMatch(/alerts would go elsewhere/);
+    await page.waitForSelector('.lab-messages h3:has-text("search-chat")', { state: 'detached' });
     expect(await page.innerText('.lab-candidate')).toMatch(
       /cannot be saved here: the routing is owned by .*Copy as YAML/s,
     );
@@ -110,10 +110,9 @@ describe.skipIf(!has('chromium'))('an on-call engineer', { concurrent: false }, 
     );
     expect(await page.innerText('.lab-candidate .notice')).toMatch(/Line 4\s+group_wait: soon/);
     await page.fill('[aria-label=Configuration]', runningConfig().replace('team="search"', 'team="find"'));
-    expect(await page.innerText('.lab-candidate .list')).toMatch(
-      /12 of \d+ alerts would go elsewhere.*search-chat\s+→ oncall-pager/s,
-    );
-    expect(await page.innerText('.lab-candidate')).toMatch(/Not compared: .*inhibition rules/);
+    await page.waitForSelector('text=The configuration is valid');
+    expect(await page.innerText('.lab-messages')).toMatch(/^oncall-pager(?!.*search-chat)/s);
+    await page.waitForSelector('.replay :text("Other destinations")', { timeout: 90_000 });
     expect(await screenProblems(page, 'lab')).toEqual([]);
 
     const [startsAt, endsAt] = [3, 2].map((days) => new Date(Date.now() - days * 86_400_000).toISOString());

@@ -187,7 +187,7 @@ async function attackAsViewer(stage: Stage, { web }: Installation): Promise<void
       stage,
       port,
       20,
-      headOf('viewer', 'POST /api/v2/tocsin/whatif', MIB),
+      headOf('viewer', 'POST /api/v2/tocsin/noise', MIB),
       almostAll.subarray(-MIB + 1),
     );
     await hold(stage, port, 8, headOf('viewer', 'GET /api/v2/alerts', 1));

@@ -122,11 +122,6 @@ const ofAlertmanager: readonly Sample[] = [
     long: /^config$|\.text$/,
   },
   {
-    route: `POST ${OWN}/whatif`,
-    body: { labels, annotations, at: '2030-01-01T00:00:00Z', filter: ['team="db"'], config },
-    long: /^config$/,
-  },
-  {
     route: `POST ${OWN}/routing/preview`,
     body: { kind: 'routes', name: '', text: 'route: {receiver: sink}', labels: '{team="db"}' },
     long: /^text$/,

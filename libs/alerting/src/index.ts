@@ -38,7 +38,6 @@ export * from './managed-silences/schedule.ts';
 export type { SilenceQuery } from './silence-listing.ts';
 export * from './inhibit.ts';
 export * from './mute.ts';
-export * from './timeline.ts';
 export * from './problems.ts';
 export * from './problem-key.ts';
 export * from './likely-cause.ts';

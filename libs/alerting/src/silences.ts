@@ -15,7 +15,7 @@
  * One retention period after its end, a silence is no longer listed or counted. It may still be remembered, so
  * that no older version of it returns (see `silence-versions.ts`).
  */
-import type { WallMs } from '@tocsin/kernel';
+import { AppError, type WallMs } from '@tocsin/kernel';
 import { compareInstants, instantOf, matchingWork, type Fingerprint, type LabelSet } from '@tocsin/model';
 import { compareUtf8 } from '@tocsin/wire';
 import { EndedSilences } from './ended-silences.ts';
@@ -48,6 +48,8 @@ const SWEEP_MS = 10_000;
  */
 const WORK_PER_ALERT = 20_000;
 const SAVED_WORK = 5_000_000;
+/** Work that `matching` may need. */
+const WORK_PER_QUESTION = 2_000_000;
 /** Work that is available again after an expensive silence was found. */
 const WORK_AFTER_FINDING = 500_000;
 /** Ordinary patterns need 5 to 50 per alert. A silence below this value is never considered too expensive. */
@@ -248,6 +250,22 @@ export class Silences {
       (each) => this.#isHeld(each) && silenceState(each.silence, now) === 'active',
     );
     return active.map(({ silence }) => silence.id).sort(compareUtf8);
+  }
+
+  /**
+   * Returns the active and pending silences that match, and perhaps some that have just ended. Unlike `mutedBy`, it
+   * changes nothing, so the labels may be invented. Throws AppError `limit` if they need too much work.
+   */
+  matching(labels: LabelSet): Silence[] {
+    const workMax = matchingWork() + WORK_PER_QUESTION;
+    return [...new Set(this.#index.candidates(labels))].flatMap(({ compiled, silence }) => {
+      if (matchingWork() > workMax)
+        throw new AppError(
+          'limit',
+          'matching these labels against the silences needs too much work; use shorter ones',
+        );
+      return anySetMatches(compiled.sets, labels) ? silence : [];
+    });
   }
 
   /** Must be called when an alert no longer exists, to free its part of the cache. */

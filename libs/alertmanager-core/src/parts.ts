@@ -9,7 +9,11 @@ import type { ReceiversDns } from './notification/receivers-discovery.ts';
 import type { AlertmanagerSettings } from './settings.ts';
 import type { Hosting } from './tenants/hosting.ts';
 import type { TenantFile, TenantSource } from './tenants/tenant-source.ts';
-import type { TemplateFile, WrittenConfiguration } from './configuration/written-configuration.ts';
+import type {
+  CheckedConfiguration,
+  TemplateFile,
+  WrittenConfiguration,
+} from './configuration/written-configuration.ts';
 
 export interface BuiltMessage {
   readonly text: string;
@@ -36,6 +40,8 @@ export interface AlertmanagerParts extends Seams {
    * most of its time. No decision may depend on this.
    */
   readonly isReplay?: boolean;
+  /** A replay runs this configuration, and reads none. */
+  readonly loadedConfiguration?: CheckedConfiguration;
   /** One link for each receivers replica, or one to the receivers in this process if none is configured. */
   readonly receivers: readonly RpcLink[];
   /** Names that stand for further receivers replicas. Absent if there are none. */

@@ -33,6 +33,12 @@ export interface Alertmanager extends AlertmanagerCore {
   endWatches(): void;
 }
 
+export const startObserved: RouteDeps['startObserved'] = (parts, without, observer) =>
+  startAlertmanager(parts, undefined, (all) => [
+    ...all.filter(({ name }) => !without.includes(name)),
+    observer,
+  ]);
+
 /** Rejects as `startCore` does. `choose` lets tests leave out or add features. */
 export async function startAlertmanager(
   given: AlertmanagerParts & FeatureParts,
@@ -58,6 +64,7 @@ export async function startAlertmanager(
     judgeConfiguration: (text, seams) => core.loader.judge(text, seams),
     startedAt: parts.clock.wall(),
     newId: () => uuidV4(parts.random),
+    startObserved,
     turns: new ValidationTurns(parts),
     factsOf: (context) => features.reduce((all, { facts }) => ({ ...all, ...facts?.(context) }), {}),
   };

@@ -33,7 +33,6 @@ import { replays } from './replay/feature.ts';
 import type { ReplayThread } from './replay/job.ts';
 import { routing, type RoutingParts } from './routing/feature.ts';
 import { access } from './access/feature.ts';
-import { whatif } from './whatif/feature.ts';
 
 /** What the features need from outside, in addition to the parts of the core. */
 export interface FeatureParts extends RoutingParts {
@@ -78,7 +77,6 @@ export function featuresOf({ errors, given, life, parts, watches }: Deps): reado
     recorder(partsOf('recorder'), given.recorder, life),
     explain({ historyOf: histories.of, managedSilencesOf }),
     problems({ views, acksOf, deadLettersOf, factsOf }),
-    whatif,
     replays(given.replayThread, attempts),
     ...(cell === undefined ? [withoutCells] : [cell, moves(partsOf('moves'), cell.cells, deadLettersOf)]),
   ];

@@ -24,4 +24,3 @@ export * from './endpoints/rules.ts';
 export * from './endpoints/scheduler.ts';
 export * from './endpoints/silences.ts';
 export * from './endpoints/tenant-move.ts';
-export * from './endpoints/whatif.ts';

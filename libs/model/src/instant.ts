@@ -45,10 +45,6 @@ export function compareInstants(
 export const laterOf = (instant: Instant, other: Instant | undefined): Instant =>
   other !== undefined && compareInstants(other, instant) > 0 ? other : instant;
 
-/** True when the instant is not later than `ms`. */
-export const isAtOrBefore = (instant: Instant, ms: WallMs): boolean =>
-  compareInstants(instant, instantOf(ms)) <= 0;
-
 /** `ms` may be negative. */
 export function addMs(instant: Instant, ms: number): Instant {
   const wholeSeconds = Math.floor(ms / 1000);

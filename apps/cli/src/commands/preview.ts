@@ -31,22 +31,30 @@ export const preview: Command = {
 };
 
 function previewText(answer: Preview, clock: LocalClock): readonly string[] {
-  const routes = answer.routes.flatMap(({ receiver, items, end, reachedAt, isGroupThere }) => [
-    `Receiver ${receiver}${isGroupThere ? ' (joins an existing group)' : ''}`,
-    ...(items.length === 0 ? [end === 'limit' ? '  not computed' : '  no notification is sent'] : []),
-    ...items.map((item) => {
+  const { at, end, reachedAt } = answer;
+  const reached = localTime(clock, Date.parse(reachedAt));
+  const outcomes = {
+    notified: [],
+    'not-yet': [`  not notified before ${reached}, where the preview ends`],
+    never: ['  not notified, because the alert resolves first'],
+    'no-integration': ['  not notified, because it has no integration'],
+  };
+  const receivers = answer.receivers.flatMap(({ isFallback, outcome, receiver, steps }) => [
+    `Receiver ${receiver}${isFallback ? ' (fallback)' : ''}`,
+    ...steps.map((step) => {
       const what =
-        item.kind === 'notification'
-          ? `${item.receiver.integration} ${item.isResolved ? 'notifies: resolved' : 'notifies'} (${item.reason})`
-          : item.kind === 'suppressed'
-            ? `not sent: ${item.by}`
-            : 'no longer suppressed';
-      return `  ${localTime(clock, Date.parse(item.at))}  ${`T+${spanText(item.afterMs)}`.padEnd(12)}  ${what}`;
+        step.kind === 'notification'
+          ? `${step.integrations.join(', ')} ${step.isResolved ? 'notifies: resolved' : 'notifies'} (${step.reason})`
+          : `not sent: ${step.reason}`;
+      const after = `T+${spanText(Date.parse(step.at) - Date.parse(at))}`;
+      return `  ${localTime(clock, Date.parse(step.at))}  ${after.padEnd(12)}  ${what}`;
     }),
-    ...(end === 'limit' ? [`  … more after ${localTime(clock, Date.parse(reachedAt))}`] : []),
+    ...outcomes[outcome],
   ]);
   const lines = [
-    ...routes,
+    ...receivers,
+    ...(end === 'limit' ? [`The preview ends at ${reached}, because the rest needs too much work.`] : []),
+    ...answer.warnings,
     '',
     `Local time, ${zoneName(clock)}. Assumptions:`,
     ...answer.assumes.map((sentence) => `  ${sentence}`),

@@ -88,7 +88,7 @@ describe('tocsin why', () => {
     expect(text).toContain(
       `  ${local(START + 10 * SECOND)}  20s ago  team by webhook: delivered (first notification)`,
     );
-    expect(text).toMatch(/Next\n {2}Next check at .*would not send .* nothing new; next reminder at /);
+    expect(text).toMatch(/Next\n {2}Next check at .*would not send .* nothing new\./);
     expect(text).not.toMatch(/\dT\d\d:/);
   });
 

@@ -31,7 +31,14 @@ import {
 } from './integration-settings.ts';
 import type { AlertmanagerParts } from '../parts.ts';
 import { unreadableFiles } from './secret-files.ts';
-import { writtenText, type TemplateFile, type WrittenConfiguration } from './written-configuration.ts';
+import {
+  writtenText,
+  type CheckedConfiguration,
+  type TemplateFile,
+  type WrittenConfiguration,
+} from './written-configuration.ts';
+
+export type { CheckedConfiguration };
 
 export interface ConfigurationSeams extends Pick<
   AlertmanagerParts,
@@ -45,17 +52,6 @@ export interface ConfigurationSeams extends Pick<
   readonly featureSettings?: readonly FeatureSetting[] | undefined;
   /** Throws AppError `invalid` for an invalid section. Absent if the event recorder is disabled. */
   readonly checkEventRecorder?: (section: Configuration['eventRecorder']) => void;
-}
-
-/** A valid configuration, with the templates from its files. */
-export interface CheckedConfiguration extends Configuration {
-  readonly templateSet: TemplateSet;
-  /** The files that define the templates. */
-  readonly templateFiles: readonly TemplateFile[];
-  /** Parts of provisioning files that were left out, or replaced, because of an error. */
-  readonly problems: readonly string[];
-  /** The document from which it was loaded, if there are provisioning files. */
-  readonly provisioned?: DocNode;
 }
 
 /**

@@ -60,6 +60,7 @@ export class ConfigurationLoader {
   }
 
   async #read(): Promise<CheckedConfiguration> {
+    if (this.#parts.loadedConfiguration !== undefined) return this.#parts.loadedConfiguration;
     const {
       checkRecorderSection,
       environment,

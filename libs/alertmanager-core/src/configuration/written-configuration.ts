@@ -1,4 +1,6 @@
-import type { ComposedConfiguration } from '@tocsin/alerting';
+import type { ComposedConfiguration, Configuration } from '@tocsin/alerting';
+import type { DocNode } from '@tocsin/settings';
+import type { TemplateSet } from '@tocsin/templating';
 
 export interface TemplateFile {
   readonly name: string;
@@ -7,6 +9,17 @@ export interface TemplateFile {
 
 /** The text of a file, or a configuration composed from several sources. */
 export type WrittenConfiguration = string | ComposedConfiguration;
+
+/** A valid configuration, with the templates from its files. */
+export interface CheckedConfiguration extends Configuration {
+  readonly templateSet: TemplateSet;
+  /** The files that define the templates. */
+  readonly templateFiles: readonly TemplateFile[];
+  /** Parts of provisioning files that were left out, or replaced, because of an error. */
+  readonly problems: readonly string[];
+  /** The document from which it was loaded, if there are provisioning files. */
+  readonly provisioned?: DocNode;
+}
 
 export const writtenText = (written: WrittenConfiguration): string =>
   typeof written === 'string' ? written : written.text;

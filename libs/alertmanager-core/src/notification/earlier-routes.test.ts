@@ -73,7 +73,9 @@ describe('--notifications.once', () => {
     const alertmanager = await started(true);
     const labels = 'labels=alertname%3DDown&labels=instance%3Da';
     const preview = await alertmanager.request('GET', `/api/v2/tocsin/preview?${labels}`);
-    expect(JSON.stringify(preview.body)).not.toContain('"copy by webhook');
+    expect((preview.body as { receivers: unknown }).receivers).toContainEqual(
+      expect.objectContaining({ receiver: 'copy', steps: [] }),
+    );
     await alertmanager.post({
       labels: { alertname: 'Down', instance: 'a' },
       endsAt: alertmanager.time(HOUR),

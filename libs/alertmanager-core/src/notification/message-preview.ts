@@ -17,13 +17,25 @@ import { RouteLabels } from '../groups/route-labels.ts';
 interface Subject {
   readonly configuration: CheckedConfiguration;
   readonly route: RouteNode;
+  /** The receiver of the route, or a fallback. */
+  readonly receiver: string;
   readonly integration: IntegrationConfig;
   readonly alert: Alert;
+  readonly reason?: string;
+  readonly notice?: string | undefined;
 }
 
 export async function previewMessage(
   { buildMessage, logger, settings: { externalUrl, grafanaUrl } }: AlertmanagerParts,
-  { alert, configuration: { templateSet }, integration, route }: Subject,
+  {
+    alert,
+    configuration: { templateSet },
+    integration,
+    notice,
+    reason = 'first notification',
+    receiver,
+    route,
+  }: Subject,
 ): Promise<BuiltMessage> {
   if (buildMessage === undefined) return { text: '', problems: [] };
   const { annotations, generatorUrl, startsAt } = alert;
@@ -32,7 +44,7 @@ export async function previewMessage(
   const routeLabels = new RouteLabels({ templateSet, externalUrl, logger });
   return buildMessage(integration.type, sampleSettings(integration), {
     ...emptyNotifyRequest,
-    receiver: { groupName: route.receiver, integration: integration.integration, index: integration.index },
+    receiver: { groupName: receiver, integration: integration.integration, index: integration.index },
     groupKey: groupKey(route, labels),
     groupLabels: labelsOf(labels),
     routeLabels: labelsOf(routeLabels.of({ route, labels }, flushSnapshot([alert], at), at)),
@@ -45,7 +57,8 @@ export async function previewMessage(
         startOffsetMinutes: startsAt.offsetMinutes,
       },
     ],
-    reason: 'first notification',
+    reason,
+    notice,
     externalUrl,
     grafanaUrl,
     attempt: 1,

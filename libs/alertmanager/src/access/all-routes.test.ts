@@ -201,7 +201,6 @@ it('has only these exceptions: routes without a login, without a record, and clo
         "POST /ack/{token}",
       ],
       "sentByViewers": [
-        "POST /api/v2/tocsin/whatif",
         "POST /api/v2/tocsin/noise",
       ],
       "unrecorded": [
@@ -209,7 +208,6 @@ it('has only these exceptions: routes without a login, without a record, and clo
         "POST /api/v2/config/validate",
         "POST /api/v2/tocsin/templates/render",
         "POST /api/v2/tocsin/routing/preview",
-        "POST /api/v2/tocsin/whatif",
         "POST /api/v2/tocsin/replay",
         "POST /api/v2/tocsin/noise",
       ],

@@ -69,7 +69,7 @@ it('tries an alert for one caller while another fills the queue', async () => {
   const ask = await started();
   const callers = [...Array<Identity>(12).fill(ann), bob];
   const answers = await Promise.all(
-    callers.map((each) => ask(each, `POST ${OWN}/whatif`, { labels: { team: 'db' } })),
+    callers.map((each) => ask(each, `GET ${OWN}/preview?labels=team%3Ddb&for=1m`)),
   );
   expect(answers.slice(-2).map(({ status }) => status)).toEqual([503, 200]);
 });

@@ -88,7 +88,7 @@ describe('an acknowledgement', () => {
     await expect(onCall.json('DELETE', `${ACKS}/${ack.id}`)).rejects.toThrow('404 there is no ack');
   });
 
-  it('is explained with its held repeats and the next reminder, also after a restart', async () => {
+  it('is explained with its held repeats and the next flush, also after a restart', async () => {
     const onCall = await paged();
     const { until } = await onCall.acknowledge({ note: 'rolling back', duration: '5h' });
     await onCall.runToMinute(200);
@@ -100,8 +100,8 @@ describe('an acknowledgement', () => {
       `Acknowledged by nina until ${until} (rolling back), so this alert causes no repeats.`,
     );
     expect(groups[0]?.integrations[0]?.next).toMatchObject({
-      sendsAt: until,
-      reason: 'repeat interval elapsed',
+      wouldSend: false,
+      text: expect.stringContaining('it is acknowledged') as unknown,
     });
     const texts = story.map(({ text }) => text);
     expect(texts).toContain(`acknowledged by nina until ${until} (rolling back)`);

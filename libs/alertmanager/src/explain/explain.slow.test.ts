@@ -74,7 +74,7 @@ function textOf(about: Explanation): string {
       ({ receiver, verdict, entry, next }) =>
         `  ${receiver.groupName}/${receiver.integration}[${receiver.index}] ${verdict}` +
         `, entry ${entry === null ? 'none' : `${entry.alert} ${entry.writtenBy} ${entry.peer ?? ''}`.trim()}` +
-        `, ${next?.wouldSend === true ? 'would send' : 'would not send'}, next ${next?.sendsAt ?? 'none'}`,
+        `, ${next?.wouldSend === true ? 'would send' : 'would not send'}`,
     ),
   );
   const routes = about.routing.map(
@@ -675,7 +675,8 @@ describe('explain and preview requests', () => {
       await silenced(alertmanager, 5 * MINUTE, 8 * MINUTE);
       for (let step = 0; step < 100; step++) {
         if (isAsking) await explained(alertmanager);
-        if (isAsking) await alertmanager.request('GET', `/api/v2/tocsin/preview?labels=alertname%3DDown`);
+        if (isAsking)
+          await alertmanager.request('GET', `/api/v2/tocsin/preview?labels=alertname%3DDown&for=10m`);
         await alertmanager.run(7 * SECOND);
       }
       return alertmanager.notified;
@@ -706,13 +707,17 @@ describe('explain and preview requests', () => {
     const query = fc.array(fc.tuple(name, text), { maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(path, query, async (of, pairs) => {
-        const { status } = await alertmanager.service.http({
-          method: 'GET',
-          path: `/api/v2/tocsin/${of}`,
-          query: pairs,
-          headers: {},
-          body: new Uint8Array(),
-        });
+        const { status } = await alertmanager.settled(
+          Promise.resolve(
+            alertmanager.service.http({
+              method: 'GET',
+              path: `/api/v2/tocsin/${of}`,
+              query: pairs,
+              headers: {},
+              body: new Uint8Array(),
+            }),
+          ),
+        );
         expect([200, 400, 404]).toContain(status);
       }),
       { numRuns: 500 },

@@ -1,11 +1,9 @@
-/** Explains why somebody was or was not notified, and predicts who would be. */
+/** Explains why somebody was or was not notified. */
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
-import { getExplanation, getPreview } from '@tocsin/api';
-import { withHiddenInhibitors } from '../access/hidden-inhibitors.ts';
+import { getExplanation } from '@tocsin/api';
 import { handle } from '../http/handle.ts';
 import { bound, methodOf } from '../http/peers.ts';
 import { explainWithPeers } from './explain-with-peers.ts';
-import { preview } from './preview.ts';
 import { sources } from './sources.ts';
 import type { Feature } from '../feature.ts';
 import type { TenantHistory } from '../ledger/ledger.ts';
@@ -25,9 +23,6 @@ export const explain = ({ historyOf, managedSilencesOf }: Deps): Feature => ({
     });
     return {};
   },
-  routes: (deps) => [
-    handle(getExplanation, (call) => explainWithPeers(deps, call)),
-    handle(getPreview, (call) => withHiddenInhibitors(call.request.scope, preview(call))),
-  ],
+  routes: (deps) => [handle(getExplanation, (call) => explainWithPeers(deps, call))],
   peerMethods: (_, http) => [bound(methodOf(getExplanation), http)],
 });

@@ -1,88 +1,124 @@
 /**
- * Describes in one sentence what the next flush will do for an integration, and when it will be notified
- * next.
+ * Says what the next flush of a group will decide for an integration, if nothing changes until then. It predicts no
+ * further: that needs a replay (`replay/preview.ts`).
  */
-import { isListed, type IntegrationConfig } from '@tocsin/alerting';
+import {
+  decide,
+  flushAlertOf,
+  isListed,
+  keepingIncidentOpen,
+  newlyResolved,
+  splitDelayed,
+  withDelayedEnds,
+  withSuppressedEnds,
+  type Batch,
+  type DedupAnswer,
+  type FlushAlert,
+  type IntegrationConfig,
+  type NflogEntry,
+} from '@tocsin/alerting';
 import type { Group } from '@tocsin/alertmanager-core';
 import type { NextFacts } from '@tocsin/api';
-import type { WallMs } from '@tocsin/kernel';
-import { iso, isoOrNull, isResolvedAt, msOf, type Alert } from '@tocsin/model';
+import { iso, isResolvedAt, type Alert } from '@tocsin/model';
 import type { ExplainContext } from './context.ts';
-import { outlook, type Others } from './outlook.ts';
-import { suppressionWords } from './suppression.ts';
+import { suppressionAt, suppressionWords } from './suppression.ts';
 import { named } from './words.ts';
 
-/** The search for the next notification gives up after this many changes of mutes. */
-const ITEMS_MAX = 20;
-/** Later notifications are not reported. */
-const AHEAD_MAX_MS = 8 * 24 * 3_600_000;
+/** Maximum number of other alerts that are checked for suppression. The rest counts as not suppressed. */
+const OTHERS_CHECKED_MAX = 10_000;
+
+/** Returns the alerts of the next flush. Those that fire now still fire then, because their senders repeat them. */
+export function nextBatch({ at, tenant }: ExplainContext, group: Group, own: Alert): Batch {
+  const { nextFlushAt, route } = group;
+  const current = Array.from(group.alerts.values(), (alert) => flushAlertOf(alert, at));
+  const ended = current.filter(({ isResolved }) => isResolved).map(({ alert }) => alert);
+  const delayed = tenant.hooks.delayedEnds(group, nextFlushAt, ended);
+  const unsuppressed: FlushAlert[] = [];
+  const suppressed: FlushAlert[] = [];
+  const byOwn = suppressionAt(tenant, route, own.labels, at, nextFlushAt);
+  // Time intervals are slow to check, and the same for all alerts.
+  const unmuted = { ...route, activeTimeIntervals: [], muteTimeIntervals: [] };
+  for (const [index, each] of (delayed ? withDelayedEnds(current, delayed) : current).entries()) {
+    const { labels } = each.alert;
+    const isSuppressed =
+      labels.fingerprint === own.labels.fingerprint || (byOwn !== undefined && 'intervals' in byOwn)
+        ? byOwn !== undefined
+        : index < OTHERS_CHECKED_MAX && suppressionAt(tenant, unmuted, labels, at) !== undefined;
+    (isSuppressed ? suppressed : unsuppressed).push(each);
+  }
+  return { unsuppressed, suppressed };
+}
 
 export function nextOf(
-  { tenant, at }: ExplainContext,
+  context: ExplainContext,
   group: Group,
   alert: Alert,
-  config: IntegrationConfig,
-  others: Others,
+  integration: IntegrationConfig,
+  batch: Batch,
 ): NextFacts {
-  const { integration, index, sendResolved } = config;
-  const isResolved = isResolvedAt(alert, at);
-  const { items } = outlook(
-    tenant,
-    {
-      route: group.route,
-      group,
-      labels: alert.labels,
-      resolvesAt: isResolved ? msOf(alert.endsAt) : undefined,
-      now: at,
-      until: at + AHEAD_MAX_MS,
-      itemsMax: ITEMS_MAX,
-      others,
-    },
-    (name, place) => name === integration && place === index,
-  );
-  const { nextFlushAt } = group;
-  const message = items.find((item) => item.kind === 'notification');
-  const held = items.find((item) => item.kind === 'suppressed' && item.at === nextFlushAt);
-  const ref = { groupName: group.route.receiver, integration, index };
+  const { at, tenant } = context;
+  const { nextFlushAt, route } = group;
+  const { labels } = alert;
+  const ref = { groupName: route.receiver, integration: integration.integration, index: integration.index };
+  const entry = tenant.log.nflog.get(group.key, ref);
   const receiver = named(ref);
-  const head = nextFlushWords(tenant.isGateOpen, group);
-  const facts = (text: string): NextFacts => ({
-    flushAt: iso(nextFlushAt),
-    wouldSend: message?.at === nextFlushAt,
-    sendsAt: isoOrNull(message?.at),
-    reason: message?.reason ?? 'none',
-    text,
+  const head = `${nextFlushWords(tenant.isGateOpen, group)}:`;
+  const flushAt = iso(nextFlushAt);
+  const quiet = (text: string): NextFacts => ({ flushAt, wouldSend: false, reason: 'none', text });
+  const notSent = (why: string): NextFacts => quiet(`${head} would not send to ${receiver}${why}.`);
+
+  const earlier = tenant.running.earlierRoutes?.notifying(labels, route, integration, at);
+  if (earlier !== undefined) return notSent(`: ${earlier.receiver} sends to the same destination`);
+  const { answer, delayed, shown } = decision(context, group, alert, integration, batch, entry);
+  const isResolved = isResolvedAt(alert, at);
+  const isNamed = shown.some((each) => each.alert.labels.fingerprint === labels.fingerprint);
+  if (answer.send && isNamed && (integration.sendResolved || !isResolved)) {
+    const { reason } = answer;
+    const cell = reason === 'all alerts resolved' ? tenant.otherCell?.awaitedCell : undefined;
+    if (cell !== undefined) return notSent(` unless cell ${cell} answers`);
+    return { flushAt, wouldSend: true, reason, text: `${head} would send to ${receiver} (${reason}).` };
+  }
+  const suppression = suppressionAt(tenant, route, labels, at, nextFlushAt);
+  if (suppression !== undefined)
+    return notSent(`: ${suppressionWords(tenant, route, suppression, nextFlushAt, at)}`);
+  if (!isResolved) return notSent(answer.isHeld === true ? ': it is acknowledged' : ': nothing new');
+  if (!integration.sendResolved) return notSent(': send_resolved is false');
+  if (delayed.includes(labels.hash)) return notSent(' because of resolve_delay');
+  if (isListed(entry?.resolved ?? [], labels.hash)) return notSent(': it was already notified of the end');
+  if (group.collected?.fingerprints.has(labels.fingerprint) === true)
+    return quiet(`${head} ${receiver} only gets the end after a message that the alert was firing.`);
+  return notSent(
+    answer.isEndHeld === true
+      ? ': other alerts keep the incident open'
+      : ': nobody was notified that it was firing',
+  );
+}
+
+/** Calls the functions that `Draft` calls in a flush. */
+function decision(
+  { at, tenant }: ExplainContext,
+  { nextFlushAt, route }: Group,
+  { labels }: Alert,
+  { sendResolved, sendResolvedWhenSuppressed }: IntegrationConfig,
+  batch: Batch,
+  entry: NflogEntry | undefined,
+): ReturnType<typeof splitDelayed> & { readonly answer: DedupAnswer } {
+  const hasIncident = sendResolvedWhenSuppressed === true;
+  const all = hasIncident ? withSuppressedEnds(batch, entry) : batch.unsuppressed;
+  const { delayed, shown } = splitDelayed(all, entry);
+  const isReminded = route.notifyAfterMute === true && suppressionAt(tenant, route, labels, at) !== undefined;
+  const answer = decide({
+    entry,
+    firing: new Set(shown.filter(({ isResolved }) => !isResolved).map(({ alert }) => alert.labels.hash)),
+    resolved: newlyResolved(shown, entry),
+    sendResolved,
+    isIncidentOpen: delayed.length > 0 || (hasIncident && keepingIncidentOpen(batch, entry).length > 0),
+    repeatIntervalMs: route.repeatIntervalMs,
+    remindSince: isReminded ? nextFlushAt : undefined,
+    isAcknowledged: (tenant.hooks.holdsRepeat(shown)?.until ?? 0) > nextFlushAt,
+    nowMs: nextFlushAt,
   });
-  const cell = message?.reason === 'all alerts resolved' ? tenant.otherCell?.awaitedCell : undefined;
-  if (cell !== undefined && isResolved) {
-    const text = `${head}: would not send to ${receiver} unless cell ${cell} answers.`;
-    return { ...facts(text), wouldSend: false, sendsAt: null };
-  }
-  if (message?.at === nextFlushAt) return facts(`${head}: would send to ${receiver} (${message.reason}).`);
-  const earlier = tenant.running.earlierRoutes?.notifying(alert.labels, group.route, config, at);
-  if (earlier !== undefined)
-    return facts(
-      `${head}: would not send to ${receiver}: ${earlier.receiver} sends to the same destination.`,
-    );
-  if (held?.kind === 'suppressed') {
-    const then =
-      message === undefined ? '' : `; the check at ${iso(message.at)} would send (${message.reason})`;
-    const why = suppressionWords(tenant, group.route, held.by, nextFlushAt, at);
-    return facts(`${head}: would not send to ${receiver}: ${why}${then}.`);
-  }
-  if (isResolved && message !== undefined)
-    return facts(
-      `${head}: would not send to ${receiver} because of resolve_delay; the check at ${iso(message.at)} would send (${message.reason}).`,
-    );
-  if (isResolved) {
-    const hasEnd = isListed(tenant.log.nflog.get(group.key, ref)?.resolved ?? [], alert.labels.hash);
-    if (sendResolved && !hasEnd && group.collected?.fingerprints.has(alert.labels.fingerprint) === true)
-      return facts(`${head}: ${receiver} only gets the end after a message that the alert was firing.`);
-    const known = hasEnd ? 'it was already notified of the end' : 'nobody was notified that it was firing';
-    const why = sendResolved ? known : 'send_resolved is false';
-    return facts(`${head}: would not send to ${receiver}: ${why}.`);
-  }
-  return facts(`${head}: would not send to ${receiver}: nothing new${repeats(message?.at)}.`);
+  return { answer, delayed, shown };
 }
 
 function nextFlushWords(
@@ -93,6 +129,3 @@ function nextFlushWords(
   if (flushingSince !== undefined) return `Next check after the current one, at ${iso(nextFlushAt)}`;
   return `${flushes === 0 && lastFlushAt === undefined ? 'First' : 'Next'} check at ${iso(nextFlushAt)}`;
 }
-
-const repeats = (at: WallMs | undefined): string =>
-  at === undefined ? '' : `; next reminder at ${iso(at)} at the earliest`;

@@ -11,7 +11,6 @@ import type {
   Verdict,
 } from '@tocsin/api';
 import { deadLetterWords, isEvent, latest } from './history.ts';
-import { newGroupFlushAt } from './outlook.ts';
 import { suppressionAt, suppressionWords } from './suppression.ts';
 import { duration, groupWords, list, named, silenceWords } from './words.ts';
 
@@ -162,12 +161,12 @@ function answerOfEnded({ target, isPast, at }: ExplainContext, isKnown: boolean)
   };
 }
 
-/** Says what would happen to an alert that was never received. */
+/** Names the routes of an alert that was never received. Only `preview` says who would be notified, and when. */
 function routesIfItFiredNow({ tenant, routing, target, now }: ExplainContext): readonly string[] {
   return routing.matched.map((route) => {
     const by = suppressionAt(tenant, route, target.labels, now);
     const held = by === undefined ? '' : `, but it is ${suppressionWords(tenant, route, by, now)}`;
-    return `If it fired now, it would go to ${route.receiver} at ${iso(newGroupFlushAt(tenant, route, now))}${held}.`;
+    return `If it fired now, it would be routed to ${route.receiver}${held}.`;
   });
 }
 

@@ -257,7 +257,7 @@ describe('an alert whose end is delayed', () => {
     expect(summary.join('\n')).toContain(
       `that message waits until ${at(11)}, in case the alert fires again (resolve_delay 10m).`,
     );
-    expect(summary.at(-1)).toContain(`because of resolve_delay; the check at ${at(15 + 1 / 6)} would send`);
+    expect(summary.at(-1)).toContain('would not send to team by webhook because of resolve_delay');
     expect(story.at(-1)?.text).toBe(
       'the message "resolved" is held back, in case the alert fires again within 10m (resolve_delay)',
     );

@@ -17,8 +17,7 @@ const UPSTREAM = [
   // An acknowledgement does less than a silence.
   'POST /api/v2/tocsin/acks',
   'DELETE /api/v2/tocsin/acks/{id}',
-  // These affect no notification. With a configuration, whatif needs a login.
-  'POST /api/v2/tocsin/whatif',
+  // These affect no notification.
   'POST /api/v2/tocsin/noise',
   'DELETE /api/v2/tocsin/cluster/missing',
 ];

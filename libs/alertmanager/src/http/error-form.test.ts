@@ -12,7 +12,7 @@ it.each([
   ['POST deadletters/replay', {}, { field: 'id', expected: 'a string' }],
   ['POST templates/render', { template: [] }, { field: 'template', value: '[]', expected: 'a string' }],
   ['POST receivers/test', [], { field: 'body', value: '[]', expected: 'an object' }],
-  ['POST whatif', undefined, { field: 'body', expected: 'JSON' }],
+  ['POST noise', undefined, { field: 'body', expected: 'JSON' }],
   ['GET problems?limit=x', undefined, { field: 'limit', value: '"x"', expected: 'a whole number up to 500' }],
 ])('names the field, the value and what was expected for %s', async (line, sent, facts) => {
   const [method = '', path = ''] = line.split(' ');

@@ -29,7 +29,6 @@ it.each([
 
 it.each([
   ['acks', {}],
-  ['whatif', {}],
   ['templates/render', { template: '' }],
 ])('refuses a filter with more than 100 matchers in %s', async (path, more) => {
   const filter = Array.from({ length: 101 }, () => 'a!=b');

@@ -29,7 +29,7 @@ export const all = (request: HttpRequest, name: string): string[] =>
 export const timeOf = (name: string, written = ''): WallMs | undefined =>
   written === '' ? undefined : requiredTime(name, written);
 
-export function requiredTime(name: string, written: string): WallMs {
+function requiredTime(name: string, written: string): WallMs {
   const instant = parseInstant(written);
   if (instant !== undefined) return msOf(instant);
   throw unexpected(name, 'RFC 3339 like 2026-11-22T14:05:30Z', written);

@@ -3,6 +3,7 @@ import {
   adminApiPolicy,
   type AlertmanagerCore,
   type AlertmanagerParts,
+  type CoreFeature,
   type PeerRequests,
   type TenantAlertmanager,
 } from '@tocsin/alertmanager-core';
@@ -37,6 +38,12 @@ export interface HttpApiDeps {
   readonly newId: () => string;
   /** Requests that run a configuration or a template of the caller take turns. */
   readonly turns: ValidationTurns;
+  /** Starts another alertmanager for a replay, without the named features and with one more. */
+  readonly startObserved: (
+    parts: AlertmanagerParts,
+    without: readonly string[],
+    observer: CoreFeature,
+  ) => Promise<AlertmanagerCore>;
 }
 
 /** These routes concern all tenants, so every replica answers them, whichever tenant the request names. */

@@ -39,8 +39,6 @@ export interface ReplayConfiguration {
   readonly secrets: KnownSecrets;
   /** The patterns in `templates` that match no file here. Undefined if a server has handed over its templates. */
   readonly absentTemplates: readonly string[] | undefined;
-  /** Has a value for every variable of the configuration. */
-  readonly environment: (name: string) => string | undefined;
   /** A recording should begin this long before its period. Otherwise alerts that were firing already look new. */
   readonly warmUpMs: number;
   /** Addresses that are templates are not rendered. */
@@ -82,7 +80,6 @@ export async function loadForReplay(input: ReplayInput): Promise<ReplayConfigura
     configuration,
     secrets,
     absentTemplates: typeof written === 'string' ? absentTemplates : undefined,
-    environment,
     warmUpMs: warmUpOf(configuration.route),
     destinationOf(integration) {
       const destination = known.get(integration) ?? destinationOf(integration, secrets);

@@ -129,6 +129,8 @@ it('runs one replay at a time, and reports a spent budget as an error', async ()
   await alertmanager.world.runUntil(() => fail !== undefined, MINUTE);
   const second = await replayed(routeTo('chat'));
   expect([second.status, second.text]).toEqual([503, expect.stringContaining('another replay is running')]);
+  // A preview does not need the thread.
+  expect((await alertmanager.request('GET', '/api/v2/tocsin/preview?labels=a%3Db&for=1m')).status).toBe(200);
   fail?.(new AppError('limit', 'the replay takes too long'));
   expect((await alertmanager.settled(Promise.resolve(first))).status).toBe(400);
 

@@ -2,13 +2,16 @@
  * @module alertmanager/replay/feature
  *
  * Replays the history of a tenant for the console. This replica must go on notifying, so its main thread only reads the
- * history, in slices. Another thread parses the caller's text and replays, for one request at a time.
+ * history, in slices. Another thread parses the caller's text and replays, for one request at a time. A preview
+ * needs neither the history nor that thread.
  *
  * Why: docs/adr/0177-the-console-replays-in-a-thread.md
  */
 import { plainMatcher, settingNumbersOf, type Recording } from '@tocsin/alerting';
 import {
+  compareSecrets,
   getNotifications,
+  getPreview,
   NOTIFICATIONS_MAX,
   postNoise,
   postReplay,
@@ -26,9 +29,11 @@ import type { Ledger } from '../ledger/ledger.ts';
 import { notificationPage } from '../ledger/notifications-api.ts';
 import type { Period } from '../ledger/own-episodes.ts';
 import { readRecording } from '../ledger/read-recording.ts';
+import { comparedSecrets } from './compare-secrets.ts';
 import { warmUpOf } from './configuration.ts';
 import type { ChangeTask, PlainRecording, ReplayJob, ReplayThread } from './job.ts';
 import { REPEAT_INTERVAL_MAX_MS } from './noise/remedies.ts';
+import { preview, readQuestion } from './preview.ts';
 import { latestSent, type SentMessages } from './trust.ts';
 
 const DAY_MS = 86_400_000;
@@ -117,6 +122,11 @@ export function replays(thread: ReplayThread | undefined, ledger: Ledger): Featu
     routes: (deps) => [
       handle(postReplay, (call) => run<ShownReplay>(deps, call, call.input.body)),
       handle(postNoise, (call) => run<ShownNoise>(deps, call, call.input.body)),
+      handle(getPreview, (call) => {
+        const question = readQuestion(call, call.input);
+        return deps.turns.take(call.request, () => preview(deps, question, call.tenant.configuration));
+      }),
+      handle(compareSecrets, comparedSecrets),
     ],
   };
 }

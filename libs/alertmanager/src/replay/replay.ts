@@ -11,36 +11,26 @@
  *
  * Why: docs/adr/0170-replay-runs-the-real-alertmanager.md
  */
-import {
-  ACK_DURATION_MAX_MS,
-  silenceVersion,
-  type RecordedEpisode,
-  type RecordedSilence,
-  type Recording,
-} from '@tocsin/alerting';
-import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
+import { ACK_DURATION_MAX_MS, type RecordedEpisode, type Recording } from '@tocsin/alerting';
 import {
   AppError,
-  messageOf,
-  VirtualWorld,
   type Clock,
   type MonoMs,
   type Timers,
+  type VirtualWorld,
   type WallMs,
 } from '@tocsin/kernel';
 import { instantOf, LabelSet } from '@tocsin/model';
 import { formatDuration } from '@tocsin/settings';
-import { acksOf } from '../acks/tenant-acks.ts';
-import { startAlertmanager } from '../alertmanager.ts';
+import { startObserved } from '../alertmanager.ts';
 import { RETENTION_MS, type ReplayConfiguration } from './configuration.ts';
 import { Observer } from './observer.ts';
 import type { Replay } from './result.ts';
-import { virtualParts } from './virtual-parts.ts';
+import { acknowledge, addSilence, startVirtual, virtualWorld } from './virtual-alertmanager.ts';
 
 const PERIOD_MAX_MS = 400 * 86_400_000;
-const STEPS_PER_PASS = 500;
+const EVENTS_PER_PASS = 500;
 const MENTIONS_MAX = 20_000_000;
-const WARNINGS_MAX = 10;
 
 export interface ReplayOptions {
   /** The real ones, for the budget and for the passes of the event loop. */
@@ -71,36 +61,21 @@ export async function replay(
     throw new AppError('limit', `expected a period of at most 400d, found ${length}; choose a shorter one`);
   }
   const deadline = clock.mono() + timeMs;
-  const afterPass = (): void => {
+  const afterPass = (): undefined => {
     if (clock.mono() > deadline)
       throw new AppError('limit', 'the replay takes too long; choose a shorter period');
     if (observer.mentions > mentions)
       throw new AppError('limit', `the messages name more than ${mentions} alerts; choose a shorter period`);
     options.onProgress?.(Math.min(1, world.now / (recording.to - begin || 1)));
   };
-  const world: VirtualWorld = new VirtualWorld({
-    seed: 1,
-    wallStart: begin,
-    turn: () => new Promise((resolve) => void timers.after(0, resolve)),
-    repeat: (step) => repeat(timers, step, afterPass),
-  });
-  const warnings = new Set<string>();
-  const warn = (sentence: string): void => void (warnings.size < WARNINGS_MAX && warnings.add(sentence));
+  const world: VirtualWorld = virtualWorld(begin, timers, EVENTS_PER_PASS, afterPass);
   const observer: Observer = new Observer(loaded, recording, world.clock);
-  const parts = virtualParts(world, loaded, (message, { err = '' } = {}) =>
-    warn(`The alertmanager logged an error during the replay: ${message} ${String(err)}`.trim()),
-  );
-
-  let isSettled = false;
-  const settle = (): void => void (isSettled = true);
-  const starting = startAlertmanager(parts, undefined, (all) => [
-    ...all.filter(({ name }) => !isIdle(name, loaded)),
-    observer.feature,
-  ]);
-  starting.then(settle, settle);
-  if (!(await world.runUntil(() => isSettled, 60_000)))
-    throw new AppError('internal', 'the replay did not start');
-  const tenant = (await starting).tenantOf('');
+  const { isNotifyingOnce = false, matcherMode = 'fallback' } = loaded.input;
+  const { tenant, warn, warnings } = await startVirtual(world, {
+    start: (parts) => startObserved(parts, idleFeatures(loaded), observer.feature),
+    configuration: loaded.configuration,
+    settings: { isNotifyingOnce, matcherMode, retentionMs: RETENTION_MS },
+  });
 
   const script: Step[] = [];
   const at = (time: WallMs, run: () => void): void =>
@@ -125,19 +100,6 @@ export async function replay(
     if (rejection === undefined) checked.set(labels, annotations);
     else warn(`An alert was refused: ${rejection.reason}`);
   };
-  const acknowledge = ({ labels }: RecordedEpisode): void => {
-    const alert = tenant.alerts.get(labels.fingerprint);
-    if (alert === undefined) return;
-    acksOf(tenant)
-      .create([alert], {
-        createdBy: 'replay',
-        isByLink: false,
-        isLimited: false,
-        note: '',
-        durationMs: ACK_DURATION_MAX_MS,
-      })
-      .catch((error: unknown) => warn(`An acknowledgement was refused: ${messageOf(error)}`));
-  };
   // An episode must not overtake the one before it, even if that one arrived late.
   const busyUntil = new Map<string, WallMs>();
   for (const [index, { arrivals, episode }] of observer.episodes.entries()) {
@@ -150,7 +112,11 @@ export async function replay(
       // Senders repeat an alert while it fires. An end that is never reached has the same effect.
       put(episode, endsAt <= arrivesAt ? endsAt : Math.max(recording.to, startsAt) + RETENTION_MS);
     });
-    if (acknowledgedAt < endsAt) at(acknowledgedAt, () => void (arrivals.length > 0 && acknowledge(episode)));
+    if (acknowledgedAt < endsAt)
+      at(
+        acknowledgedAt,
+        () => void (arrivals.length > 0 && acknowledge(tenant, labels, ACK_DURATION_MAX_MS)),
+      );
     if (endsAt > arrivesAt && endsAt <= recording.to) at(endsAt, () => put(episode, endsAt));
   }
   play(
@@ -167,10 +133,11 @@ export async function replay(
   };
 }
 
-/** Whether a feature would only do regular work that decides nothing about messages. All others take part. */
-const isIdle = (feature: string, { configuration: { receivers } }: ReplayConfiguration): boolean =>
-  feature === 'cluster-check' ||
-  (feature === 'managed-silences' && receivers.every((each) => each.silenceReminderMs === undefined));
+/** These features would only do regular work that decides nothing about messages. All others take part. */
+const idleFeatures = ({ configuration: { receivers } }: ReplayConfiguration): readonly string[] =>
+  receivers.every((each) => each.silenceReminderMs === undefined)
+    ? ['cluster-check', 'managed-silences']
+    : ['cluster-check'];
 
 interface Step {
   readonly at: MonoMs;
@@ -187,46 +154,3 @@ function play(world: VirtualWorld, script: readonly Step[], index = 0): void {
   };
   world.at(step.at, run, true);
 }
-
-function addSilence(
-  { log, parts }: TenantAlertmanager,
-  { endsAt, startsAt, ...fields }: RecordedSilence,
-): void {
-  const now = parts.clock.wall();
-  const content = {
-    ...fields,
-    startsAt: instantOf(startsAt),
-    endsAt: instantOf(endsAt),
-    annotations: LabelSet.empty,
-    receiverMatcherSets: [],
-    unknownFields: new Uint8Array(),
-  };
-  log.silences.merge([silenceVersion(content, instantOf(now), parts.settings)], now);
-}
-
-/**
- * Calls `step` until it returns false. Node.js runs the microtasks after each timer, so many steps share one pass of
- * the event loop, which is several times faster than a pass for each.
- */
-const repeat = (timers: Timers, step: () => boolean, afterPass: () => void): Promise<void> =>
-  new Promise((resolve, reject) => {
-    let isDone = false;
-    let left = 0;
-    const run = (): void => {
-      if (isDone) return;
-      try {
-        isDone = !step();
-        if (isDone) return resolve();
-        if (--left > 0) return;
-        afterPass();
-        plan();
-      } catch (error) {
-        isDone = true;
-        reject(error);
-      }
-    };
-    const plan = (): void => {
-      for (; left < STEPS_PER_PASS; left++) timers.after(0, run);
-    };
-    plan();
-  });

@@ -192,10 +192,14 @@ describe('the notification settings of a rule that is in no file', () => {
       const alert = alertOf(alertmanager, settings);
       await alertmanager.post(alert);
       await alertmanager.run(10 * MINUTE);
-      const { body } = await alertmanager.request('POST', '/api/v2/tocsin/whatif', {
-        config: JSON.stringify(configuration),
-        labels: alert.labels,
+      const { body } = await alertmanager.request('POST', '/api/v2/tocsin/routing/preview', {
+        kind: 'configuration',
+        text: JSON.stringify(configuration),
+        labels: `{${Object.entries(alert.labels)
+          .map(([name, value]) => `${name}="${value}"`)
+          .join()}}`,
       });
+      expect(body).toMatchObject({ alert: { receivers: [{ steps: { 0: { kind: 'suppressed' } } }] } });
       expect(JSON.stringify(body)).toContain('__grafana_route_settings_hash__=');
       alertmanager.configuration = { ...configuration, global: { resolve_timeout: '6m' } };
       await alertmanager.request('POST', '/-/reload');

@@ -2,7 +2,6 @@ import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import {
   callersOf,
-  HOUR,
   SECOND,
   TestAlertmanager,
   type TestAlertmanagerOptions,
@@ -138,26 +137,27 @@ it('keeps the fallback and storm_digest of a receiver whose only contact point i
 });
 
 it('says why nothing can be saved, and still previews, if a file owns the routing', async () => {
-  const { alertmanager, preview, read } = await started(FILE_OWNED);
+  const { preview, read } = await started(FILE_OWNED);
   expect(await read()).toMatchObject({
     file: '/etc/am.yml',
     refusal: expect.stringContaining('owned by /etc/am.yml') as unknown,
   });
-  await alertmanager.post({ labels: { alertname: 'A' }, endsAt: alertmanager.time(HOUR) });
-  const { alerts } = await preview({ kind: 'routes', text: 'route: {receiver: other}' });
-  expect(alerts?.rows).toMatchObject([{ before: ['file'], after: ['other'] }]);
+  const { alert } = await preview({ kind: 'routes', text: 'route: {receiver: other}', labels: 'a=b' });
+  expect(alert?.receivers).toMatchObject([{ receiver: 'other' }]);
 });
 
 describe('the preview of a part', () => {
-  it('shows the alerts that a mute timing would mute, and routes that are never reached', async () => {
-    const { alertmanager, preview } = await started();
-    await alertmanager.post({ labels: { alertname: 'A' }, endsAt: alertmanager.time(HOUR) });
+  it('shows that a mute timing would mute an alert, and routes that are never reached', async () => {
+    const { preview } = await started();
     const muted = await preview({
       kind: 'mute-timing',
       name: 'never',
       text: "time_intervals: [{months: ['1:12']}]",
+      labels: 'a=b',
     });
-    expect(muted.alerts).toMatchObject({ changed: 1, rows: [{ before: ['file'], after: ['file (muted)'] }] });
+    expect(muted.alert?.receivers).toMatchObject([
+      { receiver: 'file', steps: [{ by: 'mute_time_interval' }] },
+    ]);
     const text =
       'route:\n  receiver: file\n  routes:\n  - receiver: file\n  - {receiver: other, matchers: [a=b]}';
     expect((await preview({ kind: 'routes', text })).warnings).toContainEqual(

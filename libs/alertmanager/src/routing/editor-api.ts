@@ -14,23 +14,26 @@ import { withTemplates, type CheckedConfiguration } from '@tocsin/alertmanager-c
 import {
   getRouting,
   previewRouting,
-  type RoutingPart,
   type RoutingPreview,
   type ShownReceiver,
   type ShownRouting,
 } from '@tocsin/api';
 import { AppError, orAppError, unexpected } from '@tocsin/kernel';
 import { formatDocument, inFile, type DocNode } from '@tocsin/settings';
+import { errorsOf, validateBytesMax } from '../api-v2/config-validate.ts';
 import { handle, type Call } from '../http/handle.ts';
 import { requireAdminApi, type V2Route } from '../http/route.ts';
-import { readQuestion } from '../whatif/question.ts';
-import { predict } from '../whatif/whatif.ts';
+import { preview, readQuestion } from '../replay/preview.ts';
 import { partIn, partsIn, withTemplate, withWrittenPart } from './parts.ts';
 import { apiOwned, documentIn, requireApiOwned, routingOf, type RoutingDeps } from './routing-request.ts';
 import { routingText, writtenRouting } from './routing.ts';
 
 /** Marks the positions in the caller's text. Other lines would refer to a text that the caller has never seen. */
 const DRAFT = '\0draft';
+
+interface Draft extends Pick<RoutingPreview, 'part' | 'warnings'> {
+  readonly configuration: CheckedConfiguration;
+}
 
 export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
   // Parsing takes a second per megabyte, so each stored or running configuration is parsed once.
@@ -73,60 +76,84 @@ export function editorRoutes(deps: RoutingDeps): readonly V2Route[] {
     };
   }
 
-  async function preview(call: Call<typeof previewRouting>): Promise<RoutingPreview> {
-    const { input, request, tenant } = call;
-    const { kind, name, text, ...asked } = input.body;
-    if ((kind === 'routes') !== (name.trim() === ''))
-      throw unexpected('name', kind === 'routes' ? 'no name for the routes' : 'a name', name);
-    const { parts } = deps;
-    const question = readQuestion(
-      { request, input: { body: { ...asked, filter: [] } } },
-      parts.settings.matcherMode,
-    );
-    let part: RoutingPart | undefined;
-    const candidate = async (): Promise<CheckedConfiguration> => {
-      const { document: before, routing } = await read(call);
-      const templates = kind === 'template' ? withTemplate(routing.templates, name, text) : routing.templates;
-      let document = before;
-      if (kind === 'mute-timing' && text === undefined) document = withMuteTiming(before, name, undefined);
-      else if (kind !== 'template')
-        document = withWrittenPart(
-          before,
-          { kind, name },
-          inFile(documentIn(deps, { config: text ?? '' }), DRAFT),
-        );
-      // The receivers are those that run, so no secret, file or environment variable is read for a preview.
-      const written = writtenRouting({ ...routing, config: '{}', templates }, parts.readDocument);
-      const { problems, route, templateFiles, templateSet, timeIntervals, warnings } =
-        await deps.judgeConfiguration(
-          { ...written, document: withoutIntegrations(document) },
-          { isFromApi: true, readTemplates: () => Promise.resolve([]) },
-        );
-      if (problems.length > 0)
-        throw AppError.invalid(problems.join('\n').replaceAll(' ignoring this template:', ''));
-      const { receivers } = withTemplates(tenant.configuration, templateFiles);
-      const changed = { ...tenant.configuration, receivers, route, templateSet, timeIntervals };
-      const findings = lintConfiguration(changed, document).filter(({ at }) => at.file === DRAFT);
-      part = partIn(document, templates, { kind, name });
-      return {
-        ...changed,
-        warnings: [...findings.map(({ at, message }) => `line ${at.line}: ${message}`), ...warnings],
-      };
+  async function draftOf(call: Call<typeof previewRouting>): Promise<Draft> {
+    const { input, tenant } = call;
+    const { kind, name, text } = input.body;
+    if (kind === 'configuration') {
+      // It is read as by `config/validate`, without the files and the environment of this machine.
+      const configuration = await deps.judgeConfiguration(text ?? '', {
+        isFromApi: true,
+        readTemplates: () => Promise.resolve(tenant.configuration.templateFiles),
+      });
+      return { configuration, warnings: configuration.warnings, part: null };
+    }
+    const { document: before, routing } = await read(call);
+    const templates = kind === 'template' ? withTemplate(routing.templates, name, text) : routing.templates;
+    let document = before;
+    if (kind === 'mute-timing' && text === undefined) document = withMuteTiming(before, name, undefined);
+    else if (kind !== 'template')
+      document = withWrittenPart(
+        before,
+        { kind, name },
+        inFile(documentIn(deps, { config: text ?? '' }), DRAFT),
+      );
+    // The receivers are those that run, so no secret, file or environment variable is read for a preview.
+    const written = writtenRouting({ ...routing, config: '{}', templates }, deps.parts.readDocument);
+    const { problems, route, templateFiles, templateSet, timeIntervals, warnings } =
+      await deps.judgeConfiguration(
+        { ...written, document: withoutIntegrations(document) },
+        { isFromApi: true, readTemplates: () => Promise.resolve([]) },
+      );
+    if (problems.length > 0)
+      throw AppError.invalid(problems.join('\n').replaceAll(' ignoring this template:', ''));
+    const { receivers } = withTemplates(tenant.configuration, templateFiles);
+    const changed = { ...tenant.configuration, receivers, route, templateSet, timeIntervals };
+    const findings = lintConfiguration(changed, document).filter(({ at }) => at.file === DRAFT);
+    return {
+      configuration: changed,
+      warnings: [...findings.map(({ at, message }) => `line ${at.line}: ${message}`), ...warnings],
+      part: partIn(document, templates, { kind, name }) ?? null,
     };
-    const answer = await deps.turns.take(call.request, () =>
-      predict(parts, call, question, { candidate, namesMutes: true }),
-    );
-    const errors = answer.errors.map(({ column, file, line, ...error }) =>
-      // An error without a path and a file is one in the syntax of the caller's YAML.
-      file === DRAFT || (kind === 'template' ? file === name : file === undefined && !error.path)
-        ? { ...error, ...(line !== undefined && { line }), ...(column !== undefined && { column }) }
-        : error,
-    );
-    return { ...answer, errors, part: part ?? null };
   }
 
-  return [handle(getRouting, show), handle(previewRouting, preview)];
+  function previewDraft(call: Call<typeof previewRouting>): Promise<RoutingPreview> {
+    const { input, request, tenant } = call;
+    const { at, kind, labels, name } = input.body;
+    if (request.body.length > validateBytesMax)
+      throw unexpected('body', `at most ${validateBytesMax} bytes`, request.body.length);
+    const isNamed = kind === 'mute-timing' || kind === 'template';
+    if (isNamed === (name.trim() === ''))
+      throw unexpected('name', isNamed ? 'a name' : `no name for the ${kind}`, name);
+    const question = labels === undefined ? undefined : readQuestion(call, { labels: [labels], at });
+    return deps.turns.take(request, async () => {
+      let draft: Draft;
+      try {
+        draft = await draftOf(call);
+      } catch (thrown) {
+        if (!(thrown instanceof AppError)) throw thrown;
+        const errors = errorsOf(thrown).map((error) =>
+          kind === 'configuration' ? error : inDraft(error, kind, name),
+        );
+        return { errors, warnings: [], alert: null, part: null };
+      }
+      const { configuration, part, warnings } = draft;
+      for (const known of [...(tenant.configuration.route.ruleRoutes?.examples() ?? [])])
+        configuration.route.ruleRoutes?.startOf(known.labels, known.annotations);
+      const alert = question === undefined ? null : await preview(deps, question, configuration);
+      return { errors: [], warnings, alert, part };
+    });
+  }
+
+  return [handle(getRouting, show), handle(previewRouting, previewDraft)];
 }
+
+type ShownError = RoutingPreview['errors'][number];
+
+/** Keeps the position only if it is in the caller's text. An error without a path and a file is one in its syntax. */
+const inDraft = ({ column, file, line, ...error }: ShownError, kind: string, name: string): ShownError =>
+  file === DRAFT || (kind === 'template' ? file === name : file === undefined && !error.path)
+    ? { ...error, ...(line !== undefined && { line }), ...(column !== undefined && { column }) }
+    : error;
 
 function receiversOf(
   { receivers }: CheckedConfiguration,

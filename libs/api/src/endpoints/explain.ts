@@ -28,7 +28,6 @@ import {
   word,
 } from '../schemas.ts';
 import { ackSummary } from './acks.ts';
-import { routeFacts } from './whatif.ts';
 
 const timeOrNull = v.nullable(time);
 const receiverRef = v.object({ groupName: text, integration: text, index: count });
@@ -52,6 +51,20 @@ const verdict = word([
   'unknown',
 ]);
 export type Verdict = TypeOf<typeof verdict>;
+
+const routeFacts = v.object({
+  routeId: text,
+  depth: described(count, '0 is the root.'),
+  receiver: text,
+  matchers: v.array(text),
+  continue: flag,
+  outcome: word(['matched', 'passed-on', 'refused', 'not-tried']),
+  refusedBy: v.exactOptional(described(text, 'The first matcher that did not match.')),
+  takenBy: v.exactOptional(
+    described(text, 'The earlier sibling that took the alert and does not `continue`.'),
+  ),
+});
+export type RouteFacts = TypeOf<typeof routeFacts>;
 
 const cluster = v.object({
   status: word(['disabled', 'settling', 'ready']),
@@ -113,10 +126,6 @@ export type EntryFacts = TypeOf<typeof entry>;
 const next = v.object({
   flushAt: time,
   wouldSend: described(flag, 'Whether that flush sends a notification if nothing changes.'),
-  sendsAt: described(
-    timeOrNull,
-    'The next notification, in this flush or a later one; null if none is expected.',
-  ),
   reason,
   text,
 });
@@ -257,56 +266,60 @@ export const getExplanation = {
 } satisfies Endpoint;
 export type Explanation = TypeOf<typeof getExplanation.output>;
 
-const when = { at: time, afterMs: number };
-const previewedItem = v.union([
+const previewedStep = v.union([
+  v.object({ kind: v.picklist(['notification']), at: time, reason, isResolved: flag, integrations: texts }),
   v.object({
-    kind: v.picklist(['notification']),
-    ...when,
-    receiver: receiverRef,
-    reason,
-    isResolved: flag,
-    alerts: count,
+    kind: v.picklist(['suppressed']),
+    at: described(time, 'The first flush that leaves the alert out.'),
+    by: word(['silence', 'inhibition', 'mute_time_interval', 'active_time_interval']),
+    reason: described(text, 'Names what suppresses the alert, as far as the caller may see it.'),
   }),
-  v.object({ kind: v.picklist(['suppressed']), ...when, by: text }),
-  v.object({ kind: v.picklist(['unsuppressed']), ...when }),
 ]);
-export type PreviewedItem = TypeOf<typeof previewedItem>;
+export type PreviewedStep = TypeOf<typeof previewedStep>;
 
-const previewedRoute = v.object({
+const previewedReceiver = v.object({
   routeId: text,
   receiver: text,
-  groupKey: text,
-  isGroupThere: described(flag, 'The alert would join an existing group and be flushed with it.'),
-  groupWaitMs: number,
-  groupIntervalMs: number,
-  repeatIntervalMs: number,
-  items: v.array(previewedItem),
-  end: described(
-    word(['resolved', 'until', 'limit']),
-    'Why the list ends: after the last notification, at the requested time, or at the maximum length.',
+  isFallback: described(flag, 'It is not the receiver of the route, but one of its fallbacks.'),
+  outcome: described(
+    word(['notified', 'not-yet', 'never', 'no-integration']),
+    '`not-yet`: it is not notified before `reachedAt`, but may be later. `never`: the alert resolves first.',
   ),
-  reachedAt: described(time, 'The list is complete up to this time.'),
+  steps: v.array(previewedStep),
+  messages: described(
+    v.array(v.object({ integration: text, index: count, text, problems: texts })),
+    'The first message of each integration, without secrets. `text` is empty if it cannot be built here.',
+  ),
 });
-export type PreviewedRoute = TypeOf<typeof previewedRoute>;
+export type PreviewedReceiver = TypeOf<typeof previewedReceiver>;
 
 export const getPreview = {
   ...reading,
   id: 'preview',
   path: 'preview',
-  summary: 'Which messages go out, and when, if an alert fires now',
+  summary: 'Who would be notified of an alert, when, and with which message. Nothing is sent',
   parameters: v.object({
     labels: givenLabels,
+    at: optionalTime('When the alert begins to fire. The default is now.'),
     for: optionalText('How far to look ahead: a duration of at most 30d. The default is 1d.'),
     resolvesAfter: optionalText('The alert ends after this duration. By default, it keeps firing.'),
   }),
   output: v.object({
-    summary: texts,
-    at: described(time, '`afterMs` counts from this time.'),
-    until: time,
-    fingerprint: text,
     labels,
-    routes: described(v.array(previewedRoute), 'One for each route that the alert would take.'),
+    at: time,
+    end: described(
+      word(['resolved', 'until', 'limit']),
+      'Why the preview ends: the alert is over, the requested time is over, or it needs too much work.',
+    ),
+    reachedAt: described(time, 'Nothing is known about the time after this.'),
+    acknowledgedUntil: described(timeOrNull, 'The alert fires already, and somebody has acknowledged it.'),
+    routing: described(v.array(routeFacts), 'The routes as they were tried, in order.'),
+    receivers: described(
+      v.array(previewedReceiver),
+      'The receiver of each route that the alert takes, followed by the fallbacks that are notified.',
+    ),
     assumes: described(texts, 'The assumptions behind the prediction.'),
+    warnings: described(texts, 'Errors during the replay.'),
   }),
   errors: INVALID,
 } satisfies Endpoint;

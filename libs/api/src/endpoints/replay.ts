@@ -207,3 +207,27 @@ export const postNoise = {
   errors,
 } satisfies Endpoint;
 export type ShownNoise = TypeOf<typeof postNoise.output>;
+
+export const compareSecrets = {
+  id: 'compareSecrets',
+  method: 'POST',
+  path: 'configuration/secrets',
+  right: 'edit',
+  action: 'configuration.compare',
+  bodyBytesMax: BODY_BYTES.document,
+  summary: 'Which masked settings of the running receivers have values that the caller knows already',
+  description: 'Values with fewer than 16 characters never match, so that nobody can guess passwords.',
+  body: v.strictObject({
+    places: v.array(
+      v.strictObject({
+        receiver: text,
+        position: described(count, 'Counts all integrations of the receiver, from 0.'),
+        path: described(text, 'The setting, like `http_config.authorization.credentials`.'),
+      }),
+    ),
+    hashes: described(v.array(text), 'SHA-256 in hex of values, or of texts with variables like `${URL}`.'),
+  }),
+  output: v.object({
+    matches: described(v.array(v.nullable(count)), 'For each place, the index of its hash, or null.'),
+  }),
+} satisfies Endpoint;

@@ -2,8 +2,8 @@
 import { BODY_BYTES } from '@tocsin/kernel';
 import * as v from 'valibot';
 import type { Endpoint, TypeOf } from '../endpoint.ts';
-import { count, described, flag, longText, text, time, word } from '../schemas.ts';
-import { postWhatIf } from './whatif.ts';
+import { count, described, flag, longText, optionalFields, text, time, word } from '../schemas.ts';
+import { getPreview } from './explain.ts';
 
 const KINDS = ['routes', 'mute-timing', 'template'] as const;
 const version = described(text, 'Send it in `If-Match`, and a newer version is not overwritten.');
@@ -60,24 +60,40 @@ export const getRouting = {
 } satisfies Endpoint;
 export type ShownRouting = TypeOf<typeof getRouting.output>;
 
+/** An error in a configuration. `file` is the template to which line and column refer. */
+const configurationError = v.object({
+  message: text,
+  ...optionalFields({ line: count, column: count, path: text, file: text }),
+});
+
 export const previewRouting = {
   id: 'previewRouting',
   method: 'POST',
   path: 'routing/preview',
   right: 'edit',
   bodyBytesMax: BODY_BYTES.form,
-  summary: 'Like `whatif`, for the routing with one part changed. Nothing is saved',
-  description: 'In `alerts`, a receiver whose routes are muted at the time has the suffix ` (muted)`.',
+  summary: 'Checks a changed part of the routing or a whole configuration, and runs `preview` with it',
   body: v.strictObject({
-    kind: v.picklist(KINDS),
+    kind: v.picklist([...KINDS, 'configuration']),
     name: v.optional(text, ''),
     text: v.optional(described(longText, 'Without it, the part is deleted.')),
     labels: v.optional(described(text, 'An alert to try, like `{team="search"}`.')),
     at: v.optional(time),
   }),
   output: v.object({
-    ...postWhatIf.output.entries,
-    part: described(v.nullable(part), 'The part as it would be stored. Null after an error or a deletion.'),
+    errors: described(v.array(configurationError), 'Errors in `text`.'),
+    warnings: v.array(text),
+    alert: described(v.nullable(getPreview.output), 'Null without `labels`, and after an error.'),
+    part: described(
+      v.nullable(part),
+      'The part as it would be stored. Null after an error or a deletion, and for a whole configuration.',
+    ),
   }),
 } satisfies Endpoint;
 export type RoutingPreview = TypeOf<typeof previewRouting.output>;
+
+/** The JSON body of `POST /api/v2/config/validate`, which also takes YAML. */
+export const validationRequest = v.object({
+  config: longText,
+  templates: v.optional(v.array(v.object({ name: text, text: longText })), []),
+});

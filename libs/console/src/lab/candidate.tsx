@@ -1,10 +1,7 @@
-/** A configuration or a part of it: its errors at their lines, or the alerts whose receivers it would change. */
-import type { WhatIf } from '@tocsin/api';
+/** A configuration or a part of it: its errors at their lines, and its warnings. */
 import { useRef, type ReactElement, type ReactNode } from 'react';
-import { Table, TextButton } from '../shared/controls.tsx';
-import { Blank } from '../shared/page.tsx';
-import { counted, formatCount } from '../shared/words.ts';
-import type { Prediction } from './use-whatif.ts';
+import { TextButton } from '../shared/controls.tsx';
+import type { Prediction } from './use-preview.ts';
 
 const REMARKS_MAX = 20;
 
@@ -14,12 +11,10 @@ interface Props {
   readonly text: string;
   readonly onChange: (text: string) => void;
   readonly prediction: Prediction;
-  readonly comparesAlerts?: boolean;
   /** These two stand around the field, and the children beside it. */
   readonly above?: ReactNode;
   readonly below?: ReactNode;
   readonly children: ReactNode;
-  readonly pick: (labels: Readonly<Record<string, string>>) => void;
 }
 
 function selectLine(field: HTMLTextAreaElement | null, line: number): void {
@@ -32,10 +27,10 @@ function selectLine(field: HTMLTextAreaElement | null, line: number): void {
 }
 
 export function Candidate(props: Props): ReactElement {
-  const { above, below, children, comparesAlerts = true, label, onChange, pick, placeholder, text } = props;
+  const { above, below, children, label, onChange, placeholder, text } = props;
   const { data: answer, error, isOutdated } = props.prediction;
   const field = useRef<HTMLTextAreaElement>(null);
-  const { alerts = null, errors = [], warnings = [] } = answer ?? {};
+  const { errors = [], warnings = [] } = answer ?? {};
   const lines = text.split('\n');
   return (
     <div className="lab-candidate">
@@ -73,57 +68,12 @@ export function Candidate(props: Props): ReactElement {
             )}
           </div>
         ))}
-        {alerts !== null && comparesAlerts && <Changes alerts={alerts} pick={pick} />}
-        {alerts?.notCompared !== undefined && comparesAlerts && (
-          <p className="dim">
-            Only the names of receivers are compared. <b>Not compared:</b> {alerts.notCompared.join(', ')}.
-          </p>
-        )}
         {warnings.slice(0, REMARKS_MAX).map((warning) => (
           <p key={warning} className="notice">
             {warning}
           </p>
         ))}
       </div>
-    </div>
-  );
-}
-
-function Changes({
-  alerts: { changed, rows, total },
-  pick,
-}: Pick<Props, 'pick'> & { readonly alerts: NonNullable<WhatIf['alerts']> }): ReactElement {
-  if (changed === 0)
-    return (
-      <Blank title="The configuration is valid">
-        {total === 0
-          ? 'No alert is firing, so there is nothing to compare.'
-          : `0 of ${counted(total, 'alert')} would go elsewhere.`}
-      </Blank>
-    );
-  return (
-    <div className="list">
-      <h3 className="toolbar">
-        <b>
-          {formatCount(changed)} of {counted(total, 'alert')} would go elsewhere
-        </b>
-      </h3>
-      <Table head={['#Alerts', 'Today', 'Then', 'For example']}>
-        {rows
-          .filter(({ isChanged }) => isChanged)
-          .map(({ after, alerts, before, example }) => (
-            <tr key={JSON.stringify([before, after])}>
-              <th scope="row" className="right">
-                {formatCount(alerts)}
-              </th>
-              <td className="dim">{before.join(', ')}</td>
-              <td>→ {after.join(', ')}</td>
-              <td>
-                <TextButton onClick={() => pick(example)}>{example['alertname'] ?? 'Try one'}</TextButton>
-              </td>
-            </tr>
-          ))}
-      </Table>
     </div>
   );
 }

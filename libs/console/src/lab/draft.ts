@@ -3,7 +3,7 @@ import type { RoutingPart } from '@tocsin/api';
 import { formatYaml } from '@tocsin/settings';
 import { basedOn } from '../shared/saving.ts';
 import { save } from '../shared/server.ts';
-import type { TriedPart } from './use-whatif.ts';
+import type { TriedPart } from './use-preview.ts';
 
 export interface Draft extends Pick<RoutingPart, 'kind' | 'name' | 'text'> {
   /** The version that the text began with. Undefined for a new part. */

@@ -14,7 +14,7 @@ import { draftOf, findPart, FIRST_TEXTS, isChanged, KIND_WORDS, triedPartOf, typ
 import { Messages } from './messages.tsx';
 import { PartEditor } from './part-editor.tsx';
 import { Replay, ReplayVerdict, useReplay } from './replay.tsx';
-import { useWhatIf } from './use-whatif.ts';
+import { usePreview } from './use-preview.ts';
 import './lab.css';
 
 /** The choices that are not a saved part. Those are named like `template:slack`. */
@@ -70,14 +70,14 @@ export function Lab(): ReactElement {
   const config = work.choice === PASTED ? work.config : '';
   const part = triedPartOf(draft);
   const [labels, at] = [view.get('labels') ?? '', view.get('at') ?? ''];
-  const prediction = useWhatIf(
-    { labels: labels.trim() && inBraces(labels), at, config },
-    part,
+  const pasted = config.trim() === '' ? undefined : ({ kind: 'configuration', text: config } as const);
+  const prediction = usePreview(
+    { labels: labels.trim() && inBraces(labels), at },
+    part ?? pasted,
     part === undefined && config !== '' ? 0 : routing.dataUpdatedAt,
   );
   const { data, error, isOutdated } = prediction;
   const isValid = mayEdit && error === null && data?.errors.length === 0;
-  const pasted = config.trim() === '' ? undefined : ({ kind: 'configuration', text: config } as const);
   const replaying = useReplay(
     isValid ? (part ?? pasted) : undefined,
     routing.data?.parts.map(({ version }) => version).join() ?? '',
@@ -136,7 +136,7 @@ export function Lab(): ReactElement {
               <h2>
                 Messages <span>if it fires for a day, alone in its group</span>
               </h2>
-              <Messages routes={data.alert.routes} startsAt={data.at} />
+              <Messages preview={data.alert} />
             </section>
           </>
         ) : (
@@ -170,13 +170,15 @@ export function Lab(): ReactElement {
               onChange={(text) => keep({ ...work, config: text })}
               prediction={prediction}
               below={verdict}
-              pick={pick}
             >
               {config.trim() === '' && (
                 <Blank title="What would change?">
                   Paste a configuration to see its errors, and which alerts would go elsewhere. It is not
                   saved.
                 </Blank>
+              )}
+              {pasted && isValid && (
+                <Blank title="The configuration is valid">The replay below shows what it changes.</Blank>
               )}
             </Candidate>
           ) : routing.data === undefined ? (
@@ -191,7 +193,6 @@ export function Lab(): ReactElement {
               setDraft={(next) => keep(withDraft({ ...kept, choice: work.choice }, next))}
               prediction={prediction}
               verdict={verdict}
-              pick={pick}
             />
           )}
         </section>

@@ -1,4 +1,4 @@
-import type { WhatIf } from '@tocsin/api';
+import type { Preview } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { Message } from '../message/message.tsx';
 import { Time } from '../shared/time.tsx';
@@ -6,25 +6,29 @@ import { formatAge, shortReason, withLocalTimes } from '../shared/words.ts';
 
 const STEPS_MAX = 3;
 
-/** A card for each route that the alert takes: when its receiver is notified, and with which text. */
-export function Messages({
-  routes,
-  startsAt,
-}: Pick<NonNullable<WhatIf['alert']>, 'routes'> & { readonly startsAt: string }): ReactElement {
+/** A card for each receiver of the alert: when it is notified, and with which text. */
+export function Messages({ preview }: { readonly preview: Preview }): ReactElement {
+  const { at: startsAt, end, reachedAt, receivers, warnings } = preview;
   const now = new Date().toISOString();
   return (
     <ul className="lab-messages">
-      {routes.map(({ messages, receiver, routeId, steps }, position) => (
-        <li key={routeId} className="card">
+      {receivers.map(({ isFallback, messages, outcome, receiver, routeId, steps }, position) => (
+        <li key={routeId + receiver} className="card">
           <h3>
             <b>{receiver}</b>
-            {steps.every(({ kind }) => kind !== 'notification') && (
-              <span className="warn-text"> would not be notified</span>
+            {isFallback && <span className="dim"> as fallback</span>}
+            {outcome !== 'notified' && (
+              <span className="warn-text">
+                {' '}
+                would not be notified
+                {outcome === 'not-yet' &&
+                  ` within ${formatAge(Date.parse(reachedAt) - Date.parse(startsAt))}`}
+              </span>
             )}
           </h3>
-          {messages.length === 0 && <p className="dim">It has no integration.</p>}
+          {outcome === 'no-integration' && <p className="dim">It has no integration.</p>}
           {steps.slice(0, STEPS_MAX).map(({ at, kind, reason }, index) => (
-            <p key={at + kind} className="lab-step">
+            <p key={index} className="lab-step">
               <Time at={at} now={now} withSeconds />
               <span>
                 {kind === 'notification' ? shortReason(reason) : `◐ ${withLocalTimes(reason, now)}`}{' '}
@@ -50,6 +54,16 @@ export function Messages({
               )}
             </details>
           ))}
+        </li>
+      ))}
+      {end === 'limit' && (
+        <li className="dim">
+          The preview ends at <Time at={reachedAt} now={now} />, because the rest needs too much work.
+        </li>
+      )}
+      {warnings.map((warning) => (
+        <li key={warning} className="notice">
+          {warning}
         </li>
       ))}
     </ul>

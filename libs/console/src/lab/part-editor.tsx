@@ -19,7 +19,7 @@ import {
   type Draft,
 } from './draft.ts';
 import { lineDiff } from './line-diff.ts';
-import type { Prediction } from './use-whatif.ts';
+import type { Prediction } from './use-preview.ts';
 
 const DIFF_LINES_MAX = 300;
 
@@ -31,10 +31,9 @@ interface Props {
   readonly prediction: Prediction;
   /** The result of the replay. */
   readonly verdict: ReactNode;
-  readonly pick: (labels: Readonly<Record<string, string>>) => void;
 }
 
-export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict }: Props): ReactElement {
+export function PartEditor({ draft, prediction, routing, setDraft, verdict }: Props): ReactElement {
   const { base, isDeleted = false, kind, name } = draft;
   const isTried = triedPartOf(draft) !== undefined;
   const answer = isTried ? prediction.data : undefined;
@@ -57,7 +56,7 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
   };
   const latest = findPart(routing.parts, draft);
   const hasConflict = latest?.version !== base?.version && !write.isPending;
-  const isValid = answer?.part !== undefined && answer.errors.length === 0 && prediction.error === null;
+  const isValid = answer !== undefined && answer.errors.length === 0 && prediction.error === null;
   const after = answer?.part ?? undefined;
   const isSame = after?.version === latest?.version;
   return (
@@ -66,9 +65,6 @@ export function PartEditor({ draft, pick, prediction, routing, setDraft, verdict
       text={draft.text}
       onChange={(text) => change({ ...draft, text, isDeleted: false })}
       prediction={{ ...prediction, data: answer }}
-      // A template changes no receiver. Its effect is in the messages.
-      comparesAlerts={kind !== 'template'}
-      pick={pick}
       above={
         <>
           {routing.refusal !== null && (

@@ -1,6 +1,6 @@
 /** The alerts that an unsaved rule would have now, and who would be notified of them. */
 import { useQuery } from '@tanstack/react-query';
-import { postWhatIf, type TakenRoute } from '@tocsin/api';
+import { getPreview, type PreviewedReceiver } from '@tocsin/api';
 import type { ReactElement } from 'react';
 import { TextLink } from '../shared/controls.tsx';
 import { Pending } from '../shared/page.tsx';
@@ -72,7 +72,7 @@ export function Trial({ rule }: { readonly rule: WrittenRule }): ReactElement {
 function Row({ alert: { annotations, labels } }: { readonly alert: TriedAlert }): ReactElement {
   const { data, error } = useQuery({
     queryKey: ['trial', 'routes', labels],
-    queryFn: () => call(postWhatIf, { body: { labels } }),
+    queryFn: () => call(getPreview, { labels: matchersOfLabels(labels), for: '1h' }),
     ...ON_REQUEST,
   });
   return (
@@ -80,8 +80,8 @@ function Row({ alert: { annotations, labels } }: { readonly alert: TriedAlert })
       <p className="mono">{ownLabels(labels) || labels['alertname']}</p>
       {annotations['summary'] && <p className="dim">{annotations['summary']}</p>}
       {error !== null && <p className="bad">Cannot tell who would be notified: {error.message}</p>}
-      {data?.alert?.routes.map((route) => (
-        <p key={route.routeId}>
+      {data?.receivers.map((route) => (
+        <p key={route.routeId + route.receiver}>
           → <b>{route.receiver}</b> {outlookOf(route, data.at)}{' '}
           <TextLink
             target="_blank"
@@ -95,9 +95,9 @@ function Row({ alert: { annotations, labels } }: { readonly alert: TriedAlert })
   );
 }
 
-function outlookOf({ steps: [first] }: TakenRoute, now: string): string {
-  if (first === undefined) return 'would not be notified: it has no integration.';
-  return first.kind === 'notification'
-    ? 'would be notified.'
-    : `would not be notified now: ${withLocalTimes(first.reason, now)}.`;
+function outlookOf({ isFallback, outcome, steps: [first] }: PreviewedReceiver, now: string): string {
+  if (outcome === 'no-integration') return 'would not be notified: it has no integration.';
+  if (first === undefined) return 'would not be notified at first.';
+  if (first.kind === 'suppressed') return `would not be notified now: ${withLocalTimes(first.reason, now)}.`;
+  return isFallback ? 'would be notified if nobody acknowledges.' : 'would be notified.';
 }

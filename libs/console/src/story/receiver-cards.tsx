@@ -52,7 +52,7 @@ export const ReceiverCards = ({
 function CardText({ at, card }: Props<ReceiverCard>): ReactElement {
   const { error, facts, sent, verdict } = card;
   if (card.note !== undefined && facts === undefined) return <>{card.note}</>;
-  const next = facts?.next?.sendsAt ?? null;
+  const next = facts?.next?.wouldSend === true ? facts.next.flushAt : null;
   if (isUnnotified(card) && sent[0] !== undefined) {
     const failed = sent.filter(({ outcome }) => isFailure(outcome));
     const [attempts, count] = [failed.flatMap((each) => each.attempts), attemptCount(failed)];

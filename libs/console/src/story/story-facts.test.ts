@@ -18,7 +18,7 @@ const group = (
       verdict,
       answer: '',
       entry: null,
-      next: { flushAt: at(30), wouldSend, sendsAt: null, reason: 'first notification', text: '' },
+      next: { flushAt: at(30), wouldSend, reason: 'first notification', text: '' },
     },
   ],
 });

@@ -277,7 +277,7 @@ describe('the OpenAPI document', () => {
         'limit=5&type=alert-received&fingerprint=0123456789abcdef&group_key=x&notification_id=x&after=x',
       'tocsin/explain':
         'labels=alertname%3D1&labels=a%3D1&filter=a%3D1&receiver=team&at=&replicas=all&matches=all',
-      'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h',
+      'tocsin/preview': 'labels=%7Balertname%3D"x"%7D&resolvesAfter=1h&for=2h&at=',
       'tocsin/cluster': 'fresh=true&replicas=all',
       'tocsin/problems': `${states}&q=x&key=x&facets=a&suppressed=true&limit=1&offset=0&fold=1&sort=newest&groupBy=a&only=&inhibitedBy=a%3D1`,
       'tocsin/receivers/health': 'replicas=own',
@@ -363,9 +363,10 @@ describe('the OpenAPI document', () => {
       await ask('GET', `tocsin/${path}`);
     for (const ack of [(JSON.parse(taken.text) as { id: string }).id, 'unknown'])
       await ask('DELETE', `tocsin/acks/${ack}`);
-    for (const body of [{ labels: { a: '1' }, config }, { config: 'route: 5' }, {}])
-      await ask('POST', 'tocsin/whatif', { body: JSON.stringify(body) });
-    await ask('POST', 'tocsin/whatif', { body: 'x', headers: { 'content-type': 'text/plain' } });
+    for (const draft of [config, 'route: 5'])
+      await ask('POST', 'tocsin/routing/preview', {
+        body: JSON.stringify({ kind: 'configuration', text: draft, labels: 'a=1' }),
+      });
     for (const body of [{ places: [{ receiver: 'team', position: 0, path: 'url' }], hashes: ['a'] }, {}])
       await ask('POST', 'tocsin/configuration/secrets', { body: JSON.stringify(body) });
     await ask('GET', 'tocsin/routing');
