@@ -11,6 +11,9 @@ it.each([
   ['a > 10 - 4 - 2 ^ 3 ^ 0 / 4 * -2 ^ 2', 'a', 8],
   ['(load > 0.5) * on (instance) group_left (nodename) node_uname_info{a="b"}', 'load', 0.5],
   ['(a > 0) * on (b) c > 7', '(a > 0) * on (b) c', 7],
+  ['a - a offset 1d > 2 AND b @ end() > 3', 'a - a offset 1d', 2],
+  ['sum by (a) (median_over_time(b[$__range])) > 1', 'sum by (a) (median_over_time(b[$__range]))', 1],
+  ['sum(rate({a="b"} |= ")" | json [5m])) by (c) > 3', 'sum(rate({a="b"} |= ")" | json [5m])) by (c)', 3],
 ])('finds the threshold of %j', (expr, query, threshold) => {
   expect(splitThreshold(expr)).toEqual({ query, threshold });
 });
@@ -26,7 +29,15 @@ it.each([
   '(a > 1) * on (b) c > d',
   'a > bool 1',
   'a and b > 1',
+  'a or b offset 5m > 1',
   '',
 ])('finds no threshold in %j', (expr) => {
   expect(splitThreshold(expr)).toBeUndefined();
+});
+
+it('gives up on an expression that is too long or nested too deeply', () => {
+  expect(splitThreshold(`a > ${'- '.repeat(1_990)}1`)?.threshold).toBe(1);
+  expect(splitThreshold(`${'('.repeat(990)}a > 1${')'.repeat(990)}`)?.threshold).toBe(1);
+  expect(splitThreshold(`${'('.repeat(200_000)}a > 1${')'.repeat(200_000)}`)).toBeUndefined();
+  expect(splitThreshold(`${'a + '.repeat(200_000)}a > 1`)).toBeUndefined();
 });

@@ -2,68 +2,88 @@
  * Finds the threshold of a PromQL expression, for charts. `errors > 5` returns nothing while all is well, so a chart
  * has to show `errors`, and 5 as a line.
  */
+import { AppError, orAppError } from '@tocsin/kernel';
+import { COMPARE } from './comparisons.ts';
+import { childrenOf, numberOf, parseShortPromql, textOf, withoutParentheses } from './promql-syntax.ts';
+import type { SyntaxNode } from './promql-syntax.ts';
 import { STRINGS_AND_COMMENTS } from './without-strings.ts';
-
-const LAST_COMPARISON = /([<>]=?|[=!]=)[^<>=]*$/;
-/** The whole is in brackets, or only gets labels from another metric: `(a > 1) * on (b) group_left (c) d`. */
-const BRACKETED = /^\s*\(_*\)\s*(?:$|[*+]\s*(?:on|ignoring)\b[^<>=]*$)/i;
-const TOKEN = /(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?|\S/gi;
-/** Each pair of brackets costs a pass over the expression, which may come from a stranger. */
-const DEPTH_MAX = 8;
-const TOKENS_MAX = 100;
 
 interface Split {
   readonly query: string;
   readonly threshold: number;
 }
 
-/** Further conditions after `and` or `unless` are left out. Returns undefined if there is no single threshold. */
-export const splitThreshold = (expr: string): Split | undefined => split(expr, 0);
+const ARITHMETIC: Readonly<Record<string, (left: number, right: number) => number>> = {
+  Add: (left, right) => left + right,
+  Sub: (left, right) => left - right,
+  Mul: (left, right) => left * right,
+  Div: (left, right) => left / right,
+  Pow: (left, right) => left ** right,
+};
 
-function split(expr: string, depth: number): Split | undefined {
-  const outline = outlineOf(expr);
-  if (depth > DEPTH_MAX || /\bor\b/i.test(outline)) return undefined;
-  const [first = ''] = outline.split(/\b(?:and|unless)\b/i);
-  if (BRACKETED.test(first)) return split(expr.slice(first.indexOf('(') + 1, first.indexOf(')')), depth + 1);
-  const found = LAST_COMPARISON.exec(first);
-  if (found === null) return undefined;
-  const { 1: operator = '', index } = found;
-  const threshold = valueOf(blanked(expr).slice(index + operator.length, first.length));
-  return Number.isFinite(threshold) ? { query: expr.slice(0, index).trim(), threshold } : undefined;
+/** Further conditions after `and` or `unless` are left out. Returns undefined if there is no single threshold. */
+export function splitThreshold(expr: string): Split | undefined {
+  const found = orAppError(() => split(expr, parseShortPromql(withoutArguments(expr))));
+  return found instanceof AppError ? undefined : found;
+}
+
+function split(expr: string, root: SyntaxNode): Split | undefined {
+  let node = withoutParentheses(root);
+  while (node.name === 'BinaryExpr') {
+    const [left = node, operator = node, right = node] = childrenOf(node);
+    if (Object.hasOwn(COMPARE, textOf(expr, operator))) {
+      // People should read 0.0144, and not 0.014400000000000013.
+      const threshold = Number(valueOf(expr, right).toPrecision(12));
+      return Number.isFinite(threshold)
+        ? { query: expr.slice(node.from, operator.from).trim(), threshold }
+        : undefined;
+    }
+    // In `(a > 1) * on (b) group_left (c) d`, the left side only gets labels from another metric.
+    const getsLabels = /^(?:Mul|Add)$/.test(operator.name) && right.name === 'MatchingModifierClause';
+    if (!getsLabels && operator.name !== 'And' && operator.name !== 'Unless') return undefined;
+    node = withoutParentheses(left);
+  }
+  return undefined;
 }
 
 /** Calculates a constant like `14.4 * (1 - 0.999)`. Returns NaN for anything else. */
-function valueOf(text: string): number {
-  const tokens: string[] = text.match(TOKEN) ?? [];
-  const take = (token: string): boolean => tokens[0] === token && tokens.shift() !== undefined;
-  const factor = (): number => {
-    if (take('-')) return -factor();
-    if (take('+')) return factor();
-    const isBracket = take('(');
-    const base = isBracket ? sum() : Number(tokens.shift());
-    if (isBracket && !take(')')) return NaN;
-    return take('^') ? base ** factor() : base;
-  };
-  const product = (left: number): number =>
-    take('*') ? product(left * factor()) : take('/') ? product(left / factor()) : left;
-  const sum = (left = product(factor())): number =>
-    take('+') ? sum(left + product(factor())) : take('-') ? sum(left - product(factor())) : left;
-  const value = tokens.length > TOKENS_MAX ? NaN : sum();
-  // People should read 0.0144, and not 0.014400000000000013.
-  return tokens.length === 0 ? Number(value.toPrecision(12)) : NaN;
+function valueOf(expr: string, outer: SyntaxNode): number {
+  const node = withoutParentheses(outer);
+  const sign = expr[node.from] === '-' ? -1 : 1;
+  if (node.name === 'NumberDurationLiteral') return sign * numberOf(expr, node);
+  const [first = node, second = node, third = node] = childrenOf(node);
+  if (node.name === 'UnaryExpr') return sign * valueOf(expr, second);
+  const calculate = node.name === 'BinaryExpr' ? ARITHMETIC[second.name] : undefined;
+  // The grammar reads `-2 ^ 2` as a power of -2, but Prometheus applies the sign last.
+  const outside = second.name === 'Pow' ? sign : 1;
+  return calculate === undefined
+    ? NaN
+    : outside * calculate(outside * valueOf(expr, first), valueOf(expr, third));
 }
 
-/** A string leaves a mark, so that it is not taken for a part of a constant. */
-const blanked = (expr: string): string =>
-  expr.replace(STRINGS_AND_COMMENTS, (found) => (found.startsWith('#') ? ' ' : '"').repeat(found.length));
+/** These words may precede a bracket without being a function. */
+const NO_CALL = /^(?:and|or|unless|bool|atan2|on|ignoring|group_left|group_right|fill\w*)$/i;
+/** The grammar reads `a or b offset 5m > 1` as `(a or b) offset 5m > 1`, so it must not see these. */
+const MODIFIER = /(?:(?<![\w:])offset\s+|@\s*)-?[\w.$]+(?:\(\))?/gi;
+/** A bracket, with the name of its function. The two pairs of brackets of an aggregation count as one. */
+const BRACKET = /(?<![\w:])(\w+)\s*(?:(?:by|without)\s*)?\(|\)(?:\s*(?:(?:by|without)\s*)?\()?|\(/gi;
 
-/** Hides strings, comments and the content of brackets. All other characters keep their position. */
-function outlineOf(expr: string): string {
-  let depth = 0;
-  return blanked(expr).replace(/./gs, (character) => {
-    if (')]}'.includes(character)) depth--;
-    const shown = depth === 0 ? character : '_';
-    if ('([{'.includes(character)) depth++;
-    return shown;
-  });
+/**
+ * Turns each call, such as `sum by (a) (b)`, into a metric name of the same length. MetricsQL, LogQL and the macros of
+ * Grafana differ from PromQL mainly in their functions and arguments, so the grammar can then read them, too.
+ */
+function withoutArguments(expr: string): string {
+  const code = expr
+    .replace(STRINGS_AND_COMMENTS, (found) =>
+      found.startsWith('#') ? ' '.repeat(found.length) : '""'.padEnd(found.length),
+    )
+    .replace(MODIFIER, (found) => ' '.repeat(found.length));
+  let [outline, depth, from] = ['', 0, 0];
+  for (const { 0: token, 1: name, index } of code.matchAll(BRACKET)) {
+    if (depth === 0 && (name === undefined || NO_CALL.test(name))) continue;
+    if (depth === 0) from = index;
+    depth += Number(token.endsWith('(')) - Number(token.startsWith(')'));
+    if (depth === 0) outline += code.slice(outline.length, from) + '_'.repeat(index + 1 - from);
+  }
+  return outline + code.slice(outline.length);
 }

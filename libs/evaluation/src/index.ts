@@ -18,6 +18,8 @@ export * from './alert-series.ts';
 export * from './flapping.ts';
 export * from './instance-record.ts';
 export * from './selector.ts';
+export * from './set-expression.ts';
+export * from './promql-results.ts';
 export * from './exposition-format.ts';
 export * from './expressions/value.ts';
 export * from './grafana/rule.ts';

@@ -8,14 +8,12 @@
  * module walks the syntax tree and applies the remaining rules of the server: types, modifiers, strings, regular
  * expressions and durations. `tools/conformance/corpus-promql.system.test.ts` compares the verdicts with promtool's.
  */
-import { parser } from '@prometheus-io/lezer-promql';
-import { AppError, messageOf } from '@tocsin/kernel';
+import { AppError } from '@tocsin/kernel';
 import { checkRegex, compileAnchored } from '@tocsin/model';
-import { parsePrometheusDurationMs } from '@tocsin/settings';
-import { unquote } from '@tocsin/templating';
 import { EXPERIMENTAL_FUNCTIONS, PROMQL_AGGREGATIONS, PROMQL_FUNCTIONS } from './promql-functions.ts';
 import type { PromqlType } from './promql-functions.ts';
-import { STRINGS_AND_COMMENTS } from './without-strings.ts';
+import { childrenOf, fail, labelOf, numberOf, operandOf, parsePromql, stringOf } from './promql-syntax.ts';
+import type { SyntaxNode } from './promql-syntax.ts';
 
 /** The values of Prometheus' `--enable-feature` that extend the language. */
 export const PROMQL_FEATURES = [
@@ -45,11 +43,6 @@ export function promqlError(expr: string, options: PromqlOptions = {}): string |
   }
 }
 
-type SyntaxNode = ReturnType<typeof parser.parse>['topNode'];
-
-/** Stops at the first error, instead of guessing what was meant. */
-const strictParser = parser.configure({ strict: true });
-
 const MODIFIERS: ReadonlyMap<string, string> = new Map([
   ['OffsetExpr', 'offset'],
   ['StepInvariantExpr', '@'],
@@ -75,59 +68,19 @@ class Checker {
   }
 
   check(isRule: boolean): void {
-    const root = operandOf(this.#parse());
+    const root = parsePromql(this.#expr, this.#hasHoltWinters);
     const type = this.#typeOf(root);
     if (isRule && !isNumeric(type))
       fail(root, `expected an instant vector or a scalar as the result of a rule, found a ${type}`);
   }
 
-  #parse(): SyntaxNode {
-    const expr = this.#expr;
-    const code = expr.replace(STRINGS_AND_COMMENTS, (found) => ' '.repeat(found.length));
-    // The grammar skips all of Unicode's spaces, which come with text that was copied from a web page.
-    const odd = /[^ -~\t\r\n]/u.exec(code);
-    if (odd !== null) {
-      const hex = (odd[0].codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0');
-      fail({ from: odd.index }, `unexpected character U+${hex}`);
-    }
-    // The grammar lacks the numbers `1.` and `0X1f`. Their replacements have the same length.
-    let text = expr.replace(/(?<![\w:.])(?:\d+\.(?!\d)|0X)/g, (found, at: number) =>
-      code[at] === ' ' ? found : found === '0X' ? '0x' : `0${found.slice(0, -1)}`,
-    );
-    // It also lacks this function. Any other with a name of that length will do, because names are read from `expr`.
-    if (this.#hasHoltWinters) text = text.replace(/\bholt_winters(?=\s*\()/g, 'day_of_month');
-    try {
-      const parse = strictParser.startParse(text);
-      for (;;) {
-        // Otherwise the parser cuts a chain of more than 300 operators to protect editors, and then reports an error.
-        Reflect.set(parse, 'bigReductionCount', 0);
-        const tree = parse.advance();
-        if (tree !== null) return tree.topNode;
-      }
-    } catch (cause) {
-      const [, at] = /^No parse at (\d+)/.exec(messageOf(cause)) ?? [];
-      if (at === undefined) throw cause;
-      return this.#failAt(Number(at));
-    }
-  }
-
-  #failAt(from: number): never {
-    const [token] = /[\w:.]+|[=!<>~|]+|\S/.exec(this.#expr.slice(from)) ?? [];
-    if (token === undefined) return fail({ from }, 'unexpected end of input');
-    const [before = '', name = ''] = /(\w{1,100})\s{0,100}$/.exec(this.#expr.slice(0, from)) ?? [];
-    if (token !== '(' || !/^[a-z_]/i.test(name) || PROMQL_FUNCTIONS.has(name))
-      return fail({ from }, `unexpected ${JSON.stringify(token)}`);
-    const hint = name === 'holt_winters' ? '; Prometheus 3 calls it double_exponential_smoothing' : '';
-    return fail({ from: from - before.length }, `unknown function ${JSON.stringify(name)}${hint}`);
-  }
-
   #typeOf(node: SyntaxNode): PromqlType {
     switch (node.name) {
       case 'NumberDurationLiteral':
-        this.#number(node);
+        numberOf(this.#expr, node);
         return 'scalar';
       case 'StringLiteral':
-        this.#string(node);
+        stringOf(this.#expr, node);
         return 'string';
       case 'VectorSelector':
         if (!this.#selects(node))
@@ -216,7 +169,7 @@ class Checker {
     }
     // Prometheus loads a rule with an invalid pattern here, but every evaluation fails.
     const pattern = name === 'label_replace' ? given[4] : undefined;
-    if (pattern?.name === 'StringLiteral') checkPattern(pattern, `(?:${this.#string(pattern)})`);
+    if (pattern?.name === 'StringLiteral') checkPattern(pattern, `(?:${stringOf(this.#expr, pattern)})`);
     return returns;
   }
 
@@ -259,7 +212,7 @@ class Checker {
     )
       fail(at, 'anchored and smoothed exclude each other');
     if (word === 'offset') this.#seconds(value);
-    if (value.name === 'NumberDurationLiteral' && !(Math.abs(this.#number(value)) < TIME_MAX))
+    if (value.name === 'NumberDurationLiteral' && !(Math.abs(numberOf(this.#expr, value)) < TIME_MAX))
       fail(value, `expected a time in seconds after @, found ${this.#text(value)}`);
     return type;
   }
@@ -271,8 +224,8 @@ class Checker {
       // A quoted text alone is the name of the metric.
       const isName = matcher.name === 'QuotedLabelName';
       const [label = matcher, sign = matcher, literal = matcher] = childrenOf(matcher);
-      const value = this.#string(isName ? label : literal);
-      if ((isName || this.#label(label) === '__name__') && metric !== null)
+      const value = stringOf(this.#expr, isName ? label : literal);
+      if ((isName || labelOf(this.#expr, label) === '__name__') && metric !== null)
         fail(matcher, `the metric name is set twice: ${this.#text(metric)} and ${JSON.stringify(value)}`);
       const operator = isName ? '=' : this.#text(sign);
       const isPattern = operator.endsWith('~');
@@ -285,7 +238,7 @@ class Checker {
 
   #labels(list: SyntaxNode): readonly string[] {
     return childrenOf(list).map((node) => {
-      const name = this.#label(node);
+      const name = labelOf(this.#expr, node);
       // Here the server reads these words as a number or a keyword.
       if (name === '' || (node.name === 'LabelName' && /^(?:inf|nan|without)$/i.test(name)))
         fail(node, `expected the name of a label, found ${this.#text(node)}`);
@@ -293,26 +246,12 @@ class Checker {
     });
   }
 
-  #label(node: SyntaxNode): string {
-    return node.name === 'LabelName' ? this.#text(node) : this.#string(node);
-  }
-
-  #string(node: SyntaxNode): string {
-    const text = this.#text(node);
-    if (!/^(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)$/s.test(text))
-      fail(node, 'unterminated quoted string');
-    return (
-      unquote(text) ??
-      fail(node, `invalid escape sequence in ${text}; write \\\\ for a backslash, or use backticks`)
-    );
-  }
-
   /** Returns the seconds of a duration, or NaN if it must be calculated. */
   #seconds(node: SyntaxNode): number {
     const parts = childrenOf(node);
     const values = parts.map((part) => {
       if (part.name === 'NumberDurationLiteralInDurationContext') {
-        const seconds = this.#number(part);
+        const seconds = numberOf(this.#expr, part);
         if (seconds <= DURATION_SECONDS_MAX) return seconds;
         return fail(part, `expected a duration of at most 292 years, found ${this.#text(part)}`);
       }
@@ -325,18 +264,6 @@ class Checker {
     return values.length === 1 ? (values[0] ?? NaN) : NaN;
   }
 
-  /** A duration counts as its seconds. */
-  #number(node: SyntaxNode): number {
-    // The grammar reads `5mor` as a duration and an operator.
-    const [rest = ''] = /^[\w.]*/.exec(this.#expr.slice(node.to, node.to + 20)) ?? [];
-    const text = `${this.#text(node)}${rest}`.replace(/^[+-](?:\s|#.*)*/, '');
-    if (/^(?:inf|nan)$/i.test(text)) return /^n/i.test(text) ? NaN : Infinity;
-    const value = /^[\d.]+[smhdwy]/.test(text)
-      ? (parsePrometheusDurationMs(text) ?? NaN) / 1000
-      : Number(text.replaceAll('_', ''));
-    return Number.isFinite(value) ? value : fail(node, `expected a number or a duration, found ${text}`);
-  }
-
   #require(feature: (typeof PROMQL_FEATURES)[number], node: SyntaxNode, what: string): void {
     if (!this.#features.includes(feature))
       fail(node, `${what} is experimental; if your data source has it, add --enable-feature=${feature}`);
@@ -347,21 +274,7 @@ class Checker {
   }
 }
 
-function fail({ from }: { readonly from: number }, message: string): never {
-  throw AppError.invalid(`character ${from + 1}: ${message}`);
-}
-
 const isNumeric = (type: PromqlType): boolean => type === 'instant vector' || type === 'scalar';
-
-const operandOf = (node: SyntaxNode): SyntaxNode =>
-  node.getChild('Expr') ?? fail(node, 'expected an expression');
-
-function childrenOf(node: SyntaxNode | null): readonly SyntaxNode[] {
-  const children: SyntaxNode[] = [];
-  for (let child = node?.firstChild; child; child = child.nextSibling)
-    if (child.name !== 'LineComment') children.push(child);
-  return children;
-}
 
 /** The grammar reads `a + b offset 5m` as `(a + b) offset 5m`, but ranges and modifiers belong to `b`. */
 function lastOperand(node: SyntaxNode): SyntaxNode {

@@ -1,32 +1,23 @@
+import { hasNoLabels } from './promql-results.ts';
 import { lineOfRule } from './rule-file.ts';
-import type { RecordingRule, Rule, RuleGroup } from './rule.ts';
-
-interface PlacedRule {
-  readonly rule: Rule;
-  readonly where: string;
-}
+import type { Rule, RuleGroup } from './rule.ts';
 
 /** Finds rules that are valid but probably wrong. Returns one sentence per finding, with the file, line, group and rule. */
 export function lintRules(groups: readonly RuleGroup[]): readonly string[] {
   const found: string[] = [];
-  const seen = new Map<string, PlacedRule[]>();
+  const seen = new Map<string, string>();
   for (const { file, name: group, request, rules } of groups) {
     for (const rule of rules) {
       const where = `${file}: line ${lineOfRule(rule)}: group ${JSON.stringify(group)}: ${rule.kind === 'alerting' ? 'alert' : 'record'} ${rule.name}`;
       // Groups with other headers or parameters may query other tenants.
-      const key = JSON.stringify([rule.kind, rule.name, rule.labels.json, request]);
-      const others = seen.get(key) ?? [];
-      const same = others.find(
-        (other) =>
-          rule.kind === 'alerting' || (other.rule.kind === 'recording' && isSameSeries(rule, other.rule)),
-      );
-      seen.set(key, others);
-      others.push({ rule, where });
+      const key = JSON.stringify([rule.kind, rule.name, rule.labels.json, request, seriesOf(rule)]);
+      const same = seen.get(key);
+      seen.set(key, same ?? where);
       if (same !== undefined)
         found.push(
           rule.kind === 'recording'
-            ? `${where}: records the same series as ${same.where}; change the name or a label of one of them`
-            : `${where}: has the same name and labels as ${same.where}; their alerts may be indistinguishable`,
+            ? `${where}: records the same series as ${same}; change the name or a label of one of them`
+            : `${where}: has the same name and labels as ${same}; their alerts may be indistinguishable`,
         );
       if (rule.kind !== 'alerting') continue;
       for (const [name, template] of rule.labels.pairs) {
@@ -40,10 +31,6 @@ export function lintRules(groups: readonly RuleGroup[]): readonly string[] {
   return found;
 }
 
-/** The results of other expressions may differ in a label that only the data source knows. */
-const isSameSeries = (a: RecordingRule, b: RecordingRule): boolean =>
-  a.expr.trim() === b.expr.trim() || (hasNoLabels(a.expr.trim()) && hasNoLabels(b.expr.trim()));
-
-/** Numbers, and aggregations without `by` and `without`. */
-const hasNoLabels = (expr: string): boolean => Number.isFinite(Number(expr)) || AGGREGATED.test(expr);
-const AGGREGATED = /^(?:vector|sum|avg|min|max|count|group|stddev|stdvar)\s*\([^()]*(?:\([^()]*\)[^()]*)*\)$/;
+/** The results of different expressions may differ in a label that only the data source knows, if they have labels. */
+const seriesOf = ({ kind, expr }: Rule): string =>
+  kind === 'alerting' || hasNoLabels(expr) ? '' : expr.trim();

@@ -3,7 +3,8 @@ import { LabelSet } from '@tocsin/model';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Sample } from './expand.ts';
-import { parseFloatText, parseMatchers, parseSelector, select } from './selector.ts';
+import { parseFloatText } from './exposition-format.ts';
+import { parseMatchers, parseSelector, select } from './selector.ts';
 
 const sample = (value: number, labels: Readonly<Record<string, string>> = {}): Sample => ({
   labels: LabelSet.fromObject({ __name__: 'up', ...labels }),
@@ -22,6 +23,7 @@ describe('parseSelector', () => {
     expect(pick('up >= 1', samples)).toEqual([1, 2]);
     expect(pick('up < 1e0', samples)).toEqual([0]);
     expect(pick('up <= +1.0', samples)).toEqual([0, 1]);
+    expect(pick('# comment\nup > -1 # comment', samples)).toEqual([0, 1, 2]);
     expect(pick('up < Inf', samples)).toEqual([0, 1, 2]);
     expect(pick('up', samples)).toEqual([0, 1, 2, Number.NaN]);
   });
@@ -62,6 +64,8 @@ describe('parseSelector', () => {
     'up{job="a" b="c"}',
     'up == 1x',
     'up == 1 2',
+    'up > 1 > 0',
+    'up > on (job) 1',
   ])('rejects %s and says what is supported', (expr) => {
     let refusal: unknown;
     try {

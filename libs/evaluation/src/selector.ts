@@ -10,6 +10,8 @@ import { compileAnchored, isUndecided, sharePatternBudget } from '@tocsin/model'
 import type { MatchType } from '@tocsin/model';
 import { COMPARE, type Comparison } from './comparisons.ts';
 import type { Sample } from './expand.ts';
+import { childrenOf, fail, labelOf, numberOf, parseShortPromql, stringOf, textOf } from './promql-syntax.ts';
+import type { SyntaxNode } from './promql-syntax.ts';
 
 export interface LabelTest {
   readonly name: string;
@@ -29,18 +31,17 @@ const SUPPORTED =
 
 /** Throws AppError `invalid` with the position and what is supported. */
 export function parseSelector(text: string): Selector {
-  const reader = new Reader(text);
-  const selector = sharePatternBudget(() => reader.vector());
-  const comparison = reader.comparison();
-  reader.end();
-  return { ...selector, comparison };
+  try {
+    return sharePatternBudget(() => selectorOf(text, parseShortPromql(text)));
+  } catch (cause) {
+    if (!(cause instanceof AppError) || cause.code !== 'invalid') throw cause;
+    throw AppError.invalid(`${cause.message}; ${SUPPORTED}`);
+  }
 }
 
 /** Parses the selectors of `match[]`: `{a="b"}` or `name{a="b"}`, without a comparison. Throws AppError `invalid`. */
 export function parseMatchers(text: string): readonly LabelTest[] {
-  const reader = new Reader(text);
-  const { metric, tests } = reader.vector();
-  reader.end();
+  const { metric, tests } = vectorOf(text, parseShortPromql(text));
   return metric === undefined
     ? tests
     : [...tests, { name: '__name__', matches: (value) => value === metric }];
@@ -56,145 +57,53 @@ export function select(selector: Selector, samples: readonly Sample[]): readonly
   );
 }
 
-/** Parses `5`, `-1.5e3`, `+Inf`, `NaN` and `0x1f`. Undefined for anything else. */
-export function parseFloatText(text: string): number | undefined {
-  if (/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) return Number(text);
-  const special = /^([+-]?)(?:(inf|infinity)|(nan)|(0x[0-9a-f]+))$/i.exec(text);
-  if (special === null) return undefined;
-  const [, sign, infinite, nan, hex] = special;
-  const size = infinite !== undefined ? Infinity : nan !== undefined ? Number.NaN : Number(hex);
-  return sign === '-' ? -size : size;
+/** Reads a selector with an optional comparison from a syntax tree. Throws AppError `invalid`. */
+export function selectorOf(expr: string, node: SyntaxNode): Selector {
+  if (node.name !== 'BinaryExpr') return { ...vectorOf(expr, node), comparison: undefined };
+  const [left = node, sign = node, right = node] = childrenOf(node);
+  const operator = textOf(expr, sign);
+  if (!Object.hasOwn(COMPARE, operator)) refuse(expr, sign);
+  const vector = vectorOf(expr, left);
+  if (right.name === 'BoolModifier') fail(right, 'the modifier bool is not supported');
+  if (right.name !== 'NumberDurationLiteral') fail(right, `expected a number after ${operator}`);
+  const bound = (expr[right.from] === '-' ? -1 : 1) * numberOf(expr, right);
+  return { ...vector, comparison: { operator: operator as Comparison, bound } };
 }
 
-const METRIC = /[a-zA-Z_:][a-zA-Z0-9_:]*/y;
-const LABEL = /[a-zA-Z_][a-zA-Z0-9_]*/y;
-const COMPARISON = /==|!=|>=|<=|>|</y;
-const MATCH = /=~|!~|!=|=/y;
-const NUMBER = /[+-]?[\w.]+(?:(?<=\d[eE])[+-]\d+)?/y;
-
-class Reader {
-  readonly #text: string;
-  #at = 0;
-
-  constructor(text: string) {
-    this.#text = text;
+function vectorOf(expr: string, node: SyntaxNode): Omit<Selector, 'comparison'> {
+  if (node.name !== 'VectorSelector') refuse(expr, node);
+  const identifier = node.getChild('Identifier');
+  let metric = identifier === null ? undefined : textOf(expr, identifier);
+  const tests: LabelTest[] = [];
+  for (const matcher of childrenOf(node.getChild('LabelMatchers'))) {
+    // A quoted text alone is the name of the metric.
+    const [label = matcher, sign, literal = label] = childrenOf(matcher);
+    const [name, value] = [sign ? labelOf(expr, label) : '__name__', stringOf(expr, literal)];
+    const type = sign ? (textOf(expr, sign) as MatchType) : '=';
+    if (name !== '__name__' || type !== '=') tests.push({ name, matches: testOf(type, value) });
+    else if (metric === undefined) metric = value;
+    else fail(matcher, `the metric name is set twice, as ${metric} and ${value}`);
   }
-
-  vector(): { readonly metric: string | undefined; readonly tests: readonly LabelTest[] } {
-    let metric = this.#take(METRIC);
-    const tests: LabelTest[] = [];
-    if (this.#skip('{')) {
-      while (!this.#skip('}')) {
-        const matcher = this.#matcher();
-        if (typeof matcher !== 'string') tests.push(matcher);
-        else if (metric === undefined) metric = matcher;
-        else throw this.#refusal(`the metric name is set twice, as ${metric} and ${matcher}`);
-        if (this.#skip('}')) break;
-        if (!this.#skip(',')) throw this.#refusal('expected , or }');
-      }
-    }
-    if (metric === undefined && tests.every((test) => test.matches(''))) {
-      throw this.#refusal('expected a metric name, or a matcher that does not match the empty string');
-    }
-    return { metric, tests };
-  }
-
-  comparison(): Selector['comparison'] {
-    const operator = this.#take(COMPARISON) as Comparison | undefined;
-    if (operator === undefined) return undefined;
-    const at = this.#at;
-    const text = this.#take(NUMBER);
-    const bound = text === undefined ? undefined : parseFloatText(text);
-    if (bound !== undefined) return { operator, bound };
-    this.#at = at;
-    throw this.#refusal(
-      text === 'bool' ? 'the modifier bool is not supported' : `expected a number after ${operator}`,
-    );
-  }
-
-  end(): void {
-    this.#blank();
-    if (this.#at < this.#text.length)
-      throw this.#refusal(`unexpected ${JSON.stringify(this.#text.slice(this.#at, this.#at + 20))}`);
-  }
-
-  /** Returns a matcher, or the metric name if it is quoted alone or given as `__name__="…"`. */
-  #matcher(): LabelTest | string {
-    const quoted = this.#string();
-    const name = quoted ?? this.#take(LABEL);
-    if (name === undefined) throw this.#refusal('expected a label name');
-    const type = this.#take(MATCH) as MatchType | undefined;
-    if (type === undefined && quoted !== undefined) return quoted;
-    if (type === undefined) throw this.#refusal('expected =, !=, =~ or !~');
-    const value = this.#string();
-    if (value === undefined) throw this.#refusal('expected a quoted label value');
-    if (type === '=' && name === '__name__') return value;
-    return { name, matches: this.#test(type, value) };
-  }
-
-  #test(type: MatchType, value: string): (labelValue: string) => boolean {
-    if (type === '=') return (labelValue) => labelValue === value;
-    if (type === '!=') return (labelValue) => labelValue !== value;
-    const regex = compileAnchored(value);
-    return (labelValue) => {
-      if (isUndecided({ regex }, labelValue))
-        throw new AppError('limit', `a label of ${labelValue.length} characters is too long for ${value}`);
-      return regex.matches(labelValue) === (type === '=~');
-    };
-  }
-
-  #string(): string | undefined {
-    this.#blank();
-    const quote = this.#text[this.#at];
-    if (quote !== '"' && quote !== "'" && quote !== '`') return undefined;
-    let value = '';
-    for (let at = this.#at + 1; at < this.#text.length; at++) {
-      const character = this.#text[at] ?? '';
-      if (character === quote) {
-        this.#at = at + 1;
-        return value;
-      }
-      if (character !== '\\' || quote === '`') {
-        value += character;
-        continue;
-      }
-      at++;
-      const escaped = ESCAPES.get(this.#text[at] ?? '');
-      if (escaped === undefined) throw this.#refusal(`unknown escape \\${this.#text[at] ?? ''} in a string`);
-      value += escaped;
-    }
-    throw this.#refusal('unterminated quoted string');
-  }
-
-  #skip(character: string): boolean {
-    this.#blank();
-    if (this.#text[this.#at] !== character) return false;
-    this.#at++;
-    return true;
-  }
-
-  #take(pattern: RegExp): string | undefined {
-    this.#blank();
-    pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0];
-    if (found !== undefined) this.#at += found.length;
-    return found;
-  }
-
-  #blank(): void {
-    while (/\s/.test(this.#text[this.#at] ?? '')) this.#at++;
-  }
-
-  #refusal(message: string): AppError {
-    return AppError.invalid(`character ${this.#at + 1}: ${message}; ${SUPPORTED}`);
-  }
+  if (metric === undefined && tests.every((test) => test.matches('')))
+    fail(node, 'expected a metric name, or a matcher that does not match the empty string');
+  return { metric, tests };
 }
 
-const ESCAPES: ReadonlyMap<string, string> = new Map([
-  ['n', '\n'],
-  ['t', '\t'],
-  ['r', '\r'],
-  ['\\', '\\'],
-  ['"', '"'],
-  ["'", "'"],
-]);
+function testOf(type: MatchType, value: string): LabelTest['matches'] {
+  if (type === '=') return (labelValue) => labelValue === value;
+  if (type === '!=') return (labelValue) => labelValue !== value;
+  const regex = compileAnchored(value);
+  return (labelValue) => {
+    if (isUndecided({ regex }, labelValue))
+      throw new AppError('limit', `a label of ${labelValue.length} characters is too long for ${value}`);
+    return regex.matches(labelValue) === (type === '=~');
+  };
+}
+
+function refuse(expr: string, node: SyntaxNode): never {
+  const call = node.getChild('AggregateOp') ?? node.getChild('FunctionIdentifier');
+  if (call !== null) fail(call, `${textOf(expr, call)} is not known`);
+  // In `up[5m]` and `up > 1`, the selector is fine, and the part after it is not.
+  const { from } = node.firstChild?.name === 'VectorSelector' ? { from: node.firstChild.to } : node;
+  fail({ from }, `unexpected ${JSON.stringify(expr.slice(from, node.to).trim().slice(0, 20))}`);
+}

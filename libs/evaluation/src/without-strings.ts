@@ -5,6 +5,9 @@
 export const STRINGS_AND_COMMENTS: RegExp =
   /"(?:[^"\\]|\\.)*(?:"|\\?$)|'(?:[^'\\]|\\.)*(?:'|\\?$)|`[^`]*`|#[^\n]*/gs;
 
-/** Empties the strings of an expression and removes its comments, so that the rest can be searched for words. */
+/**
+ * Empties the strings of an expression and removes its comments, so that the rest can be searched for words. Unlike
+ * the grammar, this also works for MetricsQL and LogQL.
+ */
 export const withoutStrings = (expr: string): string =>
   expr.replace(STRINGS_AND_COMMENTS, (found) => (found.startsWith('#') ? '' : '""'));

@@ -54,7 +54,7 @@ describe('rules test', () => {
 
   it('names expressions that need Prometheus if it is not installed', async () => {
     const { code, printed } = await ran(['rules', 'test', 't.yml'], { files: { ...files, 't.yml': TESTS } });
-    expect(printed[2]).toMatch(/"sum by \(job\) \(up\)" needs a Prometheus: sum is not known/);
+    expect(printed[2]).toMatch(/"sum by \(job\) \(up\)" needs a Prometheus: character 1: sum is not known/);
     expect(code).toBe(1);
   });
 

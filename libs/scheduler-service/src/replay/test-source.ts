@@ -2,8 +2,8 @@
  * The data source of rule tests. It holds the series of the current test. A Prometheus that reads them from here
  * evaluates the expressions. Without one, only selectors and set operators work.
  */
-import { metricNamesIn, metricsIn, promqlError } from '@tocsin/evaluation';
-import type { Sample } from '@tocsin/evaluation';
+import { evaluateSet, metricsIn, needsSeries, parseSetExpression, promqlError } from '@tocsin/evaluation';
+import type { Sample, SetExpression } from '@tocsin/evaluation';
 import { messageOf } from '@tocsin/kernel';
 import type { WallMs } from '@tocsin/kernel';
 import type { DataSource, QueryOptions, RangeResult } from '../sources/data-source.ts';
@@ -11,14 +11,9 @@ import { requiredText } from '../sources/query-window.ts';
 import type { InputSeries } from './input-series.ts';
 import { decodeReadRequest, encodeReadResponse } from './remote-read.ts';
 import { SeriesStore } from './series-store.ts';
-import { evaluateSet, parseSetExpression } from './set-expression.ts';
 
 /** Prometheus allows 11,000 points in each series of an answer. */
 const POINTS_PER_QUERY = 5_000;
-
-/** These return something even if no series exists. */
-const NEEDS_NO_SERIES =
-  /\b(?:absent|absent_over_time|vector|time|pi|minute|hour|month|year|day_of_\w+|days_in_month)\s*\(/i;
 
 export class TestSource {
   store: SeriesStore = new SeriesStore();
@@ -29,6 +24,7 @@ export class TestSource {
   readonly #prefetched = new Map<string, RangeResult>();
   /** Whether an expression is valid and has no result without series. */
   readonly #needsSeries = new Map<string, boolean>();
+  readonly #parsed = new Map<string, SetExpression>();
 
   /** `prometheus` must send its remote read requests to `answerRead`. */
   constructor(prometheus: DataSource | undefined) {
@@ -101,7 +97,9 @@ export class TestSource {
       if (this.#isKnownEmpty(expr)) return [];
       return (await this.#prometheus.instant(expr, at, options)).samples;
     }
-    return evaluateSet(parseSetExpression(expr), this.store.samplesAt(at));
+    const parsed = this.#parsed.get(expr) ?? parseSetExpression(expr);
+    this.#parsed.set(expr, parsed);
+    return evaluateSet(parsed, this.store.samplesAt(at));
   }
 
   #error(expr: string): string | undefined {
@@ -119,28 +117,11 @@ export class TestSource {
    * as a test usually has series for one of many rules. An invalid expression is sent, so that the test fails.
    */
   #isKnownEmpty(expr: string): boolean {
-    let needsSeries = this.#needsSeries.get(expr);
-    if (needsSeries === undefined) {
-      needsSeries = selectsSeries(expr) && promqlError(expr, { features: [], isRule: true }) === undefined;
-      this.#needsSeries.set(expr, needsSeries);
+    let isNeeded = this.#needsSeries.get(expr);
+    if (isNeeded === undefined) {
+      isNeeded = needsSeries(expr) && promqlError(expr, { features: [], isRule: true }) === undefined;
+      this.#needsSeries.set(expr, isNeeded);
     }
-    return needsSeries && metricsIn(expr, this.store.names).length === 0;
+    return isNeeded && metricsIn(expr, this.store.names).length === 0;
   }
-}
-
-/** Whether the expression has no result without series. */
-const selectsSeries = (expr: string): boolean =>
-  !NEEDS_NO_SERIES.test(expr) && metricNamesIn(withoutScalars(expr)).length > 0;
-
-/** Removes the calls of `scalar`, which return a number for missing series. */
-function withoutScalars(expr: string): string {
-  const from = expr.search(/\bscalar\s*\(/);
-  if (from < 0) return expr;
-  let depth = 0;
-  for (let at = expr.indexOf('(', from); at < expr.length; at++) {
-    if (expr[at] === '(') depth++;
-    if (expr[at] === ')' && --depth === 0)
-      return withoutScalars(`${expr.slice(0, from)}0${expr.slice(at + 1)}`);
-  }
-  return expr.slice(0, from);
 }
