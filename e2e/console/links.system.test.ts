@@ -77,7 +77,7 @@ async function install(
   stage.file('rules/shop.json', JSON.stringify({ apiVersion: 1, groups }));
   const dataSources = stage.file('sources.json', JSON.stringify({ datasources: [source] }));
   const plan = await planScheduler(stage, 'scheduler', { dataSources, rules: [], alertmanagers: [grpc] });
-  const evaluation = [`--rules.provisioning=${stage.dir}/rules`, '--evaluation.disable-jitter'];
+  const evaluation = [`--provisioning.path=${stage.dir}/rules`, '--evaluation.disable-jitter'];
   const [scheduler] = await Promise.all([
     startScheduler(
       stage,

@@ -186,7 +186,7 @@ describe.skipIf(!has('prometheus') || !hasPostgres())('the mixin', () => {
     const source = { name: 'main', type: 'prometheus', url: monitor.url };
     writeFileSync(dataSources, JSON.stringify({ datasources: [source] }));
     const [scheduler] = await Promise.all([
-      startScheduler(stage, { ...plan, args: [...plan.args, `--rules.provisioning=${grafanaRule(stage)}`] }),
+      startScheduler(stage, { ...plan, args: [...plan.args, `--provisioning.path=${grafanaRule(stage)}`] }),
       stage.app('console', 'console', [
         `--web.listen-address=${HOST}:${consolePort}`,
         `--scheduler.url=http://${HOST}:${plan.http}`,

@@ -95,7 +95,7 @@ it.skipIf(!has('alertmanager') || !has('prometheus'))(
     );
     await follow('Keep Tocsin silent');
     const command = blocksUnder(PAGE, 'Start the scheduler').join('').trim();
-    await terminal.start('scheduler', `${command} --http.listen-address=${scheduler}`);
+    await terminal.start('scheduler', `${command} --web.listen-address=${scheduler}`);
     await until(
       'both agree',
       async () => /Disk\tfiring, ok\tfiring, ok/.exec(await follow('Compare')) ?? undefined,

@@ -52,7 +52,7 @@ it('evaluates provisioned and edited rules, and keeps the edited ones after kill
   const plan = await planScheduler(stage, 'scheduler', { dataSources, rules: [], alertmanagers: [] });
   const args = [
     ...plan.args,
-    `--rules.provisioning=${join(stage.dir, 'provisioning')}`,
+    `--provisioning.path=${join(stage.dir, 'provisioning')}`,
     `--web.config.file=${join(stage.dir, 'web.yml')}`,
   ];
   const first = await startScheduler(stage, { ...plan, args });

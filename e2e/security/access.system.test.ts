@@ -73,7 +73,7 @@ async function startCompany(stage: Stage): Promise<Company> {
   const scheduler = `${HOST}:${await freePort()}`;
   await stage.app('scheduler', 'scheduler', [
     ...shared,
-    `--http.listen-address=${scheduler}`,
+    `--web.listen-address=${scheduler}`,
     `--storage.path=${stage.dir}/scheduler`,
     `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: a, type: testdata}]')}`,
   ]);

@@ -117,7 +117,7 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
   const backends = await Promise.all([
     start(
       'receivers',
-      `--http.listen-address=${HOST}:${web.receivers}`,
+      `--web.listen-address=${HOST}:${web.receivers}`,
       `--grpc.listen-address=${HOST}:${delivery}`,
     ),
     start(
@@ -134,7 +134,7 @@ async function startInstallation(stage: Stage, sinkUrl: string): Promise<Install
     start(
       'scheduler',
       security,
-      `--http.listen-address=${HOST}:${web.scheduler}`,
+      `--web.listen-address=${HOST}:${web.scheduler}`,
       `--storage.path=${stage.dir}/scheduler`,
       `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: a, type: testdata}]')}`,
     ),

@@ -141,7 +141,7 @@ it('an attacker on the network can neither read, send, change nor silence alerts
   await stage.app('receivers', 'receivers', [
     secret,
     `--grpc.listen-address=:${receiversPort}`,
-    `--http.listen-address=${HOST}:${await freePort()}`,
+    `--web.listen-address=${HOST}:${await freePort()}`,
   ]);
   const plans = await planCluster(['tocsin', 'tocsin'], [peerTimeout]);
   const config = stage.file('alertmanager.yml', webhookConfig(sink.url));

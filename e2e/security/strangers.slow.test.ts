@@ -17,7 +17,7 @@ async function start(
   const own =
     app === 'scheduler'
       ? [
-          `--http.listen-address=:${port}`,
+          `--web.listen-address=:${port}`,
           `--datasource.file=${stage.file('sources.yml', 'datasources: [{name: made-up, type: testdata}]\n')}`,
         ]
       : [

@@ -28,7 +28,7 @@ it('notifies exactly once at each step while a cluster gets a secret', async (co
   const startReceivers = async (index: number, args: readonly string[]): ReturnType<typeof stage.app> =>
     stage.app(`receivers-${index}`, 'receivers', [
       `--grpc.listen-address=${HOST}:${ports[index]}`,
-      `--http.listen-address=${HOST}:${await freePort()}`,
+      `--web.listen-address=${HOST}:${await freePort()}`,
       ...args,
     ]);
   const receivers = await Promise.all(ports.map((_, index) => startReceivers(index, [])));

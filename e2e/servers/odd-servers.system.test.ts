@@ -37,7 +37,7 @@ describe('with odd servers', () => {
       const args = [
         stage.script('receivers'),
         `--grpc.listen-address=${HOST}:${port}`,
-        `--http.listen-address=${HOST}:${await freePort()}`,
+        `--web.listen-address=${HOST}:${await freePort()}`,
         `--cluster.secret-file=${stage.file('secret', randomBytes(32).toString('base64'))}`,
       ];
       const running = await stage.run('receivers', condaProgram('node'), args, APP_IS_LISTENING);

@@ -232,7 +232,7 @@ export async function scheduleAll(stage: Stage, given: readonly Trial[], node: s
   });
   const address = `${HOST}:${await freePort()}`;
   const args = [
-    `--http.listen-address=${address}`,
+    `--web.listen-address=${address}`,
     `--storage.path=${stage.dir}/scheduler`,
     `--datasource.file=${stage.file('sources.yml', JSON.stringify({ datasources: [broken, ...datasources] }))}`,
     '--log.level=debug',

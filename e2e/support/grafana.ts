@@ -118,10 +118,10 @@ export async function startGrafana(
   const sources = { apiVersion: 1, datasources: answersOf(options, true)['datasources'] };
   const targets = `alerting: {alertmanagers: [{static_configs: [{targets: ['${new URL(alertmanager.url).host}']}]}]}`;
   await stage.app('grafana', 'scheduler', [
-    `--rules.provisioning=${stage.dir}/grafana`,
+    `--provisioning.path=${stage.dir}/grafana`,
     `--datasource.file=${stage.file('grafana-sources.json', JSON.stringify(sources))}`,
     `--alertmanager.config-file=${stage.file('grafana-targets.yml', targets)}`,
-    `--http.listen-address=${scheduler}`,
+    `--web.listen-address=${scheduler}`,
     `--storage.path=${stage.dir}/grafana-data`,
   ]);
 

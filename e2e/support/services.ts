@@ -19,7 +19,7 @@ export async function startReceivers(
 ): Promise<ReceiversProcess> {
   const grpc = port ?? (await freePort());
   const http = `${HOST}:${await freePort()}`;
-  const args = [`--grpc.listen-address=${HOST}:${grpc}`, `--http.listen-address=${http}`];
+  const args = [`--grpc.listen-address=${HOST}:${grpc}`, `--web.listen-address=${http}`];
   return { address: `${HOST}:${grpc}`, http, process: await stage.app(name, 'receivers', args, env) };
 }
 
@@ -57,8 +57,8 @@ export async function planScheduler(
 ): Promise<SchedulerPlan> {
   const http = await freePort();
   const args = [
-    `--http.listen-address=${HOST}:${http}`,
-    `--replica=${name}`,
+    `--web.listen-address=${HOST}:${http}`,
+    `--cluster.peer-name=${name}`,
     `--datasource.file=${options.dataSources}`,
     `--storage.path=${stage.dir}/${name}`,
     ...(options.databaseUrl === undefined ? [] : [`--database.url=${options.databaseUrl}`]),

@@ -140,7 +140,7 @@ const own = {
     type: 'int',
     flag: 'silences.max-silence-size-bytes',
     // prometheus-operator passes this name for `limits.maxPerSilenceBytes`.
-    formerFlag: 'silences.max-per-silence-bytes',
+    otherFlag: 'silences.max-per-silence-bytes',
     grafana: 'unified_alerting.alertmanager_max_silence_size_bytes',
     default: 131_072,
     min: 0,

@@ -80,14 +80,12 @@ export async function allCommands(): Promise<Commands> {
   return Object.fromEntries(await Promise.all(loaded));
 }
 
-/** Short and former names of commands. */
+/** Short names of commands. */
 const aliases: ReadonlyMap<string, string> = new Map([
   ['alert', 'alert query'],
   ['silence', 'silence query'],
-  ['silence list', 'silence query'],
   ['silence recurring', 'silence recurring list'],
   ['cluster', 'cluster show'],
-  ['cluster members', 'cluster show'],
   ['ack', 'ack list'],
   ['tenant', 'tenant list'],
   ['config', 'config show'],

@@ -12,7 +12,6 @@ const own = {
   webListenAddress: {
     type: 'address',
     flag: 'web.listen-address',
-    formerFlag: 'http.listen-address',
     default: ':9099',
     doc: 'Address of /metrics, /-/healthy and /-/ready.',
   },

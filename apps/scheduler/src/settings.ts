@@ -13,7 +13,6 @@ const own = {
   provisioningPath: {
     type: 'path',
     flag: 'provisioning.path',
-    formerFlag: 'rules.provisioning',
     default: '',
     doc: "Grafana's folder provisioning/alerting, or its parent folder. The rules in all .yaml, .yml and .json files below it are evaluated.",
   },
@@ -91,7 +90,6 @@ const own = {
   webListenAddress: {
     type: 'address',
     flag: 'web.listen-address',
-    formerFlag: 'http.listen-address',
     default: ':9096',
     doc: 'Address of the rules API and of /metrics.',
   },
@@ -136,7 +134,6 @@ const own = {
   replica: {
     type: 'string',
     flag: 'cluster.peer-name',
-    formerFlag: 'replica',
     default: '',
     doc: 'Name of this replica in logs and events. Default: host name and port.',
   },

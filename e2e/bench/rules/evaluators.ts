@@ -96,7 +96,7 @@ const STARTS: Readonly<
   tocsin: async (stage, { alertmanager, rules, source }) => {
     const address = `${HOST}:${await freePort()}`;
     const args = [
-      `--http.listen-address=${address}`,
+      `--web.listen-address=${address}`,
       `--datasource.file=${stage.file('sources.yml', `datasources: [{name: main, type: prometheus, url: '${source}'}]\n`)}`,
       `--alertmanager.config-file=${stage.file('alerting.yml', alertingOf(alertmanager))}`,
       `--rules=${stage.file('tocsin-rules.yml', rules)}`,

@@ -80,7 +80,7 @@ function referenceEntry(spec: SettingSpec): readonly string[] {
     `Default: ${defaults.length === 0 ? 'empty' : code(defaults)}.`,
     `Environment: ${code(environmentNames(spec))}.`,
     `Settings file: ${code(iniKeys(spec).map(keyText))}.`,
-    ...(spec.formerFlag === undefined ? [] : [`Former name, which still works: \`--${spec.formerFlag}\`.`]),
+    ...(spec.otherFlag === undefined ? [] : [`Other name: \`--${spec.otherFlag}\`.`]),
     ...(isSecret(spec) ? ['Secret: never printed or logged.'] : []),
   ];
   return [`### \`${title}\``, '', oneLine(spec.doc), '', ...notes.map((note) => `- ${note}`)];

@@ -321,12 +321,12 @@ describe('flags', () => {
     expect(resolve({ args: ['--web.get-concurrency=-5'] }).values.concurrency).toBe(-5);
   });
 
-  it('keep working under their former name, also in the environment and the settings file', () => {
+  it('can have another name, which other programs pass', () => {
     const renamed = {
       listen: {
         type: 'address',
         flag: 'web.listen-address',
-        formerFlag: 'http.listen-address',
+        otherFlag: 'http.listen-address',
         default: ':1',
         doc: '',
       },
@@ -335,8 +335,6 @@ describe('flags', () => {
       resolveSettings(renamed, { args: [], env: {}, ...inputs }).values.listen;
     expect(listenOf({ args: ['--web.listen-address=:2'] })).toBe(':2');
     expect(listenOf({ args: ['--http.listen-address=:3'] })).toBe(':3');
-    expect(listenOf({ env: { TOCSIN_HTTP_LISTEN_ADDRESS: ':4' } })).toBe(':4');
-    expect(listenOf({ ini: parseIni('[http]\nlisten_address = :5', 'tocsin.ini') })).toBe(':5');
     expect(() => listenOf({ args: ['--web.listen-address=:2', '--http.listen-address=:3'] })).toThrow(
       "flag 'web.listen-address' cannot be repeated",
     );

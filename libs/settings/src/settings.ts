@@ -37,8 +37,8 @@ interface Common {
   readonly doc: string;
   /** The flag without its dashes, such as `cluster.peer-timeout`. */
   readonly flag?: string;
-  /** An earlier name of the flag. It keeps working, and so do its key and its environment variable. */
-  readonly formerFlag?: string;
+  /** Another name under which other programs pass the flag. */
+  readonly otherFlag?: string;
   /**
    * `section.key` in the settings file. By default this is derived from the flag, such as
    * `cluster.peer_timeout`. At least one of the two is required.
@@ -336,8 +336,8 @@ function readFlags(table: SettingsTable, args: readonly string[]): ReturnType<ty
     [commonFlags.version]: { type: 'boolean' },
     [commonFlags.settingsFile]: { type: 'string', isList: true },
   };
-  for (const { flag, formerFlag, type } of Object.values(table)) {
-    const aliases = formerFlag === undefined ? [] : [formerFlag];
+  for (const { flag, otherFlag, type } of Object.values(table)) {
+    const aliases = otherFlag === undefined ? [] : [otherFlag];
     if (flag !== undefined)
       flags[flag] = { type: type === 'bool' ? 'boolean' : 'string', aliases, isList: type === 'list' };
   }
@@ -370,8 +370,9 @@ export const isSecret = (spec: SettingSpec): boolean => spec.type === 'secret' |
 
 /** Returns all sections and keys for this setting in the settings file, beginning with our own. */
 export function iniKeys(spec: SettingSpec): readonly (readonly [section: string, key: string])[] {
-  const [own, former] = [spec.flag, spec.formerFlag].map((flag) => flag?.replaceAll('-', '_'));
-  const keys = new Set([spec.ini ?? own, former, spec.grafana].filter((each) => each !== undefined));
+  const keys = new Set(
+    [spec.ini ?? spec.flag?.replaceAll('-', '_'), spec.grafana].filter((each) => each !== undefined),
+  );
   return [...keys].map(splitKey);
 }
 

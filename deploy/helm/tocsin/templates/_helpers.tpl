@@ -32,11 +32,10 @@ labels: {{- include "tocsin.objectLabels" (list (first .) (include "tocsin.label
 {{/*
 Lists the components that are alertmanagers, one for each cell. The first is the same with any number of cells. The
 others are components of their own, because the selector of the first cannot change and must not match their pods.
-After `helm upgrade --reuse-values` from an older chart, the number is missing.
 */}}
 {{- define "tocsin.cells" -}}
 {{- $cells := list -}}
-{{- range until (eq .Values.mode "scheduler" | ternary 0 (.Values.alertmanager.cells | default 1 | int)) }}
+{{- range until (eq .Values.mode "scheduler" | ternary 0 (.Values.alertmanager.cells | int)) }}
   {{- $cells = append $cells (eq . 0 | ternary "alertmanager" (print "cell-" (add1 .))) -}}
 {{- end -}}
 {{ toJson $cells }}

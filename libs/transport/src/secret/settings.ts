@@ -19,7 +19,7 @@ export const linkSettings = {
     type: 'bool',
     flag: 'grpc.insecure',
     default: false,
-    doc: 'Also accept and make gRPC connections without TLS, so that anyone who can reach the port can use it. Services that have the --cluster.secret-file still use TLS with each other. Set both while you upgrade the services one by one, then remove this flag.',
+    doc: 'Also accept and make gRPC connections without TLS, so that anyone who can reach the port can use it. Services that have the --cluster.secret-file still use TLS with each other. Set both while you add the secret to the services one by one, then remove this flag.',
   },
 } as const;
 
@@ -41,7 +41,7 @@ const ofGossip = {
     values: ['on', 'off'],
     flag: 'cluster.gossip-encryption',
     default: 'on',
-    doc: 'Whether members must encrypt their gossip if they have a --cluster.secret-file. off: also accept members without encryption. You need this while a Prometheus Alertmanager or an older release is a member.',
+    doc: 'Whether members must encrypt their gossip if they have a --cluster.secret-file. off: also accept members without encryption. You need this while a Prometheus Alertmanager is a member, and while you add the secret to a running cluster.',
   },
 } as const;
 
