@@ -230,7 +230,7 @@ describe.skipIf(!has('chromium'))('the console', () => {
       expect(await landed('#/status')).toBe('cluster/configuration');
       expect(await page.innerText('.cluster-yaml')).toContain('receiver: a');
       const [{ fingerprint = '' } = {}] = await postAlert(url, { alertname: 'Disk', path: 'a,"b' });
-      await page.goto(`${url}plain/silences/new?alert=${fingerprint}`);
+      await page.goto(`${url}silences?silence-alert=${fingerprint}`);
       await page.waitForSelector('.silence-chip:has-text("path")');
       expect(await page.locator('.silence-chip').count()).toBe(2);
       await page.goto(`${url}alerting/silence/new?matcher=path%3Da%2C%22b`);

@@ -1,7 +1,6 @@
 import { HOUR, MINUTE, SECOND } from '@tocsin/alertmanager/testing';
 import { getAcks, getEpisodes, getProblems, postAck } from '@tocsin/api';
 import * as ui from '@tocsin/console/testing';
-import { LabelSet } from '@tocsin/model';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { incidents, played } from './incidents.ts';
@@ -167,14 +166,8 @@ describe('the key of a problem', () => {
   const shop = (name: string, more: object = {}): Fired =>
     alert(name, 'warning', 0, { namespace: 'shop', ...more });
 
-  it('of the previous release still leads to its alerts, and says that it is outdated', async () => {
+  it('that no problem has is refused, with a hint that the grouping may have changed', async () => {
     const world = await worldWith(BY_NAMESPACE, shop('A'), shop('B'), alert('A', 'warning', 0));
-    const key = LabelSet.fromObject({ namespace: 'shop' }).fingerprint;
-    const { isKeyOutdated, problems } = await world.call(getProblems, { key });
-    expect([isKeyOutdated, ...problems.map(ui.nameOf).sort()]).toEqual([true, 'A', 'B']);
-    expect((await world.call(getEpisodes, { problem: key })).total).toBe(2);
-    const ack = await world.call(postAck, { body: { problem: key, createdBy: 'nina' } });
-    expect(ack.problems.toSorted()).toEqual(problems.map((each) => each.key).sort());
     await expect(
       world.call(postAck, { body: { problem: '0'.repeat(16), createdBy: 'nina' } }),
     ).rejects.toThrow('its key is outdated');

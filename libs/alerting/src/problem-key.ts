@@ -45,9 +45,6 @@ export function problemOf(alert: LabelSet, groups: AlertGroups, groupBy = ''): P
   return { key: groupBy === '' ? labels.fingerprint : `${labels.fingerprint}-${escaped(groupBy)}`, labels };
 }
 
-/** Earlier releases left the name out of the key, unless the route grouped by it. Such keys are still in links. */
-export const formerKeyOf = (groups: AlertGroups): string => mostDetailed(groups).fingerprint;
-
 /** Returns the label by which the problem with this key was regrouped, or ''. */
 export const groupByOfKey = (key: string): string =>
   key

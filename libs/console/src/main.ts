@@ -8,7 +8,7 @@ import '@fontsource-variable/inter/wght.css';
 import { createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './frame/app.tsx';
-import { newAddress } from './frame/old-links.ts';
+import { newAddress } from './frame/alertmanager-links.ts';
 import { inTenant, root } from './shared/server.ts';
 import './style.css';
 import './shared/parts.css';

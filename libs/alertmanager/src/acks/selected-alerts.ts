@@ -1,5 +1,5 @@
 /** Finds the alerts that a request wants to acknowledge, in the same way as the list of problems finds those of a row. */
-import { formerKeyOf, hasProblemKey, isHeartbeatAlert, matchesAll, ProblemIndex } from '@tocsin/alerting';
+import { hasProblemKey, matchesAll, ProblemIndex } from '@tocsin/alerting';
 import type { TenantAlertmanager } from '@tocsin/alertmanager-core';
 import type { Input, postAck } from '@tocsin/api';
 import type { HttpRequest } from '@tocsin/kernel';
@@ -31,16 +31,8 @@ export function selectedAlerts(
   let members = [...new Set(candidates)]
     .filter((alert) => matchesAll(matchers, alert.labels) && isOpen(tenant, alert) && query.isSelected(alert))
     .map((alert) => memberOf(tenant, alert, query));
-  if (problem !== undefined) {
-    const current = members.filter(({ alert, groups }) => hasProblemKey(problem, alert.labels, groups));
-    // A console of the previous release may still be open.
-    members =
-      current.length > 0
-        ? current
-        : members.filter(
-            ({ alert, groups }) => formerKeyOf(groups) === problem && !isHeartbeatAlert(alert.labels),
-          );
-  }
+  if (problem !== undefined)
+    members = members.filter(({ alert, groups }) => hasProblemKey(problem, alert.labels, groups));
   if (urgency === undefined) return members.map(({ alert }) => alert);
   const index = new ProblemIndex(rankOf);
   // The urgency of a row follows from its firing alerts.

@@ -109,16 +109,6 @@ describe('an old address', () => {
   it('leads to the same thing in the console, in the same tenant', async () => {
     const alertmanager = await started();
     for (const [old, now] of Object.entries({
-      '/plain': '/',
-      '/plain/?tenant=a': '/?tenant=a',
-      '/alerts?filter=a%3Db&silenced=true': '/?filter=a=b&silenced=true',
-      '/plain/alerts?receiver=db': '/?receiver=db',
-      '/plain/alerts/0123456789abcdef?tenant=a': '/alerts/0123456789abcdef?tenant=a',
-      '/plain/silences?state=expired': '/silences?state=expired',
-      '/plain/silences/new?filter=a%3Db': '/silences/new?filter=a=b',
-      [`/plain/silences/${ID}/edit`]: `/silences/${ID}/edit`,
-      '/status': '/cluster/configuration',
-      '/plain/status?tenant=a': '/cluster/configuration?tenant=a',
       '/alerting/list?orgId=1&tenant=a': '/?tenant=a',
       '/alerting/silences': '/silences',
       [`/alerting/silence/${ID}/edit?alertmanager=grafana`]: `/silences/${ID}`,
@@ -133,12 +123,7 @@ describe('an old address', () => {
 
   it('cannot lead to another site, or out of the prefix', async () => {
     const alertmanager = await started();
-    for (const rest of ['/evil.test', 'https://evil.test', '%5Cevil.test', 'silences//evil.test', 'plain/x'])
-      expect(await arrival(alertmanager, `/plain/${rest}`)).toBe('/');
-  });
-
-  it('says that nothing was saved if a form is sent to it', async () => {
-    const answer = await (await started()).request('POST', '/plain/silences/new');
-    expect(answer).toMatchObject({ status: 410, body: expect.stringContaining('Nothing was saved') });
+    for (const id of ['/evil.test', '%5Cevil.test', '..%2F..'])
+      expect((await get(alertmanager, `/alerting/silence/${id}/edit`)).status).toBe(404);
   });
 });

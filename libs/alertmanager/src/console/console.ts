@@ -19,7 +19,7 @@ import { NEVER_KEPT, otherMethod, text as textAnswer } from '../http/answer.ts';
 import { rootFrom, type Pair } from '../http/links.ts';
 import type { Answer } from '../http/route.ts';
 import { withCaller } from './first-caller.ts';
-import { redirectOf } from './old-addresses.ts';
+import { redirectOf } from './grafana-links.ts';
 import { PAGES, type ConsolePage } from './pages.ts';
 
 /** The files that Vite has built, by path. Compressed ones also exist with `.br` and `.gz`. Empty if it was not built. */

@@ -30,7 +30,7 @@ export const PAGES: readonly ConsolePage[] = [
       getRecurringSilences.path,
     ],
   },
-  // The browser turns these older addresses into those of the Silence drawer.
+  // The browser turns these addresses, to which Grafana's links lead, into those of the Silence drawer.
   { path: /^\/silences\// },
   {
     path: /^\/delivery$/,

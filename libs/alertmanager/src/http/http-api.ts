@@ -18,7 +18,7 @@ import {
 } from '@tocsin/kernel';
 import { sharePatternBudget } from '@tocsin/model';
 import { consoleHandler, type ConsoleFiles } from '../console/console.ts';
-import { redirectToGrafana } from '../console/old-addresses.ts';
+import { redirectToGrafana } from '../console/grafana-links.ts';
 import type { Feature, RouteDeps } from '../feature.ts';
 import { fromMimirLayout, pathBeforeBody } from '../routing/mimir-api.ts';
 import { Malformed, refusalOf, refused, text } from './answer.ts';

@@ -7,7 +7,6 @@
  * Others can only send each other one page. These pages are merged, and of each count the highest is shown.
  */
 import {
-  formerKeyOf,
   groupLabels,
   hasProblemKey,
   isHeartbeatAlert,
@@ -132,7 +131,7 @@ function isInProblem(key: string, root: RouteNode, labels: LabelSet): boolean {
   const groups = matchRoutes(root, labels).map((route) => ({
     group: { labels: groupLabels(route, labels) },
   }));
-  return hasProblemKey(key, labels, groups) || (formerKeyOf(groups) === key && !isHeartbeatAlert(labels));
+  return hasProblemKey(key, labels, groups);
 }
 
 /** Keeps all episodes if `max` is 0. */

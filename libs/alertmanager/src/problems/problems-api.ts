@@ -6,7 +6,6 @@
 import {
   alertNameOf,
   commonPartsOf,
-  formerKeyOf,
   groupByOfKey,
   likelyCause,
   mostFrequent,
@@ -86,7 +85,7 @@ interface Facts extends AckSource {
 }
 
 function pageOf(view: LiveView, input: Wanted, facts: Facts): ProblemPage {
-  const { facets, fold, key, limit, offset, sort, tiles } = input;
+  const { facets, fold, limit, offset, sort, tiles } = input;
   const rows = new Map<Problem<Group>, ShownProblem>();
   const rowOf = (problem: Problem<Group>): ShownProblem => {
     const row = rows.get(problem) ?? shown(facts, problem, view.at);
@@ -117,7 +116,6 @@ function pageOf(view: LiveView, input: Wanted, facts: Facts): ProblemPage {
     cause:
       cause === undefined ? null : { key: cause.problem.key, why: cause.why, problem: rowOf(cause.problem) },
     ...(urgent && { mostUrgent: rowOf(urgent) }),
-    ...(key !== undefined && selected.some((each) => each.key !== key) && { isKeyOutdated: true }),
     ...lastHeartbeat(facts),
     started: view.tally.started(view.at, (severity) => rankOf(severity) === 0),
     facets: facets.map((label) => ({
@@ -156,11 +154,7 @@ const sumOf = (facts: Facts, problems: readonly Problem<Group>[]): FoldedProblem
 
 function selectedProblems({ problems }: LiveView, { key, suppressed }: Wanted): readonly Problem<Group>[] {
   const visible = problems.filter(({ firing }) => suppressed || firing > 0);
-  if (key === undefined) return visible;
-  const current = visible.filter((problem) => problem.key === key);
-  return current.length > 0
-    ? current
-    : visible.filter(({ routed }) => [...routed.keys()].some((groups) => formerKeyOf(groups) === key));
+  return key === undefined ? visible : visible.filter((problem) => problem.key === key);
 }
 
 const placeOf = ({ labels }: Problem): string =>

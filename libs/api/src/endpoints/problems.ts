@@ -159,10 +159,9 @@ export const getProblems = {
       v.nullable(v.object({ key: text, why: word(['inhibits-others', 'began-first']), problem })),
       'The likely cause of everything that fires, also if the list is filtered.',
     ),
-    ...optionalFields({
-      mostUrgent: described(problem, 'The problem of the selection to look at first, if one fires.'),
-      isKeyOutdated: described(flag, '`key` is from an earlier release. `problems` has what it stood for.'),
-    }),
+    mostUrgent: v.exactOptional(
+      described(problem, 'The problem of the selection to look at first, if one fires.'),
+    ),
     heartbeat: v.exactOptional(
       described(
         v.object({ name: text, receivedAt: time }),

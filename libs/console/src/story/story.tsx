@@ -20,7 +20,6 @@ import { Related } from './related.tsx';
 import { useListAddress } from '../shared/use-view.ts';
 import { ReceiverCards } from './receiver-cards.tsx';
 import { Episodes, useEpisodes } from './episodes.tsx';
-import { OutdatedLink } from './outdated-link.tsx';
 import { Routes } from './routes.tsx';
 import { call, firstData } from '../shared/server.ts';
 import { answerOf, receiverCards, timelineOf } from './story-facts.ts';
@@ -50,7 +49,6 @@ function ProblemStory({ id }: Pick<Props, 'id'>): ReactElement {
     { key: id, suppressed: true },
     { refetchInterval: EVERY_MS, ...(first && { initialData: first }) },
   );
-  if (data?.isKeyOutdated === true) return <OutdatedLink problems={data.problems} />;
   const [problem] = data?.problems ?? [];
   if (problem !== undefined)
     return (

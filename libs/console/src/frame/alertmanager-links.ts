@@ -1,15 +1,14 @@
 /**
  * Messages and bookmarks contain links to Alertmanager's own page, which keeps its addresses behind the hash. The paths
- * below `silences/` have the same form. `old-addresses.ts` in the alertmanager redirects to those.
+ * below `silences/` have the same form. `grafana-links.ts` in the alertmanager redirects to those.
  */
 import { matchersOf } from '../shared/view.ts';
 
-/** `path` and the result are relative to the first page. Returns undefined if the address is not an old one. */
+/** `path` and the result are relative to the first page. Returns undefined if the address is one of the console. */
 export function newAddress(path: string, search: string, hash: string): string | undefined {
   const [, inHash, query = search] = /^#\/([^?]*)(\?.*)?$/.exec(hash) ?? [];
   const given = new URLSearchParams(query);
-  const isOldList = path === 'silences' && (given.has('filter') || given.get('state') === 'expired');
-  if (inHash === undefined && !isOldList && !path.startsWith('silences/')) return undefined;
+  if (inHash === undefined && !path.startsWith('silences/')) return undefined;
   const place = (inHash ?? path).replace(/\/+$/, '');
   if (place === 'alerts') return query;
   const isSilence = /^silences(?:\/|$)/.test(place);
@@ -21,17 +20,13 @@ export function newAddress(path: string, search: string, hash: string): string |
 }
 
 function silenceParameters(path: string, given: URLSearchParams): Record<string, string> {
-  const [id] = /[0-9a-f-]{36}/i.exec(given.get('from') ?? path) ?? [];
+  const [id] = /[0-9a-f-]{36}/i.exec(path) ?? [];
   if (id !== undefined) return { 'edit-silence': id };
   const matchers = given.getAll('filter').flatMap(matchersOf);
-  if (!path.endsWith('/new'))
-    return {
-      ...(matchers.length > 0 && { find: matchers.join(' ') }),
-      ...(given.get('state') === 'expired' && { state: 'ended' }),
-    };
-  const [alert, comment] = [given.get('alert'), given.get('comment')];
+  if (!path.endsWith('/new')) return matchers.length > 0 ? { find: matchers.join(' ') } : {};
+  const comment = given.get('comment');
   return {
-    ...(alert === null ? { silence: matchers.join(',') } : { 'silence-alert': alert }),
+    silence: matchers.join(','),
     ...(comment !== null && { 'silence-comment': comment }),
   };
 }

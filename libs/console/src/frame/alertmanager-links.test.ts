@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newAddress } from './old-links.ts';
+import { newAddress } from './alertmanager-links.ts';
 
 const ID = '00000000-0000-4000-8000-000000000000';
 
@@ -14,11 +14,9 @@ it.each([
   ['#/settings', ''],
   ['#/https://example.com', ''],
   ['#///example.com', ''],
-  ['silences/new?alert=0123456789abcdef', 'silences?silence-alert=0123456789abcdef'],
   ['silences/new?filter=a%3Db&comment=why', 'silences?silence=a="b"&silence-comment=why'],
-  [`silences/new?from=${ID}`, `silences?edit-silence=${ID}`],
-  [`silences/${ID}/edit?tenant=t`, `silences?edit-silence=${ID}&tenant=t`],
-  ['silences?state=expired&filter=deploy', 'silences?find=deploy&state=ended'],
+  [`silences/${ID}?tenant=t`, `silences?edit-silence=${ID}&tenant=t`],
+  ['#/silences?filter=deploy', 'silences?find=deploy'],
   ['silences?state=ended&find=deploy', undefined],
   ['?filter=a%3Db#main', undefined],
 ])('finds the new address of %s', (old, expected) => {

@@ -1,13 +1,12 @@
 /**
- * Redirects addresses that are in bookmarks and in messages which were sent already: those of the former pages below
- * `/plain/`, and those of Grafana's pages, to which its templates link. The browser goes on from `silences/…`, because
- * Alertmanager's links have the same form behind a hash, which no server sees (`old-links.ts` in `libs/console`).
+ * Redirects the addresses of Grafana's pages, to which its templates link. The browser goes on from `silences/…`, because
+ * Alertmanager's links have the same form behind a hash, which no server sees (`alertmanager-links.ts` in `libs/console`).
  *
  * Every target begins with a path of this table or with the configured address of Grafana, so no request can choose another site.
  */
 import type { HttpRequest, HttpResponse } from '@tocsin/kernel';
 import { formatMatcher, type MatchType } from '@tocsin/model';
-import { NEVER_KEPT, text } from '../http/answer.ts';
+import { NEVER_KEPT } from '../http/answer.ts';
 import { queryOf, rootFrom, type Pair } from '../http/links.ts';
 import { all } from '../http/query.ts';
 
@@ -15,11 +14,8 @@ type Target = readonly [path: string, query: readonly Pair[]];
 
 /** Returns undefined if the path is none of these. `hasRules` tells whether the console has pages for rules. */
 export function redirectOf(request: HttpRequest, hasRules: boolean): HttpResponse | undefined {
-  const [path, query = []] = formerPage(request) ?? grafanaPage(request, hasRules) ?? [];
-  if (path === undefined) return undefined;
-  // After a redirect, a form that was opened before an update would seem to have been saved.
-  if (request.method !== 'GET' && request.method !== 'HEAD')
-    return text(410, 'Nothing was saved, because this form no longer exists. Reload the previous page.\n');
+  const [path, query = []] = grafanaPage(request, hasRules) ?? [];
+  if (path === undefined || (request.method !== 'GET' && request.method !== 'HEAD')) return undefined;
   const location = rootFrom(request.path) + path + queryOf(query);
   return { status: 302, headers: { Location: location, ...NEVER_KEPT }, body: '' };
 }
@@ -35,13 +31,6 @@ export function redirectToGrafana(
   if (grafanaUrl === '' || method !== 'GET' || !/^\/(?:d\/[\w-]+(?:\/[\w-]*)?|explore)$/.test(path))
     return undefined;
   return { status: 302, headers: { Location: grafanaUrl + path + queryOf(query), ...NEVER_KEPT }, body: '' };
-}
-
-function formerPage({ path, query }: HttpRequest): Target | undefined {
-  if (!/^\/(?:plain(?:\/.*)?|alerts|status)$/s.test(path)) return undefined;
-  const page = path.replace(/^(?:\/plain)?\/?/, '');
-  if (page === 'status') return ['cluster/configuration', query];
-  return [/^(?:alerts\/[0-9a-f]{16}|silences(?:\/[\w-]+){0,2})$/.test(page) ? page : '', query];
 }
 
 function grafanaPage(request: HttpRequest, hasRules: boolean): Target | undefined {
